@@ -159,9 +159,14 @@ def take(records: Records, homes: Homes, samples: Samples, answered: dict[Path, 
         samples.add(place, taken)
 
 
+def _counts(home: Path) -> bool:
+    """Tell whether a daemon counts in a home; one that starts has its lock a moment before its counters."""
+    return is_served(home) and (home / COUNTERS).exists()
+
+
 def _new_requests(home: Path, answered: dict[Path, int]) -> int:
     """Return how many requests the daemon of a home has answered since the last time; none at the first."""
-    counts = read(home / COUNTERS).requests.values() if is_served(home) else ()
+    counts = read(home / COUNTERS).requests.values() if _counts(home) else ()
     total = sum(each.succeeded + each.failed for each in counts)
     before = answered.get(home, total)
     answered[home] = total
@@ -172,7 +177,7 @@ def _new_requests(home: Path, answered: dict[Path, int]) -> int:
 def _values(home: Path, served: Path, hsm: Device) -> Mapping[str, float]:
     """Return what an HSM says now."""
     inside = held(hsm.folder)
-    daemons = [daemon for daemon in {home, served} if is_served(daemon)]
+    daemons = [daemon for daemon in {home, served} if _counts(daemon)]
     tallies = [read_tally(daemon, served) for daemon in daemons]
     values = {
         "HsmUnhealthy": int(not hsm.membership.reachable),

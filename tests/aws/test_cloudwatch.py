@@ -19,6 +19,7 @@ from bridge.aws.state import Place
 from bridge.cluster import Cluster, members
 from bridge.engine import Role
 from bridge.server.client import connect
+from bridge.server.home_lock import HomeLock
 
 HOUR = 3600
 
@@ -178,3 +179,11 @@ def test_damaged_metrics_begin_anew(tmp_path: Path) -> None:
         assert list(samples.between(Place("1", "eu-west-1"), "cluster-1", 0, 120)) == [sample]
         samples.close()
         file.write_bytes(bytes(file.stat().st_size))
+
+
+def test_a_daemon_that_starts_has_counted_nothing(account: Watching, home: Path) -> None:
+    lock = HomeLock(home)
+    try:
+        assert [point["Sum"] for point in statistics(account, "Requests", Namespace="hsmbridge")] == [0]
+    finally:
+        lock.let_go()
