@@ -131,6 +131,7 @@ _MEANINGS = {
     "HSMBRIDGE_BACKUP_PASSPHRASE": "the passphrase of the backup",
     "HSMBRIDGE_CLUSTERS": "homes of further clusters: identifier=folder, several separated by colons",
     "HSMBRIDGE_ENDPOINT": "the daemon that has the HSM, instead of a folder",
+    "HSMBRIDGE_TLS_CA_DATA": "the certificate of that daemon's CA, in Base64 or PEM",
     "HSMBRIDGE_CONFIG": "the configuration file",
     "HSMBRIDGE_APPROVAL_FILE": "the file in which approvers sign, for a key that needs approvals",
     "CLOUDHSM_ROLE": "admin or crypto-user: the role to log in with",

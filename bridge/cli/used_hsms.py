@@ -4,15 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
+from pathlib import Path
 
 import click
 
 from bridge.cli.connection import ENDPOINT, option_chose_home
 from bridge.cli.relay import servers_of
-from bridge.cluster.config_file import ConfigFile, chosen_path
+from bridge.cluster.config_file import VARIABLE, ConfigFile, chosen_path
 from bridge.cluster.default_hsm import Choice, clusters_here, usual
 from bridge.engine import HsmError
 from bridge.quoting import for_shell, printable
+from bridge.server.endpoint import CA_DATA, UNIX, authority_data
+from bridge.server.listeners import parse_address
 from bridge.store import default_home
 from bridge.store.home import C_FILE, home_words
 from bridge.text import path_setting, setting
@@ -27,15 +30,28 @@ def used_hsms() -> Mapping[str, str]:
         answer = f"no HSM: {error.message}"
     endpoint = setting(ENDPOINT)
     of_c = path_setting("CLOUDHSM_CONFIG_FILENAME") or default_home() / C_FILE
-    files = {"java-programs": chosen_path(), "c-programs": of_c}
+    named = f"the daemon at {endpoint}, because {ENDPOINT} names it"
+    in_java = endpoint and not endpoint.startswith(UNIX) and setting(CA_DATA) and not setting(VARIABLE)
     return {
-        "commands": f"the daemon at {endpoint}, because {ENDPOINT} names it" if endpoint else answer,
-        **{name: _elsewhere(ConfigFile.read(path)) or answer for name, path in files.items()},
+        "commands": named if endpoint else answer,
+        "java-programs": (_refusal(endpoint) or named) if in_java else (_elsewhere(chosen_path()) or answer),
+        "c-programs": _elsewhere(of_c) or answer,
     }
 
 
-def _elsewhere(file: ConfigFile) -> str:
+def _refusal(endpoint: str) -> str:
+    """Say why Java programs refuse the variables that name their server; empty if they take them."""
+    try:
+        parse_address(endpoint)
+        authority_data()
+    except HsmError as error:
+        return f"no HSM: {error.message.removesuffix('.')}"
+    return ""
+
+
+def _elsewhere(path: Path) -> str:
     """Return the servers that a configuration file names first, if they are of no cluster on this machine."""
+    file = ConfigFile.read(path)
     first = file.find(None) or {}
     try:
         file.require_usable()

@@ -23,10 +23,13 @@ from bridge.server.tls import CA
 from bridge.store import default_home
 from bridge.store.files import require_private
 from bridge.store.home import CERTIFICATES
-from bridge.text import file_bytes, path_setting
+from bridge.text import base64_bytes, file_bytes, path_setting, setting
 
 UNIX = "unix:"
 """How an endpoint begins that is a Unix domain socket."""
+
+CA_DATA = "HSMBRIDGE_TLS_CA_DATA"
+"""The variable that holds the CA's certificate itself, and counts more than ``HSMBRIDGE_TLS_CA``."""
 
 _ROOT = 0
 
@@ -39,7 +42,7 @@ def dial(endpoint: str, ca: Path | None, certificate: Path | None, key: Path | N
 
     Args:
         endpoint: ``unix:PATH`` or ``HOST:PORT``.
-        ca: PEM file with the CA of the daemon's certificate; None for ``$HSMBRIDGE_TLS_CA``, or that of the home.
+        ca: PEM file with the CA of the daemon's certificate; None for that of the variables, or of the home.
         certificate: PEM file with the client's certificate; None for ``$HSMBRIDGE_TLS_CERT``.
         key: PEM file with its private key; None for ``$HSMBRIDGE_TLS_KEY``.
         timeout: seconds.
@@ -53,10 +56,11 @@ def dial(endpoint: str, ca: Path | None, certificate: Path | None, key: Path | N
             return _unix(Path(endpoint.removeprefix(UNIX)), timeout)
         return _tls(endpoint, ca, certificate, key, timeout)
     except ssl.SSLCertVerificationError as error:
+        where = f"in {CA_DATA}" if ca is None and setting(CA_DATA) else "with --hsm-ca-cert"
         raise HsmError(
             ReturnCode.DEVICE_REMOVED,
-            f"The daemon at {endpoint} did not show who it is ({error.verify_message}): name its CA with "
-            "--hsm-ca-cert, and the host as its certificate does.",
+            f"The daemon at {endpoint} did not show who it is ({error.verify_message}): name its CA "
+            f"{where}, and the host as its certificate does.",
         ) from None
     except OSError as error:
         raise HsmError(
@@ -128,7 +132,7 @@ def client_contexts(ca: Path | None, certificate: Path | None, key: Path | None)
     One is for servers whose certificate names their host, and one for clusters that were initialised with the CA. The
     files, and what is wrong with them, are as for :func:`dial`.
     """
-    named = ca or path_setting("HSMBRIDGE_TLS_CA")
+    named = ca or authority_data() or path_setting("HSMBRIDGE_TLS_CA")
     shown = certificate or path_setting("HSMBRIDGE_TLS_CERT"), key or path_setting("HSMBRIDGE_TLS_KEY")
     if named is None and shown == (None, None):
         raise without_certificate()
@@ -136,6 +140,23 @@ def client_contexts(ca: Path | None, certificate: Path | None, key: Path | None)
     contexts = _context(*files), _known_by_authority(_context(*files))
     # Clients of clusters seldom have a certificate, and those of other servers always do.
     return contexts if files[1] else contexts[::-1]
+
+
+def authority_data() -> bytes | None:
+    """Return the certificates of :data:`CA_DATA` in DER; None if it is not set. Raises HsmError if it holds none."""
+    if not (value := setting(CA_DATA)):
+        return None
+    try:
+        data = value.encode() if "-----" in value else base64_bytes(value)
+        data = b"".join(block.content for block in blocks(certificates(data).encode())) or data
+        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=data)
+    except (ssl.SSLError, ValueError):
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD,
+            f"{CA_DATA} holds no certificate: set it to the CA's certificate in Base64 or PEM, as `hsmbridge aws "
+            "login` prints it. The path of a file goes into HSMBRIDGE_TLS_CA.",
+        ) from None
+    return data
 
 
 def without_certificate() -> HsmError:
@@ -153,7 +174,7 @@ def shows_certificate(endpoint: str, certificate: Path | None) -> bool:
     return endpoint.startswith(UNIX) or bool(certificate or path_setting("HSMBRIDGE_TLS_CERT"))
 
 
-def _context(ca: Path, certificate: Path | None, key: Path | None) -> ssl.SSLContext:
+def _context(ca: Path | bytes, certificate: Path | None, key: Path | None) -> ssl.SSLContext:
     if (certificate is None) != (key is None):
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
@@ -162,7 +183,7 @@ def _context(ca: Path, certificate: Path | None, key: Path | None) -> ssl.SSLCon
         )
     path = ca
     try:
-        trusted = certificates(file_bytes(ca))
+        trusted = ca if isinstance(ca, bytes) else certificates(file_bytes(ca))
         if not trusted:
             raise ValueError("it holds no certificate")
         context = ssl.create_default_context(cadata=trusted)
@@ -179,7 +200,7 @@ def _context(ca: Path, certificate: Path | None, key: Path | None) -> ssl.SSLCon
     except (OSError, ValueError) as error:
         what = reason(error) if isinstance(error, OSError) else str(error)
         raise HsmError(
-            ReturnCode.TOKEN_NOT_PRESENT, f"{path} cannot be used ({what}): name a readable file in PEM."
+            ReturnCode.TOKEN_NOT_PRESENT, f"{path!s} cannot be used ({what}): name a readable file in PEM."
         ) from None
 
 

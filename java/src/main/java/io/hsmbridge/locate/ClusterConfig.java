@@ -34,6 +34,11 @@ public record ClusterConfig(
     servers = List.copyOf(servers);
   }
 
+  /** Names a server, and nothing else. */
+  static ClusterConfig of(Server server) {
+    return new ClusterConfig(null, null, null, null, List.of(server), null, null, null);
+  }
+
   /** Fills the gaps of this configuration from another. */
   ClusterConfig orElse(ClusterConfig other) {
     // A certificate and its key belong together, so both come from one place.

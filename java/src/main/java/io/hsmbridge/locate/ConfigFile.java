@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -28,9 +27,6 @@ import java.util.stream.Collectors;
 record ConfigFile(Path path, List<ClusterConfig> clusters, List<ClusterConfig> switchedOff, LogConfig logging) {
 
   private static final int LARGEST = 1 << 20;
-  private static final int DEFAULT_PORT = 2223;
-  private static final int LAST_PORT = 65535;
-  private static final Pattern HOST = Pattern.compile("[A-Za-z0-9_.:%-]{1,255}");
 
   /**
    * Finds and reads the file.
@@ -145,17 +141,17 @@ record ConfigFile(Path path, List<ClusterConfig> clusters, List<ClusterConfig> s
 
   private static Server server(JsonNode node) throws IOException {
     String host = node.text("hostname");
-    if (host == null || !HOST.matcher(host).matches()) {
+    if (host == null || !Server.HOST.matcher(host).matches()) {
       JsonNode where = host == null ? node : node.member("hostname");
       throw where.wrong(
           "hostname has an invalid value" + (host == null ? "" : ": \"" + host + "\"") + ". Write the address of the"
               + " HSM with `hsmbridge configure -a ADDRESS`.");
     }
     Long port = node.number("port");
-    if (port != null && (port < 1 || port > LAST_PORT)) {
+    if (port != null && (port < 1 || port > Server.LAST_PORT)) {
       throw node.member("port").wrong("port has an invalid value: a port is a number from 1 to 65535.");
     }
-    return new Server(host, port == null ? DEFAULT_PORT : port.intValue());
+    return new Server(host, port == null ? Server.DEFAULT_PORT : port.intValue());
   }
 
   private static LogConfig logging(JsonNode node) throws IOException {

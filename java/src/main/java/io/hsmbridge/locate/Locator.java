@@ -13,8 +13,8 @@ import java.util.logging.Level;
 
 /**
  * Finds the HSM of a provider, in this order: the engine of the process that hosts this JVM; the servers that the
- * program's configuration names, or else the configuration file; the socket in the home, whose daemon is started if it
- * is not there.
+ * program's configuration names, or else the settings, or else the configuration file; the socket in the home, whose
+ * daemon is started if it is not there.
  */
 public final class Locator {
 
@@ -44,12 +44,14 @@ public final class Locator {
       return new Found(hosted(host, wanted), List.of(host, wanted));
     }
     Home home = Home.find();
-    ConfigFile file = ConfigFile.find(home);
+    Server named = wanted.servers().isEmpty() ? Server.ofSettings() : null;
+    ConfigFile file = named == null ? ConfigFile.find(home) : null;
     LogConfig log = logging != null || file == null ? logging : file.logging();
     if (log != null) {
       Logs.configure(log, home);
     }
-    ClusterConfig entry = file == null ? null : file.cluster(wanted.identifier());
+    ClusterConfig entry =
+        named != null ? ClusterConfig.of(named) : file == null ? null : file.cluster(wanted.identifier());
     ClusterConfig config = entry == null ? wanted : wanted.orElse(entry);
     if (file != null && wanted.servers().isEmpty()) {
       file.requireRoute(wanted.identifier());

@@ -24,7 +24,7 @@ record Route(Endpoint endpoint, List<String> passedOver, Function<IOException, S
    * Chooses an endpoint.
    *
    * @param file the configuration file, or null
-   * @param byProgram whether the program names the servers, not the file
+   * @param byProgram whether the program names the servers, not the file or the settings
    * @return the configured servers; without any, the socket of the home
    * @throws IOException if a file of certificates or keys cannot be read
    */
@@ -45,7 +45,7 @@ record Route(Endpoint endpoint, List<String> passedOver, Function<IOException, S
   private static Route servers(
       Home home, ConfigFile file, ClusterConfig config, boolean byProgram, List<String> passedOver)
       throws IOException {
-    SSLContext context = TlsMaterial.context(config.orElse(elsewhere(home)));
+    SSLContext context = TlsMaterial.context(config, home);
     List<Endpoint> endpoints = new ArrayList<>();
     // The daemon of a cluster on this computer may have ended with the server of AWS's interfaces.
     Home here = config.identifier() == null ? null : ChosenHsm.clusters(home).get(config.identifier());
@@ -54,22 +54,8 @@ record Route(Endpoint endpoint, List<String> passedOver, Function<IOException, S
       Endpoint endpoint = new TlsEndpoint(server.host(), server.port(), context);
       endpoints.add(startsIt ? new OnDemandEndpoint(endpoint, here) : endpoint);
     }
-    TlsRemedy remedy = new TlsRemedy(config.servers().get(0), byProgram ? null : file, home);
+    TlsRemedy remedy = new TlsRemedy(config.servers().get(0), byProgram, file, home);
     return new Route(new Failover(endpoints), passedOver, remedy::of);
-  }
-
-  /** Returns the certificates to use if neither the program nor the file names any. */
-  private static ClusterConfig elsewhere(Home home) throws IOException {
-    Path ca = Settings.TLS_CA.path();
-    return new ClusterConfig(
-        null,
-        ca == null ? home.ca() : ca,
-        Settings.TLS_CERT.path(),
-        Settings.TLS_KEY.path(),
-        List.of(),
-        null,
-        null,
-        null);
   }
 
   private static Route socket(Home home, List<String> passedOver) throws IOException {

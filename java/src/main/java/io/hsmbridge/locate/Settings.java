@@ -5,30 +5,36 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/** The user's settings: a system property, or else an environment variable; an empty one counts as not set. */
+/**
+ * The user's settings: a system property such as {@code hsmbridge.tls.ca}, or else an environment variable such as
+ * {@code HSMBRIDGE_TLS_CA}. An empty one counts as not set.
+ */
 public enum Settings {
-  HOME("hsmbridge.home", "HSMBRIDGE_HOME"),
-  CONFIG("hsmbridge.config", "HSMBRIDGE_CONFIG"),
-  COMMAND("hsmbridge.command", "HSMBRIDGE_COMMAND"),
-  AUTOSTART("hsmbridge.autostart", "HSMBRIDGE_AUTOSTART"),
-  TLS_CA("hsmbridge.tls.ca", "HSMBRIDGE_TLS_CA"),
-  TLS_CERT("hsmbridge.tls.cert", "HSMBRIDGE_TLS_CERT"),
-  TLS_KEY("hsmbridge.tls.key", "HSMBRIDGE_TLS_KEY"),
-  APPROVAL_FILE("hsmbridge.approval.file", "HSMBRIDGE_APPROVAL_FILE");
+  HOME,
+  CONFIG,
+  COMMAND,
+  AUTOSTART,
+  ENDPOINT,
+  TLS_CA,
+  TLS_CA_DATA,
+  TLS_CERT,
+  TLS_KEY,
+  APPROVAL_FILE;
 
-  private final String property;
-  private final String variable;
+  private final String variable = "HSMBRIDGE_" + name();
+  private final String property = variable.toLowerCase(Locale.ROOT).replace('_', '.');
 
-  Settings(String property, String variable) {
-    this.property = property;
-    this.variable = variable;
+  private boolean isProperty() {
+    return !System.getProperty(property, "").isEmpty();
+  }
+
+  /** Tells whether this is a property and the other is none: a program's own choice counts more than its terminal's. */
+  boolean overrides(Settings other) {
+    return isProperty() && !other.isProperty();
   }
 
   String get() {
-    String value = System.getProperty(property);
-    if (value == null || value.isEmpty()) {
-      value = System.getenv(variable);
-    }
+    String value = isProperty() ? System.getProperty(property) : System.getenv(variable);
     value = value == null ? "" : Text.asTyped(value);
     return value.isEmpty() ? null : value;
   }
@@ -56,7 +62,6 @@ public enum Settings {
   /** Returns the name of the property or variable that is set, or could be. */
   @Override
   public String toString() {
-    String value = System.getProperty(property);
-    return value == null || value.isEmpty() ? variable : "-D" + property;
+    return isProperty() ? "-D" + property : variable;
   }
 }

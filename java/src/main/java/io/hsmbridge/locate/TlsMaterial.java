@@ -5,6 +5,7 @@ import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.Text;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -18,6 +19,7 @@ import java.security.PublicKey;
 import java.security.Signature;
 import java.security.SignatureException;
 import java.security.cert.Certificate;
+import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
@@ -25,7 +27,6 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -43,7 +44,7 @@ final class TlsMaterial {
   private static final Map<String, String> SIGNATURES =
       Map.of("EC", "SHA256withECDSA", "RSA", "SHA256withRSA", "EdDSA", "EdDSA");
   private static final Pattern CERTIFICATES =
-      Pattern.compile("(?s)-----BEGIN ((?:X509 |TRUSTED )?CERTIFICATE|PKCS7)-----.*?-----END \\1-----");
+      Pattern.compile("(?s)-----BEGIN ((?:X509 |TRUSTED )?CERTIFICATE|PKCS7)-----(.*?)-----END \\1-----");
   private static final Pattern KEY =
       Pattern.compile("(?s)-----BEGIN ([A-Z0-9 ]*)PRIVATE KEY-----(.*?)(?:-----END|\\z)");
 
@@ -51,15 +52,16 @@ final class TlsMaterial {
 
   /**
    * Makes the context of connections to an HSM, which trusts the HSM's CA only; the client's certificate is optional.
+   * What the configuration does not name comes from the settings, and the CA at last from the home.
    */
-  static SSLContext context(ClusterConfig config) throws IOException {
-    return SoftwareOnlyThreads.marked(() -> made(config));
+  static SSLContext context(ClusterConfig config, Home home) throws IOException {
+    return SoftwareOnlyThreads.marked(() -> made(config, home));
   }
 
-  private static SSLContext made(ClusterConfig config) throws IOException {
+  private static SSLContext made(ClusterConfig config, Home home) throws IOException {
     try {
       TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      trust.init(store(certificates("hsm_ca_file", config.hsmCa())));
+      trust.init(store(authorities(config, home)));
       SSLContext context = SSLContext.getInstance("TLSv1.3");
       // The JDK's factory makes one, of this class.
       HsmTrust trusted = new HsmTrust((X509ExtendedTrustManager) trust.getTrustManagers()[0]);
@@ -70,16 +72,39 @@ final class TlsMaterial {
     }
   }
 
+  private static List<X509Certificate> authorities(ClusterConfig config, Home home) throws IOException {
+    String data = Settings.TLS_CA_DATA.get();
+    if (config.hsmCa() != null || data == null || Settings.TLS_CA.overrides(Settings.TLS_CA_DATA)) {
+      Path file = config.hsmCa() != null ? config.hsmCa() : Settings.TLS_CA.path();
+      return certificates("hsm_ca_file", file != null ? file : home.ca());
+    }
+    try {
+      return certificates(data.contains("-----") ? data.getBytes(StandardCharsets.UTF_8) : Text.base64(data));
+    } catch (IllegalArgumentException | CertificateException e) {
+      throw new IOException(
+          Settings.TLS_CA_DATA + " holds no certificate: set it to the CA's certificate in Base64 or PEM, as"
+              + " `hsmbridge aws login` prints it. The path of a file goes into HSMBRIDGE_TLS_CA.",
+          e);
+    }
+  }
+
   private static KeyManager[] keyManagers(ClusterConfig config) throws IOException, GeneralSecurityException {
-    if (config.clientCertificate() == null && config.clientKey() == null) {
+    // A certificate and its key belong together, so both come from one place.
+    boolean configured = config.clientCertificate() != null;
+    Path certificateFile = configured ? config.clientCertificate() : Settings.TLS_CERT.path();
+    Path keyFile = configured ? config.clientKey() : Settings.TLS_KEY.path();
+    if (certificateFile == null != (keyFile == null)) {
+      throw new IOException(Settings.TLS_CERT + " and " + Settings.TLS_KEY + " go together: set both, or neither.");
+    }
+    if (certificateFile == null) {
       return new KeyManager[0];
     }
-    List<X509Certificate> chain = certificates("client_cert_path", config.clientCertificate());
-    PrivateKey key = privateKey(config.clientKey());
+    List<X509Certificate> chain = certificates("client_cert_path", certificateFile);
+    PrivateKey key = privateKey(keyFile);
     if (!belong(key, chain.get(0).getPublicKey())) {
       throw new IOException(
-          "The key in " + config.clientKey() + " is not that of the first certificate in "
-              + config.clientCertificate() + ". Name the two files that were made together.");
+          "The key in " + keyFile + " is not that of the first certificate in " + certificateFile
+              + ". Name the two files that were made together.");
     }
     char[] password = {};
     KeyStore identity = KeyStore.getInstance("JKS");
@@ -100,23 +125,26 @@ final class TlsMaterial {
   }
 
   private static List<X509Certificate> certificates(String key, Path file) throws IOException {
-    byte[] content = read(key, file);
-    // Keys and comments may stand beside the certificates; a file without PEM may be DER.
-    String certificates =
-        CERTIFICATES.matcher(text(content)).results().map(MatchResult::group).collect(Collectors.joining("\n"));
     try {
-      Collection<? extends Certificate> found =
-          CertificateFactory.getInstance("X.509")
-              .generateCertificates(
-                  new ByteArrayInputStream(
-                      certificates.isEmpty() ? content : certificates.getBytes(StandardCharsets.US_ASCII)));
-      if (found.isEmpty()) {
-        throw wrong(key, file, "it holds no certificate", null);
-      }
-      return found.stream().map(X509Certificate.class::cast).toList();
-    } catch (GeneralSecurityException e) {
+      return certificates(read(key, file));
+    } catch (CertificateException e) {
       throw wrong(key, file, "it holds no certificate in PEM or DER (" + e.getMessage() + ")", e);
     }
+  }
+
+  /** Reads PEM, beside which keys and comments may stand, or else DER. */
+  private static List<X509Certificate> certificates(byte[] content) throws CertificateException {
+    // In variables, lines are joined, or end in \n as two characters.
+    String pem =
+        CERTIFICATES.matcher(text(content).replaceAll("\\\\[rn]", "\n")).results()
+            .map(block -> "-----BEGIN %1$s-----\n%2$s\n-----END %1$s-----\n".formatted(block.group(1), block.group(2)))
+            .collect(Collectors.joining());
+    InputStream in = new ByteArrayInputStream(pem.isEmpty() ? content : pem.getBytes(StandardCharsets.US_ASCII));
+    Collection<? extends Certificate> found = CertificateFactory.getInstance("X.509").generateCertificates(in);
+    if (found.isEmpty()) {
+      throw new CertificateException("it is empty");
+    }
+    return found.stream().map(X509Certificate.class::cast).toList();
   }
 
   /** Returns the text of a PEM file, whose comments may be in an old encoding. */

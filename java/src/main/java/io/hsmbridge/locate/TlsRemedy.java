@@ -10,16 +10,22 @@ import javax.net.ssl.SSLException;
  * Says what to do about servers that cannot be reached, depending on what went wrong.
  *
  * @param server the first one
- * @param file the configuration file that names them; null if the program does
+ * @param byProgram whether the program names them
+ * @param file the configuration file; if there is none and the program names no servers, the settings do
  * @param home has the file that is written unless another one is named
  */
-record TlsRemedy(Server server, ConfigFile file, Home home) {
+record TlsRemedy(Server server, boolean byProgram, ConfigFile file, Home home) {
 
   /** Returns a sentence that names the command to run. */
   String of(IOException failure) {
+    boolean bySettings = !byProgram && file == null;
+    String again = " as `hsmbridge aws login` prints it.";
     if (has(failure, CertPathBuilderException.class)) {
-      return "The server's certificate is from another CA than the one that is named: take the ca.crt that `hsmbridge "
-          + "certs client NAME` makes there, and name it " + with("--hsm-ca-cert ca.crt") + ".";
+      return "The server's certificate is from another CA than the one that is named: "
+          + (bySettings
+              ? "set " + Settings.TLS_CA_DATA + again
+              : "take the ca.crt that `hsmbridge certs client NAME` makes there, and name it "
+                  + with("--hsm-ca-cert ca.crt") + ".");
     }
     if (has(failure, CertificateException.class)) {
       return "Have a certificate made for the server with `hsmbridge certs renew --host " + server.host()
@@ -29,13 +35,16 @@ record TlsRemedy(Server server, ConfigFile file, Home home) {
       return "Have a certificate made for this client with `hsmbridge certs client NAME` where the server is, and name "
           + "its files " + with("--server-client-cert-file client.crt --server-client-key-file client.key") + ".";
     }
+    if (bySettings) {
+      return "Start the server at " + server + ", or set " + Settings.ENDPOINT + again;
+    }
     return "Start the server where it belongs with `hsmbridge serve --listen " + server + "`, or correct "
-        + (file == null ? "the program's CloudHsmProviderConfig" : file.path() + " " + with("-a ADDRESS")) + ".";
+        + (byProgram ? "the program's CloudHsmProviderConfig" : file.path() + " " + with("-a ADDRESS")) + ".";
   }
 
   private String with(String options) {
-    if (file == null) {
-      return "in the program's CloudHsmProviderConfig";
+    if (byProgram || file == null) {
+      return byProgram ? "in the program's CloudHsmProviderConfig" : "in HSMBRIDGE_TLS_CERT and HSMBRIDGE_TLS_KEY";
     }
     String named = file.path().equals(home.configFile()) ? "" : "--config " + Quoting.forShell(file.path()) + " ";
     return "with `hsmbridge configure " + named + options + "`";

@@ -1,13 +1,12 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
+import io.hsmbridge.locate.Server;
+
 /** Builds a {@link CloudHsmServer}. */
 public class CloudHsmServerBuilder {
 
-  private static final int DEFAULT_PORT = 2223;
-  private static final int LAST_PORT = 65535;
-
   private String hostIp;
-  private int port = DEFAULT_PORT;
+  private int port = Server.DEFAULT_PORT;
 
   CloudHsmServerBuilder() {}
 
@@ -23,7 +22,7 @@ public class CloudHsmServerBuilder {
    * @param port from 1 to 65535
    */
   public CloudHsmServerBuilder withPort(int port) {
-    if (port < 1 || port > LAST_PORT) {
+    if (port < 1 || port > Server.LAST_PORT) {
       throw new IllegalArgumentException("withPort: a port is a number from 1 to 65535, not " + port + ".");
     }
     this.port = port;
