@@ -9,7 +9,7 @@ import uuid
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from datetime import UTC, datetime
-from functools import partial
+from functools import cache, partial
 from typing import Any
 from urllib.parse import urlsplit
 
@@ -19,10 +19,11 @@ from botocore.model import ServiceModel
 from bridge.aws.authorization import authorize
 from bridge.aws.calls import EVENT, HEADERS, Call, Caller, Client, Outcome, Service, asking
 from bridge.aws.errors import AwsError
+from bridge.aws.folder import SERVICES
 from bridge.aws.identities import FIRST_REGION, Identities
 from bridge.aws.models import check, is_region, logged, service
-from bridge.aws.protocols import Cbor, Form, Json, Query, Response, fields_of
-from bridge.aws.request_signatures import Received, Signer, signer_of
+from bridge.aws.protocols import S3, Cbor, Form, Json, Query, Response, fields_of
+from bridge.aws.request_signatures import Received, Signer, signed_for, signer_of
 from bridge.aws.state import Place
 from bridge.engine import HsmError
 from bridge.engine.waiting import MustWait, require_may_wait
@@ -179,6 +180,25 @@ def _require_scope(signer: Signer, service_name: str) -> None:
         raise AwsError("InvalidSignatureException", message)
 
 
+def absent_service(request: Received) -> AwsError | None:
+    """Return the refusal of a call of a service that is not here, which comes with one address for all of AWS."""
+    target, signed = request.headers.get("x-amz-target", "").rpartition(".")[0], signed_for(request)
+    # The services here take POST only. Without a signature or a target, it is an anonymous call of one such as S3.
+    anonymous = request.method != "POST" and "amz-sdk-invocation-id" in request.headers
+    if not (signed or target or anonymous) or _served_names() & {target, signed}:
+        return None
+    name = f"the service {(signed or target)[:64]}" if signed or target else "the service of this call"
+    message = f"hsmbridge does not have {name}: send its calls elsewhere. It has {', '.join(SERVICES)}."
+    return AwsError("UnknownOperationException", message, 501)
+
+
+@cache
+def _served_names() -> set[str]:
+    """Return the names that the services have in signatures and targets."""
+    models = [service(name) for name in SERVICES]
+    return {name for model in models for name in (model.signing_name, model.metadata.get("targetPrefix")) if name}
+
+
 def refusal(request: Received, error: AwsError) -> Response:
     """Return the answer to a request that is refused before anybody reads its body."""
     return _form_of(request).refuse(error, str(uuid.uuid4()), None)
@@ -186,9 +206,11 @@ def refusal(request: Received, error: AwsError) -> Response:
 
 def _form_of(request: Received) -> Form:
     """Return the form in which a client wants its answer, also if nothing else is right."""
-    kind = request.headers.get("content-type", "")
-    if request.headers.get("smithy-protocol") == "rpc-v2-cbor":
+    kind, signed = request.headers.get("content-type", ""), signed_for(request)
+    if signed.startswith("s3") or (not signed and request.method in ("GET", "PUT") and absent_service(request)):
+        return S3()
+    if "cbor" in kind or request.headers.get("smithy-protocol") == "rpc-v2-cbor":
         return Cbor()
-    if kind.startswith("application/x-www-form-urlencoded"):
+    if kind.startswith("application/x-www-form-urlencoded") or signed in ("route53", "cloudfront"):
         return Query()
     return Json("1.0" if kind.endswith("1.0") else "1.1")

@@ -6,7 +6,8 @@ from collections.abc import Mapping
 from typing import Any
 
 from bridge.aws.errors import AwsError
-from bridge.aws.models import SERVICES, description, service
+from bridge.aws.folder import SERVICES
+from bridge.aws.models import description, service
 from bridge.aws.state import Place, Records
 
 _KIND, _NOWHERE = "fault", Place("", "")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import os
 import time
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path
@@ -20,6 +20,17 @@ from bridge.store.home import SERVICE
 
 DATABASE, CREDENTIALS, TRAIL = "state.db", "credentials", "cloudtrail.jsonl"
 """Files in it."""
+
+SERVICES: Mapping[str, str] = {
+    "cloudhsmv2": "CLOUDHSM_V2",
+    "kms": "KMS",
+    "sts": "STS",
+    "iam": "IAM",
+    "ec2": "EC2",
+    "logs": "CLOUDWATCH_LOGS",
+    "cloudwatch": "CLOUDWATCH",
+}
+"""Those that are served, by botocore's names, and their names in variables."""
 
 Facts = Mapping[str, Any]
 """What a server says of itself: ``pid``, ``version``, ``started``, ``url``, the options that switch
@@ -37,24 +48,33 @@ def folder_of(home: Path) -> Path:
     return folder
 
 
+def endpoints(url: str, services: Iterable[str] = SERVICES) -> dict[str, str]:
+    """Return the variables that lead AWS's clients to an address."""
+    return {f"AWS_ENDPOINT_URL_{SERVICES[name]}": url for name in sorted(services, key=SERVICES.__getitem__)}
+
+
 def new_facts(url: str, variables: Mapping[str, str], **more: Any) -> Facts:
     """Return what this process says of itself as a server."""
     started = datetime.now(UTC).isoformat(timespec="seconds").replace("+00:00", "Z")
     return {"pid": os.getpid(), "version": __version__, "started": started, "url": url, **more, "variables": variables}
 
 
-def facts(folder: Path, verb: str = "aws") -> Facts:
+def facts(folder: Path, verb: str = "aws", patience: float = 0) -> Facts:
     """Return what the server of a folder says of itself; wait for one that is being started.
+
+    Args:
+        verb: that starts one.
+        patience: seconds to wait for one to be started.
 
     Raises:
         HsmError: ``FUNCTION_FAILED`` if there is none.
     """
-    end = time.monotonic() + _START_SECONDS
-    while is_served(folder) and time.monotonic() < end:
+    begun = time.monotonic()
+    while time.monotonic() - begun < patience + (_START_SECONDS if is_served(folder) else 0):
         with suppress(FileNotFoundError):
             found: Facts = json.loads((folder / RECORD).read_bytes())
             # One that was killed has left its own.
-            if str(found["pid"]) == (folder / LOCK).read_text():
+            if is_served(folder) and str(found["pid"]) == (folder / LOCK).read_text():
                 return found
         time.sleep(_LOOK_SECONDS)
     raise HsmError(ReturnCode.FUNCTION_FAILED, f"No server runs in {folder}: `hsmbridge {verb}` starts one.")

@@ -1,4 +1,4 @@
-"""Refuses requests that come from pages of other origins, or too often, before anybody looks into them."""
+"""Refuses requests for other services, from pages of other origins, or too many, before anybody reads their bodies."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.types import ASGIApp, Receive, Scope, Send
 
-from bridge.aws.api import refusal
+from bridge.aws.api import absent_service, refusal
 from bridge.aws.console.console import greet
 from bridge.aws.errors import AwsError
 from bridge.aws.http import host_of
@@ -61,8 +61,12 @@ class Guard:
         """Pass a request on, or refuse it."""
         if scope["type"] == "http":
             headers = Headers(scope=scope)
+            request = Received(scope["method"], f"?{scope['query_string'].decode('latin-1')}", dict(headers), b"")
             refused: AwsError | None = None
-            if not self.known_as(host_of(headers)):
+            # First, since clients of S3 put the bucket's name in front of the host's.
+            if absent := absent_service(request):
+                refused = absent
+            elif not self.known_as(host_of(headers)):
                 message = "This server answers only by its address, and not by a name that anybody can have."
                 refused = AwsError("AccessDeniedException", message, 403)
             elif not _is_from_here(headers):
@@ -72,7 +76,7 @@ class Guard:
             elif not self._has_room():
                 refused = AwsError("ThrottlingException", "Rate exceeded")
             if refused:
-                answer = refusal(Received("", "", dict(headers), b""), refused)
+                answer = refusal(request, refused)
                 return await Response(answer.body, answer.status, answer.headers)(scope, receive, send)
         await self.app(scope, receive, send)
 

@@ -13,9 +13,6 @@ from botocore.regions import EndpointResolver
 
 from bridge.aws.errors import AwsError
 
-SERVICES = ("cloudhsmv2", "kms", "sts", "iam", "ec2", "logs", "cloudwatch")
-"""Those that are served, by botocore's names."""
-
 _SECRETS = {"tokenType"}
 """Shapes that are secret though their model does not say so: session tokens."""
 

@@ -219,6 +219,15 @@ class Query(Form):
         return str(given.get("name", name))
 
 
+class S3(Query):
+    """Refusals as the clients of S3 read them."""
+
+    def refuse(self, error: AwsError, request: str, model: ServiceModel | None) -> Response:
+        """See :meth:`Form.refuse`; this service is not here."""
+        why = f"<Code>NotImplemented</Code><Message>{escape(error.message)}</Message>"
+        return self._xml(error.status, f"<Error>{why}<RequestId>{request}</RequestId></Error>", request)
+
+
 _SCALARS: Mapping[str, Callable[[str], object]] = {
     "integer": int,
     "long": int,

@@ -8,6 +8,7 @@ import re
 from collections.abc import Callable, Mapping
 from datetime import UTC, datetime, timedelta
 from typing import NamedTuple
+from urllib.parse import unquote
 
 from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
@@ -20,6 +21,7 @@ _AUTHORIZATION = re.compile(
     r"AWS4-HMAC-SHA256 Credential=([^/,\s]+)/(\d{8})/([^/,\s]+)/([^/,\s]+)/aws4_request,\s*"
     r"SignedHeaders=([^,\s]+),\s*Signature=([0-9a-f]{64})"
 )
+_SCOPE = re.compile(r"/([a-z0-9-]{1,64})/aws4_request")
 _CONTENT = "x-amz-content-sha256"
 _TIME = "%Y%m%dT%H%M%SZ"
 _TOLERANCE = timedelta(minutes=5)
@@ -40,6 +42,12 @@ class Signer(NamedTuple):
     access_key: str
     region: str
     service: str
+
+
+def signed_for(request: Received) -> str:
+    """Return the service that the signature names, in a header or in a presigned URL; it is not checked."""
+    found = _SCOPE.search(request.headers.get("authorization") or unquote(request.url.partition("?")[2]))
+    return found[1] if found else ""
 
 
 def signer_of(request: Received, secret_of: Callable[[str], str | None], now: datetime) -> Signer:

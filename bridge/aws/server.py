@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import logging
-import os
 import socket
 import threading
 from collections.abc import Callable, Iterable, Mapping
@@ -13,10 +12,11 @@ from ipaddress import ip_address
 from pathlib import Path
 from typing import NamedTuple
 
+from bridge.aws import downloads
 from bridge.aws.api import Api, refusal
 from bridge.aws.calls import Service
 from bridge.aws.clock import Clock
-from bridge.aws.cloudhsm import AT_ONCE, HOST, REALISTIC, CloudHsm, Daemons, Homes
+from bridge.aws.cloudhsm import AT_ONCE, REALISTIC, CloudHsm, Daemons, Homes
 from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.cloudwatch import CloudWatch
 from bridge.aws.cloudwatch_logs import Logs
@@ -25,15 +25,15 @@ from bridge.aws.cloudwatch_metrics import Samples
 from bridge.aws.console.console import Console
 from bridge.aws.ec2 import Ec2
 from bridge.aws.faults import Faults
-from bridge.aws.folder import CREDENTIALS, DATABASE, TRAIL, Facts, folder_of, new_facts
+from bridge.aws.folder import CREDENTIALS, DATABASE, TRAIL, Facts, endpoints, folder_of, new_facts
 from bridge.aws.guard import Guard, is_loopback, is_private
 from bridge.aws.http import application
 from bridge.aws.http_server import HttpServer, Verb
 from bridge.aws.iam import Iam
 from bridge.aws.identities import FIRST_ACCOUNT, Identities
 from bridge.aws.kms import Kms
-from bridge.aws.models import service
 from bridge.aws.profiles import PROFILE, Profiles, usual_region
+from bridge.aws.published import published
 from bridge.aws.state import Place, Records
 from bridge.aws.sts import Sts
 from bridge.engine import HsmError
@@ -132,7 +132,7 @@ class Interfaces:
         console = Console(api, records, Homes(home))
         self._sessions = console.sessions
         self.steps = (records.refresh, api.settle, console.sessions.settle)
-        app = application(api.answer, refusal, *console.routes())
+        app = application(api.answer, refusal, *console.routes(), *downloads.routes())
         self.app = Guard(app, partial(_known_as, address, tests))
 
     def close(self) -> None:
@@ -149,6 +149,7 @@ class _Server:
 
     def __init__(self, home: Path, folder: Path, options: Options) -> None:
         self._home, self._folder, self._options = home.resolve(), folder, options
+        published()  # refused now, and not with each request
         with closing(Records(folder / DATABASE)) as records:
             self._lock = HomeLock(folder, DATABASE)
             try:
@@ -165,10 +166,10 @@ class _Server:
         self._lock.sign()
         address = Address(*self._listener.getsockname()[:2])
         interfaces = Interfaces(self._home, address, self._options)
-        self._lock.record(self._facts(address, interfaces.services))
-        _log.info("serving", extra={"home": str(self._home), "listen": str(address)})
         if self._options.hsm_ports:
             let_pass(interfaces.steps)  # who waits for this server then reaches the HSMs too
+        self._lock.record(self._facts(address))
+        _log.info("serving", extra={"home": str(self._home), "listen": str(address)})
         ended = threading.Event()
         timer = threading.Thread(target=_let_time_pass, args=(interfaces.steps, ended))
         timer.start()
@@ -182,13 +183,13 @@ class _Server:
             # Last: whoever waits for the end may remove the folder then.
             self._lock.clean_up(None)
 
-    def _facts(self, address: Address, offered: Iterable[str]) -> Facts:
+    def _facts(self, address: Address) -> Facts:
         unspecified = ip_address(address.host).is_unspecified
         url = f"http://{address._replace(host='127.0.0.1') if unspecified else address}"
         variables = {
             "AWS_SHARED_CREDENTIALS_FILE": str(self._folder / CREDENTIALS),
             "AWS_PROFILE": PROFILE,
-            **endpoints(offered, url),
+            **endpoints(url),
         }
         _, _, *switches = Options._fields
         return new_facts(url, variables, **{name: getattr(self._options, name) for name in switches})
@@ -199,17 +200,11 @@ class _Server:
         self._lock.let_go()
 
 
-def endpoints(offered: Iterable[str], url: str) -> dict[str, str]:
-    """Return the variables that lead AWS's clients to an address, for services by botocore's names."""
-    identifiers = sorted(service(name).metadata["serviceId"].upper().replace(" ", "_") for name in offered)
-    return {f"AWS_ENDPOINT_URL_{identifier}": url for identifier in identifiers}
-
-
 def _known_as(address: Address, tests: bool, name: str) -> bool:
     """Tell whether a server can have a name; a page of any other could use access keys that everybody knows."""
     if ip_address(address.host).is_loopback:
         return is_loopback(name)
-    return not tests or is_private(name) or name == os.environ.get(HOST, "").lower()
+    return not tests or is_private(name) or name == published().host.lower()
 
 
 def _let_time_pass(steps: Iterable[Callable[[], None]], ended: threading.Event) -> None:

@@ -5,40 +5,37 @@ from __future__ import annotations
 import os
 import re
 import sys
-from collections.abc import Mapping
-from configparser import ConfigParser
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from importlib.util import find_spec
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
-from urllib.parse import urlsplit
+from typing import TYPE_CHECKING
 
 import click
 
 from bridge.aws.clock import Clock
-from bridge.aws.folder import facts, folder_of
+from bridge.aws.folder import SERVICES, Facts, facts, folder_of
+from bridge.aws.published import published_url
 from bridge.cli.aws_identities import aws_records, identities
+from bridge.cli.aws_variables import FORMATS, WEB_IDENTITY, for_this_machine, login_to
 from bridge.cli.connection import home_command, home_option
 from bridge.cli.help import Commands, environment
-from bridge.cli.serve import listening
+from bridge.cli.serve import Seconds, listening
+from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.installation import command_to_add
-from bridge.quoting import for_shell
+from bridge.quoting import printable
 from bridge.server import home_lock
 from bridge.store import default_home
 
 if TYPE_CHECKING:
     from bridge.server.listeners import Address
 
-_WEB_IDENTITY = "AWS_WEB_IDENTITY_TOKEN_FILE"
-
-_STRONGER = (
-    *("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN", "AWS_DEFAULT_PROFILE"),
-    *("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "AWS_USE_FIPS_ENDPOINT", "AWS_USE_DUALSTACK_ENDPOINT", _WEB_IDENTITY),
-)
-"""Variables that count more for AWS's clients than those that are printed, or that do not go with them."""
-
 NOT_RUNNING = 3
 """The exit code of systemctl."""
+
+_SILENT_SECONDS = 8
+"""Longer than a container takes to start."""
 
 _UNITS: Mapping[str, int] = {"s": 1, "m": 60, "h": 3600, "d": 86400}
 
@@ -49,6 +46,23 @@ def _seconds(text: str) -> float:
     if not found:
         raise ValueError(f"{text!r} is no time: write a number and s, m, h or d, such as 25h.")
     return float(found[1]) * _UNITS[found[2]]
+
+
+def _services(text: str) -> Sequence[str]:
+    """Return the services of a list such as ``kms,cloudhsmv2``."""
+    names = text.lower().replace(",", " ").split()
+    if not names or set(names) - SERVICES.keys():
+        raise ValueError(f"{text!r} is no list of services: name some of {','.join(SERVICES)}.")
+    return names
+
+
+_services_option = click.option(
+    "--services",
+    type=_services,
+    default=",".join(SERVICES),
+    metavar="NAME,...",
+    help=f"Print the addresses of these services only, so that the others stay elsewhere: {', '.join(SERVICES)}.",
+)
 
 
 @click.group(cls=Commands, invoke_without_command=True, epilog=environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE"))
@@ -80,6 +94,7 @@ def _seconds(text: str) -> float:
     is_flag=True,
     help="Begin with an active cluster that has a crypto user, if there was never a cluster; see `login`.",
 )
+@_services_option
 @click.option("--foreground", is_flag=True, help="Stay, and log to standard error, as service managers want it.")
 @click.option("--stop", is_flag=True, help="End the server.")
 @click.option("--status", is_flag=True, help="Show whether the server runs; the exit code is 3 if it does not.")
@@ -92,6 +107,7 @@ def aws(
     asymmetric_key_stores: bool,
     test_credentials: bool,
     ready: bool,
+    services: Sequence[str],
     foreground: bool,
     stop: bool,
     status: bool,
@@ -120,22 +136,24 @@ def aws(
     elif status:
         _show_status(context, folder)
     elif home_lock.is_served(folder) and not (listen or hsm_ports or ready or foreground or any(switches)):
-        _print_all(facts(folder))
+        _print_variables(facts(folder), services)
     else:
+        if ready and not home_lock.is_served(folder):
+            # Commands wait for this lock. It comes before the imports, which take longer than a command's own.
+            with InterProcessLock(folder):
+                from bridge.cli.first_cluster import make_ready
+
+                make_ready(default_home())
         from bridge.aws import server
 
-        if ready and not home_lock.is_served(folder):
-            from bridge.cli.first_cluster import make_ready
-
-            make_ready(default_home())
         options = server.Options(listen, hsm_ports, *switches, foreground)
         verb = server.verb(default_home(), options)
         if foreground:
             # Programs on this machine are not those that a first cluster is for.
-            verb.serve((lambda _: None) if ready else _print_variables)
+            verb.serve(lambda known: None if ready else _print_variables(known, services, logged=True))
         else:
             # One that runs already may have other options.
-            _print_all(verb.start(any_will_do=options == server.Options()))
+            _print_variables(verb.start(any_will_do=options == server.Options()), services)
 
 
 def require_extra() -> None:
@@ -147,18 +165,14 @@ def require_extra() -> None:
         )
 
 
-def _print_all(known: Mapping[str, Any]) -> None:
-    """Print the variables, and the access key itself for programs that get the pod's web identity from elsewhere.
-
-    A server in the foreground does not print it, since service managers and containers keep its output.
-    """
-    _print_variables(known)
-    file = ConfigParser(interpolation=None)
-    file.read(known["variables"]["AWS_SHARED_CREDENTIALS_FILE"])
-    profile = known["variables"]["AWS_PROFILE"]
-    if _WEB_IDENTITY in os.environ and profile in file:
-        for name in ("aws_access_key_id", "aws_secret_access_key"):
-            click.echo(f"export {name.upper()}={for_shell(file[profile][name])}")
+def _print_variables(known: Facts, services: Sequence[str], *, logged: bool = False) -> None:
+    """Print the variables; ``logged`` is for a server in the foreground, whose output service managers keep."""
+    # Programs may get the pod's web identity from elsewhere.
+    with_key = WEB_IDENTITY in os.environ and not logged
+    click.echo("\n".join(for_this_machine(known, services, with_key=with_key)))
+    if sys.stderr.isatty():  # logs are no place for a link that opens the console
+        click.echo(f"The console is at {_new_link(known)}", err=True)
+    if with_key:
         click.echo(
             "hsmbridge: The variables have the access key itself, as it counts more than the web identity of this "
             "environment. Use AWS's other services in another terminal.",
@@ -166,30 +180,11 @@ def _print_all(known: Mapping[str, Any]) -> None:
         )
 
 
-def _print_variables(known: Mapping[str, Any]) -> None:
-    for name in _STRONGER:
-        if name in os.environ:
-            click.echo(f"unset {name}")
-    for name, value in {**known["variables"], **_past_proxies(known["url"])}.items():
-        click.echo(f"export {name}={for_shell(value)}")
-    if sys.stderr.isatty():  # logs are no place for a link that opens the console
-        click.echo(f"The console is at {_new_link(known)}", err=True)
-
-
-def _new_link(known: Mapping[str, Any]) -> str:
+def _new_link(known: Facts) -> str:
     from bridge.aws.console.one_time_links import new_link
 
     with aws_records() as records:
-        return new_link(records, known["url"])
-
-
-def _past_proxies(url: str) -> dict[str, str]:
-    """Return the variables that keep clients from asking a proxy for this machine's own address."""
-    host, names = urlsplit(url).hostname or "", ("no_proxy", "NO_PROXY")
-    known = next((os.environ[name] for name in names if os.environ.get(name)), "")
-    if host in known.split(",") or not (os.environ.get("http_proxy") or os.environ.get("HTTP_PROXY")):
-        return {}
-    return dict.fromkeys(names, ",".join(filter(None, (known, host))))
+        return new_link(records, published_url(known["url"]))
 
 
 def _show_status(context: click.Context, folder: Path) -> None:
@@ -214,29 +209,63 @@ def _show_status(context: click.Context, folder: Path) -> None:
 aws.commands.update(identities.commands)
 
 
-@home_command(aws, "console")
-def console() -> None:
+_timeout_option = click.option(
+    "--timeout",
+    type=Seconds(0),
+    default=30,
+    show_default=True,
+    metavar="SECONDS",
+    help="How long to wait for a server, as in a container that has just started.",
+)
+
+
+def _awaited(seconds: float) -> Facts:
+    """Return what the server says of itself, when there is one."""
+    folder = folder_of(default_home())
+    if seconds > _SILENT_SECONDS:
+        with suppress(HsmError):
+            return facts(folder, patience=_SILENT_SECONDS)
+        click.echo(f"hsmbridge: Waiting for the server of {printable(folder)} to start.", err=True)
+        seconds -= _SILENT_SECONDS
+    return facts(folder, patience=seconds)
+
+
+@home_command(aws, "console", "HSMBRIDGE_HOST")
+@_timeout_option
+def console(timeout: float) -> None:
     """Print a link that opens the console.
 
     It works in a browser on this machine, once, within ten minutes.
     """
-    click.echo(_new_link(facts(folder_of(default_home()))))
+    click.echo(_new_link(_awaited(timeout)))
 
 
 @home_command(aws, "login", "HSMBRIDGE_HOST")
-def login() -> None:
-    """Print what programs on other machines need, for a shell there.
+@click.option(
+    "--format",
+    "form",
+    type=click.Choice(FORMATS, case_sensitive=False),
+    default="sh",
+    show_default=True,
+    help="For a POSIX shell, for PowerShell, or as a file for --env-file.",
+)
+@_services_option
+@click.option("--hsm-port", type=click.IntRange(1, 65535), metavar="PORT", help="Where the cluster is published.")
+@_timeout_option
+def login(form: str, services: Sequence[str], hsm_port: int | None, timeout: float) -> None:
+    """Print what programs on other machines need.
 
-    That is the variables for AWS's clients and, with the cluster that --ready made, its users' passwords and a
-    configuration file for Java programs.
+    That is the variables for AWS's clients and, with the cluster that --ready made, its address, its CA and its users'
+    passwords.
 
     Example:
       eval "$(docker exec hsm hsmbridge aws login)"
+      docker exec hsm hsmbridge aws login --format powershell | Invoke-Expression
+      docker exec hsm hsmbridge aws login --format env >hsm.env
     """
-    from bridge.cli.first_cluster import script
-
-    for line in script(default_home(), facts(folder_of(default_home()))):
-        click.echo(line)
+    known = _awaited(timeout)
+    with aws_records() as records:
+        click.echo("\n".join(FORMATS[form](login_to(known, records, services, hsm_port))))
 
 
 @home_command(aws, "fault")

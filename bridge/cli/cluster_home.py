@@ -14,6 +14,7 @@ from bridge.cluster import clusters
 from bridge.cluster.config_file import ConfigFile, chosen_path
 from bridge.cluster.default_hsm import clusters_here, usual
 from bridge.cluster.identifiers import cluster_identifier, devices
+from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import HsmError, ReturnCode
 from bridge.installation import command_to_add
 from bridge.quoting import for_shell, printable
@@ -31,6 +32,7 @@ def folder_of(identifier: str | None) -> Path:
             cluster, but it has no HSM.
     """
     if identifier is None:
+        _wait_for_first_cluster()
         tell_of_a_lost_cluster()
         return clusters.home_of(None)
     try:
@@ -46,6 +48,13 @@ def folder_of(identifier: str | None) -> Path:
         if own not in (None, identifier) and not _is_configured(identifier):
             _tell(f"There is no cluster {identifier!r}: this is {own}, the only one in {home}.")
     return home
+
+
+def _wait_for_first_cluster() -> None:
+    """Wait while ``hsmbridge aws --ready`` makes a cluster, as in a container that has just started."""
+    if os.access(folder := default_home() / SERVICE, os.R_OK):
+        with InterProcessLock(folder):
+            pass
 
 
 def _require_hsm(identifier: str) -> None:

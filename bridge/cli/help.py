@@ -67,7 +67,7 @@ _OF_COMMANDS: Mapping[str, Mapping[str, str]] = {
     **{f"{verb} {name}": _RSA_KEKS for verb in ("wrap", "unwrap") for name in ("rsa-aes", "rsa-oaep", "rsa-pkcs")},
     **{command: {"--username": "bob"} for command in ("user create", "user delete", "key share", "key unshare")},
 }
-"""What stands for options in the examples of a group or a command, so that each has a key or a user that the README or
+"""What stands for options in the examples of a group or a command, so that each has a key or a user that the docs or
 another example makes; an option with nothing is left out."""
 
 _FIRST = {"sign": "rsa-pkcs", "verify": "rsa-pkcs", "wrap": "aes-no-pad", "unwrap": "aes-no-pad"}
@@ -126,7 +126,7 @@ class Commands(click.Group):
 
 _MEANINGS = {
     "HSMBRIDGE_HOME": "the folder of the HSM",
-    "HSMBRIDGE_HOST": "the name by which other machines know this one; by default localhost",
+    "HSMBRIDGE_HOST": "HOST or HOST:PORT at which others reach this server; by default localhost",
     "HSMBRIDGE_PASSPHRASE": "the passphrase of the HSM's master key, if it has one",
     "HSMBRIDGE_BACKUP_PASSPHRASE": "the passphrase of the backup",
     "HSMBRIDGE_CLUSTERS": "homes of further clusters: identifier=folder, several separated by colons",

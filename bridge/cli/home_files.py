@@ -11,10 +11,15 @@ from pathlib import Path
 
 import click
 
+from bridge.cli.files import read
 from bridge.engine import Role
 from bridge.quoting import for_shell, printable
 from bridge.store.files import replace_file, write_new
 from bridge.store.home import LOGIN
+from bridge.text import as_typed, decoded, path_setting, setting
+
+ADMIN_PASSWORD, USER, PASSWORD = OF_LOGIN = "HSMBRIDGE_ADMIN_PASSWORD", "HSM_USER", "HSM_PASSWORD"
+"""Variables that the file of a kept login sets."""
 
 _VALUE = r"""((?:'[^']*'|"[^"]*"|[^\s'"])*)$"""
 """What follows ``export NAME=``, as :func:`write_login` quotes it."""
@@ -41,6 +46,21 @@ def read_login(path: Path) -> dict[str, str]:
     return {name: "".join(shlex.split(value)) for name, value in found}
 
 
+def first_login(home: Path) -> dict[str, str]:
+    """Return the logins to the cluster that ``hsmbridge aws --ready`` makes: the environment's, then those it keeps."""
+    given = {name: value for name in OF_LOGIN if (value := _given(name))}
+    kept = read_login(home / LOGIN)
+    if USER in given and given[USER].lower() != kept.get(USER, given[USER]).lower():
+        kept.pop(PASSWORD, None)  # trying it would count against that user
+    return kept | given
+
+
+def _given(name: str) -> str:
+    """Return a variable, or what the file holds that ``NAME_FILE`` names, as containers get their secrets."""
+    file = path_setting(f"{name}_FILE")
+    return as_typed(decoded(read(file))) if file else setting(name) if name == USER else os.environ.get(name, "")
+
+
 def renew_login(home: Path | None, role: Role, name: str, password: bytes) -> None:
     """Put a user's new password into the file that keeps the login of a home, if it has that user's; and say so.
 
@@ -52,10 +72,10 @@ def renew_login(home: Path | None, role: Role, name: str, password: bytes) -> No
     """
     if home is None or not (file := home / LOGIN).is_file():
         return
-    variable = "HSMBRIDGE_ADMIN_PASSWORD" if role is Role.ADMIN else "HSM_PASSWORD"
+    variable = ADMIN_PASSWORD if role is Role.ADMIN else PASSWORD
     try:
         old = file.read_bytes().decode("utf-8", "surrogateescape")
-        user = "admin" if role is Role.ADMIN else read_login(file).get("HSM_USER", "")
+        user = "admin" if role is Role.ADMIN else read_login(file).get(USER, "")
         if user.lower() != name.lower():
             return
         line = f"export {variable}={shlex.quote(password.decode('utf-8', 'surrogateescape'))}"

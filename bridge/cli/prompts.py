@@ -12,14 +12,12 @@ from typing import Any
 import click
 
 from bridge.cli.connection import connection, home_of, hsm_home
+from bridge.cli.home_files import OF_LOGIN
 from bridge.engine import HsmError
 from bridge.engine.users import require_password
 from bridge.quoting import for_shell
 from bridge.store.home import LOGIN
 from bridge.text import as_typed, setting
-
-_OF_LOGIN = ("HSM_USER", "HSM_PASSWORD", "HSMBRIDGE_ADMIN_PASSWORD")
-"""Variables that the file of a kept login sets."""
 
 Check = Callable[[str], object]
 """Raises HsmError for a value that breaks a rule."""
@@ -60,7 +58,7 @@ def ask_secret(
 
 
 def _typed(variable: str, prompt: str, check: Check, **how: Any) -> str:
-    hint = _kept_login() if variable in _OF_LOGIN else ""
+    hint = _kept_login() if variable in OF_LOGIN else ""
     if not sys.stdin.isatty():
         raise click.UsageError(
             f"{variable} is not set, and standard input is no terminal to ask on.{hint and ' '}{hint}"

@@ -14,32 +14,35 @@ import click
 
 from bridge.cli.cluster_home import folder_of
 from bridge.cli.connection import HERE, Connection, connection, home_of
+from bridge.cli.home_files import ADMIN_PASSWORD, PASSWORD, USER, first_login
 from bridge.cli.prompts import ask, ask_passphrase, ask_secret, encoded, password_rule
 from bridge.cluster import Cluster
 from bridge.cluster.config_file import ConfigFile, chosen_path
 from bridge.cluster.login_checks import NotActivated
 from bridge.engine import HsmError, ReturnCode, Role, Session, SessionRules
+from bridge.store.home import CLUSTERS, default_home
 from bridge.text import setting
 
 _ROLE = "CLOUDHSM_ROLE"
 _PIN = "CLOUDHSM_PIN"
-_PASSWORDS = ("DESTINATION_CLOUDHSM_PIN", _PIN, "HSMBRIDGE_ADMIN_PASSWORD", "HSM_PASSWORD")
+_PASSWORDS = ("DESTINATION_CLOUDHSM_PIN", _PIN, ADMIN_PASSWORD, PASSWORD)
 
 
 @dataclass(frozen=True)
 class Credentials:
-    """The user who logs in, and the password."""
+    """The user who logs in, and the password; ``source`` is where that is kept, if not in a variable."""
 
     role: Role
     name: str
     password: bytes = field(repr=False)
+    source: str | None = None
 
     def log_in(self, session: Session, mfa_signature: bytes | None = None) -> None:
         """Log in to a session; a refusal says which variable a wrong password came from."""
         try:
             session.login(self.role, self.name, self.password, mfa_signature)
         except HsmError as error:
-            variable = _variable_of(self.password)
+            variable = _variable_of(self.password) or self.source
             if error.code is not ReturnCode.PIN_INCORRECT or isinstance(error, NotActivated) or variable is None:
                 raise
             raise HsmError(error.code, f"{error.message} The password came from {variable}.") from None
@@ -130,7 +133,7 @@ def logged_in(default: Role, *, only: bool = False) -> Iterator[Session]:
 def own_session(role: Role = Role.CRYPTO_USER, where: Connection | None = None) -> Iterator[tuple[Session, str]]:
     """Log in the user admin, or the crypto user of ``HSM_USER``, for the block; give the user's name too."""
     with opened(where or connection()) as session:
-        given = _own_credentials(role)
+        given = _own_credentials(role, where)
         given.log_in(session)
         yield session, given.name.lower()
 
@@ -154,14 +157,23 @@ def credentials(default: Role, prefix: str = "") -> Credentials:
     return Credentials(role, name, encoded(password))
 
 
-def _own_credentials(role: Role) -> Credentials:
+def _own_credentials(role: Role, where: Connection | None = None) -> Credentials:
     """Return the user admin, or the crypto user of ``HSM_USER``, with the password of the variable or the terminal."""
+    known = _first_login(where)
     if role is Role.ADMIN:
-        name, variable = "admin", "HSMBRIDGE_ADMIN_PASSWORD"
+        name, variable = "admin", ADMIN_PASSWORD
     else:
-        name, variable = ask("HSM_USER", "Crypto user"), "HSM_PASSWORD"
+        name, variable = known.get(USER) or ask(USER, "Crypto user"), PASSWORD
+    if variable in known:
+        return Credentials(role, name, encoded(known[variable]), f"the first start of this cluster; set {variable}")
     who = name if role is Role.ADMIN else f"crypto user {name}"
     return Credentials(role, name, encoded(ask_secret(variable, f"Password of {who}")))
+
+
+def _first_login(where: Connection | None = None) -> dict[str, str]:
+    """Return the logins if the HSM is the cluster of ``hsmbridge aws --ready``: nobody has typed its passwords."""
+    home = home_of(where) if where else home_here()
+    return first_login(home) if home and home.parent == default_home().resolve() / CLUSTERS else {}
 
 
 def new_password(name: str, option: str | None) -> bytes:
@@ -185,6 +197,7 @@ def _known_password(role: Role, name: str) -> str | None:
     user, _, password = os.environ.get(_PIN, "").partition(":")
     if user.lower() == name and (setting(_ROLE) or role.value).lower() == role.value:
         return password
+    known = {**os.environ, USER: setting(USER), **_first_login()}
     if role is Role.ADMIN:
-        return os.environ.get("HSMBRIDGE_ADMIN_PASSWORD") if name == "admin" else None
-    return os.environ.get("HSM_PASSWORD") if setting("HSM_USER").lower() == name else None
+        return known.get(ADMIN_PASSWORD) if name == "admin" else None
+    return known.get(PASSWORD) if known[USER].lower() == name else None

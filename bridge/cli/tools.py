@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import sys
 from functools import partial
+from pathlib import Path
 from textwrap import indent
 
 import click
 
 from bridge.cli.help import environment
+from bridge.cli.options import file_option
 from bridge.overriding import override
 
 
@@ -63,7 +65,7 @@ class Hosted(click.Command):
 FIRST_KEY = """\
 hsmbridge keytool -genkeypair -alias signer -keyalg RSA -keysize 2048 -dname CN=signer \\
     -keystore keys.p12 -storetype CloudHSM"""
-"""The command that makes the key of the README."""
+"""The command that makes the key of docs/getting-started.md."""
 
 keytool = Hosted(
     "keytool",
@@ -92,12 +94,22 @@ java = Hosted(
 
 
 @click.command(epilog="It reads no environment variable.")
-def jar() -> None:
+@file_option("--out", text="Copy the jar there instead; - is standard output.")
+def jar(out: Path | None) -> None:
     """Print the path of the provider's jar, to compile against.
 
     Example:
       javac -cp "$(hsmbridge jar)" Main.java
+      kubectl exec deploy/hsm -- hsmbridge jar --out - >hsmbridge.jar
     """
+    from bridge.cli.files import write
     from bridge.jvm import jar_path
 
-    click.echo(jar_path())
+    if out is None:
+        click.echo(jar_path())
+    elif out != Path("-"):
+        write(out / jar_path().name if out.is_dir() else out, jar_path().read_bytes())
+    elif sys.stdout.isatty():
+        raise click.UsageError("A terminal would damage the jar: write it to a file, without -t of `docker exec`.")
+    else:
+        click.echo(jar_path().read_bytes(), nl=False)

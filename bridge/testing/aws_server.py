@@ -17,10 +17,10 @@ from starlette.types import Receive, Scope, Send
 
 from bridge.aws.cloudhsm import CloudHsm
 from bridge.aws.cloudhsm.ready import Users, begin, finish
-from bridge.aws.folder import folder_of
+from bridge.aws.folder import endpoints, folder_of
 from bridge.aws.http_server import HttpServer
 from bridge.aws.identities import FIRST_REGION
-from bridge.aws.server import Interfaces, Options, endpoints
+from bridge.aws.server import Interfaces, Options
 from bridge.engine import HsmError, ReturnCode
 from bridge.privacy import forget_secrets
 from bridge.server.listeners import Address, tcp_listener
@@ -90,7 +90,7 @@ class _Server:
         try:
             if request == "url":
                 url = f"http://{self._address}"
-                return {"url": url, "variables": endpoints(self.current.services, url) | _LOGIN}
+                return {"url": url, "variables": endpoints(url) | _LOGIN}
             if request == "reset":
                 old, (self._home, self.current) = (self._home, self.current), self._next.result()
                 self._next = self._worker.submit(self._made)

@@ -25,5 +25,12 @@
       <artifactId>testcontainers</artifactId>
       <version>2.0.5</version>
     </dependency>
+    <!-- For @ServiceConnection; only Spring Boot loads the class that needs it. -->
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-testcontainers</artifactId>
+      <version>4.0.7</version>
+      <scope>provided</scope>
+    </dependency>
   </dependencies>
 </project>

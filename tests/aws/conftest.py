@@ -9,6 +9,7 @@ from typing import Any
 import pytest
 
 from aws.account import Account
+from aws.container import Container
 from aws.customer import Customer
 from aws.served import Served
 from aws.visitor import Visitor, logged_in
@@ -51,3 +52,11 @@ def region(tmp_path_factory: pytest.TempPathFactory) -> Customer:
 def kms(region: Customer) -> Any:
     """Its administrator's client."""
     return region.client("kms")
+
+
+@pytest.fixture(scope="module")
+def container(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Container]:
+    """A container's server after its first start."""
+    made = Container(tmp_path_factory.mktemp("first") / "home", "--test-credentials")
+    yield made
+    made.run("--stop")

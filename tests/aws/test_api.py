@@ -11,7 +11,8 @@ from botocore.exceptions import ClientError
 from aws.account import Account, Clock
 from aws.customer import Customer
 from bridge.aws.errors import AwsError
-from bridge.aws.models import SERVICES, pattern, service
+from bridge.aws.folder import SERVICES
+from bridge.aws.models import pattern, service
 from bridge.aws.protocols import Cbor, Json, Query
 from bridge.aws.request_signatures import Received
 from bridge.aws.state import Records

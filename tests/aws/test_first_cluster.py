@@ -4,16 +4,10 @@ from __future__ import annotations
 
 import json
 import os
-import random
-import re
 import shutil
 import signal
-import socket
 import stat
-import subprocess
-import sys
-from collections.abc import Iterator
-from contextlib import closing, suppress
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 from unittest.mock import patch
@@ -21,10 +15,10 @@ from urllib.request import urlopen
 
 import forking
 import pytest
-from cli.command import clean_environment, process, run
+from cli.command import clean_environment, run
 from server.daemon import until
 
-from aws.served import Served
+from aws.container import Container, free_ports
 from bridge.aws.api import Api
 from bridge.aws.calls import Call, Caller, Client
 from bridge.aws.cloudhsm import CloudHsm, Homes
@@ -44,57 +38,6 @@ hsmbridge key generate-asymmetric-pair ec --curve secp256r1 --public-label new -
     --private-attributes sign=true
 hsmbridge crypto sign ecdsa --key-filter attr.label=signer --hash-function sha256 --data aGVsbG8=
 """
-
-
-def free_ports() -> int:
-    """Return a port that is free, as is the next one, and that the system gives to no client."""
-    while True:
-        port = random.randrange(10_000, 32_000)
-        with suppress(OSError), socket.create_server(("", port)), socket.create_server(("", port + 1)):
-            return port
-
-
-class Container(Served):
-    """The server of a container, without one."""
-
-    def __init__(self, home: Path, *options: str, **variables: str) -> None:
-        self.home, self.port, self.environment_variables = home, free_ports(), variables
-        self.options = ("--ready", "--listen", "127.0.0.1:0", "--hsm-ports", str(self.port), *options)
-        self.begin()
-
-    def begin(self) -> None:
-        """Start it."""
-        ran = process(self.home, self.environment_variables, "aws", *self.options)
-        assert ran.returncode == 0, ran.stderr
-        self.variables = dict(line.split(" ", 1)[1].split("=", 1) for line in ran.stdout.splitlines() if "=" in line)
-        self.url = self.variables["AWS_ENDPOINT_URL_STS"]
-
-    def run_here(self, *arguments: str) -> str:
-        """Run a command in the container."""
-        ran = process(self.home, self.environment_variables, *arguments)
-        assert ran.returncode == 0, ran.stdout
-        return ran.stdout
-
-    def elsewhere(self, command: str) -> str:
-        """Type a command on another machine, which has what `hsmbridge aws login` prints, and no HSM."""
-        printed = self.run_here("aws", "login")
-        # Without them, AWS's client would ask AWS.
-        assert {"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL_CLOUDHSM_V2"} <= set(re.findall(r"export (\w+)=", printed))
-        environment = clean_environment(self.home.with_name("elsewhere"), {})
-        environment["PATH"] = f"{Path(sys.executable).parent}:{environment['PATH']}"
-        environment["TMPDIR"] = str(self.home.parent)
-        shell = ["sh", "-euc", f'eval "$1"\n{command}', "sh", printed]
-        ran = subprocess.run(shell, env=environment, capture_output=True, text=True, check=False)
-        assert ran.returncode == 0, ran.stderr + ran.stdout
-        return ran.stdout
-
-
-@pytest.fixture(scope="module")
-def container(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Container]:
-    """A container's server after its first start."""
-    made = Container(tmp_path_factory.mktemp("first") / "home", "--test-credentials")
-    yield made
-    made.run("--stop")
 
 
 def test_the_next_line_signs(container: Container) -> None:
@@ -149,8 +92,9 @@ def test_the_outside_address_is_that_of_the_request_or_of_a_variable(tmp_path: P
             return str(api.carry_out("cloudhsmv2", call)["Clusters"][0]["Hsms"][0]["EniIp"])
 
         assert [shown(host) for host in ("localhost", "10.0.0.7", "hsm")] == ["127.0.0.1", "10.0.0.7", "hsm"]
-        with patch.dict(os.environ, HSMBRIDGE_HOST="hsm.example"):
-            assert shown("localhost") == "hsm.example"
+        for named in ("hsm.example", "hsm.example:4567"):
+            with patch.dict(os.environ, HSMBRIDGE_HOST=named):
+                assert shown("localhost") == "hsm.example"
 
 
 def test_a_cluster_keeps_its_port_while_it_has_no_hsm(tmp_path: Path) -> None:
@@ -185,6 +129,7 @@ def test_passwords_come_from_variables_and_secret_files(tmp_path_factory: pytest
         assert server.elsewhere('echo "$HSM_USER $HSM_PASSWORD"') == "app from a file\n"
         assert '"signature"' in server.elsewhere(SIGN)
         assert list(server.home.rglob("env.sh")) == []
+        assert "signer" in server.run_here("key", "list")
         assert server.elsewhere('test "$AWS_ACCESS_KEY_ID" != test; aws sts get-caller-identity --query Arn').strip()
     finally:
         server.run("--stop")

@@ -35,7 +35,8 @@ def test_a_client_that_asks_too_often_is_told_so() -> None:
     async def ask(times: int) -> list[int]:
         answers.clear()
         for _ in range(times):
-            await guard({"type": "http", "headers": [(b"host", b"localhost")]}, None, send)  # type: ignore[arg-type]
+            scope = {"type": "http", "method": "POST", "query_string": b"", "headers": [(b"host", b"localhost")]}
+            await guard(scope, None, send)  # type: ignore[arg-type]
         return answers
 
     assert asyncio.run(ask(BURST + 2)) == [200] * BURST + [400] * 2

@@ -2,7 +2,7 @@
 
 from bridge.aws.cloudhsm.daemons import Daemons
 from bridge.aws.cloudhsm.homes import Homes
-from bridge.aws.cloudhsm.resources import AT_ONCE, HOST, REALISTIC, Delays
+from bridge.aws.cloudhsm.resources import AT_ONCE, REALISTIC, Delays
 from bridge.aws.cloudhsm.service import CloudHsm
 
-__all__ = ["AT_ONCE", "HOST", "REALISTIC", "CloudHsm", "Daemons", "Delays", "Homes"]
+__all__ = ["AT_ONCE", "REALISTIC", "CloudHsm", "Daemons", "Delays", "Homes"]

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
 import threading
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
@@ -17,6 +16,7 @@ from bridge.aws.calls import Call, Resource, asking
 from bridge.aws.cloudhsm.daemons import Daemons
 from bridge.aws.cloudhsm.homes import Homes
 from bridge.aws.errors import AwsError
+from bridge.aws.published import published
 from bridge.aws.state import Place, Record, Records
 from bridge.aws.subnets import Subnets
 from bridge.engine import HsmError
@@ -34,9 +34,6 @@ DAY = 24 * 60 * 60.0
 
 PORT = "_port"
 """The member of a cluster's record with the port at which other machines reach it."""
-
-HOST = "HSMBRIDGE_HOST"
-"""The variable with the name by which they know this one, if it is not that of their requests."""
 
 
 class Delays(NamedTuple):
@@ -223,7 +220,7 @@ class Resources:
         Some may have come, gone or failed without AWS's interfaces.
         """
         call, found = asking.get(), self._hsms(place, cluster)
-        host = os.environ.get(HOST) or (call.client.host if call else "")
+        host = published(call.client.host if call else "").host
         if self.outside is None or not host:
             return found
         shown = {"EniIp": "127.0.0.1" if host == "localhost" else host}

@@ -1,0 +1,148 @@
+"""The variables that lead programs to AWS's interfaces and the first cluster, as lines for shells and files."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from configparser import ConfigParser
+from pathlib import Path
+from typing import NamedTuple
+from urllib.parse import urlsplit
+
+from bridge.aws.folder import SERVICES, Facts, endpoints
+from bridge.aws.identities import FIRST_REGION
+from bridge.aws.published import published, published_url
+from bridge.aws.state import Place, Records
+from bridge.cli.cluster_home import customer_ca, records_here
+from bridge.cli.home_files import first_login
+from bridge.quoting import for_shell
+from bridge.server.hsm_listeners import PORT
+from bridge.server.listeners import Address
+from bridge.store.certificate_files import CUSTOMER_CA
+
+FIRST_CLUSTER = "first-cluster", Place("", ""), "first-cluster"
+"""The record of the cluster that ``--ready`` makes."""
+
+WEB_IDENTITY = "AWS_WEB_IDENTITY_TOKEN_FILE"
+
+_ACCESS_KEY = "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"
+_STRONGER = (
+    *("AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN", "AWS_DEFAULT_PROFILE", WEB_IDENTITY),
+    *("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "AWS_USE_FIPS_ENDPOINT", "AWS_USE_DUALSTACK_ENDPOINT"),
+)
+"""Variables that count more for AWS's clients than those that are printed, or that do not go with them."""
+
+
+def for_this_machine(known: Facts, services: Iterable[str], *, with_key: bool = False) -> Iterator[str]:
+    """Return the lines for the shell that runs this command.
+
+    Args:
+        known: what the server says of itself.
+        services: whose clients are to come here.
+        with_key: whether to set the access key itself too, and not only its file.
+    """
+    url, ours = known["url"], endpoints(known["url"])
+    wanted = {name: value for name, value in known["variables"].items() if name not in ours} | endpoints(url, services)
+    earlier = [name for name in ours if name not in wanted and os.environ.get(name) == url]
+    yield from (f"unset {name}" for name in (*_ACCESS_KEY, *_STRONGER, *earlier) if name in os.environ)
+    yield from _exports(wanted | _past_proxies(url) | (_access_key(known) if with_key else {}))
+
+
+def _past_proxies(url: str) -> dict[str, str]:
+    """Return the variables that keep clients from asking a proxy for this machine's own address."""
+    host, names = urlsplit(url).hostname or "", ("no_proxy", "NO_PROXY")
+    known = next((os.environ[name] for name in names if os.environ.get(name)), "")
+    if host in known.split(",") or not (os.environ.get("http_proxy") or os.environ.get("HTTP_PROXY")):
+        return {}
+    return dict.fromkeys(names, ",".join(filter(None, (known, host))))
+
+
+def _profile(known: Facts) -> Mapping[str, str]:
+    """Return the first user's profile; it is empty if somebody has removed that user's access key."""
+    file = ConfigParser(interpolation=None)
+    file.read(known["variables"]["AWS_SHARED_CREDENTIALS_FILE"])
+    return dict(file).get(known["variables"]["AWS_PROFILE"], {})
+
+
+def _access_key(known: Facts) -> dict[str, str]:
+    profile = _profile(known)
+    return {name: profile[name.lower()] for name in _ACCESS_KEY if profile}
+
+
+def _exports(variables: Mapping[str, str]) -> Iterator[str]:
+    return (f"export {name}={for_shell(value)}" for name, value in variables.items())
+
+
+class Login(NamedTuple):
+    """What programs on another machine need.
+
+    Attributes:
+        address: of the first cluster.
+        cluster: its identifier.
+        authority: the file of its CA; None if there is no such cluster.
+    """
+
+    variables: Mapping[str, str]
+    address: Address
+    cluster: str
+    authority: Path | None
+
+
+def login_to(known: Facts, records: Records, services: Iterable[str] = SERVICES, port: int | None = None) -> Login:
+    """Return the login to a server; ``port`` is where the first cluster is published, if not at its own."""
+    variables = endpoints(published_url(known["url"], "localhost"), services)
+    variables |= dict.fromkeys(_ACCESS_KEY, "test") if known.get("test_credentials") else _access_key(known)
+    variables |= dict.fromkeys(("AWS_REGION", "AWS_DEFAULT_REGION"), _profile(known).get("region", FIRST_REGION))
+    cluster = (records.get(*FIRST_CLUSTER) or {}).get("cluster", "")
+    port = port or records_here("cluster").get(cluster, {}).get("_port", PORT)
+    address, authority = Address(published("localhost").host, port), customer_ca(cluster) if cluster else None
+    if authority:
+        variables |= first_login(authority.parents[1]) | {"HSMBRIDGE_ENDPOINT": str(address)}
+    return Login(variables, address, cluster, authority)
+
+
+def _for_sh(login: Login) -> Iterator[str]:
+    """Return lines that write a configuration file too, which every version of the jar reads."""
+    yield f"unset AWS_PROFILE {' '.join(_STRONGER)}"
+    yield from _exports(login.variables)
+    direct = f'no_proxy={for_shell(login.address.host)},"${{no_proxy-${{NO_PROXY-}}}}"'
+    yield f'[ -z "${{http_proxy-}}${{HTTP_PROXY-}}" ] || {{ export {direct}; export NO_PROXY="$no_proxy"; }}'
+    if login.authority:
+        server = {"hostname": login.address.host, "port": login.address.port, "enable": True}
+        entry = {"cluster_id": login.cluster, "hsm_ca_file": CUSTOMER_CA, "servers": [server]}
+        yield "unset HSMBRIDGE_TLS_CA_DATA"
+        yield "HSMBRIDGE_CONFIG=$(mktemp -d)/cloudhsm-jce.cfg"
+        yield f"HSMBRIDGE_TLS_CA=${{HSMBRIDGE_CONFIG%/*}}/{CUSTOMER_CA}"
+        yield "export HSMBRIDGE_CONFIG HSMBRIDGE_TLS_CA"
+        yield f"cat >\"$HSMBRIDGE_TLS_CA\" <<'END'\n{login.authority.read_text().strip()}\nEND"
+        config = json.dumps({"clusters": [{"type": "hsm1", "cluster": entry}]}, indent=2)
+        yield f"cat >\"$HSMBRIDGE_CONFIG\" <<'END'\n{config}\nEND"
+
+
+def _for_powershell(login: Login) -> Iterator[str]:
+    """Return one statement in each line, since ``Invoke-Expression`` takes them one by one from a pipe."""
+    yield from (f"$env:{name} = $null" for name in ("AWS_PROFILE", *_STRONGER, "HSMBRIDGE_CONFIG", "HSMBRIDGE_TLS_CA"))
+    for name, value in _without_files(login).items():
+        # Typographic quotes end a string too (about_Quoting_Rules).
+        quoted = re.sub("['\u2018-\u201b]", r"\g<0>\g<0>", value)
+        yield f"$env:{name} = '{quoted}'"
+
+
+def _for_env_file(login: Login) -> Iterator[str]:
+    """Return lines without quotes, which Docker, kubectl and GitHub Actions would take for a part of the value."""
+    return (f"{name}={value}" for name, value in _without_files(login).items())
+
+
+def _without_files(login: Login) -> Mapping[str, str]:
+    if login.authority is None:
+        return login.variables
+    return {**login.variables, "HSMBRIDGE_TLS_CA_DATA": re.sub(r"-----.*?-----|\s", "", login.authority.read_text())}
+
+
+FORMATS: Mapping[str, Callable[[Login], Iterator[str]]] = {
+    "sh": _for_sh,
+    "powershell": _for_powershell,
+    "env": _for_env_file,
+}

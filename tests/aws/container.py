@@ -1,0 +1,58 @@
+"""The server of a container, and a terminal on another machine."""
+
+from __future__ import annotations
+
+import random
+import re
+import socket
+import subprocess
+import sys
+from contextlib import suppress
+from pathlib import Path
+
+from cli.command import clean_environment, process
+
+from aws.served import Served
+
+
+def free_ports() -> int:
+    """Return a port that is free, as is the next one, and that the system gives to no client."""
+    while True:
+        port = random.randrange(10_000, 32_000)
+        with suppress(OSError), socket.create_server(("", port)), socket.create_server(("", port + 1)):
+            return port
+
+
+class Container(Served):
+    """The server of a container, without one."""
+
+    def __init__(self, home: Path, *options: str, **variables: str) -> None:
+        self.home, self.port, self.environment_variables = home, free_ports(), variables
+        self.options = ("--ready", "--listen", "127.0.0.1:0", "--hsm-ports", str(self.port), *options)
+        self.begin()
+
+    def begin(self) -> None:
+        """Start it."""
+        ran = process(self.home, self.environment_variables, "aws", *self.options)
+        assert ran.returncode == 0, ran.stderr
+        self.variables = dict(line.split(" ", 1)[1].split("=", 1) for line in ran.stdout.splitlines() if "=" in line)
+        self.url = self.variables["AWS_ENDPOINT_URL_STS"]
+
+    def run_here(self, *arguments: str) -> str:
+        """Run a command in the container."""
+        ran = process(self.home, self.environment_variables, *arguments)
+        assert ran.returncode == 0, ran.stdout
+        return ran.stdout
+
+    def elsewhere(self, command: str) -> str:
+        """Type a command on another machine, which has what `hsmbridge aws login` prints, and no HSM."""
+        printed = self.run_here("aws", "login")
+        # Without them, AWS's client would ask AWS.
+        assert {"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL_CLOUDHSM_V2"} <= set(re.findall(r"export (\w+)=", printed))
+        environment = clean_environment(self.home.with_name("elsewhere"), {})
+        environment["PATH"] = f"{Path(sys.executable).parent}:{environment['PATH']}"
+        environment["TMPDIR"] = str(self.home.parent)
+        shell = ["sh", "-euc", f'eval "$1"\n{command}', "sh", printed]
+        ran = subprocess.run(shell, env=environment, capture_output=True, text=True, check=False)
+        assert ran.returncode == 0, ran.stderr + ran.stdout
+        return ran.stdout

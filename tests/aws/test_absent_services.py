@@ -1,0 +1,57 @@
+"""With one address for all of AWS, calls of other services come here too: their clients can read the refusal."""
+
+from __future__ import annotations
+
+from typing import Any
+from urllib.error import HTTPError
+from urllib.request import Request, urlopen
+
+import boto3
+import pytest
+from botocore import UNSIGNED
+from botocore.config import Config
+from botocore.exceptions import ClientError
+
+from aws.served import Served
+
+
+def client(served: Served, service: str, **config: Any) -> Any:
+    # The access key of a neighbour, which is unknown here.
+    login = {"aws_access_key_id": "other", "aws_secret_access_key": "other", "region_name": "us-east-1"}
+    return boto3.client(service, endpoint_url=served.url, config=Config(**config), **login)
+
+
+@pytest.mark.parametrize(
+    ("service", "operation", "given", "code"),
+    [
+        ("s3", "list_buckets", {}, "NotImplemented"),
+        ("s3", "get_object", {"Bucket": "console", "Key": "login"}, "NotImplemented"),
+        ("s3", "put_object", {"Bucket": "maven", "Key": "a", "Body": bytes(3 << 20)}, "NotImplemented"),
+        ("route53", "list_hosted_zones", {}, "InvalidAction"),
+        ("sns", "list_topics", {}, "InvalidAction"),
+        ("sqs", "list_queues", {}, "UnknownOperationException"),
+        ("secretsmanager", "list_secrets", {}, "UnknownOperationException"),
+        ("lambda", "list_functions", {}, "UnknownOperationException"),
+    ],
+    ids=lambda value: value if isinstance(value, str) else "",
+)
+def test_the_error_names_the_service(served: Served, service: str, operation: str, given: Any, code: str) -> None:
+    with pytest.raises(ClientError, match=f"does not have the service {service}: ") as refused:
+        getattr(client(served, service), operation)(**given)
+    answer = refused.value.response
+    assert (answer["Error"]["Code"], answer["ResponseMetadata"]["RetryAttempts"]) == (code, 0)
+
+
+def test_so_it_does_without_a_signature(served: Served) -> None:
+    with pytest.raises(ClientError, match="does not have the service AWSCognitoIdentityService"):
+        client(served, "cognito-identity").get_id(IdentityPoolId="us-east-1:0")
+    with pytest.raises(ClientError, match="does not have the service of this call"):
+        client(served, "s3", signature_version=UNSIGNED).get_object(Bucket="a-bucket", Key="a")
+
+
+def test_so_it_does_for_a_presigned_url_with_the_bucket_in_the_host(served: Served) -> None:
+    url = client(served, "s3", signature_version="s3v4").generate_presigned_url("list_buckets")
+    with pytest.raises(HTTPError) as refused:
+        urlopen(Request(url, headers={"Host": "a-bucket.localhost"}))  # noqa: S310
+    with refused.value as answer:
+        assert b"<Error><Code>NotImplemented</Code><Message>hsmbridge does not have the service s3" in answer.read()

@@ -1,0 +1,175 @@
+"""What comes out of a container: the login in its forms, the jars, and commands without another login."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+from urllib.error import HTTPError
+from urllib.request import urlopen
+
+import forking
+import pytest
+from cli.command import answer, clean_environment, refusal, run
+from server.daemon import until
+from starlette.applications import Starlette
+from starlette.testclient import TestClient
+
+from aws.container import Container, free_ports
+from bridge.aws import downloads
+from bridge.aws.folder import SERVICES
+from bridge.aws.models import service
+from bridge.cli.aws_variables import FORMATS, Login
+from bridge.jvm import jar_path
+from bridge.server.listeners import Address
+
+ROOT = Path(__file__).parents[2]
+
+
+def variables(container: Container, *options: str, **environment: str) -> dict[str, str]:
+    result = run(container.home, environment, "aws", "login", "--format", "env", *options)
+    assert result.exit_code == 0, result.output
+    return dict(line.split("=", 1) for line in result.stdout.splitlines())
+
+
+@pytest.mark.parametrize(
+    ("named", "url", "host"),
+    [
+        ("localhost:4567", "http://localhost:4567", "localhost"),
+        (" http://hsm.test:81/\r\n", "http://hsm.test:81", "hsm.test"),
+        ("[::1]:4567", "http://[::1]:4567", "[::1]"),
+        ("fd00::7", "http://[fd00::7]:{port}", "[fd00::7]"),
+        ("my_hsm", "http://my_hsm:{port}", "my_hsm"),
+    ],
+)
+def test_the_addresses_are_those_at_which_it_is_published(
+    container: Container, named: str, url: str, host: str
+) -> None:
+    url = url.format(port=container.url.rpartition(":")[2])
+    found = variables(container, "--hsm-port", "3223", HSMBRIDGE_HOST=named)
+    assert (found["AWS_ENDPOINT_URL_KMS"], found["HSMBRIDGE_ENDPOINT"]) == (url, f"{host}:3223")
+    assert run(container.home, {"HSMBRIDGE_HOST": named}, "aws", "console").stdout.startswith(f"{url}/console/login?")
+
+
+@pytest.mark.parametrize("named", ["localhost:0", "localhost:65536", "https://hsm", "hsm/path", "a b", "$(id)", ":80"])
+def test_what_is_no_address_is_refused(container: Container, tmp_path: Path, named: str) -> None:
+    for home, arguments in ((container.home, ["login"]), (tmp_path, ["--foreground"])):
+        result = run(home, {"HSMBRIDGE_HOST": named}, "aws", *arguments)
+        assert (result.exit_code, result.stdout, "HSMBRIDGE_HOST is no address" in result.stderr) == (1, "", True)
+
+
+def test_the_variables_have_the_names_of_aws_models() -> None:
+    assert {name: service(name).metadata["serviceId"].upper().replace(" ", "_") for name in SERVICES} == SERVICES
+
+
+def test_other_services_stay_where_they_are(container: Container) -> None:
+    found = variables(container, "--services", "KMS, cloudhsmv2")
+    assert [name for name in found if "URL" in name] == ["AWS_ENDPOINT_URL_CLOUDHSM_V2", "AWS_ENDPOINT_URL_KMS"]
+    earlier = {"AWS_ENDPOINT_URL_IAM": container.url, "AWS_ENDPOINT_URL_EC2": "http://127.0.0.1:9"}
+    printed = run(container.home, earlier, "aws", "--services", "kms").stdout
+    assert re.findall(r"(\w+) AWS_ENDPOINT_URL_(\w+)", printed) == [("unset", "IAM"), ("export", "KMS")]
+    result = run(container.home, {}, "aws", "--services", "kms,s3")
+    assert (result.exit_code, result.stdout, "name some of cloudhsmv2,kms," in result.stderr) == (2, "", True)
+
+
+def test_clients_go_past_a_proxy_and_variables_that_lead_to_aws(container: Container) -> None:
+    before = "export http_proxy=http://127.0.0.1:9 NO_PROXY=other AWS_USE_FIPS_ENDPOINT=true; unset no_proxy"
+    asked = "aws sts get-caller-identity --query Account --output text"
+    printed = container.elsewhere(f'{before}; eval "$1"; echo "$NO_PROXY ${{AWS_USE_FIPS_ENDPOINT-unset}}"; {asked}')
+    assert printed.split() == ["localhost,other", "unset", "111122223333"]
+
+
+def test_the_file_of_variables_is_all_that_programs_need(container: Container, tmp_path: Path) -> None:
+    found = variables(container)
+    assert answer(run(tmp_path, found, "key", "list"))["total_key_count"] == 0
+    keytool = ["keytool", "-J-cp", f"-J{jar_path()}", "-addprovider", "CloudHSM", "-storetype", "CloudHSM"]
+    listed = subprocess.run(
+        [*keytool, "-list", "-keystore", "NONE", "-storepass", "unused"],
+        env=clean_environment(tmp_path, found),
+        capture_output=True,
+        text=True,
+        check=False,
+    )
+    assert "0 entries" in listed.stdout, listed.stdout + listed.stderr
+
+
+def test_powershell_takes_each_line_alone_and_no_value_for_code(container: Container) -> None:
+    printed = run(container.home, {}, "aws", "login", "--format", "PowerShell").stdout.splitlines()
+    assert all(re.fullmatch(r"\$env:\w+ = (\$null|'[^']*')", line) for line in printed)
+    assert {f"$env:{name} = '{value}'" for name, value in variables(container).items()} < set(printed)
+    login = Login({"HSM_PASSWORD": "it's \u2019 $(exit)"}, Address("localhost", 1), "", None)
+    assert list(FORMATS["powershell"](login))[-1] == "$env:HSM_PASSWORD = 'it''s \u2019\u2019 $(exit)'"
+
+
+def test_login_gives_up_without_a_server(tmp_path: Path) -> None:
+    result = run(tmp_path, {}, "aws", "login", "--timeout", "0.1")
+    assert (result.exit_code, result.stdout, "No server runs" in result.stderr) == (1, "", True)
+
+
+def test_commands_wait_for_the_first_cluster(tmp_path_factory: pytest.TempPathFactory) -> None:
+    home = tmp_path_factory.mktemp("early") / "home"
+    options = ("--foreground", "--ready", "--listen", "127.0.0.1:0", "--hsm-ports", str(free_ports()))
+    server = forking.start(["-m", "bridge.cli", "aws", *options], clean_environment(home, {}))
+    try:
+        until((home / "aws/state.db").exists, "it has begun")
+        assert answer(run(home, {}, "key", "list"))["total_key_count"] == 0
+        with urlopen(run(home, {}, "aws", "console").stdout.partition("?")[0]) as page:  # noqa: S310
+            assert page.status == 200
+    finally:
+        run(home, {}, "aws", "--stop")
+        server.wait(20)
+
+
+def test_the_owner_of_the_volume_needs_no_login(container: Container) -> None:
+    home = container.home
+    answer(run(home, {}, "user", "create", "--username", "bob", "--role", "crypto-user", "--password", "bobs-secret"))
+    answer(run(home, {}, "key", "list"))
+    answer(run(home, {"HSM_USER": "bob", "HSM_PASSWORD": "bobs-secret"}, "key", "list"))
+    other = run(home, {"HSM_USER": "bob"}, "key", "list")
+    assert (other.exit_code, "HSM_PASSWORD is not set" in other.stderr) == (2, True), "its password is not bob's"
+    assert "came from HSM_PASSWORD" in refusal(run(home, {"HSM_PASSWORD": "not the one"}, "key", "list"))
+
+
+def test_the_jar_comes_from_the_server_and_from_a_command(container: Container, tmp_path: Path) -> None:
+    jar = jar_path().read_bytes()
+    with urlopen(f"{container.url}/hsmbridge.jar") as served:  # noqa: S310
+        assert served.read() == jar
+    assert run(tmp_path, {}, "jar", "--out", "-").stdout_bytes == jar
+    assert run(tmp_path, {}, "jar", "--out", tmp_path).exit_code == 0
+    assert (tmp_path / "hsmbridge.jar").read_bytes() == jar
+    with pytest.raises(HTTPError) as missing:
+        urlopen(f"{container.url}/maven/io/hsmbridge/hsmbridge/maven-metadata.xml")  # noqa: S310
+    with missing.value as page:
+        assert (page.status, b"Only the container" in page.read()) == (404, True)
+
+
+def test_the_maven_repository_shows_nothing_beside_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    assert f"file:///opt/hsmbridge/{downloads.MAVEN.relative_to(sys.prefix)}" in (ROOT / "Containerfile").read_text()
+    monkeypatch.setattr(downloads, "MAVEN", tmp_path / "maven")
+    (tmp_path / "maven").mkdir()
+    for file in ("maven/a.pom.sha1", "beside"):
+        (tmp_path / file).write_text(file)
+    with TestClient(Starlette(routes=downloads.routes())) as client:
+        assert client.get("/maven/a.pom.sha1").text == "maven/a.pom.sha1"
+        assert client.get("/maven/%2e%2e/beside").status_code == 404
+        assert client.put("/maven/a.pom.sha1", content=b"other").status_code == 405
+
+
+def test_the_health_check_follows_the_server_and_no_proxy(container: Container, tmp_path: Path) -> None:
+    (command,) = re.findall(r"^    CMD (.*)", (ROOT / "Containerfile").read_text(), re.MULTILINE)
+
+    def healthy(home: Path) -> bool:
+        environment = {"PATH": os.environ["PATH"], "HSMBRIDGE_HOME": str(home), "http_proxy": "http://127.0.0.1:9"}
+        check = [sys.executable, *json.loads(command)[1:]]
+        return subprocess.run(check, env=environment, capture_output=True, check=False).returncode == 0
+
+    assert healthy(container.home)
+    assert not healthy(tmp_path)
+    (tmp_path / "aws").mkdir()
+    shutil.copy(container.home / "aws/serve.json", record := tmp_path / "aws/serve.json")
+    record.write_text(record.read_text().replace(container.url, "http://127.0.0.1:9"))
+    assert not healthy(tmp_path)
