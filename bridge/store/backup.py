@@ -88,14 +88,14 @@ def counted(records: Sequence[Encoded], what: str, progress: Progress) -> Iterat
         yield record
 
 
-def seal(backup: Backup, passphrase: str, progress: Progress) -> bytes:
-    """Return the file of a backup.
+def seal(backup: Backup, passphrase: str, progress: Progress, *, random: bool = False) -> bytes:
+    """Return the file of a backup; ``random`` is as for :func:`seal_key`.
 
     Raises:
         HsmError: ``PIN_INVALID`` if the passphrase is empty or no text.
     """
     key, nonce = secrets.token_bytes(KEY_BYTES), secrets.token_bytes(_NONCE)
-    about = {"created": backup.created, **seal_key(key, passphrase, _FORMAT.decode())}
+    about = {"created": backup.created, **seal_key(key, passphrase, _FORMAT.decode(), random=random)}
     header = b"%s\n%s\n" % (_FORMAT, json.dumps(about).encode())
     content = b"".join(_LENGTHS.pack(*map(len, part)) + b"".join(part) for part in _parts(backup, progress))
     sealed = header + nonce + AESGCM(key).encrypt(nonce, content, header)

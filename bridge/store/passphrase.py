@@ -21,13 +21,14 @@ _SCRYPT = {"n": 2**17, "r": 8, "p": 1}
 _SCRYPT_LIMITS = {"n": [2**power for power in range(1, 21)], "r": range(1, 9), "p": range(1, 9)}
 
 
-def seal_key(key: bytes, passphrase: str, purpose: str) -> dict[str, object]:
+def seal_key(key: bytes, passphrase: str, purpose: str, *, random: bool = False) -> dict[str, object]:
     """Return a key sealed under a passphrase, as a part of a file's JSON.
 
     Args:
         key: 32 bytes.
         passphrase: text in UTF-8 and not empty.
         purpose: what the file is; :func:`unseal_key` needs the same.
+        random: whether the passphrase is a random key itself, which stretching makes no harder to guess.
 
     Raises:
         HsmError: ``PIN_INVALID`` if the passphrase is empty or no text.
@@ -35,9 +36,10 @@ def seal_key(key: bytes, passphrase: str, purpose: str) -> dict[str, object]:
     if not passphrase or any("\ud800" <= character <= "\udfff" for character in passphrase):
         raise HsmError(ReturnCode.PIN_INVALID, "A passphrase is text in UTF-8 and not empty.")
     salt, nonce = secrets.token_bytes(16), secrets.token_bytes(12)
-    kek = _stretch(passphrase, salt, **_SCRYPT)
+    cost = _SCRYPT | {"n": 2} if random else _SCRYPT
+    kek = _stretch(passphrase, salt, **cost)
     sealed = nonce + AESGCM(kek).encrypt(nonce, key, purpose.encode())
-    return {"scrypt": {**_SCRYPT, "salt": as_text(salt)}, "sealed": as_text(sealed)}
+    return {"scrypt": {**cost, "salt": as_text(salt)}, "sealed": as_text(sealed)}
 
 
 def unseal_key(content: Mapping[str, object], passphrase: str, purpose: str) -> bytes | None:

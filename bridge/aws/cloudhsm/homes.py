@@ -149,7 +149,7 @@ class Homes:
             taken = backup.take(opened)
         with translating(self._backups):
             secret = self.secret(self._backups).hex()
-            replace_file(self._backups / name, seal(taken, secret, _quiet))
+            replace_file(self._backups / name, seal(taken, secret, _quiet, random=True))
 
     def restore(self, cluster: str, name: str, hsm_type: HsmType, hsm: Membership) -> None:
         """Make the home of a cluster with an HSM from a backup."""
