@@ -13,12 +13,11 @@ from bridge.cli.cluster_home import addresses_here, customer_ca, described, has_
 from bridge.cli.files import read
 from bridge.cli.options import Decorator, VariadicOption, options
 from bridge.cluster.config_file import ConfigFile, Entry
+from bridge.cluster.config_rules import CHOICES, HOST, PAIRS
 from bridge.engine import HsmError, ReturnCode
 from bridge.pem import blocks
 from bridge.quoting import for_shell, printable
 from bridge.server.hsm_listeners import PORT
-
-_HOST = re.compile(r"[A-Za-z0-9_.:%-]{1,255}")
 
 _FILES = {
     "hsm_ca_file": (
@@ -30,7 +29,6 @@ _FILES = {
     "client_cert_hsm_tls_path": ("--client-cert-hsm-tls-file", "The client's certificate too; counts more."),
     "client_key_hsm_tls_path": ("--client-key-hsm-tls-file", "The private key of that certificate."),
 }
-_PAIRS = (("client_cert_path", "client_key_path"), ("client_cert_hsm_tls_path", "client_key_hsm_tls_path"))
 _DER = b"\x30"
 _LOGGING = ("log_type", "log_file", "log_level", "log_interval")
 
@@ -69,14 +67,14 @@ cluster_options = options(
     ),
     click.option(
         "--default-retry-mode",
-        type=click.Choice(["off", "standard"]),
+        type=click.Choice(CHOICES["default_retry_mode"]),
         help="Whether the provider repeats requests that were throttled or lost their connection; standard at first.",
     ),
 )
 """Those that describe one cluster; their values come under the keys of the file."""
 
 logging_options = options(
-    click.option("--log-type", type=click.Choice(["file", "term"]), help="Log to a file, or to standard error."),
+    click.option("--log-type", type=click.Choice(CHOICES["log_type"]), help="Log to a file, or to standard error."),
     click.option(
         "--log-file",
         type=click.Path(dir_okay=False, path_type=Path),
@@ -84,13 +82,13 @@ logging_options = options(
     ),
     click.option(
         "--log-level",
-        type=click.Choice(["error", "warn", "info", "debug", "trace"]),
+        type=click.Choice(CHOICES["log_level"]),
         help="Log messages of this level and of the more serious ones.",
     ),
     click.option(
         "--log-rotation",
         "log_interval",
-        type=click.Choice(["never", "hourly", "daily", "weekly"]),
+        type=click.Choice(CHOICES["log_interval"]),
         help="How often to begin a new log file.",
     ),
 )
@@ -100,7 +98,7 @@ logging_options = options(
 def cluster_changes(given: Mapping[str, Any]) -> Entry:
     """Return what the options of :data:`cluster_options` change in the entry of a cluster."""
     changes: Entry = {key: str(given[key].absolute()) for key in _FILES if given[key] is not None}
-    for certificate, key in _PAIRS:
+    for certificate, key in PAIRS:
         if (certificate in changes) != (key in changes):
             raise click.UsageError(f"{_FILES[certificate][0]} and {_FILES[key][0]} go together.")
     for name in changes:
@@ -193,6 +191,6 @@ def _server(address: str, port: int) -> Entry:
             raise click.UsageError(f"{address}: a port is a number from 1 to 65535.")
         address, port = host, int(number)
     address = address.removeprefix("[").removesuffix("]")
-    if not _HOST.fullmatch(address):
+    if not HOST.fullmatch(address):
         raise click.UsageError(f"{address!r} is no address; give names or IP addresses, such as 127.0.0.1:2223.")
     return {"hostname": on_this_machine(address), "port": port, "enable": True}

@@ -11,8 +11,8 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
+from bridge.cluster.config_rules import CHOICES, PAIRS, clusters_of, require_usable
 from bridge.cluster.config_rules import Entry as Entry
-from bridge.cluster.config_rules import clusters_of, require_usable
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.membership import CHECKED
 from bridge.quoting import for_shell
@@ -28,17 +28,10 @@ _LARGEST = 1024 * 1024
 
 _KEYS = {
     *("clusters", "type", "cluster", "cluster_id", "servers", "hostname", "port", "enable", "hsm_ca_file"),
-    *("client_cert_path", "client_key_path", "client_cert_hsm_tls_path", "client_key_hsm_tls_path"),
-    *("options", "disable_key_availability_check", "disable_validate_key_at_init", "default_retry_mode"),
-    *(
-        "enable_clear_key_extraction_in_software",
-        "enable_certificate_storage",
-        "logging",
-        "log_type",
-        "log_file",
-        "log_level",
-        "log_interval",
-    ),
+    *("options", "disable_key_availability_check", "disable_validate_key_at_init", "logging", "log_file"),
+    *("enable_clear_key_extraction_in_software", "enable_certificate_storage"),
+    *(name for pair in PAIRS for name in pair),
+    *CHOICES,
 }
 
 

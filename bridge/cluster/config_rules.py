@@ -8,11 +8,11 @@ from typing import Any
 
 Entry = dict[str, Any]
 
-_PAIRS = (
+PAIRS = (
     ("client_cert_path", "client_key_path"),
     ("client_cert_hsm_tls_path", "client_key_hsm_tls_path"),
 )
-_HOST = re.compile(r"[A-Za-z0-9_.:%-]{1,255}")
+HOST = re.compile(r"[A-Za-z0-9_.:%-]{1,255}")
 _PORTS = range(1, 65536)
 _TYPES: Mapping[type, str] = {
     bool: "true or false",
@@ -21,7 +21,7 @@ _TYPES: Mapping[type, str] = {
     list: "a list, [ … ]",
     dict: "an object, { … }",
 }
-_CHOICES: Mapping[str, Sequence[str]] = {
+CHOICES: Mapping[str, Sequence[str]] = {
     "default_retry_mode": ("off", "standard"),
     "log_type": ("file", "term"),
     "log_level": ("error", "warn", "info", "debug", "trace"),
@@ -51,8 +51,8 @@ def require_usable(content: Entry) -> None:
     known = set()
     for cluster in clusters_of(content):
         _require(cluster, str, "cluster_id")
-        _require_paths(cluster, "hsm_ca_file", *(name for pair in _PAIRS for name in pair))
-        for one, other in _PAIRS:
+        _require_paths(cluster, "hsm_ca_file", *(name for pair in PAIRS for name in pair))
+        for one, other in PAIRS:
             if (one in cluster) is not (other in cluster):
                 raise ValueError(f'"{one}" and "{other}" go together; one of them is missing')
         for server in _of_type(list, cluster.get("servers", []), '"servers"'):
@@ -73,7 +73,7 @@ def require_usable(content: Entry) -> None:
 def _require_server(server: Entry) -> None:
     _require(server, str, "hostname")
     host = server.get("hostname")
-    if host is None or not _HOST.fullmatch(host):
+    if host is None or not HOST.fullmatch(host):
         given = "" if host is None else f': "{host}"'
         raise ValueError(
             f"hostname has an invalid value{given}. Write the address of the HSM with `hsmbridge configure -a ADDRESS`"
@@ -108,5 +108,5 @@ def _require_paths(members: Entry, *names: str) -> None:
 def _require_choices(members: Entry, *names: str) -> None:
     _require(members, str, *names)
     for name in members.keys() & set(names):
-        if members[name] not in _CHOICES[name]:
-            raise ValueError(f'"{name}" must be one of {", ".join(_CHOICES[name])}, not "{members[name]}"')
+        if members[name] not in CHOICES[name]:
+            raise ValueError(f'"{name}" must be one of {", ".join(CHOICES[name])}, not "{members[name]}"')
