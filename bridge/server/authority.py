@@ -23,18 +23,13 @@ from typing import TypeVar
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.hashes import SHA256
-from cryptography.hazmat.primitives.serialization import (
-    Encoding,
-    NoEncryption,
-    PrivateFormat,
-    load_pem_private_key,
-)
+from cryptography.hazmat.primitives.serialization import Encoding, load_pem_private_key
 from cryptography.x509.oid import NameOID
 
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.pem import blocks, certificates
-from bridge.server.certificates import Issuer, new_key, subject_names
+from bridge.server.certificates import Issuer, new_key, private_pem, subject_names
 from bridge.server.tls import CA, REVOKED, SERVER, SERVER_KEY
 from bridge.store.files import draft_folder, replace_file, require_private, sync, write_new
 from bridge.store.home import CERTIFICATES
@@ -95,9 +90,9 @@ class Authority:
         issuer, key = Issuer.new(now), new_key()
         certificate = issuer.issue(_SERVER_NAME, key.public_key(), now, names)
         with draft_folder(self.folder) as draft:
-            write_new(draft / _CA_KEY, _private_pem(issuer.key))
+            write_new(draft / _CA_KEY, private_pem(issuer.key))
             write_new(draft / CA, issuer.certificate.public_bytes(Encoding.PEM))
-            write_new(draft / SERVER_KEY, _private_pem(key))
+            write_new(draft / SERVER_KEY, private_pem(key))
             write_new(draft / SERVER, certificate.public_bytes(Encoding.PEM))
             write_new(draft / REVOKED, issuer.revocations(None, (), now).public_bytes(Encoding.PEM))
             for name in (_ISSUED, _CLIENTS):
@@ -169,7 +164,7 @@ class Authority:
             ca = certificates((self.folder / CA).read_bytes()).encode()
             try:
                 _write_all(
-                    folder, {CLIENT_KEY: _private_pem(key), CLIENT: certificate.public_bytes(Encoding.PEM), CA: ca}
+                    folder, {CLIENT_KEY: private_pem(key), CLIENT: certificate.public_bytes(Encoding.PEM), CA: ca}
                 )
             except HsmError:
                 record.unlink()
@@ -288,11 +283,6 @@ def _load(path: Path, load: Callable[[bytes], _T]) -> _T:
             f"{path} does not hold what was made there: bring it back from a copy of the home, or move the CA's folder "
             "away and make a new CA with `hsmbridge certs create`.",
         ) from None
-
-
-def _private_pem(key: ec.EllipticCurvePrivateKey) -> bytes:
-    """Return a private key in PKCS#8, PEM."""
-    return key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
 
 
 def _write_all(folder: Path, files: Mapping[str, bytes]) -> None:

@@ -14,7 +14,9 @@ from ipaddress import ip_address
 
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.asymmetric.types import PrivateKeyTypes
 from cryptography.hazmat.primitives.hashes import SHA256
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 from bridge.engine.errors import HsmError, ReturnCode
@@ -89,6 +91,11 @@ class Issuer:
 def new_key() -> ec.EllipticCurvePrivateKey:
     """Make an EC P-256 key."""
     return ec.generate_private_key(ec.SECP256R1())
+
+
+def private_pem(key: PrivateKeyTypes) -> bytes:
+    """Return a private key in PKCS#8, PEM."""
+    return key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
 
 
 def subject_names(hosts: Sequence[str]) -> x509.SubjectAlternativeName:

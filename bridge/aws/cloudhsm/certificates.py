@@ -16,15 +16,11 @@ from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.hazmat.primitives.asymmetric.types import CertificateIssuerPrivateKeyTypes, CertificatePublicKeyTypes
 from cryptography.hazmat.primitives.hashes import SHA256
-from cryptography.hazmat.primitives.serialization import (
-    Encoding,
-    NoEncryption,
-    PrivateFormat,
-    load_pem_private_key,
-)
+from cryptography.hazmat.primitives.serialization import Encoding, load_pem_private_key
 
 from bridge.aws.cloudhsm.resources import invalid
 from bridge.engine.settings import Mode
+from bridge.server.certificates import private_pem
 from bridge.store.certificate_files import HARDWARE, HSM, MAKER
 from bridge.store.errors import translating
 from bridge.store.files import make_folder, replace_file
@@ -107,7 +103,7 @@ def _root(path: Path) -> _Authority:
         with translating(path.parent):
             make_folder(path.parent)
             # The certificate comes last: without it the key counts for nothing.
-            replace_file(path.with_suffix(".key"), _private(root.key))
+            replace_file(path.with_suffix(".key"), private_pem(root.key))
             replace_file(path, root.issue(root.name, root.key.public_key(), ca=True).encode(), private=False)
     with translating(path.parent):
         name = x509.load_pem_x509_certificate(path.read_bytes()).subject
@@ -116,15 +112,11 @@ def _root(path: Path) -> _Authority:
 
 def new_key() -> bytes:
     """Return a new private key of a cluster, in PEM."""
-    return _private(rsa.generate_private_key(65537, 2048))
+    return private_pem(rsa.generate_private_key(65537, 2048))
 
 
 def _loaded(key: bytes) -> CertificateIssuerPrivateKeyTypes:
     return cast(CertificateIssuerPrivateKeyTypes, load_pem_private_key(key, None))
-
-
-def _private(key: CertificateIssuerPrivateKeyTypes) -> bytes:
-    return key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
 
 
 def require_signed(request: str, signed: str, anchor: str, now: datetime) -> None:
