@@ -233,21 +233,20 @@ class Authority:
         return key
 
     def _revoked(self) -> x509.CertificateRevocationList:
-        if not self.folder.is_dir():
-            raise self._absent()
+        self._require_there()
         return _load(self.folder / REVOKED, x509.load_pem_x509_crl)
 
     def _locked(self) -> InterProcessLock:
         """Keep other processes from changing the certificates meanwhile."""
-        if not self.folder.is_dir():
-            raise self._absent()
+        self._require_there()
         return InterProcessLock(self.folder)
 
-    def _absent(self) -> HsmError:
-        return HsmError(
-            ReturnCode.TOKEN_NOT_PRESENT,
-            f"There are no certificates in {self.folder}: make them with `hsmbridge certs create`.",
-        )
+    def _require_there(self) -> None:
+        if not self.folder.is_dir():
+            raise HsmError(
+                ReturnCode.TOKEN_NOT_PRESENT,
+                f"There are no certificates in {self.folder}: make them with `hsmbridge certs create`.",
+            )
 
     def _exists(self) -> HsmError:
         return HsmError(
