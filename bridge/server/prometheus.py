@@ -6,7 +6,7 @@ import re
 from collections.abc import Iterable, Iterator
 from itertools import accumulate
 
-from prometheus_client import CollectorRegistry, generate_latest
+from prometheus_client import generate_latest
 from prometheus_client.core import (
     CounterMetricFamily,
     GaugeMetricFamily,
@@ -46,9 +46,7 @@ _HSM = {
 
 def exposition(status: Status) -> bytes:
     """Return all metrics of a daemon; of one that is stopped, that it is."""
-    registry = CollectorRegistry()
-    registry.register(_Daemon(status))
-    return generate_latest(registry)
+    return generate_latest(_Daemon(status))
 
 
 class _Daemon(Collector):
