@@ -143,7 +143,15 @@ class Clusters:
         Raises:
             HsmError: ``TOKEN_NOT_PRESENT`` if no home belongs to the identifier; as :func:`bridge.store.open_home`.
         """
-        return self._find(self._default if identifier is None else _named(identifier, self._homes, self._beside))
+        home = self._default if identifier is None else _named(identifier, self._homes, self._beside)
+        self.close_removed()
+        folder = home.resolve()
+        # One that takes long to open keeps nobody from the others.
+        with self._locks.setdefault(folder, threading.Lock()):
+            known = self._open.get(folder)
+            if known is None:
+                known = self._open[folder] = _opened(Cluster(home, self._passphrase))
+            return known.cluster
 
     def require_there(self, cluster: Cluster) -> None:
         """Refuse a cluster whose home was removed since, even if another is there now: ``SESSION_HANDLE_INVALID``."""
@@ -153,16 +161,6 @@ class Clusters:
                 ReturnCode.SESSION_HANDLE_INVALID,
                 f"The HSM of this session was removed from {cluster.home}; open a new session.",
             )
-
-    def _find(self, home: Path) -> Cluster:
-        self.close_removed()
-        folder = home.resolve()
-        # One that takes long to open keeps nobody from the others.
-        with self._locks.setdefault(folder, threading.Lock()):
-            known = self._open.get(folder)
-            if known is None:
-                known = self._open[folder] = _opened(Cluster(home, self._passphrase))
-            return known.cluster
 
     def close_removed(self) -> None:
         """Close the HSMs whose homes were removed, but for the default one, with which the process ends."""

@@ -17,7 +17,6 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.operation_marks import operation
 from bridge.engine.quorum import Approval, Service
 from bridge.engine.settings import Mode, MtlsEnforcement, Settings, TrustAnchor
-from bridge.engine.state import State
 from bridge.engine.storage import Transaction
 from bridge.engine.users import FIRST_ADMIN
 from bridge.pem import certificates
@@ -40,7 +39,20 @@ class Configuration(Part):
 
     def hsm_info(self) -> dict[str, object]:
         """Describe the HSM with the fields of ``cluster hsm-info``."""
-        return describe(self._hsm)
+        fips = self.settings.mode is Mode.FIPS
+        major, minor, build = __version__.split(".")
+        return {
+            "vendor": "hsmbridge, emulated in software",
+            "model": "emulated, not validated",
+            "serial-number": self._hsm.identity.hex().upper(),
+            "hardware-version-major": "0",
+            "hardware-version-minor": "0",
+            "firmware-version-major": major,
+            "firmware-version-minor": minor,
+            "firmware-build-number": build,
+            "firmware-id": f"hsmbridge-{__version__}",
+            "fips-state": f"{'2 [FIPS' if fips else '0 [non-FIPS'} mode with single factor authentication]",
+        }
 
     def hsms(self) -> list[dict[str, object]]:
         """Describe each HSM of the cluster likewise; one HSM alone is a cluster too."""
@@ -165,24 +177,6 @@ class Configuration(Part):
                 ReturnCode.ACTION_PROHIBITED,
                 f"An HSM of the type {profile.hsm_type} has no mutual TLS of its own; an hsm2m.medium has.",
             )
-
-
-def describe(hsm: State) -> dict[str, object]:
-    """Return what ``cluster hsm-info`` tells of an HSM."""
-    fips = hsm.settings.mode is Mode.FIPS
-    major, minor, build = __version__.split(".")
-    return {
-        "vendor": "hsmbridge, emulated in software",
-        "model": "emulated, not validated",
-        "serial-number": hsm.identity.hex().upper(),
-        "hardware-version-major": "0",
-        "hardware-version-minor": "0",
-        "firmware-version-major": major,
-        "firmware-version-minor": minor,
-        "firmware-build-number": build,
-        "firmware-id": f"hsmbridge-{__version__}",
-        "fips-state": f"{'2 [FIPS' if fips else '0 [non-FIPS'} mode with single factor authentication]",
-    }
 
 
 def _checked(given: bytes) -> str:
