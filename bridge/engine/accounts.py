@@ -10,7 +10,6 @@ from bridge.engine.approval_checks import approve, find_token
 from bridge.engine.audit import Entry, Opcode
 from bridge.engine.context import Context, Part
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.objects import HsmObject
 from bridge.engine.operation_marks import operation
 from bridge.engine.quorum import Approval, Service, approver_key, is_signed
 from bridge.engine.storage import Transaction
@@ -93,12 +92,9 @@ class Accounts(Part):
 
     def _give_up_keys(self, transaction: Transaction, name: str) -> None:
         """Stop sharing keys with a crypto user; refuse one who owns keys."""
-        owned, shared = [], list[HsmObject]()
-        for obj in self._hsm.all():
-            if obj.owner == name:
-                owned.append(obj)
-            elif name in obj.shared_with:
-                shared.append(obj)
+        keys = self._hsm.all()
+        owned = [obj for obj in keys if obj.owner == name]
+        shared = [obj for obj in keys if name in obj.shared_with]
         if owned:
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,
