@@ -65,7 +65,6 @@ class Iam(Service):
     identities: Identities
 
     source = "iam.amazonaws.com"
-    denied = "AccessDeniedException"
 
     def needs(self, call: Call) -> Iterable[tuple[str, Resource]]:
         """See :meth:`Service.needs`; the resources are those of the service authorization reference."""

@@ -41,7 +41,6 @@ class Sts(Service):
     identities: Identities
 
     source = "sts.amazonaws.com"
-    denied = "AccessDeniedException"
 
     def needs(self, call: Call) -> Iterable[tuple[str, Resource]]:
         """See :meth:`Service.needs`; the trust policy of a role is that of the resource."""
