@@ -7,7 +7,6 @@ import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.KeyStore;
 import java.security.Signature;
-import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import javax.crypto.Cipher;
 import javax.crypto.CipherOutputStream;
@@ -20,35 +19,25 @@ final class Works {
 
   private static final int BUFFER = 1 << 16;
 
-  /** Makes the work of one thread. */
-  @FunctionalInterface
-  private interface Maker {
-    Work make(Contender contender, int size) throws Exception;
-  }
-
-  private static final Map<String, Maker> MAKERS =
-      Map.ofEntries(
-          Map.entry("p256-sign", (contender, size) -> sign(contender, "EC", "SHA256withECDSA", size)),
-          Map.entry("p256-verify", (contender, size) -> verify(contender, "EC", "SHA256withECDSA", size)),
-          Map.entry("rsa2048-sign", (contender, size) -> sign(contender, "RSA", "SHA256withRSA", size)),
-          Map.entry("rsa2048-verify", (contender, size) -> verify(contender, "RSA", "SHA256withRSA", size)),
-          Map.entry("aes256-gcm", Works::gcm),
-          Map.entry("aes256-cbc", (contender, size) -> stream(contender, "AES/CBC/PKCS5Padding", size)),
-          Map.entry("aes256-ctr", (contender, size) -> stream(contender, "AES/CTR/NoPadding", size)),
-          Map.entry("hmac-sha256", Works::hmac),
-          Map.entry("p256-generate", (contender, size) -> generatePair(contender, "EC")),
-          Map.entry("rsa2048-generate", (contender, size) -> generatePair(contender, "RSA")),
-          Map.entry("aes256-generate", (contender, size) -> generate(contender)),
-          Map.entry("find-label", Works::find));
-
   private Works() {}
 
+  /** Makes the work of one thread. */
   static Work make(String operation, Contender contender, int size) throws Exception {
-    Maker maker = MAKERS.get(operation);
-    if (maker == null) {
-      throw new IllegalArgumentException("There is no operation " + operation + ".");
-    }
-    return maker.make(contender, size);
+    return switch (operation) {
+      case "p256-sign" -> sign(contender, "EC", "SHA256withECDSA", size);
+      case "p256-verify" -> verify(contender, "EC", "SHA256withECDSA", size);
+      case "rsa2048-sign" -> sign(contender, "RSA", "SHA256withRSA", size);
+      case "rsa2048-verify" -> verify(contender, "RSA", "SHA256withRSA", size);
+      case "aes256-gcm" -> gcm(contender, size);
+      case "aes256-cbc" -> stream(contender, "AES/CBC/PKCS5Padding", size);
+      case "aes256-ctr" -> stream(contender, "AES/CTR/NoPadding", size);
+      case "hmac-sha256" -> hmac(contender, size);
+      case "p256-generate" -> generatePair(contender, "EC");
+      case "rsa2048-generate" -> generatePair(contender, "RSA");
+      case "aes256-generate" -> generate(contender);
+      case "find-label" -> find(contender, size);
+      default -> throw new IllegalArgumentException("There is no operation " + operation + ".");
+    };
   }
 
   private static Signature signature(Contender contender, String algorithm) throws GeneralSecurityException {
