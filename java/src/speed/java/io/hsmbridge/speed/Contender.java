@@ -1,6 +1,7 @@
 package io.hsmbridge.speed;
 
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
+import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.Key;
 import java.security.KeyPair;
@@ -16,8 +17,6 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import javax.crypto.Cipher;
 import javax.crypto.KeyGenerator;
-import javax.crypto.Mac;
-import javax.crypto.SecretKey;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
@@ -115,12 +114,6 @@ final class Contender {
     return generator;
   }
 
-  Mac mac() throws GeneralSecurityException {
-    Mac mac = Mac.getInstance("HmacSHA256", provider("Mac", "HmacSHA256"));
-    mac.init((SecretKey) secret("GenericSecret"));
-    return mac;
-  }
-
   Cipher cipher(String transformation) throws GeneralSecurityException {
     for (Provider provider : providers) {
       if (provider.getService("Cipher", transformation) != null || provider.getService("Cipher", "AES") != null) {
@@ -137,11 +130,7 @@ final class Contender {
       cipher.init(Cipher.ENCRYPT_MODE, key);
       return;
     }
-    byte[] iv = new byte[12];
-    long number = invocations.incrementAndGet();
-    for (int i = 0; i < Long.BYTES; i++) {
-      iv[i] = (byte) (number >>> (Byte.SIZE * i));
-    }
+    byte[] iv = ByteBuffer.allocate(12).putLong(invocations.incrementAndGet()).array();
     cipher.init(Cipher.ENCRYPT_MODE, key, new GCMParameterSpec(TAG_BITS, iv));
   }
 

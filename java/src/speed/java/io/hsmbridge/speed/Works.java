@@ -94,7 +94,8 @@ final class Works {
 
   private static Work hmac(Contender contender, int size) throws Exception {
     byte[] message = new byte[size];
-    Mac mac = contender.mac();
+    Mac mac = Mac.getInstance("HmacSHA256", contender.provider("Mac", "HmacSHA256"));
+    mac.init(contender.secret("GenericSecret"));
     return () -> mac.doFinal(message);
   }
 
