@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import statistics
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import closing
 from typing import Any, NamedTuple
 
@@ -168,15 +168,12 @@ def _jars(effort: Effort, progress: Progress) -> Iterator[Row]:
 
 def table(rows: Sequence[Row]) -> str:
     """Lay rows out for people."""
-    columns: list[tuple[str, Callable[[Row], str]]] = [
-        ("what", lambda row: row.what),
-        ("against", lambda row: row.against),
-        ("is", lambda row: f"{row.value:.2f}" if row.against else f"{row.value:.2f} s"),
-        ("spread", lambda row: f"±{row.spread / 2:.0%}"),
-        ("limit", lambda row: f"{'at most' if row.at_most else 'at least'} {row.limit:.2f}"),
-        ("", lambda row: " ".join(filter(None, ["met" if row.met else "missed", row.note and f"({row.note})"]))),
-    ]
-    cells = [[head for head, _ in columns], *([of(row) for _, of in columns] for row in rows)]
+    cells = [["what", "against", "is", "spread", "limit", ""]]
+    for row in rows:
+        value = f"{row.value:.2f}" if row.against else f"{row.value:.2f} s"
+        limit = f"{'at most' if row.at_most else 'at least'} {row.limit:.2f}"
+        verdict = ("met" if row.met else "missed") + (f" ({row.note})" if row.note else "")
+        cells.append([row.what, row.against, value, f"±{row.spread / 2:.0%}", limit, verdict])
     widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
     return "\n".join(
         "  ".join(cell.ljust(width) for cell, width in zip(line, widths, strict=True)).rstrip() for line in cells
