@@ -44,7 +44,6 @@ class Backups(Resources):
         return {"Backups": public(list(listed)), **more}
 
     def modify_backup_attributes(self, call: Call) -> Record:
-        """See ModifyBackupAttributes."""
         with self.records.changing():
             backup = _ready(self.backup(call))
             backup["NeverExpires"] = call.given["NeverExpires"]
@@ -62,7 +61,6 @@ class Backups(Resources):
         return {"Backup": public(backup)}
 
     def restore_backup(self, call: Call) -> Record:
-        """See RestoreBackup."""
         with self.records.changing():
             backup = self.backup(call)
             if backup["BackupState"] != "PENDING_DELETION":
@@ -111,12 +109,10 @@ class Backups(Resources):
         return {"ResourceArn": backup["BackupArn"], "Policy": text}
 
     def get_resource_policy(self, call: Call) -> Record:
-        """See GetResourcePolicy."""
         text = self._own(call).get("_policy")
         return {"Policy": text} if text else {}
 
     def delete_resource_policy(self, call: Call) -> Record:
-        """See DeleteResourcePolicy."""
         with self.records.changing():
             backup = self._own(call)
             text = backup.get("_policy")

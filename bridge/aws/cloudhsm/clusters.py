@@ -153,7 +153,6 @@ class Clusters(Resources):
         cluster["_due"] = call.now
 
     def delete_cluster(self, call: Call) -> Record:
-        """See DeleteCluster."""
         with self.records.changing():
             cluster = self.cluster(call)
             if self.hsms(call.place, cluster):
@@ -169,7 +168,6 @@ class Clusters(Resources):
         return {"Cluster": self._shown(call.place, cluster)}
 
     def initialize_cluster(self, call: Call) -> Record:
-        """See InitializeCluster."""
         given = call.given
         with self.records.changing():
             cluster = self.cluster(call)
@@ -259,7 +257,6 @@ class Clusters(Resources):
         return wanted, wanted
 
     def delete_hsm(self, call: Call) -> Record:
-        """See DeleteHsm."""
         given = call.given
         named = {name: given[name] for name in ("HsmId", "EniId", "EniIp") if given.get(name)}
         if len(named) != 1:

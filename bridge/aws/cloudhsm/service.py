@@ -55,12 +55,10 @@ class CloudHsm(Clusters, Backups, Progress, Service):
         return Resource(place.arn("cloudhsm", f"{kind}/{identifier}"), known, new)
 
     def close(self) -> None:
-        """See :meth:`Service.close`."""
         if self.daemons is not None:
             self.daemons.end()
 
     def refusal(self, error: HsmError) -> AwsError:
-        """See :meth:`Service.refusal`."""
         if error.code in _FAILURES:
             return AwsError("CloudHsmInternalFailureException", error.message, 500)
         return AwsError("CloudHsmServiceException", error.message)
@@ -71,7 +69,6 @@ class CloudHsm(Clusters, Backups, Progress, Service):
         return kind, self.found(kind, call.place, identifier)
 
     def tag_resource(self, call: Call) -> None:
-        """See TagResource."""
         given = {tag["Key"]: tag["Value"] for tag in new_tags(call.given["TagList"])}
         with self.records.changing():
             kind, record = self._tagged(call)
@@ -82,7 +79,6 @@ class CloudHsm(Clusters, Backups, Progress, Service):
             self._write(call, kind, record, changed)
 
     def untag_resource(self, call: Call) -> None:
-        """See UntagResource."""
         with self.records.changing():
             kind, record = self._tagged(call)
             gone = call.given["TagKeyList"]
@@ -92,7 +88,6 @@ class CloudHsm(Clusters, Backups, Progress, Service):
         self.save(kind, call.place, record | {"TagList": [{"Key": key, "Value": changed[key]} for key in changed]})
 
     def list_tags(self, call: Call) -> Record:
-        """See ListTags."""
         _, record = self._tagged(call)
         listed, more = page(record["TagList"], call.given, _PAGE, "Key", newest=False)
         return {"TagList": listed, **more}
