@@ -26,8 +26,7 @@ class Session(NamedTuple):
     Attributes:
         role: the name of a role's session; empty for a user.
         issued: when it began, in seconds since 1970.
-        tags: that the session has.
-        transitive: the keys of those that it passes on to the sessions of other roles.
+        transitive: the keys of the tags that it passes on to the sessions of other roles.
         source_identity: who is behind it; empty if nobody said so.
         policy: that limits what the role may do; None if there is none.
         federated: what an identity provider says of the user, as conditions name it; empty without one.
@@ -99,11 +98,7 @@ def unique_identifier(arn: str) -> str:
 
 
 class Client(NamedTuple):
-    """The program that asks.
-
-    Attributes:
-        host: by which it knows the server; empty if nobody knows.
-    """
+    """The program that asks; ``host`` is its name for the server, or empty if nobody knows."""
 
     address: str = "127.0.0.1"
     agent: str = ""
@@ -117,11 +112,9 @@ class Call(NamedTuple):
     Attributes:
         operation: its name, such as ``CreateCluster``.
         given: the input, checked against the service's model.
-        caller: who asks.
         place: whose resources it is about, and where.
         now: seconds since 1970, by the service's clock.
         identifier: of the request.
-        client: from which it came.
     """
 
     operation: str
@@ -142,7 +135,6 @@ class Outcome(NamedTuple):
 
     Attributes:
         source: the service's name there.
-        given: the input.
         answered: the output; None if the service refused.
         facts: more members of the event.
         refused: why; None if it did not.

@@ -104,13 +104,11 @@ class Identities:
     def begin_session(
         self, caller: Caller, account: str, name: str, seconds: int, session: Session | None = None
     ) -> Record:
-        """Return temporary credentials, as STS answers them.
+        """Return temporary credentials of a user or a role in an account, as STS answers them.
 
         They also end when the access key is taken back with which it all began: ``remove-key`` locks a user out.
 
         Args:
-            account: of the user or the role.
-            name: of that.
             session: what they are for; None for all that the user may do. Its time is that of the clock.
         """
         now, key = self.clock(), _new_key(_TEMPORARY)
@@ -157,7 +155,6 @@ class Identities:
         """Add a role, or replace it.
 
         Args:
-            account: twelve digits.
             trust: who may assume it; None for everybody in the account whose own policy allows that.
             longest: seconds that a session can have.
 
@@ -204,7 +201,6 @@ class Identities:
         """Add a user, or give one another policy; return a new access key of the user.
 
         Args:
-            account: twelve digits.
             policy: None for the one that the user has, or for one that allows nothing.
 
         Raises:

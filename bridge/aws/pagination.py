@@ -24,8 +24,6 @@ def page(
     """Return a page of records as CloudHSM has it, and the token of the next one as answers have that.
 
     Args:
-        records: all of them.
-        given: the call's input.
         most: how many a page has if the call does not say.
         by: the members by which they are sorted; no two records have the same.
         newest: whether the greatest comes first.

@@ -61,7 +61,6 @@ def hsm_certificates(folder: Path, key: bytes, mode: Mode) -> dict[str, str]:
     Args:
         folder: with the two roots, where users find their certificates; it is made when it is first needed.
         key: the cluster's private key, in PEM.
-        mode: of the cluster.
     """
     own = _loaded(key)
     kind = r"\, for FIPS mode" if mode is Mode.FIPS else ""
@@ -126,7 +125,6 @@ def require_signed(request: str, signed: str, anchor: str, now: datetime) -> Non
         request: the cluster's CSR.
         signed: the certificate.
         anchor: the CA's certificate that signed it; those above it may follow.
-        now: the time.
 
     Raises:
         AwsError: ``CloudHsmInvalidRequestException``.

@@ -28,11 +28,7 @@ class Daemons:
     """Starts a daemon for each cluster that has none, and ends those that no user started."""
 
     def __init__(self, *, foreground: bool = False) -> None:
-        """Begin with none.
-
-        Args:
-            foreground: whether they are to log to this process's standard error.
-        """
+        """Begin with no daemons; with ``foreground``, they log to this process's standard error."""
         self._foreground = foreground
         self._children: list[subprocess.Popen[bytes]] = []
         self._homes: Mapping[Path, Address | None] = {}

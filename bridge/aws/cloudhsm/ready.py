@@ -38,8 +38,6 @@ def finish(clusters: CloudHsm, now: float, cluster: str, users: Callable[[], Use
 
     Args:
         clusters: whose changes take no time.
-        now: by their clock.
-        cluster: its identifier.
         users: returns them when the home of the cluster is there; their passwords are the same each time.
     """
 

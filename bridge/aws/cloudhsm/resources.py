@@ -79,10 +79,7 @@ class Resources:
     """The resources, and what all parts of the service need to change them.
 
     Attributes:
-        records: of the resources.
-        homes: of the clusters.
         home_place: of the clusters that AWS's interfaces did not make.
-        delays: of states of progress.
         most_clusters: that an account has in a region (user guide, "limits").
         most_hsms: the same.
         daemons: through which clients reach clusters; None if somebody else sees to that.

@@ -67,7 +67,6 @@ class Resources:
     """The resources, and what all parts of the service need to change them.
 
     Attributes:
-        records: of all resources.
         clusters: the service that manages the customers' clusters.
         trail: the log of calls, and of what the service does by itself.
         asymmetric: whether custom key stores also have key pairs, which AWS's do not.
@@ -85,11 +84,7 @@ class Resources:
         self._working, self._moving = threading.Lock(), threading.Lock()
 
     def find(self, call: Call, name: str, *, alias: bool = False) -> Record:
-        """Return a key.
-
-        Args:
-            name: an identifier or an ARN.
-            alias: whether the name may also be an alias.
+        """Return a key by its identifier or its ARN; with ``alias``, by an alias too.
 
         Raises:
             AwsError: ``NotFoundException``, ``InvalidArnException``.

@@ -25,11 +25,7 @@ _Work = tuple[MechanismType, bytes, Parameter | None]
 
 
 def _work_of(algorithm: str, kind: str, message: bytes) -> _Work:
-    """Return what the HSM signs.
-
-    Args:
-        kind: of the message: ``RAW``, ``DIGEST`` or ``EXTERNAL_MU``.
-        message: the message, or what stands for it.
+    """Return what the HSM signs for a message of the kind ``RAW``, ``DIGEST`` or ``EXTERNAL_MU``.
 
     Raises:
         AwsError: ``ValidationException`` if the algorithm does not sign that.

@@ -95,12 +95,7 @@ SPECS: Mapping[str, Spec] = {
 
 
 class BackingKey(NamedTuple):
-    """A key in an HSM.
-
-    Attributes:
-        label: the ARN of the KMS key.
-        identifier: of the key, 64 hexadecimal digits.
-    """
+    """A key in an HSM: its label is the ARN of the KMS key, its identifier has 64 hexadecimal digits."""
 
     label: str
     identifier: str

@@ -104,12 +104,7 @@ def credentials(home: Path) -> Credentials:
 
 
 def verb(home: Path, passphrase: Passphrase, log_in: Callable[[Session], None], options: Options) -> Verb:
-    """Return what starts the proxy of a home.
-
-    Args:
-        passphrase: asked for if the home is sealed under one.
-        log_in: logs a crypto user in.
-    """
+    """Return what starts the proxy of a home, with the crypto user whom ``log_in`` logs in."""
     folder = folder_of(home)
     return Verb("xks", folder, lambda: _Server(home.resolve(), folder, passphrase, log_in, options))
 
