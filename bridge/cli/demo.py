@@ -132,12 +132,7 @@ class Walkthrough:
     """Commands that run in one folder, with variables of their own."""
 
     def __init__(self, folder: Path, environment: Mapping[str, str]) -> None:
-        """Show the folder and the environment.
-
-        Args:
-            folder: where the commands run; the HSM is in its subfolder ``hsm``.
-            environment: variables beside ``HSMBRIDGE_HOME``.
-        """
+        """Show the folder and the variables; the HSM is in the subfolder ``hsm``."""
         self._folder = folder
         self._jdk = find_jdk()
         self.variables = {"HSMBRIDGE_HOME": str(folder / "hsm"), **environment}

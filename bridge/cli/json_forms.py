@@ -29,7 +29,6 @@ class Field:
     """The notation of one attribute.
 
     Attributes:
-        attribute: in the engine.
         show: from the engine's value to JSON's.
         parse: from text to the engine's value; raises ValueError.
     """
@@ -243,10 +242,9 @@ def brief_key(key: KeyInfo) -> dict[str, object]:
 def whole_user(
     user: UserInfo, partial: Collection[str], unequal: Mapping[str, object] = MappingProxyType({})
 ) -> dict[str, object]:
-    """Return what everybody may know of a user.
+    """Return what everybody may know of a user, as one HSM knows the user.
 
     Args:
-        user: as one HSM knows the user.
         partial: the users that some HSMs miss.
         unequal: those whom HSMs know differently, and in which fields.
     """

@@ -27,8 +27,6 @@ def write_token(path: Path, service: Service, approval_data: bytes, key: int | N
     """Write the unsigned token of a service.
 
     Args:
-        path: of the file.
-        service: that the token is for.
         approval_data: as :meth:`bridge.engine.Session.generate_token` returns it.
         key: the handle, for a service of keys.
     """

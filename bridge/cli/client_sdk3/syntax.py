@@ -53,7 +53,6 @@ class Command(Generic[_Tool]):
     """A command.
 
     Attributes:
-        run: carries it out.
         summary: for help: what it does.
         syntax: for help and for the parser: ``<argument>``, ``-option <value>`` and ``-flag``, in brackets if it may be
             left out.
@@ -98,8 +97,6 @@ class Table(Generic[_Tool]):
         """Run the command that words begin with, and return those that do not belong to it.
 
         Args:
-            tool: what the command works on.
-            words: the command.
             several: whether another command may follow.
 
         Raises:
@@ -174,7 +171,6 @@ class Terminal:
     """The user, or a script."""
 
     def __init__(self) -> None:
-        """Read standard input."""
         self._lines = lines(sys.stdin.buffer)
 
     def ask(self, prompt: str) -> str:

@@ -90,8 +90,6 @@ def _clones(source: str, destination: str, default: Role) -> Iterator[tuple[Sess
     """Give sessions with two clusters, logged in; refuse two that are no clones of each other.
 
     Args:
-        source: identifier of the one.
-        destination: identifier of the other.
         default: the role to log in with, if the environment does not say it.
     """
     stays = kept()

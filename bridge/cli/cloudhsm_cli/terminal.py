@@ -81,14 +81,7 @@ def line_reader() -> Callable[[], str]:
 
 
 def completions(line: str) -> list[tuple[str, str]]:
-    """Return what may stand where a line ends.
-
-    Args:
-        line: what was entered up to the cursor.
-
-    Returns:
-        Words that begin as the last one does, each with its meaning, or an empty string.
-    """
+    """Return the words that complete a line up to the cursor, each with its meaning or an empty string."""
     words = line.split()
     word = "" if not line or line[-1].isspace() else words.pop()
     if words[:1] == ["help"]:

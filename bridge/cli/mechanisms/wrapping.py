@@ -39,7 +39,6 @@ class Wrapping(NamedTuple):
     """A way to wrap keys.
 
     Attributes:
-        mechanism: that wraps.
         how: for help: with what.
         fact: for help: a sentence on what is wrapped.
         options: adds the options of the parameter.

@@ -30,8 +30,6 @@ def read(path: Path, passwords: Passwords, progress: Progress) -> Source:
 
     Args:
         path: the file; its name without extension becomes the alias of a key that has none.
-        passwords: asked when they are needed.
-        progress: told of each key.
 
     Raises:
         HsmError: ``DATA_INVALID`` if the file is damaged, of no known format, or holds what cannot be moved;

@@ -56,7 +56,6 @@ class HeldCertificate:
     """A certificate in a file that does not say which chain it is in.
 
     Attributes:
-        certificate: itself.
         name: in the file; may be empty.
         key_id: the file's identifier of the key that it is for; may be empty.
         trusted: whether it is marked as an entry of its own.
@@ -70,12 +69,7 @@ class HeldCertificate:
 
 @dataclass(frozen=True)
 class Source:
-    """All that is moved out of one file.
-
-    Attributes:
-        keys: private and secret keys.
-        trusted: certificates that belong to no key, by alias.
-    """
+    """The keys of one file, and by alias the certificates that belong to no key."""
 
     keys: Sequence[SourceKey]
     trusted: Mapping[str, Certificate]
@@ -107,12 +101,7 @@ class Passwords:
     """The passwords of a file, each asked for at most once."""
 
     def __init__(self, path: Path, variable: str = "HSMBRIDGE_SOURCE_PASSWORD") -> None:
-        """Ask for nothing yet.
-
-        Args:
-            path: the file, for prompts.
-            variable: of the environment, for the password of the whole file.
-        """
+        """Ask for nothing yet; ``variable`` may hold the password of the whole file."""
         self._name = path.name
         self._variable = variable
         self._of_file: str | None = None
@@ -142,14 +131,7 @@ class Passwords:
 
 
 def secret_key(alias: str, algorithm: str, key_type: KeyType | None, value: bytes) -> SourceKey:
-    """Return a secret key.
-
-    Args:
-        alias: the key's.
-        algorithm: what the file says that the key is for.
-        key_type: the type of such keys in the HSM; None if it has none.
-        value: the key's.
-    """
+    """Return a secret key for the algorithm that the file names; its type is None if the HSM has no such keys."""
     refusal = ""
     if key_type is None:
         held = "of secret keys the HSM holds AES, triple DES and generic ones, such as for HMAC"

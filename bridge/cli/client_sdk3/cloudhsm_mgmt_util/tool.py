@@ -31,13 +31,11 @@ class Management:
 
     Attributes:
         servers: the HSMs, by number.
-        terminal: the user.
         alone: the HSM that commands go to in server mode; None in global mode.
         approvals: what COs signed, for the next operation of each service.
     """
 
     def __init__(self, servers: Sequence[Server], terminal: Terminal) -> None:
-        """Begin in global mode."""
         self.servers = servers
         self.terminal = terminal
         self.alone: Server | None = None
@@ -81,7 +79,6 @@ class Management:
 
         Args:
             name: of the command.
-            work: to do.
             undo: undoes it at an HSM where it was done; the user may abort if there is nothing that does.
             asks: whether to ask how to go on where it fails; otherwise the next HSM follows.
             failed: says where it failed.

@@ -29,17 +29,9 @@ Work = Callable[["KeyTool", Given], str | None]
 
 
 class KeyTool:
-    """The tool.
-
-    Attributes:
-        cluster: its HSMs.
-        session: with all of them.
-        terminal: the user.
-        failed: whether a command was refused.
-    """
+    """The running tool; ``failed`` tells whether a command was refused."""
 
     def __init__(self, cluster: Cluster, terminal: Terminal) -> None:
-        """Begin without a login."""
         self.cluster = cluster
         self.terminal = terminal
         # Client SDK 3 is content with a key that one HSM has.
@@ -85,7 +77,6 @@ def call(
 
     Args:
         name: of the function that AWS's tool calls, which it prints with its return code.
-        work: the command.
         before: other functions that it calls first; they are printed if all went well.
         after: those that it calls then.
         status: whether the answer of each HSM is printed.
