@@ -51,10 +51,8 @@ def restore(
     """Make a clone: a new home whose HSM has what the backup has.
 
     Args:
-        backup: what it begins with.
         home: the folder; it must not exist, or be empty.
         passphrase: seals its master key; None keeps that in a file of mode 0600.
-        progress: called now and then.
         identifier: of the HSM; empty for a new one.
         address: of the HSM; empty for one that tells it from other clones here.
 

@@ -21,14 +21,7 @@ from bridge.store.sqlite import DATABASE
 
 
 def free_address(home: Path, lineage: bytes, number: int, taken: Iterable[str] = ()) -> str:
-    """Return an address for a new HSM that no clone has.
-
-    Args:
-        home: of the cluster.
-        lineage: of its masking key.
-        number: of the new HSM.
-        taken: other addresses that it cannot have.
-    """
+    """Return an address for a new HSM that is not taken and that no clone has; clones have the same lineage."""
     clones = (hsms for _, hsms in _homes(home) if lineage in {hsm.lineage for hsm in hsms})
     known = {*taken, *(hsm.membership.address for hsms in clones for hsm in hsms)}
     return next(address for address in map(address_of, count(number)) if address not in known)
@@ -38,7 +31,6 @@ def home_at(address: str, home: Path, passphrase: Passphrase) -> Path:
     """Return the home of the cluster that has an HSM with an address; the given one if there is none.
 
     Args:
-        address: of the HSM.
         home: of the cluster that counts first, before its clones and the clusters of the default home.
         passphrase: asks for that of the cluster, which clones have too.
     """

@@ -42,7 +42,6 @@ class Cluster(Locking):
     of a key, because it is written into each HSM.
 
     Attributes:
-        home: the folder.
         running: the HSMs that can be reached, as last seen; the order is that of their numbers.
         lock: keeps others from changing keys.
         presence: who is logged in.

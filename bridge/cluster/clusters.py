@@ -121,7 +121,6 @@ class Clusters:
         """Take the default cluster, open, and the homes of others.
 
         Args:
-            cluster: the default one.
             homes: folders by identifier; see :func:`home_of` for None, and for other identifiers.
             passphrase: asked for homes that are protected by one.
             beside: the home in whose folder ``clusters`` others are; by default that of the default cluster.
@@ -135,10 +134,7 @@ class Clusters:
         self._passphrase = passphrase
 
     def find(self, identifier: str | None) -> Cluster:
-        """Return the cluster of an identifier.
-
-        Args:
-            identifier: None for the default one.
+        """Return the cluster of an identifier; for None the default one.
 
         Raises:
             HsmError: ``TOKEN_NOT_PRESENT`` if no home belongs to the identifier; as :func:`bridge.store.open_home`.

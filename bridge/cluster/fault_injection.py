@@ -37,14 +37,7 @@ _PAUSES = (0.05, 0.1, 0.2)
 
 
 def with_faults(hsm: Hsm, home: Path, name: str, operation: Callable[..., Any]) -> Callable[..., Any]:
-    """Return an operation with what was ordered for the HSM, and the operation itself if that is nothing.
-
-    Args:
-        hsm: the HSM.
-        home: of its cluster.
-        name: the operation's.
-        operation: of a session with the HSM.
-    """
+    """Add the faults that were ordered for an HSM to an operation; without any, return the operation itself."""
     faults = hsm.membership.faults
     fails = faults.fail in (ALL, name.partition("_")[0])
     if not (faults.slow or faults.limit or faults.real_limit or fails) or not _has_faults(name):
@@ -121,7 +114,6 @@ def _count(faults: Faults, path: Path, now: float, rate: int, failing: str) -> N
     """Count an operation, and refuse it if that is ordered.
 
     Args:
-        faults: what is ordered.
         path: the file with the counts.
         now: the time in seconds since 1970.
         rate: how many such operations a second are not too many; 0 for any number.

@@ -41,7 +41,6 @@ def order(cluster: Cluster, hsm: str = "", **faults: Unpack[Order]) -> None:
     """Order faults, which all programs meet with their next operation; without any, end those that there are.
 
     Args:
-        cluster: that has the HSM.
         hsm: identifier, address or number of the HSM; empty for all.
         faults: instead of those that were ordered for it before.
 

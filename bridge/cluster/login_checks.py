@@ -35,13 +35,6 @@ def require_own_password(home: Path, hsms: Sequence[Hsm], role: Role, name: str,
 
     This tells which passwords are right, so only the owner of the folders may ask.
 
-    Args:
-        home: of the HSM.
-        hsms: there.
-        role: the user's.
-        name: the user's.
-        password: in UTF-8.
-
     Raises:
         HsmError: ``PIN_INCORRECT``.
     """

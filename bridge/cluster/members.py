@@ -36,10 +36,7 @@ def members(cluster: Cluster) -> list[Device]:
 def add(cluster: Cluster, address: str = "", identifier: str = "") -> Membership:
     """Add an HSM, which begins as a copy of one that can be reached.
 
-    Args:
-        cluster: that works on meanwhile.
-        address: of the new HSM; empty for the next one.
-        identifier: of the new HSM; empty for a new one.
+    The cluster works on meanwhile. Without an address the HSM gets the next one, without an identifier a new one.
 
     Raises:
         HsmError: ``DEVICE_MEMORY`` if the cluster has as many as it can; ``ARGUMENTS_BAD`` if the address is none, or
