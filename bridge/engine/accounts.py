@@ -172,11 +172,7 @@ class Accounts(Part):
             return self._change(entry, role, name, approval, own, mfa=False)
 
     def _is_own(self, role: Role, name: str, what: str) -> bool:
-        """Tell whether an account is that of who is logged in; refuse others to all but admins.
-
-        Args:
-            what: says what only admins do to others.
-        """
+        """Tell whether an account is the caller's own; if not, only an admin may do ``what``."""
         own = (role, name.lower()) == self._context.actor()[:2]
         if not own:
             self._context.admin(what)

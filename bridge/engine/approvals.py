@@ -70,11 +70,7 @@ class Approvals(Part):
 
     @operation(everywhere=True)
     def set_timeouts(self, generated: int | None = None, approved: int | None = None) -> Timeouts:
-        """Set how long tokens may be used, and return the timeouts as they are now.
-
-        Args:
-            generated: seconds after a token was made; None leaves it.
-            approved: seconds after it was approved; None leaves it.
+        """Set the :class:`Timeouts` of tokens in seconds, and return them all; None leaves one as it is.
 
         Raises:
             HsmError: ``ACTION_PROHIBITED`` unless an admin asks, ``ATTRIBUTE_VALUE_INVALID``.

@@ -227,10 +227,7 @@ _NUMBERS = range(2**63)
 
 
 def parse(named: Mapping[str, object]) -> dict[Attribute, Value]:
-    """Turn names and untyped values, as a door receives them, into attributes.
-
-    Args:
-        named: attribute names without the ``CKA_`` prefix, and their values.
+    """Turn names without ``CKA_`` and untyped values, as a door receives them, into attributes.
 
     Raises:
         HsmError: ``ATTRIBUTE_TYPE_INVALID`` for an unknown name, ``ATTRIBUTE_VALUE_INVALID`` for a value of

@@ -38,13 +38,7 @@ class KeySearch(Part):
     """The keys that a session sees: of a crypto user the own ones, shared ones and public ones; of an admin all."""
 
     def find(self, template: Attributes) -> list[int]:
-        """Find keys.
-
-        Args:
-            template: attributes that must all be equal; empty for every key that the user sees.
-
-        Returns:
-            Handles in ascending order.
+        """Find the keys that have all attributes of a template; return their handles in ascending order.
 
         Raises:
             HsmError: ``DEVICE_ERROR`` if a stored key was tampered with; ``ATTRIBUTE_SENSITIVE`` if the template

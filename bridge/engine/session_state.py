@@ -25,12 +25,9 @@ class Presence(Protocol):
         """Note that such a login ended, once for each :meth:`enter`."""
 
     def others(self, user: Actor, asking: Actor | None) -> bool:
-        """Tell whether a user is logged in to another session than the one that asks.
+        """Tell whether a user is logged in to another session; ``asking`` is logged in to the one that asks.
 
         The caller holds the HSM's transaction, so that one asks at a time.
-
-        Args:
-            asking: who is logged in to the session that asks.
         """
 
     def close(self) -> None:
@@ -46,7 +43,6 @@ class SessionState(Locking):
     """
 
     def __init__(self, presence: Presence) -> None:
-        """Begin a session without a login."""
         self.number = secrets.randbits(32)
         self.user: Actor | None = None
         self.closed = False

@@ -54,11 +54,7 @@ class State(Locking):
         clock: Callable[[], float],
         profiles: Mapping[HsmType, Profile] = PROFILES,
     ) -> None:
-        """Read the whole state.
-
-        Args:
-            clock: returns seconds since 1970.
-        """
+        """Read the whole state; the clock returns seconds since 1970."""
         self._storage = storage
         self.is_current: Callable[[int], bool] = storage.is_current
         self._presence = presence
@@ -235,11 +231,7 @@ class State(Locking):
         return self._settings.mtls_enforcement is MtlsEnforcement.CLUSTER
 
     def configure(self, entry: Entry | None = None, /, **switches: bool | None) -> Settings:
-        """Change settings in one transaction, and return all; a switch that is None stays as it is.
-
-        Args:
-            switches: by their names in :class:`Settings`.
-        """
+        """Change fields of :class:`Settings` in one transaction, and return all; a switch that is None stays."""
         changed = {name: value for name, value in switches.items() if value is not None}
         for name in changed:
             if type(getattr(self._settings, name, None)) is not bool:
