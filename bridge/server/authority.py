@@ -51,12 +51,7 @@ def certificates_folder(home: Path) -> Path:
 
 @dataclass(frozen=True)
 class Client:
-    """A client certificate that the CA gave.
-
-    Attributes:
-        serial: in hexadecimal digits.
-        fingerprint: SHA-256 of the certificate, in hexadecimal digits.
-    """
+    """A client certificate that the CA gave; serial number and SHA-256 fingerprint are in hexadecimal digits."""
 
     name: str
     serial: str
@@ -72,13 +67,10 @@ class Authority:
     folder: Path
 
     def create(self, hosts: Sequence[str], now: datetime) -> x509.Certificate:
-        """Make the CA and the server's certificate, or nothing.
+        """Make the CA and the server's certificate, or nothing; return that certificate.
 
         Args:
             hosts: names and addresses of the server besides localhost, 127.0.0.1 and ::1.
-
-        Returns:
-            The server's certificate.
 
         Raises:
             HsmError: ``ACTION_PROHIBITED`` if there is a CA; ``ARGUMENTS_BAD`` for a host that is none.
@@ -108,13 +100,10 @@ class Authority:
         return certificate
 
     def renew(self, hosts: Sequence[str], now: datetime) -> x509.Certificate:
-        """Give the server a new certificate for its old key.
+        """Give the server a new certificate for its old key, and return it.
 
         Args:
             hosts: as for :meth:`create`; if empty, the names are those of the old certificate.
-
-        Returns:
-            The server's certificate.
 
         Raises:
             HsmError: ``TOKEN_NOT_PRESENT`` if there is no CA; ``ARGUMENTS_BAD`` for a host that is none.
@@ -130,14 +119,11 @@ class Authority:
             return certificate
 
     def issue(self, name: str, out: Path | None, now: datetime) -> tuple[Client, Path]:
-        """Make a client's key and certificate.
+        """Make a client's key and certificate; return the certificate and the folder.
 
         Args:
             name: of the client: letters, digits, ``.``, ``_`` and ``-``, at most 64.
             out: the folder for the client's files, by default ``clients/NAME``; it is made if it is not there.
-
-        Returns:
-            The certificate and the folder.
 
         Raises:
             HsmError: ``TOKEN_NOT_PRESENT`` if there is no CA; ``ARGUMENTS_BAD`` for the name, or if there is a client
@@ -184,10 +170,7 @@ class Authority:
         return sorted(found, key=lambda client: (client.name, client.expires))
 
     def revoke(self, name: str, now: datetime) -> list[Client]:
-        """Revoke a client's certificates; the server refuses them from the next handshake on.
-
-        Returns:
-            What was revoked.
+        """Revoke a client's certificates, and return them; the server refuses them from the next handshake on.
 
         Raises:
             HsmError: ``TOKEN_NOT_PRESENT`` if there is no CA; ``ARGUMENTS_BAD`` if there is no such client, or it has

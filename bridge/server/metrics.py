@@ -111,7 +111,6 @@ class Counters:
         """Count one request that was answered.
 
         Args:
-            method: its method.
             failed: whether the answer was a refusal.
             nanoseconds: from its last byte's arrival to the answer; 0 or more.
             received: its bytes.
@@ -131,8 +130,6 @@ class Requests(NamedTuple):
     """The requests for one method.
 
     Attributes:
-        succeeded: how many were carried out.
-        failed: how many were refused.
         seconds: how long all of them took together.
         buckets: how many took up to each of BOUNDS and longer than the one before; the last, longer than all.
     """
@@ -153,12 +150,7 @@ class Requests(NamedTuple):
 
 @dataclass(frozen=True)
 class Snapshot:
-    """The counters of a daemon at one moment.
-
-    Attributes:
-        scalars: the numbers that belong to no method.
-        requests: by method, in the file's order.
-    """
+    """The counters of a daemon at one moment; the requests are by method, in the file's order."""
 
     scalars: Mapping[Scalar, int]
     requests: Mapping[str, Requests]

@@ -58,8 +58,6 @@ class Status:
     """A daemon at one moment.
 
     Attributes:
-        home: its folder.
-        state: whether it runs.
         problem: why it does not answer, or what of its files cannot be read; None if all is well.
         facts: what it wrote of itself; empty if it is stopped.
         info: what it answered: its version, home and mode; empty if it did not.
