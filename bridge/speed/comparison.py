@@ -20,11 +20,7 @@ PEERS = ("softhsm2", "jdk", "openssl", "cryptography")
 def running_contenders(
     place: MeasuredHsm, transports: Sequence[str], peers: Sequence[str], workers: int
 ) -> Iterator[dict[str, Contender]]:
-    """Start contenders, and give them by their names.
-
-    Args:
-        workers: processes of ``openssl speed``.
-    """
+    """Start contenders, and give them by their names; the workers are processes of ``openssl speed``."""
     with ExitStack() as stack:
         yield {
             name: stack.enter_context(closing(_start(name, place, workers, stack))) for name in (*transports, *peers)

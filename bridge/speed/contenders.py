@@ -53,7 +53,6 @@ class Jvm(Contender):
     warms_up = True
 
     def __init__(self, name: str, command: Sequence[str], environment: Mapping[str, str]) -> None:
-        """Start it."""
         self.name = name
         self._process = subprocess.Popen(
             command, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
@@ -147,7 +146,6 @@ class OpenSsl(Contender):
     name = "openssl"
 
     def __init__(self, workers: int) -> None:
-        """Look for the command."""
         found = shutil.which("openssl")
         if found is None:
             raise HsmError(ReturnCode.FUNCTION_FAILED, "There is no openssl to compare with: install it.")

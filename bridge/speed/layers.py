@@ -28,11 +28,7 @@ LAYERS = ("OpenSSL", "engine", "border", "Java")
 
 
 class Profile(NamedTuple):
-    """The time of one call, by layers.
-
-    Attributes:
-        microseconds: that each layer adds, in the order of :data:`LAYERS`.
-    """
+    """The microseconds that each layer adds to one call, in the order of :data:`LAYERS`."""
 
     transport: str
     microseconds: tuple[float, ...]
@@ -41,11 +37,7 @@ class Profile(NamedTuple):
 def profile(
     case: Case, session: Session, jvms: Sequence[Contender], effort: Effort, progress: Progress
 ) -> list[Profile]:
-    """Measure an operation layer by layer, in turns.
-
-    Args:
-        session: of the engine, in this process, with a crypto user logged in.
-    """
+    """Measure an operation layer by layer, in turns; a crypto user is logged in to the session, in this process."""
     alone = _OF_DIGESTS.get(case.operation) or OPERATIONS[case.operation].software
     if alone is None:
         raise AssertionError(f"{case.operation} is not profiled")

@@ -150,11 +150,7 @@ OPERATIONS = {
 
 
 class Case(NamedTuple):
-    """An operation with the size of its data.
-
-    Attributes:
-        threads: of Java that do it at the same time.
-    """
+    """An operation with the size of its data, and how many threads of Java do it at the same time."""
 
     operation: str
     size: int

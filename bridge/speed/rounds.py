@@ -44,12 +44,7 @@ class Result(NamedTuple):
 
 
 class Ratio(NamedTuple):
-    """The ratio of two contenders.
-
-    Attributes:
-        value: the ratio of their medians.
-        spread: by how much of their own median the rounds' ratios differ.
-    """
+    """The ratio of two contenders' medians, and the :func:`spread` of the rounds' ratios."""
 
     value: float
     spread: float
@@ -67,12 +62,7 @@ def spread(values: Sequence[float]) -> float:
 
 
 class Effort(NamedTuple):
-    """The length of a measurement.
-
-    Attributes:
-        rounds: turns of each contender.
-        seconds: of each turn.
-    """
+    """The length of a measurement: how many turns each contender has, and the seconds of each."""
 
     rounds: int = FEWEST_ROUNDS
     seconds: float = 1.0
@@ -83,11 +73,7 @@ Progress = Callable[[str, int, int], None]
 
 
 def measure(cases: Sequence[Case], contenders: Sequence[Contender], effort: Effort, progress: Progress) -> list[Result]:
-    """Let the contenders take turns at each case.
-
-    Returns:
-        For each case, the rates of those that do it.
-    """
+    """Let the contenders take turns at each case; return for each the rates of those that do it."""
     # Everything once, so that a refusal comes before the long measurement.
     for case in cases:
         for contender in contenders:
@@ -110,11 +96,7 @@ def measure(cases: Sequence[Case], contenders: Sequence[Contender], effort: Effo
 
 
 def warm_up(turn: Callable[[], float], case: Case, effort: Effort) -> None:
-    """Let a JVM get quick at a case.
-
-    Args:
-        turn: has it do that for as long as a turn takes, and returns its rate.
-    """
+    """Let a JVM get quick at a case; ``turn`` runs one turn, and returns its rate."""
     streams = OPERATIONS[case.operation].sizes[0] >= MIB
     pieces = max(1, case.size // BUFFER) if streams else 1
     calls = 0.0
