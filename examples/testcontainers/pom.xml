@@ -14,6 +14,13 @@
     <hsmbridge.version>0.2.0</hsmbridge.version>
   </properties>
 
+  <repositories>
+    <repository>
+      <id>hsmbridge</id>
+      <url>http://localhost:4566/maven</url>
+    </repository>
+  </repositories>
+
   <dependencies>
     <dependency>
       <groupId>io.hsmbridge</groupId>

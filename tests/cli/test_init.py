@@ -43,7 +43,7 @@ def test_the_next_step_is_the_command_of_the_readme(tmp_path: Path) -> None:
     made = run(tmp_path / "home", {**NEW, "HSMBRIDGE_KEYSTORE_PASSWORD": "of-a-file"}, "init", "--keep-login")
     command = dedent(made.stdout.partition("env.sh\n")[2])
     assert command.startswith("hsmbridge keytool ")
-    assert command in (Path(__file__).parents[2] / "README.md").read_text()
+    assert command in (Path(__file__).parents[2] / "docs/getting-started.md").read_text()
 
 
 def test_shows_no_password_and_lets_nobody_else_read(tmp_path: Path) -> None:

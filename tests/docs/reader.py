@@ -21,9 +21,9 @@ import forking
 from short_lived import QUICK_KEYSTORES, QUICK_START
 
 ROOT = Path(__file__).parents[2]
-README = "README.md"
-(GO_ON,) = re.findall(r"`(\. ~/\S+)`", (ROOT / README).read_text())
-"""What the README says to type in another terminal."""
+README, GETTING_STARTED = "README.md", "docs/getting-started.md"
+(GO_ON,) = re.findall(r"`(\. ~/\S+)`", (ROOT / GETTING_STARTED).read_text())
+"""What that page says to type in another terminal."""
 
 JOURNEY = ("docs/aws.md", "docs/clusters.md", "docs/kms.md", "docs/pkcs11.md")
 """Pages that one reads after the other."""
@@ -46,10 +46,15 @@ def blocks(page: str) -> list[str]:
     return [block for block in commands if not any(command in block for command in CANNOT_RUN)]
 
 
+CONTAINER, DEMO = blocks(README)
+FIRST_STEPS = blocks(GETTING_STARTED)[:3]
+"""Create an HSM, sign a jar, run a program: all other pages go on from there."""
+
+
 def _beside_others(script: str) -> str:
     """Let servers listen on loopback, at ports that no other test has."""
-    for port in ("2223", "2224"):
-        script = script.replace(port, _free_port())
+    for port in ("2223", "2224", "4566"):
+        script = re.sub(rf"\b{port}\b", _free_port(), script)
     script = script.replace("$(hsmbridge xks)", f"$(hsmbridge xks --listen {_free_port()})", 1)
     return script.replace("0.0.0.0", "127.0.0.1")  # noqa: S104
 

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import re
 
-from docs.reader import JOURNEY, README, blocks, reader
+from docs.reader import FIRST_STEPS, JOURNEY, blocks, reader
 
 
 def test_nothing_is_lost_from_page_to_page_or_overnight() -> None:
-    _demo, create, _sign, program = blocks(README)
+    create, _sign, program = FIRST_STEPS
     with reader() as newcomer:
         newcomer.types(
-            *blocks(README)[1:],  # the demo leaves nothing
+            *FIRST_STEPS,
             *(block for page in JOURNEY for block in blocks(page)),
             "hsmbridge aws --stop",
             "hsmbridge serve --stop",

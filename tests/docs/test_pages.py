@@ -1,4 +1,4 @@
-"""The commands of each page, in their order, in a new terminal of somebody who has followed the README."""
+"""The commands of each page, in their order, in a new terminal of somebody who has made the first steps."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from docs.reader import CANNOT_RUN, GO_ON, JOURNEY, README, ROOT, Reader, blocks, reader
+from docs.reader import CANNOT_RUN, DEMO, FIRST_STEPS, GO_ON, JOURNEY, README, ROOT, Reader, blocks, reader
 
 ELSEWHERE = {
     "examples/gradle/README.md": "tests/examples/test_projects.py builds it",
@@ -32,9 +32,9 @@ PAGES = sorted(
 
 @pytest.fixture(scope="module")
 def newcomer() -> Iterator[Reader]:
-    """Somebody who has followed the README."""
+    """Somebody who has seen the demo, and made the first steps."""
     with reader() as follower:
-        printed = follower.types(*blocks(README), "hsmbridge serve --stop")
+        printed = follower.types(DEMO, *FIRST_STEPS, "hsmbridge serve --stop")
         assert "Both jars were signed inside the HSM" in printed
         assert printed.count("jar signed.") == 3
         assert printed.count("jar verified.") == 3
@@ -49,10 +49,17 @@ def test_the_commands_of_a_page_work_in_their_order(newcomer: Reader, page: str)
     if shutil.which("jq") is None and "jq " in "".join(blocks(page)):
         pytest.skip("jq is not installed, which this page says it needs")
     with reader(newcomer) as follower:
-        follower.types(GO_ON, *blocks(page))
+        follower.types(GO_ON, *(block for block in blocks(page) if block not in FIRST_STEPS))
 
 
 def test_what_cannot_run_is_there() -> None:
     text = "".join(file.read_text() for file in ROOT.glob("docs/*.md"))
     assert [command for command in CANNOT_RUN if text.count(command) != 1] == []
     assert [page for page in ELSEWHERE if not (ROOT / page).exists()] == []
+
+
+def test_no_command_has_a_comment_which_zsh_would_take_for_arguments() -> None:
+    pages = [*ROOT.glob("*.md"), *ROOT.glob("docs/*.md"), *ROOT.glob("examples/**/*.md")]
+    typed = "".join(block for page in pages for block in blocks(str(page)))
+    prompted = "".join(line for page in pages for line in page.read_text().splitlines(True) if line.startswith("$ "))
+    assert re.findall(r"^(?:.*\s)?# .*", typed + prompted, re.MULTILINE) == []

@@ -42,20 +42,26 @@ def built(folder: Path) -> str:
             shutil.copy("/etc/pip.conf", base / "etc")
         subprocess.run(["tar", "-C", base, "-cf", folder / "base.tar", "."], check=True)
         podman("import", folder / "base.tar", BASE)
-    podman(
-        "build", "--layers=false", "--isolation", "chroot", "--network", "host", "--pull=never", "--tag", IMAGE, ROOT
-    )
+    podman("build", "--layers=false", "--isolation=chroot", "--network=host", "--pull=never", "--tag", IMAGE, ROOT)
     return IMAGE
 
 
 @contextmanager
 def docker(folder: Path) -> Iterator[dict[str, str]]:
-    """Serve Docker's API, and return the variables for its clients; ports are published by slirp4netns."""
+    """Serve Docker's API, and return the variables for its clients, with a command ``docker``.
+
+    Ports are published by slirp4netns.
+    """
     if shutil.which("slirp4netns") is None:
         pytest.skip("ports are published with slirp4netns, which is not installed")
     configuration = folder / "containers.conf"
     engine = '[engine]\nruntime = "runc"\ncgroup_manager = "cgroupfs"\n'
     configuration.write_text(f'{_CONFIGURATION.read_text()}netns = "slirp4netns"\n{engine}')
+    command = folder / "bin/docker"
+    command.parent.mkdir()
+    command.write_text(f'#!/bin/sh\nCONTAINERS_CONF={configuration} exec podman --storage-driver vfs "$@"\n')
+    command.chmod(0o755)
+    path = f"{command.parent}:{os.environ['PATH']}"
     address = f"unix://{folder}/docker.sock"
     service = subprocess.Popen(
         ["podman", "--storage-driver", "vfs", "system", "service", "--time=0", address],
@@ -63,7 +69,7 @@ def docker(folder: Path) -> Iterator[dict[str, str]]:
     )
     try:
         until((folder / "docker.sock").exists, 20)
-        yield {"DOCKER_HOST": address, "TESTCONTAINERS_RYUK_DISABLED": "true"}
+        yield {"DOCKER_HOST": address, "TESTCONTAINERS_RYUK_DISABLED": "true", "PATH": path}
     finally:
         service.terminate()
         service.wait()

@@ -1,20 +1,18 @@
-"""What can be published: installed where nothing is, and used by a project that knows nothing of this repository."""
+"""What can be published, installed where nothing is."""
 
 from __future__ import annotations
 
 import os
 import re
-import shutil
 import subprocess
 from pathlib import Path
 
 import pytest
-from examples.projects import MAVEN, copy_of, maven, needs_maven
-from jvm.conftest import environment_of
+from examples.projects import MAVEN
 
 from bridge import __version__
 from bridge.jvm import find_jdk
-from soak.containers import BASE, ROOT, built, docker, podman
+from soak.containers import BASE, ROOT, podman
 
 pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800)]
 
@@ -44,11 +42,6 @@ def dist() -> Path:
     return ROOT / "dist"
 
 
-@pytest.fixture(scope="module")
-def image(tmp_path_factory: pytest.TempPathFactory) -> str:
-    return built(tmp_path_factory.mktemp("image"))
-
-
 def test_there_is_a_wheel_for_each_platform(dist: Path) -> None:
     wheels = {re.sub(".*-none-(.*).whl", r"\1", file.name) for file in dist.glob(f"hsmbridge-{__version__}-*.whl")}
     linux = {f"{kind}_{machine}" for kind in ("manylinux_2_17", "musllinux_1_2") for machine in ("x86_64", "aarch64")}
@@ -61,11 +54,7 @@ def test_the_wheel_needs_neither_a_compiler_nor_a_jdk(dist: Path, image: str) ->
     assert said.endswith("loaded 0\n"), said
 
 
-@needs_maven
-def test_a_project_of_its_own_uses_the_jars_and_the_image(dist: Path, image: str, tmp_path: Path) -> None:
-    shutil.copytree(dist / "maven/io", ROOT / "build/m2/io", dirs_exist_ok=True)
-    podman("tag", image, "localhost/hsmbridge")
-    project = copy_of("testcontainers", tmp_path)
-    with docker(tmp_path) as variables:
-        said = maven(project, environment_of(tmp_path / "nowhere", find_jdk()) | variables, "verify")
-    assert "Tests run: 2, Failures: 0, Errors: 0, Skipped: 0" in said, said
+def test_maven_central_gets_what_it_asks_for(dist: Path) -> None:
+    for name in ("hsmbridge", "hsmbridge-testcontainers"):
+        stem = f"{dist}/maven/io/hsmbridge/{name}/{__version__}/{name}-{__version__}"
+        assert all(Path(f"{stem}{end}.sha1").exists() for end in (".pom", ".jar", "-sources.jar", "-javadoc.jar"))

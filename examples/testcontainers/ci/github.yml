@@ -3,11 +3,15 @@ on: push
 jobs:
   test:
     runs-on: ubuntu-latest
+    services:
+      # Maven gets the jars from this container. The tests start their own.
+      hsm:
+        image: ${{ vars.IMAGE }}
+        ports: ["4566:4566"]
+    env:
+      IMAGE: ${{ vars.IMAGE }}
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-java@v4
         with: {distribution: temurin, java-version: 21, cache: maven}
-      - run: docker pull "$IMAGE" && docker tag "$IMAGE" hsmbridge
-        env:
-          IMAGE: ${{ vars.IMAGE }}
-      - run: mvn --batch-mode verify
+      - run: mvn --batch-mode verify -Dimage="$IMAGE"

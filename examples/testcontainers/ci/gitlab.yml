@@ -2,12 +2,12 @@
 test:
   image: maven:3-eclipse-temurin-21
   services:
+    # Maven gets the jars from this container. The tests start their own, in the next one.
+    - name: $IMAGE
+      alias: hsm
     - docker:dind
   variables:
     DOCKER_HOST: tcp://docker:2375
     DOCKER_TLS_CERTDIR: ""
-  before_script:
-    - apt-get update && apt-get install --yes docker.io
-    - docker pull "$IMAGE" && docker tag "$IMAGE" hsmbridge
   script:
-    - mvn --batch-mode verify
+    - mvn --batch-mode --settings ci/settings.xml verify -Dimage="$IMAGE"

@@ -24,7 +24,8 @@ import org.testcontainers.junit.jupiter.Testcontainers;
 class SigningTest {
   private static final byte[] DATA = "an order".getBytes();
 
-  @Container private static final HsmBridgeContainer HSM = new HsmBridgeContainer("hsmbridge");
+  @Container
+  private static final HsmBridgeContainer HSM = new HsmBridgeContainer(System.getProperty("image", "hsmbridge"));
 
   private static CloudHsmProvider provider;
 

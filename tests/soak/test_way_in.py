@@ -1,0 +1,85 @@
+"""Somebody who has the image and nothing else of this repository: in a terminal, and on an empty runner of CI."""
+
+from __future__ import annotations
+
+import json
+import re
+import shutil
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from docs.reader import CONTAINER
+from examples.projects import EXAMPLES, copy_of, needs_maven
+
+from bridge.jvm import find_jdk
+from soak.containers import docker, podman
+
+pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800)]
+
+NAME = "hsmbridge-test"
+
+
+@pytest.fixture
+def machine(image: str, tmp_path: Path) -> Iterator[dict[str, str]]:
+    """The variables of a machine with Docker, a JDK, Maven and the AWS CLI, which reaches nobody by itself."""
+    with docker(tmp_path) as variables:
+        (tmp_path / "bin/aws").symlink_to(Path(sys.executable).with_name("aws"))
+        path = f"{tmp_path}/bin:{find_jdk()}/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+        assert shutil.which("hsmbridge", path=path) is None
+        try:
+            yield variables | {
+                "PATH": path,
+                "HOME": str(tmp_path),
+                "TMPDIR": str(tmp_path),
+                "IMAGE": image,
+                "MAVEN_OPTS": f"-Dmaven.repo.local={tmp_path}/empty",
+                "AWS_ENDPOINT_URL": "http://127.0.0.1:9",
+                "AWS_EC2_METADATA_DISABLED": "true",
+            }
+        finally:
+            podman("rm", "--force", "--volumes", NAME, check=False)
+
+
+def typed(command: list[str], text: str, machine: dict[str, str], folder: Path) -> str:
+    """Give a shell all the text at once, so that a command that reads its input would take the next lines."""
+    given = {"input": text, "env": machine, "cwd": folder, "start_new_session": True}  # without this terminal
+    ran = subprocess.run(command, **given, capture_output=True, text=True, check=False)
+    assert ran.returncode == 0, ran.stdout[-3000:] + ran.stderr[-3000:]
+    return ran.stdout
+
+
+@pytest.mark.parametrize("shell", ["bash --norc -i", "zsh -f -i"])
+def test_the_first_block_of_the_readme_signs_a_jar(machine: dict[str, str], tmp_path: Path, shell: str) -> None:
+    if shutil.which(shell.split()[0]) is None:
+        pytest.skip(f"{shell} is not installed")
+    block = re.sub(r"\bhsm\b", NAME, CONTAINER)
+    block = block.replace(" hsmbridge --test", ' "$IMAGE" --test')
+    begun = time.monotonic()
+    # In a network of its own, where the ports are free.
+    printed = typed(["unshare", "-n", "sh", "-c", f"ip link set lo up && exec {shell}"], block, machine, tmp_path)
+    seconds = time.monotonic() - begun
+    print(f"{seconds:.1f} s")
+    assert re.search(r"(?s)\tACTIVE\n.*jar signed\..*jar verified\..*\n[0-9a-f]{512}\n$", printed), printed
+    assert seconds < 30
+    assert {json.loads(line)["level"] for line in podman("logs", NAME).splitlines()} == {"INFO"}
+
+
+@needs_maven
+@pytest.mark.parametrize(("example", "ci", "tests"), [("testcontainers", "gitlab", 2), ("spring-boot", "github", 1)])
+def test_a_project_builds_on_an_empty_runner(
+    machine: dict[str, str], tmp_path: Path, example: str, ci: str, tests: int
+) -> None:
+    (step,) = re.findall(r"mvn .*", (EXAMPLES / f"testcontainers/ci/{ci}.yml").read_text())
+    # The service of GitLab has a name of its own; localhost has nothing there.
+    address = "127.0.0.2" if ci == "gitlab" else "127.0.0.1"
+    (tmp_path / "hosts").write_text(f"{Path('/etc/hosts').read_text()}\n127.0.0.2 hsm\n")
+    service = f'docker run -d --name {NAME} -p {address}:4566:4566 "$IMAGE"; docker exec {NAME} hsmbridge aws login'
+    typed(["sh", "-eu"], service, machine, tmp_path)
+    job = f"mount --bind {tmp_path}/hosts /etc/hosts; {step} --strict-checksums"
+    said = typed(["unshare", "-m", "sh", "-eu"], job, machine, copy_of(example, tmp_path))
+    assert f"Tests run: {tests}, Failures: 0, Errors: 0, Skipped: 0" in said, said[-3000:]
+    assert re.search(r"Downloaded from hsmbridge.*/hsmbridge-testcontainers-.*\.jar", said)
