@@ -4,19 +4,24 @@ from __future__ import annotations
 
 import errno
 import fcntl
+import logging
 import os
 import secrets
 import shutil
 import stat
 import sys
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager, nullcontext, suppress
 from pathlib import Path
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.quoting import for_shell
+from bridge.quoting import for_shell, printable
+from bridge.store.home import home_around, own_parts
+
+_log = logging.getLogger(__name__)
 
 OWNER_ONLY = 0o600
+_OTHERS = stat.S_IRWXG | stat.S_IRWXO
 
 _ONLY_IN_PLACE = (errno.EACCES, errno.EPERM, errno.EROFS, errno.EBUSY)
 """Why a file that can be written may not be replaced: its folder is somebody else's or read-only, or it is mounted by
@@ -219,16 +224,57 @@ def _sync(descriptor: int) -> None:
 
 
 def require_private(path: Path) -> None:
-    """Refuse a secret file that anybody but its owner can read or write.
+    """Make a secret file private as :func:`make_private` does, or refuse it.
+
+    Where this user cannot change its mode, its group may read it: that is how Kubernetes gives a Secret to a pod.
 
     Raises:
-        HsmError: ``TOKEN_NOT_PRESENT``.
+        HsmError: ``TOKEN_NOT_PRESENT`` if everybody can read it, or its group can write it.
         OSError: if the file is not there.
     """
+    make_private(path)
     mode = stat.S_IMODE(path.stat().st_mode)
-    if mode & 0o077:
+    if mode & stat.S_IRWXO or (mode & stat.S_IWGRP and not os.statvfs(path).f_flag & os.ST_RDONLY):
         raise HsmError(
             ReturnCode.TOKEN_NOT_PRESENT,
-            f"{path} has mode {mode:04o}, so that others can read it: run chmod 600 {for_shell(path)}, "
-            "and make new keys if others may have read it.",
+            f"{path} has mode {mode:04o}, which is too open for a secret, and this user cannot change that. Let its "
+            f"owner run chmod 640 {for_shell(path)}, or in Kubernetes mount it with defaultMode 0440 and fsGroup. "
+            "Make new keys if others may have read it.",
         )
+
+
+def make_private(path: Path) -> None:
+    """Take all rights to a file of this user from everybody else, and log a warning if they had any.
+
+    What has opened one file of a home, such as Kubernetes' ``fsGroup`` or a copy, has opened all, so all are mended.
+
+    Raises:
+        OSError: if the file is not there.
+    """
+    mode = path.stat().st_mode
+    # Devices, such as a terminal, are left as they are.
+    if not (mode & _OTHERS and stat.S_ISREG(mode)):
+        return
+    home, file = home_around(path), path.resolve()
+    # Of processes that start at once, one mends and warns.
+    with suppress(OSError), _locked(home) if home else nullcontext():
+        if sum(map(_close_to_others, [*(own_parts(home) if home else ()), file])):
+            _log.warning(
+                "%s had mode %04o, which is too open for a secret. Now only its owner has access to %s. Make new keys "
+                "and passwords if somebody else may have read them.",
+                *(printable(path), stat.S_IMODE(mode), printable(home or "it")),
+            )
+    _close_to_others(file)
+
+
+def _close_to_others(path: Path) -> int:
+    """Make this user's file private, or a folder and all in it; follow no link, and return how many modes changed."""
+    changed = 0
+    with suppress(OSError):  # on a read-only mount, or removed meanwhile
+        found = path.lstat()
+        if found.st_mode & _OTHERS and found.st_uid == os.geteuid() and not stat.S_ISLNK(found.st_mode):
+            path.chmod(found.st_mode & stat.S_IRWXU)
+            changed += path.stat().st_mode != found.st_mode  # some file systems take any mode, and keep theirs
+        if stat.S_ISDIR(found.st_mode):
+            changed += sum(map(_close_to_others, path.iterdir()))
+    return changed

@@ -34,6 +34,8 @@ LOGIN = "env.sh"
 SERVICE = "aws"
 """The folder in the default home with what AWS's interfaces keep."""
 
+_WITHOUT_HSM = CONFIG_FILE, C_FILE, CLUSTERS, SERVICE
+
 GENERATION = "generation"
 """The file of the announced generation."""
 
@@ -95,7 +97,23 @@ def require_no_home(home: Path) -> None:
 
 def is_free(folder: Path) -> bool:
     """Tell whether a folder holds nothing but what may come before its HSM: a provider's file, and other clusters."""
-    return all(entry.name in (CONFIG_FILE, C_FILE, CLUSTERS, SERVICE) for entry in folder.iterdir())
+    return all(entry.name in _WITHOUT_HSM for entry in folder.iterdir())
+
+
+def has_hsm(folder: Path) -> bool:
+    """Tell whether a folder is the home of an HSM."""
+    return (folder / DATABASE).is_file() and (folder / MASTER_KEY).is_file()
+
+
+def home_around(file: Path) -> Path | None:
+    """Return the outermost home that a file is in, which has an HSM or the state of AWS's interfaces; or None."""
+    above = reversed((file.parent.resolve() / file.name).parents)
+    return next((each for each in above if has_hsm(each) or os.path.isfile(each / SERVICE / "state.db")), None)
+
+
+def own_parts(home: Path) -> list[Path]:
+    """Return what is hsmbridge's own of a home: AWS's interfaces also take a folder that has other files."""
+    return [home] if has_hsm(home) or is_free(home) else [home / name for name in _WITHOUT_HSM]
 
 
 def not_empty(home: Path) -> HsmError:
@@ -122,7 +140,7 @@ def require_home(home: Path) -> None:
         HsmError: ``TOKEN_NOT_PRESENT``; ``ACTION_PROHIBITED`` if it is another user's.
     """
     with translating(home):
-        if (home / DATABASE).is_file() and (home / MASTER_KEY).is_file():
+        if has_hsm(home):
             _require_owner(home)
             return
         if home.is_dir():

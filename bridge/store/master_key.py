@@ -52,8 +52,8 @@ def read(path: Path, passphrase: str | None) -> bytes:
         32 bytes.
 
     Raises:
-        HsmError: ``PIN_INCORRECT`` if the passphrase is missing or wrong, ``TOKEN_NOT_PRESENT`` if others can read
-            the file, ``DEVICE_ERROR`` if it is no such file.
+        HsmError: ``PIN_INCORRECT`` if the passphrase is missing or wrong, ``TOKEN_NOT_PRESENT`` as
+            :func:`require_private`, ``DEVICE_ERROR`` if it is no such file.
         OSError: if it cannot be read.
     """
     require_private(path)

@@ -17,6 +17,7 @@ from bridge.store import master_key
 from bridge.store.change_counter import in_use
 from bridge.store.database import Database
 from bridge.store.errors import damaged, translating
+from bridge.store.files import make_private
 from bridge.store.home import (
     GENERATION,
     MASTER_KEY,
@@ -88,6 +89,7 @@ def open_hsm(
         HsmError: as :func:`open_home`.
     """
     with translating(folder):
+        make_private(folder / DATABASE)
         storage = open_read_only(folder, key) if is_read_only(folder / DATABASE) else open_storage(folder, key)
         try:
             hsm = Hsm(storage, presence, clock, profiles)

@@ -9,7 +9,6 @@ from pathlib import Path
 import pytest
 
 from bridge.aws.state import Place, Records
-from bridge.engine import HsmError
 
 PLACE = Place("111122223333", "eu-central-1")
 
@@ -71,11 +70,11 @@ def test_a_change_that_fails_leaves_nothing_behind(records: Records) -> None:
     assert not list(records.due("key", 10))
 
 
-def test_records_that_others_can_read_are_refused(records: Records, tmp_path: Path) -> None:
+def test_records_that_others_can_read_become_private(records: Records, tmp_path: Path) -> None:
     """They have the access keys."""
     (tmp_path / "records.db").chmod(0o644)
-    with pytest.raises(HsmError, match="chmod 600"):
-        Records(tmp_path / "records.db")
+    Records(tmp_path / "records.db").close()
+    assert (tmp_path / "records.db").stat().st_mode & 0o777 == 0o600
 
 
 def test_who_changes_what_was_read_changes_no_record(records: Records) -> None:

@@ -57,8 +57,8 @@ def test_a_key_file_instead_of_a_passphrase(home: Path, tmp_path: Path) -> None:
     restore = ["cluster", "restore", file, "--key-file", key]
     answer(run(tmp_path / "clone", {}, *restore))
     key.chmod(0o644)
-    assert "chmod 600" in refusal(run(tmp_path / "other", {}, *restore))
-    key.chmod(0o600)
+    answer(run(tmp_path / "third", {}, *restore))
+    assert stat.S_IMODE(key.stat().st_mode) == 0o600
     key.write_bytes(bytes(range(255, 200, -1)))
     answer(run(home, {}, "cluster", "backup", "--key-file", key, file))
     answer(run(tmp_path / "other", {}, *restore))

@@ -194,10 +194,10 @@ def test_without_a_ca_says_how_to_make_one(tmp_path: Path) -> None:
             act()
 
 
-def test_a_key_that_others_can_read_is_not_used(authority: Authority) -> None:
+def test_a_key_that_others_can_read_becomes_private(authority: Authority) -> None:
     (authority.folder / "ca.key").chmod(0o640)
-    with refused(ReturnCode.TOKEN_NOT_PRESENT, "mode 0640"):
-        authority.issue("alice", None, NOW)
+    authority.issue("alice", None, NOW)
+    assert (authority.folder / "ca.key").stat().st_mode & 0o777 == 0o600
 
 
 def test_many_at_once_lose_nothing(authority: Authority) -> None:

@@ -205,10 +205,10 @@ def test_a_folder_that_is_not_whole_is_refused_at_once(authority: Authority, nam
     assert broken.value.code == missing.value.code == ReturnCode.TOKEN_NOT_PRESENT
 
 
-def test_a_key_that_others_can_read_is_refused(authority: Authority) -> None:
+def test_a_key_that_others_can_read_becomes_private(authority: Authority) -> None:
     (authority.folder / "server.key").chmod(0o604)
-    with pytest.raises(HsmError, match="mode 0604"):
-        server_context(authority.folder)
+    server_context(authority.folder)
+    assert (authority.folder / "server.key").stat().st_mode & 0o777 == 0o600
 
 
 @pytest.fixture

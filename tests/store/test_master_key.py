@@ -53,13 +53,6 @@ def open_sealed(home: Path) -> closing[Hsm]:
     return closing(open_home(home, lambda: "correct horse"))
 
 
-@pytest.mark.parametrize("mode", [0o640, 0o604, 0o660, 0o644, 0o620, 0o610, 0o666, 0o777])
-def test_a_file_that_others_can_read_is_refused(home: Path, mode: int) -> None:
-    (home / "master.key").chmod(mode)
-    with refused(ReturnCode.TOKEN_NOT_PRESENT, "chmod 600", "master.key", f"{mode:04o}"), opened(home):
-        pass
-
-
 def test_the_passphrase_opens_the_home(sealed: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     asked = []
 

@@ -1,0 +1,140 @@
+"""Secret files that others can read: their owner mends them, and a Secret of Kubernetes is taken as it is."""
+
+from __future__ import annotations
+
+import os
+import stat
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from engine.keys import refused
+from mounting import mount_namespace
+
+from bridge.aws.folder import CREDENTIALS, DATABASE, folder_of
+from bridge.aws.state import Records
+from bridge.engine import ReturnCode
+from bridge.store import open_home
+from bridge.store.files import require_private
+
+
+def mode(path: Path) -> int:
+    return stat.S_IMODE(path.stat().st_mode)
+
+
+def written(path: Path, mode: int = 0o600) -> Path:
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_text("secret")
+    path.chmod(mode)
+    return path
+
+
+def mount_with_fs_group(volume: Path) -> None:
+    """Change modes as Kubernetes does."""
+    for path in (volume, *volume.rglob("*")):
+        if not path.is_symlink():
+            path.chmod(mode(path) | (0o2770 if path.is_dir() else 0o660))
+
+
+def open_to_others(folder: Path) -> list[Path]:
+    return [path for path in (folder, *folder.rglob("*")) if not path.is_symlink() and mode(path) & 0o2077]
+
+
+def test_a_whole_home_becomes_private_and_that_is_said_once(home: Path, caplog: pytest.LogCaptureFixture) -> None:
+    for name in ("env.sh", "certs/clients/web/client.key", "xks/credentials/A.json"):
+        written(home / name)
+    mount_with_fs_group(home)
+    for _ in range(2):
+        open_home(home).close()
+    assert open_to_others(home) == []
+    (said,) = caplog.messages
+    assert "master.key had mode 0660" in said
+    assert f"only its owner has access to {home}." in said
+
+
+@pytest.mark.parametrize("first", ["aws", "cluster"])
+def test_aws_and_its_clusters_are_mended_together(
+    home: Path, tmp_path: Path, caplog: pytest.LogCaptureFixture, first: str
+) -> None:
+    top = tmp_path / "top"
+    Records(folder_of(top) / DATABASE).close()
+    written(folder_of(top) / CREDENTIALS)
+    (top / "clusters").mkdir()
+    cluster = home.rename(top / "clusters/cluster-one")
+    mount_with_fs_group(top)
+    (Records(folder_of(top) / DATABASE) if first == "aws" else open_home(cluster)).close()
+    assert open_to_others(top) == []
+    assert len(caplog.messages) == 1
+
+
+def test_what_is_not_of_the_home_stays_as_it_is(tmp_path: Path) -> None:
+    top = tmp_path / "top"
+    Records(folder_of(top) / DATABASE).close()
+    beside, outside = written(top / "notes.txt"), written(tmp_path / "outside/file", 0o644)
+    (folder_of(top) / "folder").symlink_to(outside.parent)
+    (folder_of(top) / "file").symlink_to(outside)
+    mount_with_fs_group(top)
+    Records(folder_of(top) / DATABASE).close()
+    assert open_to_others(top) == [top, beside]
+    assert mode(outside) == 0o644
+
+
+def test_a_home_is_mended_whose_master_key_is_elsewhere(home: Path, tmp_path: Path) -> None:
+    (home / "master.key").symlink_to((home / "master.key").rename(tmp_path / "key"))
+    mount_with_fs_group(home)
+    open_home(home).close()
+    assert open_to_others(home) == []
+
+
+@pytest.mark.parametrize("before", [0o440, 0o640, 0o604, 0o660, 0o620, 0o610, 0o666, 0o777], ids=oct)
+def test_a_file_outside_a_home_is_mended_alone(tmp_path: Path, caplog: pytest.LogCaptureFixture, before: int) -> None:
+    key, beside = written(tmp_path / "aws/client.key", before), written(tmp_path / "aws/client.crt", 0o644)
+    (tmp_path / "link").symlink_to(key)
+    for _ in range(2):
+        require_private(tmp_path / "link")
+    assert (mode(key), mode(beside)) == (before & 0o700, 0o644)
+    (said,) = caplog.messages
+    assert f"had mode {before:04o}" in said
+
+
+def test_only_regular_files_are_mended(tmp_path: Path) -> None:
+    os.mkfifo(pipe := tmp_path / "pipe")
+    pipe.chmod(0o666)
+    with refused(ReturnCode.TOKEN_NOT_PRESENT, "mode 0666"):
+        require_private(pipe)
+    assert mode(pipe) == 0o666
+
+
+@pytest.fixture
+def _as_another_user(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(os, "geteuid", lambda: os.getuid() + 1)
+
+
+@pytest.mark.usefixtures("_as_another_user")
+@pytest.mark.parametrize("given", [0o440, 0o640], ids=oct)
+def test_another_users_file_may_be_read_by_its_group(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture, given: int
+) -> None:
+    require_private(key := written(tmp_path / "client.key", given))
+    assert (mode(key), caplog.messages) == (given, [])
+
+
+@pytest.mark.usefixtures("_as_another_user")
+@pytest.mark.parametrize("given", [0o444, 0o644, 0o660, 0o602], ids=oct)
+def test_another_users_file_is_refused_if_it_is_more_open(tmp_path: Path, given: int) -> None:
+    key = written(tmp_path / "client.key", given)
+    with refused(ReturnCode.TOKEN_NOT_PRESENT, f"mode {given:04o}", "chmod 640", "defaultMode 0440"):
+        require_private(key)
+    assert mode(key) == given
+
+
+@pytest.mark.parametrize(("key_mode", "opens"), [(0o660, True), (0o440, True), (0o644, False)])
+def test_on_a_read_only_mount_the_group_may_have_a_home(home: Path, key_mode: int, opens: bool) -> None:
+    mount_with_fs_group(home)
+    (home / "master.key").chmod(key_mode)
+    script = 'mount --bind "$1" "$1" && mount -o remount,ro,bind "$1" && exec "$2" -c "$3" "$1"'
+    program = "import sys, pathlib, bridge.store; bridge.store.open_home(pathlib.Path(sys.argv[1])).close()"
+    command = [*mount_namespace(), "sh", "-c", script, "sh", str(home), sys.executable, program]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    assert (done.returncode, done.stderr) == (0, "") if opens else "has mode 0644" in done.stderr
