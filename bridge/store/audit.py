@@ -70,8 +70,7 @@ class AuditLog:
         if connection.execute(_READ_HEAD).fetchone() is not None:
             return False
         head = Head(0, 0, generation, FIRST_LINK)
-        row = (*head[:3], self._sealed(head))
-        connection.execute(_INSERT_HEAD, row)
+        connection.execute(_INSERT_HEAD, self._row(head))
         return True
 
     def opened(self, connection: Connection, *, first: bool) -> None:
@@ -118,12 +117,12 @@ class AuditLog:
             raise damaged(self._home, "the head of its audit log fails its integrity check") from None
 
     def _put(self, connection: Connection, head: Head) -> None:
-        row = (*head[:3], self._sealed(head))
+        row = self._row(head)
         self._written = row, head
         connection.execute(_UPDATE_HEAD, row)
 
-    def _sealed(self, head: Head) -> bytes:
-        return self._sealer.seal(AUDIT_NAME, head.length, _bound(head), head.link)
+    def _row(self, head: Head) -> tuple[object, ...]:
+        return *head[:3], self._sealer.seal(AUDIT_NAME, head.length, _bound(head), head.link)
 
 
 def _bound(head: Head) -> bytes:

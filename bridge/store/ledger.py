@@ -68,11 +68,6 @@ class Ledger:
         self._versions: dict[bytes, int] = {}
         self._total = 0
 
-    def clear(self) -> None:
-        """Forget all records."""
-        self._versions.clear()
-        self._total = 0
-
     def record(self, changes: Versions) -> None:
         """Take note of records' new generations."""
         self._total = self._total_after(changes)

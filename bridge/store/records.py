@@ -139,7 +139,7 @@ class Records:
     def _follow(self, complete: bool, hsm: HsmRow, rows: Sequence[_Row], audit_head: Versions) -> bool:
         """Take note of new generations; tell whether the records are what was written."""
         if complete:
-            self.ledger.clear()
+            self.ledger = Ledger(self._sealer)
         versions = {name: None if sealed is None else generation for name, generation, _, sealed in rows}
         self.ledger.record({SETTINGS_NAME: None, AUDIT_NAME: None, **versions, **audit_head})
         return self.ledger.matches(hsm)

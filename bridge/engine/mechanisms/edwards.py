@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey,
 from bridge.engine.attributes import Attribute, Attributes, KeyType
 from bridge.engine.curves import ED25519_PARAMS
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms.entry import Mechanism, MechanismType
+from bridge.engine.mechanisms.entry import Mechanism, MechanismType, check_signature_length
 from bridge.engine.parameters import Eddsa
 from bridge.engine.settings import FIPS_KEY_BANS
 
@@ -50,11 +50,7 @@ def _sign(key: Ed25519PrivateKey, parameter: Eddsa, data: bytes) -> bytes:
 
 def _verify(key: Ed25519PublicKey, parameter: Eddsa, data: bytes, signature: bytes) -> None:
     prehashed = _is_prehashed(parameter, data)
-    if len(signature) != _SIGNATURE_BYTES:
-        raise HsmError(
-            ReturnCode.SIGNATURE_LEN_RANGE,
-            f"An Ed25519 signature has {_SIGNATURE_BYTES} bytes; {len(signature)} were given.",
-        )
+    check_signature_length(signature, _SIGNATURE_BYTES, "an Ed25519 key")
     if not prehashed:
         key.verify(signature, data)
         return

@@ -8,6 +8,7 @@ from enum import IntEnum
 from typing import Any
 
 from bridge.engine.attributes import Attributes, KeyType
+from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.key_material import PrivateKey
 from bridge.engine.parameters import ParameterClass
 
@@ -114,3 +115,12 @@ class Mechanism:
     wrap: Callable[[Any, Any, bytes], bytes] | None = None
     unwrap: Callable[[Any, Any, bytes], bytes] | None = None
     derive: Callable[[Any, Any, int | None], bytes] | None = None
+
+
+def check_signature_length(signature: bytes, size: int, key: str) -> None:
+    """Refuse a signature of another length than a key makes, which the message names: ``SIGNATURE_LEN_RANGE``."""
+    if len(signature) != size:
+        raise HsmError(
+            ReturnCode.SIGNATURE_LEN_RANGE,
+            f"Bad signature length: {key} makes {size} bytes; {len(signature)} were given.",
+        )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bridge.engine.attributes import Attribute, Attributes, KeyType
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms.entry import Mechanism, MechanismType
+from bridge.engine.mechanisms.entry import Mechanism, MechanismType, check_signature_length
 from bridge.engine.parameter_sets import BY_NUMBER, MlDsaPrivateKey, MlDsaPublicKey, parameter_set_of
 
 _KEYS = frozenset({KeyType.ML_DSA})
@@ -36,7 +36,7 @@ def _sign(key: MlDsaPrivateKey, parameter: None, data: bytes) -> bytes:
 
 
 def _verify(key: MlDsaPublicKey, parameter: None, data: bytes, signature: bytes) -> None:
-    _check_signature_length(key, signature)
+    check_signature_length(signature, parameter_set_of(key).signature_bytes, "this ML-DSA key")
     key.verify(signature, data)
 
 
@@ -47,7 +47,7 @@ def _sign_mu(key: MlDsaPrivateKey, parameter: None, data: bytes) -> bytes:
 
 def _verify_mu(key: MlDsaPublicKey, parameter: None, data: bytes, signature: bytes) -> None:
     _check_mu(data)
-    _check_signature_length(key, signature)
+    check_signature_length(signature, parameter_set_of(key).signature_bytes, "this ML-DSA key")
     key.verify_mu(signature, data)
 
 
@@ -56,15 +56,6 @@ def _check_mu(mu: bytes) -> None:
         raise HsmError(
             ReturnCode.DATA_LEN_RANGE,
             f"ML-DSA with external mu signs mu (FIPS 204, algorithm 7), {_MU_BYTES} bytes; {len(mu)} were given.",
-        )
-
-
-def _check_signature_length(key: MlDsaPublicKey, signature: bytes) -> None:
-    size = parameter_set_of(key).signature_bytes
-    if len(signature) != size:
-        raise HsmError(
-            ReturnCode.SIGNATURE_LEN_RANGE,
-            f"A signature with this ML-DSA key has {size} bytes; {len(signature)} were given.",
         )
 
 

@@ -27,13 +27,9 @@ def encrypt_pkcs1(key: RSAPublicKey, parameter: None, data: bytes) -> bytes:
 
 def decrypt_pkcs1(key: RSAPrivateKey, parameter: None, data: bytes) -> bytes:
     """Decrypt what :func:`encrypt_pkcs1` made; raises ``ENCRYPTED_DATA_LEN_RANGE`` or ``ENCRYPTED_DATA_INVALID``."""
-    _check_ciphertext(key, data)
-    try:
-        # Wrong padding is no error: OpenSSL then returns bytes that follow from key and ciphertext and look random
-        # (implicit rejection), so that nobody learns which ciphertexts are well padded.
-        return key.decrypt(data, _PKCS1)
-    except ValueError:
-        raise _undecipherable() from None
+    # Wrong padding is no error: OpenSSL then returns bytes that follow from key and ciphertext and look random
+    # (implicit rejection), so that nobody learns which ciphertexts are well padded.
+    return _decrypt(key, _PKCS1, data)
 
 
 def encrypt_oaep(key: RSAPublicKey, parameter: Oaep, data: bytes) -> bytes:
@@ -53,12 +49,19 @@ def decrypt_oaep(key: RSAPrivateKey, parameter: Oaep, data: bytes) -> bytes:
         HsmError: ``ENCRYPTED_DATA_LEN_RANGE``, ``ENCRYPTED_DATA_INVALID``, or ``MECHANISM_PARAM_INVALID`` if the HSM
             has no such hash.
     """
-    padding = _oaep(parameter)
-    _check_ciphertext(key, data)
+    return _decrypt(key, _oaep(parameter), data)
+
+
+def _decrypt(key: RSAPrivateKey, padding: OAEP | PKCS1v15, data: bytes) -> bytes:
+    if len(data) != key.key_size // 8:
+        raise _wrong_ciphertext_length(key, data)
     try:
         return key.decrypt(data, padding)
     except ValueError:
-        raise _undecipherable() from None
+        raise HsmError(
+            ReturnCode.ENCRYPTED_DATA_INVALID,
+            "RSA decryption failed: another key or other parameters were used to encrypt, or the data were changed.",
+        ) from None
 
 
 def _oaep(parameter: Oaep) -> OAEP:
@@ -155,22 +158,10 @@ def _check_data(key: RSAPublicKey, padding: str, length: int, limit: int) -> Non
         )
 
 
-def _check_ciphertext(key: RSAPrivateKey, data: bytes) -> None:
-    if len(data) != key.key_size // 8:
-        raise _wrong_ciphertext_length(key, data)
-
-
 def _wrong_ciphertext_length(key: RSAPrivateKey, data: bytes) -> HsmError:
     return HsmError(
         ReturnCode.ENCRYPTED_DATA_LEN_RANGE,
         f"What a {key.key_size}-bit RSA key encrypted has {key.key_size // 8} bytes; {len(data)} were given.",
-    )
-
-
-def _undecipherable() -> HsmError:
-    return HsmError(
-        ReturnCode.ENCRYPTED_DATA_INVALID,
-        "RSA decryption failed: another key or other parameters were used to encrypt, or the data were changed.",
     )
 
 

@@ -11,6 +11,7 @@ from cryptography.hazmat.primitives.asymmetric.utils import NoDigestInfo, Prehas
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.mechanisms.digests import hash_of
+from bridge.engine.mechanisms.entry import check_signature_length
 from bridge.engine.mechanisms.rsa_encryption import decrypt_raw, encrypt_raw
 from bridge.engine.parameters import Pss
 
@@ -100,9 +101,4 @@ def _checked(key: RSAPrivateKey | RSAPublicKey, parameter: Pss, digest: bytes) -
 
 
 def _check_length(key: RSAPublicKey, signature: bytes) -> None:
-    size = key.key_size // 8
-    if len(signature) != size:
-        raise HsmError(
-            ReturnCode.SIGNATURE_LEN_RANGE,
-            f"Bad signature length: a {key.key_size}-bit RSA key makes {size} bytes; {len(signature)} were given.",
-        )
+    check_signature_length(signature, key.key_size // 8, f"a {key.key_size}-bit RSA key")
