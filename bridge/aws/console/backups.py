@@ -29,9 +29,8 @@ def _expiry(visit: Visit, backups: Sequence[Mapping[str, Any]]) -> Mapping[str, 
     kept: dict[str, float] = {}
     if names:
         with suppress(AwsError):
-            for cluster in visit.ask("cloudhsmv2", "DescribeClusters", Filters={"clusterIds": sorted(names)})[
-                "Clusters"
-            ]:
+            found = visit.ask("cloudhsmv2", "DescribeClusters", Filters={"clusterIds": sorted(names)})
+            for cluster in found["Clusters"]:
                 kept[cluster["ClusterId"]] = int(cluster["BackupRetentionPolicy"]["Value"]) * DAY
     return {
         backup["BackupId"]: backup["CreateTimestamp"] + kept[backup["ClusterId"]]

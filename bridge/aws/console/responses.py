@@ -161,6 +161,8 @@ def _templates() -> Environment:
     )
     made.filters |= {"moment": _moment, "words": _words, "look": _look}
     made.globals |= {"console": PATH, "version": __version__}
+    for name in ("parts.html", "cluster_parts.html"):
+        made.globals |= {key: each for key, each in vars(made.get_template(name).module).items() if callable(each)}
     return made
 
 
