@@ -1,7 +1,10 @@
 """The requirements of an installation."""
 
+import tomllib
 from importlib.metadata import distribution
+from pathlib import Path
 
+import pytest
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
@@ -30,3 +33,20 @@ def test_users_need_no_compiler() -> None:
     assert [name for name in needed("hsmbridge") if compiled_here(name)] == []
     # Only who asks for pyjks does.
     assert "twofish" in needed("hsmbridge", "jks") - needed("hsmbridge")
+
+
+@pytest.mark.parametrize(
+    ("system", "machine", "chosen"),
+    [("darwin", "x86_64", "48.0.1"), ("darwin", "arm64", "51.0.1"), ("linux", "x86_64", "51.0.1")],
+)
+def test_only_intel_macs_get_the_last_cryptography_with_a_wheel_for_them(
+    system: str, machine: str, chosen: str
+) -> None:
+    """pip takes the newest version that is allowed, even if it must compile that."""
+    project = tomllib.loads((Path(__file__).parents[2] / "pyproject.toml").read_text())["project"]
+    versions = ["48.0.1", "49.0.0", "50.0.2", "51.0.1"]
+    for each in map(Requirement, project["dependencies"]):
+        applies = not each.marker or each.marker.evaluate({"sys_platform": system, "platform_machine": machine})
+        if each.name == "cryptography" and applies:
+            versions = list(each.specifier.filter(versions))
+    assert versions[-1] == chosen

@@ -110,3 +110,16 @@ def test_a_key_in_both_forms_is_that_of_its_seed(session: Session) -> None:
     key.public_key().verify(session.sign(handle, ML_DSA, b"data"), b"data")
     with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "the seed form"):
         session.import_key({Attribute.PRIVATE_KEY_INFO: both(bytes(32))})
+
+
+def test_external_mu_is_refused_with_the_cryptography_of_intel_macs(
+    session: Session, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    public, private = session.generate_key_pair(GENERATE, {Attribute.PARAMETER_SET: 1}, {})
+    monkeypatch.delattr(MLDSA44PrivateKey, "sign_mu", raising=False)
+    signature = session.sign(private, ML_DSA, b"data")
+    session.verify(public, ML_DSA, b"data", signature)
+    with refused(ReturnCode.FUNCTION_NOT_SUPPORTED, "cryptography 49", "Intel Mac"):
+        session.sign(private, EXTERNAL_MU, bytes(64))
+    with refused(ReturnCode.FUNCTION_NOT_SUPPORTED, "cryptography 49", "Intel Mac"):
+        session.verify(public, EXTERNAL_MU, bytes(64), signature)

@@ -103,6 +103,8 @@ def test_what_it_signs_it_verifies_even_if_that_is_nothing(session: Session) -> 
     signature = session.sign(private, RSA_PKCS, b"")
     assert pow(int.from_bytes(signature, "big"), numbers.e, numbers.n) == int("0001" + 253 * "ff" + "00", 16)
     session.verify(public, RSA_PKCS, b"", signature)
+    with refused(ReturnCode.SIGNATURE_INVALID):
+        session.verify(public, RSA_PKCS, b"", session.sign(private, RSA_PKCS, b"\0"))
 
 
 @pytest.mark.parametrize("hash_", HASHES, ids=lambda hash_: hash_.name)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PrivateKey
+
 from bridge.engine.attributes import Attribute, Attributes, KeyType
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.mechanisms.entry import Mechanism, MechanismType, check_signature_length
@@ -51,7 +53,17 @@ def _verify_mu(key: MlDsaPublicKey, parameter: None, data: bytes, signature: byt
     key.verify_mu(signature, data)
 
 
+def require_whole_ml_dsa(what: str) -> None:
+    """Refuse what cryptography has only since version 49: ``FUNCTION_NOT_SUPPORTED``."""
+    if not hasattr(MLDSA44PrivateKey, "sign_mu"):
+        raise HsmError(
+            ReturnCode.FUNCTION_NOT_SUPPORTED,
+            f"{what} needs cryptography 49 or newer. There is none for an Intel Mac: use the container image there.",
+        )
+
+
 def _check_mu(mu: bytes) -> None:
+    require_whole_ml_dsa("ML-DSA with external mu")
     if len(mu) != _MU_BYTES:
         raise HsmError(
             ReturnCode.DATA_LEN_RANGE,

@@ -34,7 +34,9 @@ def sign_pkcs1(key: RSAPrivateKey, parameter: None, data: bytes) -> bytes:
 def verify_pkcs1(key: RSAPublicKey, parameter: None, data: bytes, signature: bytes) -> None:
     """Verify what :func:`sign_pkcs1` signs; raises ``SIGNATURE_LEN_RANGE`` or InvalidSignature."""
     _check_length(key, signature)
-    if not hmac.compare_digest(key.recover_data_from_signature(signature, _PKCS1, None), data):
+    if not data:  # OpenSSL 4.0 recovers no empty data
+        verify_raw(key, parameter, b"\1".ljust(len(signature) - 2, b"\xff") + b"\0", signature)
+    elif not hmac.compare_digest(key.recover_data_from_signature(signature, _PKCS1, None), data):
         raise InvalidSignature
 
 
