@@ -11,7 +11,7 @@ import shutil
 import stat
 import sys
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, nullcontext, suppress
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from bridge.engine.errors import HsmError, ReturnCode
@@ -237,9 +237,9 @@ def require_private(path: Path) -> None:
     if mode & stat.S_IRWXO or (mode & stat.S_IWGRP and not os.statvfs(path).f_flag & os.ST_RDONLY):
         raise HsmError(
             ReturnCode.TOKEN_NOT_PRESENT,
-            f"{path} has mode {mode:04o}, which is too open for a secret, and this user cannot change that. Let its "
-            f"owner run chmod 640 {for_shell(path)}, or in Kubernetes mount it with defaultMode 0440 and fsGroup. "
-            "Make new keys if others may have read it.",
+            f"{path} has mode {mode:04o}, which is too open for a secret, and this user cannot change that. Run this "
+            f"as its owner, or let the owner run chmod 640 {for_shell(path)}; mount a Secret of Kubernetes with "
+            "defaultMode 0440. Make new keys if others may have read it.",
         )
 
 
@@ -255,16 +255,13 @@ def make_private(path: Path) -> None:
     # Devices, such as a terminal, are left as they are.
     if not (mode & _OTHERS and stat.S_ISREG(mode)):
         return
-    home, file = home_around(path), path.resolve()
-    # Of processes that start at once, one mends and warns.
-    with suppress(OSError), _locked(home) if home else nullcontext():
-        if sum(map(_close_to_others, [*(own_parts(home) if home else ()), file])):
-            _log.warning(
-                "%s had mode %04o, which is too open for a secret. Now only its owner has access to %s. Make new keys "
-                "and passwords if somebody else may have read them.",
-                *(printable(path), stat.S_IMODE(mode), printable(home or "it")),
-            )
-    _close_to_others(file)
+    home = home_around(path)
+    if sum(map(_close_to_others, [*(own_parts(home) if home else ()), path.resolve()])):
+        _log.warning(
+            "%s had mode %04o, which is too open for a secret. Now only its owner has access to %s. Make new keys and "
+            "passwords if somebody else may have read them.",
+            *(printable(path), stat.S_IMODE(mode), printable(home or "it")),
+        )
 
 
 def _close_to_others(path: Path) -> int:
