@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import math
+from contextlib import suppress
 from functools import cache
 from typing import TYPE_CHECKING, Any
 
@@ -97,13 +98,20 @@ def serve(
     from bridge.cli.prompts import ask_passphrase
     from bridge.pkcs11 import INTERFACE
     from bridge.server import daemon, home_lock
+    from bridge.server.logs import start_log
     from bridge.server.timing import IDLE_SECONDS, Timing
+    from bridge.store import require_home
 
     home = served_home()
     if stop:
         if not home_lock.stop(home):
             click.echo(f"hsmbridge: No daemon serves {printable(home)}.", err=True)
         return
+    if on_demand and not foreground:
+        # The program that starts it shows no warnings, such as that others could read the home.
+        require_home(home)
+        with suppress(OSError):  # the start says why
+            start_log(home / home_lock.LOG)
     service = daemon.Service(
         listen=listen,
         idle_seconds=idle_exit or (IDLE_SECONDS if on_demand else None),

@@ -14,6 +14,7 @@ from mounting import mount_namespace
 
 from bridge.aws.folder import CREDENTIALS, DATABASE, folder_of
 from bridge.aws.state import Records
+from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import ReturnCode
 from bridge.store import open_home
 from bridge.store.files import require_private
@@ -45,8 +46,9 @@ def test_a_whole_home_becomes_private_and_that_is_said_once(home: Path, caplog: 
     for name in ("env.sh", "certs/clients/web/client.key", "xks/credentials/A.json"):
         written(home / name)
     mount_with_fs_group(home)
-    for _ in range(2):
+    with InterProcessLock(home):  # as while another process changes the cluster
         open_home(home).close()
+    open_home(home).close()
     assert open_to_others(home) == []
     (said,) = caplog.messages
     assert "master.key had mode 0660" in said
@@ -138,3 +140,11 @@ def test_on_a_read_only_mount_the_group_may_have_a_home(home: Path, key_mode: in
     command = [*mount_namespace(), "sh", "-c", script, "sh", str(home), sys.executable, program]
     done = subprocess.run(command, capture_output=True, text=True, check=False)
     assert (done.returncode, done.stderr) == (0, "") if opens else "has mode 0644" in done.stderr
+
+
+def test_a_daemon_that_a_program_starts_says_it_in_its_log(home: Path) -> None:
+    mount_with_fs_group(home)
+    for option in ("--on-demand", "--stop"):
+        command = [sys.executable, "-m", "bridge.cli", "serve", option]
+        subprocess.run(command, env={**os.environ, "HSMBRIDGE_HOME": str(home)}, check=True)
+    assert (home / "serve.log").read_text().count("had mode 0660") == 1
