@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import time
 from base64 import b64decode, b64encode
@@ -20,6 +21,7 @@ from aws.account import DAY, REGION
 from aws.customer import ADMIN_PASSWORD, Customer
 from aws.visitor import Visitor, logged_in, text
 from bridge.aws.cloudhsm import REALISTIC
+from bridge.aws.cloudhsm.resources import PORT
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, Role
 
@@ -46,6 +48,45 @@ def test_a_cluster_is_made_and_initialized_by_forms(customer: Customer, visitor:
     described = customer.described(cluster)
     assert (described["State"], described["Hsms"][0]["AvailabilityZone"]) == ("INITIALIZED", f"{REGION}b")
     assert described["BackupRetentionPolicy"]["Value"] == "30"
+
+
+@pytest.mark.parametrize(
+    ("variables", "command"),
+    [
+        ((), "hsmbridge"),
+        (("KUBERNETES_SERVICE_HOST",), "hsmbridge"),
+        (("HSMBRIDGE_CONTAINER",), "docker exec hsm hsmbridge"),
+        (("HSMBRIDGE_CONTAINER", "KUBERNETES_SERVICE_HOST"), "kubectl exec deploy/hsm -- hsmbridge"),
+    ],
+)
+def test_the_login_names_commands_as_its_reader_types_them(
+    visitor: Visitor, monkeypatch: pytest.MonkeyPatch, variables: tuple[str, ...], command: str
+) -> None:
+    for name in ("HSMBRIDGE_CONTAINER", "KUBERNETES_SERVICE_HOST"):
+        monkeypatch.delenv(name, raising=False)
+    for name in variables:
+        monkeypatch.setenv(name, "1")
+    visitor.http.cookies.clear()
+    page = visitor.http.get("/console/login?code=old").text
+    assert re.findall(r"(?:<code>|`)([^<`]*hsmbridge) aws", page) == 3 * [command]
+
+
+def test_a_container_shows_what_programs_need_without_the_command(
+    customer: Customer, visitor: Visitor, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    cluster = customer.active_cluster()
+    page = f"/clusters/{cluster}"
+    assert "hsmbridge configure --cluster-id" in visitor.read(page)
+    monkeypatch.setenv("HSMBRIDGE_CONTAINER", "1")
+    monkeypatch.delenv("KUBERNETES_SERVICE_HOST", raising=False)
+    ((place, _, record),) = customer.records.everywhere("cluster")
+    customer.records.put("cluster", place, cluster, record | {PORT: 2224})
+    (config,) = re.findall(r'\{"clusters".*\}', visitor.read(page))
+    (server,) = json.loads(config)["clusters"][0]["cluster"]["servers"]
+    assert server == {"hostname": customer.described(cluster)["Hsms"][0]["EniIp"], "port": 2224}
+    assert "docker exec hsm hsmbridge aws login prints the passwords" in visitor.read(f"{page}/users")
+    users = visitor.submit(f"{page}/users", "log-in", role="admin", name="admin", password=ADMIN_PASSWORD.decode())
+    assert "docker exec -it hsm hsmbridge key generate-symmetric" in text(users)
 
 
 def test_hsms_and_clusters_are_deleted(customer: Customer, visitor: Visitor) -> None:

@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import uuid
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from typing import Any, NamedTuple
 
 from starlette.responses import Response
 
 from bridge.aws.api import Api
-from bridge.aws.calls import Call, Caller, Client
+from bridge.aws.calls import HEADERS, Call, Caller, Client
 from bridge.aws.cloudhsm import Homes
+from bridge.aws.cloudhsm.clusters import PORTS
 from bridge.aws.console.responses import Fields
 from bridge.aws.console.sessions import Login, Session
 from bridge.aws.errors import AwsError
@@ -65,20 +66,20 @@ class Visit(NamedTuple):
         return next(iter(self.names.items()))
 
     def described(self) -> Mapping[str, Any]:
-        """Return what the service says of it.
+        """Return what the service says of it, and the ``port`` of a cluster that other machines reach.
 
         Raises:
             AwsError: ``CloudHsmResourceNotFoundException``, or as the service.
         """
         kind, name = self.resource
         members = f"{kind.capitalize()}s"
-        found: Sequence[Mapping[str, Any]] = ()
+        found: Mapping[str, Any] = {}
         with suppress(InvalidInput):  # nothing has such a name
-            found = self.ask("cloudhsmv2", f"Describe{members}", Filters={f"{kind}Ids": [name]})[members]
-        if not found:
+            found = self.ask("cloudhsmv2", f"Describe{members}", Filters={f"{kind}Ids": [name]})
+        if not found.get(members):
             message = f"There is no {kind} {name} in {self.region}."
             raise AwsError("CloudHsmResourceNotFoundException", message, 404)
-        return dict(found[0])
+        return {**found[members][0], "port": found.get(HEADERS, {}).get(PORTS)}
 
     def connect(self, cluster: str) -> Login:
         """Return a new session with a cluster, in which nobody is logged in, for a user who may connect.

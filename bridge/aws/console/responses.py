@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Callable, Mapping
 from datetime import UTC, datetime
@@ -69,8 +70,19 @@ Fields = Mapping[str, list[str]]
 
 
 def shown(template: str, status: int = 200, **content: Any) -> Response:
-    """Return a page."""
+    """Return a page, with commands as its reader types them."""
+    outside = _way_into_container()
+    if content.get("refusal"):
+        content["refusal"] = content["refusal"].replace("`hsmbridge ", f"`{outside}hsmbridge ")
+    content |= {"container": bool(outside), "hsmbridge": f"{outside}hsmbridge"}
     return HTMLResponse(_templates().get_template(template).render(content), status, _HEADERS)
+
+
+def _way_into_container() -> str:
+    """Return the words before a command that is to run in this container; empty if this is none."""
+    if not os.environ.get("HSMBRIDGE_CONTAINER"):
+        return ""
+    return "kubectl exec deploy/hsm -- " if "KUBERNETES_SERVICE_HOST" in os.environ else "docker exec hsm "
 
 
 def moved(path: str) -> Response:
