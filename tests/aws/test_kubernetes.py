@@ -1,0 +1,45 @@
+"""The manifest for Kubernetes agrees with the image."""
+
+import re
+from pathlib import Path
+
+import yaml
+
+from aws.visitor import Visitor
+
+ROOT = Path(__file__).parents[2]
+IMAGE = (ROOT / "Containerfile").read_text()
+OBJECTS = {each["kind"]: each for each in yaml.safe_load_all((ROOT / "examples/kubernetes/hsm.yaml").read_text())}
+POD = OBJECTS["Deployment"]["spec"]["template"]
+(CONTAINER,) = POD["spec"]["containers"]
+PORTS = {port["name"]: port["containerPort"] for port in CONTAINER["ports"]}
+
+
+def instruction(name: str) -> str:
+    return str(re.findall(rf"^{name} (.*)$", IMAGE, re.MULTILINE)[-1])
+
+
+def test_the_service_leads_to_the_ports_of_the_image() -> None:
+    service = OBJECTS["Service"]
+    assert list(PORTS.values()) == [int(port) for port in instruction("EXPOSE").split()[:2]]
+    assert {port["targetPort"]: port["port"] for port in service["spec"]["ports"]} == PORTS
+    assert service["spec"]["selector"] == POD["metadata"]["labels"]
+    assert {"name": "HSMBRIDGE_HOST", "value": service["metadata"]["name"]} in CONTAINER["env"]
+
+
+def test_the_claim_is_the_volume_of_the_image_and_its_user_is_not_root() -> None:
+    assert [mount["mountPath"] for mount in CONTAINER["volumeMounts"]] == [instruction("VOLUME")]
+    # Kubernetes can tell that only from a number.
+    assert int(instruction("USER").partition(":")[0]) > 0
+
+
+def test_the_probes_ask_for_a_page_that_needs_no_login(visitor: Visitor) -> None:
+    visitor.http.cookies.clear()
+    for kind in ("startup", "readiness", "liveness"):
+        asked = CONTAINER[f"{kind}Probe"]["httpGet"]
+        assert PORTS[asked["port"]] == 4566
+        assert visitor.http.get(asked["path"], follow_redirects=False).status_code == 200
+
+
+def test_there_is_no_default_password() -> None:
+    assert [value for name, value in OBJECTS["Secret"]["stringData"].items() if "PASSWORD" in name] == ["", ""]
