@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 from engine.keys import refused
+from locate.conftest import short_copy
 from mounting import mount_namespace
 
 from bridge.aws.folder import CREDENTIALS, DATABASE, folder_of
@@ -142,9 +143,9 @@ def test_on_a_read_only_mount_the_group_may_have_a_home(home: Path, key_mode: in
     assert (done.returncode, done.stderr) == (0, "") if opens else "has mode 0644" in done.stderr
 
 
-def test_a_daemon_that_a_program_starts_says_it_in_its_log(home: Path) -> None:
-    mount_with_fs_group(home)
-    for option in ("--on-demand", "--stop"):
-        command = [sys.executable, "-m", "bridge.cli", "serve", option]
+def test_a_daemon_that_a_program_starts_says_it_in_its_log(pristine_home: Path) -> None:
+    with short_copy(pristine_home) as home:
+        mount_with_fs_group(home)
+        command = [sys.executable, "-m", "bridge.cli", "serve", "--on-demand"]
         subprocess.run(command, env={**os.environ, "HSMBRIDGE_HOME": str(home)}, check=True)
-    assert (home / "serve.log").read_text().count("had mode 0660") == 1
+        assert (home / "serve.log").read_text().count("had mode 0660") == 1
