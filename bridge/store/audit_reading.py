@@ -60,7 +60,8 @@ def read_audit(
             if pause is None:
                 return
             pause()
-            parts.disconnect()
+            # In a read-only home, a connection may see only what was there before it.
+            parts.database.disconnect()
 
 
 class AuditParts:
@@ -72,7 +73,7 @@ class AuditParts:
     def __init__(self, folder: Path) -> None:
         """Take the folder of the HSM, which is the home's or lies in it."""
         self.folder = folder
-        self._database = readable(folder / DATABASE)
+        self.database = readable(folder / DATABASE)
 
     def length(self) -> int:
         """Return how many records there are."""
@@ -87,19 +88,15 @@ class AuditParts:
         """Return what the database answers."""
 
         def read() -> list[Any]:
-            with self._database.reading() as connection:
+            with self.database.reading() as connection:
                 return connection.execute(query, values).fetchall()
 
         with translating(self.folder):
             return undisturbed(self.folder / DATABASE, read)
 
-    def disconnect(self) -> None:
-        """See what was written since; in a read-only home, a connection may see only what was there before it."""
-        self._database.disconnect()
-
     def close(self) -> None:
         """Close the file."""
-        self._database.close()
+        self.database.close()
 
 
 def copy_audit(folder: Path, target: Path) -> None:

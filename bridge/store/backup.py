@@ -69,15 +69,12 @@ class Backup:
     @property
     def keys(self) -> int:
         """How many token keys it has."""
-        return self._count(KEY)
+        return sum(name.startswith(KEY) for name, _, _ in self.records)
 
     @property
     def users(self) -> int:
         """How many users it has."""
-        return self._count(USER)
-
-    def _count(self, kind: bytes) -> int:
-        return sum(name.startswith(kind) for name, _, _ in self.records)
+        return sum(name.startswith(USER) for name, _, _ in self.records)
 
 
 def counted(records: Sequence[Encoded], what: str, progress: Progress) -> Iterator[Encoded]:

@@ -102,27 +102,18 @@ class Ledger:
         return _open(self._sealer, hsm) == self._total
 
 
-def with_next_handle(home: Path, sealer: Sealer, hsm: HsmRow, next_handle: int) -> HsmRow:
-    """Return the row with another next handle.
+def resealed(home: Path, sealer: Sealer, hsm: HsmRow, *, handles: int = 0, record: bytes | None = None) -> HsmRow:
+    """Return the row after so many handles were given out, or with one more record, of the present generation.
 
     Raises:
         HsmError: ``DEVICE_ERROR`` if the stored number, or what is bound to it, was changed.
     """
-    total = _intact(home, sealer, hsm)
-    return hsm._replace(next_handle=next_handle, ledger=_seal(sealer, hsm.generation, next_handle, total))
-
-
-def with_record(home: Path, sealer: Sealer, hsm: HsmRow, name: bytes) -> HsmRow:
-    """Return the row with one more record, of the present generation; raises as :func:`with_next_handle`."""
-    total = _intact(home, sealer, hsm) ^ sealer.entry(name, hsm.generation)
-    return hsm._replace(ledger=_seal(sealer, hsm.generation, hsm.next_handle, total))
-
-
-def _intact(home: Path, sealer: Sealer, hsm: HsmRow) -> int:
     try:
-        return _open(sealer, hsm)
+        total = _open(sealer, hsm) ^ (sealer.entry(record, hsm.generation) if record else 0)
     except SealBroken:
         raise damaged(home, "the record of the HSM itself fails its integrity check") from None
+    next_handle = hsm.next_handle + handles
+    return hsm._replace(next_handle=next_handle, ledger=_seal(sealer, hsm.generation, next_handle, total))
 
 
 def _seal(sealer: Sealer, generation: int, next_handle: int, total: int) -> bytes:

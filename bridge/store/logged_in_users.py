@@ -23,8 +23,6 @@ from bridge.store.sqlite import DATABASE, is_read_only
 LOGINS = "logins"
 """The folder of the lock files in a home."""
 
-_FOLDER_MODE = 0o700
-
 
 @dataclass
 class _Held:
@@ -100,7 +98,7 @@ class HomePresence(Presence, Locking):
         if is_read_only(self._home / DATABASE):
             return None
         path = self._path(user)
-        path.parent.mkdir(_FOLDER_MODE, exist_ok=True)
+        path.parent.mkdir(mode=0o700, exist_ok=True)
         descriptor = open_shared(path, os.O_CREAT)
         # Whoever checks holds the lock alone for the length of two system calls.
         fcntl.flock(descriptor, fcntl.LOCK_SH)

@@ -12,7 +12,6 @@ import re
 import subprocess
 import sys
 from pathlib import Path
-from typing import NamedTuple
 
 from bridge.engine.errors import HsmError, ReturnCode
 
@@ -32,22 +31,17 @@ _LINUX = re.compile(r"(?:\S+ ){4}(?P<folder>\S+) .*?- (?P<kind>\S+) (?P<source>\
 _MACOS = re.compile(r"(?P<source>.+?) on (?P<folder>/.*) \((?P<kind>[^,)]+)")
 
 
-class _Mount(NamedTuple):
-    folder: str
-    kind: str
-
-
 def require_local(home: Path) -> None:
     """Refuse a folder on a network file system for a new home, where that can be told.
 
     Raises:
         HsmError: ``ACTION_PROHIBITED``.
     """
-    mount = _mount_of(home)
-    if _NETWORK.fullmatch(mount.kind):
+    _, kind = _mount_of(home)
+    if _NETWORK.fullmatch(kind):
         raise HsmError(
             ReturnCode.ACTION_PROHIBITED,
-            f"{home} is on a network file system ({mount.kind}), where an HSM can lose keys: its database needs memory "
+            f"{home} is on a network file system ({kind}), where an HSM can lose keys: its database needs memory "
             "that all its processes share (https://sqlite.org/wal.html). Choose a folder on a disk of this machine "
             "with HSMBRIDGE_HOME.",
         )
@@ -55,31 +49,31 @@ def require_local(home: Path) -> None:
 
 def warn_unless_local(home: Path) -> None:
     """Log a warning if a home is on a file system on which it can lose keys."""
-    mount = _mount_of(home)
-    if _NETWORK.fullmatch(mount.kind) or _OF_THE_HOST.fullmatch(mount.kind):
+    at, kind = _mount_of(home)
+    if _NETWORK.fullmatch(kind) or _OF_THE_HOST.fullmatch(kind):
         _log.warning(
             "An HSM can lose keys on the file system at %s (%s), which does not give all processes of its database "
             "the same memory (https://sqlite.org/wal.html): move its home to a disk of this machine, and set "
             "HSMBRIDGE_HOME.",
-            *mount,
+            *(at, kind),
         )
 
 
-def _mount_of(folder: Path) -> _Mount:
-    """Return what a folder, which need not exist yet, is on; nothing is known of it where there is no table."""
+def _mount_of(folder: Path) -> tuple[str, str]:
+    """Return mount point and kind of the file system of a folder, which need not exist yet; empty without a table."""
     resolved = Path(os.path.realpath(folder))
     above = {str(resolved), *map(str, resolved.parents)}
-    found = _Mount("", "")
+    found = "", ""
     for line in mount_table().splitlines():
         match = _LINUX.match(line) or _MACOS.match(line)
         if match is None:
             continue
         at = re.sub(r"\\([0-7]{3})", lambda code: chr(int(code[1], 8)), match["folder"])
         # Of two on one folder the later one hides the other.
-        if at in above and len(at) >= len(found.folder):
+        if at in above and len(at) >= len(found[0]):
             # sshfs calls itself so on Linux only.
             remote = re.match(r"[^/]+@[^/]+:", match["source"])
-            found = _Mount(at, "sshfs" if remote else match["kind"].removeprefix("fuse."))
+            found = at, "sshfs" if remote else match["kind"].removeprefix("fuse.")
     return found
 
 

@@ -20,7 +20,7 @@ from bridge.store.codec import SETTINGS_NAME, encode
 from bridge.store.database import Database
 from bridge.store.errors import translating
 from bridge.store.home import GENERATION
-from bridge.store.ledger import read_hsm, update_hsm, with_next_handle, with_record
+from bridge.store.ledger import read_hsm, resealed, update_hsm
 from bridge.store.records import Records
 from bridge.store.schema import INSERT
 from bridge.store.seal import Sealer
@@ -101,7 +101,7 @@ class SqlStorage(Storage, Locking):
             hsm = read_hsm(connection, home)
             self._announced.set(max(self._announced.get(), hsm.generation))
             if self._log.begin(connection, hsm.generation):
-                update_hsm(connection, with_record(home, sealer, hsm, AUDIT_NAME))
+                update_hsm(connection, resealed(home, sealer, hsm, record=AUDIT_NAME))
 
     @override
     def renew_locks(self) -> None:
@@ -153,9 +153,8 @@ class SqlStorage(Storage, Locking):
     def allocate_handles(self) -> range:
         with self._writing() as connection:
             hsm = read_hsm(connection, self._home)
-            after = hsm.next_handle + _HANDLES_AT_ONCE
-            update_hsm(connection, with_next_handle(self._home, self._sealer, hsm, after))
-        return range(hsm.next_handle, after)
+            update_hsm(connection, resealed(self._home, self._sealer, hsm, handles=_HANDLES_AT_ONCE))
+        return range(hsm.next_handle, hsm.next_handle + _HANDLES_AT_ONCE)
 
     @override
     @contextmanager

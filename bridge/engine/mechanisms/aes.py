@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import hmac
 import secrets
 
 from cryptography.hazmat.primitives.ciphers import algorithms
@@ -12,6 +11,7 @@ from bridge.engine.attributes import Attribute, Attributes, KeyType, number
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.mechanisms.blocks import BlockCipher
 from bridge.engine.mechanisms.entry import Mechanism, MechanismType
+from bridge.engine.mechanisms.generic import code_entry
 from bridge.engine.parameters import Iv
 from bridge.engine.secret_keys import check_length
 
@@ -37,11 +37,6 @@ def _cmac(key: bytes, parameter: None, data: bytes) -> bytes:
     return code.finalize()
 
 
-def _verify_cmac(key: bytes, parameter: None, data: bytes, signature: bytes) -> None:
-    if not hmac.compare_digest(_cmac(key, parameter, data), signature):
-        raise HsmError(ReturnCode.SIGNATURE_INVALID, "The authentication code does not match data and key.")
-
-
 MECHANISMS = (
     Mechanism(MechanismType.AES_KEY_GEN, _KEYS, check=_length, generate=_generate),
     Mechanism(MechanismType.AES_ECB, _KEYS, encrypt=_AES.encrypt, decrypt=_AES.decrypt, in_place=True),
@@ -57,5 +52,5 @@ MECHANISMS = (
     ),
     Mechanism(MechanismType.AES_CBC_PAD, _KEYS, Iv, encrypt=_AES.encrypt_padded, decrypt=_AES.decrypt_padded),
     Mechanism(MechanismType.AES_CTR, _KEYS, Iv, encrypt=_AES.encrypt_ctr, decrypt=_AES.encrypt_ctr, in_place=True),
-    Mechanism(MechanismType.AES_CMAC, _KEYS, sign=_cmac, verify=_verify_cmac),
+    code_entry(MechanismType.AES_CMAC, _KEYS, _cmac),
 )

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import hmac
 import secrets
-from dataclasses import dataclass
+from collections.abc import Callable
+from functools import partial
 
 from bridge.engine.attributes import Attribute, Attributes, KeyType, number
 from bridge.engine.errors import HsmError, ReturnCode
@@ -12,8 +13,6 @@ from bridge.engine.mechanisms.entry import Mechanism, MechanismType
 from bridge.engine.secret_keys import GENERIC_LENGTHS
 
 _KEY_LIMIT = GENERIC_LENGTHS[-1]
-
-
 _FIPS_LENGTH = 14
 
 
@@ -33,33 +32,32 @@ def _generate(template: Attributes) -> bytes:
     return secrets.token_bytes(_length(template))
 
 
-@dataclass(frozen=True)
-class _Hmac:
-    """HMAC with one hash, and how many bytes of data the HSM takes (user guide, "ki-all")."""
+def _hmac(digest: str, limit: int, key: bytes, parameter: None, data: bytes) -> bytes:
+    if len(key) > _KEY_LIMIT:
+        raise HsmError(
+            ReturnCode.KEY_SIZE_RANGE, f"HMAC takes keys of at most {_KEY_LIMIT} bytes; this one has {len(key)}."
+        )
+    if len(data) > limit:
+        raise HsmError(
+            ReturnCode.DATA_LEN_RANGE,
+            f"HMAC with {digest.upper()} takes at most {limit} bytes of data; {len(data)} were given.",
+        )
+    return hmac.digest(key, data, digest)
 
-    digest: str
-    limit: int
 
-    def sign(self, key: bytes, parameter: None, data: bytes) -> bytes:
-        if len(key) > _KEY_LIMIT:
-            raise HsmError(
-                ReturnCode.KEY_SIZE_RANGE, f"HMAC takes keys of at most {_KEY_LIMIT} bytes; this one has {len(key)}."
-            )
-        if len(data) > self.limit:
-            raise HsmError(
-                ReturnCode.DATA_LEN_RANGE,
-                f"HMAC with {self.digest.upper()} takes at most {self.limit} bytes of data; {len(data)} were given.",
-            )
-        return hmac.digest(key, data, self.digest)
+def code_entry(number: MechanismType, keys: frozenset[KeyType], sign: Callable[..., bytes]) -> Mechanism:
+    """Return the entry of an authentication code, which is verified by making it again."""
 
-    def verify(self, key: bytes, parameter: None, data: bytes, signature: bytes) -> None:
-        if not hmac.compare_digest(self.sign(key, parameter, data), signature):
+    def verify(key: bytes, parameter: None, data: bytes, signature: bytes) -> None:
+        if not hmac.compare_digest(sign(key, parameter, data), signature):
             raise HsmError(ReturnCode.SIGNATURE_INVALID, "The authentication code does not match data and key.")
+
+    return Mechanism(number, keys, sign=sign, verify=verify)
 
 
 def _entry(number: MechanismType, digest: str, limit: int) -> Mechanism:
-    code = _Hmac(digest, limit)
-    return Mechanism(number, frozenset({KeyType.GENERIC_SECRET, KeyType.AES}), sign=code.sign, verify=code.verify)
+    """Return HMAC with one hash, which takes so many bytes of data (user guide, "ki-all")."""
+    return code_entry(number, frozenset({KeyType.GENERIC_SECRET, KeyType.AES}), partial(_hmac, digest, limit))
 
 
 MECHANISMS = (
