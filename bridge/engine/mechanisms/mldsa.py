@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PrivateKey
+
 from bridge.engine.attributes import Attribute, Attributes, KeyType
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms.entry import Mechanism, MechanismType
+from bridge.engine.mechanisms.entry import Mechanism, MechanismType, check_signature_length
 from bridge.engine.parameter_sets import BY_NUMBER, MlDsaPrivateKey, MlDsaPublicKey, parameter_set_of
 
 _KEYS = frozenset({KeyType.ML_DSA})
@@ -36,7 +38,7 @@ def _sign(key: MlDsaPrivateKey, parameter: None, data: bytes) -> bytes:
 
 
 def _verify(key: MlDsaPublicKey, parameter: None, data: bytes, signature: bytes) -> None:
-    _check_signature_length(key, signature)
+    check_signature_length(signature, parameter_set_of(key).signature_bytes, "this ML-DSA key")
     key.verify(signature, data)
 
 
@@ -47,24 +49,25 @@ def _sign_mu(key: MlDsaPrivateKey, parameter: None, data: bytes) -> bytes:
 
 def _verify_mu(key: MlDsaPublicKey, parameter: None, data: bytes, signature: bytes) -> None:
     _check_mu(data)
-    _check_signature_length(key, signature)
+    check_signature_length(signature, parameter_set_of(key).signature_bytes, "this ML-DSA key")
     key.verify_mu(signature, data)
 
 
+def require_whole_ml_dsa(what: str) -> None:
+    """Refuse what cryptography has only since version 49: ``FUNCTION_NOT_SUPPORTED``."""
+    if not hasattr(MLDSA44PrivateKey, "sign_mu"):
+        raise HsmError(
+            ReturnCode.FUNCTION_NOT_SUPPORTED,
+            f"{what} needs cryptography 49 or newer. There is none for an Intel Mac: use the container image there.",
+        )
+
+
 def _check_mu(mu: bytes) -> None:
+    require_whole_ml_dsa("ML-DSA with external mu")
     if len(mu) != _MU_BYTES:
         raise HsmError(
             ReturnCode.DATA_LEN_RANGE,
             f"ML-DSA with external mu signs mu (FIPS 204, algorithm 7), {_MU_BYTES} bytes; {len(mu)} were given.",
-        )
-
-
-def _check_signature_length(key: MlDsaPublicKey, signature: bytes) -> None:
-    size = parameter_set_of(key).signature_bytes
-    if len(signature) != size:
-        raise HsmError(
-            ReturnCode.SIGNATURE_LEN_RANGE,
-            f"A signature with this ML-DSA key has {size} bytes; {len(signature)} were given.",
         )
 
 

@@ -11,6 +11,7 @@ from cryptography.hazmat.primitives.asymmetric.utils import NoDigestInfo, Prehas
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.mechanisms.digests import hash_of
+from bridge.engine.mechanisms.entry import check_signature_length
 from bridge.engine.mechanisms.rsa_encryption import decrypt_raw, encrypt_raw
 from bridge.engine.parameters import Pss
 
@@ -33,7 +34,9 @@ def sign_pkcs1(key: RSAPrivateKey, parameter: None, data: bytes) -> bytes:
 def verify_pkcs1(key: RSAPublicKey, parameter: None, data: bytes, signature: bytes) -> None:
     """Verify what :func:`sign_pkcs1` signs; raises ``SIGNATURE_LEN_RANGE`` or InvalidSignature."""
     _check_length(key, signature)
-    if not hmac.compare_digest(key.recover_data_from_signature(signature, _PKCS1, None), data):
+    if not data:  # OpenSSL 4.0 recovers no empty data
+        verify_raw(key, parameter, b"\1".ljust(len(signature) - 2, b"\xff") + b"\0", signature)
+    elif not hmac.compare_digest(key.recover_data_from_signature(signature, _PKCS1, None), data):
         raise InvalidSignature
 
 
@@ -100,9 +103,4 @@ def _checked(key: RSAPrivateKey | RSAPublicKey, parameter: Pss, digest: bytes) -
 
 
 def _check_length(key: RSAPublicKey, signature: bytes) -> None:
-    size = key.key_size // 8
-    if len(signature) != size:
-        raise HsmError(
-            ReturnCode.SIGNATURE_LEN_RANGE,
-            f"Bad signature length: a {key.key_size}-bit RSA key makes {size} bytes; {len(signature)} were given.",
-        )
+    check_signature_length(signature, key.key_size // 8, f"a {key.key_size}-bit RSA key")
