@@ -14,7 +14,7 @@ RUN python3 -m venv /opt/hsmbridge \
  && find botocore/data -mindepth 1 -maxdepth 1 -type d -regextype egrep ! -regex ".*/($served)" -exec rm -r {} + \
  && rm -r Cryptodome/SelfTest \
  && find . -name '*.so' -exec strip --strip-unneeded {} +
-ARG PROJECT_URL=https://example.invalid/hsmbridge
+ARG PROJECT_URL=https://placeholder.invalid/hsmbridge
 RUN mvn --quiet --batch-mode --file /source/java/pom.xml deploy -Dmaven.javadoc.skip -Dhome="$PROJECT_URL" \
     -Drevision="$(python3 -c 'import bridge; print(bridge.__version__)')" \
     -DaltDeploymentRepository=image::file:///opt/hsmbridge/share/hsmbridge/maven
@@ -28,6 +28,8 @@ COPY --from=build /opt/hsmbridge /opt/hsmbridge
 COPY --from=build /source/bridge/jvm/hsmbridge.jar /
 # Any user can have the volume. What the server writes there is for its owner only.
 ENV PATH=/opt/hsmbridge/bin:$PATH HSMBRIDGE_HOME=/data/hsmbridge TMPDIR=/data PYTHONDONTWRITEBYTECODE=1
+# The console then shows commands as they are typed outside.
+ENV HSMBRIDGE_CONTAINER=1
 USER 1000:1000
 VOLUME /data
 EXPOSE 4566 2223 2224 2225 2226
