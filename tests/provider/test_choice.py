@@ -47,3 +47,9 @@ def test_the_key_decides(jdk: Path, home: Path, classes: Path, tmp_path: Path) -
             *(f"JDK {service} {provider}" for service, provider in JDKS_OWN.items()),
         )
     ]
+
+
+@pytest.mark.parametrize("jdk", jdks(), ids=lambda jdk: f"jdk{release(jdk)}")
+def test_the_key_in_an_xml_signature_stays_out_of_the_hsm(jdk: Path, home: Path, classes: Path) -> None:
+    ran = Runner(jdk, environment_of(home, jdk)).program("-cp", str(classes), "XmlKeys")
+    assert (ran.stderr, ran.stdout.splitlines()) == ("", ["RSA: HSM JDK true", "EC: HSM JDK true", "HMAC: HSM true"])

@@ -9,6 +9,7 @@ import io.hsmbridge.software.SoftwareOnlyThreads;
 import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /** One service of the provider; makes its SPI without reflection. */
 final class ProviderService extends Provider.Service implements AsksForApprovals {
@@ -19,6 +20,15 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
    */
   private static final Set<String> WITHOUT_KEY =
       Set.of("KeyFactory", "KeyGenerator", "KeyPairGenerator", "Mac", "SecretKeyFactory");
+
+  /**
+   * Classes that need keys for themselves: the JDK's own, except its tools, which act for a user. Of XML signatures,
+   * also in Apache's library, only those that read a KeyValue count: the others use the program's keys.
+   */
+  private static final Pattern INTERNAL =
+      Pattern.compile(
+          "(sun\\.security\\.(?!tools\\.)|com\\.sun\\.(crypto\\.provider|security)\\.).*|java\\.security\\.KeyRep"
+              + "|(org\\.jcp|(com\\.sun\\.)?org\\.apache(\\.jcp)?)\\.xml\\..*KeyValue.*");
 
   private final ServiceRow row;
   private final Connection connection;
@@ -37,8 +47,8 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
   /**
    * Makes the SPI.
    *
-   * @throws NoSuchAlgorithmException if the JDK needs keys for itself, to read a certificate or a keystore file or for
-   *     TLS, because they would remain in the HSM; if the thread is connecting with the HSM; or if there is a parameter
+   * @throws NoSuchAlgorithmException if the JDK needs keys for itself, as for certificates, keystore files and TLS,
+   *     because they would remain in the HSM; if the thread is connecting with the HSM; or if there is a parameter
    */
   @Override
   public Object newInstance(Object constructorParameter) throws NoSuchAlgorithmException {
@@ -55,11 +65,10 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
     return row.factory().create(connection);
   }
 
-  /** Tells whether the JDK needs the service for itself; its tools act for a user. */
   private static boolean isForTheJdk() {
     return StackWalker.getInstance()
         .walk(frames -> frames.map(StackWalker.StackFrame::getClassName).filter(name -> !isJca(name)).findFirst())
-        .filter(ProviderService::isInternal)
+        .filter(INTERNAL.asMatchPredicate())
         .isPresent();
   }
 
@@ -70,12 +79,6 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
         || className.startsWith("javax.crypto.")
         || className.startsWith("java.security.KeyFactory")
         || className.startsWith("java.security.KeyPairGenerator");
-  }
-
-  private static boolean isInternal(String className) {
-    return className.startsWith("sun.security.") && !className.startsWith("sun.security.tools.")
-        || className.startsWith("com.sun.crypto.provider.")
-        || className.equals("java.security.KeyRep");
   }
 
   /** Accepts keys of this HSM, and software keys only if no other provider has the algorithm. */
