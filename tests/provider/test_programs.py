@@ -111,3 +111,11 @@ def test_ml_dsa_is_the_same_as_the_jdks(home: Path, classes: Path, jdk: Path) ->
     """JDK 24 is the first that has ML-DSA."""
     lines = run(Runner(jdk, environment_of(home, jdk)), classes, "MlDsaBothWays")
     assert lines == ["ML-DSA-44: 24", "ML-DSA-65: 24", "ML-DSA-87: 24"]
+
+
+@pytest.mark.parametrize("jdk", jdks()[-1:], ids=lambda jdk: f"jdk{release(jdk)}")
+def test_keys_of_every_kind_name_their_parameters(home: Path, classes: Path, jdk: Path) -> None:
+    names = {"RSA": "null", "EC": "secp256r1", "Ed25519": "Ed25519", "ML-DSA": "ML-DSA-65"}
+    names |= {name: name for name in ("ML-DSA-44", "ML-DSA-87")}
+    lines = run(Runner(jdk, environment_of(home, jdk)), classes, "KeyParameters", *names)
+    assert lines == [name for name in names.values() for _ in ("public", "private")]

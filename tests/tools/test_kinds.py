@@ -4,14 +4,17 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519
 from cryptography.hazmat.primitives.serialization import Encoding
 from cryptography.hazmat.primitives.serialization.pkcs12 import load_pkcs12
+from jdk_choice import jdks
 
 from bridge.engine import Attribute, KeyType
 from bridge.engine.attributes import Attributes
 from bridge.engine.curves import curve_named
+from bridge.jvm.jdk import release
 from tools.conftest import STORE, STOREPASS, Tools
 
 Keys = Callable[[], dict[str, Attributes]]
@@ -54,3 +57,17 @@ def test_a_secp256k1_pair_is_made_inside_and_certified(any_tools: Tools, keys: K
     certificate.verify_directly_issued_by(certificate)
     said = tools.run(["openssl", "verify", "-CAfile", "new.pem", "new.pem"], 0, "")
     assert said == "new.pem: OK\n"
+
+
+@pytest.mark.parametrize(
+    "any_tools", [jdk for jdk in jdks() if release(jdk) >= 24], ids=lambda jdk: jdk.name, indirect=True
+)
+def test_an_ml_dsa_pair_is_made_inside_and_certified(any_tools: Tools, keys: Keys) -> None:
+    """JDK 24 is the first that has ML-DSA."""
+    tools = any_tools
+    tools.keytool("-genkeypair", "-alias", "new", "-dname", "CN=new", "-keyalg", "ML-DSA-44", *STORE)
+    key = keys()["new"]
+    assert (key[Attribute.KEY_TYPE], key[Attribute.LOCAL]) == (KeyType.ML_DSA, True)
+    assert certificate_in(tools).signature_algorithm_oid.dotted_string == "2.16.840.1.101.3.4.3.17"
+    tools.keytool("-certreq", "-alias", "new", "-file", "new.csr", *STORE)
+    assert "Signature algorithm: ML-DSA-44" in tools.stock("keytool", "-printcertreq", "-file", "new.csr")

@@ -11,6 +11,8 @@ import java.io.NotSerializableException;
 import java.io.ObjectStreamException;
 import java.lang.ref.Reference;
 import java.security.Key;
+import java.security.spec.AlgorithmParameterSpec;
+import java.security.spec.NamedParameterSpec;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Set;
@@ -38,6 +40,7 @@ public abstract class HsmKey implements Key, Destroyable {
   private final String algorithm;
   private final transient Connection connection;
   private final transient long handle;
+  private final transient Object parameterSet;
   private transient volatile String label;
   private transient volatile boolean destroyed;
 
@@ -45,6 +48,7 @@ public abstract class HsmKey implements Key, Destroyable {
     this.algorithm = algorithm;
     this.connection = connection;
     this.handle = handle;
+    this.parameterSet = attributes.get(Attributes.PARAMETER_SET);
     this.label = Values.text(attributes, Attributes.LABEL);
   }
 
@@ -65,6 +69,11 @@ public abstract class HsmKey implements Key, Destroyable {
   @Override
   public final String getAlgorithm() {
     return algorithm;
+  }
+
+  /** Implements {@code AsymmetricKey} of JDK 22: names the set of an ML-DSA key. Keys on curves override it. */
+  public AlgorithmParameterSpec getParams() {
+    return MldsaSet.ofNumber(parameterSet).map(set -> new NamedParameterSpec(set.standardName)).orElse(null);
   }
 
   @Override

@@ -31,6 +31,11 @@ public enum MldsaSet {
         .toArray(String[]::new);
   }
 
+  /** Finds a set by the value of {@link Attributes#PARAMETER_SET}, which other keys do not have. */
+  static Optional<MldsaSet> ofNumber(Object number) {
+    return Arrays.stream(values()).filter(set -> Long.valueOf(set.number).equals(number)).findFirst();
+  }
+
   /** Finds a set by its name, in any letter case, or by its object identifier. */
   public static Optional<MldsaSet> ofName(String name) {
     return Arrays.stream(values())
