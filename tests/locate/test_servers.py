@@ -8,6 +8,7 @@ import select
 import shutil
 import socket
 import socketserver
+import struct
 import subprocess
 import threading
 from collections.abc import Iterator
@@ -34,7 +35,8 @@ class Server:
         self.home = home
         self.client = client
         self.port = free_port()
-        for arguments in (["certs", "create"], ["certs", "client", "jvm", "--out", str(client)]):
+        hosts = [f"--host={host}" for host in ("localhost", "127.0.0.1", "hsm.invalid")]
+        for arguments in (["certs", "create", *hosts], ["certs", "client", "jvm", "--out", str(client)]):
             assert process(home, {}, *arguments).returncode == 0
         self.start()
 
@@ -103,22 +105,43 @@ def is_kept_alive(port: int) -> bool:
 
 
 class SocksHandler(socketserver.StreamRequestHandler):
-    """Passes on what one connection brings to a SOCKS proxy, as RFC 1928 has it."""
+    """Passes on what one connection brings to a SOCKS proxy, as RFC 1928 has it; each name means this computer."""
+
+    server: SocksServer
+
+    def counted(self) -> bytes:
+        return self.rfile.read(self.rfile.read(1)[0])
+
+    def asked_in_version_4(self) -> tuple[str, int, bytes]:
+        _, port, host = struct.unpack("!BH4s", self.rfile.read(7))
+        while self.rfile.read(1) != b"\0":
+            continue
+        return socket.inet_ntoa(host), port, b"\x00\x5a" + bytes(6)
+
+    def asked_in_version_5(self) -> tuple[str, int, bytes]:
+        way = 2 if self.server.password else 0
+        assert way in self.counted()
+        self.request.sendall(bytes([5, way]))
+        if way:
+            login = self.rfile.read(1), self.counted(), self.counted()
+            self.request.sendall(bytes([1, login != (b"\x01", b"jo", self.server.password)]))
+        if self.rfile.read(3) != b"\x05\x01\x00":
+            return "", 0, b""
+        host = self.counted().decode() if self.rfile.read(1) == b"\x03" else socket.inet_ntoa(self.rfile.read(4))
+        return host, int.from_bytes(self.rfile.read(2)), b"\x05\x00\x00\x03\x05proxy\x00\x00"
 
     def handle(self) -> None:
-        version, ways = self.rfile.read(2)
-        assert (version, 0) == (5, self.rfile.read(ways)[0])
-        self.request.sendall(b"\x05\x00")
-        assert self.rfile.read(4) == b"\x05\x01\x00\x01"
-        host, port = socket.inet_ntoa(self.rfile.read(4)), int.from_bytes(self.rfile.read(2))
-        self.server.asked.append((host, port))  # type: ignore[attr-defined]
+        host, port, granted = self.asked_in_version_4() if self.rfile.read(1) == b"\x04" else self.asked_in_version_5()
+        if not host:
+            return
+        self.server.asked.add((host, port))
         # A router may forget a connection that is quiet: the system asks for its end, and the JVM hears of it.
         until(lambda: is_kept_alive(self.client_address[1]), "the connection is kept alive")
         if port == 9:
             self.request.sendall(b"\x05\x05\x00\x01" + bytes(6))
             return
-        with socket.create_connection((host, port)) as there:
-            self.request.sendall(b"\x05\x00\x00\x01" + bytes(6))
+        with socket.create_connection(("127.0.0.1", port)) as there:
+            self.request.sendall(granted)
             ends = {self.request: there, there: self.request}
             while True:
                 for end in select.select(list(ends), [], [])[0]:
@@ -128,21 +151,61 @@ class SocksHandler(socketserver.StreamRequestHandler):
                     ends[end].sendall(data)
 
 
-def test_a_proxy_that_the_jvm_knows_is_used(server: Server, elsewhere: Path, new_probe: NewProbe) -> None:
-    class Proxy(socketserver.ThreadingTCPServer):
-        daemon_threads, asked = True, []
+class SocksServer(socketserver.ThreadingTCPServer):
+    """A proxy, which wants a login of the user ``jo`` if it has a password."""
 
-    with Proxy(("127.0.0.1", 0), SocksHandler) as proxy:
-        threading.Thread(target=proxy.serve_forever, daemon=True).start()
-        # Otherwise the JDK leaves this computer's own addresses out.
-        place = f"-DsocksProxyHost=127.0.0.1 -DsocksProxyPort={proxy.server_address[1]} -DsocksNonProxyHosts="
-        probe = new_probe(elsewhere, JAVA_TOOL_OPTIONS=place, **ALICE)
-        server.configure(elsewhere, "-a", f"127.0.0.1:{server.port}")
-        assert f"HOME={server.home}" in probe("session")
-        assert set(proxy.asked) == {("127.0.0.1", server.port)}
-        server.configure(elsewhere, "-a", "127.0.0.1:9")
-        assert "the server 127.0.0.1:9: the SOCKS proxy does not reach /127.0.0.1:9" in probe.refuses("session")
-        proxy.shutdown()
+    daemon_threads = True
+
+    def __init__(self) -> None:
+        super().__init__(("127.0.0.1", 0), SocksHandler)
+        self.asked: set[tuple[str, int]] = set()
+        self.password = b""
+
+
+@pytest.fixture
+def proxy() -> Iterator[SocksServer]:
+    with SocksServer() as one:
+        threading.Thread(target=one.serve_forever, args=(0.05,), daemon=True).start()
+        yield one
+        one.shutdown()
+
+
+@pytest.fixture
+def proxied(proxy: SocksServer, elsewhere: Path, new_probe: NewProbe) -> Probe:
+    """A JVM that uses the proxy, and knows no names of hosts."""
+    # Without the empty list the JDK leaves this computer's own addresses out.
+    place = f"-DsocksProxyHost=127.0.0.1 -DsocksProxyPort={proxy.server_address[1]} -DsocksNonProxyHosts="
+    return new_probe(elsewhere, JAVA_TOOL_OPTIONS=f"{place} -Djdk.net.hosts.file=/dev/null", **ALICE)
+
+
+def test_a_proxy_that_the_jvm_knows_is_used(
+    server: Server, elsewhere: Path, proxy: SocksServer, proxied: Probe
+) -> None:
+    for host in ("127.0.0.1", "hsm.invalid"):
+        server.configure(elsewhere, "-a", f"{host}:{server.port}")
+        assert f"HOME={server.home}" in proxied("session")
+        assert proxy.asked.pop() == (host, server.port)
+    server.configure(elsewhere, "-a", "127.0.0.1:9")
+    assert "the server 127.0.0.1:9: the SOCKS proxy does not reach /127.0.0.1:9" in proxied.refuses("session")
+    proxied("set", "socksProxyHost", "proxy.invalid")
+    assert "the name proxy.invalid is not known" in proxied.refuses("session")
+
+
+def test_a_proxy_gets_the_programs_login(server: Server, elsewhere: Path, proxy: SocksServer, proxied: Probe) -> None:
+    server.configure(elsewhere, "-a", f"127.0.0.1:{server.port}")
+    proxy.password = b"open sesame"
+    assert "the SOCKS proxy refuses the login: give one with java.net.Authenticator" in proxied.refuses("session")
+    proxied("authenticator", "jo", "open sesame")
+    assert f"HOME={server.home}" in proxied("session")
+
+
+def test_a_proxy_of_version_4(server: Server, elsewhere: Path, proxy: SocksServer, proxied: Probe) -> None:
+    proxied("set", "socksProxyVersion", 4)
+    server.configure(elsewhere, "-a", f"127.0.0.1:{server.port}")
+    assert f"HOME={server.home}" in proxied("session")
+    assert proxy.asked == {("127.0.0.1", server.port)}
+    server.configure(elsewhere, "-a", "hsm.invalid")
+    assert "the SOCKS proxy of version 4 takes only addresses of IPv4" in proxied.refuses("session")
 
 
 def test_the_program_names_the_server_and_the_file_the_certificate(

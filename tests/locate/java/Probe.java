@@ -12,8 +12,11 @@ import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.Log;
 import io.hsmbridge.json.Json;
 import io.hsmbridge.json.JsonNode;
+import io.hsmbridge.quorum.ApprovalRequest;
+import io.hsmbridge.quorum.TokenFileHandler;
 import io.hsmbridge.socket.Endpoint;
 import io.hsmbridge.socket.Wire;
+import io.hsmbridge.testing.TemporaryHsm;
 import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.Text;
 import java.io.BufferedReader;
@@ -21,9 +24,13 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.lang.ref.WeakReference;
 import java.lang.reflect.Method;
+import java.net.Authenticator;
+import java.net.PasswordAuthentication;
 import java.net.URL;
 import java.net.URLClassLoader;
+import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
@@ -83,6 +90,12 @@ public final class Probe {
   private static String run(String command, List<String> words) throws Exception {
     return switch (command) {
       case "set" -> set(words.get(0), words.get(1));
+      case "authenticator" -> authenticator(words.get(0), words.get(1));
+      case "temporary" -> new TemporaryHsm().user();
+      case "aws" -> TemporaryHsm.aws().url().toString();
+      case "approve" -> approve(Path.of(words.get(0)), words.get(1));
+      case "mode" -> Files.getPosixFilePermissions(Path.of(words.get(0))).toString();
+      case "windows" -> windows();
       case "json" -> dump(Json.parse(Path.of("test.json"), words.get(0)));
       case "decoded" -> Text.decoded(HexFormat.of().parseHex(words.get(0)));
       case "base64" -> HexFormat.of().formatHex(Text.base64(words.get(0)));
@@ -120,6 +133,32 @@ public final class Probe {
       System.setProperty(property, value);
     }
     return "";
+  }
+
+  private static String authenticator(String user, String password) {
+    Authenticator.setDefault(
+        new Authenticator() {
+          @Override
+          protected PasswordAuthentication getPasswordAuthentication() {
+            return new PasswordAuthentication(user, password.toCharArray());
+          }
+        });
+    return "";
+  }
+
+  /** Writes a token that needs no signatures to a file, and returns what is read from there. */
+  private static String approve(Path file, String token) throws IOException {
+    byte[] data = token.getBytes(StandardCharsets.UTF_8);
+    ApprovalRequest request = new ApprovalRequest("key-usage", 1, "key", data, 0, Duration.ofSeconds(30));
+    return new String(new TokenFileHandler(file).approve(request).approvalData(), StandardCharsets.UTF_8);
+  }
+
+  /** Names the system Windows, after the JDK has loaded the classes for the sockets of the real one. */
+  private static String windows() throws IOException {
+    try (SocketChannel channel = SocketChannel.open()) {
+      channel.supportedOptions();
+    }
+    return System.setProperty("os.name", "Windows 11");
   }
 
   private static String merged(String identifier) throws IOException {

@@ -25,18 +25,19 @@ public record TlsEndpoint(String host, int port, SSLContext context) implements 
   public Wire connect(Duration timeout) throws IOException {
     long deadline = System.nanoTime() + timeout.toNanos();
     InetSocketAddress address = new InetSocketAddress(host, port);
-    if (address.isUnresolved()) {
-      throw new IOException("the name " + host + " is not known");
-    }
     InetSocketAddress proxy = SocksProxy.of(authority());
+    InetSocketAddress next = proxy == null ? address : proxy;
+    if (next.isUnresolved()) {
+      throw new IOException("the name " + next.getHostString() + " is not known");
+    }
     SocketChannel channel = SocketChannel.open();
-    SocketWire plain = SocketWire.connect(channel, proxy == null ? address : proxy, deadline);
+    SocketWire plain = SocketWire.connect(channel, next, deadline);
     boolean secured = false;
     try {
       channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
       keepAlive(channel);
       if (proxy != null) {
-        SocksProxy.forward(plain, address, deadline);
+        new SocksProxy(proxy, plain, deadline).forward(address);
       }
       TlsWire wire = new TlsWire(plain, context.createSSLEngine(host, port));
       wire.shakeHands(deadline);
