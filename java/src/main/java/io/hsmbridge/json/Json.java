@@ -4,6 +4,7 @@ import io.hsmbridge.text.Text;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -143,18 +144,12 @@ public final class Json {
   }
 
   private char unicode() throws IOException {
-    int code = 0;
-    for (int i = 0; i < 4; i++) {
-      char next = peek();
-      // Character.digit accepts digits of all scripts, JSON only those of ASCII.
-      int digit = next < 0x80 ? Character.digit(next, 16) : -1;
-      if (digit < 0) {
-        throw wrong("\\u needs four hexadecimal digits");
+    for (int end = at + 4; at < end; at++) {
+      if (!HexFormat.isHexDigit(peek())) {
+        throw wrong("\\u needs four hexadecimal digits; write a backslash as \\\\");
       }
-      code = code << 4 | digit;
-      at++;
     }
-    return (char) code;
+    return (char) HexFormat.fromHexDigits(text, at - 4, at);
   }
 
   private Object number() throws IOException {

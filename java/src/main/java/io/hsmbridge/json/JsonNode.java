@@ -90,8 +90,7 @@ public record JsonNode(Path source, int line, Object value) {
     try {
       return source.toAbsolutePath().resolveSibling(text);
     } catch (InvalidPathException e) {
-      String quoted = "\"" + name + "\"";
-      throw member(name).wrong(text.indexOf('\0') < 0 ? SystemText.remedy(quoted) : quoted + " is no path.");
+      throw member(name).wrong(SystemText.noPath("\"" + name + "\"", e));
     }
   }
 

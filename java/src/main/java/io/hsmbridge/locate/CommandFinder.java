@@ -42,7 +42,7 @@ final class CommandFinder {
       Path found = onPath(NAME);
       found = found == null ? nearJar() : found;
       return found == null ? ofHome(home) : found;
-    } catch (IOException | URISyntaxException e) {
+    } catch (IOException | URISyntaxException | UnsupportedOperationException e) {
       // Nothing is run from a place that cannot be checked.
       return null;
     }

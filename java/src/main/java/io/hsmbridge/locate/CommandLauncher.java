@@ -1,5 +1,6 @@
 package io.hsmbridge.locate;
 
+import io.hsmbridge.text.SystemText;
 import java.io.File;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
@@ -22,6 +23,10 @@ public final class CommandLauncher {
 
   /** Starts the command with pipes for all three streams. */
   public static Process withPipes(String... arguments) throws IOException {
+    if (SystemText.isWindows()) {
+      throw new IOException(
+          "the command hsmbridge does not run on Windows; use HsmBridgeContainer of hsmbridge-testcontainers instead");
+    }
     return start(Home.find(), Redirect.PIPE, Redirect.PIPE, Redirect.PIPE, arguments);
   }
 

@@ -2,7 +2,6 @@ package io.hsmbridge.locate;
 
 import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.SystemText;
-import java.io.File;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
@@ -55,7 +54,7 @@ record Home(Path folder) {
     try {
       return Path.of(path).toAbsolutePath();
     } catch (InvalidPathException e) {
-      throw new IOException(SystemText.remedy(what), e);
+      throw new IOException(SystemText.noPath(what, e), e);
     }
   }
 
@@ -86,8 +85,11 @@ record Home(Path folder) {
     return folder.resolve("certs").resolve("ca.crt");
   }
 
-  /** Says why the JDK cannot connect to the socket, or returns null. */
+  /** Says why no daemon can be reached at the socket, or returns null. */
   String socketRefusal() {
+    if (SystemText.isWindows()) {
+      return "its daemon does not run on Windows";
+    }
     // The limit is in bytes, in the encoding of file names.
     String encoding = System.getProperty("sun.jnu.encoding");
     Charset charset = encoding == null ? StandardCharsets.UTF_8 : Charset.forName(encoding);
@@ -100,6 +102,13 @@ record Home(Path folder) {
 
   /** Says what to do if no daemon answers at the socket. */
   String remedy() {
+    if (SystemText.isWindows()) {
+      return "Start hsmbridge's container, and set HSMBRIDGE_ENDPOINT and HSMBRIDGE_TLS_CA_DATA as `hsmbridge aws"
+          + " login` prints them there.";
+    }
+    if (socketRefusal() != null) {
+      return "Move the home to a folder with a shorter path, and name that in HSMBRIDGE_HOME.";
+    }
     if (Files.exists(socket()) && !Files.isWritable(socket())) {
       return "Choose a home of your own with HSMBRIDGE_HOME, or have the owner of " + folder
           + " run `hsmbridge serve --listen 127.0.0.1:2223` and give you a client certificate.";
@@ -119,6 +128,6 @@ record Home(Path folder) {
   }
 
   private static boolean isMac() {
-    return System.getProperty("os.name").toLowerCase(Locale.ROOT).startsWith("mac") && File.separatorChar == '/';
+    return System.getProperty("os.name").toLowerCase(Locale.ROOT).startsWith("mac");
   }
 }

@@ -1,29 +1,24 @@
 package io.hsmbridge.locate;
 
+import io.hsmbridge.text.PrivateFile;
 import io.hsmbridge.text.Quoting;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermission;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Clock;
 import java.time.DayOfWeek;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
 import java.time.format.DateTimeFormatter;
 import java.time.temporal.TemporalAdjusters;
-import java.util.Set;
 import java.util.logging.ErrorManager;
 import java.util.logging.Handler;
 import java.util.logging.LogRecord;
 
 /**
- * A log file of mode 0600. Unless the interval is {@code never}, its name ends with the date (UTC) on which it was
+ * A private log file. Unless the interval is {@code never}, its name ends with the date (UTC) on which it was
  * started, such as {@code cloudhsm-jce.log.2026-11-24}; hourly files have the hour too. Programs can share a file,
  * because each line is one write to its end.
  */
@@ -65,24 +60,12 @@ final class LogFile extends Handler {
       return;
     }
     Path file = path.resolveSibling(path.getFileName() + now);
-    makePrivate(file);
+    PrivateFile.make(file);
     // Not a channel, which an interrupt of the thread that logs would close.
     OutputStream next = new FileOutputStream(file.toFile(), true);
     close();
     out = next;
     suffix = now;
-  }
-
-  private static void makePrivate(Path file) throws IOException {
-    Set<PosixFilePermission> mode = PosixFilePermissions.fromString("rw-------");
-    try {
-      Files.createFile(file, PosixFilePermissions.asFileAttribute(mode));
-    } catch (FileAlreadyExistsException e) {
-      // Terminals and pipes keep their mode.
-      if (Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS) && !mode.equals(Files.getPosixFilePermissions(file))) {
-        Files.setPosixFilePermissions(file, mode);
-      }
-    }
   }
 
   private static String suffix(String interval, ZonedDateTime now) {

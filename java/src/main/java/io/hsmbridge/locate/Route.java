@@ -4,6 +4,7 @@ import io.hsmbridge.socket.Endpoint;
 import io.hsmbridge.socket.TlsEndpoint;
 import io.hsmbridge.socket.UnixEndpoint;
 import io.hsmbridge.socket.Wire;
+import io.hsmbridge.text.SystemText;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,7 +50,7 @@ record Route(Endpoint endpoint, List<String> passedOver, Function<IOException, S
     List<Endpoint> endpoints = new ArrayList<>();
     // The daemon of a cluster on this computer may have ended with the server of AWS's interfaces.
     Home here = config.identifier() == null ? null : ChosenHsm.clusters(home).get(config.identifier());
-    boolean startsIt = here != null && Settings.AUTOSTART.flag(true);
+    boolean startsIt = here != null && !SystemText.isWindows() && Settings.AUTOSTART.flag(true);
     for (Server server : config.servers()) {
       Endpoint endpoint = new TlsEndpoint(server.host(), server.port(), context);
       endpoints.add(startsIt ? new OnDemandEndpoint(endpoint, here) : endpoint);
@@ -61,20 +62,14 @@ record Route(Endpoint endpoint, List<String> passedOver, Function<IOException, S
   private static Route socket(Home home, List<String> passedOver) throws IOException {
     String refusal = home.socketRefusal();
     if (refusal != null) {
-      return new Route(
-          new Nowhere(home.socket(), refusal),
-          passedOver,
-          nowhere -> "Move the home to a folder with a shorter path, and name that in HSMBRIDGE_HOME.");
+      return new Route(new Nowhere(home.socket(), refusal), passedOver, nowhere -> home.remedy());
     }
     Endpoint socket = new UnixEndpoint(home.socket());
     boolean startsIt = Settings.AUTOSTART.flag(true);
     if (!startsIt) {
       passedOver.add("to start a daemon: " + Settings.AUTOSTART + " forbids it");
     }
-    return new Route(
-        startsIt ? new OnDemandEndpoint(socket, home) : socket,
-        passedOver,
-        unreachable -> home.remedy());
+    return new Route(startsIt ? new OnDemandEndpoint(socket, home) : socket, passedOver, unreachable -> home.remedy());
   }
 
   /** Says what to do, what was tried, and why it failed. */

@@ -1,6 +1,7 @@
 package io.hsmbridge.locate;
 
 import io.hsmbridge.text.Text;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -45,7 +46,7 @@ public enum Settings {
     if (value == null) {
       return null;
     }
-    boolean below = value.equals("~") || value.startsWith("~/");
+    boolean below = value.equals("~") || value.startsWith("~/") || value.startsWith("~" + File.separator);
     return Home.absolute(toString(), below ? Home.ofUser() + value.substring(1) : value);
   }
 

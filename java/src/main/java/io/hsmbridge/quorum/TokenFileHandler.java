@@ -1,5 +1,6 @@
 package io.hsmbridge.quorum;
 
+import io.hsmbridge.text.PrivateFile;
 import io.hsmbridge.text.Quoting;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -9,10 +10,11 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.UUID;
 
 /**
  * Writes a token to a file, tells approvers on standard error what to do with it, and waits until enough of them have
@@ -20,8 +22,8 @@ import java.util.Base64;
  * environment variable {@code HSMBRIDGE_APPROVAL_FILE}, names the file: so {@code jarsigner} and {@code keytool} can
  * use keys that need approvals.
  *
- * <p>The file has mode 0600. It replaces an older token, but never any other file. It remains after the operation, when
- * the token is no longer valid.
+ * <p>Only its owner can read the file. It replaces an older token, but never any other file. It remains after the
+ * operation, when the token is no longer valid.
  */
 public final class TokenFileHandler implements ApprovalHandler {
 
@@ -94,14 +96,9 @@ public final class TokenFileHandler implements ApprovalHandler {
 
   private void write(String json) throws IOException {
     Path folder = file.getParent();
-    Path whole;
+    Path whole = file.resolveSibling(".approval-" + UUID.randomUUID() + ".tmp");
     try {
-      // With mode 0600 from the start.
-      whole = Files.createTempFile(
-          folder,
-          ".approval-",
-          ".tmp",
-          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+      PrivateFile.make(whole);
     } catch (IOException e) {
       throw new IOException("The token cannot be written to the folder " + folder + ": " + Quoting.reason(e) + ".", e);
     }
@@ -109,7 +106,7 @@ public final class TokenFileHandler implements ApprovalHandler {
       Files.writeString(whole, json);
       if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
         requireToken();
-        Files.move(whole, file, StandardCopyOption.ATOMIC_MOVE);
+        replace(whole, json);
       } else {
         place(whole);
       }
@@ -117,6 +114,16 @@ public final class TokenFileHandler implements ApprovalHandler {
       throw foreign(e);
     } finally {
       Files.deleteIfExists(whole);
+    }
+  }
+
+  private void replace(Path whole, String json) throws IOException {
+    try {
+      Files.move(whole, file, StandardCopyOption.ATOMIC_MOVE);
+    } catch (FileSystemException e) {
+      // Windows replaces no file that is open, as the last token may be in an approver's editor.
+      PrivateFile.make(file);
+      Files.writeString(file, json, StandardOpenOption.TRUNCATE_EXISTING, LinkOption.NOFOLLOW_LINKS);
     }
   }
 

@@ -19,6 +19,9 @@ public final class Owner {
    * Refuses a socket, or a folder, that belongs to another user. A missing one is reported when the caller connects.
    */
   static void check(Path socket) throws IOException {
+    if (!socket.getFileSystem().supportedFileAttributeViews().contains("owner")) {
+      throw new IOException("files have no owners here, so no password is sent there. Use a server with --listen");
+    }
     Path folder = socket.toAbsolutePath().getParent();
     for (Path path : new Path[] {folder, socket}) {
       if (Files.exists(path)) {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
@@ -38,6 +39,23 @@ public final class SystemText {
             .orElse("C, since LANG is not set");
     return "Start the program with LC_ALL=C.UTF-8. " + what + " has characters that Java cannot read in the locale "
         + locale + ".";
+  }
+
+  /**
+   * Says why a value is no path.
+   *
+   * @param what names the value
+   */
+  public static String noPath(String what, InvalidPathException e) {
+    if (isWindows()) {
+      return what + " is no path (" + Quoting.printable(e.getReason()) + "): leave quotes out of it, and in JSON write"
+          + " each backslash twice.";
+    }
+    return e.getInput().indexOf('\0') < 0 ? remedy(what) : what + " is no path.";
+  }
+
+  public static boolean isWindows() {
+    return System.getProperty("os.name").startsWith("Windows");
   }
 
   /**

@@ -1,0 +1,123 @@
+"""The provider in a JVM that is as much like one on Windows as ``java/Windows.java`` can make it."""
+
+from __future__ import annotations
+
+import json
+import re
+import ssl
+from base64 import b64encode
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from aws.place import Place, served_cluster
+from cli.command import ALICE, clean_environment
+from jdk_choice import jdks
+from tools.conftest import STORE, Tools
+
+from bridge.jvm import jar_path
+from locate.conftest import IO_EXCEPTION, NewProbe, Probe
+
+FILE_SYSTEM = "-Djava.nio.file.spi.DefaultFileSystemProvider=io.hsmbridge.locate.Windows"
+PRIVATE = "[ALLOW OFFICE\\jo]"
+
+
+@pytest.fixture(scope="module")
+def place(quick_passwords: None) -> Iterator[Place]:
+    with served_cluster() as one:
+        one.add_alice()
+        yield one
+
+
+def environment(folder: Path, *options: str) -> dict[str, str]:
+    """Return the variables of a user who has no ``HOME``, and whose files are in a folder."""
+    given = [FILE_SYSTEM, f"-Duser.home={folder}", f"-Dacls={folder}/acls", *options]
+    variables = clean_environment(folder, {**ALICE, "JAVA_TOOL_OPTIONS": " ".join(given)})
+    return {name: value for name, value in variables.items() if not re.match("HOME|HSMBRIDGE_HOME|XDG_", name)}
+
+
+@pytest.fixture(scope="module", params=jdks(), ids=lambda jdk: jdk.name)
+def jvm(
+    request: pytest.FixtureRequest, probe_classes: Path, tmp_path_factory: pytest.TempPathFactory
+) -> Iterator[Probe]:
+    folder = tmp_path_factory.mktemp("windows")
+    one = Probe(request.param, probe_classes, environment(folder), folder / "stderr")
+    one("windows")
+    one.refuses("mode", folder, kind="java.lang.UnsupportedOperationException")
+    yield one
+    one.end()
+
+
+@pytest.fixture
+def probe(jvm: Probe, tmp_path: Path) -> Iterator[Probe]:
+    jvm("set", "user.home", tmp_path)
+    jvm("set", "acls", tmp_path / "acls")
+    yield jvm
+    jvm("set", "hsmbridge.config", "")
+
+
+def test_files_as_powershell_writes_them_and_a_private_log(probe: Probe, place: Place, tmp_path: Path) -> None:
+    cluster = {"hsm_ca_file": "ca.crt", "servers": [{"hostname": place.host}]}
+    logging = {"log_type": "file", "log_file": "jce.log", "log_interval": "never"}
+    config = json.dumps({"clusters": [{"cluster": cluster}], "logging": logging}, indent=2)
+    for name, text in (("jce.cfg", config), ("ca.crt", place.ca.read_text())):
+        (tmp_path / name).write_text(text, encoding="utf-16", newline="\r\n")
+    probe("set", "hsmbridge.config", "~/jce.cfg")
+    assert probe("default") == "CloudHSM true"
+    assert "Connected to the server" in (tmp_path / "jce.log").read_text()
+    assert (tmp_path / "acls").read_text() == f"jce.log 0 {PRIVATE}\n"
+
+
+def test_a_log_that_is_there_becomes_private(probe: Probe, tmp_path: Path) -> None:
+    (tmp_path / "old.log").write_text("old\n")
+    probe("log", tmp_path / "old.log", "never", "2026-11-24T10:00:00Z")
+    assert (tmp_path / "acls").read_text() == f"old.log 4 {PRIVATE}\n"
+
+
+def test_a_token_is_private_and_replaces_one_that_is_open(probe: Probe, tmp_path: Path) -> None:
+    file = tmp_path / "token.json"
+    assert probe("approve", file, "the first, which is longer") == "the first, which is longer"
+    assert re.fullmatch(rf"\.approval-\S+ 0 {re.escape(PRIVATE)}\n", (tmp_path / "acls").read_text())
+    assert probe("approve", file, "second") == "second"
+    assert re.search(rf"^token.json \d+ {re.escape(PRIVATE)}$", (tmp_path / "acls").read_text(), re.MULTILINE)
+    assert sorted(path.name for path in tmp_path.iterdir()) == ["acls", "token.json"]
+
+
+def test_what_cannot_work_says_what_to_do(probe: Probe) -> None:
+    message = probe.refuses("default")
+    assert message.startswith("Start hsmbridge's container, and set HSMBRIDGE_ENDPOINT and HSMBRIDGE_TLS_CA_DATA as ")
+    assert message.endswith("its daemon does not run on Windows")
+    for command in ("temporary", "aws"):
+        message = probe.refuses(command, kind="java.lang.IllegalStateException")
+        assert "does not run on Windows; use HsmBridgeContainer" in message
+
+
+def test_a_path_with_quotes_or_single_backslashes_is_explained(probe: Probe, tmp_path: Path) -> None:
+    probe("set", "hsmbridge.config", '"C:\\hsm\\jce.cfg"')
+    assert probe.refuses("default", kind=IO_EXCEPTION).startswith(
+        '-Dhsmbridge.config is no path (Illegal char <">): leave quotes out of it'
+    )
+    probe("set", "hsmbridge.config", tmp_path / "jce.cfg")
+    for path, advice in (("C:\\temp\\new.crt", "each backslash twice"), ("C:\\users\\ca.crt", "a backslash as \\\\")):
+        (tmp_path / "jce.cfg").write_text(f'{{"clusters": [{{"cluster": {{"hsm_ca_file": "{path}"}}}}]}}')
+        assert advice in probe.refuses("default", kind=IO_EXCEPTION)
+
+
+def test_files_without_owners_are_written_but_not_trusted(new_probe: NewProbe, short_home: Path) -> None:
+    """Another system than Windows, whose files have basic attributes only."""
+    probe = new_probe(short_home, JAVA_TOOL_OPTIONS=f"{FILE_SYSTEM} -Dviews=basic", PATH="/nonexistent")
+    assert probe("approve", short_home / "token.json", "token") == "token"
+    assert "files have no owners here, so no password is sent there" in probe.refuses("default")
+    assert "set HSMBRIDGE_COMMAND" in probe.refuses("temporary", kind="java.lang.IllegalStateException")
+
+
+@pytest.mark.parametrize("jdk", jdks(), ids=lambda jdk: jdk.name)
+def test_keytool_and_jarsigner_sign_a_jar(jdk: Path, place: Place, probe_classes: Path, tmp_path: Path) -> None:
+    data = b64encode(ssl.PEM_cert_to_DER_cert(place.ca.read_text())).decode()
+    variables = {"HSMBRIDGE_ENDPOINT": f"{place.host}:2223", "HSMBRIDGE_TLS_CA_DATA": data}
+    tools = Tools(jdk, tmp_path, environment(tmp_path) | variables)
+    store = (*STORE, "-J-cp", f"-J{probe_classes}:{jar_path()}", "-addprovider", "CloudHSM")
+    new = ("-genkeypair", "-alias", jdk.name, "-dname", "CN=signer", "-keyalg", "EC", "-providerName", "CloudHSM")
+    tools.stock("keytool", *new, *store)
+    assert "jar signed." in tools.stock("jarsigner", *store, tools.make_jar(), jdk.name)
+    assert "jar verified." in tools.changed(JAVA_TOOL_OPTIONS=None).stock("jarsigner", "-verify", "app.jar")
