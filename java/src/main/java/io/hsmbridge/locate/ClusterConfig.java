@@ -39,15 +39,13 @@ public record ClusterConfig(
     return new ClusterConfig(null, null, null, null, List.of(server), null, null, null);
   }
 
-  /** Fills the gaps of this configuration from another. */
+  /** Fills the gaps of a program's configuration, which has no client certificate, from another. */
   ClusterConfig orElse(ClusterConfig other) {
-    // A certificate and its key belong together, so both come from one place.
-    ClusterConfig client = clientCertificate == null && clientKey == null ? other : this;
     return new ClusterConfig(
         first(identifier, other.identifier),
         first(hsmCa, other.hsmCa),
-        client.clientCertificate,
-        client.clientKey,
+        other.clientCertificate,
+        other.clientKey,
         servers.isEmpty() ? other.servers : servers,
         first(availabilityCheck, other.availabilityCheck),
         first(clearExtraction, other.clearExtraction),

@@ -1,22 +1,15 @@
 package io.hsmbridge.locate;
 
+import io.hsmbridge.socket.UnixEndpoint;
 import io.hsmbridge.text.Quoting;
 import io.hsmbridge.text.SystemText;
 import java.io.IOException;
-import java.nio.charset.Charset;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.util.Locale;
 
 /** The folder of the user's HSM, the same as for the command {@code hsmbridge}. */
 record Home(Path folder) {
-
-  /** Bytes that the JDK puts into the address of a Unix socket: two less than {@code sun_path} has, 108 and 104. */
-  private static final int LONGEST_LINUX = 106;
-
-  private static final int LONGEST_MAC = 102;
 
   /** Returns the home that the user chose, or the platform's folder for user data. */
   static Home find() throws IOException {
@@ -30,7 +23,7 @@ record Home(Path folder) {
     if (data.startsWith("/")) {
       return data;
     }
-    return ofUser() + (isMac() ? "/Library/Application Support" : "/.local/share");
+    return ofUser() + (SystemText.isMac() ? "/Library/Application Support" : "/.local/share");
   }
 
   /** Returns the user's home folder as Python does: $HOME, where Java's user.home is that of the password database. */
@@ -85,28 +78,13 @@ record Home(Path folder) {
     return folder.resolve("certs").resolve("ca.crt");
   }
 
-  /** Says why no daemon can be reached at the socket, or returns null. */
-  String socketRefusal() {
-    if (SystemText.isWindows()) {
-      return "its daemon does not run on Windows";
-    }
-    // The limit is in bytes, in the encoding of file names.
-    String encoding = System.getProperty("sun.jnu.encoding");
-    Charset charset = encoding == null ? StandardCharsets.UTF_8 : Charset.forName(encoding);
-    int length = socket().toString().getBytes(charset).length;
-    int longest = isMac() ? LONGEST_MAC : LONGEST_LINUX;
-    return length <= longest
-        ? null
-        : "its path has " + length + " bytes, and the JDK takes at most " + longest + " for a socket";
-  }
-
   /** Says what to do if no daemon answers at the socket. */
   String remedy() {
     if (SystemText.isWindows()) {
       return "Start hsmbridge's container, and set HSMBRIDGE_ENDPOINT and HSMBRIDGE_TLS_CA_DATA as `hsmbridge aws"
           + " login` prints them there.";
     }
-    if (socketRefusal() != null) {
+    if (new UnixEndpoint(socket()).refusal() != null) {
       return "Move the home to a folder with a shorter path, and name that in HSMBRIDGE_HOME.";
     }
     if (Files.exists(socket()) && !Files.isWritable(socket())) {
@@ -125,9 +103,5 @@ record Home(Path folder) {
   private String command(String verb) {
     return "`" + Quoting.forShell(CommandFinder.typed(this)) + " " + verb
         + (Settings.HOME.get() == null ? "" : " --home " + Quoting.forShell(folder)) + "`";
-  }
-
-  private static boolean isMac() {
-    return System.getProperty("os.name").toLowerCase(Locale.ROOT).startsWith("mac");
   }
 }

@@ -37,10 +37,6 @@ final class LogFile extends Handler {
   }
 
   /** Opens the file now, so that the caller learns at once if it cannot be written. */
-  static LogFile open(Path path, String interval) throws IOException {
-    return open(path, interval, Clock.systemUTC());
-  }
-
   static LogFile open(Path path, String interval, Clock clock) throws IOException {
     LogFile file = new LogFile(path, interval, clock);
     try {

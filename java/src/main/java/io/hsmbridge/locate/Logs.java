@@ -3,6 +3,7 @@ package io.hsmbridge.locate;
 import io.hsmbridge.engine.Log;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Clock;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.logging.ConsoleHandler;
@@ -37,7 +38,7 @@ final class Logs {
     boolean shared = handler != null;
     if (!shared) {
       String interval = config.interval() == null ? "daily" : config.interval();
-      handler = terminal ? new ConsoleHandler() : LogFile.open(file, interval);
+      handler = terminal ? new ConsoleHandler() : LogFile.open(file, interval, Clock.systemUTC());
       handler.setFormatter(new LogLine());
       HANDLERS.put(place, handler);
       Log.LOGGER.addHandler(handler);

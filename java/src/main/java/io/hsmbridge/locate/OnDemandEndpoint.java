@@ -42,7 +42,7 @@ final class OnDemandEndpoint implements Endpoint {
       if (!nobodyListens(e)) {
         throw e;
       }
-      return startAndConnect(timeout, e);
+      return startAndConnect(timeout);
     }
   }
 
@@ -65,7 +65,7 @@ final class OnDemandEndpoint implements Endpoint {
     }
   }
 
-  private Wire startAndConnect(Duration timeout, IOException absent) throws IOException {
+  private Wire startAndConnect(Duration timeout) throws IOException {
     lock.lock();
     try {
       if (failure != null && System.nanoTime() - failed < PAUSE) {
@@ -92,12 +92,10 @@ final class OnDemandEndpoint implements Endpoint {
     try {
       daemon.start();
     } catch (IOException e) {
-      String message =
-          endpoint.reason(absent) + "; to start it, " + daemon + " was tried: " + Quoting.reason(e);
-      IOException explained = new IOException(message, e);
-      failure = explained;
+      failure =
+          new IOException(endpoint.reason(absent) + "; to start it, " + daemon + " was tried: " + Quoting.reason(e), e);
       failed = System.nanoTime();
-      throw explained;
+      throw failure;
     }
   }
 

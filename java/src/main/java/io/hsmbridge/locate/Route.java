@@ -3,11 +3,8 @@ package io.hsmbridge.locate;
 import io.hsmbridge.socket.Endpoint;
 import io.hsmbridge.socket.TlsEndpoint;
 import io.hsmbridge.socket.UnixEndpoint;
-import io.hsmbridge.socket.Wire;
 import io.hsmbridge.text.SystemText;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -60,11 +57,10 @@ record Route(Endpoint endpoint, List<String> passedOver, Function<IOException, S
   }
 
   private static Route socket(Home home, List<String> passedOver) throws IOException {
-    String refusal = home.socketRefusal();
-    if (refusal != null) {
-      return new Route(new Nowhere(home.socket(), refusal), passedOver, nowhere -> home.remedy());
+    UnixEndpoint socket = new UnixEndpoint(home.socket());
+    if (socket.refusal() != null) {
+      return new Route(socket, passedOver, nowhere -> home.remedy());
     }
-    Endpoint socket = new UnixEndpoint(home.socket());
     boolean startsIt = Settings.AUTOSTART.flag(true);
     if (!startsIt) {
       passedOver.add("to start a daemon: " + Settings.AUTOSTART + " forbids it");
@@ -83,19 +79,5 @@ record Route(Endpoint endpoint, List<String> passedOver, Function<IOException, S
       message.append("\n(").append(++number).append(") ").append(each);
     }
     return message.append("\n(").append(++number).append(") ").append(tried).toString();
-  }
-
-  /** A socket that the JDK cannot connect to. */
-  private record Nowhere(Path socket, String reason) implements Endpoint {
-
-    @Override
-    public Wire connect(Duration timeout) throws IOException {
-      throw new IOException(reason);
-    }
-
-    @Override
-    public String toString() {
-      return "the socket " + socket;
-    }
   }
 }

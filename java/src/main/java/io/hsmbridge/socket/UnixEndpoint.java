@@ -1,11 +1,13 @@
 package io.hsmbridge.socket;
 
+import io.hsmbridge.text.SystemText;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.SocketException;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,20 +16,36 @@ import java.util.concurrent.TimeUnit;
 /**
  * A daemon of this computer.
  *
- * @param socket the path of its Unix domain socket, of at most 106 bytes
+ * @param socket the path of its Unix domain socket
  */
 public record UnixEndpoint(Path socket) implements Endpoint {
 
   private static final long PAUSE = TimeUnit.MILLISECONDS.toNanos(20);
 
+  /** Says why no daemon can be reached at this path, or returns null. */
+  public String refusal() {
+    if (SystemText.isWindows()) {
+      return "its daemon does not run on Windows";
+    }
+    // The JDK takes two bytes less than sun_path has, in the encoding of file names.
+    int longest = SystemText.isMac() ? 102 : 106;
+    int length = socket.toString().getBytes(Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"))).length;
+    return length <= longest
+        ? null
+        : "its path has " + length + " bytes, and the JDK takes at most " + longest + " for a socket";
+  }
+
   @Override
   public Wire connect(Duration timeout) throws IOException {
+    if (refusal() != null) {
+      throw new IOException(refusal());
+    }
     Owner.check(socket);
     long deadline = System.nanoTime() + timeout.toNanos();
     Interrupts interrupts = new Interrupts();
     try {
       while (true) {
-        SocketChannel channel = open();
+        SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
         try {
           return connected(channel, deadline);
         } catch (ConnectException e) {
@@ -42,14 +60,6 @@ public record UnixEndpoint(Path socket) implements Endpoint {
       }
     } finally {
       interrupts.restore();
-    }
-  }
-
-  private static SocketChannel open() throws IOException {
-    try {
-      return SocketChannel.open(StandardProtocolFamily.UNIX);
-    } catch (UnsupportedOperationException e) {
-      throw new ConnectException("this system has no Unix domain sockets");
     }
   }
 

@@ -54,6 +54,10 @@ public final class SystemText {
     return e.getInput().indexOf('\0') < 0 ? remedy(what) : what + " is no path.";
   }
 
+  public static boolean isMac() {
+    return System.getProperty("os.name").startsWith("Mac");
+  }
+
   public static boolean isWindows() {
     return System.getProperty("os.name").startsWith("Windows");
   }
