@@ -130,10 +130,20 @@ final class Pool {
     }
   }
 
-  /** Adds a link that was opened; or null, if it could not be. */
-  private void enter(Link link) {
+  /** Changes the pool, and wakes a thread that may find a link or a place now. */
+  private void changing(Runnable work) {
     lock.lock();
     try {
+      work.run();
+      change.signal();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Adds a link that was opened; or null, if it could not be. */
+  private void enter(Link link) {
+    changing(() -> {
       opening--;
       if (link != null) {
         all.add(link);
@@ -142,10 +152,7 @@ final class Pool {
       if (link != null && closed) {
         link.close();
       }
-      change.signal();
-    } finally {
-      lock.unlock();
-    }
+    });
   }
 
   private void closeBroken() {
@@ -157,50 +164,31 @@ final class Pool {
 
   /** Returns a link that can be used again. */
   void give(Link link) {
-    lock.lock();
-    try {
-      idle.addLast(link);
-      change.signal();
-    } finally {
-      lock.unlock();
-    }
+    changing(() -> idle.addLast(link));
   }
 
   private void drop(Link link) {
-    lock.lock();
-    try {
-      link.close();
-      all.remove(link);
-      change.signal();
-    } finally {
-      lock.unlock();
-    }
+    link.close();
+    changing(() -> all.remove(link));
   }
 
   /** Takes a broken link out of use; the next operation opens another one. */
   void replace(Link link) {
-    lock.lock();
-    try {
+    changing(() -> {
       closeBroken();
       broken = link;
       all.remove(link);
-      change.signal();
-    } finally {
-      lock.unlock();
-    }
+    });
   }
 
   /** Closes the idle links, which may be broken without a sign of it. */
   void closeIdle() {
-    lock.lock();
-    try {
+    changing(() -> {
       idle.forEach(Link::close);
       all.removeAll(idle);
       idle.clear();
       change.signalAll();
-    } finally {
-      lock.unlock();
-    }
+    });
   }
 
   boolean isClosed() {
@@ -225,13 +213,10 @@ final class Pool {
 
   /** Closes every link, even if it is in use. */
   void close() {
-    lock.lock();
-    try {
+    changing(() -> {
       closeBroken();
       all.forEach(Link::close);
       idle.clear();
-    } finally {
-      lock.unlock();
-    }
+    });
   }
 }
