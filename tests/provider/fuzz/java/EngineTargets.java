@@ -4,6 +4,7 @@ import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Mechanisms;
 import io.hsmbridge.engine.Parameters;
+import io.hsmbridge.key.MldsaSet;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -42,7 +43,7 @@ final class EngineTargets {
     ec = engine.generateKeyPair(Mechanisms.EC_KEY_PAIR_GEN, curve, Map.of(Attributes.DERIVE, true));
     Map<String, Object> edwards = Map.of(Attributes.EC_PARAMS, EcParams.EC_CURVE_ED25519);
     ed25519 = engine.generateKeyPair(Mechanisms.EC_EDWARDS_KEY_PAIR_GEN, edwards, Map.of());
-    Map<String, Object> set = Map.of(Attributes.PARAMETER_SET, Attributes.PARAMETER_SET_ML_DSA_44);
+    Map<String, Object> set = Map.of(Attributes.PARAMETER_SET, MldsaSet.ML_DSA_44.number);
     mldsa = engine.generateKeyPair(Mechanisms.ML_DSA_KEY_PAIR_GEN, set, Map.of());
     peer = (byte[]) engine.attributes(ec[0]).get(Attributes.PUBLIC_KEY_INFO);
   }

@@ -2,6 +2,7 @@ package io.hsmbridge.connection;
 
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
+import io.hsmbridge.engine.Errors;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.engine.Values;
@@ -100,8 +101,6 @@ public final class Approvals {
   }
 
   private static HsmException failed(String reason, Exception cause) {
-    HsmException refusal = new HsmException(ReturnCodes.QUORUM_FAILED, "Quorum Failed: " + reason);
-    refusal.initCause(cause);
-    return refusal;
+    return Errors.caused(new HsmException(ReturnCodes.QUORUM_FAILED, "Quorum Failed: " + reason), cause);
   }
 }

@@ -3,6 +3,7 @@ package io.hsmbridge.connection;
 import com.amazonaws.cloudhsm.jce.jni.AuthenticationStrategy;
 import com.amazonaws.cloudhsm.jce.jni.UserType;
 import com.amazonaws.cloudhsm.jce.provider.authentication.AuthenticationStrategyCallback;
+import io.hsmbridge.engine.Errors;
 import java.io.IOException;
 import java.util.Arrays;
 import javax.security.auth.callback.Callback;
@@ -55,7 +56,7 @@ public final class LoginCallbacks {
         }
       }
     } catch (IOException | UnsupportedCallbackException e) {
-      throw withCause(new LoginException("The callback handler failed: " + e.getMessage() + "." + HOW_TO), e);
+      throw Errors.caused(new LoginException("The callback handler failed: " + e.getMessage() + "." + HOW_TO), e);
     }
   }
 
@@ -78,10 +79,5 @@ public final class LoginCallbacks {
     } finally {
       Arrays.fill(pin, '\0');
     }
-  }
-
-  private static LoginException withCause(LoginException exception, Throwable cause) {
-    exception.initCause(cause);
-    return exception;
   }
 }

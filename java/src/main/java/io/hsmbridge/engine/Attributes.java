@@ -32,7 +32,7 @@ public final class Attributes {
   /** Long, bytes of a secret key. */
   public static final String VALUE_LEN = "VALUE_LEN";
 
-  /** Long, one of the {@code PARAMETER_SET_} numbers of ML-DSA. */
+  /** Long, the {@code CKP_} number of a parameter set of ML-DSA. */
   public static final String PARAMETER_SET = "PARAMETER_SET";
 
   /** byte[], SubjectPublicKeyInfo DER; readable on public and private keys. */
@@ -56,10 +56,6 @@ public final class Attributes {
 
   public static final long TYPE_EC_EDWARDS = 0x40;
   public static final long TYPE_ML_DSA = 0x4A;
-
-  public static final long PARAMETER_SET_ML_DSA_44 = 1;
-  public static final long PARAMETER_SET_ML_DSA_65 = 2;
-  public static final long PARAMETER_SET_ML_DSA_87 = 3;
 
   private Attributes() {}
 }

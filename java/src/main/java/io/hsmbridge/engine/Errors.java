@@ -231,7 +231,8 @@ public final class Errors {
     return cause;
   }
 
-  private static <T extends Exception> T caused(T exception, Throwable cause) {
+  /** Gives a cause to an exception whose constructor takes none. */
+  public static <T extends Exception> T caused(T exception, Throwable cause) {
     exception.initCause(cause);
     return exception;
   }

@@ -6,7 +6,6 @@ import java.security.MessageDigest;
 import java.security.spec.MGF1ParameterSpec;
 import java.util.Arrays;
 import java.util.HexFormat;
-import java.util.Optional;
 
 /** Hash functions, which are computed in software, and their numbers in the HSM's mechanisms. */
 public enum Hash {
@@ -41,20 +40,15 @@ public enum Hash {
     this.digestInfoPrefix = HexFormat.of().parseHex(digestInfoPrefix);
   }
 
-  /** Finds a hash by its name, with or without the hyphen, any case. */
-  public static Optional<Hash> ofName(String name) {
-    return Arrays.stream(values())
-        .filter(hash -> hash.standardName.equalsIgnoreCase(name) || hash.name().equalsIgnoreCase(name))
-        .findFirst();
-  }
-
   /**
-   * Finds the hash that an algorithm's parameters name.
+   * Finds the hash that an algorithm's parameters name, with or without the hyphen, in any letter case.
    *
    * @throws InvalidAlgorithmParameterException if the HSM has no such hash
    */
   public static Hash required(String name) throws InvalidAlgorithmParameterException {
-    return ofName(name)
+    return Arrays.stream(values())
+        .filter(hash -> hash.standardName.equalsIgnoreCase(name) || hash.name().equalsIgnoreCase(name))
+        .findFirst()
         .orElseThrow(
             () ->
                 new InvalidAlgorithmParameterException(

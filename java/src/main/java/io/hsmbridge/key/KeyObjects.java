@@ -9,6 +9,10 @@ import java.util.Map;
 /** Makes the Java object for a key in the HSM. */
 public final class KeyObjects {
 
+  private static final Map<Long, String> SECRET_ALGORITHMS =
+      Map.of(Attributes.TYPE_AES, "AES", Attributes.TYPE_DES3, "DESede",
+          Attributes.TYPE_GENERIC_SECRET, "GenericSecret");
+
   private KeyObjects() {}
 
   /** Makes the object for a handle; asks the engine for the key's attributes. */
@@ -23,12 +27,11 @@ public final class KeyObjects {
 
   /** Makes the object for a key whose attributes were read already. */
   public static HsmKey of(Connection connection, long handle, Map<String, Object> attributes) {
-    long kind = Values.number(attributes, Attributes.CLASS);
     long type = Values.number(attributes, Attributes.KEY_TYPE);
-    if (kind == Attributes.CLASS_SECRET_KEY) {
-      return new HsmSecretKey(secretAlgorithm(type), connection, handle, attributes);
+    if (SECRET_ALGORITHMS.containsKey(type)) {
+      return new HsmSecretKey(SECRET_ALGORITHMS.get(type), connection, handle, attributes);
     }
-    boolean isPrivate = kind == Attributes.CLASS_PRIVATE_KEY;
+    boolean isPrivate = Values.number(attributes, Attributes.CLASS) == Attributes.CLASS_PRIVATE_KEY;
     if (type == Attributes.TYPE_RSA) {
       return isPrivate
           ? new HsmRsaPrivateKey(connection, handle, attributes)
@@ -49,23 +52,6 @@ public final class KeyObjects {
           ? new HsmMldsaPrivateKey(connection, handle, attributes)
           : new HsmPublicKey("ML-DSA", connection, handle, attributes);
     }
-    throw unknown(type);
-  }
-
-  private static String secretAlgorithm(long type) {
-    if (type == Attributes.TYPE_AES) {
-      return "AES";
-    }
-    if (type == Attributes.TYPE_DES3) {
-      return "DESede";
-    }
-    if (type == Attributes.TYPE_GENERIC_SECRET) {
-      return "GenericSecret";
-    }
-    throw unknown(type);
-  }
-
-  private static InternalException unknown(long type) {
-    return new InternalException(String.format("The provider does not know the key type 0x%x.", type), null);
+    throw new InternalException(String.format("The provider does not know the key type 0x%x.", type), null);
   }
 }

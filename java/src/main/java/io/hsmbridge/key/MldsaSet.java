@@ -7,9 +7,9 @@ import java.util.stream.Stream;
 
 /** The parameter sets of ML-DSA (FIPS 204, 4), with their object identifiers (RFC 9881). */
 public enum MldsaSet {
-  ML_DSA_44("ML-DSA-44", Attributes.PARAMETER_SET_ML_DSA_44, "2.16.840.1.101.3.4.3.17"),
-  ML_DSA_65("ML-DSA-65", Attributes.PARAMETER_SET_ML_DSA_65, "2.16.840.1.101.3.4.3.18"),
-  ML_DSA_87("ML-DSA-87", Attributes.PARAMETER_SET_ML_DSA_87, "2.16.840.1.101.3.4.3.19");
+  ML_DSA_44("ML-DSA-44", 1, "2.16.840.1.101.3.4.3.17"),
+  ML_DSA_65("ML-DSA-65", 2, "2.16.840.1.101.3.4.3.18"),
+  ML_DSA_87("ML-DSA-87", 3, "2.16.840.1.101.3.4.3.19");
 
   public final String standardName;
 

@@ -2,6 +2,7 @@ package io.hsmbridge.socket;
 
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
+import io.hsmbridge.engine.Errors;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Log;
 import io.hsmbridge.engine.MessageReader;
@@ -61,11 +62,8 @@ public final class SocketEngine extends Engine {
       engine.pool.give(engine.pool.take(System.nanoTime() + longest));
       return engine;
     } catch (IOException e) {
-      HsmException refusal =
-          new HsmException(
-              ReturnCodes.DEVICE_REMOVED, "No daemon answers at " + endpoint + ": " + Quoting.reason(e) + ".");
-      refusal.initCause(e);
-      throw refusal;
+      String message = "No daemon answers at " + endpoint + ": " + Quoting.reason(e) + ".";
+      throw Errors.caused(new HsmException(ReturnCodes.DEVICE_REMOVED, message), e);
     }
   }
 

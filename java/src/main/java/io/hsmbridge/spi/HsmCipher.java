@@ -200,10 +200,7 @@ abstract class HsmCipher extends DataCipher {
   private void end() {
     restart();
     input = null;
-    if (key != null) {
-      key.release();
-      key = null;
-    }
+    key = KeyInUse.release(key);
   }
 
   @Override

@@ -150,10 +150,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
   }
 
   private void use(Key newKey, byte[] newSharedInfo, KeyAttributesMap newAttributes) throws InvalidKeyException {
-    if (key != null) {
-      key.release();
-      key = null;
-    }
+    key = KeyInUse.release(key);
     peer = null;
     if (!(newKey instanceof PrivateKey) || !isEc(newKey)) {
       throw new InvalidKeyException("ECDH needs a private EC key, not " + SoftwareKeys.describe(newKey) + ".");
@@ -174,7 +171,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
           "The two keys of an ECDH key agreement are on one curve; the public key is not on " + curve.get() + ".");
     }
     if (!(otherKey instanceof HsmKey)) {
-      new KeyInUse(connection, otherKey, Map.of()).release();
+      KeyInUse.release(new KeyInUse(connection, otherKey, Map.of()));
     }
     return otherKey.getEncoded();
   }

@@ -59,10 +59,7 @@ final class HsmMac extends MacSpi {
       throw new InvalidAlgorithmParameterException("This algorithm has no parameters.");
     }
     engineReset();
-    if (key != null) {
-      key.release();
-      key = null;
-    }
+    key = KeyInUse.release(key);
     requireKind(newKey);
     key = new KeyInUse(connection, newKey, Map.of(Attributes.KEY_TYPE, keyType));
   }

@@ -125,9 +125,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
     } catch (InvalidAlgorithmParameterException | InvalidKeyException e) {
       throw new InvalidKeySpecException(e.getMessage(), e);
     } finally {
-      if (base != null) {
-        base.release();
-      }
+      KeyInUse.release(base);
     }
   }
 

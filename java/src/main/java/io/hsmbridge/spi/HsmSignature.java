@@ -88,10 +88,7 @@ class HsmSignature extends SignatureSpi {
       input.reset();
     }
     started = false;
-    if (key != null) {
-      key.release();
-      key = null;
-    }
+    key = KeyInUse.release(key);
     requireKey(candidate);
     KeyInUse next = new KeyInUse(connection, candidate, Map.of());
     try {
@@ -99,7 +96,7 @@ class HsmSignature extends SignatureSpi {
       key = next;
     } finally {
       if (key == null) {
-        next.release();
+        KeyInUse.release(next);
       }
     }
   }

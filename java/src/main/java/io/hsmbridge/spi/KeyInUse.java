@@ -91,11 +91,12 @@ final class KeyInUse {
     return use(id -> connection.sign(id, mechanism, parameter, data));
   }
 
-  /** Destroys the key if it was imported. */
-  void release() {
-    if (imported != null) {
-      imported.clean();
+  /** Destroys a key, which may be null, if it was imported. Returns null, for the field that held it. */
+  static KeyInUse release(KeyInUse key) {
+    if (key != null && key.imported != null) {
+      key.imported.clean();
     }
+    return null;
   }
 
   private static void destroy(Engine engine, long handle) {

@@ -1,6 +1,5 @@
 package io.hsmbridge.spi;
 
-import com.amazonaws.cloudhsm.jce.jni.MldsaAlgorithm;
 import com.amazonaws.cloudhsm.jce.jni.exception.AddAttributeException;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
@@ -8,6 +7,7 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyType;
 import com.amazonaws.cloudhsm.jce.provider.attributes.ObjectClassType;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.key.Curve;
+import io.hsmbridge.key.MldsaSet;
 import io.hsmbridge.key.SoftwareKeys;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
@@ -44,13 +44,6 @@ final class Templates {
           ObjectClassType.PUBLIC_KEY, Attributes.CLASS_PUBLIC_KEY,
           ObjectClassType.PRIVATE_KEY, Attributes.CLASS_PRIVATE_KEY,
           ObjectClassType.SECRET_KEY, Attributes.CLASS_SECRET_KEY);
-
-  /** By the names of the constants, which are the same in both enums. */
-  private static final Map<String, Long> PARAMETER_SETS =
-      Map.of(
-          MldsaAlgorithm.MlDsa44.name(), Attributes.PARAMETER_SET_ML_DSA_44,
-          MldsaAlgorithm.MlDsa65.name(), Attributes.PARAMETER_SET_ML_DSA_65,
-          MldsaAlgorithm.MlDsa87.name(), Attributes.PARAMETER_SET_ML_DSA_87);
 
   /** Parts of a private or secret key. */
   private static final Set<KeyAttribute> SECRET =
@@ -244,7 +237,8 @@ final class Templates {
       case MODULUS_BITS -> positive(attribute, ((Number) value).longValue());
       case KEY_TYPE -> TYPES.get(value);
       case OBJECT_CLASS -> CLASSES.get(value);
-      case MLDSA_ALGORITHM -> PARAMETER_SETS.get(((Enum<?>) value).name());
+      // The constants of both enums have the same names, such as MlDsa44.
+      case MLDSA_ALGORITHM -> MldsaSet.valueOf(((Enum<?>) value).name().replace("MlDsa", "ML_DSA_")).number;
       case ID -> value instanceof String text ? text.getBytes(StandardCharsets.UTF_8) : value;
       case PUBLIC_EXPONENT -> unsigned((byte[]) value);
       case EC_PARAMS -> value instanceof ECParameterSpec parameters ? curve(parameters).der() : value;

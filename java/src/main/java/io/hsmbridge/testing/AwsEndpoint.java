@@ -40,7 +40,11 @@ public final class AwsEndpoint implements AutoCloseable {
 
   /** Forgets all that was made. The address and the access keys stay. */
   public void reset() {
-    ask("reset");
+    try {
+      supply.ask("reset");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /**
@@ -49,22 +53,14 @@ public final class AwsEndpoint implements AutoCloseable {
    * @return what programs need to use it
    */
   public ActiveCluster activeCluster() {
-    JsonNode made = ask("cluster");
     try {
+      JsonNode made = supply.ask("cluster");
       return new ActiveCluster(
           made.text("cluster"),
           Path.of(made.text("home")),
           made.text("user"),
           made.text("password"),
           Path.of(made.text("ca")));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  private JsonNode ask(String request) {
-    try {
-      return supply.ask(request);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
