@@ -32,13 +32,8 @@ public final class SilentLoader {
   }
 
   private static boolean isSilent(StackFrame frame) {
-    switch (frame.getClassName()) {
-      case "sun.security.jca.ProviderConfig":
-        return true;
-      case "sun.security.tools.KeyStoreUtil":
-        return frame.getMethodName().equals("loadProviderByClass");
-      default:
-        return false;
-    }
+    return frame.getClassName().equals("sun.security.jca.ProviderConfig")
+        || frame.getClassName().equals("sun.security.tools.KeyStoreUtil")
+            && frame.getMethodName().equals("loadProviderByClass");
   }
 }

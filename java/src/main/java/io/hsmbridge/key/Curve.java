@@ -53,9 +53,7 @@ public enum Curve {
   public static Optional<Curve> ofParameters(ECParameterSpec spec) {
     return first(
         c ->
-            c.parameters().getCurve().getField().equals(spec.getCurve().getField())
-                && c.parameters().getCurve().getA().equals(spec.getCurve().getA())
-                && c.parameters().getCurve().getB().equals(spec.getCurve().getB())
+            c.parameters().getCurve().equals(spec.getCurve())
                 && c.parameters().getGenerator().equals(spec.getGenerator())
                 && c.parameters().getOrder().equals(spec.getOrder())
                 && c.parameters().getCofactor() == spec.getCofactor());

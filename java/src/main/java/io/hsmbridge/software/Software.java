@@ -66,15 +66,12 @@ public final class Software {
     static final SecureRandom SOURCE = source();
 
     private static SecureRandom source() {
-      return others(Security.getProviders())
-          .flatMap(provider -> provider.getServices().stream())
-          .filter(service -> service.getType().equals("SecureRandom"))
-          .findFirst()
-          .map(Random::of)
-          .orElseThrow(() -> new ProviderException("No provider of this JVM has random numbers in software."));
-    }
-
-    private static SecureRandom of(Provider.Service service) {
+      Provider.Service service =
+          others(Security.getProviders())
+              .flatMap(provider -> provider.getServices().stream())
+              .filter(one -> one.getType().equals("SecureRandom"))
+              .findFirst()
+              .orElseThrow(() -> new ProviderException("No provider of this JVM has random numbers in software."));
       try {
         return SecureRandom.getInstance(service.getAlgorithm(), service.getProvider());
       } catch (NoSuchAlgorithmException e) {

@@ -226,11 +226,6 @@ final class CertificateFile {
 
   /** Returns the first alias whose first certificate is this one, or null. */
   synchronized String aliasOf(Certificate certificate) {
-    for (Map.Entry<String, List<Certificate>> entry : chains.entrySet()) {
-      if (entry.getValue().get(0).equals(certificate)) {
-        return entry.getKey();
-      }
-    }
-    return null;
+    return chains.keySet().stream().filter(alias -> chain(alias).get(0).equals(certificate)).findFirst().orElse(null);
   }
 }

@@ -216,8 +216,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
   @Override
   public void engineSetEntry(String alias, KeyStore.Entry entry, KeyStore.ProtectionParameter protection)
       throws KeyStoreException {
-    if (entry instanceof KeyStore.PrivateKeyEntry) {
-      KeyStore.PrivateKeyEntry pair = (KeyStore.PrivateKeyEntry) entry;
+    if (entry instanceof KeyStore.PrivateKeyEntry pair) {
       setter.set(alias, pair.getPrivateKey(), pair.getCertificateChain());
     } else if (entry instanceof KeyStore.SecretKeyEntry) {
       setter.set(alias, ((KeyStore.SecretKeyEntry) entry).getSecretKey(), null);

@@ -10,7 +10,6 @@ import java.security.InvalidAlgorithmParameterException;
 import java.security.SecureRandom;
 import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.RSAKeyGenParameterSpec;
-import java.util.HashMap;
 import java.util.Map;
 
 /** Generates RSA key pairs, by default with 2048 bits. */
@@ -53,9 +52,8 @@ final class RsaKeyPairGenerator extends HsmKeyPairGenerator {
   }
 
   private void use(int bits, BigInteger publicExponent) {
-    Map<String, Object> ofPublic = new HashMap<>();
-    ofPublic.put(Attributes.MODULUS_BITS, (long) bits);
-    ofPublic.put(Attributes.PUBLIC_EXPONENT, publicExponent.toByteArray());
+    Map<String, Object> ofPublic =
+        Map.of(Attributes.MODULUS_BITS, (long) bits, Attributes.PUBLIC_EXPONENT, publicExponent.toByteArray());
     generateWith(ofPublic, Map.of());
   }
 }

@@ -72,12 +72,7 @@ public final class Text {
 
   /** Removes what files add to a value: a byte-order mark in front, and a line break at the end. */
   public static String asTyped(String value) {
-    String text = withoutMark(value);
-    int end = text.length();
-    while (end > 0 && (text.charAt(end - 1) == '\n' || text.charAt(end - 1) == '\r')) {
-      end--;
-    }
-    return text.substring(0, end);
+    return withoutMark(value).replaceFirst("[\r\n]+\\z", "");
   }
 
   /**

@@ -1,5 +1,7 @@
 package com.amazonaws.cloudhsm.jce.provider.attributes;
 
+import java.util.List;
+
 /**
  * The curves of the HSM as values of {@link KeyAttribute#EC_PARAMS}: DER object identifiers (RFC 5480, section 2.1.1.1;
  * RFC 8410, section 3).
@@ -35,19 +37,13 @@ public final class EcParams {
   /** Ed25519. */
   public static final byte[] EC_CURVE_ED25519 = {0x06, 0x03, 0x2B, 0x65, 0x70};
 
-  private static final byte[][] ALL = {
-    EC_CURVE_PRIME224, EC_CURVE_PRIME256, EC_CURVE_PRIME384, EC_CURVE_PRIME521, EC_CURVE_SECP256, EC_CURVE_ED25519
-  };
+  private static final List<byte[]> ALL = List.of(
+      EC_CURVE_PRIME224, EC_CURVE_PRIME256, EC_CURVE_PRIME384, EC_CURVE_PRIME521, EC_CURVE_SECP256, EC_CURVE_ED25519);
 
   private EcParams() {}
 
   /** Tells whether an object is one of the arrays here, not merely equal to one. */
   static boolean isConstant(Object value) {
-    for (byte[] constant : ALL) {
-      if (constant == value) {
-        return true;
-      }
-    }
-    return false;
+    return ALL.contains(value);
   }
 }

@@ -6,6 +6,7 @@ import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.KeySpec;
 import java.util.Arrays;
 import java.util.EnumMap;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -82,18 +83,12 @@ public class KeyAttributesMap implements AlgorithmParameterSpec, KeySpec {
   /** Two maps are equal if they have the same attributes with equal values; arrays are compared by content. */
   @Override
   public boolean equals(Object other) {
-    if (!(other instanceof KeyAttributesMap)) {
-      return false;
-    }
-    Map<KeyAttribute, Object> others = ((KeyAttributesMap) other).values;
-    return values.keySet().equals(others.keySet())
-        && values.keySet().stream().allMatch(name -> Arrays.deepEquals(boxed(values, name), boxed(others, name)));
+    return other instanceof KeyAttributesMap map && Arrays.deepEquals(inOrder(), map.inOrder());
   }
 
   @Override
   public int hashCode() {
-    return values.keySet().stream().mapToInt(name -> name.name().hashCode() ^ Arrays.deepHashCode(boxed(values, name)))
-        .sum();
+    return Arrays.deepHashCode(inOrder());
   }
 
   /** Returns the attributes with their values; for parts of private and secret keys, only their names. */
@@ -111,19 +106,13 @@ public class KeyAttributesMap implements AlgorithmParameterSpec, KeySpec {
     }
   }
 
-  private static Object[] boxed(Map<KeyAttribute, Object> map, KeyAttribute name) {
-    return new Object[] {map.get(name)};
+  /** Returns a value, or null, for each attribute that exists. */
+  private Object[] inOrder() {
+    return Arrays.stream(KeyAttribute.values()).map(values::get).toArray();
   }
 
   private static String text(Object value) {
-    if (!(value instanceof byte[])) {
-      return Quoting.printable(value);
-    }
-    StringBuilder hex = new StringBuilder("0x");
-    for (byte b : (byte[]) value) {
-      hex.append(String.format("%02x", b));
-    }
-    return hex.toString();
+    return value instanceof byte[] bytes ? "0x" + HexFormat.of().formatHex(bytes) : Quoting.printable(value);
   }
 
   private static Object copy(Object value) {
