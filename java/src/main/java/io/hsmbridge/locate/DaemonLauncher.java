@@ -1,5 +1,6 @@
 package io.hsmbridge.locate;
 
+import io.hsmbridge.socket.Interrupts;
 import io.hsmbridge.text.Quoting;
 import java.io.File;
 import java.io.IOException;
@@ -54,20 +55,12 @@ record DaemonLauncher(Home home) {
   /** Waits for the end of the process, even if the thread is interrupted: others may be waiting for the daemon too. */
   private static boolean ends(Process process) {
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
-    boolean interrupted = false;
-    try {
-      while (true) {
-        try {
-          return process.waitFor(end - System.nanoTime(), TimeUnit.NANOSECONDS);
-        } catch (InterruptedException e) {
-          interrupted = true;
-        }
-      }
-    } finally {
-      if (interrupted) {
-        Thread.currentThread().interrupt();
-      }
+    Interrupts interrupts = new Interrupts();
+    while (process.isAlive() && System.nanoTime() - end < 0) {
+      interrupts.sleep(TimeUnit.MILLISECONDS.toNanos(5));
     }
+    interrupts.restore();
+    return !process.isAlive();
   }
 
   private static String lastWords(Path said) throws IOException {

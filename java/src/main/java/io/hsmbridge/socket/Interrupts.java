@@ -4,7 +4,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 
 /** Postpones interrupts to the end of a wait. */
-final class Interrupts {
+public final class Interrupts {
 
   private boolean any;
 
@@ -14,7 +14,7 @@ final class Interrupts {
   }
 
   /** Sleeps; an interrupt ends it early. */
-  void sleep(long nanoseconds) {
+  public void sleep(long nanoseconds) {
     try {
       TimeUnit.NANOSECONDS.sleep(nanoseconds);
     } catch (InterruptedException e) {
@@ -32,7 +32,7 @@ final class Interrupts {
   }
 
   /** Sets the thread's flag if there was an interrupt. */
-  void restore() {
+  public void restore() {
     if (any) {
       Thread.currentThread().interrupt();
     }
