@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.logging.Level;
 
 /**
- * Finds the HSM of a provider, in this order: the engine of the process that hosts this JVM; the servers that the
- * program's configuration names, or else the configuration file; the socket in the home, whose daemon is started if it
- * is not there.
+ * Finds the HSM of a provider, in this order: the engine of the process that hosts this JVM, or the daemon that it
+ * names; the servers that the program's configuration names, or else the configuration file; the socket in the home,
+ * whose daemon is started if it is not there.
  */
 public final class Locator {
 
@@ -39,9 +39,8 @@ public final class Locator {
   public static Found find(ClusterConfig cluster, LogConfig logging)
       throws IOException, ProviderInitializationException {
     ClusterConfig wanted = cluster == null ? ClusterConfig.NONE : cluster;
-    InProcess host = InProcess.find();
-    if (host != null) {
-      return new Found(hosted(host, wanted), List.of(host, wanted));
+    if (isHosted()) {
+      return hosted(wanted);
     }
     Home home = Home.find();
     ConfigFile file = ConfigFile.find(home);
@@ -77,9 +76,18 @@ public final class Locator {
     }
   }
 
-  private static Engine hosted(InProcess host, ClusterConfig wanted) throws ProviderInitializationException {
+  /** Tells whether the process that started this JVM has chosen the HSM. */
+  public static boolean isHosted() {
+    return InProcess.find() != null || HostsDaemon.named != null;
+  }
+
+  private static Found hosted(ClusterConfig wanted) throws ProviderInitializationException {
+    InProcess host = InProcess.find();
+    HostsDaemon daemon = HostsDaemon.named;
     try {
-      return host.open(wanted.identifier(), wanted.rules());
+      return host != null
+          ? new Found(host.open(wanted.identifier(), wanted.rules()), List.of(host, wanted))
+          : new Found(SocketEngine.open(daemon.endpoint(), daemon.options(wanted)), List.of(daemon, wanted));
     } catch (HsmException e) {
       throw new ProviderInitializationException(e.getMessage(), e);
     }

@@ -59,7 +59,7 @@ record Route(Endpoint endpoint, List<String> passedOver, Function<IOException, S
   }
 
   /** Returns the certificates to use if neither the program nor the file names any. */
-  private static ClusterConfig elsewhere(Home home) throws IOException {
+  static ClusterConfig elsewhere(Home home) throws IOException {
     Path ca = Settings.TLS_CA.path();
     return new ClusterConfig(
         null,

@@ -3,8 +3,8 @@ package io.hsmbridge.testing;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import io.hsmbridge.connection.Connection;
-import io.hsmbridge.hosted.InProcess;
 import io.hsmbridge.json.JsonNode;
+import io.hsmbridge.locate.Locator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,7 +55,7 @@ public final class TemporaryHsm implements AutoCloseable {
    * @throws IllegalStateException if this JVM has one that is not closed, or none can be made; the message says why
    */
   public TemporaryHsm() {
-    if (InProcess.find() != null) {
+    if (Locator.isHosted()) {
       throw new IllegalStateException(
           "Python hosts this JVM, and its programs use the HSM of the host: run these tests with plain java.");
     }
