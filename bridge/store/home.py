@@ -14,7 +14,7 @@ from bridge.quoting import for_shell
 from bridge.store.errors import translating
 from bridge.store.mounts import require_local
 from bridge.store.sqlite import DATABASE
-from bridge.text import path_setting
+from bridge.text import path_setting, setting
 
 CONFIG_FILE, C_FILE = "cloudhsm-jce.cfg", "cloudhsm-pkcs11.cfg"
 """The configuration files of Java and of C programs in a home; ``hsmbridge configure`` writes them."""
@@ -128,6 +128,12 @@ def require_home(home: Path) -> None:
         if home.is_dir():
             os.listdir(home)  # an unreadable folder gets its own message
         clusters = sorted(clusters_in(home))
+    if not clusters and (endpoint := setting("HSMBRIDGE_ENDPOINT")):
+        raise HsmError(
+            ReturnCode.TOKEN_NOT_PRESENT,
+            f"There is no HSM in {home}. HSMBRIDGE_ENDPOINT names the daemon at {endpoint}, but this needs the folder "
+            "of an HSM: run it where that daemon runs, or set HSMBRIDGE_HOME to such a folder.",
+        )
     remedy = "set HSMBRIDGE_HOME to the folder of another"
     if clusters:
         remedy = (
