@@ -15,12 +15,23 @@ from bridge import __version__
 from bridge.contract.operations import OPERATIONS, Kind, Operation, kind_of, operations_of
 from bridge.contract.records import Unreadable, unpacked
 from bridge.contract.wire import encode_refusal, encode_success
-from bridge.engine import HsmError, ReturnCode, Role
+from bridge.engine import Attribute, HsmError, ReturnCode, Role, SessionRules
 from bridge.engine.mechanisms import parameter_of
 from bridge.engine.quorum import Service, approval_of
 from bridge.engine.waiting import MustWait
 
 _log = logging.getLogger(__name__)
+
+RULES = {"clear_extraction": bool, "min_hsms": int, "extractable": bool, "imports": bool, "unique_labels": bool}
+"""The rules that a client can set for its session, with their types; docs/protocol.md explains them."""
+
+
+def session_rules(asked: Mapping[str, Any], **others: Any) -> SessionRules:
+    """Return the engine's form of some :data:`RULES`, with other fields of it."""
+    fields = {**asked, **others}
+    if "extractable" in fields:
+        fields["defaults"] = {Attribute.EXTRACTABLE: fields.pop("extractable")}
+    return SessionRules(**fields)
 
 
 class Method(NamedTuple):

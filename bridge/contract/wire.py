@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import struct
-from typing import NoReturn
+from typing import Any, NoReturn
 
 import msgpack
 
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.crypto import MOST_DATA
 
 VERSION = 1
 """Of the protocol."""
@@ -21,7 +20,8 @@ MAX_FRAME_BEFORE_LOGIN = 16 * 1024
 _LENGTH = struct.Struct(">I")
 LENGTH_BYTES = _LENGTH.size
 
-_MOST_ENTRIES = 256
+MOST_ENTRIES = 256
+"""Of an array or a map in a request."""
 
 _LONGEST_MESSAGE = 4096
 """Characters; a message may quote what was sent."""
@@ -66,23 +66,22 @@ def decode_request(frame: bytes | bytearray | memoryview) -> Request:
     Raises:
         Malformed: if it is none.
     """
-    try:
-        message = msgpack.unpackb(
-            frame,
-            use_list=False,
-            ext_hook=_refuse_extension,
-            max_array_len=_MOST_ENTRIES,
-            max_map_len=_MOST_ENTRIES,
-        )
-    except (ValueError, msgpack.UnpackException, msgpack.ExtraData, RecursionError):
-        # The library's message could quote what was sent.
-        raise Malformed("A frame is not exactly one MessagePack value of the kinds that occur here.") from None
+    message = unpack(frame, max_array_len=MOST_ENTRIES, max_map_len=MOST_ENTRIES)
     if type(message) is not tuple or len(message) < 2:
         raise Malformed("A request is an array: its number, a method, arguments.")
     number, method = message[:2]
     if type(number) is not int or not 1 <= number <= _LARGEST_NUMBER or type(method) is not str:
         raise Malformed(f"A request begins with a number from 1 to {_LARGEST_NUMBER} and the name of a method.")
     return number, method, message[2:]
+
+
+def unpack(frame: bytes | bytearray | memoryview, **limits: int) -> Any:
+    """Return the value in a frame without its length, arrays as tuples; raises Malformed."""
+    try:
+        return msgpack.unpackb(frame, use_list=False, ext_hook=_refuse_extension, **limits)
+    except (ValueError, msgpack.UnpackException, RecursionError):
+        # The library's message could quote what was sent.
+        raise Malformed("A frame is not exactly one MessagePack value of the kinds that occur here.") from None
 
 
 def _refuse_extension(_code: int, _data: bytes) -> NoReturn:
@@ -108,8 +107,3 @@ def encode_refusal(number: int, code: ReturnCode, message: str) -> bytes:
     """Return the frame of a refusal; number 0 if it is about no request."""
     body: bytes = msgpack.packb((number, int(code), message[:_LONGEST_MESSAGE]), unicode_errors="replace")
     return framed(body)
-
-
-def greeting(session: bytes) -> dict[str, object]:
-    """Return the answer to ``hello``."""
-    return {"protocol": VERSION, "session": session, "max_frame": MAX_FRAME, "max_data": MOST_DATA}

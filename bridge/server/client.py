@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import functools
 import inspect
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -119,6 +119,7 @@ def connect(
     cluster: str | None = None,
     timeout: float = TIMEOUT,
     min_hsms: int | None = None,
+    rules: Mapping[str, bool] | None = None,
 ) -> RemoteSession:
     """Open a session, that nobody has logged in to, in a daemon.
 
@@ -130,15 +131,23 @@ def connect(
         cluster: identifier of a cluster that the daemon's ``HSMBRIDGE_CLUSTERS`` names; None for its own home.
         timeout: seconds for connecting, and for each request with its answer.
         min_hsms: see :class:`bridge.engine.SessionRules`.
+        rules: further options of ``hello``, which the daemon must apply.
 
     Raises:
-        HsmError: as :func:`bridge.server.endpoint.dial`, and as ``hello`` is refused.
+        HsmError: as :func:`bridge.server.endpoint.dial`, and as ``hello`` is refused; ``FUNCTION_NOT_SUPPORTED`` if
+            the daemon does not know one of the rules.
     """
     link = Link(dial(endpoint, ca, certificate, key, timeout), endpoint, timeout)
     try:
-        options = {"cluster": cluster, "min_hsms": min_hsms}
+        options = {"cluster": cluster, "min_hsms": min_hsms, **(rules or {})}
         named = {name: value for name, value in options.items() if value is not None}
-        link.call(HELLO, [VERSION], {"client": f"hsmbridge {__version__}", **named})
+        answer = link.call(HELLO, [VERSION], {"client": f"hsmbridge {__version__}", **named})
+        if rules and not (isinstance(answer, dict) and rules.items() <= answer.items()):
+            raise HsmError(
+                ReturnCode.FUNCTION_NOT_SUPPORTED,
+                f"The daemon at {endpoint} is of an older release, which ignores the rules for new keys "
+                f"({', '.join(rules)}): update it, or make the key with `hsmbridge key`.",
+            )
     except BaseException as error:
         link.close()
         lost = isinstance(error, HsmError) and error.code is ReturnCode.DEVICE_REMOVED

@@ -6,11 +6,10 @@ import itertools
 import socket
 import threading
 import time
-from typing import NoReturn
 
 import msgpack
 
-from bridge.contract.wire import LENGTH_BYTES, MAX_FRAME, MAX_FRAME_BEFORE_LOGIN, Malformed, framed, length_of
+from bridge.contract.wire import LENGTH_BYTES, MAX_FRAME, MAX_FRAME_BEFORE_LOGIN, Malformed, framed, length_of, unpack
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.server.endpoint import UNIX, reason
 
@@ -138,10 +137,7 @@ def exchange(connection: socket.socket, request: bytes, end: float) -> tuple[int
     connection.settimeout(_left(end))
     connection.sendall(request)
     length = length_of(_read(connection, LENGTH_BYTES, end), MAX_FRAME)
-    try:
-        answer = msgpack.unpackb(_read(connection, length, end), use_list=False, ext_hook=_refuse_extension)
-    except (ValueError, RecursionError, msgpack.UnpackException):
-        raise Malformed from None
+    answer = unpack(_read(connection, length, end))
     if type(answer) is not tuple or len(answer) != 3 or type(answer[0]) is not int or type(answer[1]) is not int:
         raise Malformed
     return answer
@@ -168,7 +164,3 @@ def _left(end: float) -> float:
 def _code(number: int) -> ReturnCode:
     # A daemon of a later release may have more codes.
     return ReturnCode(number) if number in set(ReturnCode) else ReturnCode.GENERAL_ERROR
-
-
-def _refuse_extension(_code: int, _data: bytes) -> NoReturn:
-    raise ValueError

@@ -13,9 +13,10 @@ from dataclasses import dataclass
 from typing import Any
 
 from bridge.cluster import Cluster, Clusters
-from bridge.contract.requests import Interface, Served
-from bridge.contract.wire import VERSION, greeting
-from bridge.engine import HsmError, ReturnCode, SessionRules
+from bridge.contract.requests import RULES, Interface, Served, session_rules
+from bridge.contract.wire import MAX_FRAME, VERSION
+from bridge.engine import HsmError, ReturnCode
+from bridge.engine.crypto import MOST_DATA
 from bridge.engine.membership import HANDLES
 from bridge.engine.session_state import SessionState
 from bridge.server.metrics import Counters, Tally
@@ -28,8 +29,6 @@ OWNERS = 100
 """Further sessions for the home's owner, so that clients from the network cannot take all places."""
 
 _CLIENT = re.compile(r"[ -~]{0,64}")
-
-_RULES: Mapping[str, type] = {"clear_extraction": bool, "min_hsms": int}
 
 _log = logging.getLogger(__name__)
 
@@ -83,21 +82,24 @@ class Sessions:
         """
         options = _options(arguments)
         interface = self._interface(options.get("interface"))
+        answer: dict[str, object] = {"protocol": VERSION, "max_frame": MAX_FRAME, "max_data": MOST_DATA}
         if options.get("session") is not None:
             token = _typed("session", options["session"], bytes)
             entry = self._join(identity, hashlib.sha256(token).digest())
         else:
             token = secrets.token_bytes(32)
             entry = self._open(identity, hashlib.sha256(token).digest(), options, interface)
+            # An older daemon ignores rules that it does not know; this is how a client can tell.
+            answer |= {name: options[name] for name in RULES if name in options}
         try:
-            return entry, _through(interface, entry.served, options, identity), greeting(token)
+            return entry, _through(interface, entry.served, options, identity), answer | {"session": token}
         except BaseException:
             self.leave(entry)
             raise
 
     def _open(self, identity: bytes, name: bytes, options: Mapping[str, object], interface: Interface | None) -> Entry:
         identifier = _typed("cluster", options["cluster"], str) if options.get("cluster") is not None else None
-        rules: dict[str, Any] = {key: _typed(key, options[key], kind) for key, kind in _RULES.items() if key in options}
+        rules: dict[str, Any] = {key: _typed(key, options[key], kind) for key, kind in RULES.items() if key in options}
         if interface is not None:
             rules |= {**interface.rules(options), "repeats": True}
         client, door = options.get("client", ""), door_of(identity)
@@ -105,7 +107,7 @@ class Sessions:
         # The others know this home's cluster only, which is at the address that they called.
         cluster = self._clusters.find(identifier if door.shows_homes else None)
         state = SessionState(cluster.presence)
-        session = cluster.open_session(SessionRules(**rules, door=door), state)
+        session = cluster.open_session(session_rules(rules, door=door), state)
         entry = Entry(name, identity, cluster, state, Served(session, str(cluster.home), known))
         with self._lock:
             if MOST_CLIENTS + OWNERS * door.is_owner <= len(self._entries):
