@@ -16,7 +16,7 @@ from cryptography.hazmat.primitives.hashes import SHA256, SHA384, SHA512
 from cryptography.hazmat.primitives.serialization import Encoding, load_der_public_key
 from cryptography.x509.oid import NameOID
 
-from bridge.cli.connection import hsm_options
+from bridge.cli.connection import connection_options
 from bridge.cli.files import write
 from bridge.cli.help import environment
 from bridge.cli.json_forms import reference
@@ -41,7 +41,7 @@ _SKEW = timedelta(minutes=5)
 
 _LOGIN = "HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSM_USER", "HSM_PASSWORD"
 _shared_options = options(
-    hsm_options,
+    connection_options,
     click.option("--label", required=True, help="Label of the private key: its alias in keytool."),
     click.option("--subject", metavar="NAME", help="As keytool's -dname takes it; by default CN=LABEL."),
     host_option("For TLS: a name or address of the server; may be given several times."),

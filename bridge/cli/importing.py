@@ -3,7 +3,7 @@
 Everything is read, decrypted and checked before anything changes. Then the keystore file is written under another name,
 the keys are committed in one transaction, and the file gets its name. A failure before the commit leaves no trace; if
 the last step fails, the keys are deleted again. The same command completes an import that was killed after the commit:
-it recognises the keys, and adds the certificates.
+it recognises the keys, and adds the certificates. A daemon takes many keys in several transactions.
 """
 
 from __future__ import annotations
@@ -16,13 +16,14 @@ from pathlib import Path
 
 import click
 
-from bridge.cli.connection import hsm_options
+from bridge.cli.connection import connection, connection_options
 from bridge.cli.help import environment
 from bridge.cli.keystore_file import adding
 from bridge.cli.options import file_option
 from bridge.cli.progress import progress_line
 from bridge.cli.sessions import own_session
 from bridge.cli.sources import Passwords, Progress, Source, SourceKey, diagnosis, read, unreadable
+from bridge.contract.wire import MOST_ENTRIES
 from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, MechanismType, ObjectClass, ReturnCode, Session
 from bridge.engine.attributes import Attributes
 from bridge.engine.importing import import_value
@@ -40,7 +41,7 @@ from bridge.quoting import for_shell, printable
         *("HSMBRIDGE_SOURCE_PASSWORD", "HSMBRIDGE_KEY_PASSWORD", "HSMBRIDGE_KEYSTORE_PASSWORD"),
     ),
 )
-@hsm_options
+@connection_options
 @click.argument("file", type=click.Path(path_type=Path))
 @click.option("--label", help="Label of the one key in FILE; by default its alias, or FILE's name without extension.")
 @file_option("--keystore", text="Keystore file for the certificates; by default NAME.cloudhsm.p12.")
@@ -70,9 +71,12 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
         whole = _labelled(file, read(file, Passwords(file), progress), label)
         source, left_out = supported(session, whole, progress, skip=skip)
         missing = _missing(session, user, source, extractable)
+        at_once = MOST_ENTRIES if connection().endpoint else len(source.keys)
+        handles: list[int] = []
         with adding(keystore, source) as publish:
-            handles = _import(session, missing, extractable, progress)
             try:
+                for first in range(0, len(missing), at_once):
+                    handles += _import(session, missing[first : first + at_once], extractable, progress)
                 publish()
             except HsmError:
                 for handle in handles:
@@ -172,7 +176,7 @@ def _import(session: Session, keys: Sequence[SourceKey], extractable: bool, prog
             current = ""
 
     try:
-        return session.import_keys(Templates()) if keys else []
+        return session.import_keys(Templates())
     except HsmError as error:
         if not current:
             raise
