@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Mapping
 from functools import partial
 from textwrap import indent
 
@@ -28,7 +29,7 @@ class Hosted(click.Command):
             f"`hsmbridge {name} -help` shows the tool's own help. On a terminal, a login that is not set is asked for."
         )
         epilog = environment(
-            *("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_APPROVAL_FILE"),
+            *("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_ENDPOINT", "HSMBRIDGE_APPROVAL_FILE"),
             *("HSM_USER", "HSM_PASSWORD", "JAVA_HOME"),
         )
         super().__init__(name, help=text, epilog=epilog, add_help_option=False)
@@ -52,12 +53,32 @@ class Hosted(click.Command):
         sys.modules.setdefault("numpy", None)  # type: ignore[arg-type] # which makes its import fail
         # These load JPype and the engine, which help does without.
         import bridge.jvm
-        from bridge.cli.connection import hsm_home
+        from bridge.cli.connection import connection, hsm_home
         from bridge.cli.prompts import ask_login, ask_passphrase
 
-        home = hsm_home()
         login = partial(ask_login, may_be_nobody=self.name == "java")
-        getattr(bridge.jvm, f"run_{self.name}")(ctx.obj, ask_passphrase, login, home)
+        run = partial(getattr(bridge.jvm, f"run_{self.name}"), ctx.obj, ask_passphrase, login)
+        if endpoint := connection().endpoint:
+            run(daemon=partial(_reached, endpoint))
+        else:
+            run(hsm_home())
+
+
+def _reached(endpoint: str, rules: Mapping[str, bool]) -> tuple[str] | tuple[str, int]:
+    """Return a daemon's address for Java, after trying it as other commands do, and before a login is asked for."""
+    from bridge.engine import HsmError
+    from bridge.server.client import connect
+    from bridge.server.endpoint import UNIX
+    from bridge.server.listeners import parse_address
+
+    try:
+        connect(endpoint, rules=rules).close()
+    except HsmError as error:
+        # The remedy may name options, which here are all the tool's.
+        files = ", and takes those files from HSMBRIDGE_TLS_CA, HSMBRIDGE_TLS_CERT and HSMBRIDGE_TLS_KEY instead"
+        source = f"This command has the address from HSMBRIDGE_ENDPOINT{files if ' --' in error.message else ''}."
+        raise HsmError(error.code, f"{error.message} {source}") from None
+    return (endpoint.removeprefix(UNIX),) if endpoint.startswith(UNIX) else parse_address(endpoint)
 
 
 FIRST_KEY = """\

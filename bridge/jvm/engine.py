@@ -12,17 +12,16 @@ import logging
 import os
 import struct
 import threading
-from collections.abc import Callable
-from dataclasses import replace
+from collections.abc import Callable, Mapping
 from typing import Any, ParamSpec, TypeVar
 
 import jpype
 from jpype import JImplements
 
 from bridge.cluster import Clusters
-from bridge.contract.requests import Served, carry_out
+from bridge.contract.requests import RULES, Served, carry_out, session_rules
 from bridge.contract.wire import LENGTH_BYTES, decode_request
-from bridge.engine import HsmError, ReturnCode, SessionRules
+from bridge.engine import HsmError, ReturnCode
 from bridge.engine.mechanisms import MECHANISMS, parameter_of
 
 _log = logging.getLogger(__name__)
@@ -140,8 +139,8 @@ _MOST_THREADS = 512
 class JPypeHost:
     """Gives Java access to the engine. The Javadoc of the interface describes the methods."""
 
-    def __init__(self, clusters: Clusters, rules: SessionRules) -> None:
-        """Serve these HSMs, with these rules for all sessions."""
+    def __init__(self, clusters: Clusters, rules: Mapping[str, bool]) -> None:
+        """Serve these HSMs, with these ``RULES`` for all sessions; a program cannot lift them."""
         self._clusters = clusters
         self._rules = rules
         self._sessions: Sessions = {}
@@ -153,9 +152,8 @@ class JPypeHost:
     def open(self, cluster: Any, asked: Any) -> int:
         """Open a session and return its number."""
         found = self._clusters.find(None if cluster is None else str(cluster))
-        rules = replace(self._rules, repeats=True)
-        for entry in asked.entrySet():
-            rules = _restricted(rules, str(entry.getKey()), entry.getValue())
+        own = {name: kind(asked[name]) for name, kind in RULES.items() if name in asked}
+        rules = session_rules({**own, **self._rules}, repeats=True)
         number = next(self._numbers)
         self._sessions[number] = Served(found.open_session(rules), os.fspath(found.home))
         return number
@@ -183,15 +181,6 @@ class JPypeHost:
             # With a second reference, the state stays when JPype releases it.
             ctypes.pythonapi.PyGILState_Ensure()
             self._kept.yes = True
-
-
-def _restricted(rules: SessionRules, name: str, value: Any) -> SessionRules:
-    """Return rules with one more restriction; a program can restrict its session, but not lift its host's rules."""
-    if name == "clear_extraction":
-        return replace(rules, clear_extraction=rules.clear_extraction and bool(value))
-    if name == "min_hsms":
-        return replace(rules, min_hsms=max(rules.min_hsms or 1, int(value)))
-    raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A session has no rule {name}.")
 
 
 _LARGE = 1024

@@ -12,12 +12,15 @@ from typing import Any, NamedTuple
 import jpype
 
 from bridge.cluster import Cluster, Clusters, clusters_from_environment, usual_home
-from bridge.engine import HsmError, ReturnCode, SessionRules
+from bridge.engine import HsmError, ReturnCode
 from bridge.jvm.jdk import find_jdk, library, readable_locale, release
 from bridge.jvm.process import end_in_order, leave_jvm_in_forks, refuse_forked
 from bridge.store import default_home
 
 _JAR = Path(__file__).with_name("hsmbridge.jar")
+
+Address = tuple[str] | tuple[str, int]
+"""Of a daemon: the path of its socket, or its host and port."""
 
 
 def jar_path() -> Path:
@@ -75,7 +78,7 @@ def start(
     homes = clusters if clusters is not None else clusters_from_environment()
     hsms = Clusters(Cluster(folder), homes, beside=None if home else default_home())
     need_jvm(jvm_options, [str(entry) for entry in classpath])
-    provider = register(hsms, SessionRules(), first=False, system_login=user is None)
+    provider = register(hsms, {}, first=False, system_login=user is None)
     if user is not None:
         try:
             _login(provider, user, password or "")
@@ -188,17 +191,23 @@ def _require_same(home: Path, user: str | None, clusters: Mapping[str, Path | st
 
 
 def register(
-    clusters: Clusters, rules: SessionRules, *, first: bool, system_login: bool = True, replaceable: bool = False
+    hsms: Clusters | Address,
+    rules: Mapping[str, bool],
+    *,
+    first: bool,
+    system_login: bool = True,
+    replaceable: bool = False,
 ) -> Any:
     """Register the provider for the default HSM in the JVM that runs.
 
     Args:
+        hsms: those of this process, or the daemon that has them.
+        rules: of all sessions, see :data:`bridge.contract.requests.RULES`.
         first: whether the provider comes before all others, or after them.
         system_login: whether the provider logs in with HSM_USER and HSM_PASSWORD.
         replaceable: whether a provider that the program makes replaces this one.
     """
     try:
-        in_process = jpype.JClass("io.hsmbridge.hosted.InProcess")
         hosted = jpype.JClass("io.hsmbridge.launcher.HostedProvider")
     except TypeError:
         raise HsmError(
@@ -209,8 +218,11 @@ def register(
     # Imported here, because a module that names Java classes loads only while a JVM runs.
     from bridge.jvm.engine import JPypeHost
 
-    in_process.install(JPypeHost(clusters, rules))
     try:
+        if isinstance(hsms, Clusters):
+            jpype.JClass("io.hsmbridge.hosted.InProcess").install(JPypeHost(hsms, rules))
+        else:
+            jpype.JClass("io.hsmbridge.locate.HostsDaemon").install(jpype.JClass("java.util.HashMap")(rules), *hsms)
         return hosted.register(first, system_login, replaceable)
     except jpype.JException as error:
         raise _refused(error) from None

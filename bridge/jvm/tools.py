@@ -9,7 +9,7 @@ import re
 import shlex
 import sys
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
@@ -18,8 +18,8 @@ from typing import Any, NamedTuple, NoReturn
 import jpype
 
 from bridge.cluster import Cluster, Clusters, clusters_from_environment, usual_home
-from bridge.engine import Attribute, HsmError, SessionRules
-from bridge.jvm.host import jar_path, register, start_jvm
+from bridge.engine import HsmError
+from bridge.jvm.host import Address, jar_path, register, start_jvm
 from bridge.jvm.jdk import NoJdk, find_jdk
 from bridge.jvm.keytool_output import KeytoolOutput
 from bridge.jvm.options import Command, Mode, parse, parse_jvm_options
@@ -66,7 +66,7 @@ class _Job(NamedTuple):
     command: Command
     logs_in: bool
     prepare: Callable[[], bool] = lambda: False
-    rules: SessionRules = SessionRules()
+    rules: Mapping[str, bool] = {}
 
 
 def run(
@@ -75,6 +75,7 @@ def run(
     passphrase: Passphrase = passphrase_from_environment,
     login: Login = lambda: None,
     home: Path | None = None,
+    daemon: Callable[[Mapping[str, bool]], Address] | None = None,
 ) -> NoReturn:
     """Run one of the JDK's programs, and end this process with its exit code.
 
@@ -87,14 +88,17 @@ def run(
         passphrase: asked if the home is protected by one.
         login: asked if the program uses the HSM.
         home: folder of the HSM; None for that of programs that name none.
+        daemon: to use in place of a home; makes sure that it answers and applies some rules, and returns its address.
     """
     job = _JOBS[tool](arguments)
     if job is None:
         _become(tool, arguments)
     command = job.command
     try:
-        clusters = Clusters(
-            Cluster(home or usual_home(), passphrase), clusters_from_environment(), beside=default_home()
+        hsms = (
+            daemon(job.rules)
+            if daemon
+            else Clusters(Cluster(home or usual_home(), passphrase), clusters_from_environment(), beside=default_home())
         )
         # Asked before the JVM starts, which ends the process on Ctrl-C and would leave the terminal without echo.
         credentials = login() if job.logs_in else None
@@ -107,7 +111,7 @@ def run(
             # As properties, because programs that this one starts would see its environment.
             for name, value in zip(("HSM_USER", "HSM_PASSWORD"), credentials, strict=True):
                 jpype.JClass("java.lang.System").setProperty(name, value)
-        register(clusters, job.rules, first=job.prepare(), replaceable=tool == "java")
+        register(hsms, job.rules, first=job.prepare(), replaceable=tool == "java")
         # The keys of a large home stay in memory; checking them for garbage would pause the program.
         gc.freeze()
         if tool == "java":
@@ -133,11 +137,11 @@ def _keytool(arguments: Sequence[str]) -> _Job | None:
     words = {argument.lower() for argument in own}
     if not own or own[0] in _HELP:
         return None
-    generating, rules = bool(_GENERATING & words), SessionRules()
+    generating, rules = bool(_GENERATING & words), {}
     if generating:
         extractable = f"{_EXTRACTABLE}true" in jvm_options
         # If the HSM refuses, keytool makes a key in software and imports it, which must not succeed.
-        rules = SessionRules({Attribute.EXTRACTABLE: extractable}, imports=False, unique_labels=True)
+        rules = {"extractable": extractable, "imports": False, "unique_labels": True}
         _refuse_unwritable(own)
     with_keystore = not _WITHOUT_KEYSTORE & words
 

@@ -45,9 +45,9 @@ class Tools:
         """Run ``hsmbridge jarsigner`` and return what it says."""
         return self.hosted("jarsigner", *arguments, code=code, answers=answers)
 
-    def hosted(self, *command: str, code: int = 0, answers: str = "") -> str:
-        """Run a tool by ``hsmbridge``."""
-        arguments = ["-m", "bridge.cli", command[0], *QUICK, *command[1:]]
+    def hosted(self, *command: str, code: int = 0, answers: str = "", quick: bool = True) -> str:
+        """Run a tool by ``hsmbridge``; if ``quick``, with options of keytool and jarsigner that save time."""
+        arguments = ["-m", "bridge.cli", command[0], *(QUICK if quick else ()), *command[1:]]
         return _said(run(arguments, self.environment, cwd=self.folder, text=answers, together=True), code)
 
     def stock(self, tool: str, *arguments: str, code: int = 0, answers: str = "") -> str:

@@ -187,6 +187,19 @@ def test_a_jar_is_signed_when_enough_have_signed(desk: Desk, authority: Authorit
     assert not list(desk.folder.glob(".approval-*"))
 
 
+def test_hsmbridge_jarsigner_gets_approvals_through_an_endpoint(desk: Desk) -> None:
+    tools = desk.stock.tools.changed(
+        HSMBRIDGE_HOME=str(desk.folder / "nothing"), HSMBRIDGE_ENDPOINT=f"unix:{desk.stock.home / 'engine.sock'}"
+    )
+
+    def approve() -> None:
+        for name in NAMES:
+            sign_as(desk, name)
+
+    with meanwhile(desk, approve):
+        assert "jar signed." in tools.jarsigner(option(desk), *STORE, "-signedjar", "far.jar", "app.jar", ALIAS)
+
+
 def test_the_command_of_the_line_makes_a_signature(desk: Desk) -> None:
     token = base64.b64encode(bytes(range(32))).decode()
     command = (
