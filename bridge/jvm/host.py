@@ -131,10 +131,8 @@ def start_jvm(options: Sequence[str], classpath: Sequence[str], *, interrupt: bo
         RuntimeError: if the JVM refuses its options; it has said why on standard error.
     """
     jdk = find_jdk()
-    # Newer JVMs would warn about JPype's native code and about io.hsmbridge.launcher.ShutdownHooks.
+    # Newer JVMs would warn about JPype's native code.
     own = ["--enable-native-access=ALL-UNNAMED"] if release(jdk) >= 22 else []
-    if release(jdk) >= 23:
-        own.append("--sun-misc-unsafe-memory-access=allow")
     if not interrupt:
         own.append("-Xrs")
     with _environment(readable_locale()):

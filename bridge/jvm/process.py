@@ -13,6 +13,7 @@ import sys
 import threading
 import time
 from types import FrameType
+from typing import Any
 
 import jpype
 
@@ -54,6 +55,21 @@ def _leave_jvm() -> None:
     jpype.JVMNotRunning.__str__ = lambda _: _FORKED
 
 
+def jpypes_hook() -> Any:
+    """Return JPype's shutdown hook, which is the newest one right after the JVM's start.
+
+    It interrupts the program's threads and disconnects Python while they, and the program's own hooks, may still use
+    keys. Plain ``java`` does nothing of the kind.
+    """
+    hooks = jpype.JClass("java.lang.Class").forName("java.lang.ApplicationShutdownHooks")
+    # The list is private. It is opened to JPype's loader only, so that the program may do no more than with `java`.
+    callers = jpype._jpype.JPypeClassLoader.getUnnamedModule()
+    jpype.JClass("jdk.internal.module.Modules").addOpens(hooks.getModule(), "java.lang", callers)
+    field = hooks.getDeclaredField("hooks")
+    field.setAccessible(True)
+    return max(field.get(None).keySet(), key=lambda thread: thread.getId())
+
+
 def end_in_order() -> None:
     """Let Ctrl-C and SIGTERM end the program by an exception, or call its own handlers, also while it waits in Java.
 
@@ -69,7 +85,7 @@ class _Signals:
     def __init__(self) -> None:
         self._main = jpype.JClass("java.lang.Thread").currentThread()
         self._first = jpype.JClass("java.lang.Thread").getAllStackTraces().keySet()
-        self._jpypes_hook = jpype.JClass("io.hsmbridge.launcher.ShutdownHooks").newest()
+        self._jpypes_hook = jpypes_hook()
         self._code: int | None = None
         self._ending = False
         self._mask = threading.local()

@@ -23,6 +23,7 @@ from bridge.jvm.host import Address, jar_path, register, start_jvm
 from bridge.jvm.jdk import NoJdk, find_jdk
 from bridge.jvm.keytool_output import KeytoolOutput
 from bridge.jvm.options import Command, Mode, parse, parse_jvm_options
+from bridge.jvm.process import jpypes_hook
 from bridge.store import Passphrase, default_home, passphrase_from_environment
 from bridge.text import decoded, file_bytes
 
@@ -185,8 +186,7 @@ def _java(arguments: Sequence[str]) -> _Job | None:
     if command.informational or unreadable or not command.program:
         return None
     if command.mode is Mode.MODULE:
-        module = command.program.partition("/")[0]
-        command.options += [f"-Djdk.module.main={module}", "--add-modules=jdk.unsupported"]
+        command.options.append(f"-Djdk.module.main={command.program.partition('/')[0]}")
     return _Job(command, logs_in=True)
 
 
@@ -213,8 +213,7 @@ def _become(tool: str, arguments: Sequence[str]) -> NoReturn:
 
 def _remove_jpypes_hook() -> None:
     try:
-        hook = jpype.JClass("io.hsmbridge.launcher.ShutdownHooks").newest()
-        jpype.JClass("java.lang.Runtime").getRuntime().removeShutdownHook(hook)
+        jpype.JClass("java.lang.Runtime").getRuntime().removeShutdownHook(jpypes_hook())
     except (jpype.JException, jpype.JVMNotRunning):
         # After a signal, the JVM is ending the process already.
         time.sleep(5)

@@ -5,12 +5,14 @@ import signal
 import subprocess
 import time
 import zipfile
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from forking import run
 from short_lived import QUICK_START, for_tool
 
+from bridge.jvm.jdk import release
 from jvm.conftest import SOURCES, Runner
 
 ENDINGS = ["exit", "late-failure", "handler", "self input deep hook thread-throws"]
@@ -72,6 +74,20 @@ def test_why_no_jvm_could_be_made_is_said(runner: Runner) -> None:
     assert why.startswith("hsmbridge: ")
     assert "non ascii characters in the classpath" in why
     assert javas_words[0] == "Error: Could not create the Java Virtual Machine."
+
+
+def test_nothing_needs_unsafe_access_to_memory(runner: Runner, classes: Path) -> None:
+    """JDK 23 and newer can deny it; in an older one, the module is left out."""
+    denied = "--sun-misc-unsafe-memory-access=deny" if release(runner.jdk) >= 23 else "--limit-modules=java.se"
+    strict = replace(runner, environment={**runner.environment, "_JAVA_OPTIONS": denied})
+    ran = strict.bridge("java", *QUICK_START, "-cp", str(classes), "Ending", "hook")
+    assert (ran.returncode, ran.stdout) == (0, "hook\n"), ran.stderr
+    ran = run(["-c", "import bridge.jvm; print(bridge.jvm.start().getName())"], strict.environment)
+    assert ran.stdout == "CloudHSM\n", ran.stderr
+
+
+def test_the_jdks_packages_stay_closed_to_a_program(runner: Runner, classes: Path) -> None:
+    assert_same(runner, "-cp", str(classes), "Ending", "open")
 
 
 def test_a_refused_login_ends_in_order_after_python_has_grown(runner: Runner) -> None:

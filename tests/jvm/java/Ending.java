@@ -42,6 +42,9 @@ public class Ending {
       case "deep":
         System.out.println(deep(0) > 1000);
         break;
+      case "open":
+        System.out.println(Object.class.getModule().isOpen("java.lang", Ending.class.getModule()));
+        break;
       case "self":
         Thread main = Thread.currentThread();
         System.out.println(System.getProperty("greeting") + " " + Runtime.getRuntime().maxMemory());
