@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import atexit
+import locale
 import os
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
@@ -14,6 +14,7 @@ import jpype
 from bridge.cluster import Cluster, Clusters, clusters_from_environment, usual_home
 from bridge.engine import HsmError, ReturnCode
 from bridge.jvm.jdk import find_jdk, library, readable_locale, release
+from bridge.jvm.options import expand_class_path
 from bridge.jvm.process import end_in_order, leave_jvm_in_forks, refuse_forked
 from bridge.store import default_home
 
@@ -135,28 +136,34 @@ def start_jvm(options: Sequence[str], classpath: Sequence[str], *, interrupt: bo
     own = ["--enable-native-access=ALL-UNNAMED"] if release(jdk) >= 22 else []
     if not interrupt:
         own.append("-Xrs")
-    with _environment(readable_locale()):
-        jpype.startJVM(
-            # As much stack as Python counts on: with a JVM's usual 1 MiB, deeply nested JSON would crash the process.
-            "-Xss8m",
-            *options,
-            *own,
-            jvmpath=str(library(jdk)),
-            classpath=[str(jar_path()), *classpath],
-            # With False, JPype crashes: it calls Python in a thread that Python does not know.
-            interrupt=True,
-        )
-
-
-@contextmanager
-def _environment(variables: Mapping[str, str]) -> Iterator[None]:
-    """Set variables for the block, in which the JVM starts; programs in the JVM see the user's own values."""
-    before = {name: os.environ[name] for name in variables}
-    os.environ.update(variables)
+    # As much stack as Python counts on: with a JVM's usual 1 MiB, deeply nested JSON would crash the process.
+    arguments, entries = ["-Xss8m", *options, *own], [str(jar_path()), *classpath]
+    # Only while the JVM starts: programs in it see the user's own values.
+    before = {name: os.environ[name] for name in readable_locale()}
+    os.environ.update(readable_locale())
     try:
-        yield
+        _start_up(str(library(jdk)), arguments, entries)
     finally:
         os.environ.update(before)
+
+
+def _start_up(jvm: str, options: Sequence[str], classpath: Sequence[str]) -> None:
+    """Start the JVM so that the JDK's own loader has the class path, as with ``java``.
+
+    ``jpype.startJVM`` gives a path that is not ASCII to a loader of its own, whose classes do not know where they came
+    from. That is needed only for characters beyond U+FFFF, such as emoji, which the JDK's loader cannot read.
+    """
+    support = Path(jpype.__file__).resolve().parent.with_name("org.jpype.jar")
+    path = os.pathsep.join([*expand_class_path(os.pathsep.join(classpath)), str(support)])
+    # Without `interrupt`, JPype crashes: it calls Python in a thread that Python does not know.
+    if path.isascii() or max(path) > "\uffff":
+        jpype.startJVM(*options, jvmpath=jvm, classpath=classpath, interrupt=True)
+        return
+    pythons = locale.setlocale(locale.LC_ALL)
+    encoded = tuple(map(os.fsencode, [*options, f"-Djava.class.path={path}"]))
+    jpype._jpype.startup(os.fsencode(jvm), encoded, False, False, True, None)
+    jpype._core.initializeResources()
+    locale.setlocale(locale.LC_ALL, pythons)  # the JVM has set its own
 
 
 class _Start(NamedTuple):

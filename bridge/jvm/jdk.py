@@ -5,6 +5,7 @@ Imports only the standard library, because the build of the jar uses this module
 
 from __future__ import annotations
 
+import locale
 import os
 import re
 import shutil
@@ -46,9 +47,11 @@ def find_jdk() -> Path:
 def readable_locale() -> dict[str, str]:
     """Return the variable that a JVM needs to find files with non-ASCII names if ``LC_ALL`` is the C locale.
 
-    Python uses UTF-8 there; a JVM would not even find a relative path in such a folder.
+    One that is not installed counts as that too. Python uses UTF-8 there; a JVM would not even find a relative path in
+    such a folder.
     """
-    return {"LC_ALL": "C.UTF-8"} if os.environ.get("LC_ALL") in ("C", "POSIX") else {}
+    is_c = {os.environ.get("LC_ALL"), locale.setlocale(locale.LC_CTYPE)} & {"C", "POSIX"}
+    return {"LC_ALL": "C.UTF-8"} if is_c and os.environ.get("LC_ALL") else {}
 
 
 def release(home: Path) -> int:

@@ -68,7 +68,7 @@ def test_wrong_command_lines_get_javas_own_words(runner: Runner, arguments: list
 
 
 def test_why_no_jvm_could_be_made_is_said(runner: Runner) -> None:
-    run = runner.bridge("java", "-Djava.system.class.loader=Mine", "-cp", "é", "Ending")
+    run = runner.bridge("java", "-Djava.system.class.loader=Mine", "-cp", "\N{GRINNING FACE}", "Ending")
     assert (run.returncode, run.stdout) == (1, "")
     why, *javas_words = run.stderr.splitlines()
     assert why.startswith("hsmbridge: ")

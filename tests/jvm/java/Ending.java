@@ -45,6 +45,10 @@ public class Ending {
       case "open":
         System.out.println(Object.class.getModule().isOpen("java.lang", Ending.class.getModule()));
         break;
+      case "place":
+        System.out.println(Ending.class.getProtectionDomain().getCodeSource().getLocation());
+        System.out.println(Ending.class.getClassLoader().getName());
+        break;
       case "self":
         Thread main = Thread.currentThread();
         System.out.println(System.getProperty("greeting") + " " + Runtime.getRuntime().maxMemory());
