@@ -12,6 +12,7 @@ import shutil
 import subprocess
 import sys
 from collections.abc import Iterator
+from contextlib import suppress
 from pathlib import Path
 
 OLDEST = 17
@@ -58,12 +59,13 @@ def release(home: Path) -> int:
     """Return the feature release of the JDK in a folder, such as 17; 0 if there is none, but programs alone."""
     if shutil.which("javac", path=str(home / "bin")) is None:
         return 0
-    try:
-        text = (home / "release").read_text(encoding="utf-8")
-    except OSError:
-        return _asked(home)
-    found = re.search(r'^JAVA_VERSION="(\d+)', text, re.MULTILINE)
-    return int(found.group(1)) if found else _asked(home)
+    with suppress(OSError):
+        if found := re.search(rb'^JAVA_VERSION="(\d+)', (home / "release").read_bytes(), re.MULTILINE):
+            return int(found[1])
+    with suppress(NoJdk, ValueError):
+        library(home)
+        return int(_property(home / "bin" / "java", "java.specification.version"))
+    return 0
 
 
 def library(home: Path) -> Path:
@@ -84,6 +86,9 @@ def _homes() -> Iterator[Path]:
         yield Path(java_home)
     if on_path := shutil.which("javac"):
         yield Path(on_path).resolve().parent.parent
+    # What asdf, jenv and mise put on the PATH only runs the JDK that the user has chosen.
+    if (shim := shutil.which("java")) and (chosen := _property(Path(shim), "java.home")):
+        yield Path(chosen)
     installed = {home.resolve() for home in Path("/usr/lib/jvm").glob("*")}
     yield from sorted(installed, key=release, reverse=True)
     chooser = Path("/usr/libexec/java_home")
@@ -93,11 +98,11 @@ def _homes() -> Iterator[Path]:
             yield Path(run.stdout.strip())
 
 
-def _asked(home: Path) -> int:
-    try:
-        library(home)
-        run = subprocess.run([str(home / "bin" / "javac"), "-version"], capture_output=True, text=True, check=False)
-    except (OSError, NoJdk):
-        return 0
-    found = re.match(r"javac (\d+)", run.stdout)
-    return int(found.group(1)) if found else 0
+def _property(java: Path, name: str) -> str:
+    """Return a system property as a ``java`` program shows it; empty if it does not."""
+    command, environment = [str(java), "-XshowSettings:properties", "-version"], {**os.environ, **readable_locale()}
+    with suppress(OSError, subprocess.TimeoutExpired):
+        run = subprocess.run(command, env=environment, input=b"", capture_output=True, timeout=30, check=False)
+        if found := re.search(rf"^ +{re.escape(name)} = ([^\r\n]+)", os.fsdecode(run.stderr), re.MULTILINE):
+            return found[1]
+    return ""
