@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from enum import IntEnum
 
+from bridge.overriding import override
 from bridge.quoting import message_line
 
 
@@ -71,7 +72,22 @@ class ReturnCode(IntEnum):
     QUORUM_FAILED = 0x8000_0102
 
 
-class HsmError(Exception):
+class Picklable(Exception):
+    """The base of exceptions whose constructor does not take their ``args``, with which pickle would call it.
+
+    A pool of processes waits for ever for an exception of a worker that cannot be made again.
+    """
+
+    @override
+    def __reduce__(self) -> tuple[object, ...]:
+        return _made, (type(self), *self.args), vars(self)
+
+
+def _made(kind: type[Exception], *args: object) -> Exception:
+    return kind.__new__(kind, *args)
+
+
+class HsmError(Picklable):
     """A refusal by the HSM.
 
     The message names the key, the attribute or limit that refused, and the remedy; it never holds key bytes,

@@ -26,8 +26,8 @@ MISSING = (
 class NoJdk(Exception):
     """There is no JDK that is new enough; the message says what to do."""
 
-    def __init__(self) -> None:
-        super().__init__(MISSING)
+    def __init__(self, message: str = MISSING) -> None:
+        super().__init__(message)
 
 
 def find_jdk() -> Path:
