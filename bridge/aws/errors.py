@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from bridge.engine.errors import Picklable
 from bridge.quoting import message_line
 
 
-class AwsError(Exception):
+class AwsError(Picklable):
     """A refusal with AWS's code, such as ``CloudHsmInvalidRequestException``, and the status of the HTTP answer."""
 
     def __init__(self, code: str, message: str, status: int = 400) -> None:

@@ -27,6 +27,7 @@ from bridge.aws.xks.keys import SPEC, TAG_BYTES, Sealed, sealed_in
 from bridge.aws.xks.proxy import SERVICE
 from bridge.aws.xks.server import record_of
 from bridge.engine import ObjectClass
+from bridge.engine.errors import Picklable
 from bridge.engine.mechanisms.gcm import IV_BYTES
 from bridge.engine.waiting import require_may_wait
 
@@ -68,7 +69,7 @@ _REFUSALS: Mapping[str, _Failure] = {
 }
 
 
-class ProxyError(Exception):
+class ProxyError(Picklable):
     """A proxy did not do what KMS asked."""
 
     def __init__(self, failure: _Failure, message: str) -> None:

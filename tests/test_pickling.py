@@ -1,0 +1,41 @@
+"""Every exception of the package gets from a worker of ``multiprocessing`` to the program."""
+
+import importlib
+import inspect
+import pickle
+import pkgutil
+from pathlib import Path
+
+import bridge
+from bridge.aws.kms.proxies import _UNREACHABLE
+from bridge.engine import ReturnCode
+
+SAMPLES = {
+    "ReturnCode": ReturnCode.PIN_INCORRECT,
+    "str": "a text",
+    "int": 403,
+    "Path": Path("home"),
+    "Mapping[str, str]": {"a fault": "a member"},
+    "_Failure": _UNREACHABLE,
+}
+"""Arguments of constructors, by their annotations."""
+
+
+def exceptions() -> set[type[BaseException]]:
+    """Return the classes of all modules."""
+    names = [found.name for found in pkgutil.walk_packages(bridge.__path__, "bridge.")]
+    # The PKCS#11 module is a shared library, but none for Python.
+    modules = [importlib.import_module(name) for name in names if not name.endswith(("__main__", "_pkcs11"))]
+    kinds = {kind for module in modules for kind in vars(module).values() if isinstance(kind, type)}
+    return {kind for kind in kinds if issubclass(kind, BaseException) and kind.__module__.startswith("bridge.")}
+
+
+def test_exceptions_come_back_as_they_were() -> None:
+    kinds = exceptions()
+    assert {"HsmError", "NotActivated", "NoJdk", "InvalidInput"} <= {kind.__name__ for kind in kinds}
+    for kind in kinds:
+        annotations = inspect.get_annotations(kind.__init__) if inspect.isfunction(kind.__init__) else {"text": "str"}
+        error = kind(*(SAMPLES[annotation] for name, annotation in annotations.items() if name != "return"))
+        error.add_note("a note")
+        again = pickle.loads(pickle.dumps(error))  # noqa: S301 - our own bytes
+        assert (type(again), again.args, vars(again)) == (kind, error.args, vars(error))
