@@ -79,6 +79,14 @@ def end_in_order() -> None:
         _Signals()
 
 
+def _python_ends(frame: FrameType | None = None) -> bool:
+    """Tell whether the program's threads are done, so that only Python's clean-up is left; the frame is main's."""
+    alive = {thread for thread in threading.enumerate() if not thread.daemon and thread.is_alive()}
+    if frame is not None and frame.f_globals is vars(threading) and frame.f_code.co_name == "_shutdown":
+        alive.discard(threading.main_thread())  # it is about to be marked as done
+    return not alive
+
+
 class _Signals:
     """Handles the signals that end a program; interrupts the main thread if it waits in Java."""
 
@@ -88,6 +96,7 @@ class _Signals:
         self._jpypes_hook = jpypes_hook()
         self._code: int | None = None
         self._ending = False
+        self._java_ends = False
         self._mask = threading.local()
         self._watcher_in_java = threading.Lock()
         self._handlers = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)}
@@ -106,9 +115,11 @@ class _Signals:
             os.register_at_fork(before=self._hold, after_in_parent=self._release, after_in_child=self._leave)
 
     def _handle(self, number: int, frame: FrameType | None) -> None:
+        handler = self._handlers[signal.Signals(number)]
+        if not callable(handler) and _python_ends(frame):
+            return  # an exception would only break off the clean-up; the watcher limits its time
         with contextlib.suppress(BlockingIOError):
             self._pending.recv(4096)
-        handler = self._handlers[signal.Signals(number)]
         try:
             if callable(handler):
                 handler(number, frame)
@@ -120,20 +131,25 @@ class _Signals:
             raise
 
     def _watch(self) -> None:
-        detach = jpype.JClass("java.lang.Thread").detach  # attached threads delay the JVM's end
-        detach()
         while True:
             select.select([self._pending], [], [])
             end = time.monotonic() + _PATIENCE
             while number := self._unhandled():
+                late = time.monotonic() > end and self._handlers[number] in _DEFAULTS
                 with self._watcher_in_java:
-                    late = time.monotonic() > end and self._handlers[number] in _DEFAULTS and self._main.getStackTrace()
-                    if self._ending or late:
-                        self._exit_java(128 + number)
-                    if str(self._main.getState()) in {"WAITING", "TIMED_WAITING"}:
-                        self._main.interrupt()
-                    detach()
+                    if not self._java_ends and jpype.isJVMStarted():
+                        self._hurry(128 + number, late=late)
+                    elif late:
+                        os._exit(128 + number)
                 time.sleep(0.02)
+
+    def _hurry(self, code: int, *, late: bool) -> None:
+        """Make the main thread come back from Java, or end the process without it."""
+        if self._ending or (late and (_python_ends() or self._main.getStackTrace())):
+            self._exit_java(code)
+        if str(self._main.getState()) in {"WAITING", "TIMED_WAITING"} and not _python_ends():
+            self._main.interrupt()
+        jpype.JClass("java.lang.Thread").detach()  # attached threads delay the JVM's end
 
     def _unhandled(self) -> signal.Signals | None:
         """Return a signal that waits for the main thread, or None; drop those that the program handles itself."""
@@ -152,12 +168,14 @@ class _Signals:
 
         JPype would wait for some of these threads, and crash while others run.
         """
-        if _forked:
+        if not jpype.isJVMStarted():  # as in a fork
             return
-        self._ending = True
         code = 128 + signal.SIGINT if getattr(sys, "last_type", None) is KeyboardInterrupt else self._code
         with self._watcher_in_java:  # or else the watcher could count as a thread of the program
             threads = jpype.JClass("java.lang.Thread").getAllStackTraces().keySet()
+            self._ending = True
+            # Unless it has threads to wait for, JPype now destroys the JVM, and a call into that would crash.
+            self._java_ends = all(thread.isDaemon() or thread == self._main for thread in threads)
         threads.removeAll(self._first)
         if code is not None and any(thread.getThreadGroup() == self._main.getThreadGroup() for thread in threads):
             self._exit_java(code)

@@ -101,6 +101,34 @@ def test_a_signal_ends_a_program_whose_java_threads_go_on(runner: Runner) -> Non
     assert (code, said) == (128 + signal.SIGTERM, ["finally"])
 
 
+LATE = """
+import atexit, os, signal, time
+def signalled(name):
+    os.kill(os.getpid(), signal.SIGTERM)
+    time.sleep({seconds})
+    print(name, flush=True)
+atexit.register(signalled, "after the JVM")
+import bridge.jvm.process
+bridge.jvm.process._PATIENCE = {patience}
+atexit.register(signalled, "before the JVM")
+bridge.jvm.start()
+atexit.register(signalled, "first")
+"""
+
+
+def test_sigterm_lets_a_program_finish_that_is_ending_already(runner: Runner) -> None:
+    """So a pool of processes ends its workers."""
+    run = runner.run([sys.executable, "-c", LATE.format(seconds=0.1, patience=50)], None)
+    assert (run.returncode, run.stdout, run.stderr) == (0, "first\nbefore the JVM\nafter the JVM\n", "")
+
+
+@pytest.mark.parametrize("hanging", ["first", "after the JVM"])
+def test_sigterm_ends_a_program_whose_cleaning_up_hangs(runner: Runner, hanging: str) -> None:
+    program = LATE.format(seconds=50, patience=0.2).replace("os.kill", f"if name != {hanging!r}: return\n    os.kill")
+    run = runner.run([sys.executable, "-c", program], None)
+    assert (run.returncode, run.stdout, run.stderr) == (128 + signal.SIGTERM, "", "")
+
+
 FORKS = """
 import multiprocessing, os, sys, time
 import jpype
