@@ -7,11 +7,12 @@ this.
 from __future__ import annotations
 
 import dataclasses
+import inspect
 from collections.abc import Iterable, Mapping
 from enum import Enum, StrEnum
 from functools import cache
 from types import NoneType, UnionType
-from typing import Any, NamedTuple, TypeVar, Union, get_args, get_origin, get_type_hints
+from typing import Any, TypeVar, Union, get_args, get_origin, get_type_hints
 
 from bridge.engine import Attribute
 from bridge.engine.attributes import Value, parse
@@ -48,23 +49,13 @@ def packed(value: Any) -> object:
     return value
 
 
-class _Field(NamedTuple):
-    """A field of a record: its type, and whether it may be absent."""
-
-    kind: Any
-    optional: bool
-
-
 @cache
-def _fields(kind: Any) -> Mapping[str, _Field]:
+def _fields(kind: Any) -> Mapping[str, tuple[Any, bool]]:
+    """Return the type of each field of a record, and whether it may be absent."""
     # The type of attributes names others, which modules that use it need not know.
     hints = get_type_hints(kind, localns={"Attribute": Attribute, "Value": Value})
-    if dataclasses.is_dataclass(kind):
-        return {
-            item.name: _Field(hints[item.name], item.default is not dataclasses.MISSING)
-            for item in dataclasses.fields(kind)
-        }
-    return {name: _Field(hints[name], name in kind._field_defaults) for name in kind._fields}
+    fields = inspect.signature(kind).parameters
+    return {name: (hints[name], field.default is not field.empty) for name, field in fields.items()}
 
 
 def unpacked(kind: type[_Record], value: object) -> _Record:
@@ -92,38 +83,26 @@ def _read(kind: Any, value: object, where: str) -> Any:
         (kind,) = (each for each in get_args(kind) if each is not NoneType)
         return _read(kind, value, where)
     if origin in (tuple, frozenset):
-        if type(value) is not tuple:
-            raise _wrong(where)
-        return origin(_read(get_args(kind)[0], each, where) for each in value)
+        return origin(_read(get_args(kind)[0], each, where) for each in _exactly(tuple, value, where))
     if origin is Mapping:
-        if type(value) is not dict:
-            raise _wrong(where)
-        return parse(value)
+        return parse(_exactly(dict, value, where))
     if kind in (bool, int, str, bytes):
-        if type(value) is not kind:
-            raise _wrong(where)
-        return value
+        return _exactly(kind, value, where)
     if issubclass(kind, StrEnum):
-        return _member(kind, value, where)
-    if type(value) is not dict:
-        raise _wrong(where)
-    read = {}
-    for name, field in _fields(kind).items():
-        if name in value:
-            read[name] = _read(field.kind, value[name], f"{where}.{name}")
-        elif not field.optional:
+        text = _exactly(str, value, where)
+        if text not in list(kind):
+            raise Unreadable(f"{text[:_SHOWN]!r} is none of {', '.join(kind)}.")
+        return kind(text)
+    sent, read = _exactly(dict, value, where), {}
+    for name, (field, is_optional) in _fields(kind).items():
+        if name in sent:
+            read[name] = _read(field, sent[name], f"{where}.{name}")
+        elif not is_optional:
             raise Unreadable(f"A {where} has a field {name}, which is missing.")
     return kind(**read)
 
 
-def _member(kind: type[StrEnum], value: object, where: str) -> StrEnum:
-    if type(value) is not str:
-        raise _wrong(where)
-    for member in kind:
-        if member.value == value:
-            return member
-    raise Unreadable(f"{value[:_SHOWN]!r} is none of {', '.join(kind)}.")
-
-
-def _wrong(where: str) -> Unreadable:
-    return Unreadable(f"A value is no {where}: it is of another type.")
+def _exactly(kind: type, value: object, where: str) -> Any:
+    if type(value) is not kind:
+        raise Unreadable(f"A value is no {where}: it is of another type.")
+    return value
