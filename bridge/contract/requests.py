@@ -192,19 +192,19 @@ def carry_out(number: int, name: str, served: Served, arguments: tuple[object, .
     """
     try:
         return encode_success(number, invoke(served.methods[name], served, arguments)), False
-    except HsmError as error:
-        return encode_refusal(number, error.code, error.message), True
     except MustWait:
         raise
     except Exception as error:
-        return defect(number, name, error), True
+        return encode_refusal(number, *refusal(name, error)), True
 
 
-def defect(number: int, name: str, error: Exception) -> bytes:
-    """Return the refusal of a request on which this program failed, and log why."""
+def refusal(name: str, error: Exception) -> tuple[ReturnCode, str]:
+    """Return the code and the message for a method that failed; a defect's details go to the log only."""
+    if isinstance(error, HsmError):
+        return error.code, error.message
     _log.error("the engine failed", exc_info=error, extra={"method": name})
     message = f"The engine failed in {name} ({type(error).__name__}); this is a defect of hsmbridge."
-    return encode_refusal(number, ReturnCode.GENERAL_ERROR, message)
+    return ReturnCode.GENERAL_ERROR, message
 
 
 def busy(number: int) -> bytes:

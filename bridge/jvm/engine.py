@@ -8,7 +8,6 @@ from __future__ import annotations
 import ctypes
 import functools
 import itertools
-import logging
 import os
 import struct
 import threading
@@ -19,12 +18,10 @@ import jpype
 from jpype import JImplements
 
 from bridge.cluster import Clusters
-from bridge.contract.requests import RULES, Served, carry_out, session_rules
+from bridge.contract.requests import RULES, Served, carry_out, refusal, session_rules
 from bridge.contract.wire import LENGTH_BYTES, decode_request
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.mechanisms import MECHANISMS, parameter_of
-
-_log = logging.getLogger(__name__)
 
 _Parameters = ParamSpec("_Parameters")
 _Result = TypeVar("_Result")
@@ -40,20 +37,20 @@ def translated(method: Callable[_Parameters, _Result]) -> Callable[_Parameters, 
     def call(*args: _Parameters.args, **_: _Parameters.kwargs) -> _Result:
         try:
             return method(*args)  # type: ignore[call-arg] # Java passes no keywords
-        except HsmError as error:
-            code, message = error.code, error.message
         except Exception as error:
-            _log.exception("the engine failed in %s", method.__name__)
-            code = ReturnCode.GENERAL_ERROR
-            message = f"The engine failed in {method.__name__} ({type(error).__name__}); this is a defect of hsmbridge."
+            code, message = refusal(method.__name__, error)
         raise jpype.JClass("io.hsmbridge.engine.HsmException")(int(code), message)
 
     overriding: Callable[_Parameters, _Result] = jpype.JOverride(call)
     return overriding
 
 
-Sessions = dict[int, Served]
-"""The sessions by their numbers in Java."""
+class Sessions(dict[int, Served]):
+    """The sessions by their numbers in Java."""
+
+    def __missing__(self, number: int) -> Served:
+        raise HsmError(ReturnCode.SESSION_CLOSED, "This session is closed; open a new one.")
+
 
 _REQUEST = struct.Struct("<QQQIiII")
 _RESULT_LENGTH = struct.Struct("<I")
@@ -90,7 +87,7 @@ class Channel:
         """Carry out the call."""
         memory = self._memory
         number, key, mechanism, operation, options, length, signature = _REQUEST.unpack_from(memory)
-        session = session_of(self._sessions, number).session
+        session = self._sessions[number].session
         end = _HEADER + length
         parameter = None
         if options >= 0:
@@ -112,18 +109,6 @@ class Channel:
         _RESULT_LENGTH.pack_into(memory, _REQUEST.size, len(result))
 
 
-def session_of(sessions: Sessions, number: int) -> Served:
-    """Return a session by its number.
-
-    Raises:
-        HsmError: ``SESSION_CLOSED``.
-    """
-    served = sessions.get(number)
-    if served is None:
-        raise HsmError(ReturnCode.SESSION_CLOSED, "This session is closed; open a new one.")
-    return served
-
-
 def view_of(buffer: Any) -> memoryview:
     """Return the bytes of a direct buffer; JPype's own view cannot be sliced."""
     address = ctypes.addressof(ctypes.c_ubyte.from_buffer(buffer))
@@ -143,7 +128,7 @@ class JPypeHost:
         """Serve these HSMs, with these ``RULES`` for all sessions; a program cannot lift them."""
         self._clusters = clusters
         self._rules = rules
-        self._sessions: Sessions = {}
+        self._sessions = Sessions()
         self._numbers = itertools.count(1)
         self._kept = threading.local()
         self._keeps = itertools.count(1)
@@ -161,7 +146,7 @@ class JPypeHost:
     @translated
     def ask(self, session: Any, request: Any) -> Any:
         """Answer a request as the daemon does."""
-        served = session_of(self._sessions, int(session))
+        served = self._sessions[int(session)]
         # A copy, because Java overwrites the frame.
         number, method, arguments = decode_request(bytes(view_of(request)[LENGTH_BYTES : request.limit()]))
         answer, failed = carry_out(number, method, served, arguments)

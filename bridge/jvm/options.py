@@ -41,11 +41,6 @@ class Command:
     arguments: list[str] = field(default_factory=list)
     informational: bool = False
 
-    @property
-    def has_module_path(self) -> bool:
-        """Whether there is a module path."""
-        return any(option.startswith("--module-path=") for option in self.options)
-
 
 _CLASS_PATH = {"-cp", "-classpath", "--class-path"}
 _MODULE = {"-m", "--module"}
@@ -101,14 +96,7 @@ def parse(arguments: Sequence[str], environment: Mapping[str, str]) -> Command:
 
 
 def parse_jvm_options(arguments: Sequence[str]) -> Command:
-    """Read the options that tools such as keytool pass to the JVM with ``-J``.
-
-    Args:
-        arguments: the options, without the ``-J`` in front.
-
-    Returns:
-        A command without a program.
-    """
+    """Read the options that tools such as keytool pass to the JVM, without their ``-J``; there is no program."""
     command = Command()
     waiting = list(arguments)
     while waiting:

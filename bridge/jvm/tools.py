@@ -92,10 +92,12 @@ def run(
         daemon: to use in place of a home; makes sure that it answers and applies some rules, and returns its address.
     """
     job = _JOBS[tool](arguments)
-    if job is None:
-        _become(tool, arguments)
-    command = job.command
     try:
+        if job is None:
+            # The JDK's own program prints its information, usage or error.
+            program = find_jdk() / "bin" / tool
+            os.execv(program, [str(program), *arguments])  # noqa: S606 - no shell is what is wanted
+        command = job.command
         hsms = (
             daemon(job.rules)
             if daemon
@@ -202,15 +204,6 @@ def _tool(program: str, jvm_options: Sequence[str], arguments: Sequence[str]) ->
     return command
 
 
-def _become(tool: str, arguments: Sequence[str]) -> NoReturn:
-    """Replace this process by the JDK's own program, which prints its information, usage or error."""
-    try:
-        program = find_jdk() / "bin" / tool
-    except NoJdk as error:
-        _fail(f"hsmbridge: {error}")
-    os.execv(program, [str(program), *arguments])  # noqa: S606 - no shell is what is wanted
-
-
 def _remove_jpypes_hook() -> None:
     try:
         jpype.JClass("java.lang.Runtime").getRuntime().removeShutdownHook(jpypes_hook())
@@ -226,7 +219,7 @@ def _start(command: Command) -> None:
     options = [*command.options, f"-Dsun.java.command={program}", "-Dsun.java.launcher=SUN_STANDARD"]
     if command.mode is Mode.SOURCE:
         options.append("--add-modules=ALL-DEFAULT")
-    if command.has_module_path:
+    if any(each.startswith("--module-path=") for each in options):
         # For programs whose module requires the provider's.
         jar = f"{os.pathsep}{jar_path()}"
         options = [f"{each}{jar}" if each.startswith("--module-path=") else each for each in options]
@@ -286,11 +279,8 @@ def _call(main_class: Any, arguments: Any) -> None:
 def _end(code: int) -> NoReturn:
     """End as ``java`` does: wait for all threads that are no daemons, then run the shutdown hooks."""
     current = jpype.JClass("java.lang.Thread").currentThread()
-    while True:
-        threads = jpype.JClass("java.lang.Thread").getAllStackTraces().keySet()
-        alive = [thread for thread in threads if not thread.isDaemon() and not thread.equals(current)]
-        if not alive:
-            break
+    threads = jpype.JClass("java.lang.Thread").getAllStackTraces
+    while alive := [thread for thread in threads().keySet() if not thread.isDaemon() and not thread.equals(current)]:
         for thread in alive:
             thread.join()
     jpype.JClass("java.lang.System").exit(code)

@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 
-from bridge.contract.requests import Served, busy, carry_out, defect
+from bridge.contract.requests import Served, busy, carry_out, refusal
 from bridge.contract.wire import (
     LENGTH_BYTES,
     MAX_FRAME,
@@ -21,7 +21,7 @@ from bridge.contract.wire import (
     encode_success,
     length_of,
 )
-from bridge.engine import HsmError, ReturnCode
+from bridge.engine import ReturnCode
 from bridge.engine.waiting import MustWait, let_wait
 from bridge.overriding import override
 from bridge.server.heavy_requests import HeavyWork, TooManyWait
@@ -311,13 +311,11 @@ class Connection(Peer):
         """Find a session; return the answer, and whether it is a refusal."""
         try:
             self._entry, self.served, result = self._sessions.hello(self.identity, arguments)
-        except HsmError as error:
-            # A client whose session has ended may ask for a new one.
-            self._ending = error.code is not ReturnCode.SESSION_HANDLE_INVALID
-            return encode_refusal(number, error.code, error.message), True
         except Exception as error:
-            self._ending = True
-            return defect(number, HELLO, error), True
+            code, message = refusal(HELLO, error)
+            # A client whose session has ended may ask for a new one.
+            self._ending = code is not ReturnCode.SESSION_HANDLE_INVALID
+            return encode_refusal(number, code, message), True
         return encode_success(number, result), False
 
     def _log_login(self, entry: Entry, *, failed: bool) -> None:

@@ -65,7 +65,9 @@ class Link:
             if answered != number and (answered or not code):
                 raise self.strange(method)
             if code:
-                raise HsmError(_code(code), content if isinstance(content, str) else "")
+                # A daemon of a later release may have more codes.
+                known = ReturnCode(code) if code in set(ReturnCode) else ReturnCode.GENERAL_ERROR
+                raise HsmError(known, content if isinstance(content, str) else "")
             return content
 
     def close(self) -> None:
@@ -159,8 +161,3 @@ def _left(end: float) -> float:
     if left <= 0:
         raise TimeoutError
     return left
-
-
-def _code(number: int) -> ReturnCode:
-    # A daemon of a later release may have more codes.
-    return ReturnCode(number) if number in set(ReturnCode) else ReturnCode.GENERAL_ERROR

@@ -68,7 +68,7 @@ class Sessions:
         self._places = places
         self._counters = counters
         self._entries: dict[bytes, Entry] = {}
-        self._lock = threading.Lock()
+        self._lock = threading.RLock()
 
     def hello(self, identity: bytes, arguments: tuple[object, ...]) -> tuple[Entry, Served, dict[str, object]]:
         """Open or join a session, as ``hello`` asks.
@@ -145,7 +145,7 @@ class Sessions:
         """Take a connection away from its session, which ends with the last one."""
         with self._lock:
             entry.connections -= 1
-            is_last = not entry.connections and self._forget(entry)
+            is_last = not entry.connections and self.end(entry)
         if is_last:
             try:
                 entry.served.session.ended()
@@ -153,15 +153,11 @@ class Sessions:
                 _log.error("the end of a session cannot be recorded", extra={"reason": error.message})
             entry.state.close()
 
-    def end(self, entry: Entry) -> None:
-        """Forget a session that its client has closed."""
+    def end(self, entry: Entry) -> bool:
+        """Forget a session that has ended, and tell whether it was there."""
         with self._lock:
-            self._forget(entry)
-
-    def _forget(self, entry: Entry) -> bool:
-        """Forget a session, and tell whether it was there."""
-        there = self._entries.pop(entry.name, None) is not None
-        self._counters.put(sessions=len(self._entries))
+            there = self._entries.pop(entry.name, None) is not None
+            self._counters.put(sessions=len(self._entries))
         return there
 
     def tally(self) -> dict[str, Tally]:
