@@ -56,12 +56,6 @@ _REQUEST = struct.Struct("<QQQIiII")
 _RESULT_LENGTH = struct.Struct("<I")
 _HEADER = _REQUEST.size + _RESULT_LENGTH.size
 
-
-_VIEW = ctypes.pythonapi.PyMemoryView_FromMemory
-_VIEW.argtypes, _VIEW.restype = (ctypes.c_void_p, ctypes.c_ssize_t, ctypes.c_int), ctypes.py_object
-_WRITABLE = 0x200
-"""``PyBUF_WRITE``."""
-
 _SIGN, _VERIFY, _ENCRYPT, _DECRYPT = range(4)
 """In the order of ``METHODS`` in ``io.hsmbridge.hosted.InProcess``."""
 
@@ -78,9 +72,7 @@ class Channel:
     def __init__(self, sessions: Sessions, memory: Any) -> None:
         """Use a direct ``java.nio.ByteBuffer``."""
         self._sessions = sessions
-        # A view does not keep its buffer alive.
-        self._buffer = memory
-        self._memory = view_of(memory)
+        self._memory = memoryview(memory).cast("B")  # JPype's own format cannot be written
 
     @translated
     def run(self) -> None:
@@ -107,13 +99,6 @@ class Channel:
         if result is not data:
             memory[_HEADER : _HEADER + len(result)] = result
         _RESULT_LENGTH.pack_into(memory, _REQUEST.size, len(result))
-
-
-def view_of(buffer: Any) -> memoryview:
-    """Return the bytes of a direct buffer; JPype's own view cannot be sliced."""
-    address = ctypes.addressof(ctypes.c_ubyte.from_buffer(buffer))
-    view: memoryview = _VIEW(address, buffer.capacity(), _WRITABLE)
-    return view
 
 
 _MOST_THREADS = 512
@@ -144,15 +129,15 @@ class JPypeHost:
         return number
 
     @translated
-    def ask(self, session: Any, request: Any) -> Any:
+    def ask(self, session: Any, request: Any) -> bytes:
         """Answer a request as the daemon does."""
         served = self._sessions[int(session)]
         # A copy, because Java overwrites the frame.
-        number, method, arguments = decode_request(bytes(view_of(request)[LENGTH_BYTES : request.limit()]))
+        number, method, arguments = decode_request(bytes(memoryview(request)[LENGTH_BYTES : request.limit()]))
         answer, failed = carry_out(number, method, served, arguments)
         if method == "close" and not failed:
             del self._sessions[int(session)]
-        return _java_bytes(answer)
+        return answer
 
     @translated
     def channel(self, memory: Any) -> Channel:
@@ -166,16 +151,3 @@ class JPypeHost:
             # With a second reference, the state stays when JPype releases it.
             ctypes.pythonapi.PyGILState_Ensure()
             self._kept.yes = True
-
-
-_LARGE = 1024
-"""From this length on, copying through a direct buffer is faster than a conversion to ``byte[]``."""
-
-
-def _java_bytes(data: bytes) -> Any:
-    """Return bytes in the form that Java gets fastest; JPype converts ``bytes`` to ``byte[]`` byte by byte."""
-    if len(data) < _LARGE:
-        return data
-    array = jpype.JByte[len(data)]
-    jpype.nio.convertToDirectBuffer(bytearray(data)).get(array)
-    return array
