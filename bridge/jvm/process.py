@@ -12,6 +12,7 @@ import socket
 import sys
 import threading
 import time
+import traceback
 from types import FrameType
 from typing import Any
 
@@ -82,7 +83,8 @@ def end_in_order() -> None:
 def _python_ends(frame: FrameType | None = None) -> bool:
     """Tell whether the program's threads are done, so that only Python's clean-up is left; the frame is main's."""
     alive = {thread for thread in threading.enumerate() if not thread.daemon and thread.is_alive()}
-    if frame is not None and frame.f_globals is vars(threading) and frame.f_code.co_name == "_shutdown":
+    calls = traceback.walk_stack(frame) if frame else ()
+    if any(call.f_globals is vars(threading) and call.f_code.co_name == "_shutdown" for call, _ in calls):
         alive.discard(threading.main_thread())  # it is about to be marked as done
     return not alive
 

@@ -102,7 +102,7 @@ def test_a_signal_ends_a_program_whose_java_threads_go_on(runner: Runner) -> Non
 
 
 LATE = """
-import atexit, os, signal, time
+import atexit, os, signal, threading, time
 def signalled(name):
     os.kill(os.getpid(), signal.SIGTERM)
     time.sleep({seconds})
@@ -113,13 +113,14 @@ bridge.jvm.process._PATIENCE = {patience}
 atexit.register(signalled, "before the JVM")
 bridge.jvm.start()
 atexit.register(signalled, "first")
+threading._register_atexit(signalled, "threads")
 """
 
 
 def test_sigterm_lets_a_program_finish_that_is_ending_already(runner: Runner) -> None:
     """So a pool of processes ends its workers."""
     run = runner.run([sys.executable, "-c", LATE.format(seconds=0.1, patience=50)], None)
-    assert (run.returncode, run.stdout, run.stderr) == (0, "first\nbefore the JVM\nafter the JVM\n", "")
+    assert (run.returncode, run.stdout, run.stderr) == (0, "threads\nfirst\nbefore the JVM\nafter the JVM\n", "")
 
 
 @pytest.mark.parametrize("hanging", ["first", "after the JVM"])
