@@ -15,12 +15,23 @@ from bridge import __version__
 from bridge.contract.operations import OPERATIONS, Kind, Operation, kind_of, operations_of
 from bridge.contract.records import Unreadable, unpacked
 from bridge.contract.wire import encode_refusal, encode_success
-from bridge.engine import HsmError, ReturnCode, Role
+from bridge.engine import Attribute, HsmError, ReturnCode, Role, SessionRules
 from bridge.engine.mechanisms import parameter_of
 from bridge.engine.quorum import Service, approval_of
 from bridge.engine.waiting import MustWait
 
 _log = logging.getLogger(__name__)
+
+RULES = {"clear_extraction": bool, "min_hsms": int, "extractable": bool, "imports": bool, "unique_labels": bool}
+"""The rules that a client can set for its session, with their types; docs/protocol.md explains them."""
+
+
+def session_rules(asked: Mapping[str, Any], **others: Any) -> SessionRules:
+    """Return the engine's form of some :data:`RULES`, with other fields of it."""
+    fields = {**asked, **others}
+    if "extractable" in fields:
+        fields["defaults"] = {Attribute.EXTRACTABLE: fields.pop("extractable")}
+    return SessionRules(**fields)
 
 
 class Method(NamedTuple):
@@ -181,19 +192,19 @@ def carry_out(number: int, name: str, served: Served, arguments: tuple[object, .
     """
     try:
         return encode_success(number, invoke(served.methods[name], served, arguments)), False
-    except HsmError as error:
-        return encode_refusal(number, error.code, error.message), True
     except MustWait:
         raise
     except Exception as error:
-        return defect(number, name, error), True
+        return encode_refusal(number, *refusal(name, error)), True
 
 
-def defect(number: int, name: str, error: Exception) -> bytes:
-    """Return the refusal of a request on which this program failed, and log why."""
+def refusal(name: str, error: Exception) -> tuple[ReturnCode, str]:
+    """Return the code and the message for a method that failed; a defect's details go to the log only."""
+    if isinstance(error, HsmError):
+        return error.code, error.message
     _log.error("the engine failed", exc_info=error, extra={"method": name})
     message = f"The engine failed in {name} ({type(error).__name__}); this is a defect of hsmbridge."
-    return encode_refusal(number, ReturnCode.GENERAL_ERROR, message)
+    return ReturnCode.GENERAL_ERROR, message
 
 
 def busy(number: int) -> bytes:

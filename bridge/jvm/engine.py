@@ -8,24 +8,20 @@ from __future__ import annotations
 import ctypes
 import functools
 import itertools
-import logging
 import os
 import struct
 import threading
-from collections.abc import Callable
-from dataclasses import replace
+from collections.abc import Callable, Mapping
 from typing import Any, ParamSpec, TypeVar
 
 import jpype
 from jpype import JImplements
 
 from bridge.cluster import Clusters
-from bridge.contract.requests import Served, carry_out
+from bridge.contract.requests import RULES, Served, carry_out, refusal, session_rules
 from bridge.contract.wire import LENGTH_BYTES, decode_request
-from bridge.engine import HsmError, ReturnCode, SessionRules
+from bridge.engine import HsmError, ReturnCode
 from bridge.engine.mechanisms import MECHANISMS, parameter_of
-
-_log = logging.getLogger(__name__)
 
 _Parameters = ParamSpec("_Parameters")
 _Result = TypeVar("_Result")
@@ -41,30 +37,24 @@ def translated(method: Callable[_Parameters, _Result]) -> Callable[_Parameters, 
     def call(*args: _Parameters.args, **_: _Parameters.kwargs) -> _Result:
         try:
             return method(*args)  # type: ignore[call-arg] # Java passes no keywords
-        except HsmError as error:
-            code, message = error.code, error.message
         except Exception as error:
-            _log.exception("the engine failed in %s", method.__name__)
-            code = ReturnCode.GENERAL_ERROR
-            message = f"The engine failed in {method.__name__} ({type(error).__name__}); this is a defect of hsmbridge."
+            code, message = refusal(method.__name__, error)
         raise jpype.JClass("io.hsmbridge.engine.HsmException")(int(code), message)
 
     overriding: Callable[_Parameters, _Result] = jpype.JOverride(call)
     return overriding
 
 
-Sessions = dict[int, Served]
-"""The sessions by their numbers in Java."""
+class Sessions(dict[int, Served]):
+    """The sessions by their numbers in Java."""
+
+    def __missing__(self, number: int) -> Served:
+        raise HsmError(ReturnCode.SESSION_CLOSED, "This session is closed; open a new one.")
+
 
 _REQUEST = struct.Struct("<QQQIiII")
 _RESULT_LENGTH = struct.Struct("<I")
 _HEADER = _REQUEST.size + _RESULT_LENGTH.size
-
-
-_VIEW = ctypes.pythonapi.PyMemoryView_FromMemory
-_VIEW.argtypes, _VIEW.restype = (ctypes.c_void_p, ctypes.c_ssize_t, ctypes.c_int), ctypes.py_object
-_WRITABLE = 0x200
-"""``PyBUF_WRITE``."""
 
 _SIGN, _VERIFY, _ENCRYPT, _DECRYPT = range(4)
 """In the order of ``METHODS`` in ``io.hsmbridge.hosted.InProcess``."""
@@ -82,16 +72,14 @@ class Channel:
     def __init__(self, sessions: Sessions, memory: Any) -> None:
         """Use a direct ``java.nio.ByteBuffer``."""
         self._sessions = sessions
-        # A view does not keep its buffer alive.
-        self._buffer = memory
-        self._memory = view_of(memory)
+        self._memory = memoryview(memory).cast("B")  # JPype's own format cannot be written
 
     @translated
     def run(self) -> None:
         """Carry out the call."""
         memory = self._memory
         number, key, mechanism, operation, options, length, signature = _REQUEST.unpack_from(memory)
-        session = session_of(self._sessions, number).session
+        session = self._sessions[number].session
         end = _HEADER + length
         parameter = None
         if options >= 0:
@@ -113,25 +101,6 @@ class Channel:
         _RESULT_LENGTH.pack_into(memory, _REQUEST.size, len(result))
 
 
-def session_of(sessions: Sessions, number: int) -> Served:
-    """Return a session by its number.
-
-    Raises:
-        HsmError: ``SESSION_CLOSED``.
-    """
-    served = sessions.get(number)
-    if served is None:
-        raise HsmError(ReturnCode.SESSION_CLOSED, "This session is closed; open a new one.")
-    return served
-
-
-def view_of(buffer: Any) -> memoryview:
-    """Return the bytes of a direct buffer; JPype's own view cannot be sliced."""
-    address = ctypes.addressof(ctypes.c_ubyte.from_buffer(buffer))
-    view: memoryview = _VIEW(address, buffer.capacity(), _WRITABLE)
-    return view
-
-
 _MOST_THREADS = 512
 """The most Java threads whose state Python keeps. Each takes some 20 KiB, even after the thread has ended."""
 
@@ -140,11 +109,11 @@ _MOST_THREADS = 512
 class JPypeHost:
     """Gives Java access to the engine. The Javadoc of the interface describes the methods."""
 
-    def __init__(self, clusters: Clusters, rules: SessionRules) -> None:
-        """Serve these HSMs, with these rules for all sessions."""
+    def __init__(self, clusters: Clusters, rules: Mapping[str, bool]) -> None:
+        """Serve these HSMs, with these ``RULES`` for all sessions; a program cannot lift them."""
         self._clusters = clusters
         self._rules = rules
-        self._sessions: Sessions = {}
+        self._sessions = Sessions()
         self._numbers = itertools.count(1)
         self._kept = threading.local()
         self._keeps = itertools.count(1)
@@ -153,23 +122,22 @@ class JPypeHost:
     def open(self, cluster: Any, asked: Any) -> int:
         """Open a session and return its number."""
         found = self._clusters.find(None if cluster is None else str(cluster))
-        rules = replace(self._rules, repeats=True)
-        for entry in asked.entrySet():
-            rules = _restricted(rules, str(entry.getKey()), entry.getValue())
+        own = {name: kind(asked[name]) for name, kind in RULES.items() if name in asked}
+        rules = session_rules({**own, **self._rules}, repeats=True)
         number = next(self._numbers)
         self._sessions[number] = Served(found.open_session(rules), os.fspath(found.home))
         return number
 
     @translated
-    def ask(self, session: Any, request: Any) -> Any:
+    def ask(self, session: Any, request: Any) -> bytes:
         """Answer a request as the daemon does."""
-        served = session_of(self._sessions, int(session))
+        served = self._sessions[int(session)]
         # A copy, because Java overwrites the frame.
-        number, method, arguments = decode_request(bytes(view_of(request)[LENGTH_BYTES : request.limit()]))
+        number, method, arguments = decode_request(bytes(memoryview(request)[LENGTH_BYTES : request.limit()]))
         answer, failed = carry_out(number, method, served, arguments)
         if method == "close" and not failed:
             del self._sessions[int(session)]
-        return _java_bytes(answer)
+        return answer
 
     @translated
     def channel(self, memory: Any) -> Channel:
@@ -183,25 +151,3 @@ class JPypeHost:
             # With a second reference, the state stays when JPype releases it.
             ctypes.pythonapi.PyGILState_Ensure()
             self._kept.yes = True
-
-
-def _restricted(rules: SessionRules, name: str, value: Any) -> SessionRules:
-    """Return rules with one more restriction; a program can restrict its session, but not lift its host's rules."""
-    if name == "clear_extraction":
-        return replace(rules, clear_extraction=rules.clear_extraction and bool(value))
-    if name == "min_hsms":
-        return replace(rules, min_hsms=max(rules.min_hsms or 1, int(value)))
-    raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A session has no rule {name}.")
-
-
-_LARGE = 1024
-"""From this length on, copying through a direct buffer is faster than a conversion to ``byte[]``."""
-
-
-def _java_bytes(data: bytes) -> Any:
-    """Return bytes in the form that Java gets fastest; JPype converts ``bytes`` to ``byte[]`` byte by byte."""
-    if len(data) < _LARGE:
-        return data
-    array = jpype.JByte[len(data)]
-    jpype.nio.convertToDirectBuffer(bytearray(data)).get(array)
-    return array

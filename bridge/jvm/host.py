@@ -3,21 +3,25 @@
 from __future__ import annotations
 
 import atexit
+import locale
 import os
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, NamedTuple
 
 import jpype
 
 from bridge.cluster import Cluster, Clusters, clusters_from_environment, usual_home
-from bridge.engine import HsmError, ReturnCode, SessionRules
+from bridge.engine import HsmError, ReturnCode
 from bridge.jvm.jdk import find_jdk, library, readable_locale, release
+from bridge.jvm.options import expand_class_path
 from bridge.jvm.process import end_in_order, leave_jvm_in_forks, refuse_forked
 from bridge.store import default_home
 
 _JAR = Path(__file__).with_name("hsmbridge.jar")
+
+Address = tuple[str] | tuple[str, int]
+"""Of a daemon: the path of its socket, or its host and port."""
 
 
 def jar_path() -> Path:
@@ -75,7 +79,7 @@ def start(
     homes = clusters if clusters is not None else clusters_from_environment()
     hsms = Clusters(Cluster(folder), homes, beside=None if home else default_home())
     need_jvm(jvm_options, [str(entry) for entry in classpath])
-    provider = register(hsms, SessionRules(), first=False, system_login=user is None)
+    provider = register(hsms, {}, first=False, system_login=user is None)
     if user is not None:
         try:
             _login(provider, user, password or "")
@@ -128,34 +132,38 @@ def start_jvm(options: Sequence[str], classpath: Sequence[str], *, interrupt: bo
         RuntimeError: if the JVM refuses its options; it has said why on standard error.
     """
     jdk = find_jdk()
-    # Newer JVMs would warn about JPype's native code and about io.hsmbridge.launcher.ShutdownHooks.
+    # Newer JVMs would warn about JPype's native code.
     own = ["--enable-native-access=ALL-UNNAMED"] if release(jdk) >= 22 else []
-    if release(jdk) >= 23:
-        own.append("--sun-misc-unsafe-memory-access=allow")
     if not interrupt:
         own.append("-Xrs")
-    with _environment(readable_locale()):
-        jpype.startJVM(
-            # As much stack as Python counts on: with a JVM's usual 1 MiB, deeply nested JSON would crash the process.
-            "-Xss8m",
-            *options,
-            *own,
-            jvmpath=str(library(jdk)),
-            classpath=[str(jar_path()), *classpath],
-            # With False, JPype crashes: it calls Python in a thread that Python does not know.
-            interrupt=True,
-        )
-
-
-@contextmanager
-def _environment(variables: Mapping[str, str]) -> Iterator[None]:
-    """Set variables for the block, in which the JVM starts; programs in the JVM see the user's own values."""
-    before = {name: os.environ[name] for name in variables}
-    os.environ.update(variables)
+    # As much stack as Python counts on: with a JVM's usual 1 MiB, deeply nested JSON would crash the process.
+    arguments, entries = ["-Xss8m", *options, *own], [str(jar_path()), *classpath]
+    # Only while the JVM starts: programs in it see the user's own values.
+    before = {name: os.environ[name] for name in readable_locale()}
+    os.environ.update(readable_locale())
     try:
-        yield
+        _start_up(str(library(jdk)), arguments, entries)
     finally:
         os.environ.update(before)
+
+
+def _start_up(jvm: str, options: Sequence[str], classpath: Sequence[str]) -> None:
+    """Start the JVM so that the JDK's own loader has the class path, as with ``java``.
+
+    ``jpype.startJVM`` gives a path that is not ASCII to a loader of its own, whose classes do not know where they came
+    from. That is needed only for characters beyond U+FFFF, such as emoji, which the JDK's loader cannot read.
+    """
+    support = Path(jpype.__file__).resolve().parent.with_name("org.jpype.jar")
+    path = os.pathsep.join([*expand_class_path(os.pathsep.join(classpath)), str(support)])
+    # Without `interrupt`, JPype crashes: it calls Python in a thread that Python does not know.
+    if path.isascii() or max(path) > "\uffff":
+        jpype.startJVM(*options, jvmpath=jvm, classpath=classpath, interrupt=True)
+        return
+    pythons = locale.setlocale(locale.LC_ALL)
+    encoded = tuple(map(os.fsencode, [*options, f"-Djava.class.path={path}"]))
+    jpype._jpype.startup(os.fsencode(jvm), encoded, False, False, True, None)
+    jpype._core.initializeResources()
+    locale.setlocale(locale.LC_ALL, pythons)  # the JVM has set its own
 
 
 class _Start(NamedTuple):
@@ -188,17 +196,23 @@ def _require_same(home: Path, user: str | None, clusters: Mapping[str, Path | st
 
 
 def register(
-    clusters: Clusters, rules: SessionRules, *, first: bool, system_login: bool = True, replaceable: bool = False
+    hsms: Clusters | Address,
+    rules: Mapping[str, bool],
+    *,
+    first: bool,
+    system_login: bool = True,
+    replaceable: bool = False,
 ) -> Any:
     """Register the provider for the default HSM in the JVM that runs.
 
     Args:
+        hsms: those of this process, or the daemon that has them.
+        rules: of all sessions, see :data:`bridge.contract.requests.RULES`.
         first: whether the provider comes before all others, or after them.
         system_login: whether the provider logs in with HSM_USER and HSM_PASSWORD.
         replaceable: whether a provider that the program makes replaces this one.
     """
     try:
-        in_process = jpype.JClass("io.hsmbridge.hosted.InProcess")
         hosted = jpype.JClass("io.hsmbridge.launcher.HostedProvider")
     except TypeError:
         raise HsmError(
@@ -209,8 +223,11 @@ def register(
     # Imported here, because a module that names Java classes loads only while a JVM runs.
     from bridge.jvm.engine import JPypeHost
 
-    in_process.install(JPypeHost(clusters, rules))
     try:
+        if isinstance(hsms, Clusters):
+            jpype.JClass("io.hsmbridge.hosted.InProcess").install(JPypeHost(hsms, rules))
+        else:
+            jpype.JClass("io.hsmbridge.locate.HostsDaemon").install(jpype.JClass("java.util.HashMap")(rules), *hsms)
         return hosted.register(first, system_login, replaceable)
     except jpype.JException as error:
         raise _refused(error) from None

@@ -9,7 +9,7 @@ import re
 import shlex
 import sys
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
@@ -18,11 +18,12 @@ from typing import Any, NamedTuple, NoReturn
 import jpype
 
 from bridge.cluster import Cluster, Clusters, clusters_from_environment, usual_home
-from bridge.engine import Attribute, HsmError, SessionRules
-from bridge.jvm.host import jar_path, register, start_jvm
+from bridge.engine import HsmError
+from bridge.jvm.host import Address, jar_path, register, start_jvm
 from bridge.jvm.jdk import NoJdk, find_jdk
 from bridge.jvm.keytool_output import KeytoolOutput
 from bridge.jvm.options import Command, Mode, parse, parse_jvm_options
+from bridge.jvm.process import jpypes_hook
 from bridge.store import Passphrase, default_home, passphrase_from_environment
 from bridge.text import decoded, file_bytes
 
@@ -66,7 +67,7 @@ class _Job(NamedTuple):
     command: Command
     logs_in: bool
     prepare: Callable[[], bool] = lambda: False
-    rules: SessionRules = SessionRules()
+    rules: Mapping[str, bool] = {}
 
 
 def run(
@@ -75,6 +76,7 @@ def run(
     passphrase: Passphrase = passphrase_from_environment,
     login: Login = lambda: None,
     home: Path | None = None,
+    daemon: Callable[[Mapping[str, bool]], Address] | None = None,
 ) -> NoReturn:
     """Run one of the JDK's programs, and end this process with its exit code.
 
@@ -87,14 +89,19 @@ def run(
         passphrase: asked if the home is protected by one.
         login: asked if the program uses the HSM.
         home: folder of the HSM; None for that of programs that name none.
+        daemon: to use in place of a home; makes sure that it answers and applies some rules, and returns its address.
     """
     job = _JOBS[tool](arguments)
-    if job is None:
-        _become(tool, arguments)
-    command = job.command
     try:
-        clusters = Clusters(
-            Cluster(home or usual_home(), passphrase), clusters_from_environment(), beside=default_home()
+        if job is None:
+            # The JDK's own program prints its information, usage or error.
+            program = find_jdk() / "bin" / tool
+            os.execv(program, [str(program), *arguments])  # noqa: S606 - no shell is what is wanted
+        command = job.command
+        hsms = (
+            daemon(job.rules)
+            if daemon
+            else Clusters(Cluster(home or usual_home(), passphrase), clusters_from_environment(), beside=default_home())
         )
         # Asked before the JVM starts, which ends the process on Ctrl-C and would leave the terminal without echo.
         credentials = login() if job.logs_in else None
@@ -107,7 +114,7 @@ def run(
             # As properties, because programs that this one starts would see its environment.
             for name, value in zip(("HSM_USER", "HSM_PASSWORD"), credentials, strict=True):
                 jpype.JClass("java.lang.System").setProperty(name, value)
-        register(clusters, job.rules, first=job.prepare(), replaceable=tool == "java")
+        register(hsms, job.rules, first=job.prepare(), replaceable=tool == "java")
         # The keys of a large home stay in memory; checking them for garbage would pause the program.
         gc.freeze()
         if tool == "java":
@@ -133,11 +140,11 @@ def _keytool(arguments: Sequence[str]) -> _Job | None:
     words = {argument.lower() for argument in own}
     if not own or own[0] in _HELP:
         return None
-    generating, rules = bool(_GENERATING & words), SessionRules()
+    generating, rules = bool(_GENERATING & words), {}
     if generating:
         extractable = f"{_EXTRACTABLE}true" in jvm_options
         # If the HSM refuses, keytool makes a key in software and imports it, which must not succeed.
-        rules = SessionRules({Attribute.EXTRACTABLE: extractable}, imports=False, unique_labels=True)
+        rules = {"extractable": extractable, "imports": False, "unique_labels": True}
         _refuse_unwritable(own)
     with_keystore = not _WITHOUT_KEYSTORE & words
 
@@ -181,8 +188,7 @@ def _java(arguments: Sequence[str]) -> _Job | None:
     if command.informational or unreadable or not command.program:
         return None
     if command.mode is Mode.MODULE:
-        module = command.program.partition("/")[0]
-        command.options += [f"-Djdk.module.main={module}", "--add-modules=jdk.unsupported"]
+        command.options.append(f"-Djdk.module.main={command.program.partition('/')[0]}")
     return _Job(command, logs_in=True)
 
 
@@ -198,19 +204,9 @@ def _tool(program: str, jvm_options: Sequence[str], arguments: Sequence[str]) ->
     return command
 
 
-def _become(tool: str, arguments: Sequence[str]) -> NoReturn:
-    """Replace this process by the JDK's own program, which prints its information, usage or error."""
-    try:
-        program = find_jdk() / "bin" / tool
-    except NoJdk as error:
-        _fail(f"hsmbridge: {error}")
-    os.execv(program, [str(program), *arguments])  # noqa: S606 - no shell is what is wanted
-
-
 def _remove_jpypes_hook() -> None:
     try:
-        hook = jpype.JClass("io.hsmbridge.launcher.ShutdownHooks").newest()
-        jpype.JClass("java.lang.Runtime").getRuntime().removeShutdownHook(hook)
+        jpype.JClass("java.lang.Runtime").getRuntime().removeShutdownHook(jpypes_hook())
     except (jpype.JException, jpype.JVMNotRunning):
         # After a signal, the JVM is ending the process already.
         time.sleep(5)
@@ -223,7 +219,7 @@ def _start(command: Command) -> None:
     options = [*command.options, f"-Dsun.java.command={program}", "-Dsun.java.launcher=SUN_STANDARD"]
     if command.mode is Mode.SOURCE:
         options.append("--add-modules=ALL-DEFAULT")
-    if command.has_module_path:
+    if any(each.startswith("--module-path=") for each in options):
         # For programs whose module requires the provider's.
         jar = f"{os.pathsep}{jar_path()}"
         options = [f"{each}{jar}" if each.startswith("--module-path=") else each for each in options]
@@ -283,11 +279,8 @@ def _call(main_class: Any, arguments: Any) -> None:
 def _end(code: int) -> NoReturn:
     """End as ``java`` does: wait for all threads that are no daemons, then run the shutdown hooks."""
     current = jpype.JClass("java.lang.Thread").currentThread()
-    while True:
-        threads = jpype.JClass("java.lang.Thread").getAllStackTraces().keySet()
-        alive = [thread for thread in threads if not thread.isDaemon() and not thread.equals(current)]
-        if not alive:
-            break
+    threads = jpype.JClass("java.lang.Thread").getAllStackTraces
+    while alive := [thread for thread in threads().keySet() if not thread.isDaemon() and not thread.equals(current)]:
         for thread in alive:
             thread.join()
     jpype.JClass("java.lang.System").exit(code)

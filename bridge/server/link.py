@@ -6,11 +6,10 @@ import itertools
 import socket
 import threading
 import time
-from typing import NoReturn
 
 import msgpack
 
-from bridge.contract.wire import LENGTH_BYTES, MAX_FRAME, MAX_FRAME_BEFORE_LOGIN, Malformed, framed, length_of
+from bridge.contract.wire import LENGTH_BYTES, MAX_FRAME, MAX_FRAME_BEFORE_LOGIN, Malformed, framed, length_of, unpack
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.server.endpoint import UNIX, reason
 
@@ -66,7 +65,9 @@ class Link:
             if answered != number and (answered or not code):
                 raise self.strange(method)
             if code:
-                raise HsmError(_code(code), content if isinstance(content, str) else "")
+                # A daemon of a later release may have more codes.
+                known = ReturnCode(code) if code in set(ReturnCode) else ReturnCode.GENERAL_ERROR
+                raise HsmError(known, content if isinstance(content, str) else "")
             return content
 
     def close(self) -> None:
@@ -138,10 +139,7 @@ def exchange(connection: socket.socket, request: bytes, end: float) -> tuple[int
     connection.settimeout(_left(end))
     connection.sendall(request)
     length = length_of(_read(connection, LENGTH_BYTES, end), MAX_FRAME)
-    try:
-        answer = msgpack.unpackb(_read(connection, length, end), use_list=False, ext_hook=_refuse_extension)
-    except (ValueError, RecursionError, msgpack.UnpackException):
-        raise Malformed from None
+    answer = unpack(_read(connection, length, end))
     if type(answer) is not tuple or len(answer) != 3 or type(answer[0]) is not int or type(answer[1]) is not int:
         raise Malformed
     return answer
@@ -163,12 +161,3 @@ def _left(end: float) -> float:
     if left <= 0:
         raise TimeoutError
     return left
-
-
-def _code(number: int) -> ReturnCode:
-    # A daemon of a later release may have more codes.
-    return ReturnCode(number) if number in set(ReturnCode) else ReturnCode.GENERAL_ERROR
-
-
-def _refuse_extension(_code: int, _data: bytes) -> NoReturn:
-    raise ValueError
