@@ -125,7 +125,7 @@ def connect(
 
     Args:
         endpoint: ``unix:PATH`` of its socket, or ``HOST:PORT`` where it listens for TLS.
-        ca: PEM file with the CA of the daemon's certificate; None for ``$HSMBRIDGE_TLS_CA``, or that of the home.
+        ca: PEM file with the CA of the daemon's certificate; None for that of the variables, or of the home.
         certificate: PEM file with the client's certificate; None for ``$HSMBRIDGE_TLS_CERT``.
         key: PEM file with its private key, mode 0600; None for ``$HSMBRIDGE_TLS_KEY``.
         cluster: identifier of a cluster that the daemon's ``HSMBRIDGE_CLUSTERS`` names; None for its own home.
