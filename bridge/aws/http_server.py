@@ -58,13 +58,10 @@ class Verb:
     make: Callable[[], Server]
 
     def start(self, *, any_will_do: bool = False) -> Facts:
-        """Start a server that outlives this process, and return when it serves.
-
-        Args:
-            any_will_do: whether one that runs already is as good.
+        """Start a server that outlives this process, and return when it serves; ``any_will_do`` takes one that runs.
 
         Raises:
-            HsmError: ``ACTION_PROHIBITED`` if one runs that is not; ``FUNCTION_FAILED`` if it does not start; what
+            HsmError: ``ACTION_PROHIBITED`` if one runs otherwise; ``FUNCTION_FAILED`` if it does not start; what
                 making it raises.
         """
         try:
@@ -152,14 +149,7 @@ class HttpServer(uvicorn.Server):
     """Tells when it serves, and ends with its folder."""
 
     def __init__(self, app: ASGIApp, ready: Callable[[], None], has_home: Callable[[], bool], **more: Any) -> None:
-        """Take what it serves.
-
-        Args:
-            app: the application.
-            ready: called when it serves.
-            has_home: tells whether its folder is still there.
-            more: settings of uvicorn.
-        """
+        """Take an application, and further settings of uvicorn."""
         super().__init__(
             uvicorn.Config(
                 app,

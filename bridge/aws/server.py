@@ -72,14 +72,7 @@ class Options(NamedTuple):
 
 
 def services(home: Path, records: Records, trail: TrailFile, options: Options) -> Mapping[str, Service]:
-    """Return the services by botocore's names.
-
-    Args:
-        home: the default home, with the homes of clusters in it.
-        records: of all resources.
-        trail: the log of calls.
-        options: of the server.
-    """
+    """Return the services of the default home by botocore's names."""
     here, homes = Place(FIRST_ACCOUNT, usual_region()), Homes(home)
     delays = REALISTIC if options.realistic else AT_ONCE
     outside = Address(options.listen.host, options.hsm_ports) if options.listen and options.hsm_ports else None
@@ -112,13 +105,7 @@ class Interfaces:
     """
 
     def __init__(self, home: Path, address: Address, options: Options) -> None:
-        """Open them.
-
-        Args:
-            home: the default home, whose folder for AWS's interfaces is there.
-            address: at which they are served.
-            options: of the server.
-        """
+        """Open those of the default home, whose folder for them is there; they are served at an address."""
         folder, tests = home / SERVICE, options.test_credentials
         self._records, self._trail = records, trail = Records(folder / DATABASE), TrailFile(folder / TRAIL)
         self.services = services(home, records, trail, options)

@@ -15,7 +15,7 @@ import click
 
 from bridge.aws.clock import Clock
 from bridge.aws.folder import SERVICES, Facts, facts, folder_of
-from bridge.aws.published import published_url
+from bridge.aws.published import published, published_url
 from bridge.cli.aws_identities import aws_records, identities
 from bridge.cli.aws_variables import FORMATS, WEB_IDENTITY, for_this_machine, login_to
 from bridge.cli.connection import home_command, home_option
@@ -125,6 +125,8 @@ def aws(
       hsmbridge aws --stop
     """
     require_extra()
+    if context.invoked_subcommand and set(services) != SERVICES.keys():
+        raise click.UsageError("--services goes behind `login`, or with no command at all.")
     if context.invoked_subcommand:
         return
     if hsm_ports and not listen:
@@ -184,7 +186,7 @@ def _new_link(known: Facts) -> str:
     from bridge.aws.console.one_time_links import new_link
 
     with aws_records() as records:
-        return new_link(records, published_url(known["url"]))
+        return new_link(records, published_url(known["url"]) if published().port else known["url"])
 
 
 def _show_status(context: click.Context, folder: Path) -> None:

@@ -79,20 +79,21 @@ class Login(NamedTuple):
     """What programs on another machine need.
 
     Attributes:
-        address: of the first cluster.
-        cluster: its identifier.
-        authority: the file of its CA; None if there is no such cluster.
+        address: of the first cluster, whose CA is in the file ``authority``; that is None if there is no such cluster.
+        others: the variables of services that were left out, with the values that an earlier login gave them.
     """
 
     variables: Mapping[str, str]
     address: Address
     cluster: str
     authority: Path | None
+    others: Mapping[str, str] = {}
 
 
 def login_to(known: Facts, records: Records, services: Iterable[str] = SERVICES, port: int | None = None) -> Login:
     """Return the login to a server; ``port`` is where the first cluster is published, if not at its own."""
-    variables = endpoints(published_url(known["url"], "localhost"), services)
+    url = published_url(known["url"], "localhost")
+    variables, others = endpoints(url, services), endpoints(url, SERVICES.keys() - set(services))
     variables |= dict.fromkeys(_ACCESS_KEY, "test") if known.get("test_credentials") else _access_key(known)
     variables |= dict.fromkeys(("AWS_REGION", "AWS_DEFAULT_REGION"), _profile(known).get("region", FIRST_REGION))
     cluster = (records.get(*FIRST_CLUSTER) or {}).get("cluster", "")
@@ -100,12 +101,13 @@ def login_to(known: Facts, records: Records, services: Iterable[str] = SERVICES,
     address, authority = Address(published("localhost").host, port), customer_ca(cluster) if cluster else None
     if authority:
         variables |= first_login(authority.parents[1]) | {"HSMBRIDGE_ENDPOINT": str(address)}
-    return Login(variables, address, cluster, authority)
+    return Login(variables, address, cluster, authority, others)
 
 
 def _for_sh(login: Login) -> Iterator[str]:
     """Return lines that write a configuration file too, which every version of the jar reads."""
     yield f"unset AWS_PROFILE {' '.join(_STRONGER)}"
+    yield from (f'[ "${{{name}-}}" != {for_shell(url)} ] || unset {name}' for name, url in login.others.items())
     yield from _exports(login.variables)
     direct = f'no_proxy={for_shell(login.address.host)},"${{no_proxy-${{NO_PROXY-}}}}"'
     yield f'[ -z "${{http_proxy-}}${{HTTP_PROXY-}}" ] || {{ export {direct}; export NO_PROXY="$no_proxy"; }}'
@@ -124,6 +126,7 @@ def _for_sh(login: Login) -> Iterator[str]:
 def _for_powershell(login: Login) -> Iterator[str]:
     """Return one statement in each line, since ``Invoke-Expression`` takes them one by one from a pipe."""
     yield from (f"$env:{name} = $null" for name in ("AWS_PROFILE", *_STRONGER, "HSMBRIDGE_CONFIG", "HSMBRIDGE_TLS_CA"))
+    yield from (f"if ($env:{name} -eq '{url}') {{ $env:{name} = $null }}" for name, url in login.others.items())
     for name, value in _without_files(login).items():
         # Typographic quotes end a string too (about_Quoting_Rules).
         quoted = re.sub("['\u2018-\u201b]", r"\g<0>\g<0>", value)

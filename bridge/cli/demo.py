@@ -169,6 +169,8 @@ class Walkthrough:
     def _output(self, command: str) -> str:
         """Run a pipeline, one part after the other, and return what it prints, also on standard error."""
         piped, printed = b"", b""
+        # This terminal may be logged in to a container.
+        others = {name: value for name, value in os.environ.items() if not name.startswith(("HSMBRIDGE_", "CLOUDHSM_"))}
         parts = [shlex.split(part) for part in command.split(" | ")]
         for part in parts:
             last = part is parts[-1]
@@ -177,7 +179,7 @@ class Walkthrough:
             run = subprocess.run(
                 [*program, *part[1:]],
                 cwd=self._folder,
-                env={**os.environ, **readable_locale(), "JAVA_HOME": str(self._jdk), **self.variables},
+                env={**others, **readable_locale(), "JAVA_HOME": str(self._jdk), **self.variables},
                 input=piped,
                 stdout=subprocess.PIPE,
                 stderr=subprocess.STDOUT if last else subprocess.PIPE,

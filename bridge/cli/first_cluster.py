@@ -41,9 +41,10 @@ def make_ready(home: Path) -> None:
 
 def _users(home: Path) -> Users:
     random = {ADMIN_PASSWORD: secrets.token_hex(12), USER: "crypto_user", PASSWORD: secrets.token_hex(12)}
-    found = random | first_login(home)
-    if chosen := {name: value for name, value in found.items() if name not in first_login(home)}:
+    given = first_login(home)
+    found = random | given
+    if not (home / LOGIN).exists():
         with translating(home):
-            # With the name, so that nobody tries the password for another user.
-            write_login(home / LOGIN, chosen | {USER: found[USER]})
+            # The name in any case, so that nobody tries the password for another user.
+            write_login(home / LOGIN, {name: found[name] for name in random if name == USER or name not in given})
     return Users(encoded(found[ADMIN_PASSWORD]), found[USER], encoded(found[PASSWORD]))

@@ -6,6 +6,7 @@ import os
 import re
 import shlex
 from collections.abc import Mapping
+from contextlib import suppress
 from importlib import metadata
 from pathlib import Path
 
@@ -47,29 +48,26 @@ def read_login(path: Path) -> dict[str, str]:
 
 
 def first_login(home: Path) -> dict[str, str]:
-    """Return the logins to the cluster that ``hsmbridge aws --ready`` makes: the environment's, then those it keeps."""
-    given = {name: value for name in OF_LOGIN if (value := _given(name))}
-    kept = read_login(home / LOGIN)
-    if USER in given and given[USER].lower() != kept.get(USER, given[USER]).lower():
+    """Return the logins to the cluster that ``hsmbridge aws --ready`` makes.
+
+    Variables count most, then the files that ``NAME_FILE`` names, as containers get secrets, then what the home keeps.
+    """
+    files = {name: file for name in OF_LOGIN if (file := path_setting(f"{name}_FILE"))}
+    kept = read_login(home / LOGIN) | {name: as_typed(decoded(read(file))) for name, file in files.items()}
+    given = {name: os.environ.get(name, "") for name in OF_LOGIN} | {USER: setting(USER)}
+    if given[USER] and given[USER].lower() != kept.get(USER, given[USER]).lower():
         kept.pop(PASSWORD, None)  # trying it would count against that user
-    return kept | given
+    return {name: value for name in OF_LOGIN if (value := given[name] or kept.get(name))}
 
 
-def _given(name: str) -> str:
-    """Return a variable, or what the file holds that ``NAME_FILE`` names, as containers get their secrets."""
-    file = path_setting(f"{name}_FILE")
-    return as_typed(decoded(read(file))) if file else setting(name) if name == USER else os.environ.get(name, "")
+def set_aside(file: Path, variable: str) -> None:
+    """Rename a variable in the file of a kept login, so that a password that was refused locks nobody out."""
+    with suppress(OSError):
+        replace_file(file, file.read_bytes().replace(f"export {variable}=".encode(), f"REFUSED_{variable}=".encode()))
 
 
 def renew_login(home: Path | None, role: Role, name: str, password: bytes) -> None:
-    """Put a user's new password into the file that keeps the login of a home, if it has that user's; and say so.
-
-    Args:
-        home: of the HSM; None if it is not on this machine.
-        role: the user's.
-        name: the user's.
-        password: in UTF-8.
-    """
+    """Put a user's new password into the kept login of a home on this machine, if it has that user's; and say so."""
     if home is None or not (file := home / LOGIN).is_file():
         return
     variable = ADMIN_PASSWORD if role is Role.ADMIN else PASSWORD

@@ -9,7 +9,7 @@ from typing import Any
 
 import click
 
-from bridge.cli.connection import HOME, home_option, option_chose_home
+from bridge.cli.connection import ENDPOINT, HOME, home_option, option_chose_home
 from bridge.cli.help import environment
 from bridge.cli.new_home import NEW_HOME, make_home, new_home_options
 from bridge.cli.tools import FIRST_KEY
@@ -71,6 +71,8 @@ def _show_next(sealed: bool, *commands: str) -> None:
     if sealed:
         click.echo("Its master key is sealed: set HSMBRIDGE_PASSPHRASE to open it without a prompt.")
     click.echo("Next:")
+    if os.environ.get(ENDPOINT):  # the login to a container would lead the commands there
+        click.echo(f"  unset {ENDPOINT} HSMBRIDGE_CONFIG")
     for command in commands:
         click.echo(textwrap.indent(command, "  "))
 

@@ -31,8 +31,6 @@ class Made:
     """A new home.
 
     Attributes:
-        home: the folder.
-        mode: of its HSM.
         user: the name of its first crypto user; None if nobody has activated it.
         passphrase: of its master key, or None.
         login: the file that keeps the passwords, or None.

@@ -14,38 +14,42 @@ import click
 
 from bridge.cli.cluster_home import folder_of
 from bridge.cli.connection import HERE, Connection, connection, home_of
-from bridge.cli.home_files import ADMIN_PASSWORD, PASSWORD, USER, first_login
+from bridge.cli.home_files import ADMIN_PASSWORD, PASSWORD, USER, first_login, read_login, set_aside
 from bridge.cli.prompts import ask, ask_passphrase, ask_secret, encoded, password_rule
 from bridge.cluster import Cluster
 from bridge.cluster.config_file import ConfigFile, chosen_path
 from bridge.cluster.login_checks import NotActivated
 from bridge.engine import HsmError, ReturnCode, Role, Session, SessionRules
-from bridge.store.home import CLUSTERS, default_home
+from bridge.store.home import CLUSTERS, LOGIN, default_home
 from bridge.text import setting
 
 _ROLE = "CLOUDHSM_ROLE"
 _PIN = "CLOUDHSM_PIN"
 _PASSWORDS = ("DESTINATION_CLOUDHSM_PIN", _PIN, ADMIN_PASSWORD, PASSWORD)
+_VARIABLES = {Role.ADMIN: ADMIN_PASSWORD, Role.CRYPTO_USER: PASSWORD}
 
 
 @dataclass(frozen=True)
 class Credentials:
-    """The user who logs in, and the password; ``source`` is where that is kept, if not in a variable."""
+    """The user who logs in, and the password; ``kept_in`` is the file of the first start, if that has it."""
 
     role: Role
     name: str
     password: bytes = field(repr=False)
-    source: str | None = None
+    kept_in: Path | None = None
 
     def log_in(self, session: Session, mfa_signature: bytes | None = None) -> None:
         """Log in to a session; a refusal says which variable a wrong password came from."""
         try:
             session.login(self.role, self.name, self.password, mfa_signature)
         except HsmError as error:
-            variable = _variable_of(self.password) or self.source
-            if error.code is not ReturnCode.PIN_INCORRECT or isinstance(error, NotActivated) or variable is None:
+            source = self.kept_in or _variable_of(self.password)
+            if error.code is not ReturnCode.PIN_INCORRECT or isinstance(error, NotActivated) or source is None:
                 raise
-            raise HsmError(error.code, f"{error.message} The password came from {variable}.") from None
+            if self.kept_in:
+                set_aside(self.kept_in, _VARIABLES[self.role])
+                source = f"the cluster's first start, and is not tried again: set {_VARIABLES[self.role]}"
+            raise HsmError(error.code, f"{error.message} The password came from {source}.") from None
 
 
 def _variable_of(password: bytes) -> str | None:
@@ -159,21 +163,15 @@ def credentials(default: Role, prefix: str = "") -> Credentials:
 
 def _own_credentials(role: Role, where: Connection | None = None) -> Credentials:
     """Return the user admin, or the crypto user of ``HSM_USER``, with the password of the variable or the terminal."""
-    known = _first_login(where)
-    if role is Role.ADMIN:
-        name, variable = "admin", ADMIN_PASSWORD
-    else:
-        name, variable = known.get(USER) or ask(USER, "Crypto user"), PASSWORD
-    if variable in known:
-        return Credentials(role, name, encoded(known[variable]), f"the first start of this cluster; set {variable}")
+    home, variable = home_of(where) if where else home_here(), _VARIABLES[role]
+    # Nobody has typed the passwords of the cluster that `hsmbridge aws --ready` makes.
+    known = first_login(home) if home and home.parent == default_home().resolve() / CLUSTERS else {}
+    name = "admin" if role is Role.ADMIN else known.get(USER) or ask(USER, "Crypto user")
+    if home and variable in known and not os.environ.get(variable):
+        is_kept = read_login(home / LOGIN).get(variable) == known[variable]
+        return Credentials(role, name, encoded(known[variable]), home / LOGIN if is_kept else None)
     who = name if role is Role.ADMIN else f"crypto user {name}"
     return Credentials(role, name, encoded(ask_secret(variable, f"Password of {who}")))
-
-
-def _first_login(where: Connection | None = None) -> dict[str, str]:
-    """Return the logins if the HSM is the cluster of ``hsmbridge aws --ready``: nobody has typed its passwords."""
-    home = home_of(where) if where else home_here()
-    return first_login(home) if home and home.parent == default_home().resolve() / CLUSTERS else {}
 
 
 def new_password(name: str, option: str | None) -> bytes:
@@ -197,7 +195,5 @@ def _known_password(role: Role, name: str) -> str | None:
     user, _, password = os.environ.get(_PIN, "").partition(":")
     if user.lower() == name and (setting(_ROLE) or role.value).lower() == role.value:
         return password
-    known = {**os.environ, USER: setting(USER), **_first_login()}
-    if role is Role.ADMIN:
-        return known.get(ADMIN_PASSWORD) if name == "admin" else None
-    return known.get(PASSWORD) if known[USER].lower() == name else None
+    own = "admin" if role is Role.ADMIN else setting(USER).lower()
+    return os.environ.get(_VARIABLES.get(role, PASSWORD)) if name == own else None

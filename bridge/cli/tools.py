@@ -19,13 +19,7 @@ class Hosted(click.Command):
     """A command whose arguments all belong to the tool; only a single ``--help`` is ours."""
 
     def __init__(self, name: str, summary: str, text: str) -> None:
-        """Describe a hosted tool.
-
-        Args:
-            name: of the verb and the tool.
-            summary: the beginning of our help.
-            text: what follows in our help: facts and an example.
-        """
+        """Describe a tool: our help begins with the summary, and goes on with the text."""
         text = (
             f"{summary}: same arguments, output and exit codes.\n\n{text}\n\n"
             f"`hsmbridge {name} -help` shows the tool's own help. On a terminal, a login that is not set is asked for."

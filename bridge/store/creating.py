@@ -78,9 +78,6 @@ def create_unactivated_home(
 
     Args:
         home: as for :func:`create_home`, and so are the others.
-        passphrase: seals the master key.
-        mode: of the HSM.
-        hsm_type: of the HSM.
         membership: its place in the cluster; None for an HSM that is alone.
         files: others of the home, as for :func:`restore_home`.
 
@@ -118,7 +115,6 @@ def restore_home(
         records: settings, users and keys.
         membership: its place in the cluster.
         files: others of the home by their paths in it; those that end with a slash are folders.
-        passphrase: seals the master key.
 
     Raises:
         HsmError: as :func:`create_home`.
@@ -199,7 +195,6 @@ def write_copy(
     """Write the files of an HSM that begins with what another one had.
 
     Args:
-        folder: of the HSM.
         key: the home's master key.
         home_id: identifies the HSM's own records.
         masking: what it has in common with the other.
@@ -222,7 +217,6 @@ def write_hsm(folder: Path, sealer: Sealer, masking: Masker, number: int = 0) ->
     """Write the files of a new HSM without users.
 
     Args:
-        folder: of the HSM.
         sealer: of its records.
         masking: what it has in common with the others of its cluster.
         number: of the HSM in its cluster.

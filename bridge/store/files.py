@@ -15,7 +15,7 @@ from contextlib import contextmanager, suppress
 from pathlib import Path
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.quoting import for_shell, printable
+from bridge.quoting import printable
 from bridge.store.home import home_around, own_parts
 
 _log = logging.getLogger(__name__)
@@ -29,12 +29,7 @@ itself."""
 
 
 def write_new(path: Path, content: bytes, mode: int = OWNER_ONLY) -> None:
-    """Create a file and bring it to disk; if that fails, there is none.
-
-    Args:
-        path: where.
-        content: what it holds.
-        mode: of the file, less what the umask takes away.
+    """Create a file and bring it to disk; if that fails, there is none. The umask applies to the mode.
 
     Raises:
         FileExistsError: if there is such a file.
@@ -136,7 +131,6 @@ def replacing(path: Path, content: bytes, *, private: bool = True) -> Iterator[C
 
     Args:
         path: the file; it need not exist.
-        content: what it is to hold.
         private: whether only its owner may read it; otherwise its mode stays, and is the umask's for a new one.
 
     Returns:
@@ -238,15 +232,15 @@ def require_private(path: Path) -> None:
         raise HsmError(
             ReturnCode.TOKEN_NOT_PRESENT,
             f"{path} has mode {mode:04o}, which is too open for a secret, and this user cannot change that. Run this "
-            f"as its owner, or let the owner run chmod 640 {for_shell(path)}; mount a Secret of Kubernetes with "
-            "defaultMode 0440. Make new keys if others may have read it.",
+            "as its owner, or take a copy of your own; mount a Secret of Kubernetes with defaultMode 0440. "
+            "Make new keys if others may have read it.",
         )
 
 
 def make_private(path: Path) -> None:
     """Take all rights to a file of this user from everybody else, and log a warning if they had any.
 
-    What has opened one file of a home, such as Kubernetes' ``fsGroup`` or a copy, has opened all, so all are mended.
+    What has opened a home's master key or database, such as Kubernetes' ``fsGroup``, has opened all: all are mended.
 
     Raises:
         OSError: if the file is not there.

@@ -106,7 +106,9 @@ def has_hsm(folder: Path) -> bool:
 
 
 def home_around(file: Path) -> Path | None:
-    """Return the outermost home that a file is in, which has an HSM or the state of AWS's interfaces; or None."""
+    """Return the outermost home around a master key, an HSM's database or the state of AWS's interfaces; or None."""
+    if file.name not in (MASTER_KEY, DATABASE, "state.db"):
+        return None
     above = reversed((file.parent.resolve() / file.name).parents)
     return next((each for each in above if has_hsm(each) or os.path.isfile(each / SERVICE / "state.db")), None)
 

@@ -128,8 +128,11 @@ def test_passwords_come_from_variables_and_secret_files(tmp_path_factory: pytest
     try:
         assert server.elsewhere('echo "$HSM_USER $HSM_PASSWORD"') == "app from a file\n"
         assert '"signature"' in server.elsewhere(SIGN)
-        assert list(server.home.rglob("env.sh")) == []
+        assert [read_login(file) for file in server.home.rglob("env.sh")] == [{"HSM_USER": "app"}]
         assert "signer" in server.run_here("key", "list")
+        server.run_here("user", "create", "--username", "bob", "--role", "crypto-user", "--password", "bobs-secret")
+        assert run(server.home, given | {"HSM_USER": "bob"}, "key", "list").exit_code == 2, "the file is not bob's"
+        assert run(server.home, given | {"HSM_USER": "bob", "HSM_PASSWORD": "bobs-secret"}, "keys").exit_code == 0
         assert server.elsewhere('test "$AWS_ACCESS_KEY_ID" != test; aws sts get-caller-identity --query Arn').strip()
     finally:
         server.run("--stop")
@@ -178,3 +181,16 @@ def test_a_home_with_a_cluster_stays_as_it_is(home: Path) -> None:
 def test_ports_for_others_take_an_address(tmp_path: Path) -> None:
     result = run(tmp_path, {}, "aws", "--hsm-ports", "2223")
     assert (result.exit_code, "goes with --listen" in result.stderr) == (2, True)
+
+
+def test_a_kept_password_that_was_changed_elsewhere_locks_nobody_out(tmp_path: Path) -> None:
+    make_ready(tmp_path)
+    (first,) = tmp_path.glob("clusters/*")
+    with closing(Cluster(first)) as cluster, closing(cluster.open_session()) as session:
+        session.login(Role.ADMIN, "admin", read_login(first / "env.sh")["HSMBRIDGE_ADMIN_PASSWORD"].encode())
+        session.change_password(Role.ADMIN, "admin", b"another-one")
+    create = ("user", "create", "--username", "bob", "--role", "crypto-user", "--password", "bobs-secret")
+    assert "is not tried again: set HSMBRIDGE_ADMIN_PASSWORD" in run(tmp_path, {}, *create).stdout
+    assert {run(tmp_path, {}, *create).exit_code for _ in range(5)} == {2}
+    assert run(tmp_path, {"HSMBRIDGE_ADMIN_PASSWORD": "another-one"}, *create).exit_code == 0
+    assert run(tmp_path, {}, "key", "list").exit_code == 0

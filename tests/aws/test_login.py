@@ -49,10 +49,13 @@ def variables(container: Container, *options: str, **environment: str) -> dict[s
 def test_the_addresses_are_those_at_which_it_is_published(
     container: Container, named: str, url: str, host: str
 ) -> None:
-    url = url.format(port=container.url.rpartition(":")[2])
+    own = container.url.rpartition(":")[2]
+    url = url.format(port=own)
     found = variables(container, "--hsm-port", "3223", HSMBRIDGE_HOST=named)
     assert (found["AWS_ENDPOINT_URL_KMS"], found["HSMBRIDGE_ENDPOINT"]) == (url, f"{host}:3223")
-    assert run(container.home, {"HSMBRIDGE_HOST": named}, "aws", "console").stdout.startswith(f"{url}/console/login?")
+    # A name without a port is for other containers, and not for the browser.
+    link = run(container.home, {"HSMBRIDGE_HOST": named}, "aws", "console").stdout
+    assert link.startswith(f"{container.url if url.endswith(own) else url}/console/login?")
 
 
 @pytest.mark.parametrize("named", ["localhost:0", "localhost:65536", "https://hsm", "hsm/path", "a b", "$(id)", ":80"])
@@ -74,6 +77,10 @@ def test_other_services_stay_where_they_are(container: Container) -> None:
     assert re.findall(r"(\w+) AWS_ENDPOINT_URL_(\w+)", printed) == [("unset", "IAM"), ("export", "KMS")]
     result = run(container.home, {}, "aws", "--services", "kms,s3")
     assert (result.exit_code, result.stdout, "name some of cloudhsmv2,kms," in result.stderr) == (2, "", True)
+    assert run(container.home, {}, "aws", "--services", "kms", "login").exit_code == 2
+    again = container.run_here("aws", "login", "--services", "kms")
+    left = container.elsewhere(f"export AWS_ENDPOINT_URL_EC2=http://127.0.0.1:9\n{again}\nenv")
+    assert sorted(re.findall(r"AWS_ENDPOINT_URL_(\w+)", left)) == ["EC2", "KMS"]
 
 
 def test_clients_go_past_a_proxy_and_variables_that_lead_to_aws(container: Container) -> None:

@@ -16,9 +16,11 @@ from cli.command import run
 def test_keeps_everything_if_asked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Without the keys that it makes for signing: tests/docs has the demo do the whole."""
     monkeypatch.setattr("bridge.cli.demo._KEYS", ())
-    monkeypatch.setattr("bridge.cli.demo._PREPARE", "hsmbridge init\njar --create --file hello.jar Hello.java")
+    monkeypatch.setattr(
+        "bridge.cli.demo._PREPARE", "hsmbridge init\nhsmbridge keys\njar --create --file hello.jar Hello.java"
+    )
     folder = tmp_path / "kept"
-    result = run(tmp_path / "unused", {}, "demo", "--keep", folder)
+    result = run(tmp_path / "unused", {"HSMBRIDGE_ENDPOINT": "127.0.0.1:9"}, "demo", "--keep", folder)
 
     assert result.exit_code == 0, result.output
     assert f"Everything is in {folder}. " in result.stdout

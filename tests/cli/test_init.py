@@ -46,6 +46,11 @@ def test_the_next_step_is_the_command_of_the_readme(tmp_path: Path) -> None:
     assert command in (Path(__file__).parents[2] / "docs/getting-started.md").read_text()
 
 
+def test_the_next_steps_leave_a_container_that_the_terminal_is_logged_in_to(tmp_path: Path) -> None:
+    result = run(tmp_path / "home", {"HSMBRIDGE_ENDPOINT": "127.0.0.1:9"}, "init", "--unactivated")
+    assert "Next:\n  unset HSMBRIDGE_ENDPOINT HSMBRIDGE_CONFIG\n" in result.stdout
+
+
 def test_shows_no_password_and_lets_nobody_else_read(tmp_path: Path) -> None:
     home = tmp_path / "home"
     result = process(home, {**NEW, **PASSPHRASE}, "init")

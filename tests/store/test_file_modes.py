@@ -101,6 +101,14 @@ def test_a_file_outside_a_home_is_mended_alone(tmp_path: Path, caplog: pytest.Lo
     assert f"had mode {before:04o}" in said
 
 
+def test_so_is_a_file_that_only_lies_in_a_home(home: Path) -> None:
+    for name in ("backup.key", "notes"):
+        (home / name).touch()
+        (home / name).chmod(0o644)
+    require_private(home / "backup.key")
+    assert [(home / name).stat().st_mode & 0o777 for name in ("backup.key", "notes")] == [0o600, 0o644]
+
+
 def test_only_regular_files_are_mended(tmp_path: Path) -> None:
     os.mkfifo(pipe := tmp_path / "pipe")
     pipe.chmod(0o666)
@@ -127,7 +135,7 @@ def test_another_users_file_may_be_read_by_its_group(
 @pytest.mark.parametrize("given", [0o444, 0o644, 0o660, 0o602], ids=oct)
 def test_another_users_file_is_refused_if_it_is_more_open(tmp_path: Path, given: int) -> None:
     key = written(tmp_path / "client.key", given)
-    with refused(ReturnCode.TOKEN_NOT_PRESENT, f"mode {given:04o}", "chmod 640", "defaultMode 0440"):
+    with refused(ReturnCode.TOKEN_NOT_PRESENT, f"mode {given:04o}", "as its owner", "defaultMode 0440"):
         require_private(key)
     assert mode(key) == given
 

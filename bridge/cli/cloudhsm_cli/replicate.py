@@ -5,6 +5,7 @@ from __future__ import annotations
 import os
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
+from dataclasses import replace
 
 import click
 
@@ -80,7 +81,7 @@ def user(username: str, role: Role, source: str, destination: str, approval: App
 def _log_in(cluster: str, session: Session, given: Credentials) -> None:
     """Log in; a refusal says to which of the two."""
     try:
-        given.log_in(session)
+        replace(given, kept_in=None).log_in(session)  # that a clone refuses it does not make it wrong
     except HsmError as error:
         raise HsmError(error.code, f"Cluster {cluster}: {error.message}") from None
 
