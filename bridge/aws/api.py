@@ -66,6 +66,8 @@ class Api:
         form, model = _form_of(request), None
         try:
             form, model, asked = self._asked(request, form)
+            if model is None and (absent := absent_service(request)):
+                raise absent
             operation = model.operation_model(asked) if model and asked in model.operation_names else None
             signer = None
             if operation is None or operation.auth_type != "none":
@@ -204,13 +206,21 @@ def refusal(request: Received, error: AwsError) -> Response:
     return _form_of(request).refuse(error, str(uuid.uuid4()), None)
 
 
+def is_form(request: Received) -> bool:
+    """Tell whether a request is a form, whose body says which service it asks."""
+    kind = request.headers.get("content-type", "")
+    return request.method == "POST" and kind.startswith("application/x-www-form-urlencoded")
+
+
 def _form_of(request: Received) -> Form:
     """Return the form in which a client wants its answer, also if nothing else is right."""
     kind, signed = request.headers.get("content-type", ""), signed_for(request)
+    if is_form(request):
+        return Query()
     if signed.startswith("s3") or (not signed and request.method in ("GET", "PUT") and absent_service(request)):
         return S3()
     if "cbor" in kind or request.headers.get("smithy-protocol") == "rpc-v2-cbor":
         return Cbor()
-    if kind.startswith("application/x-www-form-urlencoded") or signed in ("route53", "cloudfront"):
+    if signed in ("route53", "cloudfront"):
         return Query()
     return Json("1.0" if kind.endswith("1.0") else "1.1")

@@ -12,7 +12,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.types import ASGIApp, Receive, Scope, Send
 
-from bridge.aws.api import absent_service, refusal
+from bridge.aws.api import absent_service, is_form, refusal
 from bridge.aws.console.console import greet
 from bridge.aws.errors import AwsError
 from bridge.aws.http import host_of
@@ -64,7 +64,7 @@ class Guard:
             request = Received(scope["method"], f"?{scope['query_string'].decode('latin-1')}", dict(headers), b"")
             refused: AwsError | None = None
             # First, since clients of S3 put the bucket's name in front of the host's.
-            if absent := absent_service(request):
+            if not is_form(request) and (absent := absent_service(request)):
                 refused = absent
             elif not self.known_as(host_of(headers)):
                 message = "This server answers only by its address, and not by a name that anybody can have."

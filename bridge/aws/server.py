@@ -38,7 +38,7 @@ from bridge.aws.state import Place, Records
 from bridge.aws.sts import Sts
 from bridge.engine import HsmError
 from bridge.privacy import forget_secrets
-from bridge.server.home_lock import HomeLock
+from bridge.server.home_lock import RECORD, HomeLock
 from bridge.server.listeners import Address, tcp_listener
 from bridge.store.home import SERVICE
 
@@ -140,6 +140,8 @@ class _Server:
         with closing(Records(folder / DATABASE)) as records:
             self._lock = HomeLock(folder, DATABASE)
             try:
+                # In a container, a server that was killed had the same process id as this one.
+                (folder / RECORD).unlink(missing_ok=True)
                 Profiles(records, folder / CREDENTIALS).begin()
                 self._listener = _listener(options.listen, (records.get(*_PORT) or {"port": 0})["port"])
                 records.put(*_PORT, {"port": self._listener.getsockname()[1]})

@@ -72,8 +72,6 @@ class HomeLock:
                 # Whoever only looks holds it for a moment too.
                 time.sleep(_LOOK_SECONDS)
         os.ftruncate(self._descriptor, 0)
-        # In a container, a server that was killed had the same process id.
-        (self._home / RECORD).unlink(missing_ok=True)
 
     def sign(self) -> None:
         """Write this process's id into the file."""

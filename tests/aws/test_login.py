@@ -21,8 +21,9 @@ from starlette.testclient import TestClient
 
 from aws.container import Container, free_ports
 from bridge.aws import downloads
-from bridge.aws.folder import SERVICES
+from bridge.aws.folder import SERVICES, folder_of
 from bridge.aws.models import service
+from bridge.aws.server import Options, verb
 from bridge.cli.aws_variables import FORMATS, Login
 from bridge.jvm import jar_path
 from bridge.server.listeners import Address
@@ -115,6 +116,13 @@ def test_powershell_takes_each_line_alone_and_no_value_for_code(container: Conta
 def test_login_gives_up_without_a_server(tmp_path: Path) -> None:
     result = run(tmp_path, {}, "aws", "login", "--timeout", "0.1")
     assert (result.exit_code, result.stdout, "No server runs" in result.stderr) == (1, "", True)
+
+
+def test_the_record_of_a_killed_server_is_not_taken_for_the_new_ones(tmp_path: Path) -> None:
+    record = folder_of(tmp_path) / "serve.json"
+    record.write_text(json.dumps({"pid": os.getpid()}))  # a container has the same process ids each time
+    verb(tmp_path, Options()).make().close()
+    assert not record.exists()
 
 
 def test_commands_wait_for_the_first_cluster(tmp_path_factory: pytest.TempPathFactory) -> None:

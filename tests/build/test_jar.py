@@ -133,11 +133,13 @@ def test_an_old_compiler_is_passed_over(monkeypatch: pytest.MonkeyPatch, tmp_pat
     (tmp_path / "lib/server").mkdir(parents=True)
     for name in ("libjvm.so", "libjvm.dylib"):
         (tmp_path / "lib/server" / name).touch()
-    javac.write_text("#!/bin/sh\necho javac 11.0.2\n", encoding="utf-8")
-    javac.chmod(0o755)
+    javac.touch(0o755)
+    java, says = javac.with_name("java"), "#!/bin/sh\necho '    java.specification.version = {}' >&2\n"
+    java.write_text(says.format(11), encoding="utf-8")
+    java.chmod(0o755)
     monkeypatch.setenv("JAVA_HOME", str(tmp_path))
     assert build_jar.find_javac() != javac
-    javac.write_text("#!/bin/sh\necho javac 99-ea\n", encoding="utf-8")
+    java.write_text(says.format(99), encoding="utf-8")
     assert build_jar.find_javac() == javac
 
 
