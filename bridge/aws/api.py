@@ -36,6 +36,7 @@ _NOBODY = Caller("", "", "")
 _SHORT = 16 * 1024
 """Bytes of a body that is read so fast that nobody minds waiting for it; ciphertexts of KMS are shorter."""
 
+_FORM = "application/x-www-form-urlencoded"
 _RPC = re.compile(r"/service/([A-Za-z0-9_]+)/operation/([A-Za-z0-9]+)")
 
 
@@ -208,19 +209,17 @@ def refusal(request: Received, error: AwsError) -> Response:
 
 def is_form(request: Received) -> bool:
     """Tell whether a request is a form, whose body says which service it asks."""
-    kind = request.headers.get("content-type", "")
-    return request.method == "POST" and kind.startswith("application/x-www-form-urlencoded")
+    return request.method == "POST" and request.headers.get("content-type", "").startswith(_FORM)
 
 
 def _form_of(request: Received) -> Form:
     """Return the form in which a client wants its answer, also if nothing else is right."""
     kind, signed = request.headers.get("content-type", ""), signed_for(request)
-    if is_form(request):
-        return Query()
-    if signed.startswith("s3") or (not signed and request.method in ("GET", "PUT") and absent_service(request)):
+    anonymous = not signed and request.method in ("GET", "PUT") and absent_service(request)
+    if (signed.startswith("s3") or anonymous) and not is_form(request):
         return S3()
     if "cbor" in kind or request.headers.get("smithy-protocol") == "rpc-v2-cbor":
         return Cbor()
-    if signed in ("route53", "cloudfront"):
+    if kind.startswith(_FORM) or signed in ("route53", "cloudfront"):
         return Query()
     return Json("1.0" if kind.endswith("1.0") else "1.1")
