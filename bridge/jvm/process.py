@@ -143,6 +143,9 @@ class _Signals:
                         self._hurry(128 + number, late=late)
                     elif late:
                         os._exit(128 + number)
+                if self._handlers[number] == signal.SIG_DFL and not _python_ends():
+                    # Python sleeps on if a signal came just before it began to wait, or came to another thread.
+                    signal.pthread_kill(threading.main_thread().ident or 0, number)
                 time.sleep(0.02)
 
     def _hurry(self, code: int, *, late: bool) -> None:

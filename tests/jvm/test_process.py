@@ -71,6 +71,15 @@ def test_a_signal_ends_a_program_with_its_cleaning_up(
     assert ended(runner.environment, number, body) == (code, ["finally", "atexit"])
 
 
+def test_so_does_one_that_does_not_wake_python(runner: Runner) -> None:
+    """A worker of a pool gets it now and then just before it waits for a lock, which it would then do for ever."""
+    before = """
+other = threading.Timer(0.2, lambda: signal.pthread_kill(threading.get_ident(), signal.SIGTERM))
+signal.signal(signal.SIGUSR1, lambda *_: other.start())"""
+    said = ended(runner.environment, signal.SIGUSR1, "threading.Event().wait()", before)
+    assert said == (128 + signal.SIGTERM, ["finally", "atexit"])
+
+
 def test_a_programs_own_handler_answers_while_java_waits(runner: Runner) -> None:
     own = 'signal.signal(signal.SIGTERM, lambda *_: (print("own"), sys.exit(7)))'
     assert ended(runner.environment, signal.SIGTERM, "Thread.sleep(60_000)", own) == (7, ["own", "finally", "atexit"])
