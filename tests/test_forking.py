@@ -11,7 +11,8 @@ import pytest
 from server.daemon import is_alive, until
 
 _PROGRAM = """
-import os, time, forking
+import os, signal, time, forking
+signal.signal(signal.SIGINT, signal.default_int_handler)  # a shell has its background jobs ignore it
 sleep = ['sleep', '1000']
 leave = f"import os, subprocess; os.write(1, b'%d\\\\n' % subprocess.Popen({sleep}, start_new_session=True).pid)"
 for end in "", "; import time; time.sleep(1000)":
