@@ -45,6 +45,6 @@ def _users(home: Path) -> Users:
     found = random | given
     if not (home / LOGIN).exists():
         with translating(home):
-            # The name in any case, so that nobody tries the password for another user.
+            # Always with the name, so that nobody tries the password for another user.
             write_login(home / LOGIN, {name: found[name] for name in random if name == USER or name not in given})
     return Users(encoded(found[ADMIN_PASSWORD]), found[USER], encoded(found[PASSWORD]))

@@ -50,14 +50,15 @@ def read_login(path: Path) -> dict[str, str]:
 def first_login(home: Path) -> dict[str, str]:
     """Return the logins to the cluster that ``hsmbridge aws --ready`` makes.
 
-    Variables count most, then the files that ``NAME_FILE`` names, as containers get secrets, then what the home keeps.
+    Files that ``NAME_FILE`` names, as containers get secrets, count most; then variables; then what the home keeps.
     """
-    files = {name: file for name in OF_LOGIN if (file := path_setting(f"{name}_FILE"))}
-    kept = read_login(home / LOGIN) | {name: as_typed(decoded(read(file))) for name, file in files.items()}
-    given = {name: os.environ.get(name, "") for name in OF_LOGIN} | {USER: setting(USER)}
-    if given[USER] and given[USER].lower() != kept.get(USER, given[USER]).lower():
-        kept.pop(PASSWORD, None)  # trying it would count against that user
-    return {name: value for name in OF_LOGIN if (value := given[name] or kept.get(name))}
+    files = {name: as_typed(decoded(read(file))) for name in OF_LOGIN if (file := path_setting(f"{name}_FILE"))}
+    kept, user = read_login(home / LOGIN), setting(USER)
+    given = {name: os.environ.get(name, "") for name in OF_LOGIN} | {USER: user}
+    # The first user's password is not tried for another one, whom that could lock out.
+    own = (USER, PASSWORD) if user and user.lower() != (kept | files).get(USER, user).lower() else ()
+    found = {name: given[name] if name in own else files.get(name) or given[name] or kept.get(name) for name in given}
+    return {name: value for name, value in found.items() if value}
 
 
 def set_aside(file: Path, variable: str) -> None:

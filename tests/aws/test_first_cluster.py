@@ -131,6 +131,8 @@ def test_passwords_come_from_variables_and_secret_files(tmp_path_factory: pytest
         assert [read_login(file) for file in server.home.rglob("env.sh")] == [{"HSM_USER": "app"}]
         assert "signer" in server.run_here("key", "list")
         server.run_here("user", "create", "--username", "bob", "--role", "crypto-user", "--password", "bobs-secret")
+        both = run(server.home, given | {"HSM_PASSWORD": "not the one"}, "aws", "login").stdout
+        assert "export HSM_PASSWORD='from a file'" in both
         assert run(server.home, given | {"HSM_USER": "bob"}, "key", "list").exit_code == 2, "the file is not bob's"
         assert run(server.home, given | {"HSM_USER": "bob", "HSM_PASSWORD": "bobs-secret"}, "keys").exit_code == 0
         assert server.elsewhere('test "$AWS_ACCESS_KEY_ID" != test; aws sts get-caller-identity --query Arn').strip()
