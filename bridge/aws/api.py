@@ -184,7 +184,7 @@ def _require_scope(signer: Signer, service_name: str) -> None:
 
 
 def absent_service(request: Received) -> AwsError | None:
-    """Return the refusal of a call of a service that is not here, which comes with one address for all of AWS."""
+    """Return the refusal of a call for a service that is not here; one ``AWS_ENDPOINT_URL`` sends such calls."""
     target, signed = request.headers.get("x-amz-target", "").rpartition(".")[0], signed_for(request)
     # The services here take POST only. Without a signature or a target, it is an anonymous call of one such as S3.
     anonymous = request.method != "POST" and "amz-sdk-invocation-id" in request.headers

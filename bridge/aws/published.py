@@ -16,7 +16,7 @@ _IPV6 = re.compile(r"[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]*", re.IGNORECASE)
 
 
 def published(host: str = "", port: int = 0) -> Address:
-    """Return the address by which other machines know AWS's interfaces; the arguments count where HOST is silent.
+    """Return the address by which other machines know AWS's interfaces; the arguments are the defaults.
 
     Raises:
         HsmError: ``ARGUMENTS_BAD`` if the variable is no address.
@@ -33,6 +33,6 @@ def published(host: str = "", port: int = 0) -> Address:
 
 
 def published_url(own: str, host: str = "") -> str:
-    """Return the URL by which other machines know the server that has this one; raises as :func:`published`."""
+    """Return a server's own URL as other machines know it; raises as :func:`published`."""
     parts = urlsplit(own)
     return f"http://{published(host or parts.hostname or '', parts.port or 80)}"

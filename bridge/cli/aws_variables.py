@@ -16,8 +16,11 @@ from bridge.aws.identities import FIRST_REGION
 from bridge.aws.published import published, published_url
 from bridge.aws.state import Place, Records
 from bridge.cli.cluster_home import customer_ca, records_here
+from bridge.cli.files import base64_text, read
 from bridge.cli.home_files import first_login
+from bridge.pem import blocks
 from bridge.quoting import for_shell
+from bridge.server.endpoint import CA_DATA
 from bridge.server.hsm_listeners import PORT
 from bridge.server.listeners import Address
 from bridge.store.certificate_files import CUSTOMER_CA
@@ -90,7 +93,7 @@ class Login(NamedTuple):
     others: Mapping[str, str] = {}
 
 
-def login_to(known: Facts, records: Records, services: Iterable[str] = SERVICES, port: int | None = None) -> Login:
+def login_to(known: Facts, records: Records, services: Iterable[str], port: int | None) -> Login:
     """Return the login to a server; ``port`` is where the first cluster is published, if not at its own."""
     url = published_url(known["url"], "localhost")
     variables, others = endpoints(url, services), endpoints(url, SERVICES.keys() - set(services))
@@ -114,7 +117,7 @@ def _for_sh(login: Login) -> Iterator[str]:
     if login.authority:
         server = {"hostname": login.address.host, "port": login.address.port, "enable": True}
         entry = {"cluster_id": login.cluster, "hsm_ca_file": CUSTOMER_CA, "servers": [server]}
-        yield "unset HSMBRIDGE_TLS_CA_DATA"
+        yield f"unset {CA_DATA}"
         yield "HSMBRIDGE_CONFIG=$(mktemp -d)/cloudhsm-jce.cfg"
         yield f"HSMBRIDGE_TLS_CA=${{HSMBRIDGE_CONFIG%/*}}/{CUSTOMER_CA}"
         yield "export HSMBRIDGE_CONFIG HSMBRIDGE_TLS_CA"
@@ -141,7 +144,7 @@ def _for_env_file(login: Login) -> Iterator[str]:
 def _without_files(login: Login) -> Mapping[str, str]:
     if login.authority is None:
         return login.variables
-    return {**login.variables, "HSMBRIDGE_TLS_CA_DATA": re.sub(r"-----.*?-----|\s", "", login.authority.read_text())}
+    return {**login.variables, CA_DATA: base64_text(b"".join(each.content for each in blocks(read(login.authority))))}
 
 
 FORMATS: Mapping[str, Callable[[Login], Iterator[str]]] = {

@@ -22,6 +22,8 @@ from bridge.text import as_typed, decoded, path_setting, setting
 ADMIN_PASSWORD, USER, PASSWORD = OF_LOGIN = "HSMBRIDGE_ADMIN_PASSWORD", "HSM_USER", "HSM_PASSWORD"
 """Variables that the file of a kept login sets."""
 
+PASSWORD_OF = {Role.ADMIN: ADMIN_PASSWORD, Role.CRYPTO_USER: PASSWORD}
+
 _VALUE = r"""((?:'[^']*'|"[^"]*"|[^\s'"])*)$"""
 """What follows ``export NAME=``, as :func:`write_login` quotes it."""
 
@@ -71,7 +73,7 @@ def renew_login(home: Path | None, role: Role, name: str, password: bytes) -> No
     """Put a user's new password into the kept login of a home on this machine, if it has that user's; and say so."""
     if home is None or not (file := home / LOGIN).is_file():
         return
-    variable = ADMIN_PASSWORD if role is Role.ADMIN else PASSWORD
+    variable = PASSWORD_OF.get(role, PASSWORD)
     try:
         old = file.read_bytes().decode("utf-8", "surrogateescape")
         user = "admin" if role is Role.ADMIN else read_login(file).get(USER, "")

@@ -14,7 +14,7 @@ import click
 
 from bridge.cli.cluster_home import folder_of
 from bridge.cli.connection import HERE, Connection, connection, home_of
-from bridge.cli.home_files import ADMIN_PASSWORD, PASSWORD, USER, first_login, read_login, set_aside
+from bridge.cli.home_files import ADMIN_PASSWORD, PASSWORD, PASSWORD_OF, USER, first_login, read_login, set_aside
 from bridge.cli.prompts import ask, ask_passphrase, ask_secret, encoded, password_rule
 from bridge.cluster import Cluster
 from bridge.cluster.config_file import ConfigFile, chosen_path
@@ -26,7 +26,6 @@ from bridge.text import setting
 _ROLE = "CLOUDHSM_ROLE"
 _PIN = "CLOUDHSM_PIN"
 _PASSWORDS = ("DESTINATION_CLOUDHSM_PIN", _PIN, ADMIN_PASSWORD, PASSWORD)
-_VARIABLES = {Role.ADMIN: ADMIN_PASSWORD, Role.CRYPTO_USER: PASSWORD}
 
 
 @dataclass(frozen=True)
@@ -47,8 +46,8 @@ class Credentials:
             if error.code is not ReturnCode.PIN_INCORRECT or isinstance(error, NotActivated) or source is None:
                 raise
             if self.kept_in:
-                set_aside(self.kept_in, _VARIABLES[self.role])
-                source = f"the cluster's first start, and is not tried again: set {_VARIABLES[self.role]}"
+                set_aside(self.kept_in, PASSWORD_OF[self.role])
+                source = f"the cluster's first start, and is not tried again: set {PASSWORD_OF[self.role]}"
             raise HsmError(error.code, f"{error.message} The password came from {source}.") from None
 
 
@@ -163,7 +162,7 @@ def credentials(default: Role, prefix: str = "") -> Credentials:
 
 def _own_credentials(role: Role, where: Connection | None = None) -> Credentials:
     """Return the user admin, or the crypto user of ``HSM_USER``, with the password of the variable or the terminal."""
-    home, variable = home_of(where) if where else home_here(), _VARIABLES[role]
+    home, variable = home_of(where) if where else home_here(), PASSWORD_OF[role]
     # Nobody has typed the passwords of the cluster that `hsmbridge aws --ready` makes.
     known = first_login(home) if home and home.parent == default_home().resolve() / CLUSTERS else {}
     name = "admin" if role is Role.ADMIN else known.get(USER) or ask(USER, "Crypto user")
@@ -196,4 +195,4 @@ def _known_password(role: Role, name: str) -> str | None:
     if user.lower() == name and (setting(_ROLE) or role.value).lower() == role.value:
         return password
     own = "admin" if role is Role.ADMIN else setting(USER).lower()
-    return os.environ.get(_VARIABLES.get(role, PASSWORD)) if name == own else None
+    return os.environ.get(PASSWORD_OF.get(role, PASSWORD)) if name == own else None
