@@ -8,12 +8,12 @@ import sys
 from collections.abc import Callable
 from contextlib import suppress
 from pathlib import Path
+from typing import BinaryIO
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.server.home_lock import LOG
-from bridge.server.logs import start_log
+from bridge.server.logs import open_for_appending, start_log
 from bridge.store.errors import translating
-from bridge.store.files import OWNER_ONLY
 from bridge.store.mounts import warn_unless_local
 
 _log = logging.getLogger(__name__)
@@ -23,47 +23,45 @@ _READY = b"+"
 
 def open_log(folder: Path) -> int:
     """Open the log of a server; return its descriptor."""
-    return os.open(folder / LOG, os.O_WRONLY | os.O_APPEND | os.O_CREAT | os.O_NOFOLLOW, OWNER_ONLY)
+    return open_for_appending(folder / LOG)
 
 
-def run_in_background(folder: Path, run: Callable[[Callable[[], None], int], None]) -> None:
+def run_in_background(folder: Path, run: Callable[[Callable[[], None], BinaryIO], None]) -> None:
     """Run a server in a process that outlives this one, and return when it serves.
 
     Args:
-        run: serves. It takes a function to call as soon as it does, and a descriptor that no child is to have.
+        run: serves. It takes a function to call as soon as it does, and a pipe that its child processes must close.
 
     Raises:
         HsmError: ``FUNCTION_FAILED`` if it ends before it serves.
     """
     reader, writer = os.pipe()
-    if os.fork() == 0:
-        status = os.EX_SOFTWARE
-        told: list[bytes] = []
-
-        def tell(what: bytes) -> None:
-            if not told:
-                told.append(what)
-                os.write(writer, what)
-                os.close(writer)
-
-        try:
-            os.close(reader)
-            with translating(folder):
-                _detach(folder.resolve())
-                run(lambda: tell(_READY), writer)
-            status = os.EX_OK
-        except BaseException as error:
-            _log.exception("the daemon failed")
-            # The log may be what cannot be written.
-            tell(error.message.encode() if isinstance(error, HsmError) else b"")
-        finally:
-            os._exit(status)
-    os.close(writer)
-    with open(reader, "rb") as pipe:
-        said = pipe.read(1)
+    with open(reader, "rb") as from_server, open(writer, "wb", buffering=0) as to_caller:
+        if os.fork() == 0:
+            status = os.EX_SOFTWARE
+            try:
+                from_server.close()
+                with translating(folder):
+                    _detach(folder.resolve())
+                    run(lambda: _tell_once(to_caller, _READY), to_caller)
+                status = os.EX_OK
+            except BaseException as error:
+                _log.exception("the daemon failed")
+                # The log may be what cannot be written.
+                _tell_once(to_caller, error.message.encode() if isinstance(error, HsmError) else b"")
+            finally:
+                os._exit(status)
+        to_caller.close()
+        said = from_server.read(1)
         if said != _READY:
-            why = (said + pipe.read()).decode() or f"The daemon ended at its start; {folder / LOG} says why."
+            why = (said + from_server.read()).decode() or f"The daemon ended at its start; {folder / LOG} says why."
             raise HsmError(ReturnCode.FUNCTION_FAILED, why)
+
+
+def _tell_once(pipe: BinaryIO, what: bytes) -> None:
+    if not pipe.closed:
+        with pipe:
+            pipe.write(what)
 
 
 def _detach(folder: Path) -> None:

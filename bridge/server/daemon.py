@@ -13,6 +13,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from pathlib import Path
+from typing import BinaryIO
 
 from bridge import __version__
 from bridge.cluster import Cluster, Clusters, clusters_from_environment
@@ -156,35 +157,25 @@ class _Daemon:
             timing=service.timing,
             interfaces=service.interfaces,
             idle_seconds=service.idle_seconds,
-            record=self._record,
         )
         self._home, self._listeners = home, listeners
-        self._restarts = 0
 
-    def run(self, ready: Callable[[], None], *only_ours: int) -> None:
-        """Serve until told to stop, and clean up.
-
-        Args:
-            only_ours: descriptors that the serving process is not to have; ``ready`` closes them.
-        """
+    def run(self, ready: Callable[[], None], pipe: BinaryIO | None = None) -> None:
+        """Serve until told to stop, and clean up; the arguments are those that :func:`run_in_background` gives."""
         self._lock.sign()
         self._facts["pid"] = os.getpid()
-        open_here = list(only_ours)
 
         def started() -> None:
-            listen = _addresses(self._listeners)
-            _log.info("serving", extra={"home": str(self._home), "listen": listen})
+            _log.info("serving", extra={"home": str(self._home), "listen": _addresses(self._listeners)})
             notify("READY=1")
             ready()
-            open_here.clear()
 
         def serve(pulse: socket.socket, restarts: int) -> None:
-            # A new daemon can take it as soon as the first process has ended.
+            # A new daemon can take the lock as soon as the first process has ended.
             self._lock.let_go()
-            for descriptor in open_here:
-                os.close(descriptor)
-            self._restarts = restarts
-            self._server().run(pulse)
+            if pipe is not None:
+                pipe.close()
+            self._server(record=lambda: self._record(restarts)).run(pulse)
 
         try:
             Supervisor(self._listeners, serve, self._lock.has_home).run(started)
@@ -194,11 +185,11 @@ class _Daemon:
             # Last: whoever waits for the end may remove the folder then.
             self._lock.clean_up(self._listening)
 
-    def _record(self) -> None:
+    def _record(self, restarts: int) -> None:
         """Write down what the daemon is; the serving process does so."""
         listen = _addresses(self._listeners)
         try:
-            self._lock.record({**self._facts, "listen": listen, "workers": [os.getpid()], "restarts": self._restarts})
+            self._lock.record({**self._facts, "listen": listen, "workers": [os.getpid()], "restarts": restarts})
         except OSError as error:
             # The daemon goes on; `hsmbridge status` shows what was before.
             _log.error("the daemon's record cannot be written", extra={"reason": error.strerror})

@@ -1,8 +1,8 @@
 """The daemon's log: one JSON object a line, to standard error or to a file that several processes write.
 
-    {"ts": "2026-03-01T12:00:00.123Z", "level": "INFO", "message": "worker started", "pid": 17, "slot": 0}
+    {"ts": "2026-03-01T12:00:00.123Z", "level": "INFO", "message": "worker started", "pid": 17, "worker": 18}
 
-Fields come from the ``extra`` of a call: ``log.info("worker started", extra={"slot": 0})``.
+Fields come from the ``extra`` of a call: ``log.info("worker started", extra={"worker": 18})``.
 """
 
 from __future__ import annotations
@@ -14,7 +14,9 @@ import logging
 import os
 import select
 import sys
+import threading
 from datetime import UTC, datetime
+from itertools import pairwise
 from pathlib import Path
 
 from bridge.quoting import printable
@@ -43,6 +45,11 @@ class JsonLines(logging.Formatter):
         return printable(json.dumps(fields, ensure_ascii=False, default=str))
 
 
+def open_for_appending(path: Path) -> int:
+    """Open or create a private log file, following no link; return its descriptor."""
+    return os.open(path, os.O_WRONLY | os.O_APPEND | os.O_CREAT | os.O_NOFOLLOW, OWNER_ONLY)
+
+
 class SharedFile(logging.Handler):
     """Appends to a file of mode 0600, which several processes may write at once.
 
@@ -56,11 +63,13 @@ class SharedFile(logging.Handler):
     kept = 3
     """How many rotated files are kept."""
 
+    lock: threading.RLock  # the handler's own, which is never None here
+
     def __init__(self, path: Path) -> None:
         """Open the file; raise OSError if it cannot be written."""
         super().__init__()
         self._path = path
-        self._descriptor = self._open()
+        self._descriptor = open_for_appending(path)
 
     def emit(self, record: logging.LogRecord) -> None:
         """Write a record; if the disk is full, the daemon goes on without it."""
@@ -72,8 +81,7 @@ class SharedFile(logging.Handler):
     def append(self, text: bytes) -> None:
         """Write a line, whole or not at all; raise OSError if that cannot be."""
         line = text + b"\n"
-        self.acquire()
-        try:
+        with self.lock:
             self._follow()
             if 0 < os.fstat(self._descriptor).st_size > self.largest - len(line):
                 self._rotate()
@@ -81,22 +89,14 @@ class SharedFile(logging.Handler):
                 # The next line would be joined to this part of one.
                 os.ftruncate(self._descriptor, os.lseek(self._descriptor, 0, os.SEEK_CUR) - written)
                 raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC), str(self._path))
-        finally:
-            self.release()
 
     def close(self) -> None:
         """Close the file."""
-        self.acquire()
-        try:
+        with self.lock:
             if self._descriptor >= 0:
                 os.close(self._descriptor)
                 self._descriptor = -1
-        finally:
-            self.release()
         super().close()
-
-    def _open(self) -> int:
-        return os.open(self._path, os.O_WRONLY | os.O_APPEND | os.O_CREAT | os.O_CLOEXEC | os.O_NOFOLLOW, OWNER_ONLY)
 
     def _follow(self) -> None:
         """Open the new file, if another process rotated the one that is open, or somebody removed it.
@@ -104,7 +104,7 @@ class SharedFile(logging.Handler):
         If the whole folder was moved, keep the file that moved with it.
         """
         if not self._is_current() and self._path.parent.exists():
-            new = self._open()
+            new = open_for_appending(self._path)
             os.close(self._descriptor)
             self._descriptor = new
 
@@ -120,16 +120,13 @@ class SharedFile(logging.Handler):
         fcntl.lockf(self._descriptor, fcntl.LOCK_EX)
         try:
             if self._is_current():
-                for number in range(self.kept, 0, -1):
-                    newer = self._rotated(number - 1)
+                names = [self._path, *(Path(f"{self._path}.{number}") for number in range(1, self.kept + 1))]
+                for older, newer in pairwise(reversed(names)):
                     if newer.exists():
-                        newer.replace(self._rotated(number))
+                        newer.replace(older)
         finally:
             fcntl.lockf(self._descriptor, fcntl.LOCK_UN)
         self._follow()
-
-    def _rotated(self, number: int) -> Path:
-        return self._path.with_name(f"{self._path.name}.{number}") if number else self._path
 
 
 class Sparing(logging.Filter):
@@ -160,9 +157,7 @@ class Sparing(logging.Filter):
 class StandardError(logging.Handler):
     """Writes to standard error without waiting for its reader: lines that do not fit are counted and dropped."""
 
-    def __init__(self) -> None:
-        super().__init__()
-        self._dropped = 0
+    _dropped = 0
 
     def emit(self, record: logging.LogRecord) -> None:
         """Write a record, if standard error takes it now."""
@@ -181,11 +176,7 @@ class StandardError(logging.Handler):
 
 
 def start_log(path: Path | None = None, level: int = logging.INFO) -> None:
-    """Send everything that this process logs to a file or to standard error.
-
-    Raises:
-        OSError: if the file cannot be written.
-    """
+    """Send this process's log to a file or to standard error; raises OSError if the file cannot be written."""
     handler = SharedFile(path) if path else StandardError()
     handler.setFormatter(JsonLines())
     handler.addFilter(Sparing())
