@@ -8,13 +8,13 @@ import os
 import signal
 import socket
 import time
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from pathlib import Path
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.server.listeners import SOCKET
-from bridge.store.files import OWNER_ONLY, replace_file
+from bridge.store.files import open_shared, replace_file
 from bridge.store.home import hsm_words
 from bridge.store.sqlite import DATABASE
 
@@ -39,22 +39,14 @@ class AlreadyServed(HsmError):
 
 
 class HomeLock:
-    """The lock of a home, taken."""
+    """The lock of a home, held by this process."""
 
     def __init__(self, home: Path, database: str = DATABASE) -> None:
-        """Take it.
-
-        Args:
-            database: the file in it without which it is another home.
-
-        Raises:
-            AlreadyServed: if another daemon has it.
-            OSError: if its file cannot be written.
-        """
+        """Take the lock, or raise :class:`AlreadyServed`; ``database`` is the file that identifies the home."""
         self._home = home
         self._file = home / database
         self._database = self._file.stat()
-        self._descriptor = os.open(home / LOCK, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC | os.O_NOFOLLOW, OWNER_ONLY)
+        self._descriptor = open_shared(home / LOCK, os.O_CREAT)
         try:
             self._take()
         except BaseException:
@@ -62,16 +54,14 @@ class HomeLock:
             raise
 
     def _take(self) -> None:
-        for more_tries in reversed(range(_LOCK_TRIES)):
-            try:
+        for _ in range(_LOCK_TRIES):
+            with suppress(BlockingIOError):
                 fcntl.flock(self._descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-                break
-            except BlockingIOError:
-                if not more_tries:
-                    raise AlreadyServed(self._home) from None
-                # Whoever only looks holds it for a moment too.
-                time.sleep(_LOOK_SECONDS)
-        os.ftruncate(self._descriptor, 0)
+                os.ftruncate(self._descriptor, 0)
+                return
+            # is_served holds the lock for a moment too.
+            time.sleep(_LOOK_SECONDS)
+        raise AlreadyServed(self._home)
 
     def sign(self) -> None:
         """Write this process's id into the file."""
@@ -112,11 +102,7 @@ def _is_at(path: Path, known: os.stat_result) -> bool:
 
 
 def is_served(home: Path) -> bool:
-    """Tell whether a daemon holds a home's lock.
-
-    Raises:
-        OSError: if the lock cannot be looked at.
-    """
+    """Tell whether a daemon holds a home's lock; raises OSError if the lock cannot be read."""
     try:
         descriptor = os.open(home / LOCK, os.O_RDONLY | os.O_CLOEXEC | os.O_NOFOLLOW)
     except FileNotFoundError:
@@ -131,25 +117,27 @@ def is_served(home: Path) -> bool:
     return False
 
 
-def wait_until_answering(home: Path) -> bool:
-    """Wait for the daemon that another process is starting, or ending.
+def _polling(seconds: float) -> Iterator[None]:
+    """Yield at once, and again after each short pause, until the time is up."""
+    end = time.monotonic() + seconds
+    yield
+    while time.monotonic() < end:
+        time.sleep(_LOOK_SECONDS)
+        yield
 
-    Returns:
-        Whether it serves; otherwise nobody does.
+
+def wait_until_answering(home: Path) -> bool:
+    """Wait for a daemon that another process is starting or ending; return whether one serves now.
 
     Raises:
-        HsmError: ``FUNCTION_FAILED`` if it does neither within 30 s.
+        HsmError: ``FUNCTION_FAILED`` if it neither answers nor ends within 30 s.
     """
-    end = time.monotonic() + _START_SECONDS
-    while time.monotonic() < end:
-        with socket.socket(socket.AF_UNIX) as probe:
-            try:
-                probe.connect(str(home.resolve() / SOCKET))
-                return True
-            except OSError:
-                if not is_served(home):
-                    return False
-                time.sleep(_LOOK_SECONDS)
+    for _ in _polling(_START_SECONDS):
+        with suppress(OSError), socket.socket(socket.AF_UNIX) as probe:
+            probe.connect(str(home.resolve() / SOCKET))
+            return True
+        if not is_served(home):
+            return False
     raise HsmError(
         ReturnCode.FUNCTION_FAILED,
         f"The daemon of {home} does not answer; {home / LOG} may say why, and "
@@ -158,22 +146,18 @@ def wait_until_answering(home: Path) -> bool:
 
 
 def make_way(home: Path) -> bool:
-    """End the daemon of a home if a program had it started, so that the user can start another.
-
-    Returns:
-        Whether there is none of a user's.
+    """End a home's daemon if a program started it; return whether the user can start another now.
 
     Raises:
         HsmError: as :func:`wait_until_answering` and :func:`stop`.
     """
     if not wait_until_answering(home):
         return True
-    end = time.monotonic() + _START_SECONDS
-    while time.monotonic() < end:
+    for _ in _polling(_START_SECONDS):
         record = {}
         with suppress(FileNotFoundError):
             record = json.loads((home / RECORD).read_text())
-        # It listens a moment before it says what it is; until then the record may be that of one that was killed.
+        # A daemon listens a moment before it writes its record. Until then the record may be that of a killed one.
         if str(record.get("pid")) == (home / LOCK).read_text():
             on_demand = record.get("on-demand") is True
             if on_demand:
@@ -181,34 +165,29 @@ def make_way(home: Path) -> bool:
             return on_demand
         if not is_served(home):
             return True
-        time.sleep(_LOOK_SECONDS)
     return False
 
 
 def stop(home: Path) -> bool:
-    """End the daemon of a home, and return when it has ended.
-
-    Returns:
-        Whether there was one.
+    """End the daemon of a home and wait for it; return whether there was one.
 
     Raises:
         HsmError: ``FUNCTION_FAILED`` if it does not end.
     """
     if not is_served(home):
         return False
-    end, told = time.monotonic() + _END_SECONDS, ""
-    while is_served(home):
+    told = ""
+    for _ in _polling(_END_SECONDS):
+        if not is_served(home):
+            return True
         # The file is empty while a daemon starts.
         holder = (home / LOCK).read_text()
         if told and holder not in (told, ""):
-            break  # it has ended, and somebody has started another
+            return True  # it has ended, and somebody has started another
         if holder and not told:
             with suppress(ProcessLookupError):
                 os.kill(int(holder), signal.SIGTERM)
-                # One that somebody has stopped would not hear of it.
+                # A suspended process would not see the signal.
                 os.kill(int(holder), signal.SIGCONT)
             told = holder
-        if time.monotonic() > end:
-            raise HsmError(ReturnCode.FUNCTION_FAILED, f"The daemon of {home} does not end; see {home / LOG}.")
-        time.sleep(_LOOK_SECONDS)
-    return True
+    raise HsmError(ReturnCode.FUNCTION_FAILED, f"The daemon of {home} does not end; see {home / LOG}.")
