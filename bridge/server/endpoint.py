@@ -38,14 +38,7 @@ _HSM = "HSM:"
 
 
 def dial(endpoint: str, ca: Path | None, certificate: Path | None, key: Path | None, timeout: float) -> socket.socket:
-    """Connect with a daemon.
-
-    Args:
-        endpoint: ``unix:PATH`` or ``HOST:PORT``.
-        ca: PEM file with the CA of the daemon's certificate; None for that of the variables, or of the home.
-        certificate: PEM file with the client's certificate; None for ``$HSMBRIDGE_TLS_CERT``.
-        key: PEM file with its private key; None for ``$HSMBRIDGE_TLS_KEY``.
-        timeout: seconds.
+    """Connect to a daemon; :func:`bridge.server.client.connect` describes the arguments.
 
     Raises:
         HsmError: ``ARGUMENTS_BAD``, ``DEVICE_REMOVED`` if nobody answers there, or nobody who can be trusted;
@@ -54,7 +47,7 @@ def dial(endpoint: str, ca: Path | None, certificate: Path | None, key: Path | N
     try:
         if endpoint.startswith(UNIX):
             return _unix(Path(endpoint.removeprefix(UNIX)), timeout)
-        return _tls(endpoint, ca, certificate, key, timeout)
+        return _tls(parse_address(endpoint), client_contexts(ca, certificate, key), timeout)
     except ssl.SSLCertVerificationError as error:
         where = f"in {CA_DATA}" if ca is None and setting(CA_DATA) else "with --hsm-ca-cert"
         raise HsmError(
@@ -103,27 +96,18 @@ def _require_own(uid: int, what: str) -> None:
         )
 
 
-def _tls(endpoint: str, ca: Path | None, certificate: Path | None, key: Path | None, timeout: float) -> socket.socket:
-    address = parse_address(endpoint)
-    refusal: ssl.SSLCertVerificationError | None = None
-    for context in client_contexts(ca, certificate, key):
+def _tls(address: Address, contexts: Sequence[ssl.SSLContext], timeout: float) -> socket.socket:
+    refusals = {}
+    for context in contexts:
         try:
-            return _connected(address, context, timeout)
+            # wrap_socket takes the descriptor over, so this closes it only after an error.
+            with socket.create_connection(address, timeout) as connection:
+                connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                return context.wrap_socket(connection, server_hostname=address.host)
         except ssl.SSLCertVerificationError as error:
-            # That a server is no cluster says less than what is wrong with its certificate.
-            if refusal is None or context.check_hostname:
-                refusal = error
-    raise refusal or OSError(None, "there is nothing to try")
-
-
-def _connected(address: Address, context: ssl.SSLContext, timeout: float) -> socket.socket:
-    connection = socket.create_connection(address, timeout)
-    try:
-        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        return context.wrap_socket(connection, server_hostname=address.host)
-    except BaseException:
-        connection.close()
-        raise
+            refusals[context] = error
+    # Report the error of the context that checks the host's name: the other may only say "not a cluster".
+    raise next(refusals[context] for context in contexts if context.check_hostname)
 
 
 def client_contexts(ca: Path | None, certificate: Path | None, key: Path | None) -> Sequence[ssl.SSLContext]:
@@ -247,11 +231,7 @@ class _Object(ssl.SSLObject):
 
 
 def _require_cluster(connection: ssl.SSLSocket | ssl.SSLObject) -> None:
-    """Refuse a server whose certificate may be for another host.
-
-    Raises:
-        ssl.SSLCertVerificationError: if it is no cluster.
-    """
+    """Refuse a server that is not a cluster: its certificate may be for another host."""
     certificate = load_der_x509_certificate(connection.getpeercert(binary_form=True) or b"")
     names = [str(name.value) for name in certificate.subject.get_attributes_for_oid(NameOID.COMMON_NAME)]
     named = any(each.oid == ExtensionOID.SUBJECT_ALTERNATIVE_NAME for each in certificate.extensions)

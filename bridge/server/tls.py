@@ -12,6 +12,7 @@ import socket
 import ssl
 from collections.abc import Callable, Sequence
 from contextlib import suppress
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
@@ -32,22 +33,15 @@ _log = logging.getLogger(__name__)
 
 Anchors = Callable[[], Sequence[TrustAnchor]]
 
-_Read = Callable[..., "_Context"]
-"""Takes the authorities that the HSM trusts, and the files."""
-
 
 def server_context(certs: Path, anchors: Anchors = lambda: ()) -> ssl.SSLContext:
-    """Make the context for the server's side of connections.
+    """Make the server's context from the folder of ``hsmbridge certs create``.
 
-    It reads its files anew when they have changed, so that a revoked certificate is refused, and a renewed one shown,
-    from the next handshake on, without a restart; and so with the authorities that the HSM trusts.
-
-    Args:
-        certs: the folder that ``hsmbridge certs create`` made.
-        anchors: returns those authorities.
+    The context notices when its files or the HSM's trust anchors change. So the next handshake refuses a revoked
+    certificate, or shows a renewed one, without a restart.
 
     Raises:
-        HsmError: ``TOKEN_NOT_PRESENT`` if it is not there, not readable or not to be used.
+        HsmError: ``TOKEN_NOT_PRESENT`` if a file is missing, unreadable or unusable.
     """
     paths = [certs / name for name in (CA, SERVER, SERVER_KEY, REVOKED)]
     remedy = "move that folder away and make it anew with `hsmbridge certs create`"
@@ -55,12 +49,7 @@ def server_context(certs: Path, anchors: Anchors = lambda: ()) -> ssl.SSLContext
 
 
 def cluster_context(identity: Path, anchors: Anchors) -> ssl.SSLContext:
-    """Make the context for clients that know a cluster by its customer's CA.
-
-    Args:
-        identity: the folder with the cluster's certificate and key, which may come later.
-        anchors: returns the authorities whose clients' certificates count.
-    """
+    """Make the context of a cluster that has its own certificate; the files in ``identity`` may come later."""
     context = _Context(ssl.PROTOCOL_TLS_SERVER)
     paths = [identity / CERTIFICATE, identity / KEY]
     context.files = _Files(paths, anchors, _of_cluster, "bring it back from a backup")
@@ -68,34 +57,18 @@ def cluster_context(identity: Path, anchors: Anchors) -> ssl.SSLContext:
 
 
 def https_context(certificate: Path, key: Path, clients: Path | None = None) -> ssl.SSLContext:
-    """Make the context of an HTTPS server; like :func:`server_context`, it notices that its files have changed.
+    """Make the context of an HTTPS server from PEM files; it reloads them and raises as :func:`server_context` does.
 
     Args:
-        certificate: PEM file with the server's certificate, and those between it and its CA.
-        key: PEM file with the private key.
-        clients: PEM file with the CAs of which every client must show a certificate; None if none need to.
-
-    Raises:
-        HsmError: ``TOKEN_NOT_PRESENT`` if a file is not there, not readable or not to be used.
+        certificate: the server's certificate, and those between it and its CA.
+        clients: the CAs of which every client must show a certificate; None if clients need none.
     """
-
-    def read(_: Sequence[TrustAnchor], *paths: Path) -> _Context:
-        context = _begun(*paths[:2])
-        if clients:
-            context.verify_mode = ssl.CERT_REQUIRED
-            context.load_verify_locations(clients)
-        return context
-
     paths = [certificate, key, *filter(None, [clients])]
-    return _Files(paths, lambda: (), read, "give others").current()
+    return _Files(paths, lambda: (), _of_https, "give others").current()
 
 
 def wrapped(context: ssl.SSLContext, accepted: socket.socket) -> ssl.SSLSocket:
-    """Return the server's side of a connection, before the handshake.
-
-    Args:
-        context: that :func:`server_context` returned, whenever that was.
-    """
+    """Return the server's side of a connection, before the handshake, with the newest version of the context."""
     # A connection checks certificates as its first context says. If its files cannot be read, the handshake refuses
     # the client and logs why.
     if isinstance(context, _Context):
@@ -128,9 +101,9 @@ def shake_hands(connection: ssl.SSLSocket) -> bytes:
 
 
 class _Context(ssl.SSLContext):
-    """A context that knows where it comes from, and which certificates our own CA took back.
+    """A context that knows its files, and which certificates our own CA revoked.
 
-    OpenSSL asks for such a list of every authority or of none, and others' there are not.
+    OpenSSL wants a revocation list for every CA or for none, and we have none for the trust anchors.
     """
 
     files: _Files
@@ -138,11 +111,8 @@ class _Context(ssl.SSLContext):
     revoked: x509.CertificateRevocationList | None = None
 
     def revokes(self, certificate: x509.Certificate) -> bool:
-        """Tell whether our own CA gave a certificate, and took it back."""
-        if (
-            self.revoked is None
-            or self.revoked.get_revoked_certificate_by_serial_number(certificate.serial_number) is None
-        ):
+        """Tell whether our own CA issued a certificate and revoked it."""
+        if not self.revoked or self.revoked.get_revoked_certificate_by_serial_number(certificate.serial_number) is None:
             return False
         try:
             certificate.verify_directly_issued_by(self.ca)
@@ -151,41 +121,36 @@ class _Context(ssl.SSLContext):
         return True
 
 
+@dataclass
 class _Files:
-    """The newest context for what the files hold, and whom the HSM trusts."""
+    """The files of a context; makes a new context when they or the HSM's trust anchors have changed."""
 
-    def __init__(self, paths: Sequence[Path], anchors: Anchors, read: _Read, remedy: str) -> None:
-        self._paths = paths
-        self._anchors = anchors
-        self._read = read
-        self._remedy = remedy
-        self._seen: object = None
-        self._context: _Context | None = None
+    paths: Sequence[Path]
+    anchors: Anchors
+    read: Callable[..., _Context]
+    """Makes the context; takes the anchors, and then the paths."""
+    remedy: str
+    _seen: object = None
+    _context: _Context | None = None
 
     def current(self) -> _Context:
         try:
-            anchors = self._anchors()
-            files = tuple(
-                (stat.st_ino, stat.st_mtime_ns, stat.st_size) for stat in (path.stat() for path in self._paths)
-            )
-            seen = files, anchors
+            anchors = self.anchors()
+            seen = [(stat.st_ino, stat.st_mtime_ns, stat.st_size) for stat in map(Path.stat, self.paths)], anchors
             if self._context is None or seen != self._seen:
-                context = self._read(anchors, *self._paths)
+                context = self.read(anchors, *self.paths)
                 context.files = self
                 context.sni_callback = self._choose
                 self._context, self._seen = context, seen
             return self._context
         except FileNotFoundError as error:
-            raise _unusable(
-                f"There is no file {error.filename}: make the certificates with `hsmbridge certs create`."
-            ) from None
+            message = f"There is no file {error.filename}: make the certificates with `hsmbridge certs create`."
         except (ssl.SSLError, ValueError) as error:
             reason = (isinstance(error, ssl.SSLError) and error.reason) or "unreadable"
-            raise _unusable(
-                f"The certificates in {self._paths[0].parent} cannot be used ({reason}): {self._remedy}."
-            ) from None
+            message = f"The certificates in {self.paths[0].parent} cannot be used ({reason}): {self.remedy}."
         except OSError as error:
-            raise _unusable(f"{error.filename or self._paths[0].parent} cannot be read ({error.strerror}).") from None
+            message = f"{error.filename or self.paths[0].parent} cannot be read ({error.strerror})."
+        raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, message)
 
     def _choose(self, connection: ssl.SSLObject, _name: str | None, _context: ssl.SSLContext) -> int | None:
         # OpenSSL calls this for every handshake, whether the client names a server or not.
@@ -198,8 +163,8 @@ class _Files:
 
 
 def _of_cluster(anchors: Sequence[TrustAnchor], certificate: Path, key: Path) -> _Context:
-    """Return a context for clients that need no certificate; raises as :func:`_begun`."""
-    context = _begun(certificate, key)
+    """Return a context for clients that need no certificate."""
+    context = _new_context(certificate, key)
     if anchors:
         context.verify_mode = ssl.CERT_OPTIONAL
         _trust(context, anchors)
@@ -207,8 +172,8 @@ def _of_cluster(anchors: Sequence[TrustAnchor], certificate: Path, key: Path) ->
 
 
 def _of_authority(anchors: Sequence[TrustAnchor], ca: Path, server: Path, server_key: Path, revoked: Path) -> _Context:
-    """Return a context for the clients of our own CA and of others; raises as :func:`_begun`."""
-    context = _begun(server, server_key)
+    """Return a context for the clients of our own CA and of the trust anchors."""
+    context = _new_context(server, server_key)
     context.verify_mode = ssl.CERT_REQUIRED
     context.load_verify_locations(ca)
     context.ca = x509.load_pem_x509_certificate(ca.read_bytes())
@@ -224,6 +189,14 @@ def _of_authority(anchors: Sequence[TrustAnchor], ca: Path, server: Path, server
     return context
 
 
+def _of_https(_anchors: Sequence[TrustAnchor], certificate: Path, key: Path, clients: Path | None = None) -> _Context:
+    context = _new_context(certificate, key)
+    if clients:
+        context.verify_mode = ssl.CERT_REQUIRED
+        context.load_verify_locations(clients)
+    return context
+
+
 def _trust(context: _Context, anchors: Sequence[TrustAnchor]) -> None:
     # Certificates of others may lack fields that ours have, and an anchor may be an intermediate CA.
     context.verify_flags |= ssl.VERIFY_X509_PARTIAL_CHAIN
@@ -235,14 +208,8 @@ def _trust(context: _Context, anchors: Sequence[TrustAnchor]) -> None:
             _log.error("a trust anchor cannot be used", extra={"anchor": anchor.reference, "reason": error.reason})
 
 
-def _begun(certificate: Path, key: Path) -> _Context:
-    """Return a context with the server's certificate and key.
-
-    Raises:
-        ValueError: if a certificate, or the list of revoked ones, is none.
-        ssl.SSLError: the same, as OpenSSL says it.
-        OSError: if a file cannot be read.
-    """
+def _new_context(certificate: Path, key: Path) -> _Context:
+    """Return a context with the server's certificate and key; :meth:`_Files.current` explains its errors."""
     require_private(key)
     context = _Context(ssl.PROTOCOL_TLS_SERVER)
     context.minimum_version = ssl.TLSVersion.TLSv1_3
@@ -253,7 +220,3 @@ def _begun(certificate: Path, key: Path) -> _Context:
     context.options |= ssl.OP_IGNORE_UNEXPECTED_EOF
     context.load_cert_chain(certificate, key)
     return context
-
-
-def _unusable(message: str) -> HsmError:
-    return HsmError(ReturnCode.TOKEN_NOT_PRESENT, message)
