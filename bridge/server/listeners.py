@@ -35,11 +35,7 @@ class Address(NamedTuple):
 
 
 def parse_address(text: str) -> Address:
-    """Read ``HOST:PORT``, ``[IPv6]:PORT`` or ``PORT``; without a host it is 127.0.0.1.
-
-    Raises:
-        HsmError: ``ARGUMENTS_BAD``.
-    """
+    """Read ``HOST:PORT``, ``[IPv6]:PORT`` or ``PORT``, which is at 127.0.0.1; raises ``ARGUMENTS_BAD``."""
     host, _, port = text.rpartition(":")
     if not (port.isascii() and port.isdigit() and int(port) < 65536):
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{text!r} is no address: write HOST:PORT, or PORT for 127.0.0.1.")
@@ -77,11 +73,7 @@ def unix_listener(home: Path) -> socket.socket:
 
 
 def tcp_listener(address: Address) -> socket.socket:
-    """Listen on a port.
-
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` if there is no such address, or somebody else listens there.
-    """
+    """Listen on a port; raises ``ARGUMENTS_BAD`` if the address does not exist or is in use."""
     try:
         family, kind, protocol, _, target = socket.getaddrinfo(*address, type=socket.SOCK_STREAM)[0]
         listener = socket.socket(family, kind, protocol)
@@ -108,24 +100,23 @@ def activated() -> list[socket.socket]:
     count = int(os.environ.get("LISTEN_FDS", "0"))
     for variable in ("LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES"):
         os.environ.pop(variable, None)
-    listeners = []
-    for descriptor in range(_FIRST_ACTIVATED, _FIRST_ACTIVATED + count):
-        if not stat.S_ISSOCK(os.fstat(descriptor).st_mode):
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"Descriptor {descriptor}, passed by systemd, is no socket.")
-        listener = socket.socket(fileno=descriptor)
-        listener.set_inheritable(False)
-        if listener.type != socket.SOCK_STREAM or not listener.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN):
-            raise HsmError(
-                ReturnCode.ARGUMENTS_BAD, f"Descriptor {descriptor}, passed by systemd, listens for no streams."
-            )
-        if listener.family == socket.AF_UNIX and not isinstance(listener.getsockname(), str):
-            raise HsmError(
-                ReturnCode.ARGUMENTS_BAD,
-                f"Descriptor {descriptor}, passed by systemd, has an abstract address, which has no owner: "
-                "name a file in ListenStream=.",
-            )
-        listeners.append(listener)
-    return listeners
+    return [_inherited(descriptor) for descriptor in range(_FIRST_ACTIVATED, _FIRST_ACTIVATED + count)]
+
+
+def _inherited(descriptor: int) -> socket.socket:
+    what = f"Descriptor {descriptor}, passed by systemd,"
+    if not stat.S_ISSOCK(os.fstat(descriptor).st_mode):
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{what} is no socket.")
+    listener = socket.socket(fileno=descriptor)
+    listener.set_inheritable(False)
+    if listener.type != socket.SOCK_STREAM or not listener.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN):
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{what} listens for no streams.")
+    if listener.family == socket.AF_UNIX and not isinstance(listener.getsockname(), str):
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD,
+            f"{what} has an abstract address, which has no owner: name a file in ListenStream=.",
+        )
+    return listener
 
 
 def notify(state: str) -> None:

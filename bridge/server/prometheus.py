@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from itertools import accumulate
+from types import SimpleNamespace
 
 from prometheus_client import generate_latest
 from prometheus_client.core import (
@@ -14,7 +15,6 @@ from prometheus_client.core import (
     InfoMetricFamily,
     Metric,
 )
-from prometheus_client.registry import Collector
 
 from bridge.server.metrics import BOUNDS, Scalar, Snapshot
 from bridge.server.status import State, Status
@@ -29,7 +29,6 @@ _TOTALS = {
     Scalar.BYTES_IN: ("hsmbridge_received_bytes", "Bytes of requests."),
     Scalar.BYTES_OUT: ("hsmbridge_sent_bytes", "Bytes of answers."),
 }
-
 
 _HSM = {
     "HsmUnhealthy": "Whether the HSM does not do its work.",
@@ -46,35 +45,29 @@ _HSM = {
 
 def exposition(status: Status) -> bytes:
     """Return all metrics of a daemon; of one that is stopped, that it is."""
-    return generate_latest(_Daemon(status))
+    return generate_latest(SimpleNamespace(collect=lambda: _families(status)))
 
 
-class _Daemon(Collector):
-    def __init__(self, status: Status) -> None:
-        self._status = status
-
-    def collect(self) -> Iterable[Metric]:
-        """Return the families of metrics."""
-        status = self._status
-        up = status.state is State.RUNNING
-        yield GaugeMetricFamily("hsmbridge_up", "Whether the daemon answers.", value=up)
-        if status.info:
-            labels = {"version": status.info.get("VERSION", ""), "mode": status.info.get("MODE", "")}
-            yield InfoMetricFamily("hsmbridge_daemon", "The daemon's version and its HSM's mode.", value=labels)
-        if status.started:
-            yield GaugeMetricFamily(
-                "hsmbridge_start_time_seconds", "When it was started.", value=status.started.timestamp()
-            )
-        facts = status.facts
-        if "workers" in facts:
-            yield GaugeMetricFamily("hsmbridge_workers", "Worker processes.", value=len(facts["workers"]))
-        if "restarts" in facts:
-            yield CounterMetricFamily("hsmbridge_worker_restarts", "Workers replaced.", value=facts["restarts"])
-        for name, value in status.hsm_metrics.items():
-            snake = re.sub(r"[A-Z]", lambda capital: f"_{capital[0].lower()}", name)
-            yield GaugeMetricFamily(f"hsmbridge{snake}", f"{_HSM[name]} CloudWatch: {name}.", value=value)
-        if status.counters:
-            yield from _counted(status.counters)
+def _families(status: Status) -> Iterator[Metric]:
+    up = status.state is State.RUNNING
+    yield GaugeMetricFamily("hsmbridge_up", "Whether the daemon answers.", value=up)
+    if status.info:
+        labels = {"version": status.info.get("VERSION", ""), "mode": status.info.get("MODE", "")}
+        yield InfoMetricFamily("hsmbridge_daemon", "The daemon's version and its HSM's mode.", value=labels)
+    if status.started:
+        yield GaugeMetricFamily(
+            "hsmbridge_start_time_seconds", "When it was started.", value=status.started.timestamp()
+        )
+    facts = status.facts
+    if "workers" in facts:
+        yield GaugeMetricFamily("hsmbridge_workers", "Worker processes.", value=len(facts["workers"]))
+    if "restarts" in facts:
+        yield CounterMetricFamily("hsmbridge_worker_restarts", "Workers replaced.", value=facts["restarts"])
+    for name, value in status.hsm_metrics.items():
+        snake = re.sub(r"[A-Z]", lambda capital: f"_{capital[0].lower()}", name)
+        yield GaugeMetricFamily(f"hsmbridge{snake}", f"{_HSM[name]} CloudWatch: {name}.", value=value)
+    if status.counters:
+        yield from _counted(status.counters)
 
 
 def _counted(counters: Snapshot) -> Iterator[Metric]:
