@@ -62,19 +62,19 @@ class Client:
 
 @dataclass(frozen=True)
 class Authority:
-    """The CA of a home."""
+    """The CA of a home.
+
+    Methods that need a CA raise ``TOKEN_NOT_PRESENT`` if there is none, and ``DEVICE_ERROR`` if one of its files is
+    damaged. All raise OSError if a file of the CA cannot be read or written.
+    """
 
     folder: Path
 
     def create(self, hosts: Sequence[str], now: datetime) -> x509.Certificate:
-        """Make the CA and the server's certificate, or nothing; return that certificate.
-
-        Args:
-            hosts: names and addresses of the server besides localhost, 127.0.0.1 and ::1.
+        """Make the CA and the server's certificate, both or neither, and return that certificate.
 
         Raises:
-            HsmError: ``ACTION_PROHIBITED`` if there is a CA; ``ARGUMENTS_BAD`` for a host that is none.
-            OSError: if a file cannot be written.
+            HsmError: ``ACTION_PROHIBITED`` if there is a CA; as :func:`subject_names`.
         """
         names = subject_names(hosts)
         if os.path.lexists(self.folder):
@@ -100,15 +100,7 @@ class Authority:
         return certificate
 
     def renew(self, hosts: Sequence[str], now: datetime) -> x509.Certificate:
-        """Give the server a new certificate for its old key, and return it.
-
-        Args:
-            hosts: as for :meth:`create`; if empty, the names are those of the old certificate.
-
-        Raises:
-            HsmError: ``TOKEN_NOT_PRESENT`` if there is no CA; ``ARGUMENTS_BAD`` for a host that is none.
-            OSError: if a file cannot be read or written.
-        """
+        """Give the server a new certificate for its old key, and for the hosts of :meth:`create` or its old ones."""
         with self._locked():
             if hosts:
                 names = subject_names(hosts)
@@ -119,17 +111,10 @@ class Authority:
             return certificate
 
     def issue(self, name: str, out: Path | None, now: datetime) -> tuple[Client, Path]:
-        """Make a client's key and certificate; return the certificate and the folder.
-
-        Args:
-            name: of the client: letters, digits, ``.``, ``_`` and ``-``, at most 64.
-            out: the folder for the client's files, by default ``clients/NAME``; it is made if it is not there.
+        """Write a new client's files into ``out`` or ``clients/NAME``; return its certificate and that folder.
 
         Raises:
-            HsmError: ``TOKEN_NOT_PRESENT`` if there is no CA; ``ARGUMENTS_BAD`` for the name, or if there is a client
-                of this name; ``ACTION_PROHIBITED`` if a file would be overwritten; ``FUNCTION_FAILED`` if the folder
-                cannot be written.
-            OSError: if a file of the CA cannot be read or written.
+            HsmError: ``ARGUMENTS_BAD`` if the name is invalid or in use; as :func:`_write_all`.
         """
         if not _NAME.fullmatch(name):
             raise HsmError(
@@ -158,12 +143,7 @@ class Authority:
             return _described(certificate, {}), folder
 
     def clients(self) -> list[Client]:
-        """Return every client certificate that the CA gave, by name and end.
-
-        Raises:
-            HsmError: ``TOKEN_NOT_PRESENT`` if there is no CA.
-            OSError: if a file cannot be read.
-        """
+        """Return every client certificate that the CA issued, sorted by name and expiry."""
         revoked = {entry.serial_number: entry.revocation_date_utc for entry in self._revoked()}
         records = (self.folder / _ISSUED).glob("*.crt")
         found = [_described(_load(record, x509.load_pem_x509_certificate), revoked) for record in records]
@@ -173,9 +153,7 @@ class Authority:
         """Revoke a client's certificates, and return them; the server refuses them from the next handshake on.
 
         Raises:
-            HsmError: ``TOKEN_NOT_PRESENT`` if there is no CA; ``ARGUMENTS_BAD`` if there is no such client, or it has
-                no certificate that is not revoked yet.
-            OSError: if a file cannot be read or written.
+            HsmError: ``ARGUMENTS_BAD`` if there is no such client, or all its certificates are revoked.
         """
         with self._locked():
             of_name = [client for client in self.clients() if client.name == name]
@@ -251,12 +229,7 @@ def _described(certificate: x509.Certificate, revoked: Mapping[int, datetime]) -
 
 
 def _load(path: Path, load: Callable[[bytes], _T]) -> _T:
-    """Return what a PEM file of the CA holds.
-
-    Raises:
-        HsmError: ``DEVICE_ERROR`` if it holds something else.
-        OSError: if it cannot be read.
-    """
+    """Parse a PEM file of the CA, ignoring any text around its blocks."""
     try:
         return load("".join(block.text for block in blocks(path.read_bytes())).encode())
     except (ValueError, TypeError):

@@ -99,20 +99,12 @@ def private_pem(key: PrivateKeyTypes) -> bytes:
 
 
 def subject_names(hosts: Sequence[str]) -> x509.SubjectAlternativeName:
-    """Return the names of a server: localhost, 127.0.0.1, ::1 and others.
-
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` for one that is neither.
-    """
+    """Return the names of a server: localhost, 127.0.0.1, ::1 and the hosts; raises as :func:`subject_name`."""
     return x509.SubjectAlternativeName([subject_name(host) for host in dict.fromkeys((*_LOCAL, *hosts))])
 
 
 def subject_name(host: str) -> x509.GeneralName:
-    """Return a host as a certificate names it.
-
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` if it is neither a name nor an address.
-    """
+    """Return a host as a certificate names it; raises ``ARGUMENTS_BAD`` if it is neither a name nor an address."""
     try:
         return x509.IPAddress(ip_address(host))
     except ValueError:

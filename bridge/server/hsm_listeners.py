@@ -19,14 +19,10 @@ _log = logging.getLogger(__name__)
 
 
 class HsmListeners:
-    """Listens where the HSMs of a cluster are that has a certificate; they come, fail and go."""
+    """Keeps a listener at the address of each running HSM, if their cluster has a certificate."""
 
     def __init__(self, home: Path, listeners: list[socket.socket], elsewhere: bool = False) -> None:
-        """Take the home, and the list of the daemon's listeners, to which those of the HSMs are added.
-
-        Args:
-            elsewhere: whether clients are told of another address, and of none of the HSMs'.
-        """
+        """Add the HSMs' listeners to the daemon's; add none if clients are sent ``elsewhere``, to another address."""
         self._home = home
         self._elsewhere = elsewhere
         self._listeners = listeners

@@ -127,10 +127,7 @@ class Link:
 
 
 def exchange(connection: socket.socket, request: bytes, end: float) -> tuple[int, int, object]:
-    """Send a request, and return the number, the code and the content of the answer, arrays as tuples.
-
-    Args:
-        end: a reading of ``time.monotonic`` by which the answer must be there.
+    """Send a request; return the answer's number, code and content, which must come by ``end`` (``time.monotonic``).
 
     Raises:
         Malformed: if what comes is no answer.

@@ -41,7 +41,6 @@ _KINDS: Mapping[str, type] = {
 }
 """What a daemon writes of itself; of a daemon of another version some may be missing."""
 
-_ENDED = "It ended the connection instead of answering."
 _STRANGE = "What answers on its socket is no daemon of hsmbridge."
 
 
@@ -110,11 +109,7 @@ class NoAnswer(Exception):
 
 
 def look_at(home: Path, timeout: float = TIMEOUT) -> Status:
-    """Find out how the daemon of a home is.
-
-    Raises:
-        OSError: if the home cannot be looked into.
-    """
+    """Return the status of a home's daemon; raises OSError if the home cannot be read."""
     # With socket activation, connecting would start the daemon.
     if not is_served(home):
         return Status(home, State.STOPPED, contents=_contents(home))
@@ -145,11 +140,7 @@ def _contents(home: Path) -> Contents | None:
 
 
 def ask_info(path: Path, timeout: float) -> dict[str, str]:
-    """Ask a daemon for its version, home and mode.
-
-    Raises:
-        NoAnswer: if it does not answer as it should.
-    """
+    """Ask a daemon for its version, home and mode; raises :class:`NoAnswer`."""
     timeout = min(_LONGEST, timeout)  # in this order, what is no number does not count
     end, info = time.monotonic() + timeout, None
     try:
@@ -163,7 +154,7 @@ def ask_info(path: Path, timeout: float) -> dict[str, str]:
     except Malformed:
         raise NoAnswer(_STRANGE) from None
     except (ConnectionResetError, BrokenPipeError):
-        raise NoAnswer(_ENDED) from None
+        raise NoAnswer("It ended the connection instead of answering.") from None
     except TimeoutError:
         raise NoAnswer(f"It did not answer on {path} within {timeout:g} s.") from None
     except OSError as error:
