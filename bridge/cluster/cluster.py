@@ -12,10 +12,11 @@ from pathlib import Path
 from typing import cast
 
 from bridge.cluster.interprocess_lock import InterProcessLock
-from bridge.cluster.key_sync import adopt, synchronise
+from bridge.cluster.key_sync import adopt, are_alike, synchronise
 from bridge.cluster.session import ClusterSession
 from bridge.engine import Hsm, HsmError, ReturnCode, Role, Session, SessionRules
 from bridge.engine.fork_safe_locks import Locking, renewed_in_forks
+from bridge.engine.objects import HsmObject
 from bridge.engine.peers import Peers
 from bridge.engine.session_state import SessionState
 from bridge.engine.settings import PROFILES, HsmType, Profile, Settings
@@ -32,7 +33,7 @@ from bridge.store.sqlite import DATABASE
 _log = logging.getLogger(__name__)
 
 _SYNCHRONISE_SECONDS = 10.0
-"""How often sessions that begin look whether an HSM misses keys."""
+"""How often to look for HSMs that a killed program added or started, and to try a failed copy again."""
 
 
 class Cluster(Locking):
@@ -69,7 +70,8 @@ class Cluster(Locking):
         self._hsms: dict[Path, Hsm] = {}
         self._refused: set[str] = set()
         self._last_seen: object = None
-        self._synchronised = -math.inf
+        self._looked = -math.inf
+        self._settled: object = None
         renewed_in_forks(self)
         self.follow()
 
@@ -143,16 +145,25 @@ class Cluster(Locking):
 
     def open_session(self, rules: SessionRules | None = None, state: SessionState | None = None) -> Session:
         """Open a session that nobody has logged in to; see :meth:`bridge.engine.Hsm.open_session`."""
-        self._synchronise_now_and_then()
+        self.settle(self.now())
         return cast(Session, ClusterSession(self, rules or SessionRules(), state or SessionState(self.presence)))
 
-    def _synchronise_now_and_then(self) -> None:
-        self.follow()
-        if time.monotonic() - self._synchronised > _SYNCHRONISE_SECONDS and len(hsm_folders(self.home)) > 1:
-            self._synchronised = time.monotonic()
-            # Who cannot write now still uses what there is.
-            with suppress(HsmError), self.managing():
-                synchronise(self.running)
+    def settle(self, hsms: Sequence[Hsm]) -> None:
+        """Finish the changes that a killed program left half-copied, and bring HSMs the keys that they missed."""
+        if time.monotonic() - self._looked > _SYNCHRONISE_SECONDS and len(hsm_folders(self.home)) > 1:
+            self._looked, self.last_change = time.monotonic(), object()
+        if not are_alike(hsms) and (seen := (self.last_change, [hsm.generation for hsm in hsms])) != self._settled:
+            # Whoever has the lock is alive, and finishes the copy. Whoever cannot write still uses what there is.
+            with suppress(HsmError), self.lock.if_free():
+                self._settled = seen
+                synchronise(self.now())
+
+    def now(self) -> Sequence[Hsm]:
+        """Return the running HSMs as other processes have left them; one that cannot be read stays as it was."""
+        for hsm in self.running:
+            with suppress(HsmError):
+                hsm.refresh()
+        return self.follow()
 
     @contextmanager
     def managing(self) -> Iterator[None]:
@@ -215,14 +226,6 @@ class _Others(Peers):
     def _all(self) -> list[Hsm]:
         return [hsm for hsm in self._cluster.running if hsm is not self._hsm]
 
-    def _now(self) -> list[Hsm]:
-        """Return them as other processes have left them; an HSM that cannot be read stays as it was."""
-        for hsm in self._all():
-            with suppress(HsmError):
-                hsm.refresh()
-        self._cluster.follow()
-        return self._all()
-
     @override
     def taking(self, owner: str) -> int:
         # Asked in transactions, where nobody looks anew. An HSM that has just come gets what they change too.
@@ -231,9 +234,22 @@ class _Others(Peers):
         return sum(hsm.has_user(Role.CRYPTO_USER, owner) and not hsm.membership.faults.full for hsm in self._all())
 
     @override
-    def holding(self, handles: Sequence[int]) -> Sequence[int]:
-        there = self._now()
-        return [sum(hsm.version(handle) >= 0 for hsm in there) for handle in handles]
+    def copies(self, keys: Sequence[HsmObject], least: int) -> Mapping[int, int]:
+        def count(hsms: Sequence[Hsm]) -> dict[int, int]:
+            return {key.handle: sum(hsm.version(key.handle) >= 0 for hsm in hsms) for key in keys}
+
+        there = self._cluster.now()
+        copies = {key.handle: len(there) for key in keys} if are_alike(there) else count(there)
+        if min(copies.values()) >= least:
+            return copies
+        # With the lock, no living program is in the middle of a copy.
+        with self._cluster.lock:
+            self._hsm.refresh()  # raises if it was stopped meanwhile
+            self._cluster.settle(self._cluster.now())
+            copies = count(self._cluster.follow())
+        # Where nothing can be written, a key that other HSMs would take stays half-copied, and does not count.
+        waiting = {key.handle for key in keys if self._hsm.read_only and 1 + self.taking(key.owner) >= least}
+        return {handle: n for handle, n in copies.items() if n >= least or (n and handle not in waiting)}
 
     @override
     @contextmanager
@@ -242,7 +258,7 @@ class _Others(Peers):
         self._hsm.refresh()
         with self._cluster.lock if self._hsm.membership.clustered else nullcontext():
             # The others may have changed while this waited.
-            self._now()
+            self._cluster.now()
             yield
 
     @override

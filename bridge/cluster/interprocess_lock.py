@@ -6,6 +6,7 @@ import fcntl
 import os
 import threading
 import time
+from contextlib import ExitStack
 from pathlib import Path
 
 from bridge.engine import HsmError, ReturnCode
@@ -33,10 +34,10 @@ class InterProcessLock(Locking):
         self._depth = 0
         self._close()
 
-    def __enter__(self) -> None:
-        """Wait for the lock, as long as for a database; then raise ``FUNCTION_FAILED``."""
-        end = time.monotonic() + _PATIENCE_SECONDS
-        if not self._thread.acquire(timeout=_PATIENCE_SECONDS):
+    def __enter__(self, waits: bool = True) -> None:
+        """Wait for the lock, as long as for a database, or not at all; then raise ``FUNCTION_FAILED``."""
+        end = time.monotonic() + _PATIENCE_SECONDS * waits
+        if not self._thread.acquire(timeout=_PATIENCE_SECONDS * waits):
             raise self._held()
         try:
             if not self._depth:
@@ -61,6 +62,12 @@ class InterProcessLock(Locking):
             fcntl.flock(self._descriptor, fcntl.LOCK_UN)
             self._close()
         self._thread.release()
+
+    def if_free(self) -> ExitStack:
+        """Take the lock for a ``with`` block, and raise at once if somebody else has it."""
+        self.__enter__(False)
+        (stack := ExitStack()).push(self)
+        return stack
 
     def _held(self) -> HsmError:
         return HsmError(

@@ -28,17 +28,26 @@ def adopt(hsm: Hsm, put: Sequence[Record], deleted: Sequence[Record]) -> None:
     """
     with apart(), hsm.changing() as transaction:
         for record in put:
-            if isinstance(record, HsmObject):
-                known = hsm.version(record.handle)
-                if not hsm.has_user(Role.CRYPTO_USER, record.owner) or known >= record.version:
-                    continue
-                if known < 0:
-                    if hsm.membership.faults.full:
-                        continue
-                    transaction.audit(Event(Opcode.INSERT_MASKED_OBJECT_USER, hsm.now_us(), key=record.handle))
+            if not _takes(hsm, record):
+                continue
+            if isinstance(record, HsmObject) and hsm.version(record.handle) < 0:
+                transaction.audit(Event(Opcode.INSERT_MASKED_OBJECT_USER, hsm.now_us(), key=record.handle))
             transaction.put(record)
         for record in deleted:
             transaction.delete(record)
+
+
+def _takes(hsm: Hsm, record: Record) -> bool:
+    if not isinstance(record, HsmObject):
+        return True
+    known = hsm.version(record.handle)
+    has_room = known >= 0 or not hsm.membership.faults.full
+    return has_room and known < record.version and hsm.has_user(Role.CRYPTO_USER, record.owner)
+
+
+def are_alike(hsms: Sequence[Hsm]) -> bool:
+    """Tell whether HSMs have the same keys and certificates, as of the last refresh."""
+    return all(hsm.summary() == hsms[0].summary() for hsm in hsms[1:])
 
 
 def synchronise(hsms: Sequence[Hsm]) -> None:
@@ -47,19 +56,17 @@ def synchronise(hsms: Sequence[Hsm]) -> None:
     Raises:
         HsmError: as :class:`bridge.engine.storage.Storage`.
     """
-    versions = [hsm.versions() for hsm in hsms]
-    if all(one == versions[0] for one in versions):
+    for hsm in hsms:
+        hsm.catch_up()
+    if are_alike(hsms):
         return
     gone = set[int]().union(*(hsm.destroyed() for hsm in hsms))
-    newest: dict[int, HsmObject | Certificate] = {}
-    for hsm in hsms:
-        for record in hsm.records():
-            if isinstance(record, HsmObject | Certificate) and record.handle not in gone:
-                known = newest.get(record.handle)
-                if known is None or _version(record) > _version(known):
-                    newest[record.handle] = record
-    for hsm, own in zip(hsms, versions, strict=True):
-        put = [record for handle, record in newest.items() if own.get(handle, -1) < _version(record)]
+    # Certificates have no version: of equals the first counts, and an HSM that was away comes last.
+    held = {hsm: _objects(hsm) for hsm in sorted(hsms, key=lambda hsm: not hsm.membership.reachable)}
+    records = [record for own in reversed(held.values()) for record in own.values() if record.handle not in gone]
+    newest = {record.handle: record for record in sorted(records, key=lambda record: getattr(record, "version", 0))}
+    for hsm, own in held.items():
+        put = [record for handle, record in newest.items() if _takes(hsm, record) and own.get(handle) != record]
         if put:
             adopt(hsm, put, ())
         forget(hsm, gone)
@@ -68,8 +75,11 @@ def synchronise(hsms: Sequence[Hsm]) -> None:
 def forget(hsm: Hsm, gone: AbstractSet[int]) -> None:
     """Delete keys and certificates that were destroyed at other HSMs; raises as :func:`synchronise`."""
     if gone & hsm.versions().keys():
-        records = (record for record in hsm.records() if isinstance(record, HsmObject | Certificate))
-        adopt(hsm, (), [record for record in records if record.handle in gone])
+        adopt(hsm, (), [record for handle, record in _objects(hsm).items() if handle in gone])
+
+
+def _objects(hsm: Hsm) -> dict[int, HsmObject | Certificate]:
+    return {record.handle: record for record in hsm.records() if isinstance(record, HsmObject | Certificate)}
 
 
 def replace_tokens(hsm: Hsm, others: Sequence[Hsm]) -> None:
@@ -101,7 +111,3 @@ def using_up_tokens(hsms: Iterable[Hsm]) -> Iterator[None]:
     for hsm in before if used else ():
         with suppress(HsmError):
             adopt(hsm, (), [token for token in hsm.tokens() if token in used])
-
-
-def _version(record: HsmObject | Certificate) -> int:
-    return record.version if isinstance(record, HsmObject) else 0

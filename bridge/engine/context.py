@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 
@@ -82,13 +82,14 @@ class Context:
         others = 0 if self.hsm.peers is None else self.hsm.peers.taking(owner)
         policy.require_room_for_copies(self._min_hsms, 1 + others)
 
-    def require_available(self, keys: Iterable[HsmObject]) -> None:
-        """Refuse to find token keys that must be on more HSMs than they are: ``FUNCTION_FAILED``."""
-        least = self._min_hsms
-        if least > 1:
-            handles = [key.handle for key in keys]
-            for others in [0] * len(handles) if self.hsm.peers is None else self.hsm.peers.holding(handles):
-                policy.require_available(least, 1 + others)
+    def available(self, keys: Sequence[HsmObject]) -> Sequence[HsmObject]:
+        """Return the token keys that count; refuse if one cannot be on as many HSMs as it must: ``FUNCTION_FAILED``."""
+        least, peers = self._min_hsms, self.hsm.peers
+        if least <= 1 or not keys:
+            return keys
+        copies = {key.handle: 1 for key in keys} if peers is None else peers.copies(keys, least)
+        policy.require_available(least, min(copies.values(), default=least))
+        return [key for key in keys if key.handle in copies]
 
     @property
     def _min_hsms(self) -> int:

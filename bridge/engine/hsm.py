@@ -104,10 +104,13 @@ class Hsm(State):
         """Return the version of each token key and certificate by handle, as of now."""
         self.catch_up()
         with self._lock:
-            return {
-                **dict.fromkeys(self._certificates, 0),
-                **{handle: stored.version for handle, stored in self._keys.intact().items()},
-            }
+            keys = {handle: stored.version for handle, stored in self._keys.intact().items()}
+            return dict.fromkeys(self._certificates, 0) | keys
+
+    def summary(self) -> object:
+        """Return a value that is equal at HSMs with the same token keys and certificates, as of the last refresh."""
+        with self._lock:
+            return self._keys.summary(), self._certificates
 
     def version(self, handle: int) -> int:
         """Return the version of a token key as of the last refresh; -1 if it is not here, or not intact."""
@@ -117,7 +120,7 @@ class Hsm(State):
     def held(self) -> int:
         """How many intact token keys there are, as of the last refresh."""
         with self._lock:
-            return self._keys.intact_count
+            return self._keys.summary()[0]
 
     def destroyed(self) -> set[int]:
         """Return the handles of all token keys and certificates that there were and that are gone."""

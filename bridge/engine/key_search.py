@@ -87,8 +87,8 @@ class KeySearch(Part):
         self._hsm.refresh()
         token = self._hsm.all() if label is None else self._hsm.labelled(label)
         found = {obj.handle: obj for obj in (*own, *token) if (user is None or policy.visible(obj, user)) and fits(obj)}
-        self._context.require_available(obj for obj in token if obj.handle in found)
-        return list(found.values())
+        persistent = [found.pop(obj.handle) for obj in token if obj.handle in found]
+        return [*found.values(), *self._context.available(persistent)]
 
     @operation(quick=True)
     def attributes(self, handle: int) -> Attributes:

@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from contextvars import ContextVar
 from typing import Protocol
 
+from bridge.engine.objects import HsmObject
 from bridge.engine.storage import Record
 
 
@@ -20,8 +21,8 @@ class Peers(Protocol):
     def taking(self, owner: str) -> int:
         """Return how many that can be reached take new token keys of a crypto user."""
 
-    def holding(self, handles: Sequence[int]) -> Sequence[int]:
-        """Return of each token key how many that can be reached have it."""
+    def copies(self, keys: Sequence[HsmObject], least: int) -> Mapping[int, int]:
+        """Return by handle how many running HSMs have each key that is left, after copying those on too few."""
 
     def changing(self) -> AbstractContextManager[object]:
         """Keep everybody else from changing token keys anywhere in the cluster during a block."""

@@ -56,6 +56,7 @@ class State(Locking):
     ) -> None:
         """Read the whole state; the clock returns seconds since 1970."""
         self._storage = storage
+        self.read_only = storage.read_only
         self.is_current: Callable[[int], bool] = storage.is_current
         self._presence = presence
         self._clock = clock

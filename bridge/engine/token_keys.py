@@ -23,6 +23,7 @@ class TokenKeys:
         self._was_searched = False
         self._asymmetric: set[int] = set()
         self._damaged: set[int] = set()
+        self._digest = 0
         # Most programs need neither the index nor the check of all keys.
         self._unindexed: set[int] = set()
         self._unchecked: set[int] = set()
@@ -71,11 +72,10 @@ class TokenKeys:
         self._check()
         return {handle: stored for handle, stored in self._stored.items() if handle not in self._damaged}
 
-    @property
-    def intact_count(self) -> int:
-        """How many were not tampered with."""
+    def summary(self) -> tuple[int, int]:
+        """Return how many were not tampered with, and a digest of their handles and versions."""
         self._check()
-        return len(self._stored) - len(self._damaged)
+        return len(self._stored) - len(self._damaged), self._digest
 
     def version(self, handle: int) -> int:
         """Return the version of a key; -1 if it is not here, or not intact."""
@@ -98,6 +98,8 @@ class TokenKeys:
         self._unchecked |= present
 
     def _forget(self, handle: int) -> None:
+        if handle not in self._unchecked:
+            self._digest ^= hash((handle, self.version(handle)))
         if handle not in self._unindexed:
             label, _ = self._stored[handle].label_and_class
             handles = self._labels[label]
@@ -118,7 +120,10 @@ class TokenKeys:
 
     def _check(self) -> None:
         """Find out which keys are damaged."""
-        self._damaged.update(handle for handle in self._unchecked if not self._stored[handle].is_intact)
+        for handle in self._unchecked:
+            self._digest ^= hash((handle, version := self.version(handle)))
+            if version < 0:
+                self._damaged.add(handle)
         self._unchecked.clear()
 
     def _require_intact(self) -> None:

@@ -220,3 +220,25 @@ else:
         assert error.code is ReturnCode.TOKEN_WRITE_PROTECTED and "hsm.db-wal" in error.message, error.message
 """,
     )
+
+
+def test_a_half_copied_key_does_not_count_where_nobody_can_finish_it(home: Path) -> None:
+    run(
+        home,
+        """
+from bridge.cluster import Cluster, members
+from bridge.engine.peers import apart
+
+hsm.close()
+cluster = Cluster(home)
+members.add(cluster)
+session = log_in(cluster)
+with apart():
+    session.generate_key(MechanismType.AES_KEY_GEN, {**AES, Attribute.TOKEN: True})
+cluster.close()
+"""
+        + READ_ONLY
+        + """
+assert log_in(Cluster(home)).find({}) == [key]
+""",
+    )

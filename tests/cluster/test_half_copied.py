@@ -1,0 +1,236 @@
+"""Listings beside a program that is in the middle of a change, and after it was killed there."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, contextmanager
+from dataclasses import dataclass, replace
+from itertools import count
+from pathlib import Path
+from typing import NoReturn
+
+import pytest
+from conftest import PASSWORDS, log_in
+from engine.keys import new_aes, refused
+
+from bridge.cluster import Cluster, faults, members
+from bridge.cluster import cluster as cluster_module
+from bridge.cluster.interprocess_lock import InterProcessLock
+from bridge.cluster.key_sync import adopt, synchronise
+from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
+from bridge.engine.curves import curve_named
+from bridge.engine.objects import Certificate
+from bridge.engine.storage import Record
+
+
+class Killed(BaseException):
+    """The end of a program, which nothing catches."""
+
+
+@dataclass
+class Programs:
+    """Two programs of alice, each with the cluster as its own process has it."""
+
+    cluster: Cluster
+    writer: Session
+    listing: Cluster
+    lister: Session
+    patch: pytest.MonkeyPatch
+
+    @contextmanager
+    def killed(self, copies: int = 0) -> Iterator[None]:
+        """Kill the writer in a block, after one HSM has its change and so many others have it too."""
+        made = count()
+
+        def copy(hsm: Hsm, put: Sequence[Record], deleted: Sequence[Record]) -> None:
+            if next(made) == copies:
+                raise Killed
+            adopt(hsm, put, deleted)
+
+        with self.patch.context() as patch:
+            patch.setattr(cluster_module, "adopt", copy)
+            with pytest.raises(Killed):
+                yield
+
+    def are_alike(self) -> bool:
+        return len({frozenset(hsm.versions().items()) for hsm in self.cluster.follow()}) == 1
+
+    def generations(self) -> list[int]:
+        return [hsm.generation for hsm in self.cluster.now()]
+
+
+@pytest.fixture
+def two(home: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Programs]:
+    """With two HSMs; however slow the machine is, nothing happens because time has passed."""
+    monkeypatch.setattr(cluster_module, "_SYNCHRONISE_SECONDS", 1e9)
+    with closing(Cluster(home)) as cluster, closing(Cluster(home)) as listing:
+        members.add(cluster)
+        yield Programs(cluster, log_in(cluster, "alice"), listing, log_in(listing, "alice"), monkeypatch)
+
+
+@pytest.fixture(params=[(2, 0), (3, 0), (3, 1)], ids=str)
+def half(two: Programs, request: pytest.FixtureRequest) -> int:
+    """Two or three HSMs, and how many copies the writer makes before it is killed."""
+    hsms, copies = request.param
+    if hsms == 3:
+        members.add(two.cluster)
+    return int(copies)
+
+
+def never(*_: object, **__: object) -> NoReturn:
+    raise AssertionError("this was not needed")
+
+
+def test_a_half_made_key_is_finished(two: Programs, half: int) -> None:
+    with two.killed(half):
+        new_aes(two.writer, TOKEN=True, LABEL="new")
+    assert two.lister.labels("") == ["new"]
+    assert two.are_alike()
+
+
+def test_a_half_made_pair_is_finished(two: Programs, half: int) -> None:
+    token = {Attribute.TOKEN: True, Attribute.LABEL: "pair"}
+    with two.killed(half):
+        public = {**token, Attribute.EC_PARAMS: curve_named("secp256r1").params}
+        two.writer.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, public, token)
+    assert len(two.lister.find({Attribute.LABEL: "pair"})) == 2
+    assert two.are_alike()
+
+
+def test_a_half_destroyed_key_is_gone(two: Programs, half: int) -> None:
+    key = new_aes(two.writer, TOKEN=True)
+    with two.killed(half):
+        two.writer.destroy(key)
+    assert two.lister.find({}) == []
+    with refused(ReturnCode.OBJECT_HANDLE_INVALID):
+        two.lister.attributes(key)
+
+
+def test_a_half_changed_key_is_found_by_its_new_label(two: Programs, half: int) -> None:
+    key = new_aes(two.writer, TOKEN=True)
+    for label in "abc":  # the HSMs take turns
+        with two.killed(half):
+            two.writer.set_attributes(key, {Attribute.LABEL: label})
+        assert two.lister.find({Attribute.LABEL: label}) == [key]
+        assert {two.lister.attributes(key)[Attribute.LABEL] for _ in range(3)} == {label}
+
+
+def test_a_half_made_key_is_used_by_its_handle(two: Programs) -> None:
+    with two.killed():
+        new_aes(two.writer, TOKEN=True)
+    (key,) = (handle for hsm in two.cluster.follow() for handle in hsm.versions())
+    assert len({two.lister.sign(key, MechanismType.AES_CMAC, b"data") for _ in range(2)}) == 1
+
+
+def test_half_copied_certificates_are_finished(two: Programs, half: int) -> None:
+    def listed() -> list[Certificate]:
+        found = two.lister.certificates()
+        assert all(list(hsm.certificates().values()) == found for hsm in two.cluster.follow())
+        return found
+
+    with two.killed(half):
+        two.writer.put_certificate(Certificate(0, b"value", b"subject"))
+    (made,) = listed()
+    with two.killed(half):
+        two.writer.put_certificate(replace(made, label="new"))
+    assert listed() in ([made], [replace(made, label="new")])
+    with two.killed(half):
+        two.writer.delete_certificate(made.handle)
+    assert listed() == []
+
+
+@pytest.mark.parametrize("away", ["0", "1"])
+def test_an_hsm_that_was_away_gets_a_changed_certificate(two: Programs, away: str) -> None:
+    handle = two.writer.put_certificate(Certificate(0, b"value", b"subject"))
+    faults.order(two.cluster, away, unreachable=True)
+    two.writer.put_certificate(Certificate(handle, b"value", b"subject", label="new"))
+    faults.order(two.cluster)
+    assert [hsm.certificates()[handle].label for hsm in two.cluster.follow()] == ["new", "new"]
+
+
+@pytest.mark.parametrize("destroys", [False, True])
+def test_a_listing_waits_only_for_the_key_that_is_being_copied(two: Programs, destroys: bool) -> None:
+    kept, old = new_aes(two.writer, TOKEN=True, LABEL="kept"), new_aes(two.writer, TOKEN=True)
+    enter = InterProcessLock.__enter__
+    with ThreadPoolExecutor(1) as writer:
+        writer.submit(two.cluster.lock.__enter__).result()
+
+        def change() -> None:
+            with two.killed():
+                two.writer.destroy(old) if destroys else new_aes(two.writer, TOKEN=True)
+
+        def finish() -> None:
+            synchronise(two.cluster.now())
+            two.cluster.lock.__exit__()
+
+        def waiting(lock: InterProcessLock, waits: bool = True) -> None:
+            if waits and lock is two.listing.lock:
+                writer.submit(finish).result()
+            enter(lock, waits)
+
+        writer.submit(change).result()
+        two.patch.setattr(InterProcessLock, "__enter__", waiting)
+        assert two.lister.find({Attribute.LABEL: "kept"}) == [kept]
+        assert not two.are_alike()
+        assert len(two.lister.find({})) == (1 if destroys else 3)
+        assert two.are_alike()
+
+
+def test_no_lock_is_taken_while_all_copies_are_there(two: Programs) -> None:
+    key = new_aes(two.writer, TOKEN=True)
+    two.writer.set_attributes(key, {Attribute.LABEL: "new"})
+    two.writer.destroy(new_aes(two.writer, TOKEN=True))
+    two.patch.setattr(InterProcessLock, "__enter__", never)
+    assert log_in(two.listing, "alice").find({}) == two.lister.find({}) == [key]
+
+
+@pytest.mark.parametrize(
+    "hinder",
+    [
+        lambda cluster: faults.order(cluster, "1", full=True),
+        lambda cluster: faults.order(cluster, "1", unreachable=True),
+        lambda cluster: members.stop(cluster, "1"),
+    ],
+    ids=["full", "unreachable", "stopped"],
+)
+def test_a_key_that_no_other_hsm_takes_is_refused(two: Programs, hinder: Callable[[Cluster], object]) -> None:
+    hinder(two.cluster)
+    content = two.cluster.open_session(SessionRules(min_hsms=1))
+    content.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
+    new_aes(content, TOKEN=True)
+    before = two.generations()
+    for _ in range(2):
+        with refused(ReturnCode.FUNCTION_FAILED, "availability requirements"):
+            two.lister.find({})
+        two.patch.setattr(cluster_module, "synchronise", never)
+    assert two.generations() == before
+
+
+def test_a_key_counts_once_a_second_hsm_has_its_owner(two: Programs) -> None:
+    admin, user = log_in(two.cluster, "admin"), (Role.CRYPTO_USER, "carol", b"carols-password")
+    members.stop(two.cluster, "1")
+    admin.create_user(*user)
+    members.start(two.cluster, "1")
+    content, carol = two.cluster.open_session(SessionRules(min_hsms=1)), two.listing.open_session()
+    content.login(*user)
+    carol.login(*user)
+    key, before = new_aes(content, TOKEN=True), two.generations()
+    with refused(ReturnCode.FUNCTION_FAILED, "availability requirements"):
+        carol.find({})
+    assert two.generations() == before
+    admin.create_user(*user)
+    assert log_in(two.listing, "admin").find({}) == [key]
+
+
+def test_a_copy_that_fails_is_tried_again_later(two: Programs) -> None:
+    def fail(_: object) -> NoReturn:
+        raise HsmError(ReturnCode.DEVICE_MEMORY, "The disk is full.")
+
+    with two.killed():
+        new_aes(two.writer, TOKEN=True)
+    with two.patch.context() as patch, refused(ReturnCode.FUNCTION_FAILED, "availability requirements"):
+        patch.setattr(cluster_module, "synchronise", fail)
+        two.lister.find({})
+    two.patch.setattr(cluster_module, "_SYNCHRONISE_SECONDS", -1.0)
+    assert len(two.lister.find({})) == 1
