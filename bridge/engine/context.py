@@ -14,6 +14,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.membership import CHECKED
 from bridge.engine.objects import HsmObject
 from bridge.engine.peers import Moved
+from bridge.engine.secret_keys import GENERIC_LENGTHS
 from bridge.engine.session_state import SessionState, not_logged_in, session_closed
 from bridge.engine.state import State
 from bridge.engine.users import Actor, Role
@@ -45,6 +46,7 @@ class SessionRules:
             key availability check wants where there is, or was, more than one HSM.
         repeats: whether to repeat an operation that HSMs are too busy for, as AWS's client does; the provider over a
             socket does so itself.
+        longest_secret: bytes of a generic secret that is generated; AWS's clients differ in it.
     """
 
     defaults: Attributes = field(default_factory=dict)
@@ -54,6 +56,7 @@ class SessionRules:
     min_hsms: int | None = None
     repeats: bool = False
     door: Door = Door.FOLDER
+    longest_secret: int = GENERIC_LENGTHS[-1]
 
 
 class Context:

@@ -12,11 +12,12 @@ from bridge.engine.audit import Entry, Opcode
 from bridge.engine.context import Part
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.importing import import_value
-from bridge.engine.mechanisms import MECHANISMS, mechanism
+from bridge.engine.mechanisms import MECHANISMS, Mechanism, MechanismType, mechanism
 from bridge.engine.new_keys import add_keys, new_key, put_keys
 from bridge.engine.objects import HsmObject
 from bridge.engine.operation_marks import operation
 from bridge.engine.quorum import NO_QUORUM, Approval, KeyQuorum, Service, require_key_quorum
+from bridge.engine.secret_keys import made_length
 from bridge.engine.templates import GENERATED, IMPORTED, change
 from bridge.engine.usage import offered
 from bridge.engine.users import Role
@@ -40,8 +41,13 @@ class KeyManagement(Part):
         pair = known is not None and known.generate_pair is not None
         with self._context.refusals(Opcode.GENERATE_KEY_PAIR if pair else Opcode.GENERATE_KEY):
             self._context.crypto_user()
-            row, kind = mechanism(mechanism_number), "generate_pair" if pair else "generate"
+            row, kind = self._generating(mechanism_number, template), "generate_pair" if pair else "generate"
             offered(row, kind, row.check, self._hsm.settings.mode, template)(template)
+
+    def _generating(self, mechanism_number: int, template: Attributes) -> Mechanism:
+        if mechanism_number == MechanismType.GENERIC_SECRET_KEY_GEN and Attribute.VALUE_LEN in template:
+            made_length(template, self._context.rules.longest_secret)
+        return mechanism(mechanism_number)
 
     @operation(later=2)
     def generate_key(
@@ -62,7 +68,7 @@ class KeyManagement(Part):
         """
         with self._context.audited(Opcode.GENERATE_KEY) as entry:
             user = self._context.crypto_user()
-            row = mechanism(mechanism_number)
+            row = self._generating(mechanism_number, template)
             generate = offered(row, "generate", row.generate, self._hsm.settings.mode, template)
             (key_type,) = row.key_types
             made = new_key(self._context, user, generate(template), template, GENERATED, key_type)

@@ -42,16 +42,18 @@ def check_length(key_type: KeyType, length: int) -> None:
         raise HsmError(ReturnCode.KEY_SIZE_RANGE, f"{kind.sizes}; this one would have {8 * length} bits.")
 
 
+def made_length(given: Attributes, longest: int) -> int:
+    """Return ``VALUE_LEN`` of a key that is generated or derived; raises ``KEY_SIZE_RANGE``."""
+    length = number(given, Attribute.VALUE_LEN)
+    if not 0 < length <= longest:
+        raise HsmError(ReturnCode.KEY_SIZE_RANGE, f"A new secret has 1 to {longest} bytes; {length} were asked for.")
+    return length
+
+
 def derived_length(given: Attributes, key_type: KeyType) -> int | None:
     """Return how many bytes a derived key is to have, None for all there are; raises ``KEY_SIZE_RANGE``."""
     if Attribute.VALUE_LEN in given:
-        length = number(given, Attribute.VALUE_LEN)
-        if length not in GENERIC_LENGTHS:
-            raise HsmError(
-                ReturnCode.KEY_SIZE_RANGE,
-                f"A derived key has 1 to {GENERIC_LENGTHS[-1]} bytes; {length} were asked for.",
-            )
-        return length
+        return made_length(given, GENERIC_LENGTHS[-1])
     return DES3_LENGTH if key_type is KeyType.DES3 else None
 
 

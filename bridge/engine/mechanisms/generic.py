@@ -19,13 +19,7 @@ _FIPS_LENGTH = 14
 def _length(template: Attributes) -> int:
     if Attribute.VALUE_LEN not in template:
         raise HsmError(ReturnCode.TEMPLATE_INCOMPLETE, "A generic secret needs its length, the attribute VALUE_LEN.")
-    length = number(template, Attribute.VALUE_LEN)
-    if length not in GENERIC_LENGTHS:
-        raise HsmError(
-            ReturnCode.KEY_SIZE_RANGE,
-            f"The HSM makes generic secrets of 1 to {_KEY_LIMIT} bytes; {length} were asked for.",
-        )
-    return length
+    return number(template, Attribute.VALUE_LEN)  # the limit is a rule of the session
 
 
 def _generate(template: Attributes) -> bytes:

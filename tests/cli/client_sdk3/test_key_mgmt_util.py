@@ -337,3 +337,9 @@ def test_nothing_is_done_for_a_command_that_says_too_much(script: Script) -> Non
     assert "It says more than the command takes. Usage: genSymKey -t <key-type>" in said
     assert "-s is missing." in said
     assert "present: 0" in said
+
+
+@pytest.mark.parametrize(("size", "made"), [(0, False), (801, True), (3583, True), (3584, False)])
+def test_generic_secrets_are_longer_than_those_of_sdk_5(script: Script, size: int, made: bool) -> None:
+    said = script(f"genSymKey -t 16 -s {size} -l generic")
+    assert ("Symmetric Key Created" if made else "1 to 3583 bytes") in said

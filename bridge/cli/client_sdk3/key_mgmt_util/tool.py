@@ -34,8 +34,8 @@ class KeyTool:
     def __init__(self, cluster: Cluster, terminal: Terminal) -> None:
         self.cluster = cluster
         self.terminal = terminal
-        # Client SDK 3 is content with a key that one HSM has.
-        self.session = cluster.open_session(SessionRules(min_hsms=1))
+        # Client SDK 3 is content with a key that one HSM has, and makes longer secrets (user guide, "genSymKey").
+        self.session = cluster.open_session(SessionRules(min_hsms=1, longest_secret=3583))
         self.failed = False
         self._nodes: Collection[int] | None = None
 
