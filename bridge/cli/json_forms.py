@@ -251,7 +251,7 @@ def whole_user(
     name = f"{user.role} {user.name}"
     fields: Any = unequal.get(name, ())
     return {
-        **brief_user(user),
+        **brief_user(user) | ({"role": _INCONSISTENT} if "role" in fields else {}),
         "locked": _INCONSISTENT if "locked" in fields else str(user.locked).lower(),
         "mfa": _strategy(user.mfa, "mfa" in fields),
         "quorum": _strategy(user.quorum, "quorum" in fields),

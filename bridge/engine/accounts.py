@@ -110,9 +110,11 @@ class Accounts(Part):
                 )
             transaction.put(left)
 
-    @operation(everywhere=True)
-    def change_password(self, role: Role, name: str, password: bytes, approval: Approval | None = None) -> UserInfo:
-        """Set a user's password, which also unlocks the account and removes the second factor; the user's keys stay.
+    @operation(everywhere=True, later=1)
+    def change_password(
+        self, role: Role, name: str, password: bytes, approval: Approval | None = None, deregister_quorum: bool = False
+    ) -> UserInfo:
+        """Set a user's password, unlock the account, and remove the second factor and, if asked, the approver's key.
 
         Raises:
             HsmError: ``ACTION_PROHIBITED`` if a crypto user asks for another's password, ``ARGUMENTS_BAD`` if there
@@ -121,7 +123,8 @@ class Accounts(Part):
         with self._context.audited(Opcode.CHANGE_PSWD, user=Actor(role, name.lower())) as entry:
             own = self._is_own(role, name, "changes the password of another user")
             new = new_user(role, name, password).password
-            return self._change(entry, role, name, approval, own, password=new, failures=0, mfa=False)
+            removed = {"approver_key": None} if deregister_quorum else {}
+            return self._change(entry, role, name, approval, own, password=new, failures=0, mfa=False, **removed)
 
     @operation(everywhere=True)
     def change_mfa(
@@ -153,8 +156,7 @@ class Accounts(Part):
                     "`openssl pkeyutl -sign -inkey key.pem -pkeyopt digest:sha256`.",
                 )
             new = new_user(role, name, password).password
-            changes = {"password": new, "failures": 0, "mfa": True, "approver_key": key}
-            return self._change(entry, role, name, approval, own, **changes)
+            return self._change(entry, role, name, approval, own, password=new, failures=0, mfa=True, approver_key=key)
 
     @operation(everywhere=True)
     def deregister_mfa(self, role: Role, name: str, approval: Approval | None = None) -> UserInfo:

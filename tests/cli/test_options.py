@@ -45,7 +45,7 @@ OPTIONS = {
     "user create": f"{USER} password approval",
     "user delete": f"{USER} approval",
     "user list": "",
-    "user change-password": f"{USER} password approval",
+    "user change-password": f"{USER} password deregister-mfa deregister-quorum approval",
     "user change-mfa token-sign": f"{USER} change-password token deregister change-quorum approval",
     "user change-quorum token-sign register": "public-key signed-token",
     "user replicate": f"{USER} {CLUSTERS} approval",

@@ -7,12 +7,16 @@ import stat
 import subprocess
 import sys
 import time
+from contextlib import closing
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS
+from conftest import PASSWORDS, log_in
+from engine.approvers import register
 
-from bridge.engine import Session
+from bridge.cluster import Cluster
+from bridge.engine import Role, Session
+from bridge.engine.peers import apart
 from cli.approving import sign_own, write_keys
 from cli.command import ADMIN, ALICE, BOB, answer, refusal, run
 from cli.dialogue import dialogue
@@ -228,3 +232,51 @@ def wait_for(path: Path) -> None:
 def test_a_second_factor_is_registered_or_forgotten(home: Path, more: list[str]) -> None:
     one = ["user", "change-mfa", "token-sign", "--username", "alice", "--role", "crypto-user"]
     assert run(home, ADMIN, *one, *more).exit_code == 2
+
+
+def create_at_one_hsm(home: Path, hsm: int, role: Role) -> None:
+    with closing(Cluster(home)) as cluster, apart():
+        log_in(cluster.follow()[hsm], "admin").create_user(role, "carol", b"carols-password")
+
+
+def carols(home: Path) -> list[tuple[str, object]]:
+    return sorted((role, user["cluster-coverage"]) for (name, role), user in listed(home).items() if name == "carol")
+
+
+@pytest.mark.parametrize(("added", "coverage"), [(1, "full"), (2, "inconsistent")])
+def test_a_user_with_another_role_on_another_hsm_is_repaired(home: Path, added: int, coverage: str) -> None:
+    for _ in range(added):
+        assert run(home, ADMIN, "cluster", "add-hsm").exit_code == 0
+    create_at_one_hsm(home, 0, Role.CRYPTO_USER)
+    create_at_one_hsm(home, 1, Role.ADMIN)
+    assert carols(home) == [("inconsistent", coverage)]
+    for role in ("admin", "crypto-user"):
+        answer(run(home, ADMIN, "user", "delete", "--username", "carol", "--role", role))
+    answer(run(home, {**ADMIN, **NEW}, "user", "create", *CAROL))
+    assert carols(home) == [("crypto-user", "full")]
+
+
+def test_a_name_that_one_hsm_has_in_both_roles_means_two_users(home: Path) -> None:
+    assert run(home, ADMIN, "cluster", "add-hsm").exit_code == 0
+    answer(run(home, {**ADMIN, **NEW}, "user", "create", *CAROL))
+    create_at_one_hsm(home, 1, Role.ADMIN)
+    assert carols(home) == [("admin", "inconsistent"), ("crypto-user", "full")]
+
+
+@pytest.mark.parametrize(
+    ("options", "quorum"),
+    [
+        ("", TOKEN_SIGN),
+        ("--deregister-mfa", TOKEN_SIGN),
+        ("--deregister-quorum false", TOKEN_SIGN),
+        ("--deregister-quorum", []),
+        ("--deregister-quorum --deregister-mfa", []),
+        ("--deregister-mfa true --deregister-quorum true", []),
+    ],
+)
+def test_a_new_password_removes_the_approvers_key_if_asked(home: Path, options: str, quorum: object) -> None:
+    with closing(Cluster(home)) as cluster:
+        register(log_in(cluster, "alice"), "alice")
+    alice = ["--username", "alice", "--role", "crypto-user"]
+    answer(run(home, {**ADMIN, **NEW}, "user", "change-password", *options.split(), *alice))
+    assert listed(home)["alice", "crypto-user"]["quorum"] == quorum

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from functools import partial
 from pathlib import Path
 
 import click
@@ -20,6 +21,7 @@ from bridge.cli.token_files import read_mfa, read_registration, write_mfa
 from bridge.engine import Role
 from bridge.engine.quorum import Approval
 
+_switch = partial(click.option, type=bool, is_flag=False, flag_value=True, default=False, metavar="[true|false]")
 mfa = group("change-mfa", "Change a user's second factor.")
 approver_key = group("token-sign", "Change the key that a user approves with.")
 user = group(
@@ -60,15 +62,19 @@ def delete(username: str, role: Role, approval: Approval | None) -> dict[str, ob
 def list_() -> dict[str, object]:
     """List the users. No login is needed."""
     with anybody() as session:
-        partial, unequal = session.partial_users(), session.unequal_users()
-        return {"users": [whole_user(user, partial, unequal) for user in session.users()]}
+        missed, unequal = session.partial_users(), session.unequal_users()
+        return {"users": [whole_user(user, missed, unequal) for user in session.users()]}
 
 
 @user.command("change-password")
 @user_options
 @password_option("The new password")
+@_switch("--deregister-mfa", expose_value=False, help="Remove the second factor, as every new password does.")
+@_switch("--deregister-quorum", help="Remove the key that the user approves with.")
 @approval_option()
-def change_password(username: str, role: Role, password: str | None, approval: Approval | None) -> dict[str, object]:
+def change_password(
+    username: str, role: Role, password: str | None, deregister_quorum: bool, approval: Approval | None
+) -> dict[str, object]:
     """Set your password or, as an admin, anybody's.
 
     This also unlocks the account, and the user keeps all keys. Stop the user's programs first: you cannot change the
@@ -77,7 +83,7 @@ def change_password(username: str, role: Role, password: str | None, approval: A
     """
     with logged_in(Role.ADMIN) as session:
         new = new_password(username, password)
-        changed = session.change_password(role, username, new, approval=approval)
+        changed = session.change_password(role, username, new, approval, deregister_quorum)
         renew_login(home_here(), role, username, new)
         return brief_user(changed)
 
