@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import logging
 import re
-import sys
 import uuid
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
@@ -26,15 +25,11 @@ from bridge.aws.protocols import S3, Cbor, Form, Json, Query, Response, fields_o
 from bridge.aws.request_signatures import Received, Signer, signed_for, signer_of
 from bridge.aws.state import Place
 from bridge.engine import HsmError
-from bridge.engine.waiting import MustWait, require_may_wait
 
 _log = logging.getLogger(__name__)
 
 _NOBODY = Caller("", "", "")
 """Who calls before it is known."""
-
-_SHORT = 16 * 1024
-"""Bytes of a body that is read so fast that nobody minds waiting for it; ciphertexts of KMS are shorter."""
 
 _FORM = "application/x-www-form-urlencoded"
 _RPC = re.compile(r"/service/([A-Za-z0-9_]+)/operation/([A-Za-z0-9]+)")
@@ -57,12 +52,7 @@ class Api:
     meet_fault: Callable[[str, str], None] = lambda *_: None
 
     def answer(self, request: Received, client: Client | None = None, real_time: datetime | None = None) -> Response:
-        """Answer a request; nothing that it brings raises an exception.
-
-        Only a thread that must not wait gets ``MustWait``, if it would have to. Then nothing has happened.
-        """
-        if len(request.body) > _SHORT:
-            require_may_wait()
+        """Answer a request; nothing that it brings raises an exception."""
         identifier = str(uuid.uuid4())
         form, model = _form_of(request), None
         try:
@@ -77,8 +67,6 @@ class Api:
             if model is None or operation is None:
                 raise AwsError("UnknownOperationException", f"There is no operation {asked[:64]!r} here.", 404)
             name = model.service_name
-            if operation.name not in self.services[name].quick:
-                require_may_wait()
             if signer:
                 _require_scope(signer, model.signing_name)
             given, place = form.read(operation, request.body), Place("", signer.region if signer else FIRST_REGION)
@@ -100,8 +88,6 @@ class Api:
             _log.error("the users cannot be read", extra={"reason": error.message})
             refused = AwsError("InternalFailure", "The users cannot be read: the log of hsmbridge aws says why.", 500)
             return form.refuse(refused, identifier, model)
-        except MustWait:
-            raise
         except Exception as error:
             _log.exception("a request failed")
             message = f"The request failed ({type(error).__name__}); this is a defect of hsmbridge."
@@ -151,9 +137,8 @@ class Api:
             refused = error
             raise
         finally:
-            if not isinstance(sys.exception(), MustWait):  # the call comes again
-                given, answered = logged(model.input_shape, call.given), logged(model.output_shape, result)
-                self.trail(call, Outcome(known.source, given, answered, (result or {}).get(EVENT, {}), refused))
+            given, answered = logged(model.input_shape, call.given), logged(model.output_shape, result)
+            self.trail(call, Outcome(known.source, given, answered, (result or {}).get(EVENT, {}), refused))
         return {member: value for member, value in result.items() if member != EVENT}
 
     def permit(self, name: str, call: Call) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import base64
 import hashlib
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextvars import ContextVar
 from functools import lru_cache
 from typing import Any, NamedTuple, Protocol
@@ -176,12 +176,10 @@ class Service(Protocol):
     Attributes:
         source: its name in the log of calls, such as ``cloudhsm.amazonaws.com``.
         denied: the code of its refusals of what a policy does not allow.
-        quick: the operations that take so little time that nobody minds waiting for one.
     """
 
     source: str
     denied: str = "AccessDeniedException"
-    quick: Collection[str] = frozenset()
 
     def settle(self, now: float) -> None:
         """Do what time brings, such as the end of a creation; called before each call, and now and then without one."""

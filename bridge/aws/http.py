@@ -17,7 +17,6 @@ from bridge.aws.calls import Client
 from bridge.aws.errors import AwsError
 from bridge.aws.protocols import Response as Answer
 from bridge.aws.request_signatures import Received
-from bridge.engine.waiting import MustWait, quickly
 
 LARGEST = 1024 * 1024
 """Bytes of a request's body: what CloudWatch and CloudWatch Logs take at most."""
@@ -34,8 +33,7 @@ def application(
     """Return an application that gets each request with POST, whatever its path.
 
     Args:
-        answering: is tried without another thread first, to which handing over takes as long as encrypting;
-            :class:`bridge.engine.waiting.MustWait` tells that it needs one.
+        answering: runs in a thread, beside the answers to other requests.
         refusal: answers one whose body nobody reads.
         others: routes that go before.
     """
@@ -53,11 +51,7 @@ def application(
         except ClientDisconnect:
             return Response()
         else:
-            client = client_of(request)
-            try:
-                found = quickly(answering, received, client)
-            except MustWait:
-                found = await run_in_threadpool(answering, received, client)
+            found = await run_in_threadpool(answering, received, client_of(request))
         return Response(found.body, found.status, found.headers)
 
     return Starlette(routes=[*others, Route("/{path:path}", answer, methods=["POST"])])

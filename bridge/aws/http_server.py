@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import Any, Protocol
 
 import uvicorn
+from anyio.to_thread import current_default_thread_limiter
 from starlette.types import ASGIApp
 from uvicorn.protocols.http.h11_impl import H11Protocol
 
@@ -26,6 +27,9 @@ from bridge.store.errors import translating
 from bridge.store.home import hsm_words
 
 _GRACE_SECONDS = 5
+
+_THREADS = 1000
+"""Requests that are worked on at once. With Starlette's 40, a few clients of a slow HSM would hold up all others."""
 
 _AT_ONCE = 4096
 """Bytes of one client's that are taken before others have their turn."""
@@ -177,6 +181,7 @@ class HttpServer(uvicorn.Server):
 
     @override
     async def startup(self, sockets: list[socket.socket] | None = None) -> None:
+        current_default_thread_limiter().total_tokens = _THREADS
         await super().startup(sockets)
         self._ready()
 

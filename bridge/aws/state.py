@@ -11,11 +11,10 @@ import math
 import sqlite3
 import threading
 from collections.abc import Iterator, Mapping
-from contextlib import AbstractContextManager, contextmanager
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from bridge.engine.waiting import require_may_wait
 from bridge.store.errors import translating
 from bridge.store.files import require_private, write_new
 from bridge.store.sqlite import preparing
@@ -93,18 +92,13 @@ class Records:
             self._database = connect(file, *_SETTINGS, _TABLE, _BY_TIME, _BY_KEY)
             self._observer = connect(file)
 
-    def _alone(self) -> AbstractContextManager[object]:
-        """Return the lock, behind which the disk may be waited for."""
-        require_may_wait()
-        return self._lock
-
     def refresh(self) -> None:
         """See what other processes have changed until now."""
         # It sees changes of other connections only, and asks without the lock, for which threads would queue.
         with translating(self._folder):
             version = self._observer.execute("PRAGMA data_version").fetchone()[0]
         if version != self._version:
-            with self._alone():
+            with self._lock:
                 self._read.clear()
                 self._first_due.clear()
                 # Last: from now on others take what they find there.
@@ -116,7 +110,7 @@ class Records:
 
         The block begins with what other processes have changed, so that it takes nothing of that back.
         """
-        with self._alone():
+        with self._lock:
             if not self._depth:
                 self._ask("BEGIN IMMEDIATE")
             self._depth += 1
@@ -138,7 +132,7 @@ class Records:
         """Return a record."""
         text = self._read.get((kind, place, name))
         if text is None:
-            with self._alone():
+            with self._lock:
                 row = self._ask(f"SELECT content {_ONE}", kind, *place, name)
                 text = row[0][0] if row else "null"
                 if len(self._read) >= _MOST_READ:
@@ -176,7 +170,7 @@ class Records:
         """Return the records of a kind that change by themselves by now, of all accounts and regions."""
         if self._first_due.get(kind, now) > now:
             return
-        with self._alone():
+        with self._lock:
             self._first_due[kind] = self._ask(_FIRST_DUE, kind)[0][0] or math.inf
             rows = self._ask(_DUE_BY, kind, now)
         for account, region, name, content in rows:
@@ -191,13 +185,13 @@ class Records:
         self._change(f"DELETE {_ONE}", kind, place, name)
 
     def _change(self, statement: str, kind: str, place: Place, name: str, *content: str) -> None:
-        with self._alone():
+        with self._lock:
             self._read.pop((kind, place, name), None)
             self._first_due.pop(kind, None)
             self._ask(statement, kind, *place, name, *content)
 
     def _ask(self, statement: str, *values: str | float) -> list[Any]:
-        with self._alone(), translating(self._folder):
+        with self._lock, translating(self._folder):
             return self._database.execute(statement, values).fetchall()
 
     def close(self) -> None:

@@ -14,9 +14,7 @@ from bridge.aws.errors import AwsError
 from bridge.aws.folder import SERVICES
 from bridge.aws.models import pattern, service
 from bridge.aws.protocols import Cbor, Json, Query
-from bridge.aws.request_signatures import Received
 from bridge.aws.state import Records
-from bridge.engine.waiting import MustWait, quickly
 
 
 def test_callers_learn_who_they_are(tmp_path: Path) -> None:
@@ -65,11 +63,3 @@ def test_a_service_that_had_another_protocol_names_errors_for_both(code: str) ->
     assert b"<Code>InvalidParameterValue</Code>" in Query().refuse(error, "1", model).body
     other = Json().refuse(error, "1", service("logs"))
     assert (json.loads(other.body)["__type"], "x-amzn-query-error" in other.headers) == (code, False)
-
-
-def test_a_long_request_is_read_while_others_are_answered(region: Customer) -> None:
-    """A short one is quicker without another thread."""
-    short, long = (Received("POST", "http://aws.invalid/", {}, bytes(length)) for length in (100, 100_000))
-    assert quickly(region.api.answer, short).status == 400
-    with pytest.raises(MustWait):
-        quickly(region.api.answer, long)

@@ -3,18 +3,21 @@
 from __future__ import annotations
 
 import asyncio
+import socket
+import threading
+from contextlib import ExitStack, closing
+from http.client import HTTPConnection
 
 import pytest
 import uvicorn
 from starlette.applications import Starlette
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.testclient import TestClient
 from starlette.types import Receive, Scope, Send
 from uvicorn.server import ServerState
 
 from bridge.aws import http, http_server, protocols
-from bridge.engine.waiting import may_wait, require_may_wait
+from bridge.aws.request_signatures import Received
 
 
 @pytest.mark.parametrize("sent", [b"", b"GET / HTTP/1.1\r\n", b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\nGET"])
@@ -69,11 +72,30 @@ def test_tiny_chunks_do_not_keep_others_waiting() -> None:
     assert max(parts) <= 4096 / len("1\r\na\r\n") + 1
 
 
-@pytest.mark.parametrize("waits", [False, True])
-def test_a_request_gets_a_thread_if_its_answer_must_wait(waits: bool) -> None:
-    def answer(*_: object) -> protocols.Response:
-        if waits:
-            require_may_wait()
-        return protocols.Response(200, {}, str(may_wait()).encode())
+def test_slow_requests_do_not_hold_up_others() -> None:
+    """There are more of them than Starlette has threads by itself."""
+    begun, released, ready = threading.Semaphore(0), threading.Event(), threading.Event()
 
-    assert TestClient(http.application(answer, answer), "http://localhost").post("/").text == str(waits)
+    def answer(request: Received, _: object) -> protocols.Response:
+        if request.body == b"slow":
+            begun.release()
+            released.wait()
+        return protocols.Response(200, {}, request.body)
+
+    server = http_server.HttpServer(http.application(answer, answer), ready.set, lambda: not released.is_set())
+    with socket.create_server(("127.0.0.1", 0)) as listener, ExitStack() as end:
+        thread = threading.Thread(target=server.run, args=([listener],))
+        thread.start()
+        end.callback(thread.join)
+        end.callback(released.set)
+        assert ready.wait(30)
+
+        def ask(body: bytes) -> HTTPConnection:
+            connection = end.enter_context(closing(HTTPConnection(*listener.getsockname(), timeout=30)))
+            connection.request("POST", "/", body)
+            return connection
+
+        for _ in range(100):
+            ask(b"slow")
+            assert begun.acquire(timeout=30)
+        assert ask(b"quick").getresponse().read() == b"quick"

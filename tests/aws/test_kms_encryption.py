@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import base64
-from functools import partial
 from typing import Any
 
 import pytest
@@ -16,7 +15,6 @@ from cryptography.hazmat.primitives.serialization import load_der_private_key, l
 from aws.customer import Customer
 from aws.kms import new_key, refused
 from bridge.aws.kms.ciphertexts import bound
-from bridge.engine.waiting import MustWait, quickly
 
 CONTEXT = {"purpose": "test", "Ärger": "größe"}
 
@@ -49,20 +47,6 @@ def test_a_context_has_no_empty_value(region: Customer, kms: Any, monkeypatch: p
 def test_a_context_has_no_endless_value(kms: Any) -> None:
     with refused("ValidationException", "at most 65535 bytes"):
         kms.encrypt(KeyId=new_key(kms), Plaintext=b"x", EncryptionContext={"purpose": "x" * 65536})
-
-
-def test_encrypting_waits_for_nobody(region: Customer, kms: Any, monkeypatch: pytest.MonkeyPatch) -> None:
-    key = new_key(kms)
-    kms.decrypt(CiphertextBlob=kms.encrypt(KeyId=key, Plaintext=b"the first time")["CiphertextBlob"])
-    monkeypatch.setattr(region.api, "answer", partial(quickly, region.api.answer))
-    region.trail.clear()
-    blob = kms.encrypt(KeyId=key, Plaintext=b"secret")["CiphertextBlob"]
-    assert kms.decrypt(CiphertextBlob=blob)["Plaintext"] == b"secret"
-    for waiting in (kms.create_key, lambda: kms.encrypt(KeyId="alias/unknown", Plaintext=b"x")):
-        with pytest.raises(MustWait):
-            waiting()
-    # What must wait has not happened.
-    assert [operation for operation, *_ in region.trail] == ["Encrypt", "Decrypt"]
 
 
 def test_a_ciphertext_with_one_changed_bit_is_refused(kms: Any) -> None:

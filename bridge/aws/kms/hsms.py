@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import threading
 from collections.abc import Mapping
-from contextlib import AbstractContextManager, closing
+from contextlib import closing
 from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
@@ -17,7 +17,6 @@ from bridge.aws.state import Record
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, HsmError, ObjectClass, ReturnCode, Role, Session, SessionRules
 from bridge.engine.settings import PROFILES, HsmType, Profile
-from bridge.engine.waiting import require_may_wait
 from bridge.store import Passphrase, create_home
 from bridge.store.home import SERVICE
 from bridge.store.seal import Sealer
@@ -70,8 +69,6 @@ class Backing:
         Args:
             arguments: as the operation takes them after the key's handle.
         """
-        if kind is ObjectClass.PRIVATE_KEY:
-            require_may_wait()  # RSA takes as long as a hundred times AES
         try:
             return getattr(self.session, operation)(self._handle(key, kind), *arguments)
         except HsmError as error:
@@ -150,11 +147,6 @@ class Hsms:
     def _sealer(self) -> Sealer:
         return Sealer(self._clusters.secret(self._folder), _SERVICE.encode())
 
-    def _alone(self) -> AbstractContextManager[object]:
-        """Return the lock, behind which homes are opened."""
-        require_may_wait()
-        return self._lock
-
     def seal(self, store: str, password: bytes) -> str:
         """Encrypt the password that KMS has in the cluster of a custom key store."""
         return self._sealer.seal(store.encode(), 0, b"", password).hex()
@@ -168,7 +160,7 @@ class Hsms:
         found = self._open.get(region)
         if found is not None:
             return found
-        with self._alone():
+        with self._lock:
             if region not in self._open:
                 home = self._folder / region
                 admin, own = (self._sealer.derive(f"{name} {region}".encode()).hex()[:32].encode() for name in "ac")
@@ -195,7 +187,7 @@ class Hsms:
                 return found
             # What was open when the last HSM was deleted would go on.
             self.let_go(name)
-        with self._alone():
+        with self._lock:
             if name in self._locked_out:
                 raise self._locked_out[name]
             if name not in self._open:
@@ -238,7 +230,7 @@ class Hsms:
 
     def let_go(self, store: str) -> None:
         """Log out of the cluster of a store."""
-        with self._alone():
+        with self._lock:
             found = self._open.pop(store, None)
         if found is not None:
             found.close()

@@ -29,7 +29,6 @@ from bridge.aws.xks.server import record_of
 from bridge.engine import ObjectClass
 from bridge.engine.errors import Picklable
 from bridge.engine.mechanisms.gcm import IV_BYTES
-from bridge.engine.waiting import require_may_wait
 
 _Found = TypeVar("_Found")
 
@@ -101,7 +100,6 @@ class Proxy(NamedTuple):
         Raises:
             ProxyError: if it refuses, or does not answer as it should.
         """
-        require_may_wait()
         endpoint, path, key_id = (self.configuration[name] for name in ("UriEndpoint", "UriPath", "AccessKeyId"))
         content = {"requestMetadata": _metadata(key), **fields}
         body = json.dumps(content, default=lambda data: b64encode(data).decode()).encode()

@@ -43,8 +43,6 @@ _NOBODY: Mapping[str, Any] = {"Statement": []}
 class Kms(Encryption, Signing, Aliases, KeyPolicies, Grants, Progress, Service):
     """The service ``kms``."""
 
-    quick = frozenset({"Encrypt", "Decrypt", "ReEncrypt", "GenerateDataKey", "GenerateDataKeyWithoutPlaintext"})
-
     def needs(self, call: Call) -> Iterable[tuple[str, Resource]]:
         """See :meth:`Service.needs`; the actions have the names of the operations, but for ReEncrypt.
 

@@ -22,7 +22,6 @@ from bridge.aws.xks.errors import AUTHENTICATION, INTERNAL, NO_PATH, OF_HSM, UNS
 from bridge.aws.xks.fields import OPTIONAL_METADATA, Fields
 from bridge.aws.xks.keys import ExternalKeys, sealed_in
 from bridge.engine import HsmError
-from bridge.engine.waiting import require_may_wait
 
 SERVICE = "kms-xks-proxy"
 """For which requests are signed."""
@@ -55,7 +54,6 @@ class Proxy:
 
     def answer(self, request: Received, _client: Client | None = None) -> Response:
         """Answer a request, and log it; nothing that it brings raises an exception."""
-        require_may_wait()
         began, noted = time.monotonic(), dict[str, object]()
         try:
             response = _response(200, self._carry_out(request, noted))
