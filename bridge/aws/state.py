@@ -80,6 +80,7 @@ class Records:
     def __init__(self, file: Path) -> None:
         self._folder = file.parent
         self._lock = threading.RLock()
+        self._observing = threading.Lock()
         self._depth = 0
         self._read: dict[tuple[str, Place, str], str] = {}
         self._first_due: dict[str, float] = {}
@@ -94,8 +95,9 @@ class Records:
 
     def refresh(self) -> None:
         """See what other processes have changed until now."""
-        # It sees changes of other connections only, and asks without the lock, for which threads would queue.
-        with translating(self._folder):
+        # The observer sees changes of other connections only, and need not wait for a thread that writes. One thread
+        # asks it at a time: questions that overlap share a transaction, and all get the version of the first.
+        with self._observing, translating(self._folder):
             version = self._observer.execute("PRAGMA data_version").fetchone()[0]
         if version != self._version:
             with self._lock:

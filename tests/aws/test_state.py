@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import threading
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from pathlib import Path
 
@@ -91,3 +93,23 @@ def test_what_is_due_sooner_comes_first(records: Records) -> None:
     assert [name for _, name, _ in records.due("key", 5)] == ["sooner"]
     records.delete("key", PLACE, "sooner")
     assert [name for _, name, _ in records.due("key", 9)] == ["later"]
+
+
+def test_a_change_is_seen_while_other_threads_look_for_changes(records: Records, tmp_path: Path) -> None:
+    ended = threading.Event()
+
+    def look() -> None:
+        while not ended.is_set():
+            records.refresh()
+
+    with closing(Records(tmp_path / "records.db")) as others, ThreadPoolExecutor() as threads:
+        others._database.execute("PRAGMA synchronous = OFF")
+        looking = [threads.submit(look) for _ in range(4)]
+        try:
+            for number in range(200):
+                others.put("key", PLACE, "one", {"number": number})
+                records.refresh()
+                assert records.get("key", PLACE, "one") == {"number": number}
+        finally:
+            ended.set()
+    assert [each.exception() for each in looking] == [None] * 4
