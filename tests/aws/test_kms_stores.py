@@ -336,3 +336,23 @@ def test_a_cluster_that_lost_all_hsms_comes_back_with_the_next_one(store: KeySto
         customer.add_hsm(store.cluster, zone)
     assert client.decrypt(CiphertextBlob=blob)["Plaintext"] == b"x"
     assert client.generate_random(NumberOfBytes=9, CustomKeyStoreId=store.identifier)["Plaintext"]
+
+
+def test_calls_that_fail_together_log_in_again_once(store: KeyStore, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The second one would end the login that the first one uses."""
+    key, use = store.new_key(), Backing.use
+    used = list[Backing]()
+
+    def fails_twice(backing: Backing, *arguments: Any) -> Any:
+        used.append(backing)
+        if len(used) > 2:
+            return use(backing, *arguments)
+        if len(used) == 1:
+            store.client.encrypt(KeyId=key, Plaintext=b"meanwhile")
+        raise HsmError(ReturnCode.DEVICE_REMOVED, "The HSM has gone.")
+
+    monkeypatch.setattr(Backing, "use", fails_twice)
+    store.client.encrypt(KeyId=key, Plaintext=b"x")
+    old, new = used[0], used[-1]
+    assert old is not new
+    assert used == [old, old, new, new]

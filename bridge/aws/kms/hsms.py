@@ -139,7 +139,7 @@ class Hsms:
         self._folder = clusters.home / SERVICE / _SERVICE
         self._clusters = clusters
         self._passphrase = clusters.passphrase
-        self._lock = threading.Lock()
+        self._lock = threading.RLock()
         self._open: dict[str, Backing] = {}
         self._locked_out: dict[str, HsmError] = {}
 
@@ -186,7 +186,7 @@ class Hsms:
             if self._clusters.folder(store["CloudHsmClusterId"]).exists():
                 return found
             # What was open when the last HSM was deleted would go on.
-            self.let_go(name)
+            self.drop(name, found)
         with self._lock:
             if name in self._locked_out:
                 raise self._locked_out[name]
@@ -227,6 +227,16 @@ class Hsms:
         self.let_go(store)
         self._locked_out.pop(store, None)
         self._open[store] = backing
+
+    def login(self, store: str) -> Backing | None:
+        """Return the cluster of a store if KMS is logged in to it now."""
+        return self._open.get(store)
+
+    def drop(self, store: str, failed: Backing | None) -> None:
+        """End a login that failed, but not the new one of another thread for which it failed too."""
+        with self._lock:
+            if self._open.get(store) is failed:
+                self.let_go(store)
 
     def let_go(self, store: str) -> None:
         """Log out of the cluster of a store."""
