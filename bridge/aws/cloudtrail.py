@@ -10,14 +10,13 @@ import json
 import logging
 import os
 import re
-import uuid
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-from bridge.aws.calls import Call, Caller, Outcome, Session, unique_identifier
+from bridge.aws.calls import Call, Caller, Outcome, Session, new_uuid, unique_identifier
 from bridge.aws.errors import AwsError
 from bridge.aws.state import Place
 from bridge.server.logs import SharedFile
@@ -43,8 +42,10 @@ class TrailFile:
         """Append a call; raises as :meth:`require_room`."""
         self._append(_event(call, outcome))
 
-    def require_room(self) -> None:
-        """Refuse a call that could not be recorded: ``InternalFailure``."""
+    def require_room(self, operation: str) -> None:
+        """Refuse a change that could not be recorded: ``InternalFailure``."""
+        if _READING.match(operation):
+            return  # it is soon enough if the record fails, since the caller then gets no answer
         disk = os.statvfs(self._path.parent)
         if disk.f_frsize * (disk.f_bavail if os.getuid() else disk.f_bfree) < _ROOM:
             raise _unrecorded(f"the disk that holds {self._path.parent} is full")
@@ -96,7 +97,7 @@ def _common(place: Place, source: str, name: str) -> dict[str, Any]:
         "eventName": name,
         "awsRegion": place.region,
         "responseElements": None,
-        "eventID": str(uuid.uuid4()),
+        "eventID": new_uuid(),
         "readOnly": False,
         "eventType": "AwsServiceEvent",
         "managementEvent": True,

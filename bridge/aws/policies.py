@@ -52,10 +52,12 @@ def _applies(statement: Mapping[str, Any], action: str, resource: str, context: 
     variables = context if has_variables else None
     for element, value in (("Action", action.lower()), ("Resource", resource)):
         for name, wanted in ((element, True), (f"Not{element}", False)):
-            patterns = listed(statement.get(name, []))
+            if name not in statement:
+                continue
+            patterns = listed(statement[name])
             if element == "Action":  # its case does not count
                 patterns = [pattern.lower() for pattern in patterns]
-            if name in statement and any(like(value, pattern, variables) for pattern in patterns) is not wanted:
+            if any(like(value, pattern, variables) for pattern in patterns) is not wanted:
                 return False
     for name, tests in statement.get("Condition", {}).items():
         for key, wanted in tests.items():

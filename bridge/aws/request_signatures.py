@@ -1,4 +1,7 @@
-"""Signature Version 4 of requests, checked with botocore's own signer."""
+"""Signature Version 4 of requests.
+
+The tests sign with botocore. Its signer would take a quarter of the time of a call to KMS here.
+"""
 
 from __future__ import annotations
 
@@ -8,12 +11,9 @@ import re
 from collections.abc import Callable, Mapping
 from datetime import UTC, datetime, timedelta
 from typing import NamedTuple
-from urllib.parse import unquote
+from urllib.parse import quote, unquote, urlsplit
 
-from botocore.auth import SigV4Auth
-from botocore.awsrequest import AWSRequest
-from botocore.compat import HTTPHeaders
-from botocore.credentials import Credentials
+from botocore.utils import normalize_url_path
 
 from bridge.aws.errors import AwsError
 
@@ -24,6 +24,7 @@ _AUTHORIZATION = re.compile(
 _SCOPE = re.compile(r"/([a-z0-9-]{1,64})/aws4_request")
 _CONTENT = "x-amz-content-sha256"
 _TIME = "%Y%m%dT%H%M%SZ"
+_MOMENT = re.compile(r"[0-9]{8}T[0-9]{6}Z")
 _TOLERANCE = timedelta(minutes=5)
 
 
@@ -76,15 +77,12 @@ def signer_of(request: Received, secret_of: Callable[[str], str | None], now: da
         raise AwsError("UnrecognizedClientException", "The security token included in the request is invalid.")
     moment = request.headers.get("x-amz-date", "")
     _require_recent(moment, date, now)
-    headers = {name: request.headers.get(name, "") for name in names}
-    if _CONTENT in headers:
-        # What was sent counts, not what a header says of it.
-        headers[_CONTENT] = hashlib.sha256(request.body).hexdigest()
-    signed = AWSRequest(request.method, request.url, headers, request.body)
-    signed.context["timestamp"] = moment
-    signer = _Signer(Credentials(key, secret), service, region)
-    right = signer.signature(signer.string_to_sign(signed, signer.canonical_request(signed)), signed)
-    if not hmac.compare_digest(right, signature):
+    scope = (date, region, service, "aws4_request")
+    digest = hashlib.sha256(_canonical(request, sorted(set(names))).encode()).hexdigest()
+    right = f"AWS4{secret}".encode()
+    for text in (*scope, f"AWS4-HMAC-SHA256\n{moment}\n{'/'.join(scope)}\n{digest}"):
+        right = hmac.new(right, text.encode(), "sha256").digest()
+    if not hmac.compare_digest(right.hex(), signature):
         raise AwsError(
             "InvalidSignatureException",
             "The request signature we calculated does not match the signature you provided. Check your AWS Secret "
@@ -93,17 +91,21 @@ def signer_of(request: Received, secret_of: Callable[[str], str | None], now: da
     return Signer(key, region, service)
 
 
-class _Signer(SigV4Auth):  # type: ignore[misc] # botocore has no types
-    """Signs all headers, whatever they are."""
-
-    def headers_to_sign(self, request: AWSRequest) -> HTTPHeaders:
-        """Return them."""
-        return request.headers
+def _canonical(request: Received, names: list[str]) -> str:
+    """Return what is signed of a request, with the headers of these names."""
+    url, content = urlsplit(request.url), hashlib.sha256(request.body).hexdigest()
+    path = quote(normalize_url_path(url.path), safe="/~")
+    pairs = sorted(pair.partition("=") for pair in url.query.split("&")) if url.query else []
+    query = "&".join(f"{name}={value}" for name, _, value in pairs)
+    # What was sent counts, not what a header says of it.
+    values = {**request.headers, _CONTENT: content}
+    headers = "".join(f"{name}:{' '.join(values.get(name, '').split())}\n" for name in names)
+    return "\n".join((request.method, path, query, headers, ";".join(names), content))
 
 
 def _require_recent(moment: str, date: str, now: datetime) -> None:
     try:
-        signed = datetime.strptime(moment, _TIME).replace(tzinfo=UTC)
+        signed = datetime.fromisoformat(moment if _MOMENT.fullmatch(moment) else "")
     except ValueError:
         signed = datetime.min.replace(tzinfo=UTC)
     if moment[:8] != date or abs(now - signed) > _TOLERANCE:

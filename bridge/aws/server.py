@@ -7,7 +7,7 @@ import socket
 import threading
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import closing, suppress
-from functools import partial
+from functools import lru_cache, partial
 from ipaddress import ip_address
 from pathlib import Path
 from typing import NamedTuple
@@ -112,7 +112,7 @@ class Interfaces:
         faults = Faults(records)
 
         def admit(service: str, operation: str) -> None:
-            trail.require_room()
+            trail.require_room(operation)
             faults.meet(service, operation)
 
         api = Api(self.services, Identities(records, tests=tests), Clock(records).now, trail.record, admit)
@@ -120,7 +120,7 @@ class Interfaces:
         self._sessions = console.sessions
         self.steps = (records.refresh, api.settle, console.sessions.settle)
         app = application(api.answer, refusal, *console.routes(), *downloads.routes())
-        self.app = Guard(app, partial(_known_as, address, tests))
+        self.app = Guard(app, lru_cache(partial(_known_as, address, tests)))
 
     def close(self) -> None:
         """End what they have started, and close their files."""

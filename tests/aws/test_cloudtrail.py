@@ -19,11 +19,12 @@ def refused(call: Callable[[], object]) -> bool:
     return caught.value.code == "InternalFailure"
 
 
-def test_a_call_that_could_not_be_recorded_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_change_that_could_not_be_recorded_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     file = TrailFile(tmp_path / "cloudtrail.jsonl")
-    file.require_room()
+    file.require_room("CreateKey")
     monkeypatch.setattr(cloudtrail, "_ROOM", 2**80)
-    assert refused(file.require_room)
+    assert refused(lambda: file.require_room("CreateKey"))
+    file.require_room("Encrypt")
     file.close()
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import json
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
 
@@ -111,3 +112,21 @@ def test_the_encryption_sdk_opens_what_it_encrypts(served: Served) -> None:
         kms.disable_key(KeyId=first)
         opened, header = client.decrypt(source=sealed, key_provider=one)
     assert (opened, header.encryption_context["a"]) == (b"x" * 9, "b")
+
+
+def test_calls_at_once_get_their_own_answers_and_records(served: Served) -> None:
+    kms = served.client("kms")
+    first, second = new_key(kms), new_key(kms)
+
+    def calls(number: int) -> str:
+        context = {"number": str(number)}
+        made = kms.generate_data_key(KeyId=first, KeySpec="AES_256", EncryptionContext=context)
+        blob = made["CiphertextBlob"]
+        moved = kms.re_encrypt(CiphertextBlob=blob, SourceEncryptionContext=context, DestinationKeyId=second)
+        assert kms.decrypt(CiphertextBlob=moved["CiphertextBlob"])["Plaintext"] == made["Plaintext"]
+        return str(made["ResponseMetadata"]["RequestId"])
+
+    with ThreadPoolExecutor(8) as threads:
+        requests = list(threads.map(calls, range(40)))
+    logged = {event["requestID"]: event["requestParameters"] for event in events(served, "GenerateDataKey")}
+    assert [int(logged[request]["encryptionContext"]["number"]) for request in requests] == list(range(40))

@@ -6,10 +6,13 @@ from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 import pytest
+from botocore.auth import SigV4Auth
+from botocore.awsrequest import AWSRequest
+from botocore.credentials import Credentials
 from botocore.exceptions import ClientError
 
 from aws.account import Account, Clock
-from bridge.aws.request_signatures import Received
+from bridge.aws.request_signatures import Received, signer_of
 from bridge.aws.state import Records
 
 
@@ -101,3 +104,19 @@ def test_a_region_must_be_one(account: Account) -> None:
     """Otherwise a mistyped one would seem to be empty."""
     with pytest.raises(ClientError, match="scoped to a valid region, not 'us-est-1'"):
         account.client("sts", "us-est-1").get_caller_identity()
+
+
+@pytest.mark.parametrize("target", ["", "/", "/a%20b/~c:d", "//a/./b/../c/", "/?b=2&a=&a-b=1&c&b=1", "/?a=b=c&&d=%2F"])
+@pytest.mark.parametrize("body", [b"", "größe".encode()])
+def test_whatever_botocore_signs_is_right(target: str, body: bytes) -> None:
+    given = {"Host": "aws.invalid:80", "X-Amz-Meta": "a   b\tc", "X-Amz-Empty": "", "Z": "größe"}
+    request = AWSRequest("POST", f"http://aws.invalid:80{target}", given, body)
+    SigV4Auth(Credentials("KEY", "secret", "token"), "kms", "eu-west-1").add_auth(request)
+    received = Received("POST", request.url, {name.lower(): value for name, value in request.headers.items()}, body)
+    assert signer_of(received, {"KEY": "secret"}.get, datetime.now(UTC)) == ("KEY", "eu-west-1", "kms")
+
+
+@pytest.mark.parametrize("time", ["", "T", "T120000", "T250000Z", "T12:00:00Z", "T120000+01"])
+def test_a_time_in_another_form_is_refused(account: Account, signed: Received, time: str) -> None:
+    moment = {"x-amz-date": signed.headers["x-amz-date"][:8] + time}
+    assert refusal(account, signed._replace(headers={**signed.headers, **moment})) == "SignatureDoesNotMatch"
