@@ -61,7 +61,9 @@ class Guard:
         """Pass a request on, or refuse it."""
         if scope["type"] == "http":
             headers = Headers(scope=scope)
-            request = Received(scope["method"], f"?{scope['query_string'].decode('latin-1')}", dict(headers.items()), b"")
+            request = Received(
+                scope["method"], f"?{scope['query_string'].decode('latin-1')}", dict(headers.items()), b""
+            )
             refused: AwsError | None = None
             # First, since clients of S3 put the bucket's name in front of the host's.
             if not is_form(request) and (absent := absent_service(request)):

@@ -24,6 +24,12 @@ LARGEST = 1024 * 1024
 _SECONDS = 30.0
 """How long a client may take to send it."""
 
+_HEAD_START = 0.025
+"""For how many seconds after its arrival a request may keep the next one waiting.
+
+Python runs one thread at a time, so that short requests are a tenth quicker one after the other than side by side.
+"""
+
 
 def application(
     answering: Callable[[Received, Client], Answer],
@@ -37,6 +43,19 @@ def application(
         refusal: answers one whose body nobody reads.
         others: routes that go before.
     """
+    last: asyncio.Event | None = None
+
+    async def in_thread(received: Received, client: Client) -> Answer:
+        nonlocal last
+        before, passed = last, asyncio.Event()
+        last, timer = passed, asyncio.get_running_loop().call_later(_HEAD_START, passed.set)
+        try:
+            if before:
+                await before.wait()
+            return await run_in_threadpool(answering, received, client)
+        finally:
+            timer.cancel()
+            passed.set()
 
     async def answer(request: Request) -> Response:
         # As it was signed: the path before it is decoded.
@@ -51,7 +70,7 @@ def application(
         except ClientDisconnect:
             return Response()
         else:
-            found = await run_in_threadpool(answering, received, client_of(request))
+            found = await in_thread(received, client_of(request))
         return Response(found.body, found.status, found.headers)
 
     return Starlette(routes=[*others, Route("/{path:path}", answer, methods=["POST"])])
