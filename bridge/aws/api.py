@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import logging
 import re
+import uuid
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from datetime import UTC, datetime
@@ -15,7 +16,7 @@ from botocore import xform_name
 from botocore.model import ServiceModel
 
 from bridge.aws.authorization import authorize
-from bridge.aws.calls import EVENT, HEADERS, Call, Caller, Client, Outcome, Service, asking, new_uuid
+from bridge.aws.calls import EVENT, HEADERS, Call, Caller, Client, Outcome, Service, asking
 from bridge.aws.errors import AwsError
 from bridge.aws.folder import SERVICES
 from bridge.aws.identities import FIRST_REGION, Identities
@@ -52,7 +53,7 @@ class Api:
 
     def answer(self, request: Received, client: Client | None = None, real_time: datetime | None = None) -> Response:
         """Answer a request; nothing that it brings raises an exception."""
-        identifier = new_uuid()
+        identifier = str(uuid.uuid4())
         form, model = _form_of(request), None
         try:
             form, model, asked = self._asked(request, form)
@@ -188,7 +189,7 @@ def _served_names() -> set[str]:
 
 def refusal(request: Received, error: AwsError) -> Response:
     """Return the answer to a request that is refused before anybody reads its body."""
-    return _form_of(request).refuse(error, new_uuid(), None)
+    return _form_of(request).refuse(error, str(uuid.uuid4()), None)
 
 
 def is_form(request: Received) -> bool:

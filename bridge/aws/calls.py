@@ -4,8 +4,6 @@ from __future__ import annotations
 
 import base64
 import hashlib
-import random
-import uuid
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextvars import ContextVar
 from functools import lru_cache
@@ -97,11 +95,6 @@ def unique_identifier(arn: str) -> str:
     """Return the identifier that AWS would give a user or a role of that name once only."""
     digest = hashlib.sha256(arn.encode()).digest()
     return f"{'AROA' if ':role/' in arn else 'AIDA'}{base64.b32encode(digest).decode()[:17]}"
-
-
-def new_uuid() -> str:
-    """Return a UUID that is no secret. ``uuid4`` asks the system, and each such call costs a change of threads."""
-    return str(uuid.UUID(int=random.getrandbits(128), version=4))
 
 
 class Client(NamedTuple):

@@ -10,13 +10,14 @@ import json
 import logging
 import os
 import re
+import uuid
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-from bridge.aws.calls import Call, Caller, Outcome, Session, new_uuid, unique_identifier
+from bridge.aws.calls import Call, Caller, Outcome, Session, unique_identifier
 from bridge.aws.errors import AwsError
 from bridge.aws.state import Place
 from bridge.server.logs import SharedFile
@@ -97,7 +98,7 @@ def _common(place: Place, source: str, name: str) -> dict[str, Any]:
         "eventName": name,
         "awsRegion": place.region,
         "responseElements": None,
-        "eventID": new_uuid(),
+        "eventID": str(uuid.uuid4()),
         "readOnly": False,
         "eventType": "AwsServiceEvent",
         "managementEvent": True,

@@ -25,10 +25,7 @@ _SECONDS = 30.0
 """How long a client may take to send it."""
 
 _HEAD_START = 0.025
-"""For how many seconds after its arrival a request may keep the next one waiting.
-
-Python runs one thread at a time, so that short requests are a tenth quicker one after the other than side by side.
-"""
+"""Seconds that a request may keep the next one waiting: short ones are a tenth quicker in a row than side by side."""
 
 
 def application(
@@ -43,21 +40,11 @@ def application(
         refusal: answers one whose body nobody reads.
         others: routes that go before.
     """
-    last: asyncio.Event | None = None
-
-    async def in_thread(received: Received, client: Client) -> Answer:
-        nonlocal last
-        before, passed = last, asyncio.Event()
-        last, timer = passed, asyncio.get_running_loop().call_later(_HEAD_START, passed.set)
-        try:
-            if before:
-                await before.wait()
-            return await run_in_threadpool(answering, received, client)
-        finally:
-            timer.cancel()
-            passed.set()
+    last = asyncio.Event()
+    last.set()
 
     async def answer(request: Request) -> Response:
+        nonlocal last
         # As it was signed: the path before it is decoded.
         scope, host = request.scope, request.headers.get("host", "")
         path, query = scope["raw_path"].decode("latin-1"), scope["query_string"].decode("latin-1")
@@ -70,7 +57,11 @@ def application(
         except ClientDisconnect:
             return Response()
         else:
-            found = await in_thread(received, client_of(request))
+            before, last = last, (passed := asyncio.Event())
+            asyncio.get_running_loop().call_later(_HEAD_START, passed.set)
+            await before.wait()
+            found = await run_in_threadpool(answering, received, client_of(request))
+            passed.set()
         return Response(found.body, found.status, found.headers)
 
     return Starlette(routes=[*others, Route("/{path:path}", answer, methods=["POST"])])

@@ -28,9 +28,6 @@ from bridge.store.home import hsm_words
 
 _GRACE_SECONDS = 5
 
-_THREADS = 1000
-"""Requests that are worked on at once. With Starlette's 40, a few clients of a slow HSM would hold up all others."""
-
 _AT_ONCE = 4096
 """Bytes of one client's that are taken before others have their turn."""
 
@@ -181,7 +178,8 @@ class HttpServer(uvicorn.Server):
 
     @override
     async def startup(self, sockets: list[socket.socket] | None = None) -> None:
-        current_default_thread_limiter().total_tokens = _THREADS
+        # With Starlette's 40 threads, a few clients of a slow HSM would hold up all others.
+        current_default_thread_limiter().total_tokens = 1000
         await super().startup(sockets)
         self._ready()
 

@@ -52,12 +52,10 @@ def _applies(statement: Mapping[str, Any], action: str, resource: str, context: 
     variables = context if has_variables else None
     for element, value in (("Action", action.lower()), ("Resource", resource)):
         for name, wanted in ((element, True), (f"Not{element}", False)):
-            if name not in statement:
-                continue
-            patterns = listed(statement[name])
+            patterns = listed(statement.get(name, []))
             if element == "Action":  # its case does not count
                 patterns = [pattern.lower() for pattern in patterns]
-            if any(like(value, pattern, variables) for pattern in patterns) is not wanted:
+            if name in statement and any(like(value, pattern, variables) for pattern in patterns) is not wanted:
                 return False
     for name, tests in statement.get("Condition", {}).items():
         for key, wanted in tests.items():

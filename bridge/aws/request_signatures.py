@@ -1,7 +1,4 @@
-"""Signature Version 4 of requests.
-
-The tests sign with botocore. Its signer would take a quarter of the time of a call to KMS here.
-"""
+"""Signature Version 4 of requests. The tests sign with botocore, whose signer would take a quarter of a call here."""
 
 from __future__ import annotations
 
@@ -24,7 +21,6 @@ _AUTHORIZATION = re.compile(
 _SCOPE = re.compile(r"/([a-z0-9-]{1,64})/aws4_request")
 _CONTENT = "x-amz-content-sha256"
 _TIME = "%Y%m%dT%H%M%SZ"
-_MOMENT = re.compile(r"[0-9]{8}T[0-9]{6}Z")
 _TOLERANCE = timedelta(minutes=5)
 
 
@@ -105,7 +101,7 @@ def _canonical(request: Received, names: list[str]) -> str:
 
 def _require_recent(moment: str, date: str, now: datetime) -> None:
     try:
-        signed = datetime.fromisoformat(moment if _MOMENT.fullmatch(moment) else "")
+        signed = datetime.fromisoformat(moment if re.fullmatch(r"[0-9]{8}T[0-9]{6}Z", moment) else "")
     except ValueError:
         signed = datetime.min.replace(tzinfo=UTC)
     if moment[:8] != date or abs(now - signed) > _TOLERANCE:

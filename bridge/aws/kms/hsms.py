@@ -139,8 +139,8 @@ class Hsms:
         self._folder = clusters.home / SERVICE / _SERVICE
         self._clusters = clusters
         self._passphrase = clusters.passphrase
-        self._lock = threading.RLock()
-        self._open: dict[str, Backing] = {}
+        self._lock = threading.Lock()
+        self.opened: dict[str, Backing] = {}
         self._locked_out: dict[str, HsmError] = {}
 
     @cached_property
@@ -157,11 +157,11 @@ class Hsms:
 
     def of_region(self, region: str) -> Backing:
         """Return the HSM of a region; the first call makes it."""
-        found = self._open.get(region)
+        found = self.opened.get(region)
         if found is not None:
             return found
         with self._lock:
-            if region not in self._open:
+            if region not in self.opened:
                 home = self._folder / region
                 admin, own = (self._sealer.derive(f"{name} {region}".encode()).hex()[:32].encode() for name in "ac")
                 if not (home / DATABASE).exists():
@@ -175,30 +175,30 @@ class Hsms:
                     )
                 opened = Backing(home, self._passphrase, _SERVICE, own, _LARGE)
                 opened.allow_agreement(admin)
-                self._open[region] = opened
-            return self._open[region]
+                self.opened[region] = opened
+            return self.opened[region]
 
     def of_store(self, store: Record) -> Backing:
         """Return the cluster of a connected custom key store; raises HsmError as :meth:`log_in`."""
         name = store["CustomKeyStoreId"]
-        found = self._open.get(name)
+        found = self.opened.get(name)
         if found is not None:
             if self._clusters.folder(store["CloudHsmClusterId"]).exists():
                 return found
             # What was open when the last HSM was deleted would go on.
-            self.drop(name, found)
+            self.let_go(name, found)
         with self._lock:
             if name in self._locked_out:
                 raise self._locked_out[name]
-            if name not in self._open:
+            if name not in self.opened:
                 try:
-                    self._open[name] = self.log_in(store)
+                    self.opened[name] = self.log_in(store)
                 except HsmError as error:
                     if error.code in (ReturnCode.PIN_INCORRECT, ReturnCode.PIN_LOCKED):
                         # Trying again and again would lock the account.
                         self._locked_out[name] = error
                     raise
-            return self._open[name]
+            return self.opened[name]
 
     def log_in(self, store: Record, member: str = "_password") -> Backing:
         """Log in to the cluster of a custom key store, with the password that a member of its record has.
@@ -226,26 +226,16 @@ class Hsms:
         """Stay logged in to the cluster of a store."""
         self.let_go(store)
         self._locked_out.pop(store, None)
-        self._open[store] = backing
+        self.opened[store] = backing
 
-    def login(self, store: str) -> Backing | None:
-        """Return the cluster of a store if KMS is logged in to it now."""
-        return self._open.get(store)
-
-    def drop(self, store: str, failed: Backing | None) -> None:
-        """End a login that failed, but not the new one of another thread for which it failed too."""
+    def let_go(self, store: str, failed: Backing | None = None) -> None:
+        """Log out of the cluster of a store; if a login ``failed``, leave a newer one that another thread made."""
         with self._lock:
-            if self._open.get(store) is failed:
-                self.let_go(store)
-
-    def let_go(self, store: str) -> None:
-        """Log out of the cluster of a store."""
-        with self._lock:
-            found = self._open.pop(store, None)
+            found = self.opened.pop(store, None) if failed in (None, self.opened.get(store)) else None
         if found is not None:
             found.close()
 
     def close(self) -> None:
         """Log out everywhere."""
-        for name in list(self._open):
+        for name in list(self.opened):
             self.let_go(name)

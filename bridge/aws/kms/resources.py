@@ -246,7 +246,7 @@ class Resources:
 
     def in_store(self, identifier: str, work: Callable[[], _Result]) -> _Result:
         """Do something with a custom key store, again if KMS must log in again; raises as :meth:`in_hsm`."""
-        login = self.hsms.login(identifier)
+        login = self.hsms.opened.get(identifier)
         try:
             return work()
         except HsmError as error:
@@ -254,7 +254,7 @@ class Resources:
                 raise
         try:
             # The cluster may have got other HSMs since KMS logged in.
-            self.hsms.drop(identifier, login)
+            self.hsms.let_go(identifier, login)
             return work()
         except HsmError as error:
             raise wrong_state(f"KMS cannot communicate with your CloudHSM cluster. {error.message}") from None
