@@ -21,7 +21,6 @@ from bridge.engine.peers import Peers
 from bridge.engine.session_state import SessionState
 from bridge.engine.settings import PROFILES, HsmType, Profile, Settings
 from bridge.engine.storage import Record
-from bridge.engine.waiting import require_may_wait
 from bridge.overriding import override
 from bridge.store import HomePresence, Passphrase, passphrase_from_environment, require_home
 from bridge.store.errors import damaged, translating
@@ -90,7 +89,6 @@ class Cluster(Locking):
             HsmError: as :func:`bridge.store.open_home`, if none can be opened.
         """
         if not self.is_current():
-            require_may_wait()
             with self._looking:
                 # Another thread may have looked meanwhile.
                 if not self.is_current():

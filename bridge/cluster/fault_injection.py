@@ -16,7 +16,6 @@ from bridge.engine.mechanisms import mechanism
 from bridge.engine.membership import ALL, Faults
 from bridge.engine.operation_marks import marks_of
 from bridge.engine.settings import HsmType
-from bridge.engine.waiting import require_may_wait
 from bridge.store.errors import translating
 from bridge.store.files import OWNER_ONLY
 
@@ -44,8 +43,6 @@ def with_faults(hsm: Hsm, home: Path, name: str, operation: Callable[..., Any]) 
         return operation
 
     def carry_out(*arguments: Any, **named: Any) -> Any:
-        # First of all, so that nothing is counted twice.
-        require_may_wait()
         time.sleep(faults.slow / 1000)
         rate = faults.limit
         if faults.real_limit:

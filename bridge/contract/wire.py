@@ -28,6 +28,10 @@ _LONGEST_MESSAGE = 4096
 
 _LARGEST_NUMBER = 2**32 - 1
 
+_UNREADABLE = ValueError, msgpack.UnpackException, RecursionError
+_NO_VALUE = "A frame is not exactly one MessagePack value of the kinds that occur here."
+"""The library's own message could quote what was sent."""
+
 Request = tuple[int, str, tuple[object, ...]]
 """The number, the method and its arguments."""
 
@@ -66,7 +70,12 @@ def decode_request(frame: bytes | bytearray | memoryview) -> Request:
     Raises:
         Malformed: if it is none.
     """
-    message = unpack(frame, max_array_len=MOST_ENTRIES, max_map_len=MOST_ENTRIES)
+    try:
+        message = msgpack.unpackb(
+            frame, use_list=False, ext_hook=_refuse_extension, max_array_len=MOST_ENTRIES, max_map_len=MOST_ENTRIES
+        )
+    except _UNREADABLE:
+        raise Malformed(_NO_VALUE) from None
     if type(message) is not tuple or len(message) < 2:
         raise Malformed("A request is an array: its number, a method, arguments.")
     number, method = message[:2]
@@ -75,13 +84,12 @@ def decode_request(frame: bytes | bytearray | memoryview) -> Request:
     return number, method, message[2:]
 
 
-def unpack(frame: bytes | bytearray | memoryview, **limits: int) -> Any:
+def unpack(frame: bytes | bytearray | memoryview) -> Any:
     """Return the value in a frame without its length, arrays as tuples; raises Malformed."""
     try:
-        return msgpack.unpackb(frame, use_list=False, ext_hook=_refuse_extension, **limits)
-    except (ValueError, msgpack.UnpackException, RecursionError):
-        # The library's message could quote what was sent.
-        raise Malformed("A frame is not exactly one MessagePack value of the kinds that occur here.") from None
+        return msgpack.unpackb(frame, use_list=False, ext_hook=_refuse_extension)
+    except _UNREADABLE:
+        raise Malformed(_NO_VALUE) from None
 
 
 def _refuse_extension(_code: int, _data: bytes) -> NoReturn:
@@ -94,13 +102,13 @@ def encode_success(number: int, result: object) -> bytes:
     Raises:
         HsmError: ``DATA_LEN_RANGE`` if the result does not fit a frame.
     """
-    body: bytes = msgpack.packb((number, 0, result))
+    body: bytes = msgpack.Packer(buf_size=1024).pack((number, 0, result))
     if len(body) > MAX_FRAME:
         raise HsmError(
             ReturnCode.DATA_LEN_RANGE,
             f"The answer has {len(body)} bytes, and a message {MAX_FRAME} at most: ask for less at once.",
         )
-    return framed(body)
+    return _LENGTH.pack(len(body)) + body
 
 
 def encode_refusal(number: int, code: ReturnCode, message: str) -> bytes:

@@ -22,7 +22,6 @@ from bridge.engine.settings import PROFILES, HsmType, MtlsEnforcement, Profile, 
 from bridge.engine.storage import Changes, Storage, Transaction
 from bridge.engine.token_keys import TokenKeys
 from bridge.engine.users import Actor, Role, User, same_login
-from bridge.engine.waiting import MustWait, may_wait, require_may_wait
 from bridge.overriding import override
 
 _Name = TypeVar("_Name")
@@ -33,9 +32,6 @@ _OF_SESSIONS = frozenset({Opcode.LOGIN, Opcode.LOGOUT, Opcode.CLOSE_SESSION})
 
 class State(Locking):
     """Users, settings and token keys as the storage last told, and asked of it again when others changed them.
-
-    What writes, and :meth:`refresh` while another thread writes, gives up if it is called :func:`quickly
-    <bridge.engine.waiting.quickly>`.
 
     Attributes:
         generation: of the state as it is known here.
@@ -178,14 +174,12 @@ class State(Locking):
 
         Where nothing can be written, logins and logouts go unrecorded, and everything else is refused.
         """
-        require_may_wait()
         if not (self._storage.read_only and entry.opcode in _OF_SESSIONS):
             self._storage.audit(entry.events(self.now_us()))
         entry.recorded = True
 
     def record_refusal(self, entry: Entry, code: ReturnCode) -> None:
         """Append the refusal of an operation to the audit log, if that can be written; raises as :meth:`record`."""
-        require_may_wait()
         if self._storage.read_only or not self.membership.reachable:
             return
         if entry.user is not None and (entry.user.role, entry.user.name) not in self._users:
@@ -251,12 +245,8 @@ class State(Locking):
 
     def catch_up(self) -> None:
         """Read what other processes committed, also of an HSM that cannot be reached."""
-        if not self._lock.acquire(blocking=may_wait()):
-            raise MustWait
-        try:
+        with self._lock:
             self._apply(self._storage.changes_since(self.generation))
-        finally:
-            self._lock.release()
 
     def _require_reach(self) -> None:
         if not self.membership.reachable:
@@ -288,7 +278,6 @@ class State(Locking):
         Args:
             entry: an operation that is done with the block, and recorded in the audit log by the same transaction.
         """
-        require_may_wait()
         peers = self.peers
         if peers is None or is_apart():
             with self._changing(entry) as transaction:

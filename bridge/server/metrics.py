@@ -13,7 +13,6 @@ import json
 import logging
 import mmap
 import os
-import threading
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from enum import IntEnum
@@ -58,7 +57,7 @@ class Scalar(IntEnum):
     MALFORMED = 3
     """Connections that were ended because of a frame that is none."""
     BUSY = 4
-    """Requests that were answered DEVICE_BUSY."""
+    """How often the system refused a thread, so that requests had to wait."""
     BYTES_IN = 5
     BYTES_OUT = 6
     SESSIONS = 7
@@ -75,7 +74,7 @@ _METHOD = _FIRST_BUCKET + BUCKETS
 
 
 class Counters:
-    """The numbers of a daemon; any thread may count, and any process that was forked with them."""
+    """The numbers of a daemon. Any thread may count: Python changes threads at calls and loops, not within ``+=``."""
 
     def __init__(self, path: Path, methods: Sequence[str]) -> None:
         """Put a file with all numbers at zero in the place of the one that may be there.
@@ -95,7 +94,6 @@ class Counters:
         with path.open("r+b") as file:
             self._words = memoryview(mmap.mmap(file.fileno(), 0))[_HEADER:].cast("Q")
         self._methods = {name: len(Scalar) + number * _METHOD for number, name in enumerate(methods)}
-        self._lock = threading.Lock()
 
     def put(self, **scalars: int) -> None:
         """Set numbers of what there is now, by their names in lower case."""
@@ -104,8 +102,7 @@ class Counters:
 
     def add(self, scalar: Scalar, count: int = 1) -> None:
         """Add to a number that only grows."""
-        with self._lock:
-            self._words[scalar] += count
+        self._words[scalar] += count
 
     def count(self, method: str, failed: bool, nanoseconds: int, received: int, sent: int) -> None:
         """Count one request that was answered.
@@ -117,13 +114,12 @@ class Counters:
             sent: those of the answer.
         """
         words, at = self._words, self._methods[method]
-        with self._lock:
-            words[_BYTES_IN] += received
-            words[_BYTES_OUT] += sent
-            if failed:
-                words[at + _FAILED] += 1
-            words[at + _NANOSECONDS] += nanoseconds
-            words[at + _FIRST_BUCKET + _BUCKET_OF_BITS[nanoseconds.bit_length()]] += 1
+        words[_BYTES_IN] += received
+        words[_BYTES_OUT] += sent
+        if failed:
+            words[at + _FAILED] += 1
+        words[at + _NANOSECONDS] += nanoseconds
+        words[at + _FIRST_BUCKET + _BUCKET_OF_BITS[nanoseconds.bit_length()]] += 1
 
 
 class Requests(NamedTuple):

@@ -25,7 +25,7 @@ _TOTALS = {
     Scalar.ACCEPTED: ("hsmbridge_connections_accepted", "Connections that were accepted."),
     Scalar.REFUSED: ("hsmbridge_connections_refused", "Connections that were refused before a session."),
     Scalar.MALFORMED: ("hsmbridge_connections_malformed", "Connections that were ended for what they sent."),
-    Scalar.BUSY: ("hsmbridge_requests_busy", "Requests that were answered DEVICE_BUSY, not counted elsewhere."),
+    Scalar.BUSY: ("hsmbridge_requests_busy", "Times that requests had to wait, because the system refused a thread."),
     Scalar.BYTES_IN: ("hsmbridge_received_bytes", "Bytes of requests."),
     Scalar.BYTES_OUT: ("hsmbridge_sent_bytes", "Bytes of answers."),
 }

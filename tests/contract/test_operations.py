@@ -10,8 +10,8 @@ import pytest
 from engine.keys import new_aes, refused
 
 from bridge.contract.operations import kind_of, operations_of
-from bridge.contract.requests import Served, asked, invoke
-from bridge.engine import Attribute, ReturnCode, Session
+from bridge.contract.requests import Served, asked, carry_out
+from bridge.engine import Attribute, HsmError, ReturnCode, Session
 from bridge.engine.attributes import Attributes
 from bridge.engine.operation_marks import operation
 from bridge.engine.quorum import KeyQuorum
@@ -33,13 +33,16 @@ class Line:
 
     def __init__(self, session: Session) -> None:
         self.requests: list[tuple[object, ...]] = []
-        self._served = Served(session, "/hsm")
-        self._row = asked(next(each for each in operations_of(Extended) if each.name == "labels_like"))
+        self._served = Served(session, "/hsm", methods={each.method: asked(each) for each in operations_of(Extended)})
 
     def call(self, method: str, *arguments: object) -> Any:
         self.requests.append((method, *arguments))
         given = msgpack.unpackb(msgpack.packb(arguments), use_list=False)
-        return msgpack.unpackb(msgpack.packb(invoke(self._row, self._served, given)), use_list=False)
+        answer, failed = carry_out(1, method, self._served, given)
+        _, code, result = msgpack.unpackb(answer[4:], use_list=False)
+        if failed:
+            raise HsmError(ReturnCode(code), result)
+        return result
 
 
 def test_a_new_method_works_through_every_door(session: Session) -> None:

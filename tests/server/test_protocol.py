@@ -22,8 +22,8 @@ from server.peer import Ended, Peer
 MIB = 1 << 20
 BEFORE_LOGIN = 16_384
 MOST_DATA = 1_044_480
-CLIENTS = 1000
-"""900, and 100 of the owner's."""
+CLIENTS = 1100
+"""900, and 200 of the owner's."""
 
 
 def said_at_the_end(peer: Peer) -> str:
@@ -302,7 +302,7 @@ def test_clients_have_places_however_many_connections_others_make(daemon: Daemon
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     with ExitStack() as stack:
         peers = [stack.enter_context(daemon.peer())]
-        with refused(ReturnCode.SESSION_COUNT, "no room"):
+        with refused(ReturnCode.SESSION_COUNT, "kept for other clients"):
             while True:
                 stack.enter_context(daemon.peer(session=peers[0].token))
         peers += [stack.enter_context(daemon.peer()) for _ in range(CLIENTS - 1)]

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+
 from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey, generate_private_key
 from cryptography.hazmat.primitives.serialization import load_der_private_key
 
@@ -12,6 +14,7 @@ from bridge.engine.mechanisms import rsa_encryption as encryption
 from bridge.engine.mechanisms import rsa_signature as signature
 from bridge.engine.mechanisms.entry import Mechanism, MechanismType
 from bridge.engine.parameters import Oaep, Pss, RsaAesKeyWrap
+from bridge.engine.places import place
 
 _KEYS = frozenset({KeyType.RSA})
 _USUAL_EXPONENT = 65537
@@ -38,6 +41,12 @@ def _size_and_exponent(template: Attributes) -> tuple[int, int]:
 
 def _generate_pair(template: Attributes) -> RSAPrivateKey:
     bits, exponent = _size_and_exponent(template)
+    # More at a time would be no quicker, and would keep light work from the processors.
+    with place(f"RSA keys of {bits} bits", os.cpu_count() or 1):
+        return _generate(bits, exponent)
+
+
+def _generate(bits: int, exponent: int) -> RSAPrivateKey:
     if exponent == _USUAL_EXPONENT:
         return generate_private_key(exponent, bits)
     # cryptography generates keys with the usual exponent only.
