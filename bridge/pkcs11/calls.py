@@ -9,6 +9,7 @@ from pathlib import Path
 
 from bridge.contract.requests import Served
 from bridge.engine import HsmError, MechanismType, ReturnCode, Session
+from bridge.engine.attributes import Attributes
 from bridge.pkcs11.ciphers import Ciphering
 from bridge.pkcs11.mechanisms import LABELS, MECHANISMS, STANDARD_MECHANISMS, Row, row_of
 from bridge.pkcs11.signatures import Digest, Signing
@@ -35,14 +36,27 @@ def said(codes: Mapping[ReturnCode, ReturnCode]) -> Iterator[None]:
     try:
         yield
     except HsmError as error:
-        raise HsmError(codes.get(error.code) or CODES.get(error.code, error.code), error.message) from None
+        raise renamed(error, codes) from None
+
+
+def renamed(error: HsmError, codes: Mapping[ReturnCode, ReturnCode]) -> HsmError:
+    """Return a refusal with the code that PKCS#11 has for it."""
+    return HsmError(codes.get(error.code) or CODES.get(error.code, error.code), error.message)
 
 
 @dataclass
 class State:
-    """The operations that a session has under way, and the keys that end with it."""
+    """The operations that a session has under way, and the keys that end with it.
+
+    Attributes:
+        last: the operation that was begun last, after the name, mechanism and key that it was begun with. Most programs
+            ask for the same again. None if it cannot be used again.
+        key: the handle of the last key, and its attributes; only its type and size are read, which never change.
+    """
 
     operations: dict[str, Operation] = field(default_factory=dict)
+    last: tuple[tuple[object, ...], Operation] | None = None
+    key: tuple[int, Attributes] | None = None
     found: list[int] | None = None
     keys: list[int] = field(default_factory=list)
 
@@ -71,9 +85,11 @@ class Calls:
         self._states: dict[int, State] = {}
 
     def _state(self, session: int) -> State:
-        if session not in self._states and len(self._states) >= MOST_SESSIONS:
-            raise HsmError(ReturnCode.SESSION_COUNT, f"A program has at most {MOST_SESSIONS} sessions: close some.")
-        return self._states.setdefault(session, State())
+        if session not in self._states:
+            if len(self._states) >= MOST_SESSIONS:
+                raise HsmError(ReturnCode.SESSION_COUNT, f"A program has at most {MOST_SESSIONS} sessions: close some.")
+            self._states[session] = State()
+        return self._states[session]
 
     def _parsed(self, template: tuple[object, ...]) -> dict[int, object]:
         """Return a template by our numbers of its attributes; raises as :func:`parsed`."""

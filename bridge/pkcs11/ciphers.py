@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
-from bridge.engine.attributes import number
+from bridge.engine.attributes import Attributes, number
 from bridge.engine.crypto import MOST_DATA
 from bridge.engine.mechanisms.gcm import TAG_BITS
 from bridge.engine.parameters import Gcm, Iv, Parameter
@@ -34,7 +34,9 @@ class Ciphering:
 
     has_parts = False
 
-    def __init__(self, session: Session, key: int, row: Row, parameter: Parameter | None, *, encrypts: bool) -> None:
+    def __init__(
+        self, session: Session, key: int, row: Row, parameter: Parameter | None, attributes: Attributes, encrypts: bool
+    ) -> None:
         if isinstance(parameter, Gcm) and parameter.tag_bits not in TAG_BITS:
             raise HsmError(ReturnCode.MECHANISM_PARAM_INVALID, f"The tag has {max(TAG_BITS)} bits.")
         self._work = session.encrypt if encrypts else session.decrypt
@@ -47,15 +49,14 @@ class Ciphering:
         self._rest = b""
         self._limit = row.most and row.most + (0 if encrypts else _ADDED.get(self._mechanism, 0))
         self.in_parts = row.in_parts
-        self._modulus = 0
-        if self._mechanism in _RSA:
-            self._modulus = number(session.attributes(key), Attribute.MODULUS_BITS) // 8
+        self.size = number(attributes, Attribute.MODULUS_BITS) // 8 if self._mechanism in _RSA else 0
+        """Bytes that a result has at most; 0 if that depends on the data."""
 
     def most(self, length: int) -> int:
         """Return how long the result for all data is at most, if so many more bytes come."""
         length += len(self._rest)
-        if self._modulus:
-            return self._modulus
+        if self.size:
+            return self.size
         if not self.encrypts:
             return length
         if self._mechanism in _PADDED:
@@ -63,7 +64,7 @@ class Ciphering:
         return length + _ADDED.get(self._mechanism, 0)
 
     def whole(self, data: bytes) -> bytes:
-        """Return the result for all data at once; CloudHSM's library takes less so than in parts."""
+        """Return the result for the rest of the data; CloudHSM's library takes fewer at once than in parts."""
         if self._limit and len(data) > self._limit:
             # The HSM itself takes no more with AES-GCM.
             refusal = HsmError if self._mechanism in _ADDED else as_aws
@@ -71,10 +72,6 @@ class Ciphering:
                 ReturnCode.DATA_LEN_RANGE if self.encrypts else ReturnCode.ENCRYPTED_DATA_LEN_RANGE,
                 f"CloudHSM's library takes at most {self._limit} bytes at once, not {len(data)}: give them in parts.",
             )
-        return self.last(data)
-
-    def last(self, data: bytes = b"") -> bytes:
-        """Return the result for the rest of the data."""
         rest = self._rest + data
         if not rest and self._block and self._mechanism not in _PADDED:
             return b""

@@ -57,7 +57,7 @@ class ChangeCounter:
             if self.removed:
                 return False
             self._looked = now
-        return self.get() == generation
+        return os.pread(self._descriptor, _BYTES, 0) == generation.to_bytes(_BYTES, sys.byteorder)
 
     def get(self) -> int:
         """Return the newest generation that any process is committing or has committed."""

@@ -123,9 +123,8 @@ class SqlStorage(Storage, Locking):
 
     @override
     def is_current(self, generation: int) -> bool:
-        self._require_open()
         try:
-            if self._announced.is_newest(generation):
+            if not self._closed and self._announced.is_newest(generation):
                 return True
         except (ValueError, OSError):
             # Its file and memory are gone if another thread has closed the home just now.

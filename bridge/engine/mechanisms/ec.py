@@ -37,23 +37,19 @@ def _generate_pair(template: Attributes) -> ec.EllipticCurvePrivateKey:
     return ec.generate_private_key(_curve(template))
 
 
-def _prehashed(key: ec.EllipticCurvePrivateKey | ec.EllipticCurvePublicKey, digest: bytes) -> tuple[bytes, ec.ECDSA]:
+def _fitted(key: ec.EllipticCurvePrivateKey | ec.EllipticCurvePublicKey, digest: bytes) -> bytes:
     """Bring a digest of any length up to 64 bytes to one that ``cryptography`` takes, without changing its meaning.
 
     ECDSA reads the leftmost bits of the digest, as many as the group order has, as a number. So a digest longer
     than the order may be cut there, and a shorter one may get zeros in front as long as it stays within the order.
     """
-    algorithm = _BY_LENGTH.get(len(digest))
-    if algorithm is not None:
-        return digest, algorithm
     if len(digest) > _LONGEST_DIGEST:
         raise HsmError(
             ReturnCode.DATA_LEN_RANGE,
             f"ECDSA signs a digest of at most {_LONGEST_DIGEST} bytes; {len(digest)} were given.",
         )
     width = min(curve_named(key.curve.name).order_bytes, _LONGEST_DIGEST)
-    digest = digest[:width].rjust(width, b"\x00")
-    return digest, _BY_LENGTH[width]
+    return digest[:width].rjust(width, b"\x00")
 
 
 def _hash_is_weaker(key: Attributes, digest: bytes) -> bool:
@@ -65,14 +61,14 @@ def _hash_is_weaker(key: Attributes, digest: bytes) -> bool:
 
 
 def _sign(key: ec.EllipticCurvePrivateKey, parameter: None, data: bytes) -> bytes:
-    digest, algorithm = _prehashed(key, data)
-    return key.sign(digest, algorithm)
+    digest = data if len(data) in _BY_LENGTH else _fitted(key, data)
+    return key.sign(digest, _BY_LENGTH[len(digest)])
 
 
 def _verify(key: ec.EllipticCurvePublicKey, parameter: None, data: bytes, signature: bytes) -> None:
-    digest, algorithm = _prehashed(key, data)
+    digest = data if len(data) in _BY_LENGTH else _fitted(key, data)
     try:
-        key.verify(signature, digest, algorithm)
+        key.verify(signature, digest, _BY_LENGTH[len(digest)])
     except InvalidSignature:
         _require_der(signature)
         raise

@@ -24,7 +24,7 @@
 #define SOCK_CLOEXEC 0 /* fcntl has to do, a moment later */
 #endif
 
-enum { ANSWER_SECONDS = 60, TEXT = 16 * 1024 };
+enum { TEXT = 16 * 1024 };
 
 extern char **environ;
 

@@ -5,6 +5,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+enum { ANSWER_SECONDS = 60 };
+
 /* Where the HSM of a slot is. */
 typedef struct {
     char socket[104];  /* of a daemon, or of a relay to one that is elsewhere */

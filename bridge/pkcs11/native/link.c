@@ -70,6 +70,9 @@ static bool receive_all(int socket, uint8_t *bytes, size_t length) {
 /* Reads an answer; returns its code, or CKR_DEVICE_REMOVED if the connection is of no more use. */
 static CK_RV read_answer(int socket, Call *call) {
     uint8_t head[LENGTH_BYTES];
+    /* Linux wakes a thread in recv also when the daemon reads its request, which takes a tenth of the daemon's time. */
+    if (poll(&(struct pollfd){.fd = socket, .events = POLLIN}, 1, 1000 * ANSWER_SECONDS) == 0)
+        return CKR_DEVICE_REMOVED;
     if (!receive_all(socket, head, sizeof head)) return CKR_DEVICE_REMOVED;
     size_t length = (size_t)head[0] << 24 | (size_t)head[1] << 16 | (size_t)head[2] << 8 | head[3];
     if (length > MOST_MESSAGE) return CKR_DEVICE_REMOVED;
