@@ -7,7 +7,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
 
 from bridge import pem
-from bridge.server.certificates import Issuer
+from bridge.ca.certificates import Issuer
 
 CONTENT = b"\xff" + bytes(range(100))
 BLOCK = pem.Block("PRIVATE KEY", "", base64.b64encode(CONTENT).decode()).text

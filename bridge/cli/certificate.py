@@ -16,6 +16,7 @@ from cryptography.hazmat.primitives.hashes import SHA256, SHA384, SHA512
 from cryptography.hazmat.primitives.serialization import Encoding, load_der_public_key
 from cryptography.x509.oid import NameOID
 
+from bridge.ca.certificates import subject_name
 from bridge.cli.connection import connection_options
 from bridge.cli.files import write
 from bridge.cli.help import environment
@@ -32,7 +33,6 @@ from bridge.engine.mechanisms.mldsa import require_whole_ml_dsa
 from bridge.engine.objects import describe
 from bridge.engine.parameter_sets import PARAMETER_SETS
 from bridge.quoting import for_shell, printable
-from bridge.server.certificates import subject_name
 
 _Hash = SHA256 | SHA384 | SHA512 | None
 

@@ -10,13 +10,14 @@ from pathlib import Path
 import click
 from cryptography import x509
 
+from bridge.ca.authority import Authority, Client
 from bridge.cli.connection import home_command
 from bridge.cli.help import environment
 from bridge.cli.json_answers import JsonGroup
 from bridge.cli.options import host_option
-from bridge.server.authority import Authority, Client, certificates_folder
 from bridge.store import default_home, require_home
 from bridge.store.errors import translating
+from bridge.store.home import CERTIFICATES
 
 _host_option = host_option(
     "A name or address of the server besides localhost, 127.0.0.1 and ::1; may be given several times."
@@ -96,7 +97,7 @@ def _authority() -> Iterator[Authority]:
     home = default_home()
     with translating(home):
         require_home(home)
-        yield Authority(certificates_folder(home))
+        yield Authority(home / CERTIFICATES)
 
 
 def _server(authority: Authority, certificate: x509.Certificate) -> dict[str, object]:

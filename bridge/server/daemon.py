@@ -21,7 +21,6 @@ from bridge.contract.requests import METHODS, Interface
 from bridge.engine import HsmError, ReturnCode
 from bridge.privacy import forget_secrets
 from bridge.server import metrics
-from bridge.server.authority import certificates_folder
 from bridge.server.background import open_log, run_in_background
 from bridge.server.connection import HELLO
 from bridge.server.home_lock import AlreadyServed, HomeLock, is_served
@@ -35,6 +34,7 @@ from bridge.server.tls import Anchors, cluster_context, server_context
 from bridge.store import Passphrase, passphrase_from_environment, require_home
 from bridge.store.certificate_files import IDENTITY
 from bridge.store.errors import translating
+from bridge.store.home import CERTIFICATES
 from bridge.store.sqlite import DATABASE, is_read_only
 
 _log = logging.getLogger(__name__)
@@ -204,7 +204,7 @@ def _tls(home: Path, anchors: Anchors, *, needed: bool) -> ssl.SSLContext | None
     """Return the context for clients over TCP; raises as :func:`server_context`."""
     if (home / IDENTITY).is_dir():
         return cluster_context(home / IDENTITY, anchors)
-    return server_context(certificates_folder(home), anchors) if needed else None
+    return server_context(home / CERTIFICATES, anchors) if needed else None
 
 
 def _later(known: functools._lru_cache_wrapper[str | None]) -> Passphrase:

@@ -19,8 +19,8 @@ from bridge.overriding import override
 from bridge.pem import blocks, certificates
 from bridge.server.listeners import Address, parse_address
 from bridge.server.peer_identity import uid_of
-from bridge.server.tls import CA
 from bridge.store import default_home
+from bridge.store.certificate_files import CA
 from bridge.store.files import require_private
 from bridge.store.home import CERTIFICATES
 from bridge.text import base64_bytes, file_bytes, path_setting, setting

@@ -23,11 +23,8 @@ from bridge.contract.wire import Malformed
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.settings import TrustAnchor
 from bridge.server.peer_identity import STRANGER, identity_of_certificate
-from bridge.store.certificate_files import CERTIFICATE, KEY
+from bridge.store.certificate_files import CA, CERTIFICATE, KEY, REVOKED, SERVER, SERVER_KEY
 from bridge.store.files import require_private
-
-CA, SERVER, SERVER_KEY, REVOKED = "ca.crt", "server.crt", "server.key", "crl.pem"
-"""The files of the folder of certificates that the daemon reads."""
 
 _log = logging.getLogger(__name__)
 

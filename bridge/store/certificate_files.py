@@ -1,7 +1,10 @@
-"""File names of a cluster's certificates, by which its clients know it."""
+"""File names of the certificates by which clients know a daemon or a cluster."""
+
+CA, SERVER, SERVER_KEY, REVOKED = "ca.crt", "server.crt", "server.key", "crl.pem"
+"""What a daemon reads in the folder of `hsmbridge certs`."""
 
 IDENTITY = "identity"
-"""The folder in a home; backups have it."""
+"""The folder of a cluster's own certificate in a home; backups have it."""
 
 KEY, CERTIFICATE, CUSTOMER_CA = "cluster.key", "cluster.crt", "customerCA.crt"
 """Its files."""

@@ -23,15 +23,16 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from engine.keys import new_aes, new_pair, refused
 from store.tampering import DIGEST, execute
 
+from bridge.ca.authority import Authority
 from bridge.cluster import Cluster, backup, members
 from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, ReturnCode, Role, Session, SessionRules
 from bridge.engine.membership import HANDLES
 from bridge.engine.objects import Certificate, HsmObject
 from bridge.engine.peers import apart
 from bridge.engine.quorum import Service
-from bridge.server.authority import Authority, certificates_folder
 from bridge.store.backup import Backup, seal, unseal
 from bridge.store.codec import decode
+from bridge.store.home import CERTIFICATES
 from bridge.store.master_key import needs_passphrase
 
 PASSPHRASE = "correct horse"
@@ -67,7 +68,7 @@ def furnish(cluster: Cluster) -> None:
     admin.configure(audit_crypto=True)
     admin.set_timeouts(generated=700)
     admin.generate_token(Service.USER)
-    Authority(certificates_folder(cluster.home)).create([], datetime(2026, 12, 21, tzinfo=UTC))
+    Authority(cluster.home / CERTIFICATES).create([], datetime(2026, 12, 21, tzinfo=UTC))
 
 
 def signature(session: Session) -> bytes:
@@ -79,7 +80,7 @@ def signature(session: Session) -> bytes:
 def contents(cluster: Cluster) -> list[object]:
     """Return all that clones have in common when they begin."""
     hsm = cluster.first()
-    folder = certificates_folder(cluster.home)
+    folder = cluster.home / CERTIFICATES
     files = {path.name: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
     return [hsm.settings, {*hsm.users()}, hsm.all(), hsm.certificates(), hsm.masker.lineage, hsm.masker.key, files]
 
@@ -228,9 +229,9 @@ def test_no_file_comes_but_certificates(cluster: Cluster, name: str) -> None:
 
 
 def test_a_certificate_that_is_being_written_is_left_out(cluster: Cluster) -> None:
-    certificates_folder(cluster.home).mkdir()
+    (cluster.home / CERTIFICATES).mkdir()
     for name in ("ca.crt", ".hsmbridge-01234567"):
-        (certificates_folder(cluster.home) / name).touch()
+        (cluster.home / CERTIFICATES / name).touch()
     assert list(backup.take(cluster).files) == ["certs/", "certs/ca.crt"]
 
 

@@ -11,8 +11,8 @@ import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec
 
+from bridge.ca.authority import Authority
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.server.authority import Authority
 
 NOW = datetime.now(UTC)
 

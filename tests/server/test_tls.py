@@ -17,8 +17,8 @@ from typing import Any
 
 import pytest
 
+from bridge.ca.authority import Authority
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.server.authority import Authority
 from bridge.server.tls import server_context
 
 NOW = datetime.now(UTC)

@@ -19,8 +19,8 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, load_pem_private_key
 
 from bridge.aws.cloudhsm.resources import invalid
+from bridge.ca.certificates import private_pem
 from bridge.engine.settings import Mode
-from bridge.server.certificates import private_pem
 from bridge.store.certificate_files import HARDWARE, HSM, MAKER
 from bridge.store.errors import translating
 from bridge.store.files import make_folder, replace_file

@@ -20,16 +20,18 @@ from bridge.aws.http_server import Connection, HttpServer, Verb
 from bridge.aws.xks.credentials import PATH, Credentials
 from bridge.aws.xks.keys import ExternalKeys, health
 from bridge.aws.xks.proxy import Proxy
+from bridge.ca.authority import Authority
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode, Session, SessionRules
 from bridge.overriding import override
 from bridge.privacy import forget_secrets
-from bridge.server.authority import Authority, certificates_folder
 from bridge.server.home_lock import RECORD, HomeLock
 from bridge.server.listeners import Address, tcp_listener
-from bridge.server.tls import CA, SERVER, SERVER_KEY, https_context
+from bridge.server.tls import https_context
 from bridge.store import Passphrase, require_home
+from bridge.store.certificate_files import CA, SERVER, SERVER_KEY
 from bridge.store.errors import translating
+from bridge.store.home import CERTIFICATES
 from bridge.store.sqlite import DATABASE
 
 ADDRESS = Address("127.0.0.1", 2226)
@@ -169,7 +171,7 @@ class _Server:
 
 def _own_files(home: Path) -> Files:
     """Return the files that ``hsmbridge certs create`` made, or make them."""
-    folder = certificates_folder(home)
+    folder = home / CERTIFICATES
     if not folder.exists():
         Authority(folder).create((), datetime.now(UTC))
     return Files(folder / SERVER, folder / SERVER_KEY, folder / CA)

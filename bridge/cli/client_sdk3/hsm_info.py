@@ -9,9 +9,8 @@ from bridge.cli.client_sdk3.syntax import Misused
 from bridge.cli.files import read
 from bridge.engine import HsmError, KeyInfo, ReturnCode, Role, Session
 from bridge.engine.users import FIRST_ADMIN, UserInfo
-from bridge.server.authority import certificates_folder
-from bridge.server.tls import CA, SERVER
-from bridge.store.certificate_files import CERTIFICATE, CUSTOMER_CA, HARDWARE, HSM, IDENTITY, MAKER
+from bridge.store.certificate_files import CA, CERTIFICATE, CUSTOMER_CA, HARDWARE, HSM, IDENTITY, MAKER, SERVER
+from bridge.store.home import CERTIFICATES
 
 _INFO = (
     ("Model", "model"),
@@ -51,7 +50,7 @@ def certificate(home: Path, kind: int) -> bytes:
     if identity.is_dir():
         file, remedy = identity / _CERTIFICATES[kind], "`aws cloudhsmv2 initialize-cluster` brings the customer's"
     elif kind in _OF_HOME:
-        file, remedy = certificates_folder(home) / _OF_HOME[kind], "`hsmbridge certs create` makes them"
+        file, remedy = home / CERTIFICATES / _OF_HOME[kind], "`hsmbridge certs create` makes them"
     else:
         raise Misused("An emulated HSM has no manufacturer, and so no certificate of one: 4 and 8 are there.")
     if not file.exists():

@@ -26,13 +26,12 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, load_pem_private_key
 from cryptography.x509.oid import NameOID
 
+from bridge.ca.certificates import Issuer, new_key, private_pem, subject_names
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.pem import blocks, certificates
-from bridge.server.certificates import Issuer, new_key, private_pem, subject_names
-from bridge.server.tls import CA, REVOKED, SERVER, SERVER_KEY
+from bridge.store.certificate_files import CA, REVOKED, SERVER, SERVER_KEY
 from bridge.store.files import draft_folder, replace_file, require_private, sync, write_new
-from bridge.store.home import CERTIFICATES
 
 CLIENT, CLIENT_KEY = "client.crt", "client.key"
 _CA_KEY = "ca.key"
@@ -42,11 +41,6 @@ _SERVER_NAME = "hsmbridge"
 _T = TypeVar("_T")
 
 _NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9._-]{0,63}")
-
-
-def certificates_folder(home: Path) -> Path:
-    """Return where the certificates of a home are."""
-    return home / CERTIFICATES
 
 
 @dataclass(frozen=True)
