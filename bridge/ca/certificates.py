@@ -67,7 +67,7 @@ class Issuer:
         self, old: x509.CertificateRevocationList | None, serials: Iterable[int], now: datetime
     ) -> x509.CertificateRevocationList:
         """Sign a list of revoked certificates: those of the old one, and others that are revoked now."""
-        number = old.extensions.get_extension_for_class(x509.CRLNumber).value.crl_number + 1 if old else 1
+        number = 1 if old is None else old.extensions.get_extension_for_class(x509.CRLNumber).value.crl_number + 1
         builder = (
             x509.CertificateRevocationListBuilder()
             .issuer_name(self.certificate.subject)

@@ -121,6 +121,17 @@ def test_a_revoked_certificate_is_in_the_list_and_the_others_are_not(authority: 
     ]
 
 
+def test_each_list_of_revoked_certificates_has_a_higher_number(authority: Authority) -> None:
+    def number() -> int:
+        revoked = x509.load_pem_x509_crl((authority.folder / "crl.pem").read_bytes())
+        return revoked.extensions.get_extension_for_class(x509.CRLNumber).value.crl_number
+
+    empty = number()
+    authority.issue("alice", None, NOW)
+    authority.revoke("alice", NOW)
+    assert number() == empty + 1
+
+
 def test_a_name_is_free_again_when_its_certificate_is_revoked_or_has_ended(
     authority: Authority, tmp_path: Path
 ) -> None:
