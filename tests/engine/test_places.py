@@ -1,0 +1,28 @@
+"""Heavy work waits for work of its own kind only."""
+
+from __future__ import annotations
+
+import os
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+
+from bridge.engine import Attribute, MechanismType, Session
+from bridge.engine.places import place
+from engine.keys import new_pair
+
+
+def rsa(session: Session, bits: int) -> tuple[int, int]:
+    return session.generate_key_pair(MechanismType.RSA_PKCS_KEY_PAIR_GEN, {Attribute.MODULUS_BITS: bits}, {})
+
+
+def test_other_pairs_do_not_wait_for_those_of_one_size(session: Session) -> None:
+    processors = os.cpu_count() or 1
+    with ThreadPoolExecutor(1) as pool:
+        with ExitStack() as generating:
+            for _ in range(processors):
+                generating.enter_context(place("RSA keys of 2304 bits", processors))
+            waiting = pool.submit(rsa, session, 2304)
+            assert new_pair(session)
+            assert rsa(session, 2048)
+            assert not waiting.done()
+        assert waiting.result()

@@ -1,0 +1,109 @@
+"""A daemon within the limits of its machine: open files, threads and memory."""
+
+from __future__ import annotations
+
+import os
+import resource
+import subprocess
+import sys
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from pathlib import Path
+
+import pytest
+from cli.command import clean_environment
+from engine.keys import refused
+
+from bridge.engine import ReturnCode
+from bridge.server.home_lock import stop
+from server.calls import PAIR, M
+from server.daemon import Daemon, memory, short_home, until
+from server.peer import Ended
+
+MB = 1_000_000
+
+
+def status(pid: int, name: str) -> int:
+    """Return a number of /proc's about a process; sizes in bytes."""
+    lines = Path(f"/proc/{pid}/status").read_text().splitlines()
+    number, *unit = next(line for line in lines if line.startswith(f"{name}:")).split()[1:]
+    return int(number) * (1024 if unit else 1)
+
+
+@pytest.fixture
+def daemon(pristine_home: Path, request: pytest.FixtureRequest) -> Iterator[Daemon]:
+    """A daemon as users start it, with real hashes and memory of its own; a parameter limits its open files."""
+    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+    script = f'ulimit -n {getattr(request, "param", 4096)} && exec "$0" -m bridge.cli serve'
+    with short_home(pristine_home) as home:
+        subprocess.run(["sh", "-c", script, sys.executable], env=clean_environment(home, {}), check=True)
+        yield Daemon(home)
+        stop(home)
+
+
+@pytest.mark.parametrize(("daemon", "files"), [(256, 256), (1024, 1024)], indirect=["daemon"])
+def test_few_open_files_go_to_the_clients_that_are_there(daemon: Daemon, files: int) -> None:
+    joined = []
+    with ExitStack() as stack:
+        first = stack.enter_context(daemon.peer())
+        with refused(ReturnCode.SESSION_COUNT, f"open {files} files (ulimit -n", "kept for other clients"):
+            while True:
+                joined.append(stack.enter_context(daemon.peer(session=first.token)))
+        assert 32 <= len(joined) < files // 2
+        with pytest.raises(Ended, match=f"open {files} files .ulimit -n"):  # noqa: PT012
+            while True:
+                joined.append(stack.enter_context(daemon.peer()))
+        assert len(joined) > files - 70
+
+
+def test_a_thousand_idle_clients_beside_64_busy_ones(daemon: Daemon) -> None:
+    server = daemon.server()
+    with ExitStack() as stack:
+        idle = [stack.enter_context(daemon.alice()) for _ in range(1000)]
+        _, rsa = idle[0].call("generateKeyPair", M.RSA_PKCS_KEY_PAIR_GEN, {"MODULUS_BITS": 2048}, {"TOKEN": True})
+        _, ec = idle[0].call("generateKeyPair", M.EC_KEY_PAIR_GEN, PAIR, {"TOKEN": True})
+        for peer in idle[::5]:
+            for _ in range(3):
+                peer.call("sign", rsa, M.RSA_PKCS, None, bytes(32))
+
+        def work(number: int) -> None:
+            key, mechanism = (ec, M.ECDSA) if number % 4 else (rsa, M.RSA_PKCS)
+            with daemon.alice() as peer:
+                for _ in range(50):
+                    assert peer.call("sign", key, mechanism, None, bytes(32))
+
+        with ThreadPoolExecutor(64) as pool:
+            list(pool.map(work, range(64)))
+        assert status(server, "VmHWM") < 100 * MB
+        until(lambda: status(server, "Threads") <= 7, "idle clients keep no threads")
+        assert all(peer.call("info") for peer in idle)
+
+
+@pytest.mark.parametrize("size", [96_000, 960_000])
+def test_memory_goes_back_after_large_data(daemon: Daemon, size: int) -> None:
+    def work(_: int) -> None:
+        with daemon.alice() as peer:
+            key = peer.call("generateKey", M.AES_KEY_GEN, {"VALUE_LEN": 32})
+            for _ in range(3):
+                assert len(peer.call("encrypt", key, M.AES_ECB, None, bytes(size))) == size
+
+    server = daemon.server()
+    before = memory(server)
+    with ThreadPoolExecutor(64) as pool:
+        list(pool.map(work, range(64)))
+    until(lambda: memory(server) < before + 10 * MB, "the memory is given back")
+
+
+def test_a_lack_of_memory_is_named_and_passes(daemon: Daemon) -> None:
+    server = daemon.server()
+    with daemon.peer() as peer:
+        before = resource.prlimit(server, resource.RLIMIT_AS)
+        # Less than it takes to hash a password.
+        resource.prlimit(server, resource.RLIMIT_AS, (status(server, "VmSize") + 4 * MB, before[1]))
+        with refused(ReturnCode.DEVICE_MEMORY, "ulimit -v"):
+            peer.call("login", "nobody", os.urandom(8).hex().encode())
+        resource.prlimit(server, resource.RLIMIT_AS, before)
+    with daemon.alice() as peer:
+        assert peer.call("random", 1)
