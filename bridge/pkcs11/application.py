@@ -35,10 +35,18 @@ _HARDWARE, _FIRMWARE = (5, 4), (10, 23)
 class Application(KeyCalls, Operations):
     """The C program at one connection, with its sessions."""
 
-    def describe(self, _session: int) -> bytes:
+    _wants_fields = False
+
+    def ready(self, _session: int) -> None:
+        """Greet the first released module, which fills in ``CK_TOKEN_INFO`` itself; later ones do not ask this."""
+        self._wants_fields = True
+
+    def describe(self, _session: int) -> object:
         """Return the ``CK_TOKEN_INFO`` of the HSM, in which the module counts its sessions."""
         serial = str(self._session.hsm_info()["serial-number"])
         flags = _TOKEN_FLAGS | (_PIN_SET if self._standard else 0)
+        if self._wants_fields:
+            return ["hsm1", "LS2", serial[:16], flags, *reversed(_PIN_LENGTHS), *_HARDWARE, *_FIRMWARE]
         numbers = (flags, MOST_SESSIONS, 0, MOST_SESSIONS, 0, *_PIN_LENGTHS, *_MEMORY)
         texts = f"{'hsm1':32}{'CloudHSM':32}{'LS2':16}{serial:16.16}".encode()
         return b"".join((texts, *map(long_bytes, numbers), bytes((*_HARDWARE, *_FIRMWARE)), b" " * 16))

@@ -1,0 +1,51 @@
+"""The PKCS#11 modules of the released commits work with a daemon of this version; the archives hold their sources."""
+
+from __future__ import annotations
+
+import subprocess
+import tarfile
+from collections.abc import Iterator
+from ctypes import addressof, create_string_buffer
+from pathlib import Path
+
+import pytest
+from pkcs11.conftest import PROGRAMS, Module
+from pkcs11.cryptoki import Program
+from server.daemon import running
+
+from bridge.pkcs11 import build
+from released.conftest import HERE
+
+CC = (*(build.compiler() or ["cc"]), "-std=c11", "-pthread", f"-I{build.HEADERS}")
+
+
+@pytest.fixture(scope="module", params=["062df20", "56060f1"])
+def module(
+    request: pytest.FixtureRequest, pristine_home: Path, tmp_path_factory: pytest.TempPathFactory
+) -> Iterator[Module]:
+    folder = tmp_path_factory.mktemp(request.param)
+    with tarfile.open(HERE / f"module-{request.param}.tar.gz") as archive:
+        archive.extractall(folder, filter="data")
+    options = ("-fPIC", "-fvisibility=hidden", "-D_DEFAULT_SOURCE", "-shared", "-o", folder / "module.so")
+    subprocess.run([*CC, *options, *folder.glob("*.c")], check=True)
+    with running(pristine_home) as daemon:
+        yield Module(folder / "module.so", daemon)
+
+
+@pytest.mark.parametrize("topic", ["digests", "threads"])
+def test_a_program_runs(module: Module, tmp_path: Path, topic: str) -> None:
+    subprocess.run([*CC, PROGRAMS / f"{topic}.c", "-o", tmp_path / topic, "-ldl"], check=True)
+    assert module.run(*module.arguments(tmp_path / topic)) == ""
+
+
+def test_the_token_is_described(module: Module, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    for name, value in module.environment.items():
+        monkeypatch.setenv(name, value)
+    told = []
+    for path in (module.path, build.build()):
+        program, info = Program(path, tmp_path), create_string_buffer(256)
+        program._call("C_GetTokenInfo", program.slot, addressof(info))
+        program.close()
+        told.append(info.raw)
+    assert told[0].startswith(b"hsm1 ")
+    assert told[0] == told[1]
