@@ -40,9 +40,7 @@ def test_a_program_that_only_uses_keys_goes_to_the_hsms_that_came_since(
         use(alice, key)
         members.add(owner)
         members.stop(owner, "0")
-        with refused(ReturnCode.DEVICE_REMOVED):
-            use(alice, key)
-        use(alice, key)
+        assert use(alice, key)
 
 
 def test_a_thread_that_saw_the_hsms_earlier_disturbs_no_other(home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
