@@ -31,6 +31,8 @@ cannot be reached, or does not know the key or the user."""
 _UNKNOWN = frozenset({ReturnCode.ARGUMENTS_BAD, ReturnCode.OBJECT_HANDLE_INVALID, ReturnCode.USER_NOT_LOGGED_IN})
 """Refusals of an HSM that may only miss the user or the key."""
 
+_OF_KEYS = frozenset({ReturnCode.KEY_FUNCTION_NOT_PERMITTED, ReturnCode.OBJECT_HANDLE_INVALID})
+
 _FAILURES = TRY_NEXT - _UNKNOWN | {ReturnCode.FUNCTION_FAILED, ReturnCode.TOKEN_WRITE_PROTECTED}
 """Refusals that are not about what was asked."""
 
@@ -57,12 +59,15 @@ def telling(refusals: Iterable[HsmError]) -> HsmError:
     return min(refusals, key=lambda error: (error.code is ReturnCode.DEVICE_REMOVED, error.code in _UNKNOWN))
 
 
-def anywhere(calls: Sequence[Callable[..., Any]], choose: Callable[[], int]) -> Callable[..., Any]:
+def anywhere(
+    calls: Sequence[Callable[..., Any]], choose: Callable[[], int], on_key_refused: Callable[[], None] = lambda: None
+) -> Callable[..., Any]:
     """Return what carries out an operation at one HSM, and at the next if that cannot.
 
     Args:
         calls: what does so at each HSM.
         choose: returns the number of the HSM; numbers go on from the first after the last.
+        on_key_refused: called when an HSM misses a key or forbids its use, before the next one is asked.
     """
     hsms = len(calls)
 
@@ -72,6 +77,8 @@ def anywhere(calls: Sequence[Callable[..., Any]], choose: Callable[[], int]) -> 
             try:
                 return calls[(first + step) % hsms](*arguments, **named)
             except HsmError as error:
+                if error.code in _OF_KEYS:
+                    on_key_refused()
                 if error.code not in TRY_NEXT:
                     raise
                 refusals.append(error)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from dataclasses import dataclass, replace
 from itertools import count
 from pathlib import Path
@@ -121,6 +121,23 @@ def test_a_half_made_key_is_used_by_its_handle(two: Programs) -> None:
         new_aes(two.writer, TOKEN=True)
     (key,) = (handle for hsm in two.cluster.follow() for handle in hsm.versions())
     assert len({two.lister.sign(key, MechanismType.AES_CMAC, b"data") for _ in range(2)}) == 1
+
+
+@pytest.mark.parametrize("destroys", [False, True])
+def test_a_half_ended_use_ends_everywhere_once_an_hsm_refuses_it(two: Programs, half: int, destroys: bool) -> None:
+    key, hsms = new_aes(two.writer, TOKEN=True), len(two.cluster.follow())
+
+    def signs() -> bool:
+        with suppress(HsmError):
+            return bool(two.lister.sign(key, MechanismType.AES_CMAC, b"data"))
+        return False
+
+    assert all(signs() for _ in range(hsms))
+    with two.killed(half):
+        two.writer.destroy(key) if destroys else two.writer.set_attributes(key, {Attribute.SIGN: False})
+    assert not all(signs() for _ in range(hsms))  # the HSMs take turns
+    assert not any(signs() for _ in range(hsms))
+    assert two.are_alike()
 
 
 def test_half_copied_certificates_are_finished(two: Programs, half: int) -> None:
