@@ -37,13 +37,15 @@ class Program:
         library: the module.
         slot: of the HSM.
         session: the program's.
+        room: bytes of the buffer that it gives for a result at once; None to ask for the length first.
     """
 
-    def __init__(self, module: Path, folder: Path) -> None:
+    def __init__(self, module: Path, folder: Path, room: int | None = None) -> None:
         """Load a copy, which finds the HSM by this process's environment."""
         copy = folder / f"{next(_copies)}-{module.name}"
         shutil.copy(module, copy)
         self.library = ctypes.CDLL(str(copy))
+        self.room = room
         self._kept: list[object] = []
         self._call("C_Initialize", 0)
         slot, count = c_size_t(), c_size_t(1)
@@ -63,19 +65,27 @@ class Program:
         """Log a crypto user in."""
         self._call("C_Login", self.session, _USER, pin.encode())
 
+    def logout(self) -> None:
+        """Log out of all sessions."""
+        self._call("C_Logout", self.session)
+
     def close(self) -> None:
         """End the program."""
         self._call("C_Finalize", 0)
 
-    def _call(self, name: str, *arguments: int | bytes) -> None:
-        """Call a function, for which bytes are a pointer and a length."""
+    def code(self, name: str, *arguments: int | bytes) -> int:
+        """Call a function, for which bytes are a pointer and a length; return its code."""
         function = getattr(self.library, name)
         function.restype = c_size_t
-        code = function(*map(c_size_t, self._words(*arguments)))
+        code: int = function(*map(c_size_t, self._words(*arguments)))
         self._kept.clear()
-        if code:
+        return code
+
+    def _call(self, name: str, *arguments: int | bytes) -> None:
+        """Call a function, and raise its refusal."""
+        if code := self.code(name, *arguments):
             found = ReturnCode(code)
-            raise HsmError(ReturnCode.OBJECT_HANDLE_INVALID if found in _HANDLES else found, name)
+            raise HsmError(ReturnCode.OBJECT_HANDLE_INVALID if found in _HANDLES else found, f"{name}: {found.name}.")
 
     def _words(self, *fields: int | bytes) -> list[int]:
         words: list[int] = []
@@ -101,9 +111,10 @@ class Program:
         return number.value
 
     def _bytes(self, name: str, *arguments: int | bytes) -> bytes:
-        """Call a function that gives bytes at the end, once for their length and once for them."""
-        kept, length = list(self._kept), c_size_t()
-        self._call(name, *arguments, 0, addressof(length))
+        """Call a function that gives bytes at the end, and ask for their length first unless there is room."""
+        kept, length = list(self._kept), c_size_t(self.room or 0)
+        if self.room is None:
+            self._call(name, *arguments, 0, addressof(length))
         self._kept = kept
         result = create_string_buffer(length.value or 1)
         self._call(name, *arguments, addressof(result), addressof(length))

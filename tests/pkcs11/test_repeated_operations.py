@@ -1,0 +1,237 @@
+"""An operation that a C program repeats takes a shorter way, and answers as it did the first time."""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Callable, Iterator
+from contextlib import closing
+from ctypes import addressof, c_size_t, create_string_buffer
+from pathlib import Path
+from typing import NamedTuple
+
+import forking
+import pytest
+from cli.command import clean_environment
+from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
+from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+from engine.keys import P256, refused
+from server.daemon import Daemon, changed_settings, serving, short_home, until
+
+from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
+from bridge.engine.parameters import Gcm, Iv, Parameter
+from bridge.overriding import override
+from bridge.store.audit_reading import AuditParts
+from pkcs11.conftest import PIN, Module
+from pkcs11.cryptoki import Program
+
+A, M, R = Attribute, MechanismType, ReturnCode
+SECRET, OTHER_SECRET, DATA, IV = bytes(range(32)), bytes(range(1, 33)), bytes(range(2, 34)), bytes(16)
+LONG = bytes(1_200_000)
+"""More than one message takes."""
+ROOM = 256
+OK, BUFFER_TOO_SMALL = b"", 0x150
+
+
+def cbc(data: bytes, secret: bytes = SECRET, iv: bytes = IV) -> bytes:
+    """Encrypt whole blocks as CKM_AES_CBC_PAD does."""
+    return Cipher(algorithms.AES(secret), modes.CBC(iv)).encryptor().update(data + bytes([16]) * 16)
+
+
+def aes(program: Program, secret: bytes, token: bool = False) -> int:
+    uses = dict.fromkeys((A.SIGN, A.VERIFY, A.ENCRYPT, A.DECRYPT), True) | {A.TOKEN: token}
+    return program.create({A.CLASS: ObjectClass.SECRET_KEY, A.KEY_TYPE: KeyType.AES, A.VALUE: secret, **uses})
+
+
+def ec_pair(program: Program) -> tuple[int, int]:
+    public, private = c_size_t(), c_size_t()
+    how = program._mechanism(M.EC_KEY_PAIR_GEN, None)
+    templates = *program._template({A.EC_PARAMS: P256, A.VERIFY: True}), *program._template({A.SIGN: True})
+    program._call("C_GenerateKeyPair", program.session, how, *templates, addressof(public), addressof(private))
+    return public.value, private.value
+
+
+class Signed(NamedTuple):
+    """Stands for a right signature over these data."""
+
+    data: bytes
+
+
+Answer = bytes | int | Signed
+"""A result, the length that was told, or a return code."""
+
+
+class Calls:
+    """Single calls of a program, which return their answers."""
+
+    def __init__(self, program: Program) -> None:
+        self.program = program
+        self.key, self.other_key = aes(program, SECRET), aes(program, OTHER_SECRET)
+        self.public, self.private = ec_pair(program)
+
+    def call(self, name: str, *arguments: int | bytes) -> Answer:
+        return self.program.code(f"C_{name}", self.program.session, *arguments) or OK
+
+    def begin(self, name: str, key: int = 0, parameter: Parameter | None = None) -> Answer:
+        if name == "Sign":
+            return self.call("SignInit", self.program._mechanism(0x1044, None), key or self.private)  # with SHA-256
+        return self.call(f"{name}Init", self.program._mechanism(M.AES_CBC_PAD, parameter or Iv(IV)), key or self.key)
+
+    def get(self, name: str, *data: bytes, room: int = ROOM) -> Answer:
+        result, length = create_string_buffer(room), c_size_t(room)
+        answer = self.call(name, *data, addressof(result), addressof(length))
+        return length.value if answer == BUFFER_TOO_SMALL else answer or result.raw[: length.value]
+
+    def whole(self, name: str, data: bytes, room: int = ROOM) -> Answer:
+        return self.begin(name) or self.get(name, data, room=room)
+
+    def check(self, answers: list[Answer], expected: list[Answer]) -> None:
+        for answer, right in zip(answers, expected, strict=True):
+            if isinstance(right, Signed):
+                assert isinstance(answer, bytes), answers
+                self.program.verify(self.public, M.ECDSA, hashlib.sha256(right.data).digest(), answer)
+            else:
+                assert answer == right, answers
+
+
+USUAL: dict[str, tuple[bytes, Answer]] = {
+    "Sign": (DATA, Signed(DATA)),
+    "Encrypt": (DATA, cbc(DATA)),
+    "Decrypt": (cbc(DATA), DATA),
+}
+"""The data of each operation, and its result."""
+
+EDGES: dict[str, tuple[Callable[[Calls], list[Answer]], list[Answer]]] = {
+    "Sign into too small a buffer": (lambda c: [c.whole("Sign", DATA, 63), c.get("Sign", DATA)], [64, Signed(DATA)]),
+    "Encrypt into too small a buffer": (
+        lambda c: [c.whole("Encrypt", DATA, 47), c.get("Encrypt", DATA, room=48)],
+        [48, cbc(DATA)],
+    ),
+    "Decrypt into too small a buffer": (
+        lambda c: [c.whole("Decrypt", cbc(DATA), 31), c.get("Decrypt", cbc(DATA))],
+        [32, DATA],
+    ),
+    "Decrypt into just enough room": (lambda c: [c.whole("Decrypt", cbc(DATA), 32)], [DATA]),
+    "Sign no data": (lambda c: [c.whole("Sign", b"")], [Signed(b"")]),
+    "Encrypt no data": (lambda c: [c.whole("Encrypt", b"")], [cbc(b"")]),
+    "Decrypt no data": (lambda c: [c.whole("Decrypt", b"")], [R.ENCRYPTED_DATA_LEN_RANGE]),
+    "Decrypt wrong data": (
+        lambda c: [c.whole("Decrypt", cbc(DATA)[:32]), c.get("Decrypt", cbc(DATA))],
+        [R.ENCRYPTED_DATA_INVALID, R.OPERATION_NOT_INITIALIZED],
+    ),
+    "Sign in parts": (
+        lambda c: [c.begin("Sign"), c.call("SignUpdate", b"a"), c.call("SignUpdate", b"b"), c.get("SignFinal")],
+        [OK, OK, OK, Signed(b"ab")],
+    ),
+    "Encrypt in parts": (
+        lambda c: [c.begin("Encrypt"), c.get("EncryptUpdate", DATA), c.get("EncryptFinal")],
+        [OK, cbc(DATA)[:32], cbc(DATA)[32:]],
+    ),
+    "Sign long data": (lambda c: [c.whole("Sign", LONG)], [Signed(LONG)]),
+    "Encrypt long data": (lambda c: [c.whole("Encrypt", LONG, len(LONG) + 16)], [R.DATA_LEN_RANGE]),
+    "Sign at once after a part": (
+        lambda c: [c.begin("Sign"), c.call("SignUpdate", b"a"), c.get("Sign", DATA), c.get("SignFinal")],
+        [OK, OK, R.OPERATION_NOT_INITIALIZED, R.OPERATION_NOT_INITIALIZED],
+    ),
+    "Sign without a beginning": (lambda c: [c.get("Sign", DATA)], [R.OPERATION_NOT_INITIALIZED]),
+    "Sign begun twice": (
+        lambda c: [c.begin("Sign"), c.begin("Sign"), c.get("Sign", DATA)],
+        [OK, R.OPERATION_ACTIVE, Signed(DATA)],
+    ),
+    "Sign begun, and Encrypt called": (
+        lambda c: [c.begin("Sign"), c.get("Encrypt", DATA), c.get("Sign", DATA)],
+        [OK, R.OPERATION_NOT_INITIALIZED, Signed(DATA)],
+    ),
+    "Sign while an encryption is active": (
+        lambda c: [c.begin("Encrypt"), c.whole("Sign", b"a"), c.whole("Sign", b"b"), c.get("Encrypt", DATA)],
+        [OK, Signed(b"a"), Signed(b"b"), cbc(DATA)],
+    ),
+    "Encrypt with another key": (
+        lambda c: [c.begin("Encrypt", c.other_key), c.get("Encrypt", DATA), c.whole("Encrypt", DATA)],
+        [OK, cbc(DATA, OTHER_SECRET), cbc(DATA)],
+    ),
+    "Encrypt with another IV": (
+        lambda c: [c.begin("Encrypt", parameter=Iv(DATA[:16])), c.get("Encrypt", DATA)],
+        [OK, cbc(DATA, iv=DATA[:16])],
+    ),
+    "Sign with a key of another type": (lambda c: [c.begin("Sign", c.key)], [R.KEY_TYPE_INCONSISTENT]),
+}
+"""Calls and their answers. The first word names the operation that is repeated before and after them."""
+
+
+@pytest.fixture
+def log(module: Module) -> Iterator[AuditParts]:
+    """The audit log, which has a record of each use."""
+    with changed_settings(module.daemon, audit_crypto=True), closing(AuditParts(module.daemon.home)) as log:
+        yield log
+
+
+@pytest.mark.parametrize("edge", EDGES)
+def test_a_repeated_operation_answers_as_the_first(program: Program, log: AuditParts, edge: str) -> None:
+    calls, name, (make, expected) = Calls(program), edge.split()[0], EDGES[edge]
+    data, result = USUAL[name]
+    records = []
+    for repeats in (0, 3):
+        program.open_session()
+        usual = [calls.whole(name, data) for _ in range(repeats)]
+        before = log.length()
+        answers = make(calls)
+        records.append(log.length() - before)
+        usual += [calls.whole(name, data) for _ in range(3)]
+        calls.check(answers + usual, expected + [result] * len(usual))
+    assert records[0] == records[1], "the key was not used as often"
+
+
+def test_a_key_that_is_gone_has_the_code_of_a_key(module: Module, program: Program) -> None:
+    program.room, key = ROOM, aes(program, SECRET, token=True)
+    for _ in range(3):
+        program.sign(key, M.AES_CMAC, DATA)
+    with module.daemon.alice() as elsewhere:
+        elsewhere.call("destroy", key)
+    with refused(R.OBJECT_HANDLE_INVALID, "C_Sign: KEY_HANDLE_INVALID"):
+        program.sign(key, M.AES_CMAC, DATA)
+
+
+def test_each_encryption_with_gcm_has_a_new_iv(program: Program) -> None:
+    program.room, key, ivs = ROOM, aes(program, SECRET), set()
+    iv = create_string_buffer(12)
+    for _ in range(5):
+        iv.raw = bytes(12)
+        parameter = program._structure(addressof(iv), 12, 96, b"", 128)
+        program._call("C_EncryptInit", program.session, program._at(program._structure(M.AES_GCM, parameter)), key)
+        assert AESGCM(SECRET).decrypt(iv.raw, program._bytes("C_Encrypt", program.session, DATA), b"") == DATA
+        ivs.add(iv.raw)
+    with refused(R.MECHANISM_PARAM_INVALID):
+        program.encrypt(key, M.AES_GCM, DATA, Gcm(iv.raw, b""))
+    for _ in range(5):
+        result = program.encrypt(key, M.CLOUDHSM_AES_GCM, DATA, Gcm(b"", b""))
+        assert AESGCM(SECRET).decrypt(result[:12], result[12:], b"") == DATA
+        ivs.add(result[:12])
+    assert len(ivs) == 10
+
+
+class Profiled(Daemon):
+    """A daemon that writes the functions that it calls into ``calls.txt``."""
+
+    @override
+    def start(self) -> None:
+        command = [str(Path(__file__).with_name("profiled.py")), str(self.home / "calls.txt"), "serve", "--foreground"]
+        with self.errors.open("ab") as errors:
+            self.process = forking.start(command, clean_environment(self.home, {}), stderr=errors.fileno())
+        until(self._answers, "the daemon answers")
+
+
+def test_a_signature_takes_20_python_calls(
+    module: Module, pristine_home: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    with short_home(pristine_home) as home, serving(Profiled(home)) as daemon:
+        for name, value in Module(module.path, daemon).environment.items():
+            monkeypatch.setenv(name, value)
+        with closing(Program(module.path, tmp_path, ROOM)) as program:
+            program.login(PIN)
+            _, key = ec_pair(program)
+            # The first ones have more to do.
+            for _ in range(10):
+                program.sign(key, M.ECDSA, DATA)
+        lines = (home / "calls.txt").read_text().splitlines()
+    shortest = min((line.split() for line in lines if "Crypto.sign" in line), key=len)
+    assert len(shortest) <= 20, shortest
