@@ -1,11 +1,13 @@
-"""A use that was allowed before is not checked again, and yet no change goes unnoticed."""
+"""A use that was allowed before is not checked again, and yet no change goes unnoticed.
+
+tests/contract/test_ended_permissions.py has the changes that each door meets.
+"""
 
 from __future__ import annotations
 
 import gc
 import threading
 from collections.abc import Callable
-from dataclasses import replace
 from pathlib import Path
 from typing import NamedTuple
 from weakref import ref
@@ -13,11 +15,9 @@ from weakref import ref
 import pytest
 from conftest import log_in
 
-from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules, crypto
+from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Session, crypto
 from bridge.engine.crypto import MOST_DATA
-from bridge.engine.doors import Door
 from bridge.engine.parameters import Iv, Pss
-from bridge.engine.settings import MtlsEnforcement
 from bridge.store import read_audit
 from engine.keys import Template, new_aes, new_pair, refused
 
@@ -64,63 +64,9 @@ def owner(hsm: Hsm) -> Session:
     return log_in(hsm, "alice")
 
 
-FROM_ELSEWHERE: dict[str, tuple[Callable[[Hsm, int], object], ReturnCode]] = {
-    "usage": (
-        lambda hsm, key: owner(hsm).set_attributes(key, {Attribute.ENCRYPT: False}),
-        ReturnCode.KEY_FUNCTION_NOT_PERMITTED,
-    ),
-    "unshared": (lambda hsm, key: owner(hsm).unshare(key, "bob"), ReturnCode.OBJECT_HANDLE_INVALID),
-    "destroyed": (lambda hsm, key: owner(hsm).destroy(key), ReturnCode.OBJECT_HANDLE_INVALID),
-}
-
-
-@pytest.mark.parametrize("change", FROM_ELSEWHERE)
-def test_what_another_process_changes_counts_at_once(use: Use, elsewhere: Hsm, change: str) -> None:
-    make, code = FROM_ELSEWHERE[change]
-    make(elsewhere, use.key)
-    use.refused(code)
-
-
-def test_another_change_costs_one_check(use: Use, elsewhere: Hsm) -> None:
-    new_aes(owner(elsewhere), TOKEN=True)
-    use.again()
-    owner(elsewhere).set_attributes(use.key, {Attribute.LABEL: "another"})
-    use.again()
-
-
-def test_the_end_of_a_login_ends_it(use: Use) -> None:
-    use.bob.logout()
-    use.refused(ReturnCode.USER_NOT_LOGGED_IN)
-    use.bob.login(Role.CRYPTO_USER, "bob", b"bobs-password")
-    use.again()
+def test_the_end_of_a_session_ends_it(use: Use) -> None:
     use.bob.close()
     use.refused(ReturnCode.SESSION_CLOSED)
-
-
-def test_another_user_has_rights_of_his_own(hsm: Hsm, use: Use, admin: Session) -> None:
-    admin.create_user(Role.CRYPTO_USER, "carol", b"carols-password")
-    use.bob.logout()
-    use.bob.login(Role.CRYPTO_USER, "carol", b"carols-password")
-    use.refused(ReturnCode.OBJECT_HANDLE_INVALID)
-
-
-def test_mutual_tls_counts_from_the_moment_that_it_is_enforced(hsm: Hsm, session: Session) -> None:
-    bare = hsm.open_session(SessionRules(door=Door.SOCKET))
-    bare.login(Role.CRYPTO_USER, "alice", b"alice-password")
-    key = new_aes(bare)
-    use = Use(bare, key)
-    use.again()
-    with hsm.changing() as transaction:
-        transaction.put(replace(hsm.settings, mtls_enforcement=MtlsEnforcement.CLUSTER))
-    use.refused(ReturnCode.DEVICE_REMOVED)
-
-
-def test_uses_are_audited_from_the_moment_that_it_is_asked_for(use: Use, elsewhere: Hsm, home: Path) -> None:
-    log_in(elsewhere, "admin").configure(audit_crypto=True)
-    before = len(list(read_audit(home)))
-    use.again()
-    use.again()
-    assert len(list(read_audit(home))) == before + 2
 
 
 def test_a_refusal_of_what_was_allowed_is_audited(use: Use, elsewhere: Hsm, home: Path) -> None:

@@ -1,0 +1,141 @@
+"""One cluster, with a program at each of its doors and an owner who changes things from elsewhere."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+import time
+from collections.abc import Iterator
+from contextlib import ExitStack, closing, contextmanager
+from pathlib import Path
+from typing import Any
+
+import pytest
+from cli.command import clean_environment
+from conftest import PASSWORDS
+from pkcs11.cryptoki import Program
+from server.door import listening
+from short_lived import QUICK_START
+
+from bridge.cluster import Cluster, members
+from bridge.engine import HsmError, ReturnCode, Role, Session
+from bridge.engine.parameters import Iv, encode
+from bridge.engine.quorum import Approval, Service
+from bridge.jvm import find_jdk, jar_path
+from bridge.pkcs11 import build
+
+C_DOORS = ("C, buffer at once", "C, length first")
+OVER_SOCKET = ("Java", *C_DOORS)
+_COMMAND = (
+    f"import runpy, sys; sys.path.append({str(Path(__file__).parents[1])!r}); "
+    "import stretching; stretching.stretch_little(); runpy.run_module('bridge.cli', run_name='__main__')"
+)
+"""The command hsmbridge, with quick hashes of passwords."""
+
+
+class Java:
+    """The program java/Uses.java, in the shape of a session."""
+
+    def __init__(self, process: subprocess.Popen[str]) -> None:
+        self._process = process
+
+    def _call(self, *words: object) -> bytes:
+        assert self._process.stdin is not None
+        assert self._process.stdout is not None
+        plain = [encode(word) if isinstance(word, Iv) else word for word in words]
+        line = ",".join(word.hex() if isinstance(word, bytes) else str(word) for word in plain)
+        print(line, file=self._process.stdin, flush=True)
+        code, result = self._process.stdout.readline().split(",")
+        if int(code):
+            raise HsmError(ReturnCode(int(code)), "Java got a refusal.")
+        return bytes.fromhex(result)
+
+    def __getattr__(self, method: str) -> Any:
+        return lambda *arguments: self._call(method, *arguments)
+
+    def login(self, _role: Role, name: str, password: bytes) -> None:
+        self._call("login", name, password)
+
+    def generate_token(self, service: Service, key: int) -> bytes:
+        return self._call("token", service.value, key)
+
+    def sign(self, key: int, mechanism: int, data: bytes, approval: Approval | None = None) -> bytes:
+        if approval is None:
+            return self._call("sign", key, mechanism, data)
+        signatures = [word for each in approval.signatures for word in (each.username, each.signature)]
+        return self._call("signApproved", key, mechanism, data, approval.approval_data, *signatures)
+
+
+class Doors:
+    """The programs, and those who change what they may do.
+
+    Attributes:
+        programs: by the name of their door; each has the methods of a session that use keys.
+        cluster: as another process has it. Its clock stands still, and is a day ahead.
+        remote_admin: a session over mutual TLS.
+    """
+
+    def __init__(self, programs: dict[str, Any], cluster: Cluster, admin: Session) -> None:
+        self.programs = programs
+        self.cluster = cluster
+        self.alice, self.admin = cluster.open_session(), cluster.open_session()
+        self.alice.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
+        self.admin.login(Role.ADMIN, "admin", PASSWORDS["admin"])
+        self.remote_admin = admin
+        self.remote_admin.login(Role.ADMIN, "admin", PASSWORDS["admin"])
+
+    def log_in(self, name: str = "bob", password: bytes = PASSWORDS["bob"]) -> set[ReturnCode]:
+        """Log each program in; return the refusals."""
+        refusals = set()
+        for program in self.programs.values():
+            try:
+                if isinstance(program, Program):
+                    program.login(f"{name}:{password.decode()}")
+                else:
+                    program.login(Role.CRYPTO_USER, name, password)
+            except HsmError as error:
+                refusals.add(error.code)
+        return refusals
+
+    def log_out(self) -> None:
+        """Log each program out."""
+        for program in self.programs.values():
+            program.logout()
+
+    def hsms(self) -> list[str]:
+        """Return the identifiers of the HSMs."""
+        return [members.named(hsm).identifier for hsm in members.present(self.cluster)]
+
+
+@contextmanager
+def open_doors(pristine: Path, classes: Path) -> Iterator[Doors]:
+    """Serve a copy of a home, and start the programs; nobody is logged in to them."""
+    with ExitStack() as stack:
+        tls = stack.enter_context(listening(pristine))
+        home, client = tls.daemon.home, tls.client("tests")
+        environment = clean_environment(home, {"HSMBRIDGE_AUTOSTART": "false"})
+
+        def java(*command: str | Path) -> Java:
+            pipe = subprocess.PIPE
+            return Java(
+                stack.enter_context(subprocess.Popen(command, stdin=pipe, stdout=pipe, env=environment, text=True))
+            )
+
+        def closed(opened: Any) -> Any:
+            return stack.enter_context(closing(opened))
+
+        arguments = (*QUICK_START, "-cp", f"{jar_path()}:{classes}", "io.hsmbridge.socket.Uses")
+        programs = {
+            "in process": closed(Cluster(home)).open_session(),
+            "hosted Java": java(sys.executable, "-c", _COMMAND, "java", *arguments),
+            "Java": java(find_jdk() / "bin" / "java", *arguments, tls.daemon.socket),
+            "TLS": closed(tls.session(client)),
+        }
+        with pytest.MonkeyPatch.context() as patch:
+            for name, value in environment.items():
+                patch.setenv(name, value)
+            module = build.build()
+            for door, room in zip(C_DOORS, (256, None), strict=True):
+                programs[door] = closed(Program(module, home.parent, room))
+        tomorrow = time.time() + 86_400
+        yield Doors(programs, closed(Cluster(home, clock=lambda: tomorrow)), closed(tls.session(client)))

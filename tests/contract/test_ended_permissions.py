@@ -1,0 +1,351 @@
+"""Whatever ends a permission ends it with the next call, at each door, however often the key was used before."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, suppress
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import pytest
+from conftest import PASSWORDS
+from engine.approvers import approval, register
+from engine.keys import P256, new_aes, new_pair, refused
+from short_lived import compiled_once
+
+from bridge.cli.fault import fault, faults_in
+from bridge.cluster import Cluster, faults, members
+from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role
+from bridge.engine.parameters import Iv
+from bridge.engine.quorum import KeyQuorum, Service
+from bridge.engine.settings import Mode, MtlsEnforcement
+from bridge.engine.users import MAX_FAILURES
+from bridge.store import create_home
+from bridge.store.audit_reading import AuditParts
+from contract.doors import C_DOORS, OVER_SOCKET, Doors, open_doors
+
+M, R = MechanismType, ReturnCode
+USES = ("sign", "verify", "encrypt", "decrypt")
+DIGEST, IV = bytes(range(32)), Iv(bytes(16))
+BOB, PASSWORD, ANOTHER = (Role.CRYPTO_USER, "bob"), PASSWORDS["bob"], b"another-password"
+GOES_ON = None
+
+
+@pytest.fixture(scope="module", params=[1, 3], ids=["one HSM", "three HSMs"])
+def doors(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Doors]:
+    """A cluster in FIPS mode, with bob logged in at each door."""
+    home = tmp_path_factory.mktemp("doors") / "home"
+    create_home(home, admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"], mode=Mode.FIPS)
+    with closing(Cluster(home)) as cluster:
+        for _ in range(request.param - 1):
+            members.add(cluster)
+    with open_doors(home, compiled_once(Path(__file__).parent / "java", tmp_path_factory)) as doors:
+        doors.admin.create_user(*BOB, PASSWORD)
+        doors.admin.create_user(Role.CRYPTO_USER, "carol", ANOTHER)
+        assert not doors.log_in()
+        yield doors
+
+
+class Use:
+    """One use of a key that alice shares with bob."""
+
+    def __init__(self, doors: Doors, name: str) -> None:
+        self.doors, self.name, self.alice = doors, name, doors.alice
+        self.hsms = doors.hsms()
+        self.make_key()
+
+    def make_key(self) -> None:
+        alice = self.alice
+        self.key = key = new_pair(alice, TOKEN=True)[1] if self.name == "sign" else new_aes(alice, TOKEN=True)
+        alice.share(key, "bob")
+        self.arguments: tuple[object, ...] = (M.ECDSA, DIGEST) if self.name == "sign" else (M.AES_CBC, DIGEST, IV)
+        if self.name == "verify":
+            self.arguments = M.AES_CMAC, DIGEST, alice.sign(key, M.AES_CMAC, DIGEST)
+
+    def outcome(self, program: Any) -> ReturnCode | None:
+        try:
+            getattr(program, self.name)(self.key, *self.arguments)
+        except HsmError as error:
+            return error.code
+        return GOES_ON
+
+    def works(self, *programs: Any) -> None:
+        """Use the key until each HSM remembers it; by default in all programs."""
+        for program in programs or self.doors.programs.values():
+            assert {self.outcome(program) for _ in range(len(self.hsms) + 1)} == {GOES_ON}, (self.name, program)
+
+
+Step = Callable[[Use], object]
+
+
+class Row(NamedTuple):
+    """A change, and the outcome of the next call.
+
+    Attributes:
+        lift: lets the use work again.
+        in_cluster: whether three HSMs answer so too; otherwise the use goes on.
+        uses: that it stops; the others go on.
+        doors: at which it stops them; empty for all.
+        once: whether it stops only one call, so that each program needs it anew.
+    """
+
+    change: Step
+    outcome: ReturnCode | None
+    lift: Step = lambda _: None
+    in_cluster: bool = True
+    uses: Sequence[str] = USES
+    doors: Sequence[str] = ()
+    once: bool = False
+
+
+def steps(*each: Step) -> Step:
+    return lambda use: [step(use) for step in each]
+
+
+def not_done(code: ReturnCode, step: Step) -> Step:
+    def attempt(use: Use) -> None:
+        with refused(code):
+            step(use)
+
+    return attempt
+
+
+def log_out(use: Use) -> None:
+    use.doors.log_out()
+
+
+def log_in(password: bytes = PASSWORD, *refusals: ReturnCode, name: str = "bob") -> Step:
+    def step(use: Use) -> None:
+        assert use.doors.log_in(name, password) == set(refusals)
+
+    return step
+
+
+def allow(allowed: bool) -> Step:
+    return lambda use: use.alice.set_attributes(use.key, {Attribute[use.name.upper()]: allowed})
+
+
+def share(use: Use) -> None:
+    use.alice.share(use.key, "bob")
+
+
+def delete(use: Use) -> None:
+    use.doors.admin.delete_user(*BOB)
+
+
+def create(use: Use) -> None:
+    use.doors.admin.create_user(*BOB, PASSWORD)
+
+
+def set_password(password: bytes) -> Step:
+    return lambda use: use.doors.admin.change_password(*BOB, password)
+
+
+def lock(use: Use) -> None:
+    with closing(use.doors.cluster.open_session()) as guesser:
+        for _ in range(MAX_FAILURES):
+            with suppress(HsmError):
+                guesser.login(*BOB, ANOTHER)
+
+
+def enforce(level: MtlsEnforcement) -> Step:
+    return lambda use: use.doors.remote_admin.set_mtls_enforcement(level)
+
+
+def manage(action: Callable[[Cluster, str], object], which: slice = slice(None)) -> Step:
+    return lambda use: [action(use.doors.cluster, hsm) for hsm in use.hsms[which]]
+
+
+def order(words: str) -> Step:
+    return lambda use: faults.order(use.doors.cluster, **faults_in(words.format(use=use).split()))
+
+
+def use_up_the_limit(use: Use) -> None:
+    """Take all that the HSMs do in a second. That second does not pass, because alice's clock is ahead."""
+    for _ in range(5000 if use.name == "sign" else 4):
+        if use.outcome(use.alice) is R.DEVICE_BUSY:
+            return
+
+
+def ordered(words: str, outcome: ReturnCode | None, **fields: Any) -> dict[str, Row]:
+    change = steps(order(words), use_up_the_limit) if "limit" in words else order(words)
+    return {f"fault {words}": Row(change, outcome, order("--clear"), **fields)}
+
+
+FIRST, OTHERS = slice(1), slice(1, None)
+NEW_LOGIN = steps(log_out, log_in())
+NO_KEY, NO_LOGIN = R.OBJECT_HANDLE_INVALID, R.USER_NOT_LOGGED_IN
+SLOW = "--slow 5"
+
+TABLE = {
+    "key destroyed": Row(lambda use: use.alice.destroy(use.key), NO_KEY, Use.make_key),
+    "key unshared": Row(lambda use: use.alice.unshare(use.key, "bob"), NO_KEY, share),
+    "usage forbidden": Row(allow(False), R.KEY_FUNCTION_NOT_PERMITTED, allow(True)),
+    "label changed": Row(lambda use: use.alice.set_attributes(use.key, {Attribute.LABEL: "new"}), GOES_ON),
+    "logout": Row(log_out, NO_LOGIN, log_in()),
+    "another user logs in": Row(steps(log_out, log_in(ANOTHER, name="carol")), NO_KEY, NEW_LOGIN),
+    "user deleted while logged in": Row(not_done(R.USER_ALREADY_LOGGED_IN, delete), GOES_ON),
+    "user deleted": Row(
+        steps(log_out, delete, log_in(PASSWORD, R.PIN_INCORRECT)), NO_LOGIN, steps(create, share, log_in())
+    ),
+    "user deleted and made anew": Row(steps(log_out, delete, create, log_in()), NO_KEY, share),
+    "user locked while logged in": Row(lock, GOES_ON, steps(log_out, set_password(PASSWORD), log_in())),
+    "user locked": Row(
+        steps(lock, log_out, log_in(PASSWORD, R.PIN_LOCKED)), NO_LOGIN, steps(set_password(PASSWORD), log_in())
+    ),
+    "password changed while logged in": Row(not_done(R.USER_ALREADY_LOGGED_IN, set_password(ANOTHER)), GOES_ON),
+    "password changed": Row(
+        steps(log_out, set_password(ANOTHER), log_in(PASSWORD, R.PIN_INCORRECT, R.PIN_LOCKED)),  # six programs try it
+        NO_LOGIN,
+        steps(set_password(PASSWORD), log_in()),
+    ),
+    "mutual TLS enforced": Row(
+        enforce(MtlsEnforcement.CLUSTER), R.DEVICE_REMOVED, enforce(MtlsEnforcement.NONE), doors=OVER_SOCKET
+    ),
+    "all HSMs stopped": Row(manage(members.stop), R.DEVICE_REMOVED, manage(members.start)),
+    "one HSM stopped": Row(
+        manage(members.stop, FIRST), R.DEVICE_REMOVED, manage(members.start, FIRST), in_cluster=False
+    ),
+    **ordered("--unreachable", R.DEVICE_REMOVED),
+    **ordered("--unreachable --hsm {use.hsms[0]}", R.DEVICE_REMOVED, in_cluster=False),
+    **ordered("--busy", R.DEVICE_BUSY),
+    **ordered("--full", GOES_ON),
+    **ordered("--limit 1", R.DEVICE_BUSY),
+    **ordered("--real-limit", R.DEVICE_BUSY, uses=["sign"]),
+    **ordered("--fail {use.name}", R.DEVICE_ERROR),
+    **ordered("--fail verify", R.DEVICE_ERROR, uses=["verify"]),
+    **ordered("--fail all --hsm {use.hsms[0]}", R.DEVICE_ERROR, in_cluster=False),
+    **ordered("--fail all --code GENERAL_ERROR", R.GENERAL_ERROR),
+    **ordered("--fail {use.name} --times 1", R.DEVICE_ERROR, once=True),
+    **ordered("--fail {use.name} --percent 10 --seed 9", R.DEVICE_ERROR, once=True),  # the first of twelve
+}
+
+IN_CLUSTERS = {
+    "HSM removed": Row(manage(members.remove, slice(2, 3)), GOES_ON, lambda use: members.add(use.doors.cluster)),
+    "the only running HSM gives way to others": Row(
+        steps(manage(members.stop, OTHERS), Use.works, manage(members.start, OTHERS), manage(members.stop, FIRST)),
+        GOES_ON,
+        manage(members.start, FIRST),
+    ),
+    "only an HSM with the old password is left": Row(
+        steps(
+            *(log_out, manage(members.stop, FIRST), set_password(ANOTHER), manage(members.start, FIRST)),
+            *(log_in(ANOTHER), Use.works, manage(members.stop, OTHERS)),
+        ),
+        NO_LOGIN,
+        steps(manage(members.start, OTHERS), Use.works, log_out, set_password(PASSWORD), log_in()),
+    ),
+}
+
+
+def expected(row: Row, use: Use, door: str) -> ReturnCode | None:
+    if use.name not in row.uses or door not in (row.doors or [door]) or not (row.in_cluster or len(use.hsms) == 1):
+        return GOES_ON
+    # PKCS#11 has no code for a busy HSM.
+    return R.FUNCTION_FAILED if row.outcome is R.DEVICE_BUSY and door in C_DOORS else row.outcome
+
+
+def walk(row: Row, use: Use, names: Sequence[str]) -> None:
+    programs = [use.doors.programs[name] for name in names]
+    # Clients wait before they ask a busy HSM again, so they do it side by side.
+    is_busy = row.outcome is R.DEVICE_BUSY
+    use.works(*programs)
+    row.change(use)
+    try:
+        for _ in range(1 if row.once or is_busy else len(use.hsms) + 1):
+            with ThreadPoolExecutor(len(names)) as pool:
+                outcomes = dict(zip(names, (pool.map if is_busy else map)(use.outcome, programs), strict=True))
+            assert outcomes == {name: expected(row, use, name) for name in names}, use.name
+        if row.once:
+            use.works(*programs)
+    finally:
+        row.lift(use)
+    use.works(*programs)
+
+
+def walk_all(row: Row, doors: Doors) -> None:
+    names = list(doors.programs)
+    for first, name in enumerate(USES, 2):
+        # Four programs share the daemon. For one use each, it is the first to meet the change.
+        use, turn = Use(doors, name), names[first:] + names[:first]
+        for group in [[door] for door in turn] if row.once else [turn]:
+            walk(row, use, group)
+
+
+@pytest.mark.parametrize("row", TABLE)
+def test_the_next_call(doors: Doors, row: str) -> None:
+    walk_all(TABLE[row], doors)
+
+
+@pytest.mark.parametrize("row", IN_CLUSTERS)
+@pytest.mark.parametrize("doors", [3], indirect=True, ids=["three HSMs"])
+def test_the_next_call_in_a_cluster(doors: Doors, row: str) -> None:
+    walk_all(IN_CLUSTERS[row], doors)
+
+
+def test_each_option_of_the_command_has_a_row() -> None:
+    tried = {word for row in (*TABLE, SLOW, "--clear") for word in row.split()}
+    assert {option.opts[0] for option in fault.params if option.expose_value} <= tried
+
+
+@pytest.mark.parametrize("name", USES)
+def test_a_slow_hsm_delays_the_next_call(doors: Doors, name: str) -> None:
+    use = Use(doors, name)
+    use.works()
+    order(SLOW)(use)
+    seconds = {}
+    for door, program in doors.programs.items():
+        began = time.monotonic()
+        assert use.outcome(program) is GOES_ON
+        seconds[door] = time.monotonic() - began
+    order("--clear")(use)
+    assert min(seconds.values()) >= 0.005, seconds
+
+
+@pytest.mark.parametrize("name", USES)
+def test_each_use_has_one_record_while_the_switch_is_on(doors: Doors, name: str) -> None:
+    def records() -> int:
+        total = 0
+        for hsm in doors.cluster.follow():
+            with closing(AuditParts(doors.cluster.folder(hsm))) as log:
+                total += log.length()
+        return total
+
+    use = Use(doors, name)
+    use.works()
+    for is_on in (True, False):
+        doors.admin.configure(audit_crypto=is_on)
+        for door, program in doors.programs.items():
+            before = records()
+            use.works(program)
+            assert records() - before == is_on * (len(use.hsms) + 1), door
+
+
+def test_fips_mode_looks_at_each_hash(doors: Doors) -> None:
+    use = Use(doors, "sign")
+    for door, program in doors.programs.items():
+        use.works(program)
+        use.arguments = M.ECDSA, DIGEST[:20]
+        assert use.outcome(program) is (R.ENCRYPTED_DATA_INVALID if door in C_DOORS else R.MECHANISM_INVALID), door
+        use.arguments = M.ECDSA, DIGEST
+        use.works(program)
+
+
+def test_one_approval_gives_one_signature(doors: Doors) -> None:
+    use = Use(doors, "sign")
+    register(doors.programs["in process"], "bob")
+    with closing(doors.cluster.open_session()) as carol:
+        carol.login(Role.CRYPTO_USER, "carol", ANOTHER)
+        register(carol, "carol")
+    public, private = {Attribute.EC_PARAMS: P256, Attribute.TOKEN: True}, {Attribute.TOKEN: True}
+    _, use.key = doors.alice.generate_key_pair(M.EC_KEY_PAIR_GEN, public, private, ["bob", "carol"], KeyQuorum(2, 2))
+    for door, program in doors.programs.items():
+        for _ in range(len(use.hsms) + 1):
+            if door not in C_DOORS:  # PKCS#11 has no approvals
+                given = approval(program.generate_token(Service.KEY_USAGE, use.key), "bob", "carol")
+                assert program.sign(use.key, M.ECDSA, DIGEST, approval=given)
+                with refused(R.QUORUM_FAILED):
+                    program.sign(use.key, M.ECDSA, DIGEST, approval=given)
+            assert use.outcome(program) is R.QUORUM_REQUIRED, door
