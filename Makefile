@@ -56,6 +56,7 @@ wycheproof: ready
 bench: ready
 	@$(BIN)/hsmbridge speed --limits
 	@$(BIN)/python tests/pkcs11/speed.py
+	@$(BIN)/python tests/server/beside.py
 	@$(BIN)/python tests/growth.py
 
 # All that can be published, in dist/.

@@ -36,7 +36,7 @@ class Limit(NamedTuple):
 LIMITS = (
     Limit(Case("p256-sign", 32), "in-process", "softhsm2", 0.75),
     Limit(Case("rsa2048-sign", 32), "in-process", "softhsm2", 0.70),
-    Limit(Case("p256-sign", 32), "socket", "softhsm2", 2.2),
+    Limit(Case("p256-sign", 32), "socket", "softhsm2", 1.43),
     Limit(Case("rsa2048-sign", 32), "socket", "softhsm2", 0.85),
     Limit(Case("rsa2048-sign", 32), "in-process", "cryptography", 1.06),
     Limit(Case("p256-sign", 32, _THREADS), "in-process", "softhsm2", 1.0, of_time=False),
@@ -47,7 +47,7 @@ LIMITS = (
     Limit(Case("aes256-cbc", 64 * MIB), "in-process", "softhsm2", 1.5),
     Limit(Case("aes256-ctr", 64 * MIB), "in-process", "softhsm2", 2.7),
     Limit(Case("hmac-sha256", 1024), "in-process", "softhsm2", 1.0),
-    Limit(Case("p256-sign", 32, _THREADS), "socket", "softhsm2", 0.5, of_time=False),
+    Limit(Case("p256-sign", 32, _THREADS), "socket", "softhsm2", 0.6, of_time=False),
     Limit(Case("rsa2048-sign", 32, _THREADS), "socket", "openssl", 0.6, of_time=False),
 )
 

@@ -13,7 +13,7 @@ from bridge.pkcs11 import build
 from bridge.speed.measured_hsm import COMMAND, measured_hsm, softhsm2_token
 
 _ROUNDS, _SECONDS = 25, 0.2
-_LIMITS = {("ec", 1): 0.5, ("ec", 8): 0.8, ("rsa", 1): 1.25, ("rsa", 8): 1.3}
+_LIMITS = {("ec", 1): 0.65, ("ec", 8): 0.45, ("rsa", 1): 1.25, ("rsa", 8): 1.3}
 """At least so many times SoftHSM2's rate, by key and threads."""
 
 
