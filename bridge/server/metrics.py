@@ -104,6 +104,10 @@ class Counters:
         """Add to a number that only grows."""
         self._words[scalar] += count
 
+    def traffic(self) -> int:
+        """Return the bytes of all requests and answers."""
+        return self._words[_BYTES_IN] + self._words[_BYTES_OUT]
+
     def count(self, method: str, failed: bool, nanoseconds: int, received: int, sent: int) -> None:
         """Count one request that was answered.
 
