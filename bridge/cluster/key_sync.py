@@ -61,12 +61,13 @@ def synchronise(hsms: Sequence[Hsm]) -> None:
     if are_alike(hsms):
         return
     gone = set[int]().union(*(hsm.destroyed() for hsm in hsms))
-    # Certificates have no version: of equals the first counts, and an HSM that was away comes last.
-    held = {hsm: _objects(hsm) for hsm in sorted(hsms, key=lambda hsm: not hsm.membership.reachable)}
-    records = [record for own in reversed(held.values()) for record in own.values() if record.handle not in gone]
+    records = [record for hsm in hsms for record in _objects(hsm).values() if record.handle not in gone]
     newest = {record.handle: record for record in sorted(records, key=lambda record: getattr(record, "version", 0))}
-    for hsm, own in held.items():
-        put = [record for handle, record in newest.items() if _takes(hsm, record) and own.get(handle) != record]
+    for hsm in hsms:
+        # Certificates have no version. One that is there stays, since it may be the newer one.
+        own = hsm.versions()
+        missed = (record for record in newest.values() if isinstance(record, HsmObject) or record.handle not in own)
+        put = [record for record in missed if _takes(hsm, record)]
         if put:
             adopt(hsm, put, ())
         forget(hsm, gone)

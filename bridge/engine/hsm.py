@@ -110,7 +110,7 @@ class Hsm(State):
     def summary(self) -> object:
         """Return a value that is equal at HSMs with the same token keys and certificates, as of the last refresh."""
         with self._lock:
-            return self._keys.summary(), self._certificates
+            return self._keys.summary(), self._certificates.keys()
 
     def version(self, handle: int) -> int:
         """Return the version of a token key as of the last refresh; -1 if it is not here, or not intact."""

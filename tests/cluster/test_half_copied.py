@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager, suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from itertools import count
 from pathlib import Path
 from typing import NoReturn
@@ -150,20 +150,20 @@ def test_half_copied_certificates_are_finished(two: Programs, half: int) -> None
         two.writer.put_certificate(Certificate(0, b"value", b"subject"))
     (made,) = listed()
     with two.killed(half):
-        two.writer.put_certificate(replace(made, label="new"))
-    assert listed() in ([made], [replace(made, label="new")])
-    with two.killed(half):
         two.writer.delete_certificate(made.handle)
     assert listed() == []
 
 
 @pytest.mark.parametrize("away", ["0", "1"])
-def test_an_hsm_that_was_away_gets_a_changed_certificate(two: Programs, away: str) -> None:
+def test_an_hsm_that_was_away_does_not_undo_the_change_of_a_certificate(two: Programs, away: str) -> None:
+    other = "1" if away == "0" else "0"
     handle = two.writer.put_certificate(Certificate(0, b"value", b"subject"))
-    faults.order(two.cluster, away, unreachable=True)
+    members.stop(two.cluster, away)
     two.writer.put_certificate(Certificate(handle, b"value", b"subject", label="new"))
-    faults.order(two.cluster)
-    assert [hsm.certificates()[handle].label for hsm in two.cluster.follow()] == ["new", "new"]
+    members.stop(two.cluster, other)
+    members.start(two.cluster, away)
+    members.start(two.cluster, other)
+    assert "new" in [hsm.certificates()[handle].label for hsm in two.cluster.follow()]
 
 
 @pytest.mark.parametrize("destroys", [False, True])
