@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import json
-import os
-import sys
 from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Any
@@ -15,6 +13,7 @@ from click.core import ParameterSource
 from bridge.cli.help import environment
 from bridge.cli.progress import exit_on_signals, progress_line
 from bridge.cli.serve import Seconds
+from bridge.engine.places import processors
 from bridge.speed import comparison, layers
 from bridge.speed import limits as limited
 from bridge.speed import plot as drawing
@@ -127,7 +126,7 @@ def speed(
     """
     _require_use(click.get_current_context().params)
     usual = Effort(*_EFFORT_OF_THE_LIMITS) if limits else Effort()
-    effort, hands, missed = Effort(rounds or usual.rounds, seconds or usual.seconds), workers or _cores(), False
+    effort, hands, missed = Effort(rounds or usual.rounds, seconds or usual.seconds), workers or processors(), False
     found: object
     with exit_on_signals(), progress_line() as progress:
         if limits:
@@ -153,11 +152,6 @@ def speed(
     click.echo(json.dumps(found, indent=2) if as_json else text)
     if check and missed:
         click.get_current_context().exit(1)
-
-
-def _cores() -> int:
-    """Return the number of cores that this process may use."""
-    return len(os.sched_getaffinity(0)) if sys.platform == "linux" else os.cpu_count() or 1
 
 
 def _require_use(given: Mapping[str, Any]) -> None:

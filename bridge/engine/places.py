@@ -3,9 +3,15 @@
 from __future__ import annotations
 
 import os
+import sys
 import threading
 
 _places: dict[str, threading.Semaphore] = {}
+
+
+def processors() -> int:
+    """Return how many processors this process may use."""
+    return len(os.sched_getaffinity(0)) if sys.platform == "linux" else os.cpu_count() or 1
 
 
 def place(kind: str, places: int) -> threading.Semaphore:

@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import os
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 
 from bridge.engine import Attribute, MechanismType, Session
-from bridge.engine.places import place
+from bridge.engine.places import place, processors
 from engine.keys import new_pair
 
 
@@ -16,11 +15,10 @@ def rsa(session: Session, bits: int) -> tuple[int, int]:
 
 
 def test_other_pairs_do_not_wait_for_those_of_one_size(session: Session) -> None:
-    processors = os.cpu_count() or 1
     with ThreadPoolExecutor(1) as pool:
         with ExitStack() as generating:
-            for _ in range(processors):
-                generating.enter_context(place("RSA keys of 2304 bits", processors))
+            for _ in range(processors()):
+                generating.enter_context(place("RSA keys of 2304 bits", processors()))
             waiting = pool.submit(rsa, session, 2304)
             assert new_pair(session)
             assert rsa(session, 2048)

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import os
-
 from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey, generate_private_key
 from cryptography.hazmat.primitives.serialization import load_der_private_key
 
@@ -14,7 +12,7 @@ from bridge.engine.mechanisms import rsa_encryption as encryption
 from bridge.engine.mechanisms import rsa_signature as signature
 from bridge.engine.mechanisms.entry import Mechanism, MechanismType
 from bridge.engine.parameters import Oaep, Pss, RsaAesKeyWrap
-from bridge.engine.places import place
+from bridge.engine.places import place, processors
 
 _KEYS = frozenset({KeyType.RSA})
 _USUAL_EXPONENT = 65537
@@ -42,7 +40,7 @@ def _size_and_exponent(template: Attributes) -> tuple[int, int]:
 def _generate_pair(template: Attributes) -> RSAPrivateKey:
     bits, exponent = _size_and_exponent(template)
     # More at a time would be no quicker, and would keep light work from the processors.
-    with place(f"RSA keys of {bits} bits", os.cpu_count() or 1):
+    with place(f"RSA keys of {bits} bits", processors()):
         return _generate(bits, exponent)
 
 
