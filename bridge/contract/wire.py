@@ -113,5 +113,6 @@ def encode_success(number: int, result: object) -> bytes:
 
 def encode_refusal(number: int, code: ReturnCode, message: str) -> bytes:
     """Return the frame of a refusal; number 0 if it is about no request."""
-    body: bytes = msgpack.packb((number, int(code), message[:_LONGEST_MESSAGE]), unicode_errors="replace")
-    return framed(body)
+    # With a small buffer, since the refusal may be for a lack of memory.
+    packer = msgpack.Packer(buf_size=1024, unicode_errors="replace")
+    return framed(packer.pack((number, int(code), message[:_LONGEST_MESSAGE])))

@@ -34,13 +34,15 @@ def status(pid: int, name: str) -> int:
 @pytest.fixture
 def daemon(pristine_home: Path, request: pytest.FixtureRequest) -> Iterator[Daemon]:
     """A daemon as users start it, with real hashes and memory of its own; a parameter limits its open files."""
-    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+    _, most = before = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
-    script = f'ulimit -n {getattr(request, "param", 4096)} && exec "$0" -m bridge.cli serve'
+    limit = f"ulimit -n {request.param} && " if hasattr(request, "param") else ""
+    script = f'{limit}exec "$0" -m bridge.cli serve'
     with short_home(pristine_home) as home:
         subprocess.run(["sh", "-c", script, sys.executable], env=clean_environment(home, {}), check=True)
         yield Daemon(home)
         stop(home)
+    resource.setrlimit(resource.RLIMIT_NOFILE, before)
 
 
 @pytest.mark.parametrize(("daemon", "files"), [(256, 256), (1024, 1024)], indirect=["daemon"])
@@ -107,3 +109,19 @@ def test_a_lack_of_memory_is_named_and_passes(daemon: Daemon) -> None:
         resource.prlimit(server, resource.RLIMIT_AS, before)
     with daemon.alice() as peer:
         assert peer.call("random", 1)
+
+
+def test_clients_that_do_not_read_do_not_keep_the_last_threads(daemon: Daemon) -> None:
+    server = daemon.server()
+    with ExitStack() as stack:
+        light, *deaf = (stack.enter_context(daemon.alice()) for _ in range(21))
+        before = resource.prlimit(server, resource.RLIMIT_AS)
+        # Less than the stack of a thread.
+        resource.prlimit(server, resource.RLIMIT_AS, (status(server, "VmSize") + 7 * MB, before[1]))
+        stack.callback(resource.prlimit, server, resource.RLIMIT_AS, before)
+        for peer in deaf:
+            for _ in range(30):
+                peer.send("random", 30_000)
+        until(lambda: "ulimit -u" in (daemon.home / "serve.log").read_text(), "the log names the limit")
+        light.socket.settimeout(20)  # the daemon would wait for them for 30 s
+        assert light.call("find", {}) == []
