@@ -22,6 +22,8 @@ from server.daemon import Daemon, memory, short_home, until
 from server.peer import Ended
 
 MB = 1_000_000
+SERVE = "import sys, threading; threading.stack_size(64 << 20); from bridge.cli import main; sys.exit(main())"
+"""The command, with stacks of a size that does not depend on the machine, and that glibc does not keep for reuse."""
 
 
 def status(pid: int, name: str) -> int:
@@ -37,9 +39,9 @@ def daemon(pristine_home: Path, request: pytest.FixtureRequest) -> Iterator[Daem
     _, most = before = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     limit = f"ulimit -n {request.param} && " if hasattr(request, "param") else ""
-    script = f'{limit}exec "$0" -m bridge.cli serve'
+    script = f'{limit}exec "$0" -c "$1" serve'
     with short_home(pristine_home) as home:
-        subprocess.run(["sh", "-c", script, sys.executable], env=clean_environment(home, {}), check=True)
+        subprocess.run(["sh", "-c", script, sys.executable, SERVE], env=clean_environment(home, {}), check=True)
         yield Daemon(home)
         stop(home)
     resource.setrlimit(resource.RLIMIT_NOFILE, before)
@@ -115,9 +117,10 @@ def test_clients_that_do_not_read_do_not_keep_the_last_threads(daemon: Daemon) -
     server = daemon.server()
     with ExitStack() as stack:
         light, *deaf = (stack.enter_context(daemon.alice()) for _ in range(21))
+        until(lambda: status(server, "Threads") <= 7, "the workers of the logins have ended")
         before = resource.prlimit(server, resource.RLIMIT_AS)
         # Less than the stack of a thread.
-        resource.prlimit(server, resource.RLIMIT_AS, (status(server, "VmSize") + 7 * MB, before[1]))
+        resource.prlimit(server, resource.RLIMIT_AS, (status(server, "VmSize") + 40 * MB, before[1]))
         stack.callback(resource.prlimit, server, resource.RLIMIT_AS, before)
         for peer in deaf:
             for _ in range(30):
