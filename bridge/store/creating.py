@@ -150,6 +150,20 @@ def _drafting(
             _put_in_place(draft, home)
 
 
+@contextmanager
+def completing(home: Path) -> Iterator[Path]:
+    """Give a path at which a block creates a home and adds to it; that becomes ``home``, unless the block raises."""
+    require_no_home(home)
+    with translating(home):
+        home = home.resolve()
+        home.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        with draft_folder(home) as draft:
+            # Not the draft itself: its lock would be that of the cluster too.
+            yield draft / "home"
+            _put_in_place(draft / "home", home)
+            draft.rmdir()
+
+
 def _put_in_place(draft: Path, home: Path) -> None:
     try:
         draft.replace(home)

@@ -1,0 +1,1 @@
+"""Production: a report of what it would say, and a twin of it."""

@@ -1,0 +1,48 @@
+"""Homes of a given type, mode and number of HSMs."""
+
+from contextlib import closing
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from bridge.cluster import Cluster, members
+from bridge.engine import HsmError, Role
+from bridge.engine.settings import HsmType, Mode
+from bridge.production.twin import create, plan_of
+
+LOGIN: Any = {"admin_password": b"admin-password", "user": "alice", "password": b"alice-password"}
+
+
+@pytest.mark.parametrize("beside", [False, True])
+def test_a_home_has_the_shape_of_its_plan(tmp_path: Path, beside: bool) -> None:
+    home = tmp_path / "home"
+    if beside:
+        (home / "clusters").mkdir(parents=True)
+    create(home, plan_of(mode="FIPS", hsms=3), passphrase="a passphrase" if beside else None, **LOGIN)
+    with closing(Cluster(home, lambda: "a passphrase")) as cluster:
+        assert [hsm.settings.mode for hsm in cluster.running] == [Mode.FIPS] * 3
+        assert all(hsm.has_user(Role.CRYPTO_USER, "alice") for hsm in cluster.running)
+        members.add(cluster)
+    assert list(tmp_path.iterdir()) == [home]
+
+
+def test_what_nobody_says_is_the_usual() -> None:
+    plan = plan_of()
+    assert (plan.hsm_type, plan.mode, plan.hsms, plan.user) == (HsmType.HSM2M_MEDIUM, Mode.NON_FIPS, None, None)
+    assert plan_of(hsm_type="hsm1.medium").mode is Mode.FIPS
+
+
+@pytest.mark.parametrize(
+    ("options", "message"),
+    [
+        ({"hsms": 0}, "1 to 28 HSMs, not 0"),
+        ({"hsms": 29}, "1 to 28 HSMs, not 29"),
+        ({"mode": "fast"}, "non-fips or fips"),
+        ({"hsm_type": "hsm3"}, "hsm1.medium or hsm2m.medium"),
+        ({"hsm_type": "hsm1.medium", "mode": "NON_FIPS"}, "does not exist in the mode non-fips"),
+    ],
+)
+def test_a_shape_that_no_cluster_has_is_refused(options: dict[str, Any], message: str) -> None:
+    with pytest.raises(HsmError, match=message):
+        plan_of(**options)
