@@ -8,6 +8,7 @@ import click
 
 from bridge.cli.help import environment
 from bridge.cli.progress import exit_on_signals
+from bridge.text import lines
 
 
 @click.command(epilog=environment("TMPDIR"))
@@ -19,6 +20,9 @@ def temporary(aws: bool) -> None:
     standard input makes an HSM with a crypto user, and a daemon for it. The answer is a line of JSON with its "home",
     "user", "password" and "admin_password". A line with the name of such a home, without the folders above it, removes
     that HSM; with options of `hsmbridge fault` behind it, it orders faults. The end of the input removes all.
+
+    The line "NAME drill lose-hsm" begins a drill. Each time the answer is {"call": true}, call the program, and send
+    "returned", "threw MESSAGE" or "stop". The last answer is the outcome.
 
     With --aws there is an empty AWS. The line "url" asks for its address and the variables for its clients, "reset"
     empties it again, and "cluster" makes an active cluster with a crypto user.
@@ -39,4 +43,4 @@ def temporary(aws: bool) -> None:
     from bridge.testing.supply import supply
 
     with exit_on_signals():
-        supply(sys.stdin, sys.stdout, faults_in)
+        supply(lines(sys.stdin.buffer), sys.stdout, faults_in)

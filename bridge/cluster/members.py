@@ -120,6 +120,20 @@ def remove(cluster: Cluster, identifier: str) -> Membership:
     return membership
 
 
+def renew(cluster: Cluster, identifier: str) -> None:
+    """Put a new HSM at a new address in the place of one; raises as :func:`add` and :func:`remove`."""
+    with _managing(cluster):
+        if len(present(cluster)) > 1:
+            remove(cluster, identifier)
+            add(cluster)
+        else:
+            clustered = find(cluster, identifier).membership.clustered
+            add(cluster)
+            remove(cluster, identifier)
+            # Clients that did not want two copies of a key before do not want them now.
+            tell(present(cluster), clustered=clustered)
+
+
 @contextmanager
 def _managing(cluster: Cluster) -> Iterator[None]:
     with cluster.managing():

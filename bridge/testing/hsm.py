@@ -7,6 +7,7 @@ import secrets
 import shutil
 import sys
 import tempfile
+from collections.abc import Callable
 from contextlib import closing, suppress
 from functools import cached_property
 from pathlib import Path
@@ -17,6 +18,7 @@ from bridge.cluster.faults import Order, order
 from bridge.engine import Role, Session
 from bridge.store import create_home
 from bridge.store.files import OWNER_ONLY
+from bridge.testing.drills import PATIENCE, Outcome, drill
 
 if sys.platform != "win32":
     import fcntl
@@ -71,6 +73,11 @@ class TemporaryHsm:
         """
         with closing(Cluster(self.home)) as cluster:
             order(cluster, hsm, **faults)
+
+    def drill(self, name: str, program: Callable[[], object], patience: float = PATIENCE) -> Outcome:
+        """Call a program during a fault, and return what it did; see :mod:`bridge.testing.drills`."""
+        with closing(Cluster(self.home)) as cluster:
+            return drill(cluster, name, program, patience)
 
     def close(self) -> None:
         """Remove the HSM, and end the daemon that a Java program may have started for it; twice does nothing more."""

@@ -5,7 +5,9 @@ from __future__ import annotations
 import json
 import os
 import sys
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, TextIO
 
@@ -16,60 +18,85 @@ from bridge.privacy import forget_secrets
 from bridge.server.daemon import Service, serve_in_background
 from bridge.server.home_lock import LOG
 from bridge.testing.hsm import TemporaryHsm, keep, new_folder, remove_hsm
+from bridge.text import as_typed, words
 
 _IDLE_SECONDS = 300.0
 """After which a daemon ends that nobody could end: this process was killed."""
 
 
-def supply(requests: TextIO, answers: TextIO, faults_in: Callable[[Sequence[str]], Mapping[str, Any]]) -> None:
+def supply(requests: Iterator[str], answers: TextIO, faults_in: Callable[[Sequence[str]], Mapping[str, Any]]) -> None:
     """Answer each line with a line of JSON until there are no more, then remove all HSMs that are left.
 
     Args:
-        requests: an empty line asks for a new HSM, with a daemon; the name of an HSM's folder has that one removed, or,
-            with options of ``hsmbridge fault`` behind it, faults ordered.
-        answers: receives the ``home``, ``user``, ``password`` and ``admin_password`` of a new one, nothing of a removed
-            one or of faults, or an ``error``.
-        faults_in: returns what such options mean to :meth:`TemporaryHsm.fault`.
+        requests: as the help of ``hsmbridge temporary`` describes them.
+        answers: receives what each asks for, or an ``error``.
+        faults_in: returns what options of ``hsmbridge fault`` mean to :meth:`TemporaryHsm.fault`.
     """
     forget_secrets()
     # Programs that name a cluster are to have the new HSM too, and not one of the developer's.
     os.environ.pop(VARIABLE, None)
-    made: dict[str, TemporaryHsm] = {}
     # In one folder, which is removed as a whole.
     folder = new_folder("hsms-", None)
     keep(folder)
     try:
-        while line := requests.readline():
-            try:
-                answer = _answer(line.rstrip("\n"), folder, made, faults_in)
-            except (HsmError, OSError) as error:
-                answer = {"error": str(error)}
-            print(json.dumps(answer), file=answers, flush=True)
+        _Supply(requests, answers, faults_in, folder).serve_until()
     finally:
         remove_hsm(folder)
 
 
-def _answer(
-    line: str, folder: Path, made: dict[str, TemporaryHsm], faults_in: Callable[[Sequence[str]], Mapping[str, Any]]
-) -> dict[str, str]:
-    name, *options = line.split(" ")
-    if not name:
-        hsm = TemporaryHsm(folder)
-        made[hsm.home.name] = hsm
-        _serve(hsm.home)
-        return {
-            "home": str(hsm.home),
-            "user": hsm.user,
-            "password": hsm.password,
-            "admin_password": hsm.admin_password,
-        }
-    if name not in made:
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no HSM {name!r}; the name is that of its folder.")
-    if options:
-        made[name].fault(**faults_in(options))
-    else:
-        made.pop(name).close()
-    return {}
+class _Stopped(BaseException):
+    """The end of a drill that the other side has given up."""
+
+
+@dataclass
+class _Supply:
+    requests: Iterator[str]
+    answers: TextIO
+    faults_in: Callable[[Sequence[str]], Mapping[str, Any]]
+    folder: Path
+    made: dict[str, TemporaryHsm] = field(default_factory=dict)
+
+    def serve_until(self, *ends: str) -> str:
+        """Answer requests until one begins with one of these words, and return that; empty at the end of the input."""
+        for line in map(as_typed, self.requests):
+            if line.startswith(ends):
+                return line
+            try:
+                answer = self._answer(line)
+            except (HsmError, OSError, ValueError, AssertionError) as error:
+                answer = {"error": str(error)}
+            print(json.dumps(answer), file=self.answers, flush=True)
+        return ""
+
+    def _answer(self, line: str) -> Mapping[str, object]:
+        name, more, rest = line.partition(" ")
+        if not name:
+            hsm = TemporaryHsm(self.folder)
+            self.made[hsm.home.name] = hsm
+            _serve(hsm.home)
+            return {key: str(getattr(hsm, key)) for key in ("home", "user", "password", "admin_password")}
+        if name not in self.made:
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no HSM {name!r}; the name is that of its folder.")
+        match words(rest):
+            case [] if not more:
+                self.made.pop(name).close()
+            case ["drill", drill]:
+                with suppress(_Stopped):
+                    done = self.made[name].drill(drill, self._call)
+                    errors, nanoseconds = list(map(str, done.errors)), round(done.seconds * 1e9)
+                    return vars(done) | {"errors": errors, "nanoseconds": nanoseconds, "sentence": str(done)}
+            case options:
+                self.made[name].fault(**self.faults_in(options))
+        return {}
+
+    def _call(self) -> None:
+        """Have the program of a drill called; it may make requests meanwhile."""
+        print(json.dumps({"call": True}), file=self.answers, flush=True)
+        result, _, error = self.serve_until("returned", "threw", "stop").partition(" ")
+        if result == "threw":
+            raise ValueError(error)
+        if result != "returned":
+            raise _Stopped
 
 
 def _serve(home: Path) -> None:

@@ -131,6 +131,22 @@ def test_faults_are_seen_as_with_the_original(machine: Machine, classes: Path) -
         assert line.startswith(beginning)
 
 
+def test_drills_say_what_the_program_did(machine: Machine, classes: Path) -> None:
+    ran = java(machine, f"{jar_path()}:{classes}", "Drills")
+    assert (ran.returncode, ran.stderr) == (0, "")
+    expected = [
+        "0/3 false true 0 [ProviderException] While an HSM was lost, 0 of 3 calls succeeded; afterwards the program",
+        "0/3 false true 0 [ProviderException] While an HSM was lost and came back at a new address",
+        "2/3 false true 0 [InternalException] While the HSMs were throttled",
+        "The program never met the drill refuse-login: it did not log in.",
+        "0/3 false true 3 [FailedLoginException] While logins were refused, 0 of 3 calls succeeded and 3 logins",
+        'java.lang.NumberFormatException: For input string: "zwölf',
+        "the test's own",
+    ]
+    for line, beginning in zip(ran.stdout.splitlines(), expected, strict=True):
+        assert line.startswith(beginning)
+
+
 def test_aws_for_tests_has_a_cluster_at_once(machine: Machine, classes: Path) -> None:
     machine.environment.pop("HSMBRIDGE_CONFIG")
     ran = java(machine, f"{jar_path()}:{classes}", "Aws")

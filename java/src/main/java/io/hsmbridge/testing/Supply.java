@@ -33,7 +33,7 @@ final class Supply {
     }
     String answer;
     try {
-      process.getOutputStream().write((request + "\n").getBytes(StandardCharsets.US_ASCII));
+      process.getOutputStream().write((request.replace('\n', ' ') + "\n").getBytes(StandardCharsets.UTF_8));
       process.getOutputStream().flush();
       answer = answers.readLine();
     } catch (IOException e) {

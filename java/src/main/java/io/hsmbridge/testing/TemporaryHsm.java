@@ -10,8 +10,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.Provider;
 import java.security.Security;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import javax.security.auth.login.LoginException;
@@ -167,6 +171,43 @@ public final class TemporaryHsm implements AutoCloseable {
       HSMS.ask(home.getFileName() + " " + String.join(" ", options).replaceAll("\\s+", " "));
     } catch (IOException e) {
       throw new IllegalArgumentException("No fault is ordered: " + e.getMessage(), e);
+    }
+  }
+
+  /**
+   * Calls a program before, during and after a fault. In the end no fault is left, whatever the program does.
+   *
+   * @param drill what goes wrong
+   * @param program such as {@code () -> service.sign(data)}; an {@link Error} of it ends the drill
+   * @return what the program did
+   * @throws AssertionError if the program never met the fault, or failed before it
+   */
+  public Outcome drill(Drill drill, Drill.Program program) {
+    List<Exception> errors = new ArrayList<>();
+    try {
+      JsonNode said = HSMS.ask(home.getFileName() + " drill " + drill.name().toLowerCase(Locale.ROOT).replace('_', '-'));
+      while (said.flag("call") != null) {
+        String result = "stop";
+        try {
+          program.call();
+          result = "returned";
+        } catch (Exception e) {
+          errors.add(e);
+          result = "threw " + e;
+        } finally {
+          said = HSMS.ask(result);
+        }
+      }
+      return new Outcome(
+          said.number("calls"),
+          said.number("succeeded"),
+          List.copyOf(errors),
+          said.flag("recovered"),
+          Duration.ofNanos(said.number("nanoseconds")),
+          said.number("logins"),
+          said.text("sentence"));
+    } catch (IOException e) {
+      throw new AssertionError(e.getMessage(), errors.isEmpty() ? null : errors.get(0));
     }
   }
 

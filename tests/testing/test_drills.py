@@ -1,0 +1,148 @@
+"""Drills tell a robust program from a fragile one."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import closing, suppress
+
+import pytest
+from engine.keys import refused
+
+from bridge.cluster import Cluster, members
+from bridge.cluster.faults import ordered
+from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role
+from bridge.testing.drills import DRILLS
+from bridge.testing.hsm import TemporaryHsm
+
+LOSSES = ("lose-hsm", "replace-hsm")
+
+
+@pytest.fixture
+def one() -> Iterator[TemporaryHsm]:
+    with TemporaryHsm() as hsm:
+        yield hsm
+
+
+@pytest.fixture
+def two() -> Iterator[TemporaryHsm]:
+    with TemporaryHsm() as hsm:
+        with closing(Cluster(hsm.home)) as cluster:
+            members.add(cluster)
+        yield hsm
+
+
+def signer(hsm: TemporaryHsm, *, token: bool = True) -> Callable[[], bytes]:
+    template = {Attribute.VALUE_LEN: 32, Attribute.TOKEN: token, Attribute.SIGN: True}
+    key = hsm.session.generate_key(MechanismType.AES_KEY_GEN, template)
+    return lambda: hsm.session.sign(key, MechanismType.AES_CMAC, b"an order")
+
+
+def addresses(hsm: TemporaryHsm) -> set[str]:
+    """Return the addresses of a cluster that must be whole."""
+    with closing(Cluster(hsm.home)) as cluster:
+        assert ordered(cluster) == {}
+        assert list(cluster.running) == members.present(cluster)
+        return {members.named(each).address for each in cluster.running}
+
+
+@pytest.mark.parametrize("name", LOSSES)
+def test_a_program_with_one_hsm_fails_until_it_is_back(one: TemporaryHsm, name: str) -> None:
+    before = addresses(one)
+    outcome = one.drill(name, signer(one))
+    assert (outcome.calls, outcome.succeeded, outcome.recovered, outcome.survived) == (3, 0, True, False)
+    assert [error.code for error in outcome.errors] == [ReturnCode.DEVICE_REMOVED] * 3
+    assert ", 0 of 3 calls succeeded; afterwards the program worked (" in str(outcome)
+    assert "The first exception: No HSM of the cluster" in str(outcome)
+    assert (len(addresses(one)), addresses(one) == before) == (1, name == "lose-hsm")
+    assert signer(one)()
+
+
+@pytest.mark.parametrize("name", LOSSES)
+def test_a_program_with_two_hsms_goes_on(two: TemporaryHsm, name: str) -> None:
+    before = addresses(two)
+    outcome = two.drill(name, signer(two))
+    assert (outcome.calls, outcome.succeeded, outcome.recovered, outcome.survived) == (6, 6, True, True)
+    assert outcome.seconds > 0
+    assert (len(addresses(two)), addresses(two) & before) == (2, before if name == "lose-hsm" else set())
+
+
+@pytest.mark.parametrize("name", LOSSES)
+def test_a_session_key_is_lost_with_its_hsm(two: TemporaryHsm, name: str) -> None:
+    outcome = two.drill(name, signer(two, token=False))
+    assert (outcome.survived, outcome.recovered) == (False, False)
+    assert {error.code for error in outcome.errors} == {ReturnCode.OBJECT_HANDLE_INVALID}
+    assert "afterwards the program did not work again" in str(outcome)
+
+
+def test_only_a_program_that_tries_again_survives_throttling(two: TemporaryHsm) -> None:
+    sign = signer(two)
+
+    def patient() -> bytes:
+        for _ in range(4):
+            with suppress(HsmError):
+                return sign()
+        return sign()
+
+    outcome = two.drill("throttle", sign)
+    assert ([error.code for error in outcome.errors], outcome.recovered) == ([ReturnCode.DEVICE_BUSY] * 3, True)
+    assert two.drill("throttle", patient).survived
+
+
+@pytest.mark.parametrize(("attempts", "remembers"), [(1, False), (4, False), (1, True)])
+def test_logins_are_counted_and_a_kept_refusal_shows(two: TemporaryHsm, attempts: int, remembers: bool) -> None:
+    two.session.logout()
+    refusals: list[HsmError] = []
+
+    def log_in() -> None:
+        for _ in range(0 if remembers and refusals else attempts):
+            try:
+                return two.session.login(Role.CRYPTO_USER, two.user, two.password.encode())
+            except HsmError as error:
+                refusals.append(error)
+        raise refusals[-1]
+
+    outcome = two.drill("refuse-login", log_in)
+    assert (outcome.logins, outcome.recovered) == (1 if remembers else 3 * attempts, not remembers)
+    assert outcome.errors[0].code is ReturnCode.PIN_INCORRECT
+
+
+@pytest.mark.parametrize("name", DRILLS)
+def test_a_drill_that_the_program_never_met_fails(one: TemporaryHsm, name: str) -> None:
+    with pytest.raises(AssertionError, match=f"The program never met the drill {name}: it did not"):
+        one.drill(name, signer(one) if name == "refuse-login" else list)
+    assert addresses(one)
+
+
+def test_a_program_that_keeps_its_first_answer_never_meets_the_loss(two: TemporaryHsm) -> None:
+    sign, kept = signer(two), []
+    with pytest.raises(AssertionError, match="never met"):
+        two.drill("lose-hsm", lambda: kept or kept.append(sign()))
+
+
+@pytest.mark.parametrize(("good_calls", "error"), [(0, KeyError), (1, AssertionError), (2, KeyboardInterrupt)])
+def test_the_cluster_is_whole_after_a_drill_that_broke_off(one: TemporaryHsm, good_calls: int, error: type) -> None:
+    calls = iter(range(good_calls))
+
+    def program() -> None:
+        if next(calls, None) is None:
+            raise error
+
+    with pytest.raises(error):
+        one.drill("lose-hsm", program)
+    assert len(addresses(one)) == 1
+
+
+def test_the_fault_ends_for_a_program_that_tries_for_ever(one: TemporaryHsm) -> None:
+    sign = signer(one)
+
+    def stubborn() -> bytes:
+        while True:
+            with suppress(HsmError):
+                return sign()
+
+    assert one.drill("lose-hsm", stubborn, patience=0.01).survived
+
+
+def test_an_unknown_drill_is_refused(one: TemporaryHsm) -> None:
+    with refused(ReturnCode.ARGUMENTS_BAD, "'fire'", "lose-hsm, replace-hsm, throttle, refuse-login"):
+        one.drill("fire", list)
