@@ -55,7 +55,7 @@ class CloudWatch(Service):
     def __init__(
         self, records: Records, homes: Homes, samples: Samples, clock: Callable[[], float] = time.time
     ) -> None:
-        """Take the clusters with their homes, and what keeps samples; the clock is the real time's."""
+        """The clock gives the real time."""
         self._records = records
         self._homes = homes
         self._samples = samples

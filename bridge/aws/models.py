@@ -94,11 +94,7 @@ class InvalidInput(AwsError):
 
 
 def check(operation: OperationModel, given: Mapping[str, Any]) -> None:
-    """Refuse input that the model does not allow.
-
-    Raises:
-        InvalidInput: with AWS's words for each thing that is wrong.
-    """
+    """Refuse input that the model does not allow: InvalidInput, with AWS's words for each thing that is wrong."""
     shape = operation.input_shape
     if shape is not None and (faults := dict(_wrong(shape, given, ""))):
         raise InvalidInput(faults)

@@ -72,12 +72,7 @@ class Response(NamedTuple):
 
 
 class Form:
-    """A form that botocore reads and writes by a service's model.
-
-    Attributes:
-        protocol: its name there.
-        headers: of answers.
-    """
+    """A form that botocore reads and writes by a service's model: its name there, and the headers of answers."""
 
     protocol: str
     headers: Mapping[str, str]

@@ -155,11 +155,7 @@ def _with_port(addresses: Iterable[str], port: object) -> Sequence[str]:
 
 
 def addresses_here(cluster: str) -> Sequence[str]:
-    """Return the addresses of a cluster's HSMs on this machine, which nobody need be asked for; none if it is not here.
-
-    Raises:
-        HsmError: as :func:`bridge.store.open_home`.
-    """
+    """Return the addresses of a cluster's HSMs on this machine, without asking anybody; none if it is not here."""
     home = _home(cluster)
     port = records_here("cluster").get(cluster, {}).get("_port")
     return _with_port((hsm.membership.address for hsm in devices(home)), port) if home else ()

@@ -42,10 +42,8 @@ def ask_secret(
 
     Args:
         variable: of the environment. A new secret loses what a file or a command added to it.
-        prompt: what the terminal shows.
         new: whether the secret is being chosen, and so is typed twice; a string is the second prompt.
         may_be_empty: whether an empty variable is an empty secret; otherwise it counts as not set.
-        check: as for :func:`ask`.
     """
     value = os.environ.get(variable)
     if value and new:

@@ -24,12 +24,7 @@ _INVALID = "InvalidQuorumSignature"
 
 
 def write_token(path: Path, service: Service, approval_data: bytes, key: int | None = None) -> None:
-    """Write the unsigned token of a service.
-
-    Args:
-        approval_data: as :meth:`bridge.engine.Session.generate_token` returns it.
-        key: the handle, for a service of keys.
-    """
+    """Write the unsigned token of a service; ``key`` is the handle, for a service of keys."""
     encoded, digest = base64_text(approval_data), base64_text(hashlib.sha256(approval_data).digest())
     if service is Service.REGISTRATION:
         _write(path, {"tokens": [{"approval_data": encoded, "unsigned": digest, "signed": ""}]})

@@ -65,13 +65,9 @@ def type_of(key: PrivateKey | PublicKey) -> KeyType:
 
 
 def describe(key: Key, key_type: KeyType | None = None) -> dict[Attribute, Value]:
-    """Return the attributes that follow from a key's value; none of them is secret.
+    """Return ``CLASS``, ``KEY_TYPE``, ``CHECK_VALUE`` and the other attributes that follow from a key's value.
 
-    Args:
-        key_type: the type of a secret key, whose bytes do not tell it; AES if it is None.
-
-    Returns:
-        ``CLASS``, ``KEY_TYPE``, ``CHECK_VALUE`` and those of the key type.
+    None of them is secret. The bytes of a secret key do not tell its type: it is ``key_type``, by default AES.
     """
     if isinstance(key, bytes):
         secret = KeyType.AES if key_type is None else key_type

@@ -146,11 +146,7 @@ def wait_until_answering(home: Path) -> bool:
 
 
 def make_way(home: Path) -> bool:
-    """End a home's daemon if a program started it; return whether the user can start another now.
-
-    Raises:
-        HsmError: as :func:`wait_until_answering` and :func:`stop`.
-    """
+    """End a home's daemon if a program started it; return whether the user can start another now."""
     if not wait_until_answering(home):
         return True
     for _ in _polling(_START_SECONDS):

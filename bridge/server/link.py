@@ -131,7 +131,6 @@ def exchange(connection: socket.socket, request: bytes, end: float) -> tuple[int
 
     Raises:
         Malformed: if what comes is no answer.
-        OSError: as the connection.
     """
     connection.settimeout(_left(end))
     connection.sendall(request)

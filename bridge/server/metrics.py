@@ -77,15 +77,13 @@ class Counters:
     """The numbers of a daemon. Any thread may count: Python changes threads at calls and loops, not within ``+=``."""
 
     def __init__(self, path: Path, methods: Sequence[str]) -> None:
-        """Put a file with all numbers at zero in the place of the one that may be there.
+        """Put a file of mode 0600, with all numbers at zero, in the place of the one that may be there.
 
-        Args:
-            path: the file; it gets the mode 0600. Who still has the old one mapped is not disturbed.
-            methods: the names of the requests that they count.
+        Who still has the old one mapped is not disturbed.
 
         Raises:
             OSError: if it cannot be written.
-            ValueError: if the names are too long for the header.
+            ValueError: if the names of the methods are too long for the header.
         """
         header = json.dumps({"format": _FORMAT, "slots": 1, "methods": list(methods)}).encode()
         if len(header) > _HEADER:
@@ -109,13 +107,9 @@ class Counters:
         return self._words[_BYTES_IN] + self._words[_BYTES_OUT]
 
     def count(self, method: str, failed: bool, nanoseconds: int, received: int, sent: int) -> None:
-        """Count one request that was answered.
+        """Count one request that was answered, or refused, with its bytes and those of the answer.
 
-        Args:
-            failed: whether the answer was a refusal.
-            nanoseconds: from its last byte's arrival to the answer; 0 or more.
-            received: its bytes.
-            sent: those of the answer.
+        The nanoseconds are from its last byte's arrival to the answer; 0 or more.
         """
         words, at = self._words, self._methods[method]
         words[_BYTES_IN] += received

@@ -196,14 +196,9 @@ def _is_of_data(row: Operation) -> bool:
 
 
 def printed_rate(printed: str, column: int) -> float | None:
-    """Return the rate that ``openssl speed -mr`` printed.
+    """Return the operations, or bytes, a second that ``openssl speed -mr`` printed; None if it printed none.
 
-    Args:
-        printed: all of it; what the processes have done together is its last line.
-        column: of the rates of a key pair: 0 for signatures, 1 for verifications.
-
-    Returns:
-        Operations, or bytes, in a second; None if there is no such line.
+    Its last line has what the processes did together; for a key pair, signatures in column 0 and verifications in 1.
     """
     try:
         last = [line for line in printed.splitlines() if line.startswith("+F")][-1]

@@ -20,12 +20,7 @@ _VARIABLE = "STOREPASS"
 
 
 class Opening(NamedTuple):
-    """The time and memory that opening a home took.
-
-    Attributes:
-        seconds: from before it was opened to the first signature.
-        memory: of the process, in MiB.
-    """
+    """The seconds from before a home is opened to the first signature, and the process's memory in MiB."""
 
     seconds: float
     keys: int

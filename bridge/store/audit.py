@@ -80,12 +80,7 @@ class AuditLog:
             self._put(connection, head._replace(reboots=head.reboots + 1))
 
     def append(self, connection: Connection, events: Sequence[Event], generation: int | None = None) -> None:
-        """Append records.
-
-        Args:
-            connection: see above.
-            events: what happened, in its order.
-            generation: of the state that the transaction makes; None if it changes nothing but the log.
+        """Append records; ``generation`` is that of the transaction's new state, None if only the log changes.
 
         Raises:
             HsmError: ``DEVICE_ERROR`` if the head is not what was written.
@@ -178,13 +173,7 @@ def decode_record(home: Path, sequence: int, content: bytes) -> Record:
 
 
 def wrong_record(home: Path, sequence: int, what: str) -> HsmError:
-    """Return the refusal for a log that is not what the HSM wrote, from a record on.
-
-    Args:
-        home: the home's folder.
-        sequence: the number of the first record that is wrong.
-        what: what is wrong with it, as the end of a sentence.
-    """
+    """Return the refusal for a log that the HSM did not write so, from a record on; ``what`` ends the sentence."""
     return HsmError(
         ReturnCode.DEVICE_ERROR,
         f"The audit log of {home} was changed outside the HSM: record {sequence} (0x{sequence:x}) {what}.",

@@ -40,7 +40,6 @@ def read_audit(
     """Read the log of an HSM, which needs neither a login nor the passphrase; nothing is verified.
 
     Args:
-        home: the folder.
         since: the sequence number to begin with.
         pause: called at the end of the log, to wait for more; None to end there.
         folder: of the HSM; None for the home's first.
@@ -117,14 +116,9 @@ def copy_audit(folder: Path, target: Path) -> None:
 
 
 def verify_audit(home: Path, passphrase: Passphrase) -> int:
-    """Find out whether the log of each HSM of a home is what the HSM wrote; others may use the home meanwhile.
+    """Find out whether the log of each HSM of a home is what the HSM wrote, and return the number of records.
 
-    Args:
-        home: the folder.
-        passphrase: asked only if the master key is sealed.
-
-    Returns:
-        How many records there are.
+    Others may use the home meanwhile. The passphrase is asked for only if the master key is sealed.
 
     Raises:
         HsmError: ``DEVICE_ERROR`` for the first record that is wrong, or a head that is, or does not fit the rest of

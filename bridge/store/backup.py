@@ -108,12 +108,7 @@ def _parts(backup: Backup, progress: Progress) -> Iterator[Encoded]:
 
 
 def unseal(path: Path, data: bytes, passphrase: str) -> Backup:
-    """Return a backup from its file.
-
-    Args:
-        path: of the file, for messages.
-        data: what it holds.
-        passphrase: which sealed it.
+    """Return a backup from the data of its file; the path is for messages.
 
     Raises:
         HsmError: ``ENCRYPTED_DATA_INVALID`` if it is no backup, was changed or cut, or is newer than this hsmbridge;

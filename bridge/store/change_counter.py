@@ -25,11 +25,7 @@ class ChangeCounter:
     """The announced generation of one home, its count of changes."""
 
     def __init__(self, path: Path) -> None:
-        """Open or create the file.
-
-        Raises:
-            OSError: if that fails.
-        """
+        """Open or create the file; raises OSError."""
         self._descriptor = open_shared(path, os.O_CREAT)
         self._looked = 0.0
 

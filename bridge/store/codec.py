@@ -82,10 +82,7 @@ def encode(record: Record) -> tuple[bytes, bytes, bytes]:
 def decode(name: bytes, readable: bytes, secret: bytes) -> Record:
     """Return a record from its name and its two parts, whose seal was verified.
 
-    Raises:
-        KeyError: if there is no such kind of record, or it has a part that is unknown here.
-        TypeError: likewise.
-        ValueError: likewise.
+    An unknown kind of record, or an unknown part of one, raises KeyError, TypeError or ValueError.
     """
     if name.startswith(KEY):
         return decode_object(int.from_bytes(name[len(KEY) :], "big"), readable, secret)

@@ -33,13 +33,7 @@ _UNACTIVATED = USER + f"{Role.UNACTIVATED_ADMIN} ".encode()
 
 
 class Contents(NamedTuple):
-    """The numbers of keys and users in a home.
-
-    Attributes:
-        keys: how many token keys.
-        users: how many users.
-        most_users: how many there can be.
-    """
+    """The numbers of token keys and users in a home, and how many users there can be."""
 
     keys: int
     users: int
@@ -47,17 +41,13 @@ class Contents(NamedTuple):
 
 
 def contents(home: Path) -> Contents:
-    """Count what lies in a home: in that of its HSMs which has the most keys.
-
-    Raises:
-        HsmError: as :func:`bridge.store.open_home`.
-    """
+    """Count what lies in a home: in that of its HSMs which has the most keys."""
     require_home(home)
     return max(map(held, hsm_folders(home)), key=lambda each: (each.keys, each.users))
 
 
 def held(folder: Path) -> Contents:
-    """Count what lies in the HSM in a folder, which is the home's or lies in it; raises as :func:`contents`."""
+    """Count what lies in the HSM in a folder, which is the home's or lies in it."""
     with _reading(folder) as connection:
         (keys,), (users,) = (connection.execute(_COUNT, (kind, kind + b"\xff")).fetchone() for kind in (KEY, USER))
         row = connection.execute(_SETTINGS, (SETTINGS_NAME,)).fetchone()
@@ -86,11 +76,7 @@ class Device(NamedTuple):
 
 
 def device(folder: Path) -> Device:
-    """Return what the HSM in a folder is.
-
-    Raises:
-        HsmError: as :func:`bridge.store.open_home`.
-    """
+    """Return what the HSM in a folder is."""
     with _reading(folder) as connection:
         serial, membership, settings, lineage = (
             (connection.execute(_SETTINGS, (name,)).fetchone() or (b"",))[0]

@@ -43,22 +43,14 @@ class Database:
         _DATABASES.add(self)
 
     def reading(self) -> AbstractContextManager[sqlite3.Connection]:
-        """Begin a transaction that sees one state of the database, whatever others commit meanwhile.
-
-        Raises:
-            sqlite3.Error: if the database refuses.
-        """
+        """Begin a transaction that sees one state of the database, whatever others commit meanwhile."""
         return self._transaction("BEGIN")
 
     @contextmanager
     def writing(self) -> Iterator[sqlite3.Connection]:
         """Begin a transaction that has the write lock; it is undone if the block raises.
 
-        If the log has become long it is brought into the database first.
-
-        Raises:
-            sqlite3.Error: if the database refuses.
-            OSError: if its log is gone.
+        If the log has become long it is brought into the database first. If it is gone, this raises OSError.
         """
         with self._transaction("BEGIN IMMEDIATE") as connection:
             if next(self._written) % _LOOK_EVERY == 0 and sqlite.has_long_log(self._path):

@@ -18,11 +18,7 @@ _BUSY = {"SQLITE_BUSY", "SQLITE_LOCKED"}
 
 @contextmanager
 def translating(home: Path) -> Iterator[None]:
-    """Turn failures of the database or the file system inside the block into :class:`HsmError`.
-
-    Args:
-        home: the folder that the message names.
-    """
+    """Turn failures of the database or the file system inside the block into :class:`HsmError`, naming the home."""
     try:
         yield
     except sqlite3.Error as error:
@@ -72,12 +68,7 @@ def _disk_full(home: Path) -> HsmError:
 
 
 def damaged(home: Path, what: str) -> HsmError:
-    """Return the refusal for a home that is not what the HSM wrote.
-
-    Args:
-        home: the home's folder.
-        what: what is wrong, as a clause.
-    """
+    """Return the refusal for a home that is not what the HSM wrote; ``what`` is a clause."""
     return HsmError(
         ReturnCode.DEVICE_ERROR,
         f"The home {home} was changed outside the HSM: {what}. Restore it from a copy that is intact.",

@@ -189,11 +189,7 @@ def _publish(draft: Path, path: Path, content: bytes, *, private: bool) -> None:
 
 
 def replace_file(path: Path, content: bytes, *, private: bool = True) -> None:
-    """Put a new file in the place of an old one, if there is one; see :func:`replacing`.
-
-    Raises:
-        OSError: if it cannot be written.
-    """
+    """Put a new file in the place of an old one, if there is one; see :func:`replacing`."""
     with replacing(path, content, private=private) as publish:
         publish()
 

@@ -28,14 +28,10 @@ def add_hsm(home: Path, key: bytes, masking: Masker, records: Iterable[Encoded],
     """Add an HSM to a home, or none if that fails.
 
     Args:
-        home: the folder.
         key: the home's master key.
         masking: what the HSMs of the cluster have in common.
         records: users, settings and keys of the new HSM.
         membership: its place in the cluster; its folder has its identifier as name.
-
-    Raises:
-        HsmError: as :class:`bridge.engine.storage.Storage`.
     """
     with translating(home):
         (home / HSMS).mkdir(mode=0o700, exist_ok=True)

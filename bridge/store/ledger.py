@@ -25,7 +25,6 @@ class HsmRow(NamedTuple):
     """The one row of the table ``hsm``.
 
     Attributes:
-        home_id: identifies the home.
         generation: of the last change of the state.
         next_handle: the first handle that nobody has got, which is bound to the ledger.
         ledger: sealed.

@@ -26,12 +26,7 @@ LOGINS = "logins"
 
 @dataclass
 class _Held:
-    """The lock of one user, that this process shares.
-
-    Attributes:
-        descriptor: of the file; None in a home that is read-only.
-        logins: how many this process has.
-    """
+    """This process's share of a user's lock, and its number of logins; a read-only home has no descriptor."""
 
     descriptor: int | None
     logins: int = 0

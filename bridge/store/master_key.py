@@ -15,13 +15,9 @@ _FORMAT = "hsmbridge master key 1"
 
 
 def write(path: Path, key: bytes, home_id: bytes, passphrase: str | None) -> None:
-    """Write the file of a master key.
+    """Write the new file of a home's master key, of 32 bytes.
 
-    Args:
-        path: the new file.
-        key: 32 bytes.
-        home_id: tells which home the key belongs to.
-        passphrase: seals the key; None keeps it in clear, protected by the file's mode only.
+    Without a passphrase the key is kept in clear, protected by the file's mode only.
 
     Raises:
         HsmError: ``PIN_INVALID`` if the passphrase is empty or no text.
@@ -42,14 +38,7 @@ def home_of(path: Path) -> str:
 
 
 def read(path: Path, passphrase: str | None) -> bytes:
-    """Read a master key.
-
-    Args:
-        path: its file.
-        passphrase: needed if it is sealed under one.
-
-    Returns:
-        32 bytes.
+    """Read a master key, of 32 bytes; the passphrase is needed if it is sealed under one.
 
     Raises:
         HsmError: ``PIN_INCORRECT`` if the passphrase is missing or wrong, ``TOKEN_NOT_PRESENT`` as

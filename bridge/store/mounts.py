@@ -32,11 +32,7 @@ _MACOS = re.compile(r"(?P<source>.+?) on (?P<folder>/.*) \((?P<kind>[^,)]+)")
 
 
 def require_local(home: Path) -> None:
-    """Refuse a folder on a network file system for a new home, where that can be told.
-
-    Raises:
-        HsmError: ``ACTION_PROHIBITED``.
-    """
+    """Refuse a folder on a network file system for a new home, where that can be told: ``ACTION_PROHIBITED``."""
     _, kind = _mount_of(home)
     if _NETWORK.fullmatch(kind):
         raise HsmError(

@@ -42,16 +42,12 @@ def open_home(
     clock: Callable[[], float] = time.time,
     profiles: Mapping[HsmType, Profile] = PROFILES,
 ) -> Hsm:
-    """Open the HSM of a home.
+    """Open a home's first HSM, as if it were alone; other processes may have it open too.
 
     Args:
-        home: the folder.
         passphrase: asked only if the master key is sealed; by default the variable ``HSMBRIDGE_PASSPHRASE``.
         clock: returns seconds since 1970.
         profiles: what each type of HSM holds.
-
-    Returns:
-        The home's first HSM, as if it were alone; other processes may have it open too.
 
     Raises:
         HsmError: ``TOKEN_NOT_PRESENT`` if there is no home, it cannot be read, or has another schema version;
@@ -76,18 +72,7 @@ def open_hsm(
     clock: Callable[[], float] = time.time,
     profiles: Mapping[HsmType, Profile] = PROFILES,
 ) -> Hsm:
-    """Open one HSM of a home.
-
-    Args:
-        folder: of the HSM: the home itself for its first one.
-        key: the home's master key.
-        presence: who is logged in.
-        clock: returns seconds since 1970.
-        profiles: what each type of HSM holds.
-
-    Raises:
-        HsmError: as :func:`open_home`.
-    """
+    """Open one HSM of a home with the home's master key; the folder of the first HSM is the home itself."""
     with translating(folder):
         make_private(folder / DATABASE)
         storage = open_read_only(folder, key) if is_read_only(folder / DATABASE) else open_storage(folder, key)

@@ -26,12 +26,11 @@ def seal_key(key: bytes, passphrase: str, purpose: str, *, random: bool = False)
 
     Args:
         key: 32 bytes.
-        passphrase: text in UTF-8 and not empty.
         purpose: what the file is; :func:`unseal_key` needs the same.
         random: whether the passphrase is a random key itself, which stretching makes no harder to guess.
 
     Raises:
-        HsmError: ``PIN_INVALID`` if the passphrase is empty or no text.
+        HsmError: ``PIN_INVALID`` if the passphrase is empty or no text in UTF-8.
     """
     if not passphrase or any("\ud800" <= character <= "\udfff" for character in passphrase):
         raise HsmError(ReturnCode.PIN_INVALID, "A passphrase is text in UTF-8 and not empty.")

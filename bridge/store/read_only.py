@@ -73,15 +73,11 @@ class ReadOnlyStorage(Storage):
     """The storage of such a home.
 
     Others may be able to write it, such as the host of a container that has it mounted.
-
-    Attributes:
-        sealer: the seal of records.
     """
 
     read_only = True
 
     def __init__(self, home: Path, sealer: Sealer) -> None:
-        """Take the home's folder, and the seal of records."""
         self.sealer = sealer
         self._home = home
         self._file = home / DATABASE

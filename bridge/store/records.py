@@ -53,7 +53,6 @@ class SealedKey(StoredKey):
     """The record of a token key."""
 
     def __init__(self, sealer: Sealer, handle: int, row: _Row) -> None:
-        """Take the seal of the home's records, and the record."""
         self._sealer = sealer
         self._handle = handle
         self._row = row
@@ -111,11 +110,7 @@ class Records:
         self._serial = sealer.home_id
 
     def changes(self, connection: Connection, since: int) -> Changes:
-        """Return what happened after a generation; see :class:`Changes`.
-
-        Args:
-            connection: with a transaction begun.
-            since: the generation; 0 for everything.
+        """Return what happened after a generation, or for 0 everything; the connection has a transaction begun.
 
         Raises:
             HsmError: ``DEVICE_ERROR`` if a record other than a key's is not what was written, or one is gone.

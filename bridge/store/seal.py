@@ -24,11 +24,7 @@ class SealBroken(Exception):
 
 
 class Sealer:
-    """Seals and opens the records of one home.
-
-    Attributes:
-        home_id: the home's identifier.
-    """
+    """Seals and opens the records of one home."""
 
     def __init__(self, master_key: bytes, home_id: bytes) -> None:
         """Take the master key (32 bytes) and the home's identifier (16 bytes)."""
@@ -38,16 +34,9 @@ class Sealer:
         self._chain_key = self.derive(b"audit chain")
 
     def seal(self, name: bytes, generation: int, readable: bytes, secret: bytes) -> bytes:
-        """Seal one version of a record.
+        """Seal one version of a record; return nonce (12 bytes), ciphertext and tag (16 bytes).
 
-        Args:
-            name: identifies the record in its home.
-            generation: identifies the version.
-            readable: the part that is stored in clear, bound to the rest.
-            secret: the part to encrypt.
-
-        Returns:
-            Nonce (12 bytes), ciphertext and tag (16 bytes).
+        Only the secret part is encrypted. The readable part is stored in clear, and bound to the rest.
         """
         key, bound = self._context(name, generation, readable)
         nonce = secrets.token_bytes(_NONCE)

@@ -73,17 +73,7 @@ class SqlStorage(Storage, Locking):
     read_only = False
 
     def __init__(self, home: Path, database: Database, light: Database, sealer: Sealer) -> None:
-        """Begin to use a home.
-
-        Args:
-            home: the folder.
-            database: its own from now on.
-            light: the same, with commits that do not wait for the disk.
-            sealer: the seal of records.
-
-        Raises:
-            HsmError: as :class:`bridge.engine.storage.Storage`.
-        """
+        """Take over a home's database; ``light`` is the same one, with commits that do not wait for the disk."""
         self._home = home
         self._database = database
         self._light = light
@@ -108,11 +98,7 @@ class SqlStorage(Storage, Locking):
         self.turn = threading.RLock()
 
     def switch_on(self) -> None:
-        """Count in the audit log that the HSM is in use again, if no other process has it open.
-
-        Raises:
-            HsmError: as :class:`bridge.engine.storage.Storage`.
-        """
+        """Count in the audit log that the HSM is in use again, if no other process has it open."""
         with self._writing(self._light) as connection:
             self._log.opened(connection, first=self._announced.is_first())
 

@@ -36,13 +36,9 @@ _PRAGMAS = (
 
 
 def connect(path: Path) -> sqlite3.Connection:
-    """Open a connection, on which a transaction begins when the caller says ``BEGIN``.
+    """Connect to a database that exists; a transaction begins when the caller says ``BEGIN``.
 
-    Args:
-        path: the database's file, which exists.
-
-    Returns:
-        The connection; any thread may use it, one at a time. If the file is read-only, it only reads.
+    Any thread may use the connection, one at a time. If the file is read-only, it only reads.
 
     Raises:
         sqlite3.Error: if the file cannot be opened, or is no database.
@@ -123,13 +119,10 @@ def log_number(path: Path) -> int | None:
 
 
 def has_long_log(path: Path) -> bool:
-    """Tell whether a database's log is due to be brought into the database; the caller has the write lock.
+    """Tell whether a database's log is due to be brought into the database; the caller's connection has the write lock.
 
     SQLite begins a log anew without shortening its file. Pages left of the old one differ from the header in their
     salt: https://sqlite.org/fileformat2.html#walformat
-
-    Args:
-        path: the database's file, which a connection has open.
 
     Raises:
         OSError: if the log cannot be read.

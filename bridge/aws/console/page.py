@@ -48,11 +48,7 @@ class Visit(NamedTuple):
     region: str
 
     def ask(self, service: str, operation: str, **given: Any) -> Mapping[str, Any]:
-        """Call an operation as AWS's clients do; members that are None or empty texts are left out.
-
-        Raises:
-            AwsError: as the service.
-        """
+        """Call an operation as AWS's clients do; members that are None or empty texts are left out."""
         content = {name: value for name, value in given.items() if value not in (None, "")}
         return self.api.carry_out(service, self._call(operation, content))
 
@@ -82,12 +78,7 @@ class Visit(NamedTuple):
         return {**found[members][0], "port": found.get(HEADERS, {}).get(PORTS)}
 
     def connect(self, cluster: str) -> Login:
-        """Return a new session with a cluster, in which nobody is logged in, for a user who may connect.
-
-        Raises:
-            AwsError: as :meth:`login`.
-            HsmError: as :class:`bridge.cluster.Cluster`.
-        """
+        """Return a new session with a cluster, in which nobody is logged in, for a user who may connect."""
         self.login(cluster)
         opened = self.homes.open(cluster)
         try:
@@ -124,12 +115,7 @@ class Visit(NamedTuple):
 
 
 class Done(NamedTuple):
-    """The result of a form.
-
-    Attributes:
-        notice: says so.
-        path: of the page to go on with, below the console's; empty for the same.
-    """
+    """The result of a form: a notice, and the next page's path below the console's; empty for the same page."""
 
     notice: str
     path: str = ""
@@ -144,7 +130,6 @@ def asking(service: str, operation: str, notice: str, path: str = "", **given: s
 
     Args:
         notice: says that it is done; ``{name}`` stands for a value of the input or the output.
-        path: as that of :class:`Done`.
         given: which name in the page's address, or else which field of the form, each member of the input is.
     """
 

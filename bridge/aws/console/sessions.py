@@ -27,7 +27,6 @@ class Login(NamedTuple):
         cluster: which closes with the login.
         hsm: the session, which has the operations.
         role: of the user; None before the login.
-        name: of the user.
         digest: what the user's second factor signs for the login.
     """
 

@@ -83,11 +83,7 @@ class Options(NamedTuple):
 
 
 def folder_of(home: Path) -> Path:
-    """Return the proxy's folder in a home, and make it if it is not there.
-
-    Raises:
-        HsmError: as :func:`bridge.store.require_home`.
-    """
+    """Return the proxy's folder in a home, and make it if it is not there."""
     require_home(home)
     folder = home.resolve() / _FOLDER
     with translating(home):

@@ -53,7 +53,6 @@ class Command(Generic[_Tool]):
     """A command.
 
     Attributes:
-        summary: for help: what it does.
         syntax: for help and for the parser: ``<argument>``, ``-option <value>`` and ``-flag``, in brackets if it may be
             left out.
     """

@@ -31,8 +31,7 @@ class SourceKey:
 
     Attributes:
         alias: its name in the file, which becomes its label.
-        form: ``PRIVATE_KEY_INFO`` or ``VALUE``.
-        value: in that form.
+        form: of the value, ``PRIVATE_KEY_INFO`` or ``VALUE``.
         chain: the certificate of the key and of those who issued it, in that order; may be empty.
         key_type: of a secret key; None for a private one, which tells it itself.
         refusal: why the HSM cannot hold it, if the file's format tells that already.

@@ -31,10 +31,7 @@ def mechanism(number: int) -> Mechanism:
 
 
 def parameter_of(number: int, encoded: bytes | None) -> Parameter | None:
-    """Read a mechanism's parameter as it crosses a border.
-
-    Args:
-        encoded: as :func:`bridge.engine.parameters.decode` takes it; None for no parameter.
+    """Decode a mechanism's parameter, if it has one, as it crosses a border.
 
     Raises:
         HsmError: ``MECHANISM_INVALID``, ``MECHANISM_PARAM_INVALID``.
