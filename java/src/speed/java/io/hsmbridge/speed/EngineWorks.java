@@ -10,7 +10,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.function.LongSupplier;
 
 /** Operations without JCA: calls of the engine, in this process or through a daemon. */
 final class EngineWorks {
@@ -27,51 +26,45 @@ final class EngineWorks {
 
   private static final int IV = 16;
 
-  private final Map<String, Long> keys = new HashMap<>();
+  /** The keys that every turn uses, by the mechanism that made each: a new one would be read and parsed in the turn. */
+  private final Map<Long, Long> keys = new HashMap<>();
+
   private Engine engine;
 
   Work make(String operation, int size) throws Exception {
-    Engine used = engine();
-    switch (operation) {
-      case "p256-sign":
-        long ec = key(operation, () -> pair(used, Mechanisms.EC_KEY_PAIR_GEN, Map.of(Attributes.EC_PARAMS, P256)));
-        return signing(used, ec, Mechanisms.ECDSA, DIGEST);
-      case "rsa2048-sign":
-        Map<String, Object> bits = Map.of(Attributes.MODULUS_BITS, 2048L);
-        long rsa = key(operation, () -> pair(used, Mechanisms.RSA_PKCS_KEY_PAIR_GEN, bits));
-        return signing(used, rsa, Mechanisms.RSA_PKCS, DIGEST_INFO);
-      case "hmac-sha256":
-        long secret = key(operation, () -> secret(used, Mechanisms.GENERIC_SECRET_KEY_GEN));
-        return signing(used, secret, Mechanisms.SHA256_HMAC, size);
-      case "aes256-gcm":
-        long aes = key(operation, () -> secret(used, Mechanisms.AES_KEY_GEN));
-        byte[] parameter = Parameters.gcm(new byte[0], new byte[0], TAG_BITS);
-        byte[] plaintext = new byte[size];
-        return () -> used.encrypt(aes, Mechanisms.CLOUDHSM_AES_GCM, parameter, plaintext);
-      case "aes256-cbc":
-        return stream(used, key(operation, () -> secret(used, Mechanisms.AES_KEY_GEN)), Mechanisms.AES_CBC, size);
-      case "aes256-ctr":
-        return stream(used, key(operation, () -> secret(used, Mechanisms.AES_KEY_GEN)), Mechanisms.AES_CTR, size);
-      default:
-        throw new IllegalArgumentException("There is no profile of " + operation + ".");
-    }
-  }
-
-  private synchronized Engine engine() throws Exception {
     if (engine == null) {
       Engine opened = Locator.find(null, null).engine();
       opened.login(System.getenv("HSM_USER"), System.getenv("HSM_PASSWORD").getBytes(StandardCharsets.UTF_8));
       engine = opened;
     }
-    return engine;
+    return switch (operation) {
+      case "p256-sign" ->
+          signing(pair(Mechanisms.EC_KEY_PAIR_GEN, Attributes.EC_PARAMS, P256), Mechanisms.ECDSA, DIGEST);
+      case "rsa2048-sign" ->
+          signing(
+              pair(Mechanisms.RSA_PKCS_KEY_PAIR_GEN, Attributes.MODULUS_BITS, 2048L), Mechanisms.RSA_PKCS, DIGEST_INFO);
+      case "hmac-sha256" -> signing(secret(Mechanisms.GENERIC_SECRET_KEY_GEN), Mechanisms.SHA256_HMAC, size);
+      case "aes256-gcm" -> gcm(size);
+      case "aes256-cbc" -> stream(Mechanisms.AES_CBC, size);
+      case "aes256-ctr" -> stream(Mechanisms.AES_CTR, size);
+      default -> throw new IllegalArgumentException("There is no profile of " + operation + ".");
+    };
   }
 
-  private static Work signing(Engine engine, long key, long mechanism, int size) {
+  private Work signing(long key, long mechanism, int size) {
     byte[] data = new byte[size];
     return () -> engine.sign(key, mechanism, null, data);
   }
 
-  private static Work stream(Engine engine, long key, long mechanism, int size) {
+  private Work gcm(int size) {
+    long key = secret(Mechanisms.AES_KEY_GEN);
+    byte[] parameter = Parameters.gcm(new byte[0], new byte[0], TAG_BITS);
+    byte[] plaintext = new byte[size];
+    return () -> engine.encrypt(key, Mechanisms.CLOUDHSM_AES_GCM, parameter, plaintext);
+  }
+
+  private Work stream(long mechanism, int size) {
+    long key = secret(Mechanisms.AES_KEY_GEN);
     byte[] parameter = Parameters.iv(new byte[IV]);
     byte[] plaintext = new byte[BUFFER];
     byte[] ciphertext = new byte[BUFFER];
@@ -83,16 +76,11 @@ final class EngineWorks {
     };
   }
 
-  /** Returns the key of an operation, which every turn uses: a new one would be read and parsed in the turn. */
-  private long key(String operation, LongSupplier maker) {
-    return keys.computeIfAbsent(operation, name -> maker.getAsLong());
+  private long pair(long mechanism, String attribute, Object value) {
+    return keys.computeIfAbsent(mechanism, by -> engine.generateKeyPair(by, Map.of(attribute, value), Map.of())[1]);
   }
 
-  private static long pair(Engine engine, long mechanism, Map<String, Object> publicTemplate) {
-    return engine.generateKeyPair(mechanism, publicTemplate, Map.of())[1];
-  }
-
-  private static long secret(Engine engine, long mechanism) {
-    return engine.generateKey(mechanism, Map.of(Attributes.VALUE_LEN, 32L));
+  private long secret(long mechanism) {
+    return keys.computeIfAbsent(mechanism, by -> engine.generateKey(by, Map.of(Attributes.VALUE_LEN, 32L)));
   }
 }
