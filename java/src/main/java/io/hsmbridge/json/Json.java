@@ -77,7 +77,6 @@ public final class Json {
   private Map<String, JsonNode> object(int depth) throws IOException {
     Map<String, JsonNode> members = new LinkedHashMap<>();
     at++;
-    skipBlanks();
     if (take('}')) {
       return members;
     }
@@ -87,12 +86,10 @@ public final class Json {
         throw wrong("a name in double quotes is missing");
       }
       String name = string();
-      skipBlanks();
       expect(':');
       if (members.putIfAbsent(name, value(depth + 1)) != null) {
         throw wrong("\"" + name + "\" stands twice in one object");
       }
-      skipBlanks();
     } while (take(','));
     expect('}');
     return members;
@@ -101,13 +98,11 @@ public final class Json {
   private List<JsonNode> list(int depth) throws IOException {
     List<JsonNode> elements = new ArrayList<>();
     at++;
-    skipBlanks();
     if (take(']')) {
       return elements;
     }
     do {
       elements.add(value(depth + 1));
-      skipBlanks();
     } while (take(','));
     expect(']');
     return elements;
@@ -193,6 +188,7 @@ public final class Json {
   }
 
   private boolean take(char expected) {
+    skipBlanks();
     if (at < text.length() && text.charAt(at) == expected) {
       at++;
       return true;

@@ -54,16 +54,9 @@ public record JsonNode(Path source, int line, Object value) {
   }
 
   public List<JsonNode> elements(String name) throws IOException {
-    JsonNode found = member(name);
-    if (found == null) {
-      return List.of();
-    }
-    if (!(found.value instanceof List)) {
-      throw found.wrong("\"" + name + "\" must be a list, [ … ].");
-    }
     @SuppressWarnings("unchecked")
-    List<JsonNode> elements = (List<JsonNode>) found.value;
-    return elements;
+    List<JsonNode> elements = typed(name, List.class, "a list, [ … ]");
+    return elements == null ? List.of() : elements;
   }
 
   public String text(String name) throws IOException {

@@ -1,6 +1,8 @@
 package io.hsmbridge.quorum;
 
+import io.hsmbridge.json.Json;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -37,7 +39,7 @@ public final class Approval {
    * @throws IOException if it is no token file, or has an invalid signature entry
    */
   public static Approval ofTokenFile(String json) throws IOException {
-    return TokenFile.parse(json);
+    return TokenFile.approval(Json.parse(Path.of("token"), json));
   }
 
   /**

@@ -1,10 +1,8 @@
 package io.hsmbridge.quorum;
 
-import io.hsmbridge.json.Json;
 import io.hsmbridge.json.JsonNode;
 import io.hsmbridge.text.Text;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -13,7 +11,6 @@ import java.util.List;
 final class TokenFile {
 
   private static final String VERSION = "2.0";
-  private static final Path NO_FILE = Path.of("token");
 
   private TokenFile() {}
 
@@ -32,17 +29,8 @@ final class TokenFile {
         "");
   }
 
-  /** Reads a signed token file from a string. */
-  static Approval parse(String json) throws IOException {
-    return approval(Json.parse(NO_FILE, json));
-  }
-
   /** Reads a signed token file. */
-  static Approval parse(Path source, byte[] content) throws IOException {
-    return approval(Json.parse(source, content));
-  }
-
-  private static Approval approval(JsonNode file) throws IOException {
+  static Approval approval(JsonNode file) throws IOException {
     if (!VERSION.equals(file.text("version"))) {
       throw file.wrong("this is no token file: its \"version\" is not \"" + VERSION + "\".");
     }

@@ -1,5 +1,6 @@
 package io.hsmbridge.quorum;
 
+import io.hsmbridge.json.Json;
 import io.hsmbridge.text.PrivateFile;
 import io.hsmbridge.text.Quoting;
 import java.io.IOException;
@@ -59,7 +60,7 @@ public final class TokenFileHandler implements ApprovalHandler {
     while (System.nanoTime() - deadline < 0) {
       String before = missing;
       try {
-        Approval approval = TokenFile.parse(file, read());
+        Approval approval = read();
         requireSameToken(approval, request);
         long approvers = approval.signatures().stream().map(ApprovalSignature::username).distinct().count();
         if (approvers >= request.requiredApprovals()) {
@@ -141,7 +142,7 @@ public final class TokenFileHandler implements ApprovalHandler {
 
   private void requireToken() throws IOException {
     try {
-      TokenFile.parse(file, read());
+      read();
     } catch (IOException e) {
       throw foreign(e);
     }
@@ -152,14 +153,14 @@ public final class TokenFileHandler implements ApprovalHandler {
         "The file " + file + " is there already and is no token's: name another for the approvals.", cause);
   }
 
-  private byte[] read() throws IOException {
+  private Approval read() throws IOException {
     if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
       throw new IOException("The file " + file + " is gone.");
     }
     if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS) || Files.size(file) > LONGEST) {
       throw new IOException("The file " + file + " is no token's.");
     }
-    return Files.readAllBytes(file);
+    return TokenFile.approval(Json.parse(file, Files.readAllBytes(file)));
   }
 
   private void requireSameToken(Approval approval, ApprovalRequest request) throws AnotherToken {
