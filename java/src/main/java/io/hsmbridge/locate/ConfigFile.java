@@ -38,8 +38,9 @@ record ConfigFile(Path path, List<ClusterConfig> clusters, List<ClusterConfig> s
   static ConfigFile find(Home home) throws IOException {
     Path named = Settings.CONFIG.path();
     Path path = named != null ? named : home.configFile();
-    try {
-      return read(path);
+    byte[] content;
+    try (InputStream file = Files.newInputStream(path)) {
+      content = file.readNBytes(LARGEST + 1);
     } catch (NoSuchFileException e) {
       if (named == null) {
         return null;
@@ -49,15 +50,6 @@ record ConfigFile(Path path, List<ClusterConfig> clusters, List<ClusterConfig> s
               + " `hsmbridge configure -a ADDRESS --config " + Quoting.forShell(named) + "`, or unset "
               + Settings.CONFIG + ".",
           e);
-    }
-  }
-
-  private static ConfigFile read(Path path) throws IOException {
-    byte[] content;
-    try (InputStream file = Files.newInputStream(path)) {
-      content = file.readNBytes(LARGEST + 1);
-    } catch (NoSuchFileException e) {
-      throw e;
     } catch (IOException e) {
       throw new IOException(
           "The configuration file " + path + " cannot be read ("
