@@ -382,7 +382,7 @@ public final class Probe {
           }
         };
     now[0] = Instant.parse(words.get(2));
-    LogFile file = LogFile.open(Path.of(words.get(0)), words.get(1), clock);
+    LogFile file = new LogFile(Path.of(words.get(0)), words.get(1), clock);
     file.setFormatter(new LogLine());
     for (String time : words.subList(2, words.size())) {
       now[0] = Instant.parse(time);

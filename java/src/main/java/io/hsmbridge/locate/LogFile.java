@@ -30,24 +30,19 @@ final class LogFile extends Handler {
   private String suffix;
   private OutputStream out;
 
-  private LogFile(Path path, String interval, Clock clock) {
+  /** Opens the file now, so that the caller learns at once if it cannot be written. */
+  LogFile(Path path, String interval, Clock clock) throws IOException {
     this.path = path;
     this.interval = interval;
     this.clock = clock;
-  }
-
-  /** Opens the file now, so that the caller learns at once if it cannot be written. */
-  static LogFile open(Path path, String interval, Clock clock) throws IOException {
-    LogFile file = new LogFile(path, interval, clock);
     try {
-      file.rotate();
+      rotate();
     } catch (IOException e) {
       throw new IOException(
           "The log file " + path + " cannot be written (" + Quoting.reason(e) + "). Name another with"
               + " `hsmbridge configure --log-file FILE`, or withLogFile.",
           e);
     }
-    return file;
   }
 
   private void rotate() throws IOException {

@@ -24,15 +24,11 @@ final class LogLine extends Formatter {
 
   @Override
   public String format(LogRecord record) {
+    String time = record.getInstant().truncatedTo(ChronoUnit.MILLIS).toString();
+    String level = NAMES.getOrDefault(record.getLevel(), record.getLevel().getName());
+    String message = Quoting.printable(formatMessage(record));
     StringWriter line = new StringWriter();
-    line.append(record.getInstant().truncatedTo(ChronoUnit.MILLIS).toString())
-        .append(' ')
-        .append(NAMES.getOrDefault(record.getLevel(), record.getLevel().getName()))
-        .append(' ')
-        .append(String.valueOf(record.getLoggerName()))
-        .append(": ")
-        .append(Quoting.printable(formatMessage(record)))
-        .append(System.lineSeparator());
+    line.append(time + " " + level + " " + record.getLoggerName() + ": " + message + System.lineSeparator());
     if (record.getThrown() != null) {
       record.getThrown().printStackTrace(new PrintWriter(line, true));
     }

@@ -38,7 +38,7 @@ final class Logs {
     boolean shared = handler != null;
     if (!shared) {
       String interval = config.interval() == null ? "daily" : config.interval();
-      handler = terminal ? new ConsoleHandler() : LogFile.open(file, interval, Clock.systemUTC());
+      handler = terminal ? new ConsoleHandler() : new LogFile(file, interval, Clock.systemUTC());
       handler.setFormatter(new LogLine());
       HANDLERS.put(place, handler);
       Log.LOGGER.addHandler(handler);
