@@ -1,6 +1,7 @@
 package io.hsmbridge.locate;
 
 import io.hsmbridge.text.Text;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
 
@@ -27,16 +28,12 @@ final class PemKey {
    */
   static byte[] pkcs8(String label, String body) {
     byte[] der = Text.base64(body);
-    switch (label) {
-      case "":
-        return der;
-      case "RSA ":
-        return element(SEQUENCE, VERSION, RSA, element(OCTET_STRING, der));
-      case "EC ":
-        return element(SEQUENCE, VERSION, element(SEQUENCE, EC, curve(der)), element(OCTET_STRING, der));
-      default:
-        throw new IllegalArgumentException("it is of another kind");
-    }
+    return switch (label) {
+      case "" -> der;
+      case "RSA " -> element(SEQUENCE, VERSION, RSA, element(OCTET_STRING, der));
+      case "EC " -> element(SEQUENCE, VERSION, element(SEQUENCE, EC, curve(der)), element(OCTET_STRING, der));
+      default -> throw new IllegalArgumentException("it is of another kind");
+    };
   }
 
   /** Finds the curve in an ECPrivateKey (RFC 5915, 3), after the version and the private number. */
@@ -53,13 +50,9 @@ final class PemKey {
     int length = Arrays.stream(parts).mapToInt(part -> part.length).sum();
     String size = length < 0x80 ? "%02x%02x" : length < 0x100 ? "%02x81%02x" : "%02x82%04x";
     byte[] header = hex(String.format(size, tag, length));
-    byte[] whole = Arrays.copyOf(header, header.length + length);
-    int at = header.length;
-    for (byte[] part : parts) {
-      System.arraycopy(part, 0, whole, at, part.length);
-      at += part.length;
-    }
-    return whole;
+    ByteBuffer whole = ByteBuffer.allocate(header.length + length).put(header);
+    Arrays.stream(parts).forEach(whole::put);
+    return whole.array();
   }
 
   private static byte[] hex(String digits) {

@@ -2,6 +2,7 @@ package io.hsmbridge.text;
 
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
+import java.util.HexFormat;
 import java.util.Locale;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -73,10 +74,6 @@ public final class Quoting {
   }
 
   private static String inShell(String character) {
-    StringBuilder result = new StringBuilder();
-    for (byte b : character.getBytes(StandardCharsets.UTF_8)) {
-      result.append(String.format("\\x%02x", b));
-    }
-    return result.toString();
+    return HexFormat.of().withPrefix("\\x").formatHex(character.getBytes(StandardCharsets.UTF_8));
   }
 }
