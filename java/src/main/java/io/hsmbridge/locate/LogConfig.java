@@ -7,7 +7,6 @@ import java.util.List;
  * Where and how the provider logs. Null means that nothing is configured.
  *
  * @param type {@code file} or {@code term}
- * @param file the log file
  * @param level {@code error}, {@code warn}, {@code info}, {@code debug} or {@code trace}
  * @param interval how often a new file is started: {@code never}, {@code hourly}, {@code daily} or {@code weekly}
  */

@@ -33,15 +33,9 @@ public interface Endpoint {
     return colon > 0 && toString().endsWith(reason.substring(0, colon)) ? reason.substring(colon + 2) : reason;
   }
 
-  /** What is done at one place. */
+  /** What is done at an endpoint that stands for one place. */
   @FunctionalInterface
   interface Work<T> {
-
-    /**
-     * Does it.
-     *
-     * @param place an endpoint that stands for one place
-     */
     T at(Endpoint place) throws IOException;
   }
 }

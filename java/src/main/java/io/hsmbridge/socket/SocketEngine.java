@@ -50,7 +50,6 @@ public final class SocketEngine extends Engine {
   /**
    * Opens a session that nobody has logged in to.
    *
-   * @param endpoint where the daemon listens
    * @throws HsmException with {@code DEVICE_REMOVED} and an {@link IOException} as its cause if no daemon answers
    *     there, or with what it refuses
    */

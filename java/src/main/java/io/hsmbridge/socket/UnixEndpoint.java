@@ -13,11 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/**
- * A daemon of this computer.
- *
- * @param socket the path of its Unix domain socket
- */
+/** A daemon of this computer, at the path of its Unix domain socket. */
 public record UnixEndpoint(Path socket) implements Endpoint {
 
   private static final long PAUSE = TimeUnit.MILLISECONDS.toNanos(20);

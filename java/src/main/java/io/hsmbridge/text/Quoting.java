@@ -20,11 +20,7 @@ public final class Quoting {
 
   private Quoting() {}
 
-  /**
-   * Escapes line breaks and control characters as in JSON, so that no name can fake a line or control a terminal.
-   *
-   * @param value the text, or what is shown as text
-   */
+  /** Escapes line breaks and control characters as in JSON, so that no name can fake a line or control a terminal. */
   public static String printable(Object value) {
     return replaced(String.valueOf(value), UNPRINTABLE, Quoting::inJson);
   }

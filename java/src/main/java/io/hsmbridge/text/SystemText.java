@@ -16,20 +16,12 @@ public final class SystemText {
 
   private SystemText() {}
 
-  /**
-   * Tells whether characters of a value were lost.
-   *
-   * @param value as the JVM, or a program, has it
-   */
+  /** Tells whether characters of a value were lost. */
   public static boolean isLossy(CharSequence value) {
     return value.chars().anyMatch(character -> character == LOST);
   }
 
-  /**
-   * Says what to do about a value whose characters were lost.
-   *
-   * @param what names the value
-   */
+  /** Says what to do about a value, called {@code what}, whose characters were lost. */
   public static String remedy(String what) {
     String locale =
         Stream.of("LC_ALL", "LC_CTYPE", "LANG")
@@ -41,11 +33,7 @@ public final class SystemText {
         + locale + ".";
   }
 
-  /**
-   * Says why a value is no path.
-   *
-   * @param what names the value
-   */
+  /** Says why a value, called {@code what}, is no path. */
   public static String noPath(String what, InvalidPathException e) {
     if (isWindows()) {
       return what + " is no path (" + Quoting.printable(e.getReason()) + "): leave quotes out of it, and in JSON write"

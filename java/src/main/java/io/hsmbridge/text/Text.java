@@ -61,11 +61,7 @@ public final class Text {
     return StandardCharsets.UTF_8;
   }
 
-  /**
-   * Returns a text without the byte-order mark that it may begin with.
-   *
-   * @param text what was read from a file by somebody else
-   */
+  /** Returns a text that somebody else has read from a file, without the byte-order mark that it may begin with. */
   public static String withoutMark(String text) {
     return text.startsWith(MARK) ? text.substring(1) : text;
   }
