@@ -67,12 +67,10 @@ final class Contender {
 
   /** Returns the key pair that all threads use. */
   synchronized KeyPair pair(String algorithm) throws GeneralSecurityException {
-    KeyPair pair = pairs.get(algorithm);
-    if (pair == null) {
-      pair = pairGenerator(algorithm).generateKeyPair();
-      pairs.put(algorithm, pair);
+    if (!pairs.containsKey(algorithm)) {
+      pairs.put(algorithm, pairGenerator(algorithm).generateKeyPair());
     }
-    return pair;
+    return pairs.get(algorithm);
   }
 
   KeyPairGenerator pairGenerator(String algorithm) throws GeneralSecurityException {
@@ -96,20 +94,15 @@ final class Contender {
   }
 
   private Key newSecret(String algorithm) throws GeneralSecurityException {
-    if (algorithm.equals("AES")) {
-      return secretGenerator().generateKey();
-    }
-    if (!name.equals("hsmbridge")) {
+    if (!algorithm.equals("AES") && !name.equals("hsmbridge")) {
       // SunPKCS11 takes the key to the token when it is first used.
       return new SecretKeySpec(new byte[32], "HmacSHA256");
     }
-    KeyGenerator generator = KeyGenerator.getInstance("GenericSecret", provider("KeyGenerator", "GenericSecret"));
-    generator.init(256);
-    return generator.generateKey();
+    return secretGenerator(algorithm).generateKey();
   }
 
-  KeyGenerator secretGenerator() throws GeneralSecurityException {
-    KeyGenerator generator = KeyGenerator.getInstance("AES", provider("KeyGenerator", "AES"));
+  KeyGenerator secretGenerator(String algorithm) throws GeneralSecurityException {
+    KeyGenerator generator = KeyGenerator.getInstance(algorithm, provider("KeyGenerator", algorithm));
     generator.init(256);
     return generator;
   }

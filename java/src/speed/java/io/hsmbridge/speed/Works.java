@@ -109,7 +109,7 @@ final class Works {
   }
 
   private static Work generate(Contender contender) throws Exception {
-    KeyGenerator generator = contender.secretGenerator();
+    KeyGenerator generator = contender.secretGenerator("AES");
     return () -> contender.discard(generator.generateKey());
   }
 
