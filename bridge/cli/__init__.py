@@ -9,7 +9,7 @@ from typing import Any
 import click
 
 from bridge import __version__
-from bridge.cli.connection import hsm_options
+from bridge.cli.connection import hsm_options, strict_options
 from bridge.cli.help import Help, environment
 from bridge.cli.output_errors import readable_usage, watched_output
 from bridge.cli.verbs import Verbs
@@ -66,6 +66,7 @@ class _Command(Verbs):
 @click.group(cls=_Command, context_settings={"max_content_width": 100}, epilog=_ENVIRONMENT)
 @click.version_option(__version__, prog_name="hsmbridge")
 @hsm_options
+@strict_options
 def cli() -> None:
     """An emulated AWS CloudHSM whose keys are used from Java.
 

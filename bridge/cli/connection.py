@@ -14,6 +14,7 @@ from bridge.text import absolute_path, path_setting, setting
 
 HOME = "HSMBRIDGE_HOME"
 ENDPOINT = "HSMBRIDGE_ENDPOINT"
+AS_AWS = "HSMBRIDGE_AS_AWS"
 
 
 class Connection(NamedTuple):
@@ -85,12 +86,29 @@ def home_command(
     return lambda function: group.command(name, epilog=epilog)(where(function))
 
 
+def _be_strict(_context: click.Context, parameter: click.Parameter, given: bool) -> None:
+    """Set the variable, which sessions and the programs that this starts read."""
+    if given and (parameter.name == "aws_limits" or setting(AS_AWS).lower() != "limits"):
+        os.environ[AS_AWS] = "limits" if parameter.name == "aws_limits" else "true"
+
+
+strict_options = options(
+    *(
+        click.option(name, is_flag=True, expose_value=False, callback=_be_strict, help=text)
+        for name, text in (
+            ("--as-aws", f"Refuse what AWS is known to refuse, as {AS_AWS}=true does."),
+            ("--aws-limits", f"Apply AWS's rates and other limits too, as {AS_AWS}=limits does."),
+        )
+    )
+)
+
 connection_options = options(
     hsm_options,
     _option("--endpoint", "ADDRESS", f"Daemon that has the HSM: unix:PATH or HOST:PORT; by default ${ENDPOINT}."),
     _option("--hsm-ca-cert", "FILE", "CA of the daemon's certificate.", _file),
     _option("--client-cert", "FILE", "Certificate to show the daemon.", _file),
     _option("--client-key", "FILE", "Private key of that certificate.", _file),
+    strict_options,
 )
 """Adds all of them to a verb, which uses what :func:`connection` returns."""
 
@@ -122,7 +140,7 @@ def served_home() -> Path:
 def connection() -> Connection:
     """Return where the HSM is; options that contradict each other are wrong usage."""
     given = click.get_current_context().meta
-    home, cluster, endpoint, ca, certificate, key = (given.get(f"{__name__}.{name}") for name in CONNECTION_OPTIONS)
+    home, cluster, endpoint, ca, certificate, key, *_ = (given.get(f"{__name__}.{name}") for name in CONNECTION_OPTIONS)
     in_folder = home is not None or cluster is not None
     if endpoint is None and not in_folder:
         endpoint = setting(ENDPOINT) or None

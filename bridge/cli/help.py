@@ -132,6 +132,8 @@ _MEANINGS = {
     "HSMBRIDGE_CLUSTERS": "homes of further clusters: identifier=folder, several separated by colons",
     "HSMBRIDGE_ENDPOINT": "the daemon that has the HSM, instead of a folder",
     "HSMBRIDGE_TLS_CA_DATA": "the certificate of that daemon's CA, in Base64 or PEM",
+    "HSMBRIDGE_AS_AWS": "true: refuse what AWS is known to refuse; limits: apply its limits too",
+    "HSMBRIDGE_RATE": "production's requests a second",
     "HSMBRIDGE_CONFIG": "the configuration file",
     "HSMBRIDGE_APPROVAL_FILE": "the file in which approvers sign, for a key that needs approvals",
     "CLOUDHSM_ROLE": "admin or crypto-user: the role to log in with",

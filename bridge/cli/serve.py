@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from bridge.cli.connection import hsm_options, served_home
+from bridge.cli.connection import hsm_options, served_home, strict_options
 from bridge.cli.help import environment
 from bridge.engine.errors import HsmError
 from bridge.quoting import printable
@@ -46,6 +46,7 @@ def listening(text: str) -> Address:
 
 @click.command(epilog=environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_CLUSTERS"))
 @hsm_options
+@strict_options
 @click.option("--foreground", is_flag=True, help="Stay, and log to standard error, as service managers want it.")
 @click.option("--workers", type=click.IntRange(1, 64), metavar="N", help="Has no effect: one process uses all cores.")
 @click.option(

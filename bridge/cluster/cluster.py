@@ -8,6 +8,7 @@ import threading
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, nullcontext, suppress
+from dataclasses import replace
 from pathlib import Path
 from typing import cast
 
@@ -24,10 +25,12 @@ from bridge.engine.storage import Record
 from bridge.overriding import override
 from bridge.store import HomePresence, Passphrase, passphrase_from_environment, require_home
 from bridge.store.errors import damaged, translating
+from bridge.store.home import home_strictness
 from bridge.store.hsms import hsm_folders
 from bridge.store.mounts import warn_unless_local
 from bridge.store.opening import open_hsm, read_master_key
 from bridge.store.sqlite import DATABASE
+from bridge.store.uses import Uses
 
 _log = logging.getLogger(__name__)
 
@@ -45,6 +48,7 @@ class Cluster(Locking):
         running: the HSMs that can be reached, as last seen; the order is that of their numbers.
         lock: keeps others from changing keys.
         presence: who is logged in.
+        uses: counts what programs use.
         last_change: another object whenever it becomes known that HSMs came, went or changed.
     """
 
@@ -66,6 +70,7 @@ class Cluster(Locking):
         self._clock = clock
         self._profiles = profiles
         self.presence = HomePresence(home)
+        self.uses = Uses(home)
         self._hsms: dict[Path, Hsm] = {}
         self._refused: set[str] = set()
         self._last_seen: object = None
@@ -133,7 +138,7 @@ class Cluster(Locking):
         if folder != self.home and folder.name != hsm.membership.identifier:
             # Both would give the same handles to different keys.
             raise damaged(folder, f"it is a copy of {hsm.membership.identifier}, and copies belong elsewhere")
-        hsm.notify = self.changed
+        hsm.notify, hsm.tally = self.changed, self.uses
         hsm.peers = _Others(self, hsm)
         return hsm
 
@@ -144,7 +149,10 @@ class Cluster(Locking):
     def open_session(self, rules: SessionRules | None = None, state: SessionState | None = None) -> Session:
         """Open a session that nobody has logged in to; see :meth:`bridge.engine.Hsm.open_session`."""
         self.settle(self.now())
-        return cast(Session, ClusterSession(self, rules or SessionRules(), state or SessionState(self.presence)))
+        rules = rules or SessionRules()
+        if not rules.internal:
+            rules = replace(rules, as_aws=rules.as_aws.or_stricter(home_strictness(self.home)))
+        return cast(Session, ClusterSession(self, rules, state or SessionState(self.presence)))
 
     def settle(self, hsms: Sequence[Hsm]) -> None:
         """Finish the changes that a killed program left half-copied, and bring HSMs the keys that they missed."""
@@ -210,6 +218,7 @@ class Cluster(Locking):
     def close(self) -> None:
         """Close all HSMs, and end the logins of this process."""
         self.presence.close()
+        self.uses.close()
         while self._hsms:
             self._hsms.popitem()[1].close()
 

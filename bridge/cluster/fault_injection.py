@@ -44,17 +44,39 @@ def with_faults(hsm: Hsm, home: Path, name: str, operation: Callable[..., Any]) 
 
     def carry_out(*arguments: Any, **named: Any) -> Any:
         time.sleep(faults.slow / 1000)
-        rate = faults.limit
-        if faults.real_limit:
-            rate = _rate(hsm, name, arguments[1] if len(arguments) > 1 else named.get("number", 0))
+        rate = _rate(hsm, name, *arguments, **named) if faults.real_limit else faults.limit
         if rate or fails:
             # All processes count together what the HSM does while it has faults.
             counts = home / f"faults-{hsm.membership.number}"
-            with translating(home):
-                _count(faults, counts, hsm.now_us() / 1_000_000, rate, name if fails else "")
+            before = _count(counts, faults.order, hsm.now_us() / 1_000_000, rate, int(fails))
+            if before is None:
+                raise HsmError(
+                    ReturnCode.DEVICE_BUSY, "There are more operations than `hsmbridge fault --limit` lets through."
+                )
+            if fails and _fails(faults, before):
+                raise HsmError(ReturnCode[faults.code], f"The operation {name} failed: `hsmbridge fault` ordered it.")
         return operation(*arguments, **named)
 
     return carry_out
+
+
+def at_real_rate(
+    hsm: Hsm, home: Path, name: str, operation: Callable[..., Any], refuse: Callable[[], None]
+) -> Callable[..., Any]:
+    """Return an operation that calls ``refuse`` if it comes more often than the real HSM can do it."""
+
+    def carry_out(*arguments: Any, **named: Any) -> Any:
+        rate = _rate(hsm, name, *arguments, **named)
+        if rate and not take_load(home / f"rate-{hsm.membership.number}", hsm.now_us() / 1_000_000, rate):
+            refuse()
+        return operation(*arguments, **named)
+
+    return carry_out if name in _WITH_PRIVATE_KEYS else operation
+
+
+def take_load(path: Path, now: float, rate: int) -> bool:
+    """Tell whether there is room for one more operation at so many a second; all processes count in one file."""
+    return _count(path, 0, now, rate, 0) is not None
 
 
 def repeated(operation: Callable[..., Any]) -> Callable[..., Any]:
@@ -78,10 +100,11 @@ def _has_faults(name: str) -> bool:
     return name not in _ALWAYS_WORK and (name in _WITH_KEYS or not marks_of(getattr(Session, name)).quick)
 
 
-def _rate(hsm: Hsm, name: str, number: int) -> int:
+def _rate(hsm: Hsm, name: str, /, *arguments: Any, **named: Any) -> int:
     """Return how many such operations the real HSM does in a second; 0 if nobody knows."""
     if name not in _WITH_PRIVATE_KEYS:
         return 0
+    number = arguments[1] if len(arguments) > 1 else named.get("number", 0)
     rates = RATES[hsm.profile.hsm_type]
     return next((rates[kind] for kind in mechanism(number).key_types if kind in rates), 0)
 
@@ -107,31 +130,29 @@ _MOST_LOAD = 1 + 1e-9
 """An HSM takes on the work of one second; sums of fractions are not exact."""
 
 
-def _count(faults: Faults, path: Path, now: float, rate: int, failing: str) -> None:
-    """Count an operation, and refuse it if that is ordered.
+def _count(path: Path, order: int, now: float, rate: int, failing: int) -> int | None:
+    """Count an operation; return how many of the kind that fails came before it, or None if there is no room for it.
 
     Args:
         path: the file with the counts.
         now: the time in seconds since 1970.
         rate: how many such operations a second are not too many; 0 for any number.
-        failing: the operation's name if it is of the kind that fails, else empty.
+        failing: 1 if it is of the kind that fails, else 0.
     """
-    path.touch(OWNER_ONLY)
-    # Emptying the file first would make some file systems wait for the disk.
-    with InterProcessLock(path), path.open("r+b", buffering=0) as file:
-        content = file.read()
-        counts = _Counts(*_COUNTS.unpack(content)) if len(content) == _COUNTS.size else _Counts(0)
-        if counts.order != faults.order:
-            counts = _Counts(faults.order)
-        load = max(0.0, counts.load - max(0.0, now - counts.time)) + (1 / rate if rate else 0)
-        busy = load > _MOST_LOAD
-        if not busy:
+    with translating(path.parent):
+        path.touch(OWNER_ONLY)
+        # Emptying the file first would make some file systems wait for the disk.
+        with InterProcessLock(path), path.open("r+b", buffering=0) as file:
+            content = file.read()
+            counts = _Counts(*_COUNTS.unpack(content)) if len(content) == _COUNTS.size else _Counts(0)
+            if counts.order != order:
+                counts = _Counts(order)
+            load = max(0.0, counts.load - max(0.0, now - counts.time)) + (1 / rate if rate else 0)
+            if load > _MOST_LOAD:
+                return None
             file.seek(0)
-            file.write(_COUNTS.pack(faults.order, counts.operations + bool(failing), load, now))
-    if busy:
-        raise HsmError(ReturnCode.DEVICE_BUSY, "There are more operations than `hsmbridge fault --limit` lets through.")
-    if failing and _fails(faults, counts.operations):
-        raise HsmError(ReturnCode[faults.code], f"The operation {failing} failed: `hsmbridge fault` ordered it.")
+            file.write(_COUNTS.pack(order, counts.operations + failing, load, now))
+    return counts.operations
 
 
 def _fails(faults: Faults, before: int) -> bool:

@@ -20,6 +20,7 @@ from bridge.engine.operation_marks import Marks, marks_of
 from bridge.engine.parameters import encode
 from bridge.engine.quorum import Approval, KeyQuorum, Service, Timeouts, TokenInfo
 from bridge.engine.settings import MtlsEnforcement, Settings, TrustAnchor
+from bridge.engine.strictness import Strictness
 from bridge.engine.users import UserInfo
 
 _NOT_ASKED = {"admit", "check_use", "ended", "enter", "logged_in", "make_iv", "token", "user_name"}
@@ -81,7 +82,10 @@ _KINDS: Mapping[str, Kind] = {
     "tuple[object, ...]": Kind((tuple,)),
     "dict[Service, int]": Kind((dict,), lambda sent: {unpacked(Service, name): sent[name] for name in sent}, packed),
     "tuple[int, int]": Kind((tuple,), _pair, list),
-    **{word.__name__: Kind((str,), partial(unpacked, word), packed) for word in (MtlsEnforcement, Role, Service)},
+    **{
+        word.__name__: Kind((str,), partial(unpacked, word), packed)
+        for word in (MtlsEnforcement, Role, Service, Strictness)
+    },
     **{
         record.__name__: Kind((dict,), partial(unpacked, record), packed)
         for record in (Approval, Certificate, KeyInfo, KeyQuorum, Settings, Timeouts, TokenInfo, TrustAnchor, UserInfo)

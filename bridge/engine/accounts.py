@@ -12,6 +12,7 @@ from bridge.engine.context import Context, Part
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.operation_marks import operation
 from bridge.engine.quorum import Approval, Service, approver_key, is_signed
+from bridge.engine.settings import PROFILES, HsmType
 from bridge.engine.storage import Transaction
 from bridge.engine.users import FIRST_ADMIN, Actor, Role, User, UserInfo, new_user
 
@@ -271,6 +272,8 @@ def add_user(context: Context, transaction: Transaction, made: User, approval: A
             ReturnCode.DEVICE_MEMORY,
             f"The HSM has {limit:,} users, as many as it has room for; delete others first.",
         )
+    if len(users) >= PROFILES[HsmType.HSM1_MEDIUM].users:
+        context.use_addition("hsm2m-only", "users")
     approve(context, transaction, approval, Service.USER)
     taken = {0, *(user.number for user in users)}
     if made.number in taken:

@@ -44,6 +44,7 @@ class Certificates(Part):
                         ReturnCode.DEVICE_MEMORY, f"The HSM holds {MOST_CERTIFICATES} certificates: delete one."
                     )
                 transaction.put(new)
+            self._context.use_addition("hsm2m-only", "certificates")
             return new.handle
 
     def delete_certificate(self, handle: int) -> None:

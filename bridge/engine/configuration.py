@@ -18,6 +18,7 @@ from bridge.engine.operation_marks import operation
 from bridge.engine.quorum import Approval, Service
 from bridge.engine.settings import Mode, MtlsEnforcement, Settings, TrustAnchor
 from bridge.engine.storage import Transaction
+from bridge.engine.strictness import Strictness
 from bridge.engine.users import FIRST_ADMIN
 from bridge.pem import certificates
 
@@ -36,6 +37,20 @@ class Configuration(Part):
     def settings(self) -> Settings:
         """All settings."""
         return self._hsm.settings
+
+    @property
+    def strictness(self) -> Strictness:
+        """How much this session is refused as with AWS."""
+        return self._context.rules.as_aws
+
+    @operation(quick=True)
+    def use_addition(self, name: str, detail: str = "", place: str = "") -> None:
+        """Record that the program uses a row of :data:`bridge.engine.additions.ADDITIONS`; it needs no login.
+
+        Raises:
+            HsmError: with the row's code and AWS's text, if the strict mode refuses it.
+        """
+        self._context.use_addition(name, detail, place)
 
     def hsm_info(self) -> dict[str, object]:
         """Describe the HSM with the fields of ``cluster hsm-info``."""
@@ -177,6 +192,7 @@ class Configuration(Part):
                 ReturnCode.ACTION_PROHIBITED,
                 f"An HSM of the type {profile.hsm_type} has no mutual TLS of its own; an hsm2m.medium has.",
             )
+        self._context.use_addition("hsm2m-only", "cluster mtls")
 
 
 def _checked(given: bytes) -> str:

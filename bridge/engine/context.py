@@ -7,16 +7,20 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 
 from bridge.engine import policy
-from bridge.engine.attributes import Attributes
+from bridge.engine.attributes import Attribute, Attributes, KeyType, ObjectClass, number
 from bridge.engine.audit import Entry, Opcode
 from bridge.engine.doors import Door
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.key_material import RSA_BITS
+from bridge.engine.key_size_names import size_of
 from bridge.engine.membership import CHECKED
 from bridge.engine.objects import HsmObject
 from bridge.engine.peers import Moved
 from bridge.engine.secret_keys import GENERIC_LENGTHS
 from bridge.engine.session_state import SessionState, not_logged_in, session_closed
+from bridge.engine.settings import HsmType
 from bridge.engine.state import State
+from bridge.engine.strictness import NOWHERE, Strictness, use_addition
 from bridge.engine.users import Actor, Role
 
 _OUTCOMES = frozenset(
@@ -32,6 +36,8 @@ _OUTCOMES = frozenset(
 )
 """Errors of the data that a key was used on. No rule refused the use, so it is recorded like one that succeeded."""
 
+_NEEDS = {KeyType.EC_EDWARDS: "fips-ed25519", KeyType.ML_DSA: "hsm2m-only"}
+
 
 @dataclass(frozen=True)
 class SessionRules:
@@ -43,10 +49,11 @@ class SessionRules:
         unique_labels: whether a key that becomes persistent is refused if another private or secret key has its label.
         clear_extraction: whether keys may leave in clear where the HSM's settings and their attributes allow it.
         min_hsms: on how many HSMs a token key must be to be made or found; None for as many as CloudHSM's
-            key availability check wants where there is, or was, more than one HSM.
+            key availability check wants, in the strict mode and where there is, or was, more than one HSM.
         repeats: whether to repeat an operation that HSMs are too busy for, as AWS's client does; the provider over a
             socket does so itself.
         longest_secret: bytes of a generic secret that is generated; AWS's clients differ in it.
+        internal: whether it is hsmbridge's own, and no program's: it is not in the report, nor strict with its home.
     """
 
     defaults: Attributes = field(default_factory=dict)
@@ -57,6 +64,8 @@ class SessionRules:
     repeats: bool = False
     door: Door = Door.FOLDER
     longest_secret: int = GENERIC_LENGTHS[-1]
+    as_aws: Strictness = Strictness.OFF
+    internal: bool = False
 
 
 class Context:
@@ -74,6 +83,37 @@ class Context:
         self.session = session
         self.ivs = {} if ivs is None else ivs
         self._membership = hsm.membership
+        self._tally = NOWHERE if rules.internal else hsm.tally
+
+    def use_addition(self, name: str, detail: str = "", place: str = "") -> None:
+        """See :func:`bridge.engine.strictness.use_addition`; what strangers say is recorded when they log in."""
+        is_known = self.session.user is not None or self.rules.door.is_owner
+        use_addition(self._tally if is_known else self.session.before_login, self.rules.as_aws, name, detail, place)
+
+    def count_login(self) -> None:
+        """Count a login, and the additions that were used before it."""
+        self.count("login")
+        for use in self.session.before_login.taken():
+            self._tally.counter(*use)[0] += 1
+        if self.hsm.profile.hsm_type is HsmType.HSM1_MEDIUM:
+            self.use_addition("hsm1")
+
+    def count(self, operation: str, obj: HsmObject | None = None) -> None:
+        """Count an operation for the report."""
+        self.counter(operation, obj)[0] += 1
+
+    def counter(self, operation: str, obj: HsmObject | None) -> memoryview:
+        """Return the count of an operation with such keys, and record what they need of production."""
+        if obj is None:
+            return self._tally.counter(operation)
+        kind = obj.key_type.title
+        if obj.key_type in _NEEDS:
+            self.use_addition(_NEEDS[obj.key_type], kind)
+        elif obj.object_class is not ObjectClass.SECRET_KEY:
+            kind += f" {size_of(obj.attributes)}"
+            if obj.key_type is KeyType.RSA and number(obj.attributes, Attribute.MODULUS_BITS) < RSA_BITS.start:
+                self.use_addition("fips-small-rsa", kind)
+        return self._tally.counter(operation, kind)
 
     def require_place(self) -> None:
         """Raise Moved in a session of a cluster if the HSM's membership has changed, as of the last refresh."""
@@ -83,21 +123,25 @@ class Context:
     def require_copies(self, owner: str) -> None:
         """Refuse to make a token key that must be on more HSMs than take it: ``FUNCTION_FAILED``."""
         others = 0 if self.hsm.peers is None else self.hsm.peers.taking(owner)
-        policy.require_room_for_copies(self._min_hsms, 1 + others)
+        policy.require_room_for_copies(self._least(), 1 + others)
 
     def available(self, keys: Sequence[HsmObject]) -> Sequence[HsmObject]:
         """Return the token keys that count; refuse if one cannot be on as many HSMs as it must: ``FUNCTION_FAILED``."""
-        least, peers = self._min_hsms, self.hsm.peers
-        if least <= 1 or not keys:
+        peers = self.hsm.peers
+        if not keys or (least := self._least()) <= 1:
             return keys
         copies = {key.handle: 1 for key in keys} if peers is None else peers.copies(keys, least)
         policy.require_available(least, min(copies.values(), default=least))
         return [key for key in keys if key.handle in copies]
 
-    @property
-    def _min_hsms(self) -> int:
-        asked = self.rules.min_hsms
-        return asked if asked is not None else CHECKED if self.hsm.membership.clustered else 1
+    def _least(self) -> int:
+        """Return on how many HSMs token keys must be, and record it if the program counts on one."""
+        asked, clustered = self.rules.min_hsms, self.hsm.membership.clustered
+        if not clustered:
+            self.use_addition("key-on-one-hsm")
+        if asked is not None:
+            return asked
+        return CHECKED if clustered or self.rules.as_aws is not Strictness.OFF else 1
 
     def require_open(self) -> None:
         """Refuse to go on in a session that was closed."""

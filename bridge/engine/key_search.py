@@ -48,6 +48,7 @@ class KeySearch(Part):
             user = self._context.viewer()
             if SECRET_VALUES & template.keys():
                 raise HsmError(ReturnCode.ATTRIBUTE_SENSITIVE, "Keys cannot be found by their secret value.")
+            self._context.count("find")
             label = template.get(Attribute.LABEL)
             found = self._search(
                 user, lambda obj: template.items() <= obj.attributes.items(), label if isinstance(label, str) else None

@@ -7,7 +7,7 @@ from dataclasses import replace
 
 from bridge.engine import policy
 from bridge.engine.approval_checks import approve
-from bridge.engine.attributes import Attribute, Attributes, KeyType, key_type_of
+from bridge.engine.attributes import SECRET_VALUES, Attribute, Attributes, KeyType, key_type_of
 from bridge.engine.audit import Entry, Opcode
 from bridge.engine.context import Part
 from bridge.engine.errors import HsmError, ReturnCode
@@ -42,7 +42,7 @@ class KeyManagement(Part):
         with self._context.refusals(Opcode.GENERATE_KEY_PAIR if pair else Opcode.GENERATE_KEY):
             self._context.crypto_user()
             row, kind = self._generating(mechanism_number, template), "generate_pair" if pair else "generate"
-            offered(row, kind, row.check, self._hsm.settings.mode, template)(template)
+            offered(self._context, row, kind, row.check, template)(template)
 
     def _generating(self, mechanism_number: int, template: Attributes) -> Mechanism:
         if mechanism_number == MechanismType.GENERIC_SECRET_KEY_GEN and Attribute.VALUE_LEN in template:
@@ -69,9 +69,10 @@ class KeyManagement(Part):
         with self._context.audited(Opcode.GENERATE_KEY) as entry:
             user = self._context.crypto_user()
             row = self._generating(mechanism_number, template)
-            generate = offered(row, "generate", row.generate, self._hsm.settings.mode, template)
+            generate = offered(self._context, row, "generate", row.generate, template)
             (key_type,) = row.key_types
             made = new_key(self._context, user, generate(template), template, GENERATED, key_type)
+            self._context.count("generate", made)
             return add_keys(self._context, user, [self._controlled(made, shared_with, quorum)], entry)[0]
 
     @operation(later=2)
@@ -94,11 +95,12 @@ class KeyManagement(Part):
         with self._context.audited(Opcode.GENERATE_KEY_PAIR) as entry:
             user = self._context.crypto_user()
             row = mechanism(mechanism_number)
-            pair = offered(row, "generate_pair", row.generate_pair, self._hsm.settings.mode, public)(public)
+            pair = offered(self._context, row, "generate_pair", row.generate_pair, public)(public)
             halves = [
                 new_key(self._context, user, pair.public_key(), public, GENERATED),
                 self._controlled(new_key(self._context, user, pair, private, GENERATED), shared_with, quorum),
             ]
+            self._context.count("generate", halves[1])
             public_handle, private_handle = add_keys(self._context, user, halves, entry)
             return public_handle, private_handle
 
@@ -114,7 +116,9 @@ class KeyManagement(Part):
                 :meth:`import_keys`.
         """
         with self._context.audited(Opcode.CREATE_OBJECT) as entry:
-            policy.require_implicit_import(template, switched_on=self._hsm.settings.implicit_import)
+            if SECRET_VALUES & template.keys():
+                policy.require_implicit_import(switched_on=self._hsm.settings.implicit_import)
+                self._context.use_addition("software-key-in-init")
             return self._import([{**template, Attribute.TOKEN: False}], entry)[0]
 
     def import_keys(self, templates: Iterable[Attributes]) -> list[int]:
@@ -150,7 +154,9 @@ class KeyManagement(Part):
         if Attribute.PRIVATE_KEY_INFO not in given:
             # It was the value. Another encoding of it, such as a compressed point, is no contradiction.
             template.pop(Attribute.PUBLIC_KEY_INFO, None)
-        return new_key(self._context, user, key, template, IMPORTED, secret_type)
+        made = new_key(self._context, user, key, template, IMPORTED, secret_type)
+        self._context.count("import", made)
+        return made
 
     @operation(later=1)
     def set_attributes(self, handle: int, template: Attributes, approval: Approval | None = None) -> None:
@@ -207,6 +213,7 @@ class KeyManagement(Part):
         """
         with self._context.audited(Opcode.TOMBSTONE_OBJECT, key=handle) as entry:
             user = self._context.crypto_user()
+            self._context.count("destroy")
             with self._context.session.exclusive():
                 own = self._context.session.get(handle)
                 if own is not None:

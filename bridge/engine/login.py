@@ -68,6 +68,8 @@ class Login(Part):
                 raise already_logged_in(session.user)
             digest = session.challenge(None)
             known = authenticate(self._hsm, role, name, password, partial(_has_signed, digest, mfa_signature))
+            if as_typed(password.decode(errors="replace")).encode() != password:
+                self._context.use_addition("odd-passwords")
             entry.recorded = True  # by enter
             return known
 
@@ -86,6 +88,7 @@ class Login(Part):
             except BaseException:
                 session.log_out()
                 raise
+        self._context.count_login()
 
     def logout(self) -> None:
         """End the login and destroy the session keys.

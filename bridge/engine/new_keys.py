@@ -10,6 +10,7 @@ from bridge.engine.audit import Entry
 from bridge.engine.context import Context
 from bridge.engine.key_material import Key, describe, encode
 from bridge.engine.objects import HsmObject
+from bridge.engine.settings import PROFILES, HsmType
 from bridge.engine.storage import Transaction
 from bridge.engine.templates import Provenance, complete
 from bridge.engine.users import Role
@@ -79,6 +80,8 @@ def put_keys(context: Context, transaction: Transaction, objects: Sequence[HsmOb
     for owner in {obj.owner for obj in objects}:
         context.require_copies(owner)
     policy.require_room(objects, context.hsm.count, context.hsm.profile)
+    if context.hsm.count(False) + len(objects) > PROFILES[HsmType.HSM1_MEDIUM].keys:
+        context.use_addition("hsm2m-only", "keys")
     users = crypto_users(context)
     for obj in objects:
         policy.require_users(obj, users)

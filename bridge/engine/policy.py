@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Sequence
 
-from bridge.engine.attributes import SECRET_VALUES, Attribute, Attributes, KeyType, ObjectClass, number, template
+from bridge.engine.attributes import Attribute, Attributes, KeyType, ObjectClass, number, template
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.key_material import RSA_BITS
 from bridge.engine.objects import HsmObject
@@ -95,9 +95,9 @@ def require_wrappable(obj: HsmObject, user: str, wrapping: HsmObject) -> None:
             )
 
 
-def require_implicit_import(template: Attributes, *, switched_on: bool) -> None:
+def require_implicit_import(*, switched_on: bool) -> None:
     """Refuse to import a private or secret key for an operation while implicit import is off: ``ACTION_PROHIBITED``."""
-    if not switched_on and SECRET_VALUES & template.keys():
+    if not switched_on:
         raise HsmError(
             ReturnCode.ACTION_PROHIBITED,
             "The HSM works with its own keys only, because implicit import is switched off. Import the key first: "

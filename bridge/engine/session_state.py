@@ -11,6 +11,7 @@ from typing import Protocol
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.fork_safe_locks import Locking, renewed_in_forks
 from bridge.engine.objects import HsmObject
+from bridge.engine.strictness import Waiting
 from bridge.engine.users import Actor
 from bridge.overriding import override
 
@@ -40,6 +41,7 @@ class SessionState(Locking):
     Attributes:
         number: the session's number in the audit log, of 32 bits.
         version: changes whenever the login or the session keys do, and never repeats.
+        before_login: the additions that a stranger has used.
     """
 
     def __init__(self, presence: Presence) -> None:
@@ -47,6 +49,7 @@ class SessionState(Locking):
         self.user: Actor | None = None
         self.closed = False
         self.version = 0
+        self.before_login = Waiting()
         self._presence = presence
         self._keys: dict[int, HsmObject] = {}
         self._challenge: bytes | None = None

@@ -20,6 +20,7 @@ from bridge.engine.quorum import Token
 from bridge.engine.session_state import Presence
 from bridge.engine.settings import PROFILES, HsmType, MtlsEnforcement, Profile, Settings
 from bridge.engine.storage import Changes, Storage, Transaction
+from bridge.engine.strictness import NOWHERE
 from bridge.engine.token_keys import TokenKeys
 from bridge.engine.users import Actor, Role, User, same_login
 from bridge.overriding import override
@@ -40,6 +41,7 @@ class State(Locking):
         is_current: tells whether the state of a generation is still the newest; :meth:`Storage.is_current` itself,
             because every use of a key asks it. It is never so while the HSM cannot be reached.
         peers: the others of the cluster; None if it is alone, or is used as if it were.
+        tally: counts what programs use.
         notify: called when the membership has changed, while this state is locked.
     """
 
@@ -67,6 +69,7 @@ class State(Locking):
         self.audits_crypto = False
         self.membership = Membership()
         self.peers: Peers | None = None
+        self.tally = NOWHERE
         self.notify: Callable[[], None] = lambda: None
         self._uncounted: dict[tuple[Role, str], int] = defaultdict(int)
         stored = storage.changes_since(0)

@@ -20,6 +20,15 @@ _Function = TypeVar("_Function", bound=Function)
 _MAY_SIGN = frozenset({Attribute.ENCRYPT, Attribute.DECRYPT, Attribute.DERIVE})
 """Uses from whose results somebody may compute a signature."""
 
+_NOT_IN_FIPS = {
+    KeyType.DES3: "fips-triple-des",
+    KeyType.RSA: "fips-pkcs1-encryption",
+    KeyType.EC: "fips-weak-hash",
+    KeyType.EC_EDWARDS: "fips-ed25519",
+    KeyType.GENERIC_SECRET: "fips-short-secret",
+}
+"""The additions that the mechanisms with a ``fips_ban`` are."""
+
 
 def usable(
     context: Context,
@@ -40,9 +49,10 @@ def usable(
     """
     entry = mechanism(number)
     operation = usage.name.lower()
-    function: Function = offered(
-        entry, operation, getattr(entry, operation), context.hsm.settings.mode, obj.attributes, data
-    )
+    if getattr(entry, operation) and obj.key_type not in entry.key_types:
+        # First, since the rules of FIPS mode read the attributes of the right type.
+        _require_use(obj, usage, entry.key_types, entry.type.name)
+    function: Function = offered(context, entry, operation, getattr(entry, operation), obj.attributes, data)
     _require_use(obj, usage, entry.key_types, entry.type.name)
     if not isinstance(parameter, entry.parameter or type(None)):
         wrong = "takes no" if entry.parameter is None else "needs a" if parameter is None else "takes another kind of"
@@ -54,7 +64,9 @@ def usable(
     return function
 
 
-def offered(entry: Mechanism, operation: str, function: _Function | None, mode: Mode, *given: object) -> _Function:
+def offered(
+    context: Context, entry: Mechanism, operation: str, function: _Function | None, *given: object
+) -> _Function:
     """Return a mechanism's function, unless it has none or the HSM's mode forbids it.
 
     Args:
@@ -68,12 +80,15 @@ def offered(entry: Mechanism, operation: str, function: _Function | None, mode: 
     verb = operation.replace("_", " ")
     if function is None:
         raise HsmError(ReturnCode.MECHANISM_INVALID, f"{entry.type.name} does not {verb}; choose another mechanism.")
-    banned = entry.fips_ban is not None and mode is Mode.FIPS and operation in entry.fips_ban_covers
+    banned = entry.fips_ban is not None and operation in entry.fips_ban_covers
     if banned and (entry.fips_ban_on is None or entry.fips_ban_on(*given)):
-        raise HsmError(
-            ReturnCode.MECHANISM_INVALID,
-            f"This HSM is in FIPS mode, which does not allow {entry.type.name} to {verb}: {entry.fips_ban}.",
-        )
+        if context.hsm.settings.mode is Mode.FIPS:
+            raise HsmError(
+                ReturnCode.MECHANISM_INVALID,
+                f"This HSM is in FIPS mode, which does not allow {entry.type.name} to {verb}: {entry.fips_ban}.",
+            )
+        (key_type,) = entry.key_types
+        context.use_addition(_NOT_IN_FIPS[key_type], entry.type.name)
     return function
 
 

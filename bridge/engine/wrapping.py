@@ -75,6 +75,7 @@ class Wrapping(Part):
             entry.on(obj)
             wrap = usable(self._context, by, Attribute.WRAP, number, parameter)
             policy.require_wrappable(obj, user, by)
+            self._context.count("wrap", by)
             approvals = [(obj, approval), (by, wrapping_approval)]
             with _refusing(_WRAP):
                 wrapped: bytes = with_approvals(
@@ -105,6 +106,7 @@ class Wrapping(Part):
             user = self._context.crypto_user()
             obj = self._context.key(handle, user)
             unwrap = usable(self._context, obj, Attribute.UNWRAP, number, parameter)
+            self._context.count("unwrap", obj)
             attributes = merged(given, obj, Attribute.UNWRAP_TEMPLATE)
             token = {**self._context.rules.defaults, **attributes}.get(Attribute.TOKEN, False)
             # Before the transaction, in which no handles can be allocated.
@@ -152,12 +154,13 @@ class Wrapping(Part):
         """
         with self._context.audited(Opcode.DERIVE_KEY, by=handle):
             user = self._context.crypto_user()
-            allowed = self._clear_extraction
-            if isinstance(parameter, Ecdh) and parameter.plain:
+            plain = isinstance(parameter, Ecdh) and parameter.plain
+            if plain:
                 policy.require_ecdh_without_kdf(self._hsm.settings, in_clear=True)
-                allowed = True
             secret = self._derived(user, handle, number, {Attribute.EXTRACTABLE: True, **given}, parameter)
-            policy.require_clear_extraction(secret, user, switched_on=allowed)
+            policy.require_clear_extraction(secret, user, switched_on=plain or self._clear_extraction)
+            if not plain:
+                self._context.use_addition("clear-keys")
             return secret.material
 
     def _derived(
@@ -166,6 +169,9 @@ class Wrapping(Part):
         obj = self._context.key(handle, user)
         derive = usable(self._context, obj, Attribute.DERIVE, number, parameter)
         policy.require_owner(obj, user)
+        if isinstance(parameter, Ecdh) and parameter.plain:
+            self._context.use_addition("ecdh-plain-bytes" if self._hsm.settings.ecdh_without_kdf else "ecdh-plain-key")
+        self._context.count("derive", obj)
         attributes = merged(given, obj, Attribute.DERIVE_TEMPLATE)
         key_type = key_type_of(attributes)
         value = derive(obj.key, parameter, derived_length(attributes, key_type))
@@ -188,6 +194,7 @@ class Wrapping(Part):
             entry.on(obj)
             if obj.object_class is not ObjectClass.PUBLIC_KEY:
                 policy.require_clear_extraction(obj, user, switched_on=self._clear_extraction)
+                self._context.use_addition("clear-keys")
             # A public key is no secret, and is read as attributes are.
             entry.recorded = obj.object_class is ObjectClass.PUBLIC_KEY
             return obj.material

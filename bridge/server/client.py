@@ -14,6 +14,7 @@ from bridge.contract.records import Unreadable
 from bridge.contract.wire import VERSION
 from bridge.engine import HsmError, ReturnCode, Role, Session
 from bridge.engine.session_state import session_closed
+from bridge.engine.strictness import Strictness, asked_strictness
 from bridge.server.endpoint import dial, shows_certificate, without_certificate
 from bridge.server.link import HELLO, Link
 
@@ -119,7 +120,7 @@ def connect(
     cluster: str | None = None,
     timeout: float = TIMEOUT,
     min_hsms: int | None = None,
-    rules: Mapping[str, bool] | None = None,
+    rules: Mapping[str, bool | str] | None = None,
 ) -> RemoteSession:
     """Open a session, that nobody has logged in to, in a daemon.
 
@@ -131,22 +132,25 @@ def connect(
         cluster: identifier of a cluster that the daemon's ``HSMBRIDGE_CLUSTERS`` names; None for its own home.
         timeout: seconds for connecting, and for each request with its answer.
         min_hsms: see :class:`bridge.engine.SessionRules`.
-        rules: further options of ``hello``, which the daemon must apply.
+        rules: further options of ``hello``, which the daemon must apply; ``$HSMBRIDGE_AS_AWS`` adds ``as_aws``.
 
     Raises:
         HsmError: as :func:`bridge.server.endpoint.dial`, and as ``hello`` is refused; ``FUNCTION_NOT_SUPPORTED`` if
             the daemon does not know one of the rules.
     """
+    if (as_aws := asked_strictness()) is not Strictness.OFF:
+        rules = {"as_aws": as_aws.value, **(rules or {})}
     link = Link(dial(endpoint, ca, certificate, key, timeout), endpoint, timeout)
     try:
         options = {"cluster": cluster, "min_hsms": min_hsms, **(rules or {})}
         named = {name: value for name, value in options.items() if value is not None}
         answer = link.call(HELLO, [VERSION], {"client": f"hsmbridge {__version__}", **named})
         if rules and not (isinstance(answer, dict) and rules.items() <= answer.items()):
+            remedy = "test without --as-aws" if "as_aws" in rules else "make the key with `hsmbridge key`"
             raise HsmError(
                 ReturnCode.FUNCTION_NOT_SUPPORTED,
-                f"The daemon at {endpoint} is of an older release, which ignores the rules for new keys "
-                f"({', '.join(rules)}): update it, or make the key with `hsmbridge key`.",
+                f"The daemon at {endpoint} is of an older release, which ignores the rules ({', '.join(rules)}): "
+                f"update it, or {remedy}.",
             )
     except BaseException as error:
         link.close()

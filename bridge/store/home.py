@@ -10,6 +10,7 @@ from pathlib import Path
 import platformdirs
 
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.strictness import Strictness, strictness_of
 from bridge.quoting import for_shell
 from bridge.store.errors import translating
 from bridge.store.mounts import require_local
@@ -38,6 +39,8 @@ _WITHOUT_HSM = CONFIG_FILE, C_FILE, CLUSTERS, SERVICE
 
 GENERATION = "generation"
 """The file of the announced generation."""
+
+_AS_AWS = "as-aws"
 
 Passphrase = Callable[[], str | None]
 """Asks for the passphrase of a home, or returns None if there is nobody to ask."""
@@ -80,6 +83,24 @@ def hsm_words(home: Path) -> str:
 def passphrase_from_environment() -> str | None:
     """Return ``$HSMBRIDGE_PASSPHRASE``, or None."""
     return os.environ.get("HSMBRIDGE_PASSPHRASE")
+
+
+def set_strictness(home: Path, strictness: Strictness) -> None:
+    """Make a home strict for all sessions that begin from now on, or end that; raises OSError."""
+    if strictness is Strictness.OFF:
+        (home / _AS_AWS).unlink(missing_ok=True)
+    else:
+        (home / _AS_AWS).touch(0o600)
+        (home / _AS_AWS).write_text(strictness)
+
+
+def home_strictness(home: Path) -> Strictness:
+    """Return how strict a home is with all its clients."""
+    with translating(home):
+        try:
+            return strictness_of((home / _AS_AWS).read_text(errors="replace"))
+        except FileNotFoundError:
+            return Strictness.OFF
 
 
 def require_no_home(home: Path) -> None:

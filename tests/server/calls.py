@@ -41,6 +41,7 @@ SIGNATURES: Mapping[str, tuple[str, ...]] = {
     "unwrap": ("integer", "integer", "parameter", "bytes", "template"),
     "derive": ("integer", "integer", "parameter", "template"),
     "deriveValue": ("integer", "integer", "parameter", "template"),
+    "useAddition": ("string", "string", "string"),
 }
 """The types of the arguments of each method of the Java interface, written down a second time on purpose."""
 
@@ -71,6 +72,7 @@ MANAGEMENT: Mapping[str, tuple[str, ...]] = {
     "partialUsers": (),
     "unequalUsers": (),
     "settings": (),
+    "strictness": (),
     "configure": ("template",),
     "trustAnchors": (),
     "registerTrustAnchor": ("bytes", "approval"),
@@ -100,7 +102,7 @@ FREE = frozenset({"info", "login", "close", "loginAs", "mfaToken"})
 
 PUBLIC = frozenset(
     {"users", "quorumValues", "timeouts", "hsmInfo", "settings", "trustAnchors", "mtlsEnforcement", "activate"}
-    | {"lineage", "certificates", "hsms", "partialKeys", "partialUsers", "unequalUsers"}
+    | {"lineage", "certificates", "hsms", "partialKeys", "partialUsers", "unequalUsers", "strictness", "useAddition"}
 )
 """Those that AWS's command line has before login too."""
 
@@ -157,6 +159,8 @@ def right_calls(peer: Peer) -> dict[str, tuple[object, ...]]:
     wrapped = peer.call("wrap", aes, M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, None, aes)
     return {
         "info": (),
+        "strictness": (),
+        "useAddition": ("ecdsa-p1363", "NONEwithECDSAinP1363Format", "Test.main(Test.java:1)"),
         "login": ("alice", b"alice-password"),
         "logout": (),
         "close": (),

@@ -1,0 +1,77 @@
+"""``hsmbridge report``."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import click
+
+from bridge.cli.connection import hsm_home, hsm_options, named_cluster
+from bridge.cli.help import environment
+from bridge.cli.json_answers import answer, refusals_in_json
+from bridge.engine.additions import DOORS
+from bridge.production.report import collect, folders_of, lines, report_of
+from bridge.store import default_home, require_home
+from bridge.store.errors import translating
+from bridge.store.home import SERVICE, clusters_in
+from bridge.store.uses import clear_uses
+
+WOULD_FAIL = 3
+
+
+@click.command(epilog=environment("HSMBRIDGE_HOME", "HSMBRIDGE_RATE"))
+@hsm_options
+@click.option(
+    "--rate",
+    type=click.IntRange(1, 10**9),
+    metavar="N",
+    envvar="HSMBRIDGE_RATE",
+    help="Production's requests a second.",
+)
+@click.option("--json", "as_json", is_flag=True, help="Print JSON, in the envelope of the other verbs.")
+@click.option(
+    "--check", is_flag=True, help=f"End with exit code {WOULD_FAIL} if it would fail, or nothing was recorded."
+)
+@click.option("--clear", is_flag=True, help="Forget what was recorded, and print nothing.")
+@click.option("--table", is_flag=True, help="Print all that hsmbridge can do and AWS cannot, in Markdown.")
+@click.pass_context
+def report(context: click.Context, rate: int | None, as_json: bool, check: bool, clear: bool, table: bool) -> None:
+    """Show whether what programs have used would pass in production, and what production needs for it.
+
+    It is about all that was recorded since the last --clear: in the home's HSM, its clusters and AWS's interfaces, or
+    with --cluster-id in one cluster. To let tests fail where production would, run them with --as-aws.
+
+    Example:
+      hsmbridge report --clear
+      hsmbridge java -cp app.jar Main
+      hsmbridge report --rate 2000 --check
+    """
+    if table:
+        click.echo("\n".join(_table()))
+        return
+    with refusals_in_json(as_json):
+        home = default_home() if named_cluster() is None else hsm_home()
+        with translating(home):
+            if not clusters_in(home) and not (home / SERVICE).is_dir():
+                require_home(home)
+            for folder in folders_of(home) if clear else ():
+                clear_uses(folder)
+        found = report_of(collect(home), rate)
+    if as_json:
+        answer(found)
+    elif not clear:
+        click.echo("\n".join(lines(found)))
+    if check and not clear and found["verdict"] in ("fails", "empty"):
+        context.exit(WOULD_FAIL)
+
+
+def _table() -> Iterator[str]:
+    for door, rows in DOORS.items():
+        yield from (f"## {door[0].upper()}{door[1:]}", "")
+        yield from ("| row | the program | AWS | effect | known | what to do |", "| --- " * 6 + "|")
+        for row in rows:
+            source = f"[fact](../{row.source})" if "/" in row.source else row.source
+            known = ", ".join(filter(None, (row.evidence, source)))
+            name = f'<a id="{row.name}"></a>{row.name}'
+            yield f"| {' | '.join((name, row.use, row.at_aws, row.effect, known, row.remedy))} |"
+        yield ""

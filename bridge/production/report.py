@@ -1,0 +1,192 @@
+"""The report: whether what programs have used would pass in production, and what production needs for it."""
+
+from __future__ import annotations
+
+import math
+import textwrap
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from bridge.cluster.fault_injection import RATES
+from bridge.engine import KeyType
+from bridge.engine.additions import ADDITIONS, DEPRECATED, Effect, Evidence
+from bridge.engine.membership import CHECKED
+from bridge.engine.settings import HsmType
+from bridge.quoting import printable
+from bridge.store.errors import translating
+from bridge.store.home import SERVICE, clusters_in
+from bridge.store.uses import Use, read_uses
+
+__all__ = ["Report", "Use", "collect", "folders_of", "lines", "report_of", "verdict"]
+
+Report = dict[str, Any]
+"""As JSON has it; docs/production.md explains the fields."""
+
+_OF_SIX = {
+    HsmType.HSM1_MEDIUM: {KeyType.RSA: 5000, KeyType.EC: 1500},
+    HsmType.HSM2M_MEDIUM: {KeyType.RSA: 5000, KeyType.EC: 7000},
+}
+"""Signatures a second of six HSMs; only up to three, each adds its whole rate (user guide, "performance")."""
+
+_PUBLISHED = {("sign", "RSA 2048"), ("sign", "EC secp256r1")}
+_MOST_HSMS = 28
+_MOST_SHOWN = 3
+
+_SECTIONS = {
+    "refused": "AWS refuses",
+    "may-be-refused": "AWS may refuse",
+    "limits": "Above AWS's limits",
+    "needs": "Production needs",
+    "notes": "Check yourself",
+}
+_VERDICTS = {
+    "fails": "This would fail in production.",
+    "may-fail": "This may fail in production.",
+    "passes": "Nothing was used that AWS is known to refuse.",
+    "empty": "Nothing has been recorded: run your tests first.",
+}
+
+
+def folders_of(home: Path) -> list[Path]:
+    """Return the folders in which uses of a home are counted: its own, its clusters' and that of AWS's interfaces."""
+    return [home, *clusters_in(home).values(), home / SERVICE]
+
+
+def collect(home: Path) -> Counter[Use]:
+    """Return what was used in the :func:`folders_of` a home."""
+    with translating(home):
+        return sum(map(read_uses, folders_of(home)), Counter[Use]())
+
+
+def report_of(uses: Mapping[Use, int], rate: int | None = None) -> Report:
+    """Return the report; ``rate`` is how many requests production gets in a second."""
+    used = {use.name for use in uses}
+    found: Report = {section: [] for section in _SECTIONS}
+    for name in ADDITIONS:
+        # These two say nothing but that something is deprecated.
+        if name in used - {"hsm1", "sdk3"}:
+            found[_section(name)].append(_finding(name, [use for use in uses if use.name == name]))
+    non_fips = any(name.startswith("fips-") for name in used)
+    hsm_type = HsmType.HSM1_MEDIUM if "hsm1" in used else HsmType.HSM2M_MEDIUM
+    operations = [
+        {"operation": use.name, "key": use.detail, "count": count, **_sizing(use, hsm_type, rate)}
+        for use, count in sorted(uses.items(), key=lambda item: (-item[1], item[0]))
+        if use.name not in ADDITIONS
+    ]
+    fails = found["refused"] or found["limits"]
+    return {
+        "verdict": "fails" if fails else "may-fail" if found["may-be-refused"] else "passes" if uses else "empty",
+        **found,
+        # An hsm1.medium is always in FIPS mode.
+        "hsm-type": HsmType.HSM2M_MEDIUM.value if non_fips or "hsm2m-only" in used else "any",
+        "mode": "NON_FIPS" if non_fips else "any",
+        "deprecated": [{**_finding(name, []), "what": what} for name, what in DEPRECATED.items() if name in used],
+        "operations": operations,
+        "rate": rate,
+        "hsms": max((each["hsms"] for each in operations if "hsms" in each), default=None),
+    }
+
+
+def _section(name: str) -> str:
+    row = ADDITIONS[name]
+    if row.effect is Effect.REFUSE:
+        return "refused" if row.evidence in (Evidence.SEEN, Evidence.DOCUMENTED) else "may-be-refused"
+    return {Effect.LIMIT: "limits", Effect.NEED: "needs", Effect.TELL: "notes"}[row.effect]
+
+
+def _finding(name: str, uses: Sequence[Use]) -> Report:
+    row = ADDITIONS[name]
+    return {
+        "row": name,
+        "evidence": row.evidence.value,
+        "source": row.source,
+        "see": f"docs/additions.md#{name}",
+        "use": row.use,
+        "at-aws": row.at_aws,
+        "remedy": row.remedy,
+        "details": sorted({use.detail for use in uses} - {""}),
+        "places": sorted({use.place for use in uses} - {""}),
+    }
+
+
+def _sizing(use: Use, hsm_type: HsmType, rate: int | None) -> Report:
+    """Return how many HSMs the rate takes if each request does this once; nothing where AWS publishes no speed."""
+    kind = {"RSA": KeyType.RSA, "EC": KeyType.EC}.get(use.detail.partition(" ")[0])
+    if rate is None or kind is None or use.name not in ("sign", "decrypt", "unwrap", "derive"):
+        return {}
+    one = RATES[hsm_type][kind]
+    further = (_OF_SIX[hsm_type][kind] - 3 * one) / 3
+    hsms = rate / one if rate <= 3 * one else 3 + (rate - 3 * one) / further
+    hsms = max(CHECKED, math.ceil(round(hsms, 6)))
+    evidence = Evidence.DOCUMENTED if use[:2] in _PUBLISHED and hsms <= 6 else Evidence.INFERRED
+    return {"hsms": hsms, "evidence": evidence.value, "source": "performance"}
+
+
+def verdict(report: Report) -> str:
+    """Return the answer in one sentence."""
+    return _VERDICTS[report["verdict"]]
+
+
+def lines(report: Report) -> Iterator[str]:
+    """Give the report for people."""
+    return map(printable, _lines(report))
+
+
+def _lines(report: Report) -> Iterator[str]:
+    yield verdict(report)
+    if report["verdict"] == "empty":
+        return
+    for section, title in _SECTIONS.items():
+        if report[section] or section == "needs":
+            yield from ("", title)
+        if section == "needs":
+            mode = "FIPS or NON_FIPS mode" if report["mode"] == "any" else f"{report['mode']} mode"
+            yield f"  {report['hsm-type'].replace('any', 'any type of HSM')}, in {mode}"
+        for finding in report[section]:
+            yield from _finding_lines(finding)
+    if report["deprecated"]:
+        yield from ("", "Deprecated at AWS")
+        yield from (
+            f"  {each['row']} (documented: compliance-dep-notif): {each['what']}." for each in report["deprecated"]
+        )
+    if report["operations"]:
+        yield from ("", "Operations", *map(_operation_line, report["operations"]), *_wrapped(_size(report), "  "))
+    yield from ("", "`hsmbridge report --table` prints all rows; docs/additions.md has them too.")
+
+
+def _finding_lines(finding: Report) -> Iterator[str]:
+    yield f"  {finding['row']} ({': '.join(filter(None, (finding['evidence'], finding['source'])))})"
+    details = f": {_some(finding['details'])}" if finding["details"] else ""
+    yield from _wrapped(f"The program {finding['use']}{details}. AWS: {finding['at-aws']}. {finding['remedy']}.")
+    places = finding["places"]
+    yield from (f"    at {place}" for place in places[:_MOST_SHOWN])
+    if len(places) > _MOST_SHOWN:
+        yield f"    and at {len(places) - _MOST_SHOWN} more places"
+
+
+def _some(words: Sequence[str]) -> str:
+    return ", ".join(words[:_MOST_SHOWN]) + (", …" if words[_MOST_SHOWN:] else "")
+
+
+def _wrapped(text: str, indent: str = "    ") -> list[str]:
+    return textwrap.wrap(text, 100, initial_indent=indent, subsequent_indent=indent, break_on_hyphens=False)
+
+
+def _operation_line(each: Report) -> str:
+    sized = f"{each['hsms']} HSMs ({each['evidence']}: {each['source']})" if "hsms" in each else ""
+    return f"  {each['count']:>11,}  {each['operation']:10}{each['key']:18}{sized}".rstrip()
+
+
+def _size(report: Report) -> str:
+    rate, hsms = report["rate"], report["hsms"]
+    if rate is None:
+        return "Name production's requests a second (--rate or HSMBRIDGE_RATE) to learn how many HSMs they take."
+    if hsms is None:
+        return "AWS publishes the speed of none of these operations: measure it with a cluster."
+    more = f" A cluster has at most {_MOST_HSMS}." if hsms > _MOST_HSMS else " Add one, to survive the loss of an HSM."
+    return (
+        f"{rate:,} requests a second take {hsms} HSMs, if each does the slowest of these once.{more} AWS publishes "
+        "the speed of signatures with RSA 2048 and secp256r1 only; longer keys take more HSMs."
+    )

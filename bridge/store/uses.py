@@ -1,0 +1,137 @@
+"""What programs have used of an HSM: counts of operations and of additions, for the report.
+
+They are counted in mapped files, which costs no call and outlives a killed process. Each process has a file to itself,
+and leaves it to a later one. A file is a row of slots: a count of 8 bytes, then name, detail and place with tabs
+between them, in UTF-8 and filled with zeros.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import itertools
+import mmap
+import os
+import sys
+import threading
+from collections import Counter
+from collections.abc import Iterator
+from contextlib import suppress
+from pathlib import Path
+from typing import NamedTuple
+
+from bridge.engine.fork_safe_locks import Locking, renewed_in_forks
+from bridge.engine.strictness import Tally
+from bridge.overriding import override
+from bridge.store.files import open_shared
+
+FOLDER = "uses"
+
+_SLOT, _COUNT, _SIZE = 256, 8, 128 * 1024
+_FREE_FOR_DETAILS, _FREE_FOR_PLACES = 128, 256
+"""With fewer free slots, uses are counted without these. So there is always room for every name."""
+
+
+class Use(NamedTuple):
+    """An operation and its kind of key, or a row of the additions with what :func:`use_addition` takes."""
+
+    name: str
+    detail: str = ""
+    place: str = ""
+
+
+class Uses(Tally, Locking):
+    """The tally of this process in a home. Where nothing can be written, nothing is kept."""
+
+    def __init__(self, home: Path) -> None:
+        self._folder = home / FOLDER
+        renewed_in_forks(self)
+
+    @override
+    def renew_locks(self) -> None:
+        # A fork takes a file of its own.
+        self._lock = threading.Lock()
+        self._memory: mmap.mmap | None = None
+        self._counters: dict[bytes, memoryview] = {}
+        self._free: list[int] = []
+
+    @override
+    def counter(self, name: str, detail: str = "", place: str = "") -> memoryview:
+        with self._lock:
+            memory = self._memory or self._open()
+            for parts, room in ((name, detail, place), _FREE_FOR_PLACES), ((name, detail), _FREE_FOR_DETAILS):
+                key = _encoded(*parts)
+                if key in self._counters or len(self._free) > room:
+                    break
+            else:
+                key = _encoded(name)
+            if key not in self._counters:
+                at = self._free.pop()
+                memory[at + _COUNT : at + _SLOT] = key
+                self._counters[key] = memoryview(memory)[at : at + _COUNT].cast("Q")
+            return self._counters[key]
+
+    def _open(self) -> mmap.mmap:
+        try:
+            memory = _free_file(self._folder)
+        except OSError:
+            memory = mmap.mmap(-1, _SIZE)
+        for at in range(_SIZE - _SLOT, -1, -_SLOT):
+            if memory[at : at + _COUNT] == bytes(_COUNT):
+                self._free.append(at)
+            else:
+                self._counters[memory[at + _COUNT : at + _SLOT]] = memoryview(memory)[at : at + _COUNT].cast("Q")
+        self._memory = memory
+        return memory
+
+    def close(self) -> None:
+        """Leave the file to others; nobody uses its counters any more."""
+        with self._lock:
+            while self._counters:
+                self._counters.popitem()[1].release()
+            if self._memory is not None:
+                self._memory.close()
+            self._memory, self._free = None, []
+
+
+def _encoded(name: str, detail: str = "", place: str = "") -> bytes:
+    text = "\t".join(" ".join(part.split()) for part in (name, detail[:64], place[-150:]))
+    return text.encode(errors="replace")[: _SLOT - _COUNT].ljust(_SLOT - _COUNT, b"\0")
+
+
+def _free_file(folder: Path) -> mmap.mmap:
+    """Map the first file that no process has; the lock lasts as long as the mapping."""
+    folder.mkdir(mode=0o700, exist_ok=True)
+    for number in itertools.count():
+        with open(open_shared(folder / str(number), os.O_CREAT), "r+b") as file, suppress(BlockingIOError):
+            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            # No holes: on a full disk, writing into one through the mapping would kill the process.
+            file.write(bytes(max(0, _SIZE - file.seek(0, os.SEEK_END))))
+            file.flush()
+            return mmap.mmap(file.fileno(), _SIZE)
+    raise AssertionError("the numbers have no end")
+
+
+def read_uses(home: Path) -> Counter[Use]:
+    """Return what all processes have counted in a home; raises OSError."""
+    found = Counter[Use]()
+    for _, _, slot in _slots(home):
+        parts = slot[_COUNT:].rstrip(b"\0").decode(errors="ignore").split("\t")
+        found[Use(*parts[:3])] += int.from_bytes(slot[:_COUNT], sys.byteorder)
+    return found
+
+
+def clear_uses(home: Path) -> None:
+    """Set all counts to zero, in place, since processes go on counting there; raises OSError."""
+    for path, at, _ in _slots(home):
+        with open(open_shared(path), "r+b") as file:
+            file.seek(at)
+            file.write(bytes(_COUNT))
+
+
+def _slots(home: Path) -> Iterator[tuple[Path, int, bytes]]:
+    for path in (home / FOLDER).glob("[0-9]*"):
+        with path.open("rb") as file:
+            content = file.read(_SIZE)
+        for at in range(0, len(content), _SLOT):
+            if any(content[at : at + _COUNT]):
+                yield path, at, content[at : at + _SLOT]
