@@ -34,7 +34,7 @@ VERBS = {
     "certificate": ("certificate:certificate", "Make a certificate, or a request, for a key of the HSM."),
     "serve": ("serve:serve", "Serve the HSM to programs that plain java runs."),
     "status": ("status:status", "Show whether the daemon runs, and what it has done."),
-    "report": ("report:report", "Show whether what programs have used would pass in production."),
+    "report": ("report:report", "Show whether your tests would pass in production."),
     "aws": ("aws:aws", "Serve AWS's own API to its CLI, its SDKs and Terraform."),
     "xks": ("xks:xks", "Let AWS KMS use the HSM as an external key store."),
     "audit": ("audit:audit", "Show the audit log, or check that nobody changed it."),

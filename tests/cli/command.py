@@ -25,7 +25,7 @@ _OURS = ("HSM_", "HSMBRIDGE_", "CLOUDHSM_", "DESTINATION_CLOUDHSM_")
 def run(home: Path, environment: Mapping[str, str], *arguments: str | Path, stdin: bytes = b"") -> Result:
     """Run a verb in this process, with no variable of hsmbridge set but these, and standard input no terminal."""
     unset = {name: None for name in os.environ if name.startswith(_OURS)}
-    runner = CliRunner(env={**unset, "HSMBRIDGE_HOME": str(home), **environment})
+    runner = CliRunner(env={**unset, "HSMBRIDGE_HOME": str(home), "HSMBRIDGE_AS_AWS": None, **environment})
     result = runner.invoke(cli, [str(argument) for argument in arguments], input=stdin, prog_name="hsmbridge")
     if result.exception and not isinstance(result.exception, SystemExit):
         raise result.exception

@@ -70,7 +70,7 @@ def test_without_login_nothing_but_what_everybody_may_know(shared: Daemon, busy:
             with refused(ReturnCode.USER_NOT_LOGGED_IN):
                 peer.call(method, *busy[1][method])
         for method in PUBLIC - {"activate"}:
-            arguments = ([1],) if method == "partialKeys" else ()
+            arguments = {"partialKeys": ([1],), "useAddition": ("hkdf", "", "")}.get(method, ())
             assert peer.call(method, *arguments) == busy[0].call(method, *arguments)
 
 

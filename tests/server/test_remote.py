@@ -134,6 +134,8 @@ WRONG_CALLS: Mapping[str, Callable[[AnySession], object]] = {
     "settings": lambda s: s.settings,
     "share": lambda s: s.share(NOBODYS, "bob"),
     "sign": lambda s: s.sign(NOBODYS, M.ECDSA, bytes(32), approval=NO_APPROVAL),
+    "strictness": lambda s: s.strictness,
+    "use_addition": lambda s: s.use_addition("no-such-row"),
     "timeouts": lambda s: s.timeouts(),
     "tokens": lambda s: s.tokens(),
     "trust_anchors": lambda s: s.trust_anchors(),
