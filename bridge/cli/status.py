@@ -17,6 +17,7 @@ from bridge.cli.json_answers import answer
 from bridge.cli.used_hsms import lines, used_hsms
 from bridge.cluster.default_hsm import usual
 from bridge.engine import HsmError
+from bridge.production.report import VERDICTS, collect, report_of
 from bridge.quoting import printable
 from bridge.server.metrics import Requests, Scalar, Snapshot
 from bridge.server.status import TIMEOUT, State, Status, look_at
@@ -63,7 +64,7 @@ def status(context: click.Context, kind: str | None, timeout: float) -> None:
         except HsmError as error:
             seen = replace(seen, problem=error.message)
     if kind == "json":
-        answer(_data(seen) | {"uses": used_hsms()})
+        answer(_data(seen) | {"uses": used_hsms()} | _production(home))
     elif kind == "prometheus":
         # Loaded only now: nothing else needs it.
         from bridge.server.prometheus import exposition
@@ -71,9 +72,19 @@ def status(context: click.Context, kind: str | None, timeout: float) -> None:
         click.echo(exposition(seen), nl=False)
     else:
         tell_of_a_lost_cluster()
-        for line in (*lines(used_hsms()), *_whose(home), *_lines(seen)):
+        more = f"`hsmbridge report{hsm_words(home)}` says more."
+        production = [f"{VERDICTS[verdict]} {more}" for verdict in _production(home).values()]
+        for line in (*lines(used_hsms()), *production, *_whose(home), *_lines(seen)):
             click.echo(printable(line))
     context.exit(_EXIT_CODES[seen.state])
+
+
+def _production(home: Path) -> dict[str, str]:
+    """Return the verdict of the report, if anything has been recorded."""
+    with suppress(HsmError):
+        if uses := collect(home):
+            return {"production": report_of(uses)["verdict"]}
+    return {}
 
 
 def _data(seen: Status) -> dict[str, object]:

@@ -19,7 +19,7 @@ from bridge.store.errors import translating
 from bridge.store.home import SERVICE, clusters_in
 from bridge.store.uses import Use, read_uses
 
-__all__ = ["Report", "Use", "collect", "folders_of", "lines", "report_of", "verdict"]
+__all__ = ["VERDICTS", "Report", "Use", "collect", "folders_of", "lines", "report_of"]
 
 Report = dict[str, Any]
 """As JSON has it; docs/production.md explains the fields."""
@@ -41,7 +41,7 @@ _SECTIONS = {
     "needs": "Production needs",
     "notes": "Check yourself",
 }
-_VERDICTS = {
+VERDICTS = {
     "fails": "This would fail in production.",
     "may-fail": "This may fail in production.",
     "passes": "Nothing was used that AWS is known to refuse.",
@@ -124,18 +124,13 @@ def _sizing(use: Use, hsm_type: HsmType, rate: int | None) -> Report:
     return {"hsms": hsms, "evidence": evidence.value, "source": "performance"}
 
 
-def verdict(report: Report) -> str:
-    """Return the answer in one sentence."""
-    return _VERDICTS[report["verdict"]]
-
-
 def lines(report: Report) -> Iterator[str]:
     """Give the report for people."""
     return map(printable, _lines(report))
 
 
 def _lines(report: Report) -> Iterator[str]:
-    yield verdict(report)
+    yield VERDICTS[report["verdict"]]
     if report["verdict"] == "empty":
         return
     for section, title in _SECTIONS.items():

@@ -65,8 +65,10 @@ class Uses(Tally, Locking):
             else:
                 key = _encoded(name)
             if key not in self._counters:
+                if not self._free:  # a damaged file
+                    return super().counter(name)
                 at = self._free.pop()
-                memory[at + _COUNT : at + _SLOT] = key
+                memory[at : at + _SLOT] = bytes(_COUNT) + key
                 self._counters[key] = memoryview(memory)[at : at + _COUNT].cast("Q")
             return self._counters[key]
 
@@ -76,7 +78,7 @@ class Uses(Tally, Locking):
         except OSError:
             memory = mmap.mmap(-1, _SIZE)
         for at in range(_SIZE - _SLOT, -1, -_SLOT):
-            if memory[at : at + _COUNT] == bytes(_COUNT):
+            if not _count(memory[at : at + _COUNT]):
                 self._free.append(at)
             else:
                 self._counters[memory[at + _COUNT : at + _SLOT]] = memoryview(memory)[at : at + _COUNT].cast("Q")
@@ -91,6 +93,12 @@ class Uses(Tally, Locking):
             if self._memory is not None:
                 self._memory.close()
             self._memory, self._free = None, []
+
+
+def _count(slot: bytes) -> int:
+    """Return the count of a slot; 0 if it is so high that the file must be damaged."""
+    count = int.from_bytes(slot[:_COUNT], sys.byteorder)
+    return count if count < 2**56 else 0
 
 
 def _encoded(name: str, detail: str = "", place: str = "") -> bytes:
@@ -116,7 +124,7 @@ def read_uses(home: Path) -> Counter[Use]:
     found = Counter[Use]()
     for _, _, slot in _slots(home):
         parts = slot[_COUNT:].rstrip(b"\0").decode(errors="ignore").split("\t")
-        found[Use(*parts[:3])] += int.from_bytes(slot[:_COUNT], sys.byteorder)
+        found[Use(*parts[:3])] += _count(slot)
     return found
 
 
@@ -133,5 +141,5 @@ def _slots(home: Path) -> Iterator[tuple[Path, int, bytes]]:
         with path.open("rb") as file:
             content = file.read(_SIZE)
         for at in range(0, len(content), _SLOT):
-            if any(content[at : at + _COUNT]):
+            if _count(content[at : at + _COUNT]):
                 yield path, at, content[at : at + _SLOT]

@@ -1,0 +1,190 @@
+"""The tally in a home, and the report that is made of it."""
+
+from __future__ import annotations
+
+import json
+import os
+import signal
+from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from pathlib import Path
+
+import forking
+import pytest
+from cli.command import answer, refusal, run
+from conftest import PASSWORDS
+from engine.keys import new_aes, new_pair
+
+from bridge.cluster import Cluster
+from bridge.engine import MechanismType, Role
+from bridge.engine.additions import ADDITIONS
+from bridge.engine.settings import HsmType
+from bridge.production.report import Use, collect, lines, report_of
+from bridge.store import create_home
+from bridge.store.uses import Uses, clear_uses, read_uses
+
+ROOT = Path(__file__).parents[2]
+P256, RSA = Use("sign", "EC secp256r1"), Use("sign", "RSA 2048")
+
+
+def work(home: Path, *additions: tuple[str, ...]) -> None:
+    with closing(Cluster(home)) as cluster:
+        session = cluster.open_session()
+        session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
+        public, private = new_pair(session)
+        with ThreadPoolExecutor(4) as threads:
+            signatures = list(threads.map(lambda _: session.sign(private, MechanismType.ECDSA, bytes(32)), range(200)))
+        session.verify(public, MechanismType.ECDSA, bytes(32), signatures[0])
+        session.check_use("sign", private, MechanismType.ECDSA, None, bytes(32))
+        session.destroy(new_aes(session))
+        for addition in additions:
+            session.use_addition(*addition)
+
+
+def test_operations_are_counted_exactly_and_add_up_over_runs(home):
+    work(home)
+    work(home)
+    assert collect(home) == {
+        P256: 400,
+        Use("verify", "EC secp256r1"): 2,
+        Use("generate", "EC secp256r1"): 2,
+        Use("generate", "AES"): 2,
+        Use("destroy"): 2,
+        Use("login"): 2,
+    }
+    assert [file.name for file in (home / "uses").iterdir()] == ["0"]
+
+
+def test_a_killed_program_and_its_fork_lose_no_count(tmp_path):
+    program = (
+        "import os, pathlib, sys\n"
+        "from bridge.store.uses import Uses\n"
+        "uses = Uses(pathlib.Path(sys.argv[1]))\n"
+        "uses.counter('before')[0] += 1\n"
+        "child = os.fork()\n"
+        "uses.counter('parent' if child else 'child')[0] += 2\n"
+        "child and os.waitpid(child, 0)\n"
+        "os.kill(os.getpid(), 9)\n"
+    )
+    assert forking.run(["-c", program, str(tmp_path)], dict(os.environ)).returncode == -signal.SIGKILL
+    assert read_uses(tmp_path) == {Use("before"): 1, Use("parent"): 2, Use("child"): 2}
+
+
+def test_many_places_leave_room_for_every_row(tmp_path):
+    with closing(Uses(tmp_path)) as uses:
+        for number in range(2000):
+            uses.counter("hkdf", f"{number}\t\n", "é" * 500 + str(number))[0] += 1
+        for name in (*ADDITIONS, *"abcdefghijklmnop"):
+            uses.counter(name, "detail", "place")[0] += 1
+    found = Counter[str]()
+    for use, count in read_uses(tmp_path).items():
+        found[use.name] += count
+    assert found == {**dict.fromkeys((*ADDITIONS, *"abcdefghijklmnop"), 1), "hkdf": 2001}
+    assert (tmp_path / "uses/0").stat().st_size == 128 * 1024
+
+
+def test_a_running_program_counts_on_after_clearing(tmp_path):
+    with closing(Uses(tmp_path)) as uses:
+        counter = uses.counter("sign")
+        counter[0] += 5
+        clear_uses(tmp_path)
+        assert not read_uses(tmp_path)
+        counter[0] += 1
+    assert read_uses(tmp_path) == {Use("sign"): 1}
+
+
+@pytest.mark.parametrize("content", [b"", b"\xff" * 1000, b"\x01" * 300_000])
+def test_a_damaged_tally_keeps_nobody_from_working(home, content):
+    (home / "uses").mkdir()
+    (home / "uses/0").write_bytes(content)
+    work(home)
+    assert run(home, {}, "report").exit_code == 0
+
+
+def test_programs_work_where_nothing_can_be_counted(home):
+    (home / "uses").write_bytes(b"")
+    work(home)
+    assert not collect(home)
+
+
+def test_the_report_names_row_evidence_and_place(home):
+    work(home, ("ecdsa-p1363", "SHA256withECDSAinP1363Format", "A.b(A.java:7)"), ("hkdf", "", "\x1b[2J"))
+    printed = run(home, {}, "report").stdout
+    assert printed.startswith(
+        "This would fail in production.\n\nAWS refuses\n  ecdsa-p1363 (seen: java-lib-supported_5)"
+    )
+    assert "    at A.b(A.java:7)\n\nAWS may refuse\n  hkdf (inferred)\n" in printed
+    assert "\x1b" not in printed
+    (finding,) = answer(run(home, {}, "report", "--json"))["refused"]
+    assert (finding["see"], finding["details"]) == ("docs/additions.md#ecdsa-p1363", ["SHA256withECDSAinP1363Format"])
+
+
+def test_check_fails_for_a_refused_row_and_for_no_run_at_all(home):
+    assert run(home, {}, "report", "--check").exit_code == 3
+    work(home, ("hkdf",))
+    assert run(home, {}, "report", "--check").exit_code == 0
+    work(home, ("keytool-ec",))
+    assert run(home, {}, "report", "--check").exit_code == 3
+    assert run(home, {}, "report", "--clear").stdout == ""
+    assert run(home, {}, "report").stdout == "Nothing has been recorded: run your tests first.\n"
+
+
+def test_there_is_no_report_of_a_folder_without_an_hsm(tmp_path):
+    assert "There is no HSM in" in refusal(run(tmp_path, {}, "report", "--json"))
+
+
+def test_status_mentions_the_report(home):
+    assert "hsmbridge report" not in run(home, {}, "status").stdout
+    work(home, ("keytool-ec",))
+    assert "This would fail in production. `hsmbridge report" in run(home, {}, "status").stdout
+    assert json.loads(run(home, {}, "status", "--json").stdout)["data"]["production"] == "fails"
+
+
+def test_an_hsm1_is_deprecated_and_slower(tmp_path):
+    home = tmp_path / "home"
+    create_home(
+        home, admin_password=b"password", user="alice", password=PASSWORDS["alice"], hsm_type=HsmType.HSM1_MEDIUM
+    )
+    work(home)
+    report = answer(run(home, {"HSMBRIDGE_RATE": "750"}, "report", "--json"))
+    assert ([each["row"] for each in report["deprecated"]], report["hsms"]) == (["hsm1"], 3)
+
+
+@pytest.mark.parametrize(
+    ("row", "needed"),
+    [
+        ("clear-keys", ("any", "any")),
+        ("hsm2m-only", ("hsm2m.medium", "any")),
+        ("fips-ed25519", ("hsm2m.medium", "NON_FIPS")),
+    ],
+)
+def test_the_type_and_the_mode_follow_from_the_rows(row, needed):
+    report = report_of({Use(row): 1})
+    assert (report["hsm-type"], report["mode"], report["verdict"]) == (*needed, "passes")
+
+
+@pytest.mark.parametrize(
+    ("use", "published"), [(RSA, {2000: 2, 3000: 3, 5000: 6}), (P256, {3000: 2, 4500: 3, 7000: 6})]
+)
+def test_the_number_of_hsms_is_that_of_awss_table(use, published):
+    for rate, hsms in published.items():
+        assert [report_of({use: 1}, each)["hsms"] for each in (1, rate, rate + 1)] == [2, hsms, hsms + 1]
+
+
+def test_the_slowest_operation_counts_however_rare_it_was_in_the_test():
+    uses = {P256: 10_000, Use("decrypt", "RSA 4096"): 1, Use("encrypt", "AES"): 5}
+    report = report_of(uses, 3000)
+    assert [(each.get("hsms"), each.get("evidence")) for each in report["operations"]] == [
+        (2, "documented"),
+        (None, None),
+        (3, "inferred"),
+    ]
+    assert "3,000 requests a second take 3 HSMs" in "\n".join(lines(report))
+    assert report_of(uses)["hsms"] is report_of({Use("encrypt", "AES"): 5}, 3000)["hsms"] is None
+
+
+def test_the_page_is_the_table(tmp_path):
+    """Mend it with ``hsmbridge report --table``."""
+    page = (ROOT / "docs/additions.md").read_text()
+    assert page[page.index("## ") :].strip() == run(tmp_path, {}, "report", "--table").stdout.strip()

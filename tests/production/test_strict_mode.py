@@ -1,0 +1,240 @@
+"""The rows that the engine notices itself, in both modes, and how strictness reaches a session."""
+
+from __future__ import annotations
+
+import itertools
+import re
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, closing
+from pathlib import Path
+
+import pytest
+from cli.command import ALICE, answer, refusal, run
+from conftest import PASSWORDS
+from cryptography.hazmat.primitives.asymmetric import ec
+from engine.keys import P256, import_both, new_aes, new_pair, private_info, public_info, refused, software_rsa
+from server.door import listening
+
+from bridge.cluster import Cluster, members
+from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Role, Session, SessionRules
+from bridge.engine.additions import ADDITIONS, DEPRECATED, Effect, Evidence
+from bridge.engine.doors import Door
+from bridge.engine.mechanisms import MECHANISMS
+from bridge.engine.objects import Certificate
+from bridge.engine.parameter_sets import BY_NUMBER
+from bridge.engine.parameters import Ecdh
+from bridge.engine.strictness import NOWHERE, Strictness, strictness_of, use_addition
+from bridge.production.report import collect
+from bridge.server.client import connect
+from bridge.store.home import set_strictness
+
+A, M = Attribute, MechanismType
+OFF, ON, LIMITS = Strictness
+ROOT = Path(__file__).parents[2]
+
+Open = Callable[..., Session]
+
+
+@pytest.fixture
+def cluster(home: Path) -> Iterator[Cluster]:
+    """With a clock that stands still."""
+    with closing(Cluster(home, clock=lambda: 1_800_000_000.0)) as opened:
+        yield opened
+
+
+@pytest.fixture
+def log_in(cluster: Cluster) -> Iterator[Open]:
+    with ExitStack() as stack:
+
+        def opened(name: str = "alice", **rules: object) -> Session:
+            session = stack.enter_context(closing(cluster.open_session(SessionRules(**rules))))
+            session.login(Role.ADMIN if name == "admin" else Role.CRYPTO_USER, name, PASSWORDS[name])
+            return session
+
+        yield opened
+
+
+def rows(home: Path) -> set[str]:
+    return {use.name for use in collect(home)} & ADDITIONS.keys()
+
+
+def plain_ecdh(session: Session) -> int:
+    other = ec.generate_private_key(ec.SECP256R1()).public_key()
+    _, private = session.generate_key_pair(M.EC_KEY_PAIR_GEN, {A.EC_PARAMS: P256}, {A.DERIVE: True})
+    return session.derive(private, M.ECDH1_DERIVE, {A.KEY_TYPE: KeyType.AES}, Ecdh(1, b"", public_info(other)))
+
+
+def pkcs1(session: Session) -> None:
+    session.encrypt(import_both(session, software_rsa())[0], M.RSA_PKCS, b"data")
+
+
+def short_digest_after_a_long_one(session: Session) -> None:
+    _, private = new_pair(session)
+    for length in (32, 32, 20):
+        session.sign(private, M.ECDSA, bytes(length))
+
+
+NEEDS: dict[str, Callable[[Session], object]] = {
+    "fips-triple-des": lambda s: s.generate_key(M.DES3_KEY_GEN, {}),
+    "fips-pkcs1-encryption": pkcs1,
+    "fips-ed25519": lambda s: s.generate_key_pair(M.EC_EDWARDS_KEY_PAIR_GEN, {}, {}),
+    "fips-weak-hash": short_digest_after_a_long_one,
+    "fips-short-secret": lambda s: s.generate_key(M.GENERIC_SECRET_KEY_GEN, {A.VALUE_LEN: 13}),
+    "fips-small-rsa": lambda s: s.import_key({A.PRIVATE_KEY_INFO: private_info(software_rsa(1024))}),
+    "hsm2m-only": lambda s: s.generate_key_pair(M.ML_DSA_KEY_PAIR_GEN, {A.PARAMETER_SET: min(BY_NUMBER)}, {}),
+}
+
+
+@pytest.mark.parametrize("as_aws", [OFF, LIMITS])
+@pytest.mark.parametrize("row", NEEDS)
+def test_what_needs_a_type_or_a_mode_works_and_is_recorded_alone(home, log_in, row, as_aws):
+    NEEDS[row](log_in(as_aws=as_aws))
+    assert rows(home) == {row}
+
+
+def test_usual_work_uses_no_addition(home, log_in):
+    session = log_in(as_aws=LIMITS)
+    public, private = new_pair(session)
+    session.verify(public, M.ECDSA, bytes(32), session.sign(private, M.ECDSA, bytes(32)))
+    session.sign(import_both(session, software_rsa())[1], M.RSA_PKCS, b"data")
+    session.generate_key(M.GENERIC_SECRET_KEY_GEN, {A.VALUE_LEN: 14})
+    assert session.find({})
+    assert rows(home) == set()
+
+
+def test_certificates_need_the_newer_type(home, log_in):
+    log_in().put_certificate(Certificate(0, b"value", b"subject"))
+    assert rows(home) == {"hsm2m-only"}
+
+
+def test_plain_ecdh_needs_its_setting_in_the_strict_mode(home, log_in):
+    assert plain_ecdh(log_in())
+    assert rows(home) == {"ecdh-plain-key"}
+    with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "(ecdh-plain-key, seen)", "--enable-ecdh-without-kdf"):
+        plain_ecdh(log_in(as_aws=ON))
+    log_in("admin").configure(ecdh_without_kdf=True)
+    assert plain_ecdh(log_in(as_aws=ON))
+    assert rows(home) == {"ecdh-plain-key", "ecdh-plain-bytes"}
+
+
+def test_the_strict_mode_imports_only_public_keys_for_an_operation(home, log_in):
+    strict = log_in(as_aws=ON)
+    assert strict.import_for_use({A.PUBLIC_KEY_INFO: public_info(software_rsa().public_key())})
+    assert strict.import_key({A.VALUE: bytes(32)})
+    assert rows(home) == set()
+    assert log_in().import_for_use({A.VALUE: bytes(32)})
+    assert rows(home) == {"software-key-in-init"}
+    with refused(ReturnCode.ACTION_PROHIBITED, "Non CloudHsm key is not supported"):
+        strict.import_for_use({A.VALUE: bytes(32)})
+
+
+def test_keys_in_clear_need_a_setting(home, log_in):
+    log_in("admin").configure(clear_extraction=True)
+    session = log_in(as_aws=ON)
+    session.export(new_pair(session)[0])
+    assert rows(home) == set()
+    session.export(new_aes(session))
+    assert rows(home) == {"clear-keys"}
+
+
+def test_the_strict_mode_wants_keys_on_two_hsms_unless_the_check_is_off(home, cluster, log_in):
+    key = new_aes(log_in(), TOKEN=True)
+    assert rows(home) == {"key-on-one-hsm"}
+    strict = log_in(as_aws=ON)
+    with refused(ReturnCode.FUNCTION_FAILED, "must be available on at least 2 HSMs"):
+        new_aes(strict, TOKEN=True)
+    with refused(ReturnCode.FUNCTION_FAILED, "Key does not meet the availability requirements"):
+        strict.find({})
+    assert log_in(as_aws=ON, min_hsms=1).find({}) == [key]
+    members.add(cluster)
+    assert strict.find({}) == [key]
+
+
+def test_a_password_with_a_line_break_is_only_reported(home, cluster):
+    session = cluster.open_session(SessionRules(as_aws=LIMITS, door=Door.NETWORK))
+    session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"] + b"\n")
+    assert rows(home) == {"odd-passwords"}
+
+
+def test_the_real_rate_applies_with_the_limits_only(home, log_in):
+    strict, limited = log_in(as_aws=ON), log_in(as_aws=LIMITS)
+    for session, signatures in ((strict, 1501), (limited, 1500)):
+        _, private = new_pair(session)
+        for _ in range(signatures):
+            session.sign(private, M.ECDSA, bytes(32))
+    assert rows(home) == set()
+    with refused(ReturnCode.DEVICE_BUSY, "The HSM could not queue the request for processing"):
+        limited.sign(private, M.ECDSA, bytes(32))
+    assert rows(home) == {"rate"}
+
+
+def test_what_a_stranger_says_is_recorded_only_after_a_login(home, cluster):
+    session = cluster.open_session(SessionRules(as_aws=ON, door=Door.NETWORK))
+    with refused(ReturnCode.FUNCTION_NOT_SUPPORTED, "no such algorithm: NONEwith… for provider CloudHSM"):
+        session.use_addition("ecdsa-p1363", "NONEwith…")
+    assert not (home / "uses").exists()
+    session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
+    assert rows(home) == {"ecdsa-p1363"}
+
+
+def test_uses_are_recorded_while_no_hsm_can_be_reached(home, cluster, log_in):
+    session = log_in()
+    answer(run(home, {}, "fault", "--unreachable"))
+    with pytest.raises(HsmError):
+        session.random(1)
+    session.use_addition("hkdf")
+    assert rows(home) == {"hkdf"}
+
+
+@pytest.mark.parametrize(("of_home", "asked"), list(itertools.product(Strictness, repeat=2)))
+def test_the_stricter_of_home_and_client_counts(home, log_in, of_home, asked):
+    set_strictness(home, of_home)
+    assert log_in(as_aws=asked).strictness is max(of_home, asked, key=[OFF, ON, LIMITS].index)
+
+
+def test_own_sessions_are_neither_strict_nor_recorded(home, log_in):
+    set_strictness(home, ON)
+    plain_ecdh(log_in(internal=True))
+    assert not collect(home)
+
+
+def test_the_variable_reaches_a_daemon(pristine_home, monkeypatch):
+    with listening(pristine_home) as door:
+        for value, expected in (("", OFF), ("TRUE\r", ON), ("limits", LIMITS)):
+            monkeypatch.setenv("HSMBRIDGE_AS_AWS", value)
+            with closing(connect(f"unix:{door.daemon.socket}")) as remote:
+                assert remote.strictness is expected
+
+
+@pytest.mark.parametrize(("before", "after"), [(["--as-aws"], []), ([], ["--as-aws"]), (["--aws-limits"], [])])
+def test_the_option_makes_a_command_strict(home, before, after):
+    command = ("key", "generate-symmetric", "aes", "--label", "a", "--key-length-bytes", "32")
+    assert "at least 2 HSMs" in refusal(run(home, ALICE, *before, *command, *after))
+    assert answer(run(home, ALICE, *command))
+
+
+def test_a_typing_error_in_the_variable_is_refused():
+    with refused(ReturnCode.ARGUMENTS_BAD, "HSMBRIDGE_AS_AWS is true, limits or false, not 'ture'"):
+        strictness_of("ture")
+
+
+@pytest.mark.parametrize("row", ADDITIONS.values(), ids=ADDITIONS)
+def test_a_row_is_refused_only_if_aws_is_known_to_refuse_it(row):
+    refusing = set()
+    for strictness in Strictness:
+        try:
+            use_addition(NOWHERE, strictness, row.name, "{0} %s")
+        except HsmError as error:
+            refusing.add((strictness, error.code, f"({row.name}, {row.evidence})" in error.message))
+    known = row.effect is Effect.REFUSE and row.evidence is not Evidence.INFERRED
+    expected = [ON, LIMITS] if known else [LIMITS] if row.effect is Effect.LIMIT else []
+    assert refusing == {(strictness, row.code, True) for strictness in expected}
+    assert "/" not in row.source or (ROOT / row.source).is_file()
+
+
+def test_the_source_names_only_rows_of_the_table():
+    source = "".join(file.read_text() for file in ROOT.glob("bridge/**/*.py"))
+    named = set(re.findall(r'use_addition[(,] ?(?:[\w.]+, )*"([\w-]+)"', source))
+    assert {"hsm1", "rate"} <= named | DEPRECATED.keys() <= ADDITIONS.keys()
+    banned = {key_type for entry in MECHANISMS.values() if entry.fips_ban for key_type in entry.key_types}
+    assert len(banned) == len([row for row in NEEDS if row.startswith("fips-") and row != "fips-small-rsa"])
