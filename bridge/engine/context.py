@@ -36,8 +36,6 @@ _OUTCOMES = frozenset(
 )
 """Errors of the data that a key was used on. No rule refused the use, so it is recorded like one that succeeded."""
 
-_NEEDS = {KeyType.EC_EDWARDS: "fips-ed25519", KeyType.ML_DSA: "hsm2m-only"}
-
 
 @dataclass(frozen=True)
 class SessionRules:
@@ -107,8 +105,10 @@ class Context:
         if obj is None:
             return self._tally.counter(operation)
         kind = obj.key_type.title
-        if obj.key_type in _NEEDS:
-            self.use_addition(_NEEDS[obj.key_type], kind)
+        if obj.key_type is KeyType.EC_EDWARDS:
+            self.use_addition("fips-ed25519")
+        elif obj.key_type is KeyType.ML_DSA:
+            self.use_addition("hsm2m-only", kind)
         elif obj.object_class is not ObjectClass.SECRET_KEY:
             kind += f" {size_of(obj.attributes)}"
             if obj.key_type is KeyType.RSA and number(obj.attributes, Attribute.MODULUS_BITS) < RSA_BITS.start:

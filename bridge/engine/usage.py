@@ -88,7 +88,7 @@ def offered(
                 f"This HSM is in FIPS mode, which does not allow {entry.type.name} to {verb}: {entry.fips_ban}.",
             )
         (key_type,) = entry.key_types
-        context.use_addition(_NOT_IN_FIPS[key_type], entry.type.name)
+        context.use_addition(_NOT_IN_FIPS[key_type])
     return function
 
 

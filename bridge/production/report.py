@@ -75,9 +75,10 @@ def report_of(uses: Mapping[Use, int], rate: int | None = None) -> Report:
         for use, count in sorted(uses.items(), key=lambda item: (-item[1], item[0]))
         if use.name not in ADDITIONS
     ]
-    fails = found["refused"] or found["limits"]
+    # Whether production reaches a limit that a test has reached, and whether it tries again then, nobody knows here.
+    doubts = found["may-be-refused"] or found["limits"]
     return {
-        "verdict": "fails" if fails else "may-fail" if found["may-be-refused"] else "passes" if uses else "empty",
+        "verdict": "fails" if found["refused"] else "may-fail" if doubts else "passes" if uses else "empty",
         **found,
         # An hsm1.medium is always in FIPS mode.
         "hsm-type": HsmType.HSM2M_MEDIUM.value if non_fips or "hsm2m-only" in used else "any",

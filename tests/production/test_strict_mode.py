@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import itertools
 import re
+import socket
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, closing
 from pathlib import Path
@@ -13,9 +14,10 @@ from cli.command import ALICE, answer, refusal, run
 from conftest import PASSWORDS
 from cryptography.hazmat.primitives.asymmetric import ec
 from engine.keys import P256, import_both, new_aes, new_pair, private_info, public_info, refused, software_rsa
+from server.daemon import running
 from server.door import listening
 
-from bridge.cluster import Cluster, members
+from bridge.cluster import Cluster, Clusters, members
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Role, Session, SessionRules
 from bridge.engine.additions import ADDITIONS, DEPRECATED, Effect, Evidence
 from bridge.engine.doors import Door
@@ -26,6 +28,9 @@ from bridge.engine.parameters import Ecdh
 from bridge.engine.strictness import NOWHERE, Strictness, strictness_of, use_addition
 from bridge.production.report import collect
 from bridge.server.client import connect
+from bridge.server.metrics import Counters
+from bridge.server.peer_identity import identity_of_user
+from bridge.server.sessions import Sessions
 from bridge.store.home import set_strictness
 
 A, M = Attribute, MechanismType
@@ -204,6 +209,30 @@ def test_the_variable_reaches_a_daemon(pristine_home, monkeypatch):
             monkeypatch.setenv("HSMBRIDGE_AS_AWS", value)
             with closing(connect(f"unix:{door.daemon.socket}")) as remote:
                 assert remote.strictness is expected
+
+
+def test_a_daemon_is_strict_with_all_unless_a_program_started_it(pristine_home):
+    for options, expected in ((["--as-aws"], ON), ([], LIMITS), (["--on-demand"], OFF)):
+        variable = "" if expected is ON else "limits"
+        with (
+            running(pristine_home, *options, HSMBRIDGE_AS_AWS=variable) as daemon,
+            closing(connect(f"unix:{daemon.socket}")) as remote,
+        ):
+            assert remote.strictness is expected
+
+
+def test_with_the_limits_the_owner_has_no_more_clients_than_aws_takes(home, cluster):
+    sessions = Sessions(Clusters(cluster), {}, lambda _: None, Counters(home / "metrics", []))
+    ours, theirs = socket.socketpair()
+    with ours, theirs:
+        owner = identity_of_user(ours)
+    for _ in range(900):
+        sessions.hello(owner, ((1,), {"as_aws": "limits"}))
+    assert rows(home) == set()
+    with refused(ReturnCode.SESSION_COUNT, "more than 900 clients"):
+        sessions.hello(owner, ((1,), {"as_aws": "limits"}))
+    assert sessions.hello(owner, ((1,), {"as_aws": "true"}))
+    assert rows(home) == {"clients"}
 
 
 @pytest.mark.parametrize(("before", "after"), [(["--as-aws"], []), ([], ["--as-aws"]), (["--aws-limits"], [])])
