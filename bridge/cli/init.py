@@ -15,6 +15,7 @@ from bridge.cli.new_home import NEW_HOME, make_home, new_home_options
 from bridge.cli.tools import FIRST_KEY
 from bridge.cli.used_hsms import telling_of_another_hsm
 from bridge.engine.settings import Mode
+from bridge.production.twin import Plan
 from bridge.quoting import for_shell, printable
 from bridge.store import default_home
 
@@ -35,24 +36,27 @@ def init(**given: Any) -> None:
 
     Example:
       hsmbridge init
-      hsmbridge init --mode fips
+      hsmbridge init --mode fips --hsms 2
+      hsmbridge init --twin users.json --twin keys.json --twin cluster.json
       hsmbridge init --hsm-type hsm1.medium
       hsmbridge init --unactivated
     and without a prompt:
       HSMBRIDGE_ADMIN_PASSWORD=... HSM_USER=alice HSM_PASSWORD=... hsmbridge init --keep-login
     """
     with telling_of_another_hsm():
-        made = make_home(default_home(), **given)
+        made = make_home(default_home(), 1, **given)
     home, sealed = made.home, made.passphrase is not None
     if made.user is None:
-        click.echo(f"Created {_kind(made.mode)} in {printable(home)}, which nobody has activated.")
+        click.echo(f"Created {_kind(made.plan)} in {printable(home)}, which nobody has activated.")
         activate = ["hsmbridge cluster activate", "hsmbridge user create --username alice --role crypto-user"]
         _show_next(sealed, *_go_there(home), *activate)
         return
     click.echo(
-        f"Created {_kind(made.mode)} in {printable(home)}, with the admin 'admin' and the crypto user "
+        f"Created {_kind(made.plan)} in {printable(home)}, with the admin 'admin' and the crypto user "
         f"{made.user.lower()!r}."
     )
+    if made.plan.users or made.plan.keys:
+        click.echo(f"It is a twin with {len(made.plan.keys):,} new keys. All users of a role have the same password.")
     first_key = FIRST_KEY + (_GIVEN if os.environ.get(_KEYSTORE_PASSWORD) else "")
     if made.login is None:
         click.echo("Keep the passwords: without them its keys are lost.")
@@ -77,5 +81,5 @@ def _show_next(sealed: bool, *commands: str) -> None:
         click.echo(textwrap.indent(command, "  "))
 
 
-def _kind(mode: Mode) -> str:
-    return "an HSM in FIPS mode" if mode is Mode.FIPS else "an HSM"
+def _kind(plan: Plan) -> str:
+    return ("an HSM" if plan.hsms == 1 else f"{plan.hsms} HSMs") + (" in FIPS mode" if plan.mode is Mode.FIPS else "")

@@ -11,8 +11,8 @@ from typing import Any
 import click
 
 from bridge.cli.help import Command
-from bridge.cli.json_forms import as_typed
 from bridge.cli.options import VariadicOption, spread
+from bridge.engine.attribute_names import as_typed
 from bridge.engine.errors import HsmError
 from bridge.overriding import override
 

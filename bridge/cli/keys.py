@@ -7,9 +7,10 @@ import click
 from bridge.cli.connection import connection, connection_options, home_of
 from bridge.cli.help import environment
 from bridge.cli.json_answers import answer, refusals_in_json
-from bridge.cli.json_forms import FIELDS, reference, shown, whole_key
+from bridge.cli.json_forms import reference, shown, whole_key
 from bridge.cli.sessions import own_session
 from bridge.engine import Attribute, KeyInfo
+from bridge.engine.attribute_names import FIELDS
 from bridge.engine.key_search import visible
 from bridge.engine.key_size_names import size_of
 from bridge.quoting import printable

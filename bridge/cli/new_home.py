@@ -1,4 +1,4 @@
-"""Make a home with one HSM, and ask for what that needs."""
+"""Make a home, and ask for what that needs."""
 
 from __future__ import annotations
 
@@ -6,21 +6,27 @@ import os
 import select
 import sys
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from contextlib import closing
+from dataclasses import dataclass, field, replace
 from pathlib import Path
+from typing import Any
 
 import click
 
 from bridge.cli.connection import HOME
 from bridge.cli.home_files import write_command, write_login
-from bridge.cli.options import options
+from bridge.cli.options import file_option, options
+from bridge.cli.progress import exit_on_signals, progress_line
 from bridge.cli.prompts import ask, ask_secret, encoded, password_rule
+from bridge.cluster import Cluster
+from bridge.cluster.members import MOST_HSMS
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.policy import mode_of
 from bridge.engine.settings import HsmType, Mode
 from bridge.engine.users import FIRST_ADMIN, require_name
-from bridge.store import create_home, create_unactivated_home, require_no_home
+from bridge.production import twin
+from bridge.store import create_unactivated_home, require_no_home
 from bridge.store.home import LOGIN
+from bridge.text import setting
 
 _PASSPHRASE = "HSMBRIDGE_PASSPHRASE"  # noqa: S105 - the name of a variable
 _KEYSTORE_PASSWORD = "HSMBRIDGE_KEYSTORE_PASSWORD"  # noqa: S105 - likewise
@@ -38,7 +44,7 @@ class Made:
     """
 
     home: Path
-    mode: Mode
+    plan: twin.Plan
     user: str | None
     passphrase: str | None = field(repr=False)
     login: Path | None = None
@@ -59,10 +65,15 @@ new_home_options = options(
     click.option(
         "--hsm-type",
         type=click.Choice([kind.value for kind in HsmType]),
-        default=HsmType.HSM2M_MEDIUM.value,
-        show_default=True,
         help="Type of the HSM, which you cannot change later. It limits how many keys and users there can be, and "
-        "which attributes of a key can change.",
+        "which attributes of a key can change. By default hsm2m.medium.",
+    ),
+    click.option("--hsms", type=click.IntRange(1, MOST_HSMS), metavar="N", help="How many HSMs."),
+    file_option(
+        *("--twin", "files"),
+        multiple=True,
+        text="Take users, keys, type, mode and number of HSMs from what `cloudhsm-cli user list`, `key list --verbose` "
+        "and `aws cloudhsmv2 describe-clusters` printed. A file or a folder; may be repeated.",
     ),
     passphrase_option,
     click.option(
@@ -87,38 +98,37 @@ NEW_HOME = (
 
 
 def make_home(
-    home: Path, *, mode: str | None, hsm_type: str, sealed: bool, keep_login: bool | None, unactivated: bool
+    home: Path, usual_hsms: int, *, sealed: bool, keep_login: bool | None, unactivated: bool, **asked: Any
 ) -> Made:
-    """Create a home with one HSM, as :data:`new_home_options` say; ask for what the environment does not have."""
+    """Create a home as :data:`new_home_options` say; ask for what the environment does not have."""
     require_no_home(home)
-    chosen = mode_of(HsmType(hsm_type), None if mode is None else Mode(mode))
+    plan = twin.plan_of(**asked)
+    plan = replace(plan, hsms=plan.hsms or usual_hsms)
     if unactivated:
         if keep_login:
             raise click.UsageError("--keep-login has nothing to keep with --unactivated: nobody has a password yet.")
+        if plan.users or plan.keys:
+            raise click.UsageError("An HSM has no users and keys with --unactivated: leave it out for this twin.")
         passphrase = new_passphrase(sealed)
-        create_unactivated_home(home, passphrase=passphrase, mode=chosen, hsm_type=HsmType(hsm_type))
+        create_unactivated_home(home, passphrase=passphrase, mode=plan.mode, hsm_type=plan.hsm_type)
+        with closing(Cluster(home, lambda: passphrase)) as cluster:
+            twin.grow(cluster, plan)
         write_command(home)
-        return Made(home, chosen, None, passphrase)
+        return Made(home, plan, None, passphrase)
     admin_password = ask_secret(
         "HSMBRIDGE_ADMIN_PASSWORD", "New password for admin", new=True, check=password_rule(FIRST_ADMIN)
     )
-    user = ask("HSM_USER", "Name of the first crypto user", require_name)
+    user = (not setting("HSM_USER") and plan.user) or ask("HSM_USER", "Name of the first crypto user", require_name)
     password = ask_secret("HSM_PASSWORD", f"New password for crypto user {user}", new=True, check=password_rule(user))
     passphrase = new_passphrase(sealed)
     login = {"HSMBRIDGE_ADMIN_PASSWORD": admin_password, "HSM_USER": user, "HSM_PASSWORD": password}
     kept = _to_keep(home, login, passphrase, keep_login)
-    create_home(
-        home,
-        admin_password=encoded(admin_password),
-        user=user,
-        password=encoded(password),
-        passphrase=passphrase,
-        mode=chosen,
-        hsm_type=HsmType(hsm_type),
-    )
+    passwords = {"admin_password": encoded(admin_password), "password": encoded(password)}
+    with exit_on_signals(), progress_line() as progress:
+        twin.create(home, plan, progress=progress, user=user, passphrase=passphrase, **passwords)
     write_command(home)
     if kept is None:
-        return Made(home, chosen, user, passphrase)
+        return Made(home, plan, user, passphrase)
     file = home / LOGIN
     try:
         write_login(file, kept)
@@ -127,7 +137,7 @@ def make_home(
             ReturnCode.FUNCTION_FAILED,
             f"The HSM is there, but {file} cannot be written ({error.strerror}): keep the passwords yourself.",
         ) from None
-    return Made(home, chosen, user, passphrase, file, _PASSPHRASE in kept)
+    return Made(home, plan, user, passphrase, file, _PASSPHRASE in kept)
 
 
 def new_passphrase(sealed: bool) -> str | None:

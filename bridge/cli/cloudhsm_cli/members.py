@@ -20,7 +20,6 @@ from bridge.cli.sessions import home_here, kept
 from bridge.cli.used_hsms import telling_of_another_hsm
 from bridge.cluster import Cluster, members
 from bridge.cluster.faults import told
-from bridge.cluster.members import MOST_HSMS
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.membership import Membership
 from bridge.store import default_home
@@ -87,21 +86,16 @@ _address_option = click.option("--address", default="", metavar="IP", help="Its 
 
 
 @click.command("create", cls=HomeCommand, epilog=environment(*NEW_HOME))
-@click.option(
-    "--hsms", type=click.IntRange(1, MOST_HSMS), default=2, show_default=True, metavar="N", help="How many HSMs."
-)
 @new_home_options
-def create(hsms: int, **options: Any) -> dict[str, object]:
+def create(**options: Any) -> dict[str, object]:
     """Create a cluster of several HSMs.
 
-    It is `hsmbridge init` with more than one HSM: it makes an admin, named admin, and a first crypto user.
+    It is `hsmbridge init` with two HSMs by default: it makes an admin, named admin, and a first crypto user.
     """
     with telling_of_another_hsm():
-        made = make_home(new_home(), **options)
+        made = make_home(new_home(), 2, **options)
     with closing(Cluster(made.home, lambda: made.passphrase)) as cluster:
-        for _ in range(1, hsms):
-            members.add(cluster)
-        answer = {"home": str(made.home), "mode": made.mode.value, **_list(cluster)}
+        answer = {"home": str(made.home), "mode": made.plan.mode.value, **_list(cluster)}
     return answer if made.login is None else {**answer, "login-file": str(made.login)}
 
 

@@ -15,9 +15,9 @@ from prompt_toolkit.document import Document
 from prompt_toolkit.history import FileHistory
 
 from bridge.cli.connection import CONNECTION_OPTIONS
-from bridge.cli.json_forms import FIELDS
 from bridge.cli.options import VariadicOption
 from bridge.cli.verbs import COMMANDS, Verbs
+from bridge.engine.attribute_names import FIELDS
 from bridge.overriding import override
 
 _PROMPT = "aws-cloudhsm > "

@@ -1,0 +1,120 @@
+"""Attributes as cloudhsm-cli names and writes them (user guide, "cloudhsm_cli-key-attributes-table")."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
+from enum import IntEnum
+from itertools import starmap
+from typing import Any
+
+from bridge.engine.attributes import RULES, Attribute, KeyType, ObjectClass, Value
+from bridge.engine.curves import ED25519_PARAMS, curve_named
+from bridge.engine.key_size_names import ED25519, curve_name
+from bridge.engine.parameter_sets import BY_NUMBER, PARAMETER_SETS
+from bridge.text import hex_bytes
+
+
+@dataclass(frozen=True)
+class Field:
+    """The notation of one attribute.
+
+    Attributes:
+        show: from the engine's value to JSON's.
+        parse: from text to the engine's value; raises ValueError. None for a template, which holds other attributes.
+    """
+
+    attribute: Attribute
+    show: Callable[[Any], object]
+    parse: Callable[[str], Value] | None
+
+
+def _hex(value: bytes) -> str:
+    return f"0x{value.hex()}"
+
+
+def _name(member: IntEnum) -> str:
+    return member.name.lower().replace("_", "-")
+
+
+def _one_of(values: Mapping[str, Value]) -> Callable[[str], Value]:
+    """Return what reads one of these names, in any letter case."""
+
+    def parse(text: str) -> Value:
+        for name, value in values.items():
+            if name.lower() == text.lower():
+                return value
+        raise ValueError(f"one of {', '.join(values)}")
+
+    return parse
+
+
+def _members(kind: type[IntEnum]) -> dict[str, Value]:
+    return {_name(member): member for member in kind}
+
+
+def _curve_params(text: str) -> bytes:
+    name = text.lower()
+    if name == ED25519:
+        return ED25519_PARAMS
+    # OpenSSL's name for it, which cloudhsm-cli takes too.
+    return curve_named("secp256r1" if name == "prime256v1" else name).params
+
+
+def _show_one(attribute: Attribute, value: Value) -> tuple[str, object]:
+    for name, field in FIELDS.items():
+        if field.attribute is attribute:
+            return name, field.show(value)
+    return _name(attribute), _hex(value) if isinstance(value, bytes) else value
+
+
+_TEMPLATES = (Attribute.WRAP_TEMPLATE, Attribute.UNWRAP_TEMPLATE, Attribute.DERIVE_TEMPLATE)
+_FIRST_FLAGS = (Attribute.ENCRYPT, Attribute.DECRYPT, Attribute.TOKEN)
+_FLAGS = [
+    *_FIRST_FLAGS,
+    *sorted((name for name, rule in RULES.items() if rule.kind is bool and name not in _FIRST_FLAGS), key=_name),
+]
+"""In the order in which cloudhsm-cli prints them."""
+_FLAGS_BEFORE_ML_DSA = _FLAGS.index(Attribute.PRIVATE) + 1
+"""After so many of them it prints the parameter set of an ML-DSA key."""
+
+
+def _flags(flags: Sequence[Attribute]) -> dict[str, Field]:
+    return {_name(attribute): Field(attribute, bool, _one_of({"true": True, "false": False})) for attribute in flags}
+
+
+FIELDS: Mapping[str, Field] = {
+    "key-type": Field(Attribute.KEY_TYPE, lambda value: _name(KeyType(value)), _one_of(_members(KeyType))),
+    "label": Field(Attribute.LABEL, str, str),
+    "id": Field(Attribute.ID, _hex, hex_bytes),
+    "check-value": Field(Attribute.CHECK_VALUE, _hex, hex_bytes),
+    "class": Field(Attribute.CLASS, lambda value: _name(ObjectClass(value)), _one_of(_members(ObjectClass))),
+    **_flags(_FLAGS[:_FLAGS_BEFORE_ML_DSA]),
+    "mldsa-algorithm": Field(
+        Attribute.PARAMETER_SET,
+        lambda value: BY_NUMBER[value].name,
+        _one_of({known.name: known.number for known in PARAMETER_SETS}),
+    ),
+    **_flags(_FLAGS[_FLAGS_BEFORE_ML_DSA:]),
+    "key-length-bytes": Field(Attribute.VALUE_LEN, int, int),
+    "public-exponent": Field(Attribute.PUBLIC_EXPONENT, _hex, hex_bytes),
+    "modulus": Field(Attribute.MODULUS, _hex, hex_bytes),
+    "modulus-size-bits": Field(Attribute.MODULUS_BITS, int, int),
+    "ec-point": Field(Attribute.EC_POINT, _hex, hex_bytes),
+    "curve": Field(Attribute.EC_PARAMS, curve_name, _curve_params),
+    **{
+        _name(attribute): Field(attribute, lambda value: dict(starmap(_show_one, value)), None)
+        for attribute in _TEMPLATES
+    },
+}
+
+
+_NAMES = {field.attribute.name: name for name, field in FIELDS.items()}
+_WORD = re.compile(r"`[^`]*`|(?<!\w)'[^']*'|\"[^\"]*\"|\b[A-Z]+(?:_[A-Z]+)*\b(?! KEY)")
+"""What is quoted, such as a label, and words in capitals outside."""
+
+
+def as_typed(message: str) -> str:
+    """Name attributes as commands do, in a message of the engine, which has the names of PKCS#11 and Java."""
+    return _WORD.sub(lambda found: _NAMES.get(found[0], found[0]), message)
