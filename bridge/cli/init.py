@@ -9,7 +9,7 @@ from typing import Any
 
 import click
 
-from bridge.cli.connection import ENDPOINT, HOME, home_option, option_chose_home
+from bridge.cli.connection import ENDPOINT, HOME, home_option, option_chose_home, strict_options
 from bridge.cli.help import environment
 from bridge.cli.new_home import NEW_HOME, make_home, new_home_options
 from bridge.cli.tools import FIRST_KEY
@@ -27,12 +27,14 @@ _GIVEN = f" \\\n    -storepass:env {_KEYSTORE_PASSWORD} -keypass:env {_KEYSTORE_
 @click.command(epilog=environment(*NEW_HOME))
 @home_option
 @new_home_options
+@strict_options
 def init(**given: Any) -> None:
     """Create an HSM with an admin, named admin, and a first crypto user.
 
     Its folder must be empty or new. User names have letters, digits and underscores, passwords 8 to 32 characters. The
     HSM's master key is in a file that only you can read. With --passphrase, or if HSMBRIDGE_PASSPHRASE is set, it is
-    encrypted with a passphrase too.
+    encrypted with a passphrase too. With --as-aws it has two HSMs by default, and is strict with all programs until you
+    delete the file as-aws in its folder.
 
     Example:
       hsmbridge init

@@ -21,11 +21,15 @@ from bridge.cli.prompts import ask, ask_secret, encoded, password_rule
 from bridge.cluster import Cluster
 from bridge.cluster.members import MOST_HSMS
 from bridge.engine import HsmError, ReturnCode
+from bridge.engine.membership import CHECKED
 from bridge.engine.settings import HsmType, Mode
+from bridge.engine.strictness import NOWHERE, Strictness, asked_strictness, use_addition
 from bridge.engine.users import FIRST_ADMIN, require_name
 from bridge.production import twin
 from bridge.store import create_unactivated_home, require_no_home
-from bridge.store.home import LOGIN
+from bridge.store.errors import translating
+from bridge.store.home import LOGIN, set_strictness
+from bridge.store.uses import Uses
 from bridge.text import setting
 
 _PASSPHRASE = "HSMBRIDGE_PASSPHRASE"  # noqa: S105 - the name of a variable
@@ -92,7 +96,7 @@ new_home_options = options(
 
 NEW_HOME = (
     *("HSMBRIDGE_HOME", "HSMBRIDGE_ADMIN_PASSWORD", "HSM_USER", "HSM_PASSWORD"),
-    *("HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_KEYSTORE_PASSWORD"),
+    *("HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_KEYSTORE_PASSWORD", "HSMBRIDGE_AS_AWS"),
 )
 """The variables that :func:`make_home` reads."""
 
@@ -103,7 +107,12 @@ def make_home(
     """Create a home as :data:`new_home_options` say; ask for what the environment does not have."""
     require_no_home(home)
     plan = twin.plan_of(**asked)
-    plan = replace(plan, hsms=plan.hsms or usual_hsms)
+    strictness = asked_strictness()
+    plan = replace(plan, hsms=plan.hsms or (usual_hsms if strictness is Strictness.OFF else CHECKED))
+    # A twin stands for a cluster that exists.
+    new_hsm1 = plan.hsm_type is HsmType.HSM1_MEDIUM and not asked["files"]
+    if new_hsm1:
+        use_addition(NOWHERE, strictness, "hsm1-new")
     if unactivated:
         if keep_login:
             raise click.UsageError("--keep-login has nothing to keep with --unactivated: nobody has a password yet.")
@@ -113,7 +122,7 @@ def make_home(
         create_unactivated_home(home, passphrase=passphrase, mode=plan.mode, hsm_type=plan.hsm_type)
         with closing(Cluster(home, lambda: passphrase)) as cluster:
             twin.grow(cluster, plan)
-        write_command(home)
+        _finish(home, strictness, new_hsm1)
         return Made(home, plan, None, passphrase)
     admin_password = ask_secret(
         "HSMBRIDGE_ADMIN_PASSWORD", "New password for admin", new=True, check=password_rule(FIRST_ADMIN)
@@ -126,7 +135,7 @@ def make_home(
     passwords = {"admin_password": encoded(admin_password), "password": encoded(password)}
     with exit_on_signals(), progress_line() as progress:
         twin.create(home, plan, progress=progress, user=user, passphrase=passphrase, **passwords)
-    write_command(home)
+    _finish(home, strictness, new_hsm1)
     if kept is None:
         return Made(home, plan, user, passphrase)
     file = home / LOGIN
@@ -138,6 +147,14 @@ def make_home(
             f"The HSM is there, but {file} cannot be written ({error.strerror}): keep the passwords yourself.",
         ) from None
     return Made(home, plan, user, passphrase, file, _PASSPHRASE in kept)
+
+
+def _finish(home: Path, strictness: Strictness, new_hsm1: bool) -> None:
+    write_command(home)
+    with translating(home), closing(Uses(home)) as uses:
+        set_strictness(home, strictness)
+        if new_hsm1:
+            use_addition(uses, strictness, "hsm1-new")
 
 
 def new_passphrase(sealed: bool) -> str | None:

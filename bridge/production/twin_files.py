@@ -103,7 +103,7 @@ def _answers(file: Path, text: str) -> Iterator[Node]:
         except json.JSONDecodeError as error:
             why = f"This is not JSON: {error.msg}" if "}" in text[error.pos :] else "The file is cut: save all of it"
             raise Node(file, text, error.pos).mistake(f"{why}.") from None
-        if answer.get("error_code"):
+        if answer.get("error_code", 0) not in (0, "0"):
             raise answer.mistake(f"The command failed, so run it again: {answer.get('data')}", "data")
         data = answer["data"] if isinstance(answer.get("data"), Node) else answer
         if not data.keys() & {"users", "matched_keys", "Clusters"}:

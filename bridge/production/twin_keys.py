@@ -96,7 +96,7 @@ def _attributes(node: Node) -> Iterator[tuple[Attribute, Value]]:
         if field.parse is None:
             yield field.attribute, tuple(sorted(_attributes(node.field(name, dict))))
         else:
-            text = json.dumps(value) if isinstance(value, int) else node.field(name, str)
+            text = json.dumps(value).removesuffix(".0") if isinstance(value, int | float) else node.field(name, str)
             with node.checking(name):
                 yield field.attribute, field.parse(text)
 

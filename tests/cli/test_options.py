@@ -26,7 +26,7 @@ OPTIONS = {
     "login mfa-token-sign": "token",
     "logout": "",
     "interactive": "",
-    "cluster create": "hsms mode hsm-type passphrase keep-login unactivated",
+    "cluster create": "hsms twin mode hsm-type passphrase keep-login unactivated",
     "cluster list": "",
     "cluster add-hsm": "address",
     "cluster remove-hsm": "hsm",

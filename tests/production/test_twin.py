@@ -126,7 +126,11 @@ def test_a_twin_lists_as_its_original_but_for_the_values(tmp_path: Path) -> None
 
 
 def test_a_few_fields_are_enough(tmp_path: Path) -> None:
-    keys = [key("data"), key("signer", EC, derive=True), key("old", {"key-type": "des3"}, local=False)]
+    keys = [
+        key("data", key_length_bytes=32.0, sign="true"),
+        key("signer", EC, derive=True),
+        key("old", {"key-type": "des3"}, local=False),
+    ]
     keys += [key("ed", {"key-type": "ec", "curve": "ed25519", "class": name}) for name in ("public-key", "private-key")]
     plan = plan_of(saved(tmp_path, {"matched_keys": keys}))
     assert (plan.user, plan.notes) == (None, ())

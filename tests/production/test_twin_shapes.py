@@ -5,11 +5,15 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from cli.command import ADMIN, ALICE, run
 
 from bridge.cluster import Cluster, members
 from bridge.engine import HsmError, Role
 from bridge.engine.settings import HsmType, Mode
+from bridge.engine.strictness import Strictness
 from bridge.production.twin import create, plan_of
+from bridge.store.home import home_strictness
+from bridge.store.uses import Use, read_uses
 
 LOGIN: Any = {"admin_password": b"admin-password", "user": "alice", "password": b"alice-password"}
 
@@ -46,3 +50,23 @@ def test_what_nobody_says_is_the_usual() -> None:
 def test_a_shape_that_no_cluster_has_is_refused(options: dict[str, Any], message: str) -> None:
     with pytest.raises(HsmError, match=message):
         plan_of(**options)
+
+
+def test_a_new_hsm1_is_recorded(tmp_path: Path) -> None:
+    assert run(tmp_path / "home", ADMIN | ALICE, "init", "--hsm-type", "hsm1.medium").exit_code == 0
+    assert read_uses(tmp_path / "home") == {Use("hsm1-new"): 1}
+    assert home_strictness(tmp_path / "home") is Strictness.OFF
+
+
+@pytest.mark.parametrize("command", ["init --as-aws", "--as-aws cluster create"])
+def test_the_strict_mode_refuses_a_new_hsm1_before_it_asks(tmp_path: Path, command: str) -> None:
+    refused = run(tmp_path / "home", {"HSMBRIDGE_AS_AWS": ""}, *command.split(), "--hsm-type", "hsm1.medium")
+    assert (refused.exit_code, "Provided HsmType is not supported" in refused.output) == (1, True)
+    assert list(tmp_path.iterdir()) == []
+
+
+def test_a_strict_twin_may_be_an_hsm1_and_has_two_hsms(tmp_path: Path) -> None:
+    (tmp_path / "cluster.json").write_text('{"Clusters": [{"HsmType": "hsm1.medium"}]}')
+    made = run(tmp_path / "home", {**ADMIN, **ALICE, "HSMBRIDGE_AS_AWS": ""}, "init", "--as-aws", "--twin", tmp_path)
+    assert made.stdout.startswith("Created 2 HSMs in FIPS mode")
+    assert (home_strictness(tmp_path / "home"), read_uses(tmp_path / "home")) == (Strictness.ON, {})
