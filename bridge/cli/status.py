@@ -17,13 +17,14 @@ from bridge.cli.json_answers import answer
 from bridge.cli.used_hsms import lines, used_hsms
 from bridge.cluster.default_hsm import usual
 from bridge.engine import HsmError
+from bridge.engine.strictness import Strictness
 from bridge.production.report import VERDICTS, collect, report_of
 from bridge.quoting import printable
 from bridge.server.metrics import Requests, Scalar, Snapshot
 from bridge.server.status import TIMEOUT, State, Status, look_at
 from bridge.store import require_home
 from bridge.store.errors import translating
-from bridge.store.home import hsm_words
+from bridge.store.home import AS_AWS, home_strictness, hsm_words
 
 # As systemctl has them.
 _EXIT_CODES = {State.RUNNING: 0, State.NOT_ANSWERING: 1, State.STOPPED: 3}
@@ -64,7 +65,7 @@ def status(context: click.Context, kind: str | None, timeout: float) -> None:
         except HsmError as error:
             seen = replace(seen, problem=error.message)
     if kind == "json":
-        answer(_data(seen) | {"uses": used_hsms()} | _production(home))
+        answer(_data(seen) | {"uses": used_hsms()} | {field: value for field, value, _ in _production(home)})
     elif kind == "prometheus":
         # Loaded only now: nothing else needs it.
         from bridge.server.prometheus import exposition
@@ -72,19 +73,20 @@ def status(context: click.Context, kind: str | None, timeout: float) -> None:
         click.echo(exposition(seen), nl=False)
     else:
         tell_of_a_lost_cluster()
-        more = f"`hsmbridge report{hsm_words(home)}` says more."
-        production = [f"{VERDICTS[verdict]} {more}" for verdict in _production(home).values()]
+        production = [sentence for _, _, sentence in _production(home)]
         for line in (*lines(used_hsms()), *production, *_whose(home), *_lines(seen)):
             click.echo(printable(line))
     context.exit(_EXIT_CODES[seen.state])
 
 
-def _production(home: Path) -> dict[str, str]:
-    """Return the verdict of the report, if anything has been recorded."""
+def _production(home: Path) -> Iterator[tuple[str, str, str]]:
+    """Give the home's strictness and the report's verdict, where there are any: a field, its value, and a sentence."""
     with suppress(HsmError):
+        if (strictness := home_strictness(home)) is not Strictness.OFF:
+            yield "as-aws", strictness.value, f"The HSM is strict with all programs while {home / AS_AWS} exists."
         if uses := collect(home):
-            return {"production": report_of(uses)["verdict"]}
-    return {}
+            verdict = report_of(uses)["verdict"]
+            yield "production", verdict, f"{VERDICTS[verdict]} `hsmbridge report{hsm_words(home)}` says more."
 
 
 def _data(seen: Status) -> dict[str, object]:

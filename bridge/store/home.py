@@ -40,7 +40,8 @@ _WITHOUT_HSM = CONFIG_FILE, C_FILE, CLUSTERS, SERVICE
 GENERATION = "generation"
 """The file of the announced generation."""
 
-_AS_AWS = "as-aws"
+AS_AWS = "as-aws"
+"""The file that makes a home strict with all its clients."""
 
 Passphrase = Callable[[], str | None]
 """Asks for the passphrase of a home, or returns None if there is nobody to ask."""
@@ -88,17 +89,17 @@ def passphrase_from_environment() -> str | None:
 def set_strictness(home: Path, strictness: Strictness) -> None:
     """Make a home strict for all sessions that begin from now on, or end that; raises OSError."""
     if strictness is Strictness.OFF:
-        (home / _AS_AWS).unlink(missing_ok=True)
+        (home / AS_AWS).unlink(missing_ok=True)
     else:
-        (home / _AS_AWS).touch(0o600)
-        (home / _AS_AWS).write_text(strictness)
+        (home / AS_AWS).touch(0o600)
+        (home / AS_AWS).write_text(strictness)
 
 
 def home_strictness(home: Path) -> Strictness:
     """Return how strict a home is with all its clients."""
     with translating(home):
         try:
-            return strictness_of((home / _AS_AWS).read_text(errors="replace"))
+            return strictness_of((home / AS_AWS).read_text(errors="replace"))
         except FileNotFoundError:
             return Strictness.OFF
 

@@ -141,6 +141,12 @@ def test_status_mentions_the_report(home):
     assert json.loads(run(home, {}, "status", "--json").stdout)["data"]["production"] == "fails"
 
 
+def test_status_says_why_an_hsm_is_strict(home):
+    set_strictness(home, Strictness.LIMITS)
+    assert f"strict with all programs while {home}/as-aws exists" in run(home, {}, "status").stdout
+    assert json.loads(run(home, {}, "status", "--json").stdout)["data"]["as-aws"] == "limits"
+
+
 def test_an_hsm1_is_deprecated_and_slower(tmp_path):
     home = tmp_path / "home"
     create_home(
