@@ -6,7 +6,7 @@ import logging
 import re
 import uuid
 from collections.abc import Callable, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from functools import cache, partial
 from typing import Any
@@ -15,6 +15,7 @@ from urllib.parse import urlsplit
 from botocore import xform_name
 from botocore.model import ServiceModel
 
+from bridge.aws.additions import Additions
 from bridge.aws.authorization import authorize
 from bridge.aws.calls import EVENT, HEADERS, Call, Caller, Client, Outcome, Service, asking
 from bridge.aws.errors import AwsError
@@ -50,6 +51,7 @@ class Api:
     clock: Callable[[], float]
     trail: Callable[[Call, Outcome], None]
     meet_fault: Callable[[str, str], None] = lambda *_: None
+    additions: Additions = field(default_factory=Additions)
 
     def answer(self, request: Received, client: Client | None = None, real_time: datetime | None = None) -> Response:
         """Answer a request; nothing that it brings raises an exception."""
@@ -72,7 +74,8 @@ class Api:
             given, place = form.read(operation, request.body), Place("", signer.region if signer else FIRST_REGION)
             call = Call(operation.name, given, _NOBODY, place, self.clock(), identifier, client or Client())
             if signer:
-                caller = self.identities.caller(signer.access_key, request.headers.get("x-amz-security-token", ""))
+                token = request.headers.get("x-amz-security-token", "")
+                caller = self.identities.caller(signer.access_key, token, self.additions)
             else:
                 check(operation, given)
                 caller = self.services[name].vouched(call)
@@ -120,11 +123,13 @@ class Api:
         known, model = self.services[name], service(name).operation_model(call.operation)
         result: Mapping[str, Any] | None = None
         refused: AwsError | None = None
+        call = call._replace(additions=self.additions)
         try:
             check(model, call.given)
             method = getattr(known, xform_name(call.operation), None)
             if method is None:
                 raise AwsError("UnknownOperationException", f"hsmbridge has no {call.operation}.", 501)
+            known.admit(call)
             known.settle(call.now)
             authorize(known, call)
             self.meet_fault(name, call.operation)
@@ -150,6 +155,8 @@ class Api:
         known, refused = self.services[name], None
         try:
             authorize(known, call)
+            if f":{call.operation}'".lower() in str(call.caller.policies).lower():  # by its name, and not by a `*`
+                self.additions.use("connect-action")
         except AwsError as error:
             refused = error
             raise

@@ -25,16 +25,16 @@ def require(call: Call, action: str, resource: Resource, code: str = "AccessDeni
     """Refuse an action on a resource that policies do not allow, with a code."""
     decision = decision_on(call, action, resource)
     if decision is not True:
-        own = resource.policy is not None
-        why = (
-            f"no {_lacking(call, action, resource)} policy allows the {action} action"
-            if decision is None
-            else f"{'a' if own else 'an identity-based'} policy has an explicit deny"
-        )
-        raise AwsError(
-            code,
-            f"User: {call.caller.arn} is not authorized to perform: {action} on resource: {resource.arn} because {why}",
-        )
+        raise AwsError(code, _denial(call, action, resource, decision))
+
+
+def _denial(call: Call, action: str, resource: Resource, decision: bool | None) -> str:
+    why = (
+        f"no {_lacking(call, action, resource)} policy allows the {action} action"
+        if decision is None
+        else f"{'an identity-based' if resource.policy is None else 'a'} policy has an explicit deny"
+    )
+    return f"User: {call.caller.arn} is not authorized to perform: {action} on resource: {resource.arn} because {why}"
 
 
 def _lacking(call: Call, action: str, resource: Resource) -> str:
@@ -79,8 +79,10 @@ def decision_on(call: Call, action: str, resource: Resource) -> bool | None:
         return True
     if not limit or not (at_home or own):
         return None
-    granted = resource.granted(action)  # asked last, since there may be thousands
-    return granted or (own if granted is None else None)
+    granted = resource.granted(action, bool(own))  # asked last, since there may be thousands
+    if granted is None:
+        call.additions.use("grant-at-once", action, "AccessDeniedException", _denial(call, action, resource, None))
+    return None if granted is False else True
 
 
 def account_names(caller: Caller) -> Collection[str]:

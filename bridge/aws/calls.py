@@ -9,6 +9,7 @@ from contextvars import ContextVar
 from functools import lru_cache
 from typing import Any, NamedTuple, Protocol
 
+from bridge.aws.additions import Additions
 from bridge.aws.errors import AwsError
 from bridge.aws.state import Place
 from bridge.engine import HsmError
@@ -115,6 +116,7 @@ class Call(NamedTuple):
         place: whose resources it is about, and where.
         now: seconds since 1970, by the service's clock.
         identifier: of the request.
+        additions: of the server; what hsmbridge calls by itself is in no report.
     """
 
     operation: str
@@ -124,6 +126,7 @@ class Call(NamedTuple):
     now: float
     identifier: str
     client: Client = Client()
+    additions: Additions = Additions()
 
 
 asking: ContextVar[Call | None] = ContextVar("asking", default=None)
@@ -155,8 +158,8 @@ class Resource(NamedTuple):
         tags: that it has.
         new_tags: that the request gives it.
         policy: its own, without which nobody may use it; None for a resource that has none.
-        granted: tells whether somebody has granted the caller an action on it; None if only the caller's account has
-            the grant, so that a policy of its own must allow the action too.
+        granted: tells whether somebody has granted an action on it to the caller, or to the caller's account if its own
+            policy allows the action too; None if the grant is so new that AWS may not know it.
         context: what else conditions can ask for, with its names.
     """
 
@@ -164,7 +167,7 @@ class Resource(NamedTuple):
     tags: Mapping[str, str] = {}
     new_tags: Mapping[str, str] = {}
     policy: Mapping[str, Any] | None = None
-    granted: Callable[[str], bool | None] = lambda _: False
+    granted: Callable[[str, bool], bool | None] = lambda *_: False
     context: Mapping[str, str | list[str]] = {}
 
 
@@ -192,6 +195,10 @@ class Service(Protocol):
     def needs(self, call: Call) -> Iterable[tuple[str, Resource]]:
         """Return the actions that a call takes, each with what it is done to; none for what everybody may do."""
         return ()
+
+    def admit(self, call: Call) -> None:
+        """Count a call for the service's quotas; raise AwsError if it is throttled."""
+        return  # most services have none
 
     def vouched(self, call: Call) -> Caller:
         """Return who calls an operation that takes no signature, but another proof in the call.

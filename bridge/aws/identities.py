@@ -11,6 +11,7 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import Any
 
+from bridge.aws.additions import SPREAD_SECONDS, Additions
 from bridge.aws.calls import Caller, Session
 from bridge.aws.errors import AwsError
 from bridge.aws.policies import listed, require_policy
@@ -80,8 +81,8 @@ class Identities:
         kind = _SESSION if key.startswith(_TEMPORARY) else _KEY
         return self._records.get(kind, _ANY_ACCOUNT, key) if len(key) == _KEY_LENGTH else None
 
-    def caller(self, key: str, token: str = "") -> Caller:
-        """Return whose access key it is; a temporary one has a token.
+    def caller(self, key: str, token: str = "", additions: Additions | None = None) -> Caller:
+        """Return whose access key it is; a temporary one has a token. ``additions`` records what AWS would not know.
 
         Raises:
             AwsError: ``UnrecognizedClientException`` if it was taken back meanwhile, or the token is another;
@@ -99,6 +100,10 @@ class Identities:
         owner = self.find(kind, found["account"], found["user"])
         if owner is None or (kind == ROLE and owner["created"] > found["session"]["issued"]):  # another of that name
             raise invalid_token()
+        if additions and found["secret"] == _TEST:
+            additions.use("test-login")
+        elif additions and self.clock() - owner.get("changed", 0) < SPREAD_SECONDS:
+            additions.use("policy-at-once", found["user"])
         return Caller(found["account"], found["user"], key, policies_of(owner), session)
 
     def begin_session(
@@ -177,7 +182,8 @@ class Identities:
             if others := [each for each in self.all(ROLE, account) if each != name and _last(each) == _last(name)]:
                 raise AwsError("EntityAlreadyExists", f"The role {others[0]} has that name already.", 409)
             known = self._records.get(ROLE, place, name) or {"created": self.clock()}
-            self._records.put(ROLE, place, name, known | _with(policy) | {"trust": trust, "longest": longest})
+            more = {"trust": trust, "longest": longest, "changed": self.clock()}
+            self._records.put(ROLE, place, name, known | _with(policy) | more)
 
     def put_provider(self, issuer: str, account: str, keys: Mapping[str, Any], audiences: Sequence[str]) -> None:
         """Add an identity provider, or replace it.
@@ -224,7 +230,9 @@ class Identities:
         place = Place(account, _NOWHERE)
         with self._records.changing():
             known = self._records.get(_USER, place, name) or {"created": self.clock()}
-            self._records.put(_USER, place, name, known | _with(policy))
+            # The very first user stands for one whom an account has had for long.
+            changed = self.clock() if any(self._records.everywhere(_USER)) else 0
+            self._records.put(_USER, place, name, known | _with(policy) | {"changed": changed})
 
     def begin(self) -> None:
         """Give users of earlier versions, which did not write it down, a date of creation."""

@@ -13,6 +13,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from bridge.aws import downloads
+from bridge.aws.additions import Additions
 from bridge.aws.api import Api, refusal
 from bridge.aws.calls import Service
 from bridge.aws.clock import Clock
@@ -37,10 +38,12 @@ from bridge.aws.published import published
 from bridge.aws.state import Place, Records
 from bridge.aws.sts import Sts
 from bridge.engine import HsmError
+from bridge.engine.strictness import Strictness
 from bridge.privacy import forget_secrets
 from bridge.server.home_lock import RECORD, HomeLock
 from bridge.server.listeners import Address, tcp_listener
 from bridge.store.home import SERVICE
+from bridge.store.uses import Uses
 
 _log = logging.getLogger(__name__)
 
@@ -61,6 +64,7 @@ class Options(NamedTuple):
         asymmetric_key_stores: whether custom key stores also have key pairs, which AWS's do not.
         test_credentials: whether to know the access keys of test suites; see :class:`Identities`.
         foreground: whether the daemons of clusters log to standard error too, and not to files.
+        as_aws: how strict the server and its clusters are; with limits, it is ``realistic`` too.
     """
 
     listen: Address | None = None
@@ -69,14 +73,17 @@ class Options(NamedTuple):
     asymmetric_key_stores: bool = False
     test_credentials: bool = False
     foreground: bool = False
+    as_aws: Strictness = Strictness.OFF
 
 
 def services(home: Path, records: Records, trail: TrailFile, options: Options) -> Mapping[str, Service]:
     """Return the services of the default home by botocore's names."""
     here, homes = Place(FIRST_ACCOUNT, usual_region()), Homes(home)
-    delays = REALISTIC if options.realistic else AT_ONCE
+    delays = REALISTIC if options.realistic or options.as_aws is Strictness.LIMITS else AT_ONCE
     outside = Address(options.listen.host, options.hsm_ports) if options.listen and options.hsm_ports else None
-    clusters = CloudHsm(records, homes, here, delays, Daemons(foreground=options.foreground), outside)
+    daemons = Daemons(foreground=options.foreground, as_aws=options.as_aws)
+    daemons.set_strictness(homes.reachable())
+    clusters = CloudHsm(records, homes, here, delays, daemons, outside)
     identities = Identities(records, tests=options.test_credentials)
     return {
         "cloudhsmv2": clusters,
@@ -109,13 +116,14 @@ class Interfaces:
         folder, tests = home / SERVICE, options.test_credentials
         self._records, self._trail = records, trail = Records(folder / DATABASE), TrailFile(folder / TRAIL)
         self.services = services(home, records, trail, options)
-        faults = Faults(records)
+        faults, now, self._uses = Faults(records), Clock(records).now, Uses(folder)
 
         def admit(service: str, operation: str) -> None:
             trail.require_room(operation)
             faults.meet(service, operation)
 
-        api = Api(self.services, Identities(records, tests=tests), Clock(records).now, trail.record, admit)
+        additions = Additions(self._uses, options.as_aws, now)
+        api = Api(self.services, Identities(records, tests=tests), now, trail.record, admit, additions)
         console = Console(api, records, Homes(home))
         self._sessions = console.sessions
         self.steps = (records.refresh, api.settle, console.sessions.settle)
@@ -129,6 +137,7 @@ class Interfaces:
             each.close()
         self._records.close()
         self._trail.close()
+        self._uses.close()
 
 
 class _Server:

@@ -109,7 +109,7 @@ class Subnets:
                     if self._records.get(_DELETED, place, identifier) is not None:
                         raise no_subnet(identifier)
                     zone = next((zone for zone in ZONES if zone not in taken), ZONES[0])
-                    subnet = self.add(place, vpc, zone, SubnetId=identifier)
+                    subnet = self.add(place, vpc, zone, SubnetId=identifier, _only_named=True)
                     taken.add(zone)
                 found.append(subnet)
         return found

@@ -6,27 +6,32 @@ import os
 import re
 import sys
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
+from contextlib import closing, suppress
 from importlib.util import find_spec
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
 import click
+from click.core import ParameterSource
 
 from bridge.aws.clock import Clock
 from bridge.aws.folder import SERVICES, Facts, facts, folder_of
 from bridge.aws.published import published, published_url
 from bridge.cli.aws_identities import aws_records, identities
 from bridge.cli.aws_variables import FORMATS, WEB_IDENTITY, for_this_machine, login_to
-from bridge.cli.connection import home_command, home_option
+from bridge.cli.connection import home_command, home_option, strict_options
 from bridge.cli.help import Commands, environment
+from bridge.cli.options import Decorator
 from bridge.cli.serve import Seconds, listening
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.strictness import Strictness, asked_strictness, use_addition
 from bridge.installation import command_to_add
 from bridge.quoting import printable
 from bridge.server import home_lock
 from bridge.store import default_home
+from bridge.store.home import SERVICE
+from bridge.store.uses import Uses
 
 if TYPE_CHECKING:
     from bridge.server.listeners import Address
@@ -65,8 +70,18 @@ _services_option = click.option(
 )
 
 
-@click.group(cls=Commands, invoke_without_command=True, epilog=environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE"))
+def _shape_option(name: str, metavar: str, text: str, **more: Any) -> Decorator:
+    variable = f"HSMBRIDGE{name[1:].replace('-', '_').upper()}"
+    return click.option(name, metavar=metavar, envvar=variable, help=f"For --ready: {text}; or ${variable}.", **more)
+
+
+@click.group(
+    cls=Commands,
+    invoke_without_command=True,
+    epilog=environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_AS_AWS"),
+)
 @home_option
+@strict_options
 @click.option(
     "--listen",
     type=listening,
@@ -94,6 +109,10 @@ _services_option = click.option(
     is_flag=True,
     help="Begin with an active cluster that has a crypto user, if there was never a cluster; see `login`.",
 )
+@_shape_option("--hsm-type", "TYPE", "hsm2m.medium or hsm1.medium")
+@_shape_option("--mode", "MODE", "NON_FIPS or FIPS")
+@_shape_option("--hsms", "N", "how many HSMs it has; 1, or 2 in the strict mode", type=click.IntRange(1))
+@_shape_option("--twin", "FILE", "a file or folder that describes production", type=click.Path(), multiple=True)
 @_services_option
 @click.option("--foreground", is_flag=True, help="Stay, and log to standard error, as service managers want it.")
 @click.option("--stop", is_flag=True, help="End the server.")
@@ -101,6 +120,7 @@ _services_option = click.option(
 @click.pass_context
 def aws(
     context: click.Context,
+    /,
     listen: Address | None,
     hsm_ports: int | None,
     realistic: bool,
@@ -111,6 +131,7 @@ def aws(
     foreground: bool,
     stop: bool,
     status: bool,
+    **shape: Any,
 ) -> None:
     """Serve AWS's own API to its CLI, its SDKs and Terraform.
 
@@ -131,6 +152,11 @@ def aws(
         return
     if hsm_ports and not listen:
         raise click.UsageError("--hsm-ports goes with --listen.")
+    if not ready and any(context.get_parameter_source(name) is ParameterSource.COMMANDLINE for name in shape):
+        raise click.UsageError("--hsm-type, --mode, --hsms and --twin go with --ready.")
+    as_aws = Strictness.OFF if stop or status else asked_strictness()
+    if ready and not (stop or status):
+        _make_ready(default_home(), as_aws, shape)
     folder, switches = folder_of(default_home()), (realistic, asymmetric_key_stores, test_credentials)
     if stop:
         if not home_lock.stop(folder):
@@ -138,24 +164,48 @@ def aws(
     elif status:
         _show_status(context, folder)
     elif home_lock.is_served(folder) and not (listen or hsm_ports or ready or foreground or any(switches)):
-        _print_variables(facts(folder), services)
+        _print_variables(_strict_enough(facts(folder), as_aws), services)
     else:
-        if ready and not home_lock.is_served(folder):
-            # Commands wait for this lock. It comes before the imports, which take longer than a command's own.
-            with InterProcessLock(folder):
-                from bridge.cli.first_cluster import make_ready
-
-                make_ready(default_home())
         from bridge.aws import server
 
-        options = server.Options(listen, hsm_ports, *switches, foreground)
+        options = server.Options(listen, hsm_ports, *switches, foreground, as_aws)
         verb = server.verb(default_home(), options)
         if foreground:
             # Programs on this machine are not those that a first cluster is for.
             verb.serve(lambda known: None if ready else _print_variables(known, services, logged=True))
         else:
             # One that runs already may have other options.
-            _print_variables(verb.start(any_will_do=options == server.Options()), services)
+            known = verb.start(
+                any_will_do=options == server.Options(as_aws=as_aws) and not (ready and any(shape.values()))
+            )
+            _print_variables(_strict_enough(known, as_aws), services)
+
+
+def _make_ready(home: Path, as_aws: Strictness, shape: Mapping[str, Any]) -> None:
+    """Make the first cluster, unless a server runs; a mistake leaves no new folder behind."""
+    new = [each for each in (home / SERVICE, home) if not each.exists()]
+    if home_lock.is_served(folder := folder_of(home)):
+        return
+    try:
+        # Commands wait for this lock. It comes before the imports, which take longer than a command's own.
+        with InterProcessLock(folder):
+            from bridge.cli.first_cluster import make_ready
+
+            make_ready(home, strict=as_aws is not Strictness.OFF, **shape)
+    except HsmError:
+        with suppress(OSError):
+            for each in new:
+                each.rmdir()
+        raise
+
+
+def _strict_enough(known: Facts, asked: Strictness) -> Facts:
+    """Return what a server says of itself, unless it is less strict than asked for."""
+    running = Strictness(known.get("as_aws", Strictness.OFF))
+    if running.or_stricter(asked) is not running:
+        message = f"A less strict server runs already, at {known['url']}: `hsmbridge aws --stop` ends it."
+        raise HsmError(ReturnCode.ACTION_PROHIBITED, message)
+    return known
 
 
 def require_extra() -> None:
@@ -197,8 +247,12 @@ def _show_status(context: click.Context, folder: Path) -> None:
         context.exit(NOT_RUNNING)
     known = facts(folder)
     click.echo(f"AWS's interfaces are at {known['url']} (pid {known['pid']}), since {known['started']}.")
-    click.echo("Changes of clusters take " + ("as long as with AWS." if known["realistic"] else "no time."))
-    if known.get("asymmetric_key_stores"):
+    as_aws = known.get("as_aws", Strictness.OFF)
+    limits = as_aws == Strictness.LIMITS
+    click.echo("Changes of clusters take " + ("as long as with AWS." if known["realistic"] or limits else "no time."))
+    if as_aws != Strictness.OFF:
+        click.echo(f"It is strict, and so are its clusters, {'with' if limits else 'without'} AWS's limits.")
+    elif known.get("asymmetric_key_stores"):
         click.echo("Custom key stores have key pairs too, which AWS's do not.")
     if known.get("test_credentials"):
         click.echo("The access key test with the secret test may do everything.")
@@ -296,5 +350,6 @@ def move_clock(time: float) -> None:
 
     It stays so for good. TIME is a number with s, m, h or d. A deleted backup is gone after 7d, for example.
     """
-    with aws_records() as records:
+    with aws_records() as records, closing(Uses(folder_of(default_home()))) as uses:
         Clock(records).move(time)
+        use_addition(uses, Strictness.OFF, "clock")

@@ -49,13 +49,13 @@ def read_login(path: Path) -> dict[str, str]:
     return {name: "".join(shlex.split(value)) for name, value in found}
 
 
-def first_login(home: Path) -> dict[str, str]:
+def first_login(home: Path | None = None) -> dict[str, str]:
     """Return the logins to the cluster that ``hsmbridge aws --ready`` makes.
 
     Files that ``NAME_FILE`` names, as containers get secrets, count most; then variables; then what the home keeps.
     """
     files = {name: as_typed(decoded(read(file))) for name in OF_LOGIN if (file := path_setting(f"{name}_FILE"))}
-    kept, user = read_login(home / LOGIN), setting(USER)
+    kept, user = read_login(home / LOGIN) if home else {}, setting(USER)
     given = {name: os.environ.get(name, "") for name in OF_LOGIN} | {USER: user}
     # The first user's password is not tried for another one, whom that could lock out.
     own = (USER, PASSWORD) if user and user.lower() != (kept | files).get(USER, user).lower() else ()

@@ -57,6 +57,7 @@ SEEN, DOCUMENTED, INFERRED, UNKNOWN = Evidence
 
 _NO_ALGORITHM = "NoSuchAlgorithmException"
 _NO_CLASS = "the class does not exist"
+_TOO_QUICK = "You have exceeded the rate at which you may call KMS. Reduce the frequency of your calls"
 _LISTED = "java-lib-supported_5"
 _NON_FIPS = "Run the cluster in NON_FIPS mode"
 _NOT_STANDARD = "Test without `HSMBRIDGE_PKCS11=standard`"
@@ -247,10 +248,9 @@ DOORS: Mapping[str, tuple[Addition, ...]] = {
     Addition("grant-at-once", REFUSE, DOCUMENTED, "kms:using-grant-token", "uses a new grant without its token",
         "AccessDeniedException for seconds, at times minutes", "Send the grant's token"),
     Addition("kms-rate", LIMIT, DOCUMENTED, "kms:requests-per-second", "calls an operation of KMS above its quota",
-        "ThrottlingException", "Back off, and try again", "Rate exceeded"),
+        "ThrottlingException", "Back off, and try again", _TOO_QUICK),
     Addition("key-store-rate", LIMIT, DOCUMENTED, "kms:requests-per-second",
-        "sends a key store more than 1,800 requests a second", "ThrottlingException", "Cache data keys",
-        "Rate exceeded"),
+        "sends a key store more than 1,800 requests a second", "ThrottlingException", "Cache data keys", _TOO_QUICK),
     Addition("connect-at-once", LIMIT, DOCUMENTED, "kms:connect-keystore", "uses a key store right after connecting it",
         "it takes up to 20 minutes", "Wait until it is CONNECTED"),
     Addition("key-pairs-in-key-store", REFUSE, DOCUMENTED, "kms:keystore-cloudhsm", "makes key pairs in a key store",

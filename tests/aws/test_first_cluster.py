@@ -161,7 +161,7 @@ def test_in_the_foreground_its_clusters_log_there_too(tmp_path_factory: pytest.T
     assert not list(home.glob("clusters/*/serve.log"))
 
 
-def test_after_a_kill_it_goes_on_where_it_was(tmp_path: Path) -> None:
+def test_after_a_kill_the_next_start_makes_it(tmp_path: Path) -> None:
     home = tmp_path / "home"
     with pytest.raises(KeyboardInterrupt), patch.object(Session, "create_user", side_effect=KeyboardInterrupt):
         make_ready(home)

@@ -19,7 +19,9 @@ from cli.command import ALICE, run
 from aws.customer import Customer
 from aws.kms import refused
 from aws.proxy import KEY, USES, Running
+from aws.strict import recording, refused_if
 from bridge.aws.kms.proxies import Proxy
+from bridge.engine.strictness import Strictness
 
 CONTEXT = {"Team": "blue"}
 
@@ -103,6 +105,26 @@ def test_data_keys_are_encrypted_outside(kms: Any, key: str, proxy: Running) -> 
     (line,) = (each for each in logged if each.get("kmsRequestId") == request)
     assert (line["kmsOperation"], line["kmsKeyArn"]) == ("GenerateDataKey", made["KeyId"])
     assert line["awsPrincipalArn"].startswith("arn:aws:iam::")
+
+
+@pytest.mark.parametrize("strictness", [Strictness.ON, Strictness.LIMITS])
+def test_aws_waits_for_a_quarter_of_a_second(
+    region: Customer, kms: Any, store: str, key: str, strictness: Strictness, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    ask, seconds = Proxy.ask, [0.3, 0.2]
+
+    def slowly(*arguments: Any) -> Any:
+        region.clock.move(seconds.pop())
+        return ask(*arguments)
+
+    assert described(kms, store)["ConnectionState"] == "CONNECTED"
+    monkeypatch.setattr(Proxy, "ask", slowly)
+    with recording(region, strictness) as rows:
+        kms.encrypt(KeyId=key, Plaintext=b"x")
+        assert rows() == {}
+        with refused_if(strictness is Strictness.LIMITS, "KMSInvalidStateException", "slow-xks-proxy"):
+            kms.encrypt(KeyId=key, Plaintext=b"x")
+        assert rows() == {("slow-xks-proxy", "Encrypt"): 1}
 
 
 def test_only_free_keys_that_encrypt_are_taken(kms: Any, store: str, key: str) -> None:

@@ -16,6 +16,7 @@ from bridge.aws.cloudhsm.resources import (
     DAY,
     HSM,
     PORT,
+    REALISTIC,
     Resources,
     chosen,
     invalid,
@@ -80,6 +81,9 @@ class Clusters(Resources):
                 _due=call.now + self.delays.create_cluster,
                 **more,
             )
+        for subnet in subnets:
+            if subnet.get("_only_named"):
+                call.additions.use("any-subnet", subnet["SubnetId"])
         return {"Cluster": self._shown(place, cluster)}
 
     def _source(self, call: Call) -> Record | None:
@@ -119,7 +123,10 @@ class Clusters(Resources):
         listed, more = page(found, call.given, _PAGE, "CreateTimestamp", "ClusterId")
         ports = ",".join(str(cluster[PORT]) for cluster in listed if PORT in cluster)
         headers = {HEADERS: {PORTS: ports}} if ports else {}
-        return {"Clusters": [self._shown(call.place, cluster) for cluster in listed], **more, **headers}
+        shown = [self._shown(call.place, cluster) for cluster in listed]
+        for hsm in (hsm for cluster in shown for hsm in cluster["Hsms"]):
+            call.additions.unawaited.pop(hsm["HsmId"], None)
+        return {"Clusters": shown, **more, **headers}
 
     def modify_cluster(self, call: Call) -> Record:
         """See ModifyCluster: how long backups are kept, and the move to newer HSMs, with the way back for a day."""
@@ -209,6 +216,7 @@ class Clusters(Resources):
             hsm = self.new_hsm(place, cluster, given["AvailabilityZone"], given.get("IpAddress"))
             hsm |= {"State": "CREATE_IN_PROGRESS", "_due": call.now + self.delays.create_hsm}
             self.save(HSM, place, hsm)
+        call.additions.unawaited[hsm["HsmId"]] = call.now + REALISTIC.create_hsm
         return {"Hsm": public(hsm)}
 
     def new_hsm(self, place: Place, cluster: Record, zone: str, wanted: str | None) -> Record:
@@ -277,6 +285,8 @@ class Clusters(Resources):
                     "folder yourself."
                 )
             self.change(HSM, call.place, hsm, State="DELETE_IN_PROGRESS", _due=call.now + self.delays.delete_hsm)
+        if call.additions.is_early(hsm["HsmId"]):
+            call.additions.use("hsm-at-once", call.operation)
         return {"HsmId": hsm["HsmId"]}
 
     def _shown(self, place: Place, cluster: Record) -> Any:

@@ -7,11 +7,14 @@ import os
 import subprocess
 import sys
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
+from bridge.engine.strictness import Strictness
 from bridge.server.home_lock import is_served, make_way, wait_until_answering
 from bridge.server.listeners import Address
+from bridge.store.errors import translating
+from bridge.store.home import home_strictness, set_strictness
 
 _log = logging.getLogger(__name__)
 
@@ -27,9 +30,9 @@ _IDLE = 24 * 60 * 60
 class Daemons:
     """Starts a daemon for each cluster that has none, and ends those that no user started."""
 
-    def __init__(self, *, foreground: bool = False) -> None:
+    def __init__(self, *, foreground: bool = False, as_aws: Strictness = Strictness.OFF) -> None:
         """Begin with no daemons; with ``foreground``, they log to this process's standard error."""
-        self._foreground = foreground
+        self._foreground, self._as_aws = foreground, as_aws
         self._children: list[subprocess.Popen[bytes]] = []
         self._homes: Mapping[Path, Address | None] = {}
         self._failed: dict[Path, float] = {}
@@ -37,9 +40,17 @@ class Daemons:
     def follow(self, homes: Mapping[Path, Address | None]) -> None:
         """See that each of these homes is served: at an address, or for None at those of its HSMs."""
         self._homes = homes
+        self.set_strictness(homes)
         for home, address in homes.items():
             if not is_served(home) and time.monotonic() - self._failed.get(home, -_AGAIN) >= _AGAIN:
                 self._start(home, address)
+
+    def set_strictness(self, homes: Iterable[Path]) -> None:
+        """Make homes as strict as the server, for all their clients."""
+        for home in homes:
+            if home_strictness(home) is not self._as_aws:
+                with translating(home):
+                    set_strictness(home, self._as_aws)
 
     def _start(self, home: Path, address: Address | None) -> None:
         command = [sys.executable, "-m", "bridge.cli", "serve", "--on-demand", "--idle-exit", str(_IDLE)]

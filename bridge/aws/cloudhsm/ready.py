@@ -2,19 +2,26 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable
 from contextlib import closing
+from copy import copy
 from dataclasses import dataclass, field
+from functools import partial
+from itertools import cycle
 
 from botocore import xform_name
 
 from bridge.aws.calls import Call, Caller
 from bridge.aws.cloudhsm.certificates import signed
-from bridge.aws.cloudhsm.clusters import CREATABLE
+from bridge.aws.cloudhsm.resources import AT_ONCE, CLUSTER
 from bridge.aws.cloudhsm.service import CloudHsm
-from bridge.aws.state import Record
-from bridge.engine import Role
+from bridge.cluster.identifiers import new_identifier
+from bridge.engine import Role, SessionRules
 from bridge.engine.users import FIRST_ADMIN
+from bridge.production.twin import Plan, fill, plan_of
+
+_PLAIN = plan_of()
 
 
 @dataclass(frozen=True)
@@ -26,47 +33,51 @@ class Users:
     password: bytes = field(repr=False)
 
 
-def begin(clusters: CloudHsm, now: float) -> str:
-    """Create a cluster in the home's account and region; return its identifier."""
-    subnets = [subnet["SubnetId"] for subnet in clusters.subnets.usual(clusters.home_place)]
-    made = _ask(clusters, now, "CreateCluster", HsmType=CREATABLE, Mode="NON_FIPS", SubnetIds=subnets)
-    return str(made["Cluster"]["ClusterId"])
+def begin(clusters: CloudHsm, now: float, plan: Plan = _PLAIN) -> str:
+    """Create a cluster in the home's account and region, also of a type that AWS has ended; return its identifier."""
+    identifier, place = new_identifier("cluster"), clusters.home_place
+    kind = {"HsmType": plan.hsm_type.value, "Mode": plan.mode.name}
+    clusters.add_cluster(place, identifier, now, clusters.subnets.usual(place), State="UNINITIALIZED", **kind)
+    return identifier
 
 
-def finish(clusters: CloudHsm, now: float, cluster: str, users: Callable[[], Users]) -> None:
-    """Bring a new cluster to where it is ACTIVE and has both users; one that was left half-done goes on.
+def finish(clusters: CloudHsm, now: float, cluster: str, users: Callable[[], Users], plan: Plan = _PLAIN) -> None:
+    """Make a new cluster ACTIVE, with both users and all of the plan that it began with.
 
     Args:
-        clusters: whose changes take no time.
-        users: returns them when the home of the cluster is there; their passwords are the same each time.
+        clusters: neither its delays nor its quota of HSMs count here.
+        users: returns them when the home of the cluster is there.
     """
-
-    def described() -> Record:
-        (found,) = _ask(clusters, now, "DescribeClusters", Filters={"clusterIds": [cluster]})["Clusters"]
-        return dict(found)
-
-    known = described()
-    if not known["Hsms"]:
-        _ask(clusters, now, "CreateHsm", ClusterId=cluster, AvailabilityZone=min(known["SubnetMapping"]))
-        known = described()
-    if known["State"] == "UNINITIALIZED":
-        certificate, authority = signed(known["Certificates"]["ClusterCsr"])
-        _ask(clusters, now, "InitializeCluster", ClusterId=cluster, SignedCert=certificate, TrustAnchor=authority)
-        clusters.settle(now)
+    clusters = copy(clusters)  # which shares its lock
+    clusters.delays, clusters.most_hsms = AT_ONCE, sys.maxsize
+    ask = partial(_ask, clusters, now, ClusterId=cluster)
+    zones = cycle(sorted(clusters.found(CLUSTER, clusters.home_place, cluster)["SubnetMapping"]))
+    ask("CreateHsm", AvailabilityZone=next(zones))
+    certificate, authority = signed(clusters.found(CLUSTER, clusters.home_place, cluster)["Certificates"]["ClusterCsr"])
+    ask("InitializeCluster", SignedCert=certificate, TrustAnchor=authority)
     wanted = users()
-    with closing(clusters.homes.open(cluster)) as opened, closing(opened.open_session()) as session:
-        if not any(hsm.activated for hsm in clusters.homes.devices(cluster)):
+    with closing(clusters.homes.open(cluster)) as opened:
+        with closing(opened.open_session(SessionRules(internal=True))) as session:
             session.activate(wanted.admin_password)
-        session.login(Role.ADMIN, FIRST_ADMIN, wanted.admin_password)
-        if (Role.CRYPTO_USER, wanted.name.lower()) not in {(user.role, user.name) for user in session.users()}:
+            session.login(Role.ADMIN, FIRST_ADMIN, wanted.admin_password)
             session.create_user(Role.CRYPTO_USER, wanted.name, wanted.password)
+        fill(opened, plan, wanted.admin_password, wanted.password)
     clusters.settle(now)
+    for _ in range(1, plan.hsms or 1):
+        ask("CreateHsm", AvailabilityZone=next(zones))
 
 
-def _ask(clusters: CloudHsm, now: float, operation: str, **given: object) -> Record:
+def abandon(clusters: CloudHsm, now: float, cluster: str) -> None:
+    """Delete what there is of a cluster that was not finished; a backup stays if it was initialized."""
     clusters.settle(now)
+    found = clusters.records.get(CLUSTER, clusters.home_place, cluster)
+    if found and found["State"] != "DELETED":
+        for hsm in clusters.hsms(clusters.home_place, found):
+            _ask(clusters, now, "DeleteHsm", ClusterId=cluster, HsmId=hsm["HsmId"])
+        _ask(clusters, now, "DeleteCluster", ClusterId=cluster)
+
+
+def _ask(clusters: CloudHsm, now: float, operation: str, **given: object) -> None:
     place = clusters.home_place
-    answer: Record = getattr(clusters, xform_name(operation))(
-        Call(operation, given, Caller(place.account, "", ""), place, now, "")
-    )
-    return answer
+    getattr(clusters, xform_name(operation))(Call(operation, given, Caller(place.account, "", ""), place, now, ""))
+    clusters.settle(now)

@@ -7,9 +7,10 @@ from functools import partial
 from typing import Any
 
 from bridge.aws.calls import EVENT, Call
-from bridge.aws.cloudhsm.resources import CLUSTER
+from bridge.aws.cloudhsm.resources import CLUSTER, REALISTIC
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.proxies import ProxyError
+from bridge.aws.kms.quotas import count_use, rely_on_store
 from bridge.aws.kms.resources import CONNECTED, EXTERNAL, KEY, STORE, Resources, invalid
 from bridge.aws.kms.specs import SPECS, SYMMETRIC
 from bridge.aws.pagination import kms_page
@@ -80,7 +81,7 @@ class Stores(Resources):
         if _plain(given["TrustAnchorCertificate"]) != self._trust_anchor(cluster):
             message = f"It is not the trust anchor with which {cluster['ClusterId']} was initialized."
             raise AwsError("IncorrectTrustAnchorException", message)
-        self._require_hsms(place, cluster)
+        self._require_hsms(call, cluster)
         return {
             "CloudHsmClusterId": cluster["ClusterId"],
             "TrustAnchorCertificate": given["TrustAnchorCertificate"],
@@ -119,13 +120,15 @@ class Stores(Resources):
         except HsmError:
             return None
 
-    def _require_hsms(self, place: Place, cluster: Record) -> None:
-        hsms = self.active_hsms(place, cluster)
+    def _require_hsms(self, call: Call, cluster: Record) -> None:
+        hsms = self.active_hsms(call.place, cluster)
         if len({hsm["AvailabilityZone"] for hsm in hsms}) < _HSMS:
             raise AwsError(
                 "CloudHsmClusterInvalidConfigurationException",
                 f"{cluster['ClusterId']} must have {_HSMS} active HSMs or more, in different Availability Zones.",
             )
+        if len({hsm["AvailabilityZone"] for hsm in hsms if not call.additions.is_early(hsm["HsmId"])}) < _HSMS:
+            call.additions.use("hsm-at-once", call.operation)
 
     def active_hsms(self, place: Place, cluster: Record) -> list[Record]:
         """Return the HSMs of a cluster that can be reached."""
@@ -151,6 +154,8 @@ class Stores(Resources):
         found = [store for store in self._all(call.place) if all(store[name] == given[name] for name in names)]
         if names and not found:
             raise _unknown_store()
+        for store in found:
+            call.additions.unawaited.pop(store["CustomKeyStoreId"], None)
         return kms_page("CustomKeyStores", map(public, found), given, "CustomKeyStoreId")
 
     def connect_custom_key_store(self, call: Call) -> Record:
@@ -164,6 +169,7 @@ class Stores(Resources):
                     raise _not_active(cluster)
                 due = call.now + self.clusters.delays.connect_key_store
                 self.save_store(call.place, store | {"ConnectionState": "CONNECTING", "_due": due})
+                call.additions.unawaited[store["CustomKeyStoreId"]] = call.now + REALISTIC.connect_key_store
         return _noted(store)
 
     def disconnect_custom_key_store(self, call: Call) -> Record:
@@ -196,7 +202,7 @@ class Stores(Resources):
                 if _certificate(cluster) != store["_certificate"]:
                     message = f"{identifier} has another cluster certificate than {store['CloudHsmClusterId']}."
                     raise AwsError("CloudHsmClusterNotRelatedException", message)
-                self._require_hsms(place, cluster)
+                self._require_hsms(call, cluster)
                 store["CloudHsmClusterId"] = identifier
             if password := given.get("KeyStorePassword"):
                 store["_password"] = self.hsms.seal(store["CustomKeyStoreId"], password.encode())
@@ -277,6 +283,7 @@ class Stores(Resources):
         if is_external(store):
             raise AwsError("UnsupportedOperationException", "External key stores make no random bytes.")
         _require_state(store, CONNECTED)
+        count_use(call, store)
         name, count = store["CustomKeyStoreId"], given["NumberOfBytes"]
         made = self.in_store(name, lambda: self.hsms.of_store(store).session.random(count))
         return {"Plaintext": made, **_noted(store)}
@@ -289,19 +296,22 @@ class Stores(Resources):
         """
         if "CustomKeyStoreId" not in call.given:
             return {}
-        if not (spec == SYMMETRIC or (self.asymmetric and call.given["Origin"] != EXTERNAL and SPECS[spec].is_pair)):
-            message = f"KeySpec {spec} is not supported for Origin {call.given['Origin']}."
-            raise AwsError("UnsupportedOperationException", message)
+        if spec != SYMMETRIC:
+            message = f"KeySpec {spec} is not supported for Origin {call.given['Origin']}"
+            if not (self.asymmetric and call.given["Origin"] != EXTERNAL and SPECS[spec].is_pair):
+                raise AwsError("UnsupportedOperationException", f"{message}.")
+            call.additions.use("key-pairs-in-key-store", spec, "UnsupportedOperationException", message)
         self.clusters.settle(call.now)
         store = self._store(call)
         if is_external(store) is not (call.given["Origin"] == EXTERNAL):
             raise invalid(f"{store['CustomKeyStoreName']} is of the type {store['CustomKeyStoreType']}.")
         _require_state(store, CONNECTED)
+        rely_on_store(call, store["CustomKeyStoreId"])
         if is_external(store):
             return self._external_key(call, store)
         cluster = self.records.get(CLUSTER, call.place, store["CloudHsmClusterId"])
         if cluster is not None:
-            self._require_hsms(call.place, cluster)
+            self._require_hsms(call, cluster)
         return {name: store[name] for name in ("CustomKeyStoreId", "CloudHsmClusterId")}
 
 

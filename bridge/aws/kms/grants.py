@@ -9,6 +9,7 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from bridge.aws.additions import SPREAD_SECONDS
 from bridge.aws.authorization import account_names, require
 from bridge.aws.calls import Call, Resource
 from bridge.aws.errors import AwsError
@@ -159,7 +160,9 @@ class Grants(Resources):
             raise AwsError("NotFoundException", f"Grant {identifier} does not exist.")
         return grant
 
-    def is_granted(self, call: Call, key: Record, action: str, context: Mapping[str, str] | None) -> bool | None:
+    def is_granted(
+        self, call: Call, key: Record, action: str, context: Mapping[str, str] | None, own: bool
+    ) -> bool | None:
         """Tell whether a grant lets the caller do something with a key.
 
         The developer guide does not say what the users of an account need that has a grant. As with an account in a key
@@ -168,24 +171,26 @@ class Grants(Resources):
         Args:
             action: such as ``kms:Decrypt``.
             context: the encryption context; None if the action has none.
+            own: whether the caller's own policy allows it.
 
         Returns:
-            None if only the caller's account has such a grant.
+            None if each such grant is new, and the call does not have its token.
         """
         operation, given, caller = action.removeprefix("kms:"), call.given, call.caller
         if operation == "CreateGrant":
             context = _least(constraints_of(given))
-        grantees = {
-            grant["GranteePrincipal"]
+        names = {caller.principal, caller.arn, *(account_names(caller) if own else ())}
+        tokens = {read_token(token).rpartition(" ")[2] for token in given.get("GrantTokens") or ()}
+        known = {
+            grant["GrantId"] in tokens or call.now - grant["CreationDate"] >= SPREAD_SECONDS
             for grant in self._of(key)
-            if operation in grant["Operations"]
+            if grant["GranteePrincipal"] in names
+            and operation in grant["Operations"]
             and _fits(grant.get("Constraints") or {}, context)
             # Whoever passes a grant on gives no more than it has.
             and (operation != "CreateGrant" or set(given["Operations"]) <= set(grant["Operations"]))
         }
-        if grantees & {caller.principal, caller.arn}:
-            return True
-        return None if grantees.intersection(account_names(caller)) else False
+        return None if known == {False} else bool(known)
 
 
 def _least(constraints: Mapping[str, Any]) -> Mapping[str, str]:

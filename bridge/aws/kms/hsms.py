@@ -33,7 +33,7 @@ _LARGE: Mapping[HsmType, Profile] = {
     name: replace(profile, keys=_MOST_KEYS, asymmetric_keys=_MOST_KEYS) for name, profile in PROFILES.items()
 }
 
-_RULES = SessionRules(min_hsms=1, repeats=True)
+_RULES = SessionRules(min_hsms=1, repeats=True, internal=True)
 
 
 class Backing:
@@ -99,7 +99,7 @@ class Backing:
     def allow_agreement(self, admin_password: bytes) -> None:
         """Let ECDH return the shared secret itself, as KMS does, if the HSM does not do so yet."""
         if not self.session.settings.ecdh_without_kdf:
-            with closing(self._cluster.open_session()) as admin:
+            with closing(self._cluster.open_session(_RULES)) as admin:
                 admin.login(Role.ADMIN, "admin", admin_password)
                 admin.configure(ecdh_without_kdf=True)
 

@@ -32,8 +32,8 @@ from bridge.engine.mechanisms.gcm import IV_BYTES
 
 _Found = TypeVar("_Found")
 
-_SECONDS = 5.0
-"""AWS's KMS waits for 0.25 s; a machine that runs tests may be busy for longer."""
+_SECONDS, _AT_AWS = 5.0, 0.25
+"""How long KMS waits for a proxy; a machine that runs tests may be busy for longer than AWS allows."""
 
 
 class _Failure(NamedTuple):
@@ -167,10 +167,15 @@ class ExternalKey(NamedTuple):
         """Encrypt or decrypt with AES-GCM."""
         _, data, parameter = arguments
         work = self._encrypted if operation == "encrypt" else self._decrypted
+        call = asking.get()
+        begun = call.additions.clock() if call else 0
         try:
-            return work(key.label, data, parameter.aad)
+            result = work(key.label, data, parameter.aad)
         except ProxyError as error:
             raise AwsError("KMSInvalidStateException", f"The external key store proxy refuses: {error}") from None
+        if call and call.additions.clock() - begun > _AT_AWS:
+            call.additions.use("slow-xks-proxy", call.operation, "KMSInvalidStateException")
+        return result
 
     def _encrypted(self, key: str, plaintext: bytes, aad: bytes) -> bytes:
         """Return IV, ciphertext and tag, then the metadata and their length."""

@@ -18,6 +18,7 @@ from bridge.aws.kms.ciphertexts import invalid_ciphertext
 from bridge.aws.kms.hsms import Backing, Hsms, kind_of
 from bridge.aws.kms.materials import IMPORTED, PENDING_DELETION, replicas, synchronized, written
 from bridge.aws.kms.proxies import ExternalKey
+from bridge.aws.kms.quotas import count_use
 from bridge.aws.kms.specs import LISTS, BackingKey
 from bridge.aws.state import Place, Record, Records, public
 from bridge.engine import HsmError, ReturnCode
@@ -192,6 +193,8 @@ class Resources:
         """
         self.require_fit(call, key, usage)
         require_wet(call)
+        if call.operation != "GetPublicKey":
+            count_use(call, key)
 
     def require_fit(self, call: Call, key: Record, usage: str) -> None:
         """Refuse a key that cannot be used now, or not for that.

@@ -15,6 +15,7 @@ from bridge.aws.kms.key_policies import KeyPolicies, parsed
 from bridge.aws.kms.keys import asked_tags
 from bridge.aws.kms.materials import DAY
 from bridge.aws.kms.progress import Progress
+from bridge.aws.kms.quotas import count_request
 from bridge.aws.kms.resources import ALIAS, EXTERNAL
 from bridge.aws.kms.signing import Signing
 from bridge.aws.kms.specs import DATA_KEYS, SYMMETRIC, asked
@@ -52,7 +53,7 @@ class Kms(Encryption, Signing, Aliases, KeyPolicies, Grants, Progress, Service):
         given, operation = call.given, call.operation
         action, context = f"kms:{operation}", given.get("EncryptionContext") or {}
         for token in given.get("GrantTokens") or ():
-            read_token(token)  # grants count at once, so that nobody needs one
+            read_token(token)  # also where no grant is needed
         if operation == "ReEncrypt":
             algorithm, name = given.get("SourceEncryptionAlgorithm"), given.get("SourceKeyId")
             source = self.source_of(call, name, algorithm)[0]
@@ -99,7 +100,7 @@ class Kms(Encryption, Signing, Aliases, KeyPolicies, Grants, Progress, Service):
             key["_tags"],
             asked_tags(call.given),
             parsed(key["_policy"], key.get("_policy_form", 1)),
-            lambda action: self.is_granted(call, key, action, context),
+            lambda action, own: self.is_granted(call, key, action, context, own),
             condition_keys.of_call(call, context) | condition_keys.of_key(key),
         )
 
@@ -125,6 +126,9 @@ class Kms(Encryption, Signing, Aliases, KeyPolicies, Grants, Progress, Service):
         """Return the condition that says for how many days a key was not used, if it ever was."""
         last = self.get_key_last_usage(call)["KeyLastUsage"]
         return {"kms:TrailingDaysWithoutKeyUsage": str(int((call.now - last["Timestamp"]) // DAY))} if last else {}
+
+    def admit(self, call: Call) -> None:
+        count_request(call, call.given.get("KeyPairSpec") or call.operation)
 
     def close(self) -> None:
         self.hsms.close()

@@ -1,0 +1,33 @@
+"""An account whose API records uses of additions, strictly or not."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, closing, contextmanager, nullcontext
+
+from aws.customer import Customer
+from aws.kms import refused
+from bridge.aws.additions import Additions
+from bridge.engine.additions import ADDITIONS
+from bridge.engine.strictness import Strictness
+from bridge.store.uses import Uses, clear_uses, read_uses
+
+
+@contextmanager
+def recording(
+    customer: Customer, strictness: Strictness = Strictness.OFF
+) -> Iterator[Callable[[], dict[tuple[str, str], int]]]:
+    """Record what an account's old users do in a block; the function returns the rows and their details."""
+    folder, before = customer.folder / "aws", customer.api.additions
+    clear_uses(folder)
+    customer.clock.move(60)
+    with closing(Uses(folder)) as uses:
+        customer.api.additions = Additions(uses, strictness, customer.clock)
+        try:
+            yield lambda: {use[:2]: count for use, count in read_uses(folder).items() if use.name in ADDITIONS}
+        finally:
+            customer.api.additions = before
+
+
+def refused_if(strict: bool, code: str, message: str) -> AbstractContextManager[None]:
+    return refused(code, message) if strict else nullcontext()

@@ -1,0 +1,266 @@
+"""What AWS's API records for the report, and what it refuses in the strict mode."""
+
+from __future__ import annotations
+
+from collections import Counter
+from contextlib import closing
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from aws.account import REGION
+from aws.customer import Customer
+from aws.key_store import KeyStore
+from aws.kms import new_key, refused
+from aws.strict import recording, refused_if
+from bridge.aws.additions import Additions
+from bridge.aws.calls import Call, Caller
+from bridge.aws.cloudhsm import REALISTIC
+from bridge.aws.identities import FIRST_ACCOUNT, Identities
+from bridge.aws.kms import quotas
+from bridge.aws.models import service
+from bridge.aws.state import Place
+from bridge.engine.strictness import Strictness
+from bridge.store.uses import Use, Uses, clear_uses, read_uses
+
+OFF, ON, LIMITS = Strictness
+NOTHING = {"Version": "2012-10-17", "Statement": []}
+TOO_QUICK = "You have exceeded the rate at which you may call KMS. Reduce the frequency of your calls."
+
+
+@pytest.fixture(scope="module")
+def store(region: Customer) -> KeyStore:
+    made = KeyStore(region)
+    assert made.connect() == "CONNECTED"
+    return made
+
+
+def test_a_program_that_aws_would_let_pass_has_no_line(customer: Customer) -> None:
+    kms, ec2 = customer.client("kms"), customer.client("ec2")
+    with recording(customer, LIMITS) as rows:
+        subnets = [subnet["SubnetId"] for subnet in ec2.describe_subnets()["Subnets"]]
+        made = customer.cloudhsm.create_cluster(HsmType="hsm2m.medium", Mode="FIPS", SubnetIds=subnets)["Cluster"]
+        hsm = customer.add_hsm(made["ClusterId"])
+        customer.cloudhsm.delete_hsm(ClusterId=made["ClusterId"], HsmId=hsm["HsmId"])
+        key = new_key(kms)
+        for _ in range(7):
+            kms.decrypt(CiphertextBlob=kms.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"])
+        kms.get_public_key(KeyId=new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY"))
+        assert rows() == {}
+    counted = {Use("KMS", name): 7 for name in ("Encrypt", "Decrypt")}
+    assert read_uses(customer.folder / "aws") == counted
+    assert read_uses(customer.folder / "aws/kms" / REGION) == Counter()
+
+
+def test_a_subnet_that_nobody_made_is_only_recorded(customer: Customer) -> None:
+    customer.client("ec2").describe_subnets(SubnetIds=["subnet-11111111"])
+    with recording(customer, LIMITS) as rows:
+        customer.new_cluster()
+        assert rows() == {("any-subnet", "subnet-11111111"): 1, ("any-subnet", "subnet-22222222"): 1}
+
+
+@pytest.mark.parametrize("key", ["test", FIRST_ACCOUNT])
+def test_the_keys_of_tests_are_only_recorded(customer: Customer, key: str) -> None:
+    customer.api.identities = Identities(customer.users, customer.clock, tests=True)
+    with recording(customer, LIMITS) as rows:
+        customer.client_with({"AccessKeyId": key, "SecretAccessKey": "test", "SessionToken": None}, "kms").list_keys()
+        assert rows() == {("test-login", ""): 1}
+
+
+def test_a_new_user_role_or_policy_is_recorded_for_some_seconds(customer: Customer) -> None:
+    with recording(customer, LIMITS) as rows:
+        sts = customer.client("sts", user="new")
+        customer.identities.put_role("app", FIRST_ACCOUNT, NOTHING, None, 3600)
+        role = sts.assume_role(RoleArn=f"arn:aws:iam::{FIRST_ACCOUNT}:role/app", RoleSessionName="one")["Credentials"]
+        for seconds in (0, 5):
+            customer.clock.move(seconds)
+            customer.client_with(role, "sts").get_caller_identity()
+        sts.get_caller_identity()
+        assert rows() == {("policy-at-once", "new"): 1, ("policy-at-once", "app"): 1}
+
+
+def test_the_first_user_is_not_new(customer: Customer) -> None:
+    customer.api.additions = Additions(uses := Uses(customer.folder), OFF, customer.clock)
+    with closing(uses):
+        customer.cloudhsm.describe_clusters()
+    assert read_uses(customer.folder) == Counter()
+
+
+@pytest.mark.parametrize(("action", "count"), [("cloudhsm:Connect", 1), ("cloudhsm:*", 0)])
+def test_a_policy_that_names_the_action_of_the_console(region: Customer, action: str, count: int) -> None:
+    policy = {"Statement": [{"Effect": "Allow", "Action": [action], "Resource": "*"}]}
+    caller, place = Caller(FIRST_ACCOUNT, "officer", "key", (policy,)), Place(FIRST_ACCOUNT, REGION)
+    with recording(region, LIMITS) as rows:
+        region.api.permit("cloudhsmv2", Call("Connect", {"ClusterId": "cluster-1"}, caller, place, 0, ""))
+        assert rows().get(("connect-action", ""), 0) == count
+
+
+@pytest.mark.parametrize("strictness", [OFF, ON])
+def test_a_new_grant_needs_its_token(region: Customer, kms: Any, strictness: Strictness) -> None:
+    key, grantee = new_key(kms), region.client("kms", policy=NOTHING, user="grantee")
+    arn = f"arn:aws:iam::{FIRST_ACCOUNT}:user/grantee"
+    given = {"KeyId": key, "Plaintext": b"x"}
+    with recording(region, strictness) as rows:
+        token = kms.create_grant(KeyId=key, GranteePrincipal=arn, Operations=["Encrypt"])["GrantToken"]
+        other = kms.create_grant(KeyId=key, GranteePrincipal=arn, Operations=["Decrypt"])["GrantToken"]
+        grantee.encrypt(**given, GrantTokens=[token])
+        kms.encrypt(**given)
+        with refused("AccessDeniedException"):
+            grantee.describe_key(KeyId=key)
+        assert rows() == {}
+        said = (
+            f"User: {arn} is not authorized to perform: kms:Encrypt on resource: arn:aws:kms:{REGION}:{FIRST_ACCOUNT}:"
+            f"key/{key} because no identity-based policy allows the kms:Encrypt action. Like AWS"
+        )
+        for tokens in ([], [other]):
+            with refused_if(strictness is ON, "AccessDeniedException", said):
+                grantee.encrypt(**given, GrantTokens=tokens)
+        region.clock.move(5)
+        grantee.encrypt(**given)
+        kms.create_grant(KeyId=key, GranteePrincipal=arn, Operations=["Encrypt"])
+        grantee.encrypt(**given)  # the old grant is enough
+        assert rows() == {("grant-at-once", "kms:Encrypt"): 2}
+
+
+def test_a_new_grant_that_would_never_help_is_no_line(region: Customer, kms: Any) -> None:
+    key, user = new_key(kms), region.client("kms", policy=NOTHING, user="grantee")
+    with recording(region) as rows:
+        kms.create_grant(KeyId=key, GranteePrincipal=f"arn:aws:iam::{FIRST_ACCOUNT}:root", Operations=["Encrypt"])
+        with refused("AccessDeniedException"):
+            user.encrypt(KeyId=key, Plaintext=b"x")
+        assert rows() == {}
+
+
+@pytest.mark.parametrize("strictness", [OFF, ON])
+def test_key_pairs_in_a_key_store(store: KeyStore, strictness: Strictness, monkeypatch: pytest.MonkeyPatch) -> None:
+    pair = {"KeySpec": "ECC_NIST_P256", "KeyUsage": "SIGN_VERIFY"}
+    said = "KeySpec ECC_NIST_P256 is not supported for Origin AWS_CLOUDHSM."
+    with recording(store.customer, strictness) as rows:
+        with refused("UnsupportedOperationException", said):
+            store.new_key(**pair)
+        assert rows() == {}
+        monkeypatch.setattr(store.customer.service, "asymmetric", True)
+        with refused_if(strictness is ON, "UnsupportedOperationException", f"{said} Like AWS"):
+            store.new_key(**pair)
+        assert rows() == {("key-pairs-in-key-store", "ECC_NIST_P256"): 1}
+
+
+@pytest.mark.parametrize("strictness", [ON, LIMITS])
+def test_each_operation_has_its_quota(region: Customer, kms: Any, strictness: Strictness) -> None:
+    key = new_key(kms)
+    elsewhere = region.client("kms", region="eu-west-1")
+    with recording(region, strictness) as rows:
+        for _ in range(5):
+            kms.describe_custom_key_stores()
+            kms.enable_key(KeyId=key)
+        elsewhere.describe_custom_key_stores()
+        assert rows() == {}
+        region.clock.move(0.9)
+        with refused_if(strictness is LIMITS, "ThrottlingException", TOO_QUICK):
+            kms.describe_custom_key_stores()
+        region.clock.move(0.2)
+        kms.describe_custom_key_stores()
+        assert rows() == {("kms-rate", "DescribeCustomKeyStores"): 1}
+
+
+def test_quotas_have_the_names_of_operations_and_specs() -> None:
+    model = service("kms")
+    known = {*model.operation_names, *model.shape_for("DataKeyPairSpec").enum, "RSA", "ECC", "ML"}
+    assert set(quotas._RATES) <= known
+
+
+def test_both_operations_for_data_key_pairs_share_the_quota_of_a_spec(region: Customer, kms: Any) -> None:
+    given = {"KeyId": new_key(kms), "KeyPairSpec": "RSA_4096", "DryRun": True}
+    with recording(region, LIMITS):
+        with refused("DryRunOperationException"):
+            kms.generate_data_key_pair(**given)
+        with refused("ThrottlingException", "kms-rate"):
+            kms.generate_data_key_pair_without_plaintext(**given)
+        kms.generate_data_key_pair(KeyId=given["KeyId"], KeyPairSpec="ECC_NIST_P256")
+
+
+def called(customer: Customer, times: int, operation: str, **given: Any) -> None:
+    """Call KMS many times, without the cost of a client."""
+    place = Place(FIRST_ACCOUNT, REGION)
+    call = Call(operation, given, Caller(FIRST_ACCOUNT, "somebody", ""), place, customer.clock(), "")
+    method = {"Encrypt": customer.service.encrypt, "Sign": customer.service.sign}[operation]
+    for _ in range(times):
+        method(call._replace(additions=customer.api.additions))
+
+
+def test_signatures_share_the_quota_of_their_kind_of_key(region: Customer, kms: Any) -> None:
+    first, second = (new_key(kms, spec, "SIGN_VERIFY") for spec in ("ECC_NIST_P256", "ECC_SECG_P256K1"))
+    given = {"Message": b"x", "SigningAlgorithm": "ECDSA_SHA_256"}
+    with recording(region, LIMITS):
+        called(region, 1000, "Sign", KeyId=first, **given)
+        with refused("ThrottlingException", "kms-rate"):
+            kms.sign(KeyId=second, **given)
+
+
+@pytest.mark.parametrize("strictness", [ON, LIMITS])
+def test_a_key_store_has_its_quota(store: KeyStore, strictness: Strictness) -> None:
+    clear_uses(store.home)
+    store.disconnect()
+    store.connect()
+    given = {"KeyId": store.new_key(), "Plaintext": b"x"}
+    with recording(store.customer, strictness) as rows:
+        called(store.customer, 1799, "Encrypt", **given)
+        store.client.generate_random(NumberOfBytes=1, CustomKeyStoreId=store.identifier)
+        assert rows() == {}
+        with refused_if(strictness is LIMITS, "ThrottlingException", TOO_QUICK):
+            store.client.encrypt(**given)
+        store.customer.clock.move(1)
+        store.client.encrypt(**given)
+        assert rows() == {("key-store-rate", "Encrypt"): 1}
+    assert read_uses(store.home) == Counter(), "KMS's own session is no program's"
+
+
+def test_a_key_store_that_nobody_waits_for(store: KeyStore, monkeypatch: pytest.MonkeyPatch) -> None:
+    given, named = {"KeyId": store.new_key(), "Plaintext": b"x"}, {"CustomKeyStoreId": store.identifier}
+    with recording(store.customer) as rows:
+        store.disconnect()
+        store.client.connect_custom_key_store(**named)
+        store.client.encrypt(**given)
+        store.new_key()
+        early = {("connect-at-once", "Encrypt"): 1, ("connect-at-once", "CreateKey"): 1}
+        assert store.shown()["ConnectionState"] == "CONNECTED"
+        store.client.encrypt(**given)
+        assert rows() == early
+    monkeypatch.setattr(store.customer.hsm, "delays", REALISTIC)  # as with limits
+    with recording(store.customer, LIMITS) as rows:
+        store.disconnect()
+        store.client.connect_custom_key_store(**named)
+        with refused("KMSInvalidStateException"):
+            store.client.encrypt(**given)
+        store.customer.clock.move(REALISTIC.connect_key_store)
+        store.client.encrypt(**given)
+        assert rows() == {}
+
+
+def test_an_hsm_that_nobody_waits_for(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    customer = Customer(tmp_path)
+    kms, named = customer.client("kms"), {"ClusterId": customer.active_cluster()}
+
+    def ordered() -> str:
+        return str(customer.cloudhsm.create_hsm(**named, AvailabilityZone=f"{REGION}b")["Hsm"]["HsmId"])
+
+    with recording(customer) as rows:
+        hsm = ordered()
+        kms.create_custom_key_store(
+            CustomKeyStoreName="store",
+            CloudHsmClusterId=named["ClusterId"],
+            TrustAnchorCertificate=customer.authority.certificate,
+            KeyStorePassword="of-kmsuser",
+        )
+        customer.cloudhsm.delete_hsm(**named, HsmId=hsm)
+        assert rows() == {("hsm-at-once", "CreateCustomKeyStore"): 1, ("hsm-at-once", "DeleteHsm"): 1}
+    customer.described(named["ClusterId"])
+    monkeypatch.setattr(customer.hsm, "delays", REALISTIC)  # as with limits
+    with recording(customer, LIMITS) as rows:
+        hsm = ordered()
+        with refused("CloudHsmInvalidRequestException", "is changing"):
+            customer.cloudhsm.delete_hsm(**named, HsmId=hsm)
+        customer.clock.move(REALISTIC.create_hsm)
+        customer.cloudhsm.delete_hsm(**named, HsmId=hsm)
+        assert rows() == {}
