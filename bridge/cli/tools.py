@@ -26,7 +26,7 @@ class Hosted(click.Command):
         )
         epilog = environment(
             *("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_ENDPOINT", "HSMBRIDGE_APPROVAL_FILE"),
-            *("HSM_USER", "HSM_PASSWORD", "JAVA_HOME"),
+            *("HSMBRIDGE_AS_AWS", "HSM_USER", "HSM_PASSWORD", "JAVA_HOME"),
         )
         super().__init__(name, help=text, epilog=epilog, add_help_option=False)
 

@@ -67,7 +67,7 @@ DOORS: Mapping[str, tuple[Addition, ...]] = {
 "JCE": (
     Addition("ecdsa-p1363", REFUSE, SEEN, _LISTED, "signs or verifies with `…withECDSAinP1363Format`", _NO_ALGORITHM,
         "Take `…withECDSA`, and convert its DER", "no such algorithm: {} for provider CloudHSM"),
-    Addition("ml-dsa-set-names", REFUSE, INFERRED, _LISTED, "names `ML-DSA-44`, `ML-DSA-65` or `ML-DSA-87`",
+    Addition("ml-dsa-set-names", REFUSE, INFERRED, _LISTED, "asks for the key pair generator `ML-DSA-44`, -65 or -87",
         _NO_ALGORITHM, "Take `ML-DSA`, and name the set in the attributes"),
     Addition("ml-dsa-import", REFUSE, INFERRED, _LISTED, "imports ML-DSA keys", _NO_ALGORITHM,
         "Generate them in the HSM"),
@@ -129,7 +129,7 @@ DOORS: Mapping[str, tuple[Addition, ...]] = {
         "Generate it with `cloudhsm-cli` or in code"),
     Addition("open-operations", LIMIT, DOCUMENTED, "ki-jce-sdk", "leaves more than 1,000 operations unfinished",
         "InternalException", "Finish each operation", "There are too many operations happening at the same time: "
-        "Reached max number of sessions in session pool: 1000", ReturnCode.SESSION_COUNT),
+        "Reached max number of sessions in session pool: 1000", ReturnCode.FUNCTION_FAILED),
     Addition("large-cipher", TELL, UNKNOWN, "", "gives a cipher more than 16,272 bytes in one call",
         "PKCS#11 refuses that; the JCE may", "Try it with a cluster, or give the data in pieces"),
     Addition("other-jdk", NEED, DOCUMENTED, "latest-releases", "runs with another JDK than 17, 21 or 25",

@@ -79,7 +79,7 @@ def start(
     homes = clusters if clusters is not None else clusters_from_environment()
     hsms = Clusters(Cluster(folder), homes, beside=None if home else default_home())
     need_jvm(jvm_options, [str(entry) for entry in classpath])
-    provider = register(hsms, {}, first=False, system_login=user is None)
+    provider = register(hsms, {}, first=False, system_login=user is None, home=folder if home else None)
     if user is not None:
         try:
             _login(provider, user, password or "")
@@ -202,6 +202,7 @@ def register(
     first: bool,
     system_login: bool = True,
     replaceable: bool = False,
+    home: Path | None = None,
 ) -> Any:
     """Register the provider for the default HSM in the JVM that runs.
 
@@ -211,6 +212,7 @@ def register(
         first: whether the provider comes before all others, or after them.
         system_login: whether the provider logs in with HSM_USER and HSM_PASSWORD.
         replaceable: whether a provider that the program makes replaces this one.
+        home: whose configuration file can switch the key availability check off; None for the default one.
     """
     try:
         hosted = jpype.JClass("io.hsmbridge.launcher.HostedProvider")
@@ -223,6 +225,7 @@ def register(
     # Imported here, because a module that names Java classes loads only while a JVM runs.
     from bridge.jvm.engine import JPypeHost
 
+    jpype.JClass("io.hsmbridge.locate.Locator").hostsHome = str(home or default_home())
     try:
         if isinstance(hsms, Clusters):
             jpype.JClass("io.hsmbridge.hosted.InProcess").install(JPypeHost(hsms, rules))

@@ -16,6 +16,20 @@ EXCEPTIONS = "com.amazonaws.cloudhsm.jce.jni.exception"
 DIGESTS = ("NONE", "SHA1", "SHA224", "SHA256", "SHA384", "SHA512")
 SIGNATURES = [f"{digest}with{key}" for key in ("RSA", "ECDSA") for digest in DIGESTS]
 DATA = b"thirty-two bytes of data to sign"
+FACTORIES = {
+    "Cipher": "javax.crypto.Cipher",
+    "Signature": "java.security.Signature",
+    "KeyPairGenerator": "java.security.KeyPairGenerator",
+    "KeyGenerator": "javax.crypto.KeyGenerator",
+    "KeyFactory": "java.security.KeyFactory",
+    "SecretKeyFactory": "javax.crypto.SecretKeyFactory",
+    "KeyAgreement": "javax.crypto.KeyAgreement",
+    "Mac": "javax.crypto.Mac",
+    "MessageDigest": "java.security.MessageDigest",
+    "SecureRandom": "java.security.SecureRandom",
+    "KeyStore": "java.security.KeyStore",
+    "AlgorithmParameters": "java.security.AlgorithmParameters",
+}
 
 
 def java(name: str) -> Any:

@@ -8,21 +8,21 @@ from __future__ import annotations
 
 import re
 import zipfile
+from collections.abc import Callable
 from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
-import pytest
-
+from bridge.engine.additions import ADDITIONS
 from bridge.engine.mechanisms import MECHANISMS
 from bridge.jvm import jar_path
 from provider.conftest import Jvm
-from provider.jca import HSM, java
+from provider.jca import FACTORIES, HSM, generate, java
+from provider.strict import provider_of, recording
 
 DOCUMENT = Path(__file__).parents[2] / "docs" / "compatibility.md"
 API = Path(__file__).with_name("api.txt")
 PACKAGE = "com.amazonaws.cloudhsm.jce."
-VERDICTS = {"same", "better", "more", "different", "choice"}
 MODES = {"encrypt": 1, "decrypt": 2, "wrap": 3, "unwrap": 4}
 HASHES = ("1", "224", "256", "384", "512")
 """What an ellipsis in the name of an algorithm stands for."""
@@ -87,11 +87,37 @@ def services(jvm: Jvm) -> dict[str, dict[str, set[str]]]:
     return found
 
 
-def test_every_verdict_is_explained() -> None:
-    explained = {row["compared"] for row in rows("Compatibility with AWS's JCE provider")}
-    assert explained == VERDICTS
-    used = {row["compared"] for table in tables().values() for row in table if "compared" in row}
-    assert used <= VERDICTS
+def linked(text: str) -> list[str]:
+    """Return the additions that a text links."""
+    links = re.findall(r"\[([^]]+)\]\(additions\.md#([^)]*)\)", text)
+    assert all(shown == anchor for shown, anchor in links), links
+    return [anchor for _, anchor in links]
+
+
+def test_each_link_is_an_addition() -> None:
+    names = linked(DOCUMENT.read_text())
+    assert len(names) > 10
+    assert set(names) <= ADDITIONS.keys()
+
+
+def test_an_algorithm_is_an_addition_if_it_has_a_link(jvm: Jvm, new_user_name: Callable[[], str]) -> None:
+    lax, strict = provider_of(None, "false"), provider_of(new_user_name(), "true")
+    for row in rows("Algorithms 2"):
+        kind, links = word(row["type"]), linked(row["algorithms"])
+        factory = java(FACTORIES[kind])
+        for name in algorithms(row["algorithms"]):
+            with recording(jvm.home) as uses:
+                factory.getInstance(name, lax if links else strict)
+            assert [use.name for use in uses] == links, (kind, name)
+    keys = {name: java(FACTORIES["KeyGenerator"]).getInstance(name, strict).generateKey() for name in ("AES", "DESede")}
+    keys["RSA"] = generate("RSA", strict).getPublic()
+    with recording(jvm.home) as uses:
+        for row in rows("Algorithms"):
+            for name in algorithms(row["cipher"]):
+                key = next(keys[each] for each in keys if name.startswith(each))
+                java(FACTORIES["Cipher"]).getInstance(name, strict).init(MODES[row["modes"].split(", ")[0]], key)
+    assert uses == []
+    strict.logout()
 
 
 def test_services(jvm: Jvm) -> None:
@@ -191,10 +217,3 @@ def test_bans_of_fips_mode() -> None:
         for entry in MECHANISMS.values()
         if entry.fips_ban is not None
     }
-
-
-@pytest.mark.parametrize("heading", ["Keys", "KeyStore", "Login and connection"])
-def test_every_topic_has_a_verdict(heading: str) -> None:
-    for row in rows(heading):
-        assert row["compared"] in VERDICTS
-        assert all(row.values())

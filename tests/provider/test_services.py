@@ -7,23 +7,8 @@ from typing import Any
 import pytest
 
 from provider.conftest import Jvm
-from provider.jca import HSM, java
+from provider.jca import FACTORIES, HSM, java
 from provider.test_compatibility import services
-
-FACTORIES = {
-    "Cipher": "javax.crypto.Cipher",
-    "Signature": "java.security.Signature",
-    "KeyPairGenerator": "java.security.KeyPairGenerator",
-    "KeyGenerator": "javax.crypto.KeyGenerator",
-    "KeyFactory": "java.security.KeyFactory",
-    "SecretKeyFactory": "javax.crypto.SecretKeyFactory",
-    "KeyAgreement": "javax.crypto.KeyAgreement",
-    "Mac": "javax.crypto.Mac",
-    "MessageDigest": "java.security.MessageDigest",
-    "SecureRandom": "java.security.SecureRandom",
-    "KeyStore": "java.security.KeyStore",
-    "AlgorithmParameters": "java.security.AlgorithmParameters",
-}
 
 
 @pytest.mark.parametrize("kind", FACTORIES)
@@ -35,7 +20,7 @@ def test_a_service_is_had_by_all_its_names_in_any_case_and_by_provider(jvm: Jvm,
             assert factory.getInstance(spelling, jvm.second).getProvider().equals(jvm.second)
         for alias in aliases:
             for spelling in [alias, f"OID.{alias}"] if alias[0].isdigit() else [alias]:
-                assert jvm.registered.getService(kind, spelling).equals(jvm.registered.getService(kind, name))
+                assert jvm.registered.getService(kind, spelling).getAlgorithm() == name
                 assert factory.getInstance(spelling, HSM).getProvider() == jvm.registered
 
 

@@ -16,22 +16,21 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.Supplier;
 
 /** Gets approvals for operations that need them. */
 public final class Approvals {
 
   private static final String KEY_USAGE = "key-usage";
 
-  private final Supplier<Engine> session;
+  private final Connection connection;
 
   /** A user has one token per key: a new one would replace the one that is being signed. */
   private final ReentrantLock lock = new ReentrantLock();
 
   private volatile ApprovalHandler handler;
 
-  Approvals(Supplier<Engine> session) {
-    this.session = session;
+  Approvals(Connection connection) {
+    this.connection = connection;
   }
 
   /**
@@ -46,9 +45,10 @@ public final class Approvals {
   /** Signs again, with approvals, after the HSM refused for want of them. */
   byte[] sign(HsmException refusal, long key, long mechanism, byte[] parameter, byte[] data) {
     ApprovalHandler asked = handlerFor(refusal);
+    connection.useAddition("approvals-in-java", "", refused -> refused);
     lock.lock();
     try {
-      return session.get().signApproved(key, mechanism, parameter, data, ask(asked, key));
+      return connection.engine().signApproved(key, mechanism, parameter, data, ask(asked, key));
     } finally {
       lock.unlock();
     }
@@ -76,7 +76,7 @@ public final class Approvals {
   }
 
   private Approval ask(ApprovalHandler asked, long key) {
-    Engine engine = session.get();
+    Engine engine = connection.engine();
     String label = Values.text(engine.attributes(key), Attributes.LABEL);
     byte[] approvalData = engine.generateToken(KEY_USAGE, key);
     Map<String, Object> token = engine.tokenInfo(KEY_USAGE, key);

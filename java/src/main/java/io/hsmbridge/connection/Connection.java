@@ -10,14 +10,23 @@ import io.hsmbridge.locate.Locator;
 import io.hsmbridge.locate.LogConfig;
 import io.hsmbridge.socket.RefusedLogin;
 import io.hsmbridge.socket.StoredLogin;
+import io.hsmbridge.software.SoftwareOnlyThreads;
 import java.io.IOException;
 import java.lang.ref.Reference;
+import java.security.Provider;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.security.auth.login.LoginException;
 
 /** A provider's session with the HSM, and its login; the keys made through the provider share it. */
@@ -31,7 +40,13 @@ public final class Connection {
    */
   private static final AtomicReference<RefusedLogin> REFUSED = new AtomicReference<>();
 
-  private final Approvals approvals = new Approvals(this::engine);
+  /** Frames of the JDK, by their module, and of the bridge. */
+  private static final Pattern NO_PROGRAM =
+      Pattern.compile("(java|jdk)\\..*|[^/]*/(io\\.hsmbridge|com\\.amazonaws\\.cloudhsm\\.jce|org\\.jpype)\\..*");
+
+  private final Approvals approvals = new Approvals(this);
+  private final Set<List<String>> additions = ConcurrentHashMap.newKeySet();
+  private final Surroundings surroundings;
 
   /** Whether this is the default HSM, whose providers can share a session. */
   private final boolean shares;
@@ -45,6 +60,7 @@ public final class Connection {
   private Connection(Locator.Found found, boolean shares) {
     this.session = new SharedSession(found);
     this.shares = shares;
+    this.surroundings = new Surroundings(found.addition());
   }
 
   /** Opens a session with the default HSM, see {@link Locator}. */
@@ -150,6 +166,60 @@ public final class Connection {
 
   public Approvals approvals() {
     return approvals;
+  }
+
+  /** Tells the engine of the additions in a provider's surroundings, when it is first used. */
+  public void noticeUseOf(Provider provider) {
+    surroundings.notice(provider, (name, detail) -> useAddition(name, detail, () -> "", Errors::unchecked));
+  }
+
+  /** Tells whether the engine has yet to hear of a use, and this thread can tell it. */
+  public boolean isNewAddition(String name, String detail) {
+    return !additions.contains(List.of(name, detail)) && !SoftwareOnlyThreads.isMarked();
+  }
+
+  /** Tells of an addition for which no checked exception of AWS is known. */
+  public void useAddition(String name, String detail) {
+    useAddition(name, detail, Errors::unchecked);
+  }
+
+  /**
+   * Tells the engine that the program uses what AWS lacks, and where; once, unless the engine refuses it.
+   *
+   * @param name of a row in the engine's table, docs/additions.md
+   * @param detail such as the name of an algorithm; never a secret
+   * @param exception makes AWS's exception of a refusal
+   */
+  public <E extends Exception> void useAddition(String name, String detail, Function<HsmException, E> exception)
+      throws E {
+    useAddition(name, detail, Connection::place, exception);
+  }
+
+  private <E extends Exception> void useAddition(
+      String name, String detail, Supplier<String> place, Function<HsmException, E> exception) throws E {
+    if (!isNewAddition(name, detail)) {
+      return;
+    }
+    try {
+      engine().useAddition(name, detail, place.get());
+    } catch (HsmException e) {
+      if (e.getMessage().contains("(" + name)) {
+        throw exception.apply(e);
+      }
+      // An older daemon lacks the method or the row. Other failures are left to the operation that needs the HSM.
+      if (e.code() != ReturnCodes.ARGUMENTS_BAD) {
+        return;
+      }
+    }
+    additions.add(List.of(name, detail));
+  }
+
+  private static String place() {
+    return Stream.of(new Throwable().getStackTrace())
+        .filter(at -> !NO_PROGRAM.matcher(at.getModuleName() + "/" + at.getClassName()).matches())
+        .map(at -> at.toString().replaceFirst(".*/", ""))
+        .findFirst()
+        .orElse("");
   }
 
   /** Signs as {@link Engine#sign} does, with approvals if the HSM wants them. */

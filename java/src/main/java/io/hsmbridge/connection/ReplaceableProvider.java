@@ -18,12 +18,16 @@ public final class ReplaceableProvider {
 
   /** Tells whether the program makes a provider, and not JCA, which tries all providers in search of a service. */
   public static boolean programIsMakingOne() {
-    return StackWalker.getInstance()
-        .walk(frames -> frames.map(StackWalker.StackFrame::getClassName).noneMatch(ReplaceableProvider::isSearch));
+    return !isMadeAsService() && !isCalledBy("sun.security.jca.ProviderConfig");
   }
 
-  private static boolean isSearch(String className) {
-    return className.startsWith("java.util.ServiceLoader") || className.startsWith("sun.security.jca.ProviderConfig");
+  /** Tells whether a provider is being made because the jar declares it as a service. */
+  public static boolean isMadeAsService() {
+    return isCalledBy("java.util.ServiceLoader");
+  }
+
+  private static boolean isCalledBy(String className) {
+    return StackWalker.getInstance().walk(frames -> frames.anyMatch(at -> at.getClassName().startsWith(className)));
   }
 
   /** Removes the host's provider from the list; the constructor of the program's own calls this. */

@@ -27,7 +27,7 @@ public final class SilentLoader {
   }
 
   /** Tells whether the JDK makes a provider in this thread and would drop an exception. */
-  static boolean isAtWork() {
+  public static boolean isAtWork() {
     return StackWalker.getInstance().walk(frames -> frames.anyMatch(SilentLoader::isSilent));
   }
 

@@ -317,6 +317,11 @@ public abstract class Engine {
     return call(Method.DERIVE_VALUE, MessageReader::bytes, baseKey, mechanism, parameter, template);
   }
 
+  /** Records that the program uses what AWS lacks; the strict mode may refuse it. Needs no login. */
+  public void useAddition(String name, String detail, String place) {
+    call(Method.USE_ADDITION, MessageReader::nil, name, detail, place);
+  }
+
   private static Long orNull(long key) {
     return key == 0 ? null : key;
   }

@@ -30,7 +30,8 @@ public enum Method {
   WRAP("wrap", true),
   UNWRAP("unwrap", false),
   DERIVE("derive", false),
-  DERIVE_VALUE("deriveValue", true);
+  DERIVE_VALUE("deriveValue", true),
+  USE_ADDITION("useAddition", true);
 
   /** Whether it may be sent again if the first answer is lost. */
   public final boolean repeatable;

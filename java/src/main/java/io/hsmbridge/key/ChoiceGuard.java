@@ -33,6 +33,9 @@ final class ChoiceGuard {
     if (!isOthersChoice()) {
       return;
     }
+    if (key instanceof HsmEcPrivateKey) {
+      key.connection.useAddition("provider-by-key-ec", "");
+    }
     ChoiceGuard.<RuntimeException>throwUndeclared(
         new InvalidKeyException(
             "The " + key + (key.isDestroyed()

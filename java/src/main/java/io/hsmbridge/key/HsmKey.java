@@ -38,7 +38,7 @@ public abstract class HsmKey implements Key, Destroyable {
           ReturnCodes.USER_NOT_LOGGED_IN);
 
   private final String algorithm;
-  private final transient Connection connection;
+  final transient Connection connection;
   private final transient long handle;
   private final transient Object parameterSet;
   private transient volatile String label;

@@ -4,6 +4,7 @@ import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.ReplaceableProvider;
+import io.hsmbridge.connection.Surroundings;
 import java.io.IOException;
 import java.security.Provider;
 import java.security.Security;
@@ -28,6 +29,7 @@ public final class HostedProvider {
    */
   public static Provider register(boolean first, boolean systemLogin, boolean replaceable)
       throws IOException, ProviderInitializationException, LoginException {
+    Surroundings.generatesForKeytool = first;
     Provider present = Security.getProvider(CloudHsmProvider.PROVIDER_NAME);
     if (present instanceof CloudHsmProvider) {
       if (first) {

@@ -52,6 +52,11 @@ public record ClusterConfig(
         first(retry, other.retry));
   }
 
+  /** Switches the availability check off, unless the program has said what it wants. */
+  ClusterConfig orUnchecked() {
+    return orElse(new ClusterConfig(null, null, null, null, List.of(), false, null, null));
+  }
+
   /** Returns the rules of a session as the engine takes them. */
   Map<String, Object> rules() {
     Map<String, Object> rules = new HashMap<>();
@@ -60,6 +65,9 @@ public record ClusterConfig(
     }
     if (Boolean.FALSE.equals(clearExtraction)) {
       rules.put("clear_extraction", false);
+    }
+    if (Settings.AS_AWS.get() != null) {
+      rules.put("as_aws", Settings.AS_AWS.get());
     }
     return rules;
   }

@@ -9,6 +9,7 @@ import io.hsmbridge.socket.ClientOptions;
 import io.hsmbridge.socket.SocketEngine;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.logging.Level;
 
 /**
@@ -18,6 +19,9 @@ import java.util.logging.Level;
  */
 public final class Locator {
 
+  /** The home that the host of this JVM uses; the host sets it. */
+  public static volatile String hostsHome = "";
+
   private Locator() {}
 
   /**
@@ -25,8 +29,9 @@ public final class Locator {
    *
    * @param engine the session; nobody has logged in yet
    * @param terms how the HSM is reached, and the session's rules; sessions with equal terms can replace each other
+   * @param addition by which it was found; null if AWS's provider would find its cluster so too
    */
-  public record Found(Engine engine, List<Object> terms) {}
+  public record Found(Engine engine, List<Object> terms, String addition) {}
 
   /**
    * Opens a session with the HSM.
@@ -66,7 +71,8 @@ public final class Locator {
     if (log != null) {
       Log.LOGGER.log(Level.INFO, "Connected to {0}.", route.endpoint());
     }
-    return new Found(engine, List.of(route.endpoint().toString(), options));
+    boolean configured = named == null && !config.servers().isEmpty();
+    return new Found(engine, List.of(route.endpoint().toString(), options), configured ? null : "no-configuration");
   }
 
   private static Engine connect(Route route, ClientOptions options) throws ProviderInitializationException {
@@ -83,15 +89,31 @@ public final class Locator {
     return InProcess.find() != null || HostsDaemon.named != null;
   }
 
-  private static Found hosted(ClusterConfig wanted) throws ProviderInitializationException {
+  private static Found hosted(ClusterConfig asked) throws ProviderInitializationException {
     InProcess host = InProcess.find();
     HostsDaemon daemon = HostsDaemon.named;
+    ClusterConfig entry = hostsEntry(asked.identifier());
+    ClusterConfig wanted = Boolean.FALSE.equals(entry.availabilityCheck()) ? asked.orUnchecked() : asked;
+    String addition =
+        !wanted.servers().isEmpty() ? "wrong-address" : entry.servers().isEmpty() ? "no-configuration" : null;
     try {
-      return host != null
-          ? new Found(host.open(wanted.identifier(), wanted.rules()), List.of(host, wanted))
-          : new Found(SocketEngine.open(daemon.endpoint(), daemon.options(wanted)), List.of(daemon, wanted));
+      Engine engine = host != null
+          ? host.open(wanted.identifier(), wanted.rules())
+          : SocketEngine.open(daemon.endpoint(), daemon.options(wanted));
+      return new Found(engine, List.of(host != null ? host : daemon, wanted, wanted.rules()), addition);
     } catch (HsmException e) {
       throw new ProviderInitializationException(e.getMessage(), e);
+    }
+  }
+
+  /** Returns what the configuration file says of a cluster; a host needs no file, nor one that can be read. */
+  private static ClusterConfig hostsEntry(String identifier) {
+    try {
+      ConfigFile file = ConfigFile.find(new Home(Home.absolute("The home folder", hostsHome)));
+      return Objects.requireNonNullElse(file == null ? null : file.cluster(identifier), ClusterConfig.NONE);
+    } catch (IOException e) {
+      Log.LOGGER.log(Level.FINE, "The configuration file is ignored", e);
+      return ClusterConfig.NONE;
     }
   }
 }

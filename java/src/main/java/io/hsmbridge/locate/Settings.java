@@ -20,7 +20,8 @@ public enum Settings {
   TLS_CA_DATA,
   TLS_CERT,
   TLS_KEY,
-  APPROVAL_FILE;
+  APPROVAL_FILE,
+  AS_AWS;
 
   private final String variable = "HSMBRIDGE_" + name();
   private final String property = variable.toLowerCase(Locale.ROOT).replace('_', '.');

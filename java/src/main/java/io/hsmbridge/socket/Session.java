@@ -1,7 +1,9 @@
 package io.hsmbridge.socket;
 
+import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.MessageReader;
 import io.hsmbridge.engine.Method;
+import io.hsmbridge.engine.ReturnCodes;
 import java.io.IOException;
 import java.net.ProtocolException;
 import java.util.HashMap;
@@ -13,6 +15,7 @@ final class Session {
 
   private static final long VERSION = 1;
   private static final int TOKEN_BYTES = 32;
+  private static final String NOT_STRICT = "(?i)\\s*(false|0|no|off)\\s*";
 
   private final byte[] token;
   private volatile boolean ended;
@@ -44,6 +47,11 @@ final class Session {
         link.exchange(Method.HELLO, MessageReader::template, false, deadline, List.of(VERSION), wanted);
     if (!Long.valueOf(VERSION).equals(answer.get("protocol"))) {
       throw new ProtocolException("the daemon speaks version " + answer.get("protocol") + " of the protocol");
+    }
+    if (wanted.get("as_aws") instanceof String asked && !asked.matches(NOT_STRICT) && !answer.containsKey("as_aws")) {
+      throw new HsmException(
+          ReturnCodes.ACTION_PROHIBITED,
+          "The daemon is of an older release, which has no strict mode: update it, or unset HSMBRIDGE_AS_AWS.");
     }
     if (!(answer.get("session") instanceof byte[] token) || token.length != TOKEN_BYTES) {
       throw new ProtocolException("the daemon returned no session");

@@ -1,8 +1,10 @@
 package io.hsmbridge.spi;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.AttributeException;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyReferenceSpec;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyType;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Errors;
 import io.hsmbridge.engine.HsmException;
@@ -57,6 +59,9 @@ public final class AttributeSearch {
    * @return in the order of their handles
    */
   public List<Key> getKeys(KeyAttributesMap attributes) throws InvalidKeySpecException {
+    if (attributes != null && attributes.get(KeyAttribute.KEY_TYPE) == KeyType.EC_EDWARDS) {
+      connection.useAddition("extra-members", "KeyType.EC_EDWARDS");
+    }
     try {
       return existing(connection.engine().find(Templates.forSearch(attributes)));
     } catch (HsmException e) {

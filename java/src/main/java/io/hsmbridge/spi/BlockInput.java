@@ -15,6 +15,7 @@ final class BlockInput implements CipherInput {
    */
   private static final int PIECE = 1 << 18;
 
+  private static final int MOST_OF_PKCS11 = 16_272;
   private static final byte[] NOTHING = new byte[0];
 
   private final BlockCipher cipher;
@@ -58,6 +59,7 @@ final class BlockInput implements CipherInput {
 
   @Override
   public void update(byte[] data, int offset, int length, ByteBuffer output) {
+    notice(length);
     int size = updateSize(length);
     if (waiting.length == 0 && size == length && length <= PIECE) {
       // Nothing waits before or after, as when a program writes large whole blocks.
@@ -90,6 +92,7 @@ final class BlockInput implements CipherInput {
 
   @Override
   public byte[] finish(byte[] data, int offset, int length) {
+    notice(length);
     byte[] ivBefore = iv;
     byte[] all = joined(data, offset, length);
     int sent = mode == BlockMode.CTR ? waiting.length : 0;
@@ -113,6 +116,12 @@ final class BlockInput implements CipherInput {
     waiting = NOTHING;
     iv = firstIv;
     asked = false;
+  }
+
+  private void notice(int length) {
+    if (length > MOST_OF_PKCS11) {
+      cipher.connection.useAddition("large-cipher", cipher.transformation.name());
+    }
   }
 
   private boolean pads() {

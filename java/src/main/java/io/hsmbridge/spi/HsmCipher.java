@@ -43,6 +43,9 @@ abstract class HsmCipher extends DataCipher {
   /** Null if the cipher has none, or the HSM has not made it yet. */
   byte[] iv;
 
+  /** Runs after each initialisation. */
+  Runnable onInit = () -> {};
+
   private int mode;
   private Key given;
   private KeyInUse key;
@@ -184,6 +187,18 @@ abstract class HsmCipher extends DataCipher {
     key = new KeyInUse(connection, newKey, Map.of());
     boolean forData = mode == Cipher.ENCRYPT_MODE || mode == Cipher.DECRYPT_MODE;
     input = forData ? newInput() : null;
+    onInit.run();
+    if (spec instanceof UnwrapParameterSpec) {
+      connection.useAddition("unwrap-spec", transformation.name());
+    }
+  }
+
+  @Override
+  void restart() {
+    super.restart();
+    if (key != null) {
+      key.finished();
+    }
   }
 
   private void requireKind(Key candidate) throws InvalidKeyException {
@@ -213,7 +228,7 @@ abstract class HsmCipher extends DataCipher {
     }
     try {
       return received(
-          key.use(handle -> connection.engine().wrap(handle, mechanism(), parameter(), wrapped.handle())));
+          key.finish(handle -> connection.engine().wrap(handle, mechanism(), parameter(), wrapped.handle())));
     } catch (HsmException e) {
       throw Errors.wrap(e);
     }
@@ -228,7 +243,7 @@ abstract class HsmCipher extends DataCipher {
     }
     try {
       long handle =
-          key.use(wrapping -> connection.engine().unwrap(wrapping, mechanism(), parameter(), wrapped, template));
+          key.finish(wrapping -> connection.engine().unwrap(wrapping, mechanism(), parameter(), wrapped, template));
       // A secret key gets the name that the caller asked for.
       return kind == Cipher.SECRET_KEY
           ? KeyObjects.ofSecret(connection, handle, SecretAlgorithm.ofName(algorithm).orElseThrow().standardName)

@@ -4,6 +4,7 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.spec.EcdhWithX963KdfParamSpec;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
+import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.Errors;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Mechanisms;
@@ -73,6 +74,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
       use(newKey, spec.getSharedInfo(), spec.getKeyAttributes());
     } else if (kdf != Mechanisms.KDF_NULL && keyingMaterial(parameters).isPresent()) {
       use(newKey, keyingMaterial(parameters).get(), null);
+      connection.useAddition("ecdh-bouncycastle-spec", "");
     } else {
       throw new InvalidAlgorithmParameterException(
           "This key agreement takes a KeyAttributesMap" + (kdf == Mechanisms.KDF_NULL ? "" : " or an"
@@ -201,11 +203,12 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
 
   private byte[] deriveValue() throws InvalidAlgorithmParameterException {
     Map<String, Object> template = completed(Templates.of(attributes), SecretAlgorithm.GENERIC_SECRET);
-    return key.use(handle -> connection.engine().deriveValue(handle, Mechanisms.ECDH1_DERIVE, parameter(), template));
+    Engine engine = connection.engine();
+    return key.finish(handle -> engine.deriveValue(handle, Mechanisms.ECDH1_DERIVE, parameter(), template));
   }
 
   private long derive(Map<String, Object> template) {
-    return key.use(handle -> connection.engine().derive(handle, Mechanisms.ECDH1_DERIVE, parameter(), template));
+    return key.finish(handle -> connection.engine().derive(handle, Mechanisms.ECDH1_DERIVE, parameter(), template));
   }
 
   private byte[] parameter() {

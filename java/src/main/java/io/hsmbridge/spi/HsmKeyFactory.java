@@ -15,6 +15,7 @@ import java.security.KeyFactory;
 import java.security.KeyFactorySpi;
 import java.security.PrivateKey;
 import java.security.PublicKey;
+import java.security.interfaces.ECPublicKey;
 import java.security.spec.InvalidKeySpecException;
 import java.security.spec.KeySpec;
 import java.security.spec.PKCS8EncodedKeySpec;
@@ -47,8 +48,11 @@ final class HsmKeyFactory extends KeyFactorySpi {
     } else {
       encoded = reader.publicKey(required(spec, PKCS8EncodedKeySpec.class));
     }
-    return (PublicKey)
-        imported(spec, Attributes.CLASS_PUBLIC_KEY, reader.keyType, Attributes.PUBLIC_KEY_INFO, encoded);
+    Key key = imported(spec, Attributes.CLASS_PUBLIC_KEY, reader.keyType, Attributes.PUBLIC_KEY_INFO, encoded);
+    if (key instanceof ECPublicKey && encoded.length < key.getEncoded().length) {
+      connection.useAddition("more-key-specs", "compressed point");
+    }
+    return (PublicKey) key;
   }
 
   @Override
@@ -83,6 +87,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
     if (encoded == null) {
       throw Errors.notReturned();
     }
+    connection.useAddition("more-key-specs", "getKeySpec");
     try {
       return described(key, encoded, kind);
     } finally {

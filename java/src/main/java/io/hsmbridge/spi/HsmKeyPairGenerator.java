@@ -22,7 +22,7 @@ import java.util.Map;
  */
 abstract class HsmKeyPairGenerator extends KeyPairGenerator {
 
-  private final Connection connection;
+  final Connection connection;
   private long mechanism;
   private Map<String, Object> publicTemplate;
   private Map<String, Object> privateTemplate;

@@ -125,16 +125,23 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public Key engineGetKey(String alias, char[] password) throws UnrecoverableKeyException {
-    List<KeyEntry> entries = find(alias);
+    List<KeyEntry> all = asking(() -> keys.keys(alias));
+    List<KeyEntry> entries = all.stream().filter(each -> !each.isPublicKey()).toList();
     // A label may belong to a public key only, which is no entry, but can be asked for.
-    List<KeyEntry> found = entries.isEmpty() ? asking(() -> keys.findPublic(alias)) : entries;
+    List<KeyEntry> found = entries.isEmpty() ? all : entries;
     if (found.size() > 1) {
       throw new UnrecoverableKeyException(
           "KeyStore should return only one key for the provided alias " + Quoting.printable(alias) + ", but "
               + found.size() + " keys in the HSM have this label. Give each its own: `hsmbridge keys` lists them, and"
               + " `hsmbridge key set-attribute --filter key-reference=0x… --name label --value NEW` renames one.");
     }
-    return found.isEmpty() ? null : asking(() -> found.get(0).key(connection));
+    if (all.size() > 1) {
+      connection.useAddition("one-label-for-a-pair", "");
+    }
+    Key key = found.isEmpty() ? null : asking(() -> found.get(0).key(connection));
+    // Unchecked, because the tools take an UnrecoverableKeyException for a wrong password.
+    setter.noticeEcInTool(key, Errors::unchecked);
+    return key;
   }
 
   /** Ignores the protection, because the HSM controls access to keys. */

@@ -2,6 +2,8 @@ package io.hsmbridge.spi;
 
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
+import com.amazonaws.cloudhsm.jce.provider.spec.HkdfParameterSpec;
+import com.amazonaws.cloudhsm.jce.provider.spec.HmacKdfParameterSpec;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.DerivationSpec;
@@ -45,9 +47,13 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
       return imported(null, key.getEncoded());
     }
     if (spec instanceof DESedeKeySpec && algorithm == SecretAlgorithm.DESEDE) {
+      connection.useAddition("more-key-specs", "DESedeKeySpec");
       return imported(null, ((DESedeKeySpec) spec).getKey());
     }
     if (spec instanceof DerivationSpec derivation) {
+      if (spec instanceof HkdfParameterSpec || spec instanceof HmacKdfParameterSpec) {
+        connection.useAddition(spec instanceof HkdfParameterSpec ? "hkdf" : "hmac-kdf", "");
+      }
       return derived(derivation);
     }
     throw new InvalidKeySpecException(
@@ -62,6 +68,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
     if (encoded == null) {
       throw Errors.notReturned();
     }
+    connection.useAddition("more-key-specs", "getKeySpec");
     try {
       if (kind != null && kind.isAssignableFrom(SecretKeySpec.class)) {
         return new SecretKeySpec(encoded, key.getAlgorithm());

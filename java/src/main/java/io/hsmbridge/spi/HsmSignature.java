@@ -142,7 +142,7 @@ class HsmSignature extends SignatureSpi {
       return false;
     }
     try {
-      return key.use(
+      return key.finish(
           handle -> {
             connection.engine().verify(handle, mechanism, parameter(), data, decoded);
             return true;

@@ -1,6 +1,7 @@
 package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
+import io.hsmbridge.connection.Surroundings;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.Errors;
@@ -15,11 +16,13 @@ import java.security.Key;
 import java.security.KeyStoreException;
 import java.security.PrivateKey;
 import java.security.cert.Certificate;
+import java.security.interfaces.ECPrivateKey;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 
 /** Adds keys to a keystore: labels keys of the HSM with their alias, and imports software keys. */
 final class KeyEntrySetter {
@@ -42,6 +45,7 @@ final class KeyEntrySetter {
     if (alias.isEmpty()) {
       throw new KeyStoreException("A key needs an alias, which becomes its label in the HSM.");
     }
+    noticeEcInTool(key, KeyEntrySetter::refused);
     try {
       if (!(key instanceof HsmKey)) {
         importKey(alias, key, chain);
@@ -57,6 +61,12 @@ final class KeyEntrySetter {
     }
     if (chain != null && chain.length > 0) {
       file.put(alias, chain);
+    }
+  }
+
+  <E extends Exception> void noticeEcInTool(Key key, Function<HsmException, E> exception) throws E {
+    if (!Surroundings.TOOL.isEmpty() && key instanceof ECPrivateKey) {
+      connection.useAddition("keytool-ec", Surroundings.TOOL, exception);
     }
   }
 
@@ -97,6 +107,8 @@ final class KeyEntrySetter {
     String label = entry.label();
     if (label.isEmpty()) {
       requireFree(alias);
+      String addition = Surroundings.generatesForKeytool ? "keytool-inside" : "key-without-label";
+      connection.useAddition(addition, Quoting.printable(alias), KeyEntrySetter::refused);
       key.relabel(alias);
     } else if (!label.equals(alias)) {
       throw new KeyStoreException(
@@ -105,6 +117,10 @@ final class KeyEntrySetter {
               + Quoting.forShell(label) + " --name label --value " + Quoting.forShell(alias) + "`.");
     } else {
       requireOnly(alias, entry);
+      // With AWS too, keytool replaces the chain when it imports a CA's reply.
+      if ((toPersist.contains(key.handle()) || !file.chain(alias).isEmpty()) && !Surroundings.TOOL.equals("keytool")) {
+        connection.useAddition("entry-twice", Quoting.printable(alias), KeyEntrySetter::refused);
+      }
     }
     if (!entry.isPersistent()) {
       toPersist.add(entry.handle());
@@ -148,6 +164,10 @@ final class KeyEntrySetter {
             + " it has existed outside of it. Generate keys inside with `hsmbridge keytool`"
             // keytool uses that option only for key pairs.
             + (key instanceof PrivateKey ? ", or with `-providerName CloudHSM`." : "."));
+  }
+
+  private static KeyStoreException refused(HsmException refusal) {
+    return new KeyStoreException(refusal.getMessage(), refusal);
   }
 
   private static KeyStoreException inUse(String alias, String user) {

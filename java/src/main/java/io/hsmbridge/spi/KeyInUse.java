@@ -10,11 +10,13 @@ import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.SoftwareKeys;
 import java.lang.ref.Cleaner;
 import java.lang.ref.Reference;
+import java.lang.ref.WeakReference;
 import java.security.InvalidKeyException;
 import java.security.Key;
 import java.security.PublicKey;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
 
 /** The key that a JCA object works with; a software key is imported into the HSM for that time. */
@@ -29,6 +31,12 @@ final class KeyInUse {
           ReturnCodes.USER_NOT_LOGGED_IN,
           ReturnCodes.DEVICE_REMOVED);
 
+  /** The sessions in the pool of AWS's client. Each operation that was begun and not finished takes one. */
+  private static final int POOL = 1000;
+
+  private static final Set<Reference<KeyInUse>> OPEN = ConcurrentHashMap.newKeySet();
+
+  private final Reference<KeyInUse> counted = new WeakReference<>(this);
   private final Connection connection;
 
   /** Null if the key is imported. */
@@ -47,6 +55,7 @@ final class KeyInUse {
    */
   KeyInUse(Connection connection, Key key, Map<String, Object> attributes) throws InvalidKeyException {
     this.connection = connection;
+    count();
     if (key instanceof HsmKey given && (given.belongsTo(connection) || !(key instanceof PublicKey))) {
       if (!given.belongsTo(connection)) {
         throw new InvalidKeyException("The " + given + " was made through another provider instance; use that one.");
@@ -70,6 +79,20 @@ final class KeyInUse {
     }
   }
 
+  private void count() {
+    if (OPEN.size() >= POOL && connection.isNewAddition("open-operations", "")) {
+      // AWS's client takes back the sessions of operations that the program has dropped.
+      System.gc();
+      OPEN.removeIf(each -> each.refersTo(null));
+      if (OPEN.size() >= POOL) {
+        connection.useAddition("open-operations", "");
+      }
+    }
+    if (OPEN.size() < POOL) {
+      OPEN.add(counted);
+    }
+  }
+
   /**
    * Passes the key's handle to an operation of the engine, and keeps key and session alive meanwhile.
    *
@@ -86,13 +109,26 @@ final class KeyInUse {
     }
   }
 
+  /** Uses the key for the call that ends an operation. */
+  <T> T finish(LongFunction<T> operation) {
+    finished();
+    return use(operation);
+  }
+
+  void finished() {
+    OPEN.remove(counted);
+  }
+
   /** Signs, with approvals if the key needs them. */
   byte[] sign(long mechanism, byte[] parameter, byte[] data) {
-    return use(id -> connection.sign(id, mechanism, parameter, data));
+    return finish(id -> connection.sign(id, mechanism, parameter, data));
   }
 
   /** Destroys a key, which may be null, if it was imported. Returns null, for the field that held it. */
   static KeyInUse release(KeyInUse key) {
+    if (key != null) {
+      key.finished();
+    }
     if (key != null && key.imported != null) {
       key.imported.clean();
     }

@@ -40,10 +40,6 @@ final class LabelledKeys {
     return keys(label).stream().filter(key -> !key.isPublicKey()).toList();
   }
 
-  List<KeyEntry> findPublic(String label) {
-    return keys(label).stream().filter(KeyEntry::isPublicKey).toList();
-  }
-
   /** Returns the labels of all private and secret keys. */
   Set<String> labels() {
     Engine engine = connection.engine();
@@ -90,7 +86,7 @@ final class LabelledKeys {
   }
 
   /** Returns all keys with a label; cached, because tools ask several questions about one entry. */
-  private List<KeyEntry> keys(String label) {
+  List<KeyEntry> keys(String label) {
     if (label.isEmpty() || !StandardCharsets.UTF_8.newEncoder().canEncode(label)) {
       return List.of();
     }

@@ -1,11 +1,13 @@
 package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
+import io.hsmbridge.connection.SilentLoader;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.quorum.ApprovalHandler;
 import io.hsmbridge.quorum.AsksForApprovals;
 import io.hsmbridge.software.Software;
 import io.hsmbridge.software.SoftwareOnlyThreads;
+import java.lang.StackWalker.StackFrame;
 import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
 import java.util.Set;
@@ -30,13 +32,28 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
           "(sun\\.security\\.(?!tools\\.)|com\\.sun\\.(crypto\\.provider|security)\\.).*|java\\.security\\.KeyRep"
               + "|(org\\.jcp|(com\\.sun\\.)?org\\.apache(\\.jcp)?)\\.xml\\..*KeyValue.*");
 
+  /** The descriptor of a {@code getInstance} that takes a provider or its name. */
+  private static final Pattern WITH_PROVIDER = Pattern.compile("\\(Ljava/lang/String;L[^;]*/(String|Provider);\\).*");
+
+  private static final StackWalker WALKER = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
+
   private final ServiceRow row;
   private final Connection connection;
 
-  ProviderService(Provider provider, Connection connection, ServiceRow row) {
+  /** The name by which the service was asked for, and the addition that this is, or null. */
+  private final String asked;
+  private final String addition;
+
+  ProviderService(Provider provider, Connection connection, ServiceRow row, String asked) {
     super(provider, row.type(), row.algorithm(), "io.hsmbridge.spi." + row.type(), row.aliases(), row.attributes());
     this.row = row;
     this.connection = connection;
+    this.asked = asked;
+    this.addition = row.addition(asked);
+  }
+
+  ProviderService askedFor(String name) {
+    return name.equalsIgnoreCase(asked) ? this : new ProviderService(getProvider(), connection, row, name);
   }
 
   @Override
@@ -62,12 +79,37 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
     if (WITHOUT_KEY.contains(row.type()) && isForTheJdk()) {
       throw new NoSuchAlgorithmException("The JDK's own operations do not use the HSM.");
     }
-    return row.factory().create(connection);
+    connection.noticeUseOf(getProvider());
+    Object spi = row.factory().create(connection);
+    if (addition != null && connection.isNewAddition(addition, asked) && isNeeded()) {
+      if (spi instanceof HsmCipher cipher) {
+        // JCA also tries the cipher AES for every AES/…, which this one then refuses.
+        cipher.onInit = () -> connection.useAddition(addition, asked);
+      } else {
+        connection.useAddition(addition, asked, e -> new NoSuchAlgorithmException(e.getMessage(), e));
+      }
+    }
+    return spi;
+  }
+
+  /** Tells whether the caller would fail without this service: JCA would not just go on to another provider. */
+  private boolean isNeeded() {
+    boolean named = false;
+    for (StackFrame frame : WALKER.walk(frames -> frames.limit(16).toList())) {
+      if (!isJca(frame.getClassName()) && !frame.getClassName().startsWith("java.security.")) {
+        // The JDK's XML signatures ask for the P1363 format, and convert DER if the provider lacks that.
+        boolean copes = frame.getClassName().contains("DOMSignatureMethod") && frame.getMethodName().startsWith("get");
+        return !copes && (named || !SilentLoader.isAtWork() && !Software.has(row.type(), asked));
+      }
+      named |= frame.getMethodName().equals("chooseProvider")
+          || frame.getMethodName().equals("getInstance") && WITH_PROVIDER.matcher(frame.getDescriptor()).matches();
+    }
+    return named || !Software.has(row.type(), asked);
   }
 
   private static boolean isForTheJdk() {
     return StackWalker.getInstance()
-        .walk(frames -> frames.map(StackWalker.StackFrame::getClassName).filter(name -> !isJca(name)).findFirst())
+        .walk(frames -> frames.map(StackFrame::getClassName).filter(name -> !isJca(name)).findFirst())
         .filter(INTERNAL.asMatchPredicate())
         .isPresent();
   }

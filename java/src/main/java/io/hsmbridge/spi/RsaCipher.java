@@ -42,6 +42,12 @@ final class RsaCipher extends HsmCipher {
   void start(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
     if (standard != null) {
       oaep = standard.with(spec, anyHash);
+      if (oaep.hash() != oaep.mgfHash()) {
+        connection.useAddition("oaep-two-hashes", oaep.hash().standardName + ", " + oaep.mgfHash().standardName);
+      }
+      if (oaep.label().getValue().length > 0) {
+        connection.useAddition("oaep-label", transformation.name());
+      }
     } else if (spec != null && spec.getClass().getSimpleName().equals(TLS_SECRET)) {
       throw new UnsupportedOperationException(transformation.name() + " unwraps no secrets of TLS; decrypt them.");
     } else {

@@ -48,7 +48,9 @@ final class RsaKeyPairGenerator extends HsmKeyPairGenerator {
     if (!ofPublic.containsKey(Attributes.MODULUS_BITS)) {
       throw lacks("RSA", "MODULUS_BITS, the length of the modulus in bits");
     }
-    ofPublic.putIfAbsent(Attributes.PUBLIC_EXPONENT, RSAKeyGenParameterSpec.F4.toByteArray());
+    if (ofPublic.putIfAbsent(Attributes.PUBLIC_EXPONENT, RSAKeyGenParameterSpec.F4.toByteArray()) == null) {
+      connection.useAddition("rsa-without-exponent", "");
+    }
   }
 
   private void use(int bits, BigInteger publicExponent) {

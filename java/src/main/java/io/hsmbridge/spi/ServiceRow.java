@@ -25,4 +25,21 @@ record ServiceRow(
     }
     return new ServiceRow(type, algorithm, factory, all, Map.of());
   }
+
+  /** Returns the addition that a program uses if it asks for this service by a name; null if AWS has that name. */
+  String addition(String name) {
+    if (algorithm.endsWith("inP1363Format")) {
+      return "ecdsa-p1363";
+    }
+    if (type.equals("AlgorithmParameters")) {
+      return "algorithm-parameters";
+    }
+    if (algorithm.startsWith("ML-DSA") && type.equals("KeyFactory")) {
+      return "ml-dsa-import";
+    }
+    if (algorithm.startsWith("ML-DSA-") && type.equals("KeyPairGenerator")) {
+      return "ml-dsa-set-names";
+    }
+    return name.equalsIgnoreCase(algorithm) ? null : name.contains(".") ? "names-by-oid" : "short-names";
+  }
 }

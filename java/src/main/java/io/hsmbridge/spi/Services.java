@@ -23,6 +23,11 @@ public final class Services {
 
   /** Makes the services of a provider. */
   public static Stream<Provider.Service> of(Provider provider, Connection connection) {
-    return TABLE.stream().map(row -> new ProviderService(provider, connection, row));
+    return TABLE.stream().map(row -> new ProviderService(provider, connection, row, row.algorithm()));
+  }
+
+  /** Returns a service, which may be null, as it was asked for: by its name, or by an alias. */
+  public static Provider.Service askedFor(Provider.Service service, String name) {
+    return service instanceof ProviderService own ? own.askedFor(name) : service;
   }
 }

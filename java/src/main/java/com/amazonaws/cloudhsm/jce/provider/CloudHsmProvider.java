@@ -132,6 +132,11 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
     connection.logout();
   }
 
+  @Override
+  public Service getService(String type, String algorithm) {
+    return Services.askedFor(super.getService(type, algorithm), algorithm);
+  }
+
   /** Returns the provider's name and version as AWS's provider does. */
   @Override
   public String toString() {

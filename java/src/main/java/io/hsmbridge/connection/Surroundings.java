@@ -1,0 +1,62 @@
+package io.hsmbridge.connection;
+
+import io.hsmbridge.locate.Locator;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.Provider;
+import java.security.Security;
+import java.util.Set;
+import java.util.function.BiConsumer;
+
+/** The additions in how and where a provider runs. They count from its first use: JCA makes providers just to look. */
+public final class Surroundings {
+
+  /** {@code keytool} or {@code jarsigner} if the JVM was started for one of them, else empty. */
+  public static final String TOOL =
+      System.getProperty("sun.java.command", "")
+          .replaceFirst("(?s)^(\\S*sun\\.security\\.tools\\.(\\w+)\\.Main)?.*", "$2");
+
+  /** Whether {@code hsmbridge keytool}, and not the user, made the provider the first, so that it generates the key. */
+  public static volatile boolean generatesForKeytool;
+
+  private final boolean asService = ReplaceableProvider.isMadeAsService();
+  private final String configuration;
+  private volatile boolean noticed;
+
+  Surroundings(String configuration) {
+    this.configuration = configuration;
+  }
+
+  void notice(Provider provider, BiConsumer<String, String> use) {
+    // Asking for the list of providers while the JDK makes one would drop that from the list.
+    if (noticed || SilentLoader.isAtWork()) {
+      return;
+    }
+    noticed = true;
+    if (configuration != null) {
+      use.accept(configuration, "");
+    }
+    if (Security.getProviders()[0] == provider && !generatesForKeytool) {
+      use.accept("cloudhsm-first", "");
+    }
+    if (asService || getClass().getModule().isNamed() && !Locator.isHosted()) {
+      use.accept("found-as-service", "");
+    }
+    if (!Set.of(17, 21, 25).contains(Runtime.version().feature())) {
+      use.accept("other-jdk", "JDK " + Runtime.version().feature());
+    }
+    if (!system().matches("amzn|rhel|ubuntu|Windows Server.*")) {
+      use.accept("other-system", system());
+    }
+  }
+
+  /** Returns the identifier of a distribution of Linux, or the name of another system. */
+  private static String system() {
+    try {
+      return Files.readString(Path.of("/etc/os-release")).replaceFirst("(?sm)\\A(.*^ID=\\W?([\\w.-]+))?.*", "$2");
+    } catch (IOException e) {
+      return System.getProperty("os.name");
+    }
+  }
+}

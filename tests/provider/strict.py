@@ -1,0 +1,44 @@
+"""Providers in either mode, and what the HSM records of them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+
+from bridge.engine.additions import ADDITIONS, Effect
+from bridge.store.uses import Use, read_uses
+from provider.conftest import PASSWORD
+from provider.jca import java, pin
+from provider.maps import PROVIDER
+
+SURROUNDINGS = {"no-configuration", "other-system", "other-jdk", "wrong-address"}
+"""Rows that depend on the machine and the way to the engine."""
+
+
+def provider_of(user: str | None, as_aws: str, *, checks: bool = False) -> Any:
+    """Make a provider with a connection of its own; by default, as for one HSM, without the availability check."""
+    cluster = java(f"{PROVIDER}.CloudHsmCluster").builder().withClusterUniqueIdentifier("one")
+    if not checks:
+        cluster.withOptions(java(f"{PROVIDER}.OptionalParameters").KEY_AVAILABILITY_CHECK, True)
+    config = java(f"{PROVIDER}.CloudHsmProviderConfig").builder().withCluster(cluster.build()).build()
+    java("java.lang.System").setProperty("hsmbridge.as.aws", as_aws)
+    try:
+        provider = java(f"{PROVIDER}.CloudHsmProvider")(config)
+    finally:
+        java("java.lang.System").clearProperty("hsmbridge.as.aws")
+    if user is not None:
+        provider.login(None, pin(f"{user}:{PASSWORD}"))
+    return provider
+
+
+@contextmanager
+def recording(home: Path) -> Iterator[list[Use]]:
+    """Give the uses of additions in a block, each as often as it was recorded, without the needs of production."""
+    before = read_uses(home)
+    found: list[Use] = []
+    yield found
+    uses = (read_uses(home) - before).elements()
+    rows = {name for name, row in ADDITIONS.items() if row.effect is not Effect.NEED} - SURROUNDINGS
+    found += sorted(use for use in uses if use.name in rows)

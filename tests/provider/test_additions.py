@@ -1,0 +1,331 @@
+"""What works here and not with AWS is recorded, and the strict mode refuses it where AWS is known to."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import jpype
+import pytest
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
+
+from bridge.cluster.session import ClusterSession
+from bridge.engine import HsmError, ReturnCode
+from bridge.engine.additions import ADDITIONS, DOORS
+from bridge.engine.strictness import Strictness
+from provider.certificates import chain_for
+from provider.ciphers import DECRYPT, ENCRYPT, UNWRAP, cipher, gcm, oaep, secret
+from provider.conftest import Account, Jvm, load_store
+from provider.jca import DATA, EXCEPTIONS, FACTORIES, generate, java, refused, sign, signature
+from provider.maps import PROVIDER, attributes, choice, curve, jbytes, pair_attributes, secret_key
+from provider.strict import provider_of, recording
+from provider.test_agreement import agreement
+from provider.test_quorum import NAMES, Guarded, approved, found, guarded  # noqa: F401 - the last is a fixture
+
+SOURCES = Path(__file__).parents[2] / "java/src/main/java"
+P1363 = "SHA256withECDSAinP1363Format"
+NO_ALGORITHM = "java.security.NoSuchAlgorithmException"
+KEYSTORE = "java.security.KeyStoreException"
+INVALID_KEY = "java.security.InvalidKeyException"
+
+Program = Callable[[Any], object]
+"""Takes a provider."""
+
+
+def service(kind: str, name: str) -> Program:
+    return lambda provider: java(FACTORIES[kind]).getInstance(name, provider)
+
+
+def aes(provider: Any) -> Any:
+    return secret_key(provider, bytes(32), DERIVE=True)
+
+
+def ec_pair(provider: Any, public: str = "", private: str = "") -> Any:
+    generator = service("KeyPairGenerator", "EC")(provider)
+    of_public = attributes(EC_PARAMS=curve("EC_CURVE_PRIME256"), LABEL=public)
+    generator.initialize(pair_attributes(of_public, attributes(LABEL=private, DERIVE=True)))
+    return generator.generateKeyPair()
+
+
+def plain_ecdh(provider: Any) -> None:
+    pair = ec_pair(provider)
+    one = agreement("ECDH", pair.getPrivate(), provider=provider)
+    one.doPhase(pair.getPublic(), True)
+    one.generateSecret("AES")
+
+
+def set_twice(provider: Any) -> None:
+    pair, store = ec_pair(provider, private="twice"), load_store(provider)
+    for _ in range(2):
+        store.setKeyEntry("twice", pair.getPrivate(), None, chain_for(pair.getPublic()))
+
+
+def pair_by_label(provider: Any) -> None:
+    ec_pair(provider, "both", "both")
+    load_store(provider).getKey("both", None)
+
+
+def derived(spec: str, arguments: Callable[[Any], tuple[Any, ...]]) -> Program:
+    return lambda provider: service("SecretKeyFactory", "AES")(provider).generateSecret(
+        java(f"{PROVIDER}.spec.{spec}")(*arguments(attributes(SIZE=jpype.JInt(128))), aes(provider))
+    )
+
+
+def with_oaep(*parameters: Any) -> Program:
+    return lambda provider: cipher(
+        "RSA/ECB/OAEPPadding", ENCRYPT, generate("RSA", provider).getPublic(), oaep(*parameters), provider
+    )
+
+
+def compressed_point(provider: Any) -> None:
+    point = (
+        ec.derive_private_key(7, ec.SECP256R1()).public_key().public_bytes(Encoding.X962, PublicFormat.CompressedPoint)
+    )
+    encoded = bytes.fromhex("3039301306072a8648ce3d020106082a8648ce3d030107032200") + point
+    service("KeyFactory", "EC")(provider).generatePublic(java("java.security.spec.X509EncodedKeySpec")(encoded))
+
+
+def edwards_keys(provider: Any) -> None:
+    store = java(f"{PROVIDER}.KeyStoreWithAttributes").getInstance("CloudHSM", provider)
+    store.load(None, None)
+    store.getKeys(attributes(KEY_TYPE=choice("KeyType", "EC_EDWARDS")))
+
+
+def registered(program: Program, position: int = 99) -> Program:
+    """Return a program for which the provider is in the JVM's list."""
+
+    def run(provider: Any) -> None:
+        java("java.security.Security").insertProviderAt(provider, position)
+        try:
+            program(provider)
+        finally:
+            java("java.security.Security").removeProvider(provider.getName())
+
+    return run
+
+
+class Case(NamedTuple):
+    """A program that uses one addition; with the exception and the first words of its refusal, if it is refused."""
+
+    name: str
+    program: Program
+    exception: str = ""
+    text: str = ""
+
+
+CASES = [
+    Case(
+        "ecdsa-p1363",
+        lambda provider: sign(P1363, ec_pair(provider).getPrivate(), provider=provider),
+        NO_ALGORITHM,
+        f"no such algorithm: {P1363} for provider CloudHSM",
+    ),
+    Case(
+        "key-without-label",
+        lambda provider: load_store(provider).setKeyEntry("new", aes(provider), None, None),
+        KEYSTORE,
+        'The given alias "new" does not match label ""',
+    ),
+    Case("entry-twice", set_twice, KEYSTORE),
+    Case("ecdh-plain-key", plain_ecdh, INVALID_KEY),
+    Case(
+        "software-key-in-init",
+        lambda provider: cipher("AES/GCM/NoPadding", ENCRYPT, secret(bytes(16)), None, provider),
+        INVALID_KEY,
+        "Non CloudHsm key is not supported for this cipher operation",
+    ),
+    Case("ml-dsa-set-names", service("KeyPairGenerator", "ML-DSA-65")),
+    Case("ml-dsa-import", service("KeyFactory", "ML-DSA")),
+    Case("names-by-oid", service("Signature", "OID.1.2.840.10045.4.3.2")),
+    Case("short-names", service("MessageDigest", "SHA1")),
+    Case("short-names", lambda provider: cipher("AES", ENCRYPT, aes(provider), None, provider)),
+    Case(
+        "short-names", registered(lambda provider: java(FACTORIES["Cipher"]).getInstance("AES").init(1, aes(provider)))
+    ),
+    Case("algorithm-parameters", service("AlgorithmParameters", "GCM")),
+    Case("hkdf", derived("HkdfParameterSpec", lambda size: ("SHA-256", None, None, size))),
+    Case(
+        "hmac-kdf",
+        derived(
+            "HmacKdfParameterSpec",
+            lambda size: (size, "SHA-256", java(f"{PROVIDER}.spec.HmacKdfFixedInputData")(b"label", b"context")),
+        ),
+    ),
+    Case(
+        "unwrap-spec",
+        lambda provider: cipher(
+            "AES/GCM/NoPadding",
+            UNWRAP,
+            aes(provider),
+            java(f"{PROVIDER}.spec.UnwrapParameterSpec")(gcm(bytes(12)), attributes()),
+            provider,
+        ),
+    ),
+    Case("extra-members", edwards_keys),
+    Case("provider-by-key-ec", registered(lambda provider: sign("SHA256withECDSA", ec_pair(provider).getPrivate()))),
+    Case("cloudhsm-first", registered(aes, 1)),
+    Case(
+        "rsa-without-exponent",
+        lambda provider: service("KeyPairGenerator", "RSA")(provider).initialize(
+            pair_attributes(attributes(MODULUS_BITS=jpype.JInt(2048)), attributes())
+        ),
+    ),
+    Case("oaep-two-hashes", with_oaep("SHA-256", "SHA-1")),
+    Case("oaep-label", with_oaep("SHA-256", None, b"label")),
+    Case("more-key-specs", compressed_point),
+    Case(
+        "more-key-specs",
+        lambda provider: service("SecretKeyFactory", "DESede")(provider).generateSecret(
+            java("javax.crypto.spec.DESedeKeySpec")(jbytes(bytes(range(24))))
+        ),
+    ),
+    Case(
+        "more-key-specs",
+        lambda provider: service("KeyFactory", "EC")(provider).getKeySpec(
+            ec_pair(provider).getPublic(), java("java.security.spec.ECPublicKeySpec")
+        ),
+    ),
+    Case("one-label-for-a-pair", pair_by_label),
+    Case(
+        "large-cipher",
+        lambda provider: cipher("AES/CBC/NoPadding", ENCRYPT, aes(provider), None, provider).doFinal(bytes(16_288)),
+    ),
+]
+
+
+@pytest.fixture
+def providers(account: Account) -> Iterator[Callable[..., Any]]:
+    """Make providers of the account by their strictness; their session keys end with the test."""
+    made: list[Any] = []
+
+    def make(as_aws: str, **options: bool) -> Any:
+        made.append(provider_of(account.name, as_aws, **options))
+        return made[-1]
+
+    yield make
+    for provider in made:
+        provider.logout()
+
+
+@pytest.mark.parametrize("as_aws", ["false", "true"])
+@pytest.mark.parametrize("case", CASES, ids=lambda case: case.name)
+def test_an_addition_is_recorded_and_refused_if_that_is_known(
+    jvm: Jvm, providers: Callable[..., Any], case: Case, as_aws: str
+) -> None:
+    provider = providers(as_aws)
+    assert bool(case.exception) == Strictness.ON.refuses(case.name)
+    with recording(jvm.home) as uses:
+        if case.exception and as_aws == "true":
+            with refused(case.exception, case.name) as caught:
+                case.program(provider)
+            assert str(caught.value.getMessage()).startswith(case.text)
+        else:
+            case.program(provider)
+    assert [use.name for use in uses] == [case.name]
+
+
+def test_the_spec_of_bouncycastle(jvm: Jvm, providers: Callable[..., Any], classes: Path) -> None:
+    loader = java("java.net.URLClassLoader")([java("java.io.File")(str(classes)).toURI().toURL()])
+    material, provider = loader.loadClass("KeyingMaterial").getDeclaredConstructor().newInstance(), providers("true")
+    with recording(jvm.home) as uses:
+        agreement("ECDHwithX963SHA256KDF", ec_pair(provider).getPrivate(), material, provider=provider)
+    assert [use.name for use in uses] == ["ecdh-bouncycastle-spec"]
+
+
+def test_approvals(jvm: Jvm, providers: Callable[..., Any], guarded: Guarded) -> None:  # noqa: F811
+    def signed(as_aws: str) -> bytes:
+        account = Account(guarded.account.name, providers(as_aws), guarded.account.session)
+        own = Guarded(account, None, found(account, guarded.handle), guarded.handle)
+        own.asks(lambda request: approved(request, *NAMES[:2]))
+        return own.sign()
+
+    with recording(jvm.home) as uses:
+        guarded.check(signed("false"))
+        with refused("java.security.SignatureException", "approvals-in-java") as caught:
+            signed("true")
+    assert caught.value.getCause().getClass().getSimpleName() == "KeyUsageException"
+    assert [use.name for use in uses] == ["approvals-in-java"] * 2
+
+
+def test_open_operations(jvm: Jvm, providers: Callable[..., Any]) -> None:
+    def begun(provider: Any, count: int) -> Iterator[Any]:
+        key = aes(provider)
+        return (cipher("AES/ECB/NoPadding", ENCRYPT, key, None, provider) for _ in range(count))
+
+    limited = providers("limits")
+    with recording(jvm.home) as uses:
+        finished = [(each, each.doFinal(DATA)) for each in begun(limited, 1100)]
+        dropped = sum(1 for _ in begun(limited, 1100))
+    assert (len(finished), dropped, uses) == (1100, 1100, [])
+    with recording(jvm.home) as uses:
+        with refused(f"{EXCEPTIONS}.InternalException", "open-operations") as caught:
+            list(begun(limited, 1001))
+        assert len(list(begun(providers("true"), 1100))) == 1100
+    assert str(caught.value.getMessage()).startswith(ADDITIONS["open-operations"].text)
+    assert [use.name for use in uses] == ["open-operations"] * 2
+
+
+def test_a_use_is_sent_once_and_a_refusal_each_time(jvm: Jvm, providers: Callable[..., Any]) -> None:
+    lax, strict = providers("false"), providers("true")
+    with recording(jvm.home) as uses:
+        for _ in range(3):
+            signature(P1363, lax)
+            with refused(NO_ALGORITHM):
+                signature("NONEwithECDSAinP1363Format", strict)
+    assert [use.detail for use in uses] == [*["NONEwithECDSAinP1363Format"] * 3, P1363]
+
+
+@pytest.mark.parametrize("position", [1, 99])
+def test_what_jca_only_tries_is_no_use(
+    jvm: Jvm, providers: Callable[..., Any], software_pairs: dict[str, Any], position: int
+) -> None:
+    def program(provider: Any) -> None:
+        sign(P1363, software_pairs["EC"].getPrivate())
+        java(FACTORIES["MessageDigest"]).getInstance("SHA1").digest()
+        java(FACTORIES["AlgorithmParameters"]).getInstance("GCM")
+        java(FACTORIES["Cipher"]).getInstance("AES").init(ENCRYPT, secret(bytes(16)))
+        java(FACTORIES["Cipher"]).getInstance("AES/GCM/NoPadding").init(ENCRYPT, aes(provider))
+        with suppress(java(INVALID_KEY)):  # for want of an IV; then JCA tries the cipher AES
+            java(FACTORIES["Cipher"]).getInstance("AES/CBC/NoPadding").init(DECRYPT, aes(provider))
+        with refused(NO_ALGORITHM):
+            service("Cipher", "AES/CFB/NoPadding")(provider)
+
+    with recording(jvm.home) as uses:
+        registered(program, position)(providers("true"))
+    assert [use.name for use in uses] == ["cloudhsm-first"] * (position == 1)
+
+
+def test_the_availability_check_is_on_unless_the_program_switches_it_off(providers: Callable[..., Any]) -> None:
+    with pytest.raises(jpype.JException, match="at least 2 HSMs"):
+        secret_key(providers("true", checks=True), bytes(16), TOKEN=True)
+    secret_key(providers("true"), bytes(16), TOKEN=True).destroy()
+
+
+def test_a_mistyped_strictness_is_refused(jvm: Jvm) -> None:
+    with refused(f"{EXCEPTIONS}.ProviderInitializationException", "true, limits or false"):
+        provider_of(None, "ture")
+
+
+@pytest.mark.in_process("what a daemon answers that is older than the jar is said by the engine")
+def test_an_older_daemon_records_nothing(jvm: Jvm, monkeypatch: pytest.MonkeyPatch) -> None:
+    def unknown(*_: object) -> None:
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, "There is no method 'useAddition'.")
+
+    monkeypatch.setattr(ClusterSession, "use_addition", unknown)
+    with recording(jvm.home) as uses:
+        assert signature(P1363, provider_of(None, "false")).getAlgorithm() == P1363
+    assert uses == []
+
+
+def test_java_names_the_rows_of_the_table() -> None:
+    """Each text with the form of a name counts, in the files that notice additions."""
+    sources = [file.read_text(encoding="utf-8") for file in SOURCES.rglob("*.java")]
+    texts = {name for source in sources if "ddition" in source for name in re.findall(r'"([a-z][a-z\d-]+)"', source)}
+    named = {name for name in texts if "-" in name or name in ADDITIONS} - {"key-usage"}
+    assert named <= ADDITIONS.keys()
+    by_the_engine = {"ecdh-plain-key", "software-key-in-init", "clear-keys"}
+    assert {row.name for row in DOORS["JCE"]} - named == by_the_engine

@@ -1,0 +1,63 @@
+"""keytool and jarsigner in the strict mode: what AWS documents works, and EC keys do not."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from cli import command
+
+from bridge.engine.additions import ADDITIONS, Effect
+from bridge.jvm import find_jdk
+from bridge.store.uses import read_uses
+from tools.authority import Authority
+from tools.conftest import STORE, Tools
+from tools.stock import stock_tools
+
+RSA = ("-genkeypair", "-alias", "signer", "-keyalg", "RSA", "-keysize", "2048", "-dname", "CN=signer")
+EC = ("-genkeypair", "-alias", "curve", "-keyalg", "EC", "-dname", "CN=curve")
+
+
+def used(home: Path) -> set[str]:
+    """Return the additions that were used, without the needs of production."""
+    rows = {name for name, row in ADDITIONS.items() if row.effect is not Effect.NEED}
+    return rows & {use.name for use in read_uses(home)}
+
+
+def switch_check_off(home: Path) -> None:
+    done = command.run(home, {}, "configure", "--disable-key-availability-check")
+    assert done.exit_code == 0, done.output
+
+
+def test_a_key_gets_the_certificate_of_a_ca_and_signs(tools: Tools, home: Path, authority: Authority) -> None:
+    strict = tools.changed(HSMBRIDGE_AS_AWS="true")
+    assert "--disable-key-availability-check" in strict.keytool(*RSA, *STORE, code=1)
+    switch_check_off(home)
+    strict.keytool(*RSA, *STORE)
+    strict.keytool("-certreq", "-alias", "signer", "-file", "csr", *STORE)
+    authority.sign(tools.folder / "csr", tools.folder / "crt")
+    (tools.folder / "reply").write_bytes((tools.folder / "crt").read_bytes() + authority.certificate.read_bytes())
+    assert "was installed" in strict.keytool("-importcert", "-noprompt", "-alias", "signer", "-file", "reply", *STORE)
+    assert "jar signed" in strict.jarsigner(*STORE, tools.make_jar(), "signer")
+    assert used(home) == {"keytool-inside"}
+
+
+def test_ec_keys(tools: Tools, home: Path) -> None:
+    strict = tools.changed(HSMBRIDGE_AS_AWS="true")
+    switch_check_off(home)
+    assert "KeyStoreException: Like AWS" in strict.keytool(*EC, *STORE, code=1)
+    assert used(home) == {"keytool-ec"}
+    tools.keytool(*EC, *STORE)
+    assert "keytool-ec" in strict.jarsigner(*STORE, tools.make_jar(), "curve", code=1)
+
+
+def test_the_keytool_of_the_jdk(pristine_home: Path) -> None:
+    with stock_tools(find_jdk(), pristine_home) as stock:
+        switch_check_off(stock.home)
+        strict = "-J-Dhsmbridge.as.aws=true"
+        stock.keytool(*RSA, strict)
+        assert used(stock.home) == set()
+        assert "keytool-ec" in stock.keytool(*EC, strict, code=1)
+        inside = (*RSA, "-alias", "inside", "-providerName", "CloudHSM")
+        assert 'The given alias "inside" does not match label ""' in stock.keytool(*inside, strict, code=1)
+        stock.tools.stock("keytool", *EC, *STORE, *stock.forms()["class path and name"])
+        assert used(stock.home) == {"keytool-ec", "key-without-label", "found-as-service"}
