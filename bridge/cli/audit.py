@@ -9,6 +9,7 @@ from functools import partial
 
 import click
 
+from bridge.cli.additions import note_command
 from bridge.cli.connection import home_command, hsm_home, hsm_options
 from bridge.cli.help import environment
 from bridge.cli.json_answers import answer, refusals_in_json
@@ -60,7 +61,7 @@ def show(hsm: str | None, as_json: bool, since: int, follow: bool) -> None:
     """
     # Ctrl-C is how --follow is meant to end.
     with suppress(KeyboardInterrupt):
-        home = hsm_home()
+        note_command(home := hsm_home())
         folder = chosen(hsm, ((each.membership, each.folder) for each in devices(home))) if hsm else home
         pause = partial(time.sleep, _POLL_SECONDS) if follow else None
         for record in read_audit(home, since, pause, folder):
@@ -80,11 +81,12 @@ def verify(as_json: bool) -> None:
       hsmbridge audit verify --json
     """
     with refusals_in_json(as_json):
-        count = verify_audit(hsm_home(), ask_passphrase)
+        note_command(home := hsm_home())
+        count = verify_audit(home, ask_passphrase)
         if as_json:
             answer({"records": count, "intact": True})
         else:
-            click.echo(f"The audit log of {printable(hsm_home())} is intact: {count} records.")
+            click.echo(f"The audit log of {printable(home)} is intact: {count} records.")
 
 
 def _fields(record: Record) -> dict[str, object]:

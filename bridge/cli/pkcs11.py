@@ -154,12 +154,12 @@ def _slots() -> Iterator[str]:
                 identifier = chosen.cluster or ""
             _serve(chosen.served_in)
             path = chosen.served_in / SOCKET
-        behavior = [setting(_BEHAVIOR)]
-        if cluster.get("options", {}).get("enable_certificate_storage"):
-            behavior.append("certificates")
-        if cluster.get("options", {}).get("disable_key_availability_check") is False:
-            behavior.append("availability")
-        yield f"{path}\t{identifier}\t{','.join(filter(None, behavior))}"
+        options = cluster.get("options", {})
+        unchecked = options.get("disable_key_availability_check")
+        storage = "certificates" if options.get("enable_certificate_storage") else ""
+        behavior = [setting(_BEHAVIOR), storage, "availability" if unchecked is False else ""]
+        more = ["" if servers or cluster.get("cluster_id") else "no-address", "no-check" if unchecked is True else ""]
+        yield f"{path}\t{identifier}\t{','.join(filter(None, behavior))}\t{','.join(filter(None, more))}"
 
 
 def _serve(home: Path) -> None:

@@ -12,6 +12,7 @@ from pathlib import Path
 
 import click
 
+from bridge.cli.additions import note_command, note_login
 from bridge.cli.cluster_home import folder_of
 from bridge.cli.connection import HERE, Connection, connection, home_of
 from bridge.cli.home_files import ADMIN_PASSWORD, PASSWORD, PASSWORD_OF, USER, first_login, read_login, set_aside
@@ -102,16 +103,20 @@ def opened(where: Connection = HERE) -> Iterator[Session]:
         from bridge.server.client import connect
 
         with closing(connect(**where._asdict(), min_hsms=least)) as remote:
+            note_command(remote)
             yield remote
         return
     home = folder_of(where.cluster)
     with closing(Cluster(home, partial(ask_passphrase, home))) as cluster:
-        yield cluster.open_session(SessionRules(min_hsms=least, repeats=True, as_aws=asked_strictness()))
+        session = cluster.open_session(SessionRules(min_hsms=least, repeats=True, as_aws=asked_strictness()))
+        note_command(session)
+        yield session
 
 
 def anybody() -> AbstractContextManager[Session]:
     """Give a session that needs no login."""
-    stays = kept()
+    if stays := kept():
+        note_command(stays.session)
     return nullcontext(stays.session) if stays else opened(connection())
 
 
@@ -130,6 +135,7 @@ def logged_in(default: Role, *, only: bool = False) -> Iterator[Session]:
             passed_over = only and setting(_ROLE).lower() != default.value
             given = _own_credentials(default) if passed_over else credentials(default)
             given.log_in(session)
+            note_login(session)
         yield session
 
 

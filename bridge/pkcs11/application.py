@@ -62,6 +62,10 @@ class Application(KeyCalls, Operations):
         row = row_of(self._mechanisms, number)
         return [*row.sizes, row.flags]
 
+    def callback(self, _session: int) -> None:
+        """Notice a session with a callback. The module knows this refusal from that of an older daemon by its code."""
+        self._use("standard-sessions", "a callback", ReturnCode.ACTION_PROHIBITED)
+
     def login(self, _session: int, user_type: int, pin: bytes) -> None:
         """Log a crypto user in, whose PIN is ``user:password``."""
         if user_type == _OFFICER and self._session.logged_in:
@@ -104,12 +108,14 @@ class Application(KeyCalls, Operations):
             with suppress(HsmError):  # it was destroyed, made persistent, or went with the login
                 if not self._session.attributes(key)[Attribute.TOKEN]:
                     self._session.destroy(key)
+                    self._unnamed.pop(key, None)
 
     @operation(quick=True)
     def values(self, _session: int, handle: int, numbers: tuple[object, ...]) -> list[object]:
         """Return attributes of an object; for one that cannot be told the ``CKR_`` number that says why."""
         asked = [number for number in numbers if isinstance(number, int)]
         if (certificate := self._certificate(handle)) is not None:
+            self._use_certificates("read", ReturnCode.DEVICE_ERROR)
             return [certificates.attribute(certificate, number) for number in asked]
         attributes = self._session.attributes(handle)
         return [self._told(handle, number, attributes) for number in asked]
@@ -117,7 +123,9 @@ class Application(KeyCalls, Operations):
     def _told(self, handle: int, number: int, attributes: Attributes) -> object:
         is_secret = attributes[Attribute.CLASS] == ObjectClass.SECRET_KEY
         if is_secret and number == Attribute.VALUE and not attributes[Attribute.SENSITIVE]:
-            with suppress(HsmError):  # the HSM or the key does not allow it
+            with suppress(HsmError):  # the HSM, the key or the strict mode does not allow it
+                if self._session.settings.clear_extraction and attributes[Attribute.EXTRACTABLE]:
+                    self._session.use_addition("secret-value")
                 return self._session.export(handle)
         ours = self._numbers.attributes.get(number)
         value = told(number if ours is None else ours, attributes)
@@ -134,6 +142,8 @@ class Application(KeyCalls, Operations):
         found = []
         if self._keeps_certificates:
             found = [each.handle for each in self._session.certificates() if certificates.matches(each, wanted)]
+        if found:
+            self._use_certificates("read")
         if self._session.logged_in and not certificates.is_certificate(wanted):
             found += self._keys(wanted)
         state.found = found

@@ -6,12 +6,15 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
+from weakref import WeakKeyDictionary
 
 from bridge.contract.requests import Served
-from bridge.engine import HsmError, MechanismType, ReturnCode, Session
+from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
 from bridge.engine.attributes import Attributes
+from bridge.engine.parameters import Oaep, Parameter, RsaAesKeyWrap
+from bridge.engine.strictness import Strictness
 from bridge.pkcs11.ciphers import Ciphering
-from bridge.pkcs11.mechanisms import LABELS, MECHANISMS, STANDARD_MECHANISMS, Row, row_of
+from bridge.pkcs11.mechanisms import LABELS, MECHANISMS, ONLY_STANDARD, STANDARD_MECHANISMS, Row, row_of
 from bridge.pkcs11.signatures import Digest, Signing
 from bridge.pkcs11.values import long_bytes, long_of, parsed
 from bridge.pkcs11.vendor_numbers import numbers_in
@@ -28,6 +31,9 @@ MOST_SESSIONS = 1024
 """That the module opens."""
 
 OF_KEY = {ReturnCode.OBJECT_HANDLE_INVALID: ReturnCode.KEY_HANDLE_INVALID}
+
+_UNNAMED = WeakKeyDictionary[Session, dict[int, set[Attribute]]]()
+"""For each program with ``standard``: the keys that it made, and the uses that CloudHSM's library would deny them."""
 
 
 @contextmanager
@@ -69,20 +75,45 @@ class Calls:
 
         Args:
             options: ``behavior`` has words: ``standard`` for what PKCS#11 has and CloudHSM's library refuses,
-                ``certificates`` for certificates as objects, ``availability`` for :func:`rules`.
+                ``certificates`` for certificates as objects, ``availability`` for :func:`rules`. The words of
+                ``configuration`` are ignored by older daemons: ``no-address`` if no file says where the HSM is,
+                ``no-check`` for :func:`rules`.
         """
         self._session: Session = served.session
-        self._numbers = numbers_in(Path(served.home))
-        behavior = _behavior(options)
+        self._home = Path(served.home)
+        self._numbers = numbers_in(self._home)
+        behavior = _words(options, "behavior")
         if unknown := behavior - {"", "standard", "certificates", _AVAILABILITY}:
             raise HsmError(
                 ReturnCode.ARGUMENTS_BAD,
                 f"HSMBRIDGE_PKCS11 is `standard` or not set, not {', '.join(sorted(unknown))!r}.",
             )
-        self._standard = "standard" in behavior
+        self._wants_standard = "standard" in behavior
+        self._standard = self._wants_standard and self._session.strictness is Strictness.OFF
         self._keeps_certificates = self._standard or "certificates" in behavior
         self._mechanisms = STANDARD_MECHANISMS if self._standard else MECHANISMS
         self._states: dict[int, State] = {}
+        self._unnamed = _UNNAMED.setdefault(self._session, {})
+        if "no-address" in _words(options, "configuration") and "session" not in options:
+            self._session.use_addition("no-configuration", "PKCS#11")
+
+    def _use(self, name: str, detail: str, code: ReturnCode) -> None:
+        """Record the use of an addition, which the strict mode refuses with this code."""
+        try:
+            self._session.use_addition(name, detail)
+        except HsmError as error:
+            raise HsmError(code, error.message) from None
+
+    def _refuse_as_aws(self, name: str, detail: str, code: ReturnCode, message: str) -> None:
+        """Refuse what CloudHSM's library refuses, and PKCS#11 allows; with ``standard`` it is an addition."""
+        if not self._wants_standard:
+            raise HsmError(code, f"{message} HSMBRIDGE_PKCS11=standard allows it.")
+        self._use(name, detail, code)
+
+    def _used(self, key: int, use: Attribute) -> None:
+        """Notice that a key does what its template did not name."""
+        if use in self._unnamed.get(key, ()):
+            self._use("standard-usage", f"no CKA_{use.name}", ReturnCode.KEY_FUNCTION_NOT_PERMITTED)
 
     def _state(self, session: int) -> State:
         if session not in self._states:
@@ -96,12 +127,21 @@ class Calls:
         found = parsed(template)
         for theirs, ours in self._numbers.attributes.items():
             if isinstance(value := found.pop(theirs, None), bytes):
+                self._use_numbers("CKA_CLOUDHSM_PARAMETER_SET")
                 found[ours] = long_bytes(self._numbers.sets.get(long_of(value), 0))
         return found
+
+    def _use_numbers(self, names: str) -> None:
+        """Notice vendor numbers that hsmbridge chose, unless the home has AWS's header."""
+        if self._numbers.are_ours:
+            self._session.use_addition("own-header", names)
 
     def _mechanism(self, sent: tuple[object, ...]) -> tuple[Row, object]:
         match sent:
             case (int(number), parameter):
+                if number in ONLY_STANDARD:
+                    name, advice = ONLY_STANDARD[number]
+                    self._refuse_as_aws(name, f"mechanism 0x{number:x}", ReturnCode.MECHANISM_INVALID, advice)
                 row = row_of(self._mechanisms, number)
                 if isinstance(parameter, tuple):
                     parameter = self._translated(row.engine, parameter)
@@ -112,21 +152,36 @@ class Calls:
         """Return a parameter by our numbers."""
         match parameter:
             case (int(kdf), *others) if engine is MechanismType.ECDH1_DERIVE:
+                if kdf in self._numbers.kdfs:
+                    self._use_numbers("CKD_CLOUDHSM_X963_…_KDF")
                 return (self._numbers.kdfs.get(kdf, kdf), *others)
             case (prf, tuple(data)) if engine is MechanismType.CLOUDHSM_SP800_108_COUNTER_KDF:
                 # Labels are in AWS's public header, whose numbers are ours.
                 if LABELS.isdisjoint(kind for kind, _ in data):
+                    self._use_numbers("CK_SP800_108_…")
                     return prf, tuple((self._numbers.inputs.get(kind, kind), value) for kind, value in data)
         return parameter
 
+    def _parameter(self, row: Row, sent: object, key: Attributes) -> Parameter | None:
+        """Return the engine's parameter; raises ``MECHANISM_PARAM_INVALID``."""
+        parameter = row.parameter(sent, key)
+        if isinstance(parameter, Oaep | RsaAesKeyWrap):
+            if parameter.hash != parameter.mgf_hash:
+                self._session.use_addition("pkcs11-oaep-two-hashes")
+            if parameter.label:
+                self._session.use_addition("pkcs11-oaep-label")
+        return parameter
 
-def _behavior(options: Mapping[str, object]) -> set[str]:
-    return set(str(options.get("behavior", "")).lower().split(","))
+
+def _words(options: Mapping[str, object], name: str) -> set[str]:
+    return set(str(options.get(name, "")).lower().split(","))
 
 
 def rules(options: Mapping[str, object]) -> Mapping[str, object]:
     """Return the rules of a program's session: with CloudHSM's availability check, keys that last are on two HSMs."""
-    return {"min_hsms": 2} if _AVAILABILITY in _behavior(options) else {}
+    if _AVAILABILITY in _words(options, "behavior"):
+        return {"min_hsms": 2}
+    return {"min_hsms": 1} if "no-check" in _words(options, "configuration") else {}
 
 
 def active(name: str) -> HsmError:

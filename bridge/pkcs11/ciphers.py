@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from dataclasses import replace
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
@@ -9,7 +10,7 @@ from bridge.engine.attributes import Attributes, number
 from bridge.engine.crypto import MOST_DATA
 from bridge.engine.mechanisms.gcm import TAG_BITS
 from bridge.engine.parameters import Gcm, Iv, Parameter
-from bridge.pkcs11.mechanisms import Row, as_aws
+from bridge.pkcs11.mechanisms import Row
 
 M = MechanismType
 
@@ -35,8 +36,16 @@ class Ciphering:
     has_parts = False
 
     def __init__(
-        self, session: Session, key: int, row: Row, parameter: Parameter | None, attributes: Attributes, encrypts: bool
+        self,
+        session: Session,
+        key: int,
+        row: Row,
+        parameter: Parameter | None,
+        attributes: Attributes,
+        encrypts: bool,
+        refuse_as_aws: Callable[[str, str, ReturnCode, str], None],
     ) -> None:
+        self._refuse_as_aws = refuse_as_aws
         if isinstance(parameter, Gcm) and parameter.tag_bits not in TAG_BITS:
             raise HsmError(ReturnCode.MECHANISM_PARAM_INVALID, f"The tag has {max(TAG_BITS)} bits.")
         self._work = session.encrypt if encrypts else session.decrypt
@@ -66,12 +75,11 @@ class Ciphering:
     def whole(self, data: bytes) -> bytes:
         """Return the result for the rest of the data; CloudHSM's library takes fewer at once than in parts."""
         if self._limit and len(data) > self._limit:
-            # The HSM itself takes no more with AES-GCM.
-            refusal = HsmError if self._mechanism in _ADDED else as_aws
-            raise refusal(
-                ReturnCode.DATA_LEN_RANGE if self.encrypts else ReturnCode.ENCRYPTED_DATA_LEN_RANGE,
-                f"CloudHSM's library takes at most {self._limit} bytes at once, not {len(data)}: give them in parts.",
-            )
+            code = ReturnCode.DATA_LEN_RANGE if self.encrypts else ReturnCode.ENCRYPTED_DATA_LEN_RANGE
+            why = f"CloudHSM's library takes at most {self._limit} bytes at once, not {len(data)}: give them in parts."
+            if self._mechanism in _ADDED:  # the HSM itself takes no more with AES-GCM
+                raise HsmError(code, why)
+            self._refuse_as_aws("standard-size", self._mechanism.name, code, why)
         rest = self._rest + data
         if not rest and self._block and self._mechanism not in _PADDED:
             return b""

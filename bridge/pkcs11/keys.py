@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Mapping
 
+from bridge.cluster.fault_injection import take_load
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.attributes import Attributes, Template, Value, number
 from bridge.engine.attributes import template as prescribed_by
@@ -14,13 +16,15 @@ from bridge.engine.parameters import CounterKdf, Ecdh, Gcm
 from bridge.pkcs11 import certificates
 from bridge.pkcs11.calls import OF_KEY, Calls, said
 from bridge.pkcs11.key_components import imported
-from bridge.pkcs11.mechanisms import as_aws
 from bridge.pkcs11.values import RECOVER, attributes_of, with_defaults
 
 _EDWARDS_PAIRS = {MechanismType.EC_KEY_PAIR_GEN: MechanismType.EC_EDWARDS_KEY_PAIR_GEN}
 """CloudHSM makes Ed25519 keys with the mechanism of the other curves."""
 
 _SECRETIVE = (Attribute.SENSITIVE, Attribute.EXTRACTABLE)
+
+_CERTIFICATE_RATES = {"read": 10, "write": 1}
+"""Calls a second for each HSM (user guide, "pkcs11-certificate-storage-limits")."""
 
 _OF_NEW_KEY = {
     ReturnCode.KEY_SIZE_RANGE: ReturnCode.ATTRIBUTE_VALUE_INVALID,
@@ -62,36 +66,36 @@ class KeyCalls(Calls):
             )
         # Tools ask for keys that are seen without login, and for public keys to derive from; the HSM has neither.
         if given.pop(Attribute.PRIVATE, True) is False:
-            self._refuse_as_aws(ReturnCode.ATTRIBUTE_VALUE_INVALID, "PRIVATE is true on all keys: leave it out.")
+            why = "PRIVATE is true on all keys: leave it out."
+            self._refuse_as_aws("standard-usage", "CKA_PRIVATE false", ReturnCode.ATTRIBUTE_VALUE_INVALID, why)
         if not self._standard:
             return with_defaults(given, object_class)
         if object_class is ObjectClass.PUBLIC_KEY:
             given.pop(Attribute.DERIVE, None)
         return given
 
-    def _refuse_as_aws(self, code: ReturnCode, message: str) -> None:
-        """Refuse what CloudHSM's library refuses, and PKCS#11 allows."""
-        if not self._standard:
-            raise as_aws(code, message)
-
     def _require_plain_ecdh(self, given: Attributes) -> None:
-        """Refuse ECDH without a KDF where CloudHSM's library does."""
-        if not self._session.settings.ecdh_without_kdf:
-            self._refuse_as_aws(
+        """Refuse ECDH without a KDF where CloudHSM's library does; with ``standard`` the engine sees to the setting."""
+        if not self._session.settings.ecdh_without_kdf and not self._wants_standard:
+            raise HsmError(
                 ReturnCode.ATTRIBUTE_VALUE_INVALID,
                 "ECDH without a KDF is off in this HSM: use one of CloudHSM's KDFs, or let the admin switch it on with "
-                "`hsmbridge configure --enable-ecdh-without-kdf`.",
+                "`hsmbridge configure --enable-ecdh-without-kdf`. HSMBRIDGE_PKCS11=standard allows it.",
             )
         if Attribute.VALUE_LEN not in given:
-            self._refuse_as_aws(ReturnCode.TEMPLATE_INCOMPLETE, "A secret of ECDH without a KDF needs VALUE_LEN.")
+            why = "A secret of ECDH without a KDF needs VALUE_LEN."
+            self._refuse_as_aws("standard-usage", "ECDH without CKA_VALUE_LEN", ReturnCode.TEMPLATE_INCOMPLETE, why)
         if False in map(given.get, _SECRETIVE):
-            self._refuse_as_aws(
-                ReturnCode.ATTRIBUTE_VALUE_INVALID,
-                "SENSITIVE and EXTRACTABLE are true on a secret of ECDH without a KDF: leave them out.",
-            )
+            why = "SENSITIVE and EXTRACTABLE are true on a secret of ECDH without a KDF: leave them out."
+            detail = "ECDH with CKA_SENSITIVE or CKA_EXTRACTABLE false"
+            self._refuse_as_aws("standard-usage", detail, ReturnCode.ATTRIBUTE_VALUE_INVALID, why)
 
-    def _made(self, session: int, key: int) -> int:
+    def _made(self, session: int, key: int, template: tuple[object, ...]) -> int:
         self._state(session).keys.append(key)
+        if self._wants_standard:
+            defaults = with_defaults({}, ObjectClass(number(self._session.attributes(key), Attribute.CLASS)))
+            named = {pair[0] for pair in template if isinstance(pair, tuple)}
+            self._unnamed[key] = {use for use, allowed in defaults.items() if not allowed and use not in named}
         return key
 
     def _require_write(self, session: int, *templates: tuple[object, ...], lasts: bool = False) -> None:
@@ -101,7 +105,7 @@ class KeyCalls(Calls):
             refusal = ReturnCode.SESSION_READ_ONLY, "The session is read-only: open it with CKF_RW_SESSION."
             if lasts:
                 raise HsmError(*refusal)
-            self._refuse_as_aws(*refusal)
+            self._refuse_as_aws("standard-sessions", "a key in a read-only session", *refusal)
 
     def create_object(self, session: int, template: tuple[object, ...]) -> int:
         """Import a key, and return its handle."""
@@ -117,9 +121,11 @@ class KeyCalls(Calls):
             object_class = ObjectClass(number(given, Attribute.CLASS))
             with said(_OF_PRIVATE if object_class is ObjectClass.PRIVATE_KEY else {}):
                 key = self._session.import_key(self._completed(given, object_class))
-        return self._made(session, key)
+        return self._made(session, key, template)
 
     def _create_certificate(self, template: Mapping[int, object]) -> int:
+        if self._wants_standard and not self._keeps_certificates:
+            self._session.use_addition("certificates")  # so that the report says what the strict mode misses
         if not self._keeps_certificates:
             raise HsmError(
                 ReturnCode.FUNCTION_FAILED,
@@ -127,7 +133,20 @@ class KeyCalls(Calls):
                 "--enable-certificate-storage`, or HSMBRIDGE_PKCS11=certificates.",
             )
         with said({ReturnCode.DEVICE_MEMORY: ReturnCode.FUNCTION_FAILED}):
-            return self._session.put_certificate(certificates.created(template))
+            certificate = certificates.created(template)
+            self._use_certificates("write")
+            return self._session.put_certificate(certificate)
+
+    def _use_certificates(self, use: str, code: ReturnCode = ReturnCode.FUNCTION_FAILED) -> None:
+        """Record that certificates are read or written, and whether more often than the real HSMs allow."""
+        self._session.use_addition("certificates")
+        rate = _CERTIFICATE_RATES[use] * len(self._session.hsms())
+        try:
+            has_room = take_load(self._home / f"rate-certificates-{use}", time.time(), rate)
+        except HsmError:
+            return  # where nothing can be written, nothing is counted
+        if not has_room:
+            self._use("certificate-rate", use, code)
 
     def _certificate(self, handle: int) -> Certificate | None:
         """Return a certificate, or None if the handle is none of one's."""
@@ -140,22 +159,23 @@ class KeyCalls(Calls):
         certificate = self._certificate(handle)
         if certificate is not None or self._session.attributes(handle)[Attribute.TOKEN]:
             self._require_write(session, lasts=True)
+        if certificate is not None:
+            self._use_certificates("write")
         return certificate
 
     def destroy_object(self, session: int, handle: int) -> None:
         """Destroy a key or a certificate."""
         if self._to_change(session, handle) is None:
             self._session.destroy(handle)
+            self._unnamed.pop(handle, None)
         else:
             self._session.delete_certificate(handle)
 
     def set_values(self, session: int, key: int, template: tuple[object, ...]) -> None:
         """Change attributes of a certificate, or of a key, which CloudHSM's library refuses."""
         if self._certificate(key) is None:
-            self._refuse_as_aws(
-                ReturnCode.FUNCTION_NOT_SUPPORTED,
-                "CloudHSM's library changes no attributes: use `hsmbridge key set-attribute`.",
-            )
+            why = "CloudHSM's library changes no attributes: use `hsmbridge key set-attribute`."
+            self._refuse_as_aws("standard-change", "", ReturnCode.FUNCTION_NOT_SUPPORTED, why)
         if (certificate := self._to_change(session, key)) is None:
             self._session.set_attributes(key, attributes_of(self._parsed(template)))
         else:
@@ -168,7 +188,7 @@ class KeyCalls(Calls):
         with said({**_OF_NEW_KEY, **row.codes("generate")}):
             given = self._template(template, ObjectClass.SECRET_KEY)
             key = self._session.generate_key(row.of_keys, given)
-        return self._made(session, key)
+        return self._made(session, key, template)
 
     def generate_key_pair(
         self, session: int, mechanism: tuple[object, ...], public: tuple[object, ...], private: tuple[object, ...]
@@ -184,13 +204,11 @@ class KeyCalls(Calls):
                 if of_private.get(Attribute.KEY_TYPE) == KeyType.EC:
                     of_private[Attribute.KEY_TYPE] = KeyType.EC_EDWARDS
             if engine is MechanismType.RSA_PKCS_KEY_PAIR_GEN and Attribute.PUBLIC_EXPONENT not in of_public:
-                self._refuse_as_aws(
-                    ReturnCode.TEMPLATE_INCOMPLETE, "An RSA key pair needs PUBLIC_EXPONENT, such as 65537."
-                )
+                why = "An RSA key pair needs PUBLIC_EXPONENT, such as 65537."
+                self._refuse_as_aws("standard-exponent", "", ReturnCode.TEMPLATE_INCOMPLETE, why)
             with said(_OF_EDWARDS if engine is MechanismType.EC_EDWARDS_KEY_PAIR_GEN else {}):
                 keys = self._session.generate_key_pair(engine, of_public, of_private)
-        self._state(session).keys += keys
-        return keys
+        return self._made(session, keys[0], public), self._made(session, keys[1], private)
 
     def wrap_key(
         self, session: int, mechanism: tuple[object, ...], wrapping: int, key: int, room: int | None
@@ -203,7 +221,8 @@ class KeyCalls(Calls):
         row, sent = self._mechanism(mechanism)
         with said(_OF_WRAPPING):
             attributes = self._session.attributes(wrapping)
-            parameter = row.parameter(sent, attributes)
+            self._used(wrapping, Attribute.WRAP)
+            parameter = self._parameter(row, sent, attributes)
         if row.engine is MechanismType.AES_GCM and isinstance(parameter, Gcm) and len(parameter.iv) != IV_BYTES:
             raise HsmError(
                 ReturnCode.MECHANISM_PARAM_INVALID,
@@ -228,18 +247,20 @@ class KeyCalls(Calls):
         row, sent = self._mechanism(mechanism)
         with said(_OF_UNWRAPPING):
             attributes = self._session.attributes(unwrapping)
-            parameter = row.parameter(sent, attributes)
+            self._used(unwrapping, Attribute.UNWRAP)
+            parameter = self._parameter(row, sent, attributes)
             given = attributes_of(self._parsed(template))
             if Attribute.VALUE_LEN in given:
                 raise HsmError(
                     ReturnCode.ATTRIBUTE_TYPE_INVALID, "A wrapped key has its own length: leave VALUE_LEN out."
                 )
-            given = {**dict(prescribed_by(attributes, Attribute.UNWRAP_TEMPLATE)), **given}
+            prescribed = prescribed_by(attributes, Attribute.UNWRAP_TEMPLATE)
+            given = {**dict(prescribed), **given}
             # The engine refuses other classes.
             if given.get(Attribute.CLASS) in (ObjectClass.PRIVATE_KEY, ObjectClass.SECRET_KEY):
                 given = self._completed(given, ObjectClass(number(given, Attribute.CLASS)))
             key = self._session.unwrap(unwrapping, row.of_keys, wrapped, given, parameter)
-        return self._made(session, key)
+        return self._made(session, key, (*template, *prescribed))
 
     def derive_key(self, session: int, mechanism: tuple[object, ...], base: int, template: tuple[object, ...]) -> int:
         """Derive a key from another, and return its handle."""
@@ -247,6 +268,7 @@ class KeyCalls(Calls):
         row, sent = self._mechanism(mechanism)
         with said({**OF_KEY, **_OF_NEW_KEY}):
             attributes = self._session.attributes(base)
+            self._used(base, Attribute.DERIVE)
             prescribed = prescribed_by(attributes, Attribute.DERIVE_TEMPLATE)
             given = self._template(template, ObjectClass.SECRET_KEY, prescribed)
             # A KDF can have the length of the new key in its input.
@@ -257,4 +279,4 @@ class KeyCalls(Calls):
             in_order = isinstance(parameter, CounterKdf)
             engine = MechanismType.SP800_108_COUNTER_KDF if in_order else row.of_keys
             key = self._session.derive(base, engine, given, parameter)
-        return self._made(session, key)
+        return self._made(session, key, (*template, *prescribed))

@@ -120,18 +120,6 @@ def _default_iv(sent: Any, _key: Attributes) -> None:
         raise _wrong("the IV is 8 bytes 0xA6; give it or none")
 
 
-def as_aws(code: ReturnCode, message: str) -> HsmError:
-    """Return the refusal of what PKCS#11 allows and CloudHSM's library does not."""
-    return HsmError(code, f"{message} HSMBRIDGE_PKCS11=standard allows it.")
-
-
-def _unmapped(_sent: Any, _key: Attributes) -> None:
-    raise as_aws(
-        ReturnCode.MECHANISM_INVALID,
-        "CloudHSM's library lists the mechanism and refuses it: choose one of CKM_CLOUDHSM_AES_KEY_WRAP_….",
-    )
-
-
 def _mgf(number: int) -> int:
     if number not in _MGF:
         raise _wrong("mgf")
@@ -266,8 +254,8 @@ def _rows() -> dict[int, Row]:
         0x8000_001E: Row(M.ML_DSA_EXTERNAL_MU, _ML_DSA, _SIGN),
         0x8000_1057: Row(M.EDDSA, (255, 255), _SIGN, read=_eddsa),
         0x8000_1087: Row(M.CLOUDHSM_AES_GCM, _BYTES, (*_CIPHER, *_WRAP), read=_gcm, most=_MOST_GCM),
-        0x2109: Row(M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, _BYTES, _WRAP, read=_unmapped),
-        0x210A: Row(M.CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD, _BYTES, _WRAP, read=_unmapped),
+        0x2109: Row(M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, _BYTES, _WRAP, read=_default_iv),
+        0x210A: Row(M.CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD, _BYTES, _WRAP, read=_default_iv),
         0x8000_2109: Row(M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, _BYTES, _WRAP, read=_default_iv),
         0x8000_210A: Row(M.CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD, _BYTES, _WRAP, read=_default_iv),
         0x8000_216F: Row(M.CLOUDHSM_AES_KEY_WRAP_ZERO_PAD, _BYTES, _WRAP),
@@ -296,27 +284,29 @@ MECHANISMS: Mapping[int, Row] = _rows()
 
 def _standard() -> dict[int, Row]:
     """Return the same with what PKCS#11 has and CloudHSM's library refuses, or does without saying so."""
-    aliases = {
-        **{0x2109: 0x8000_2109, 0x210A: 0x8000_210A, 0x210B: 0x8000_216F, 0x210C: 0x8000_210A},
-        **{0x1057: 0x8000_1057, 0x1C: 0x8000_001C, 0x1D: 0x8000_001D},
-    }
+    aliases = {0x210B: 0x8000_216F, 0x210C: 0x8000_210A, 0x1057: 0x8000_1057, 0x1C: 0x8000_001C, 0x1D: 0x8000_001D}
     rows = {**MECHANISMS, **{number: MECHANISMS[same] for number, same in aliases.items()}}
     rows[0x1055] = Row(M.EC_EDWARDS_KEY_PAIR_GEN, (255, 255), ("generate pair",))
     return {
-        number: row._replace(
-            most=0, told=("digest",) if row.engine is None else _SIGN if row.told == ("sign",) else row.told
-        )
+        number: row._replace(told=("digest",) if row.engine is None else _SIGN if row.told == ("sign",) else row.told)
         for number, row in rows.items()
     }
 
 
 STANDARD_MECHANISMS: Mapping[int, Row] = _standard()
 
+_KEY_WRAP = "standard-key-wrap", "CloudHSM's library refuses the mechanism: choose one of CKM_CLOUDHSM_AES_KEY_WRAP_…."
+_NUMBERS = "standard-numbers", "CloudHSM's library has another number for the mechanism, in its vendor header."
+ONLY_STANDARD = {
+    **dict.fromkeys(STANDARD_MECHANISMS.keys() - MECHANISMS.keys(), _NUMBERS),
+    **dict.fromkeys(range(0x2109, 0x210D), _KEY_WRAP),
+}
+"""The mechanisms that CloudHSM's library refuses, with the name of the addition and what to do."""
+
 
 def row_of(mechanisms: Mapping[int, Row], number: int) -> Row:
     """Return a mechanism; raises ``MECHANISM_INVALID``."""
     row = mechanisms.get(number)
     if row is None:
-        refusal = as_aws if number in STANDARD_MECHANISMS else HsmError
-        raise refusal(ReturnCode.MECHANISM_INVALID, f"The module has no mechanism 0x{number:x}.")
+        raise HsmError(ReturnCode.MECHANISM_INVALID, f"The module has no mechanism 0x{number:x}.")
     return row

@@ -30,12 +30,14 @@ class Numbers(NamedTuple):
         sets: ``CKP_`` numbers, of ML-DSA's parameter sets.
         kdfs: ``CKD_`` numbers.
         inputs: ``CK_SP800_108_`` numbers, of what goes into a KDF.
+        are_ours: whether programs use the numbers that hsmbridge chose.
     """
 
     attributes: Mapping[int, int]
     sets: Mapping[int, int]
     kdfs: Mapping[int, int]
     inputs: Mapping[int, int]
+    are_ours: bool
 
 
 def numbers_in(home: Path) -> Numbers:
@@ -50,12 +52,11 @@ def numbers_in(home: Path) -> Numbers:
 @lru_cache(maxsize=16)
 def _numbers(file: Path, _changed: int) -> Numbers:
     ours, theirs = _read(_OURS), _read(file)
-    return Numbers(
-        *(
-            {theirs.get(name, number): number for name, number in ours.items() if name.startswith(kind)}
-            for kind in ("CKA_", "CKP_", "CKD_", "CK_")
-        )
+    attributes, sets, kdfs, inputs = (
+        {theirs.get(name, number): number for name, number in ours.items() if name.startswith(kind)}
+        for kind in ("CKA_", "CKP_", "CKD_", "CK_")
     )
+    return Numbers(attributes, sets, kdfs, inputs, file == _OURS)
 
 
 def _read(file: Path) -> dict[str, int]:

@@ -75,7 +75,7 @@ def test_a_configuration_may_be_saved_by_windows(module: Module, encoding: str) 
     file.write_bytes(text.encode(encoding))
     environment = {"CLOUDHSM_CONFIG_FILENAME": f"{file}\r\n"}
     shown = command.process(module.daemon.home, environment, "pkcs11", "--slots")
-    assert shown.stdout == f"{module.daemon.socket}\t\tcertificates\n", shown.stderr
+    assert shown.stdout == f"{module.daemon.socket}\t\tcertificates\tno-address\n", shown.stderr
 
 
 def test_the_availability_check_wants_keys_on_two_hsms(

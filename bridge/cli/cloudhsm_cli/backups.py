@@ -10,7 +10,7 @@ from pathlib import Path
 
 import click
 
-from bridge.cli.cloudhsm_cli.members import HomeCommand, chosen_home, new_home, opened_cluster
+from bridge.cli.cloudhsm_cli.members import HomeCommand, chosen_home, new_home
 from bridge.cli.files import read, write
 from bridge.cli.help import environment
 from bridge.cli.home_files import write_command
@@ -48,13 +48,18 @@ def backup(file: Path, key_file: Path | None) -> dict[str, object]:
       hsmbridge cluster backup monday.backup
       hsmbridge cluster backup --key-file backup.key monday.backup
     """
+    home = chosen_home()
     if key_file is None:
         passphrase = ask_secret("HSMBRIDGE_BACKUP_PASSPHRASE", "New passphrase for the backup", new=True)
     else:
         if not os.path.exists(key_file):
             write(key_file, f"{secrets.token_urlsafe(32)}\n".encode(), private=True)
         passphrase = _text(key_file)
-    with opened_cluster() as cluster, exit_on_signals(), progress_line() as progress:
+    with (
+        closing(Cluster(home, partial(ask_passphrase, home))) as cluster,
+        exit_on_signals(),
+        progress_line() as progress,
+    ):
         taken = backups.take(cluster)
         write(file, seal(taken, passphrase, progress), private=True)
     return {"backup": str(file), **_described(taken)}

@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
+from bridge.cli.additions import note_command
 from bridge.cli.cloudhsm_cli.group import Described
 from bridge.cli.connection import HERE, connection
 from bridge.cli.help import environment
@@ -50,6 +51,7 @@ def chosen_home() -> Path:
             "This command needs the cluster's folder, and a daemon's address leads to none: run it on the machine "
             "that has the folder, and name that with --home.",
         )
+    note_command(home)
     return home
 
 

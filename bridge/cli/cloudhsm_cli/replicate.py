@@ -9,6 +9,7 @@ from dataclasses import replace
 
 import click
 
+from bridge.cli.additions import note_login
 from bridge.cli.cloudhsm_cli.group import HsmCommand
 from bridge.cli.cloudhsm_cli.options import KeyFilter, approval_option, filter_option, user_options
 from bridge.cli.connection import Connection, cluster_id, connection, home_of
@@ -117,6 +118,7 @@ def _clones(source: str, destination: str, default: Role) -> Iterator[tuple[Sess
         if near is not own:
             given = credentials(default)
             _log_in(source, near, given)
+            note_login(near)
         if far is not own:
             # Clones begin with the same users, so the same one most likely logs in unless variables name another.
             says = any(name.startswith(_DESTINATION) and os.environ[name] for name in os.environ)

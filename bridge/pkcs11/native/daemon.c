@@ -238,7 +238,7 @@ static bool is_configured(const char *home) {
             (variable("HSMBRIDGE_CONFIG") || has(home, "/cloudhsm-jce.cfg") || !has(home, "/hsm.db")));
 }
 
-/* Reads what `hsmbridge pkcs11 --slots` says: for each slot a socket, a cluster and options, with tabs between them. */
+/* Reads what `hsmbridge pkcs11 --slots` says: for each slot the fields of a Place, with tabs between them. */
 static size_t read_slots(char *text, Place *places, size_t most) {
     size_t count = 0;
     char *rest = text;
@@ -247,7 +247,8 @@ static size_t read_slots(char *text, Place *places, size_t most) {
         Place *place = &places[count];
         if (!options || !joined(place->socket, sizeof place->socket, socket, "") ||
             !joined(place->cluster, sizeof place->cluster, cluster, "") ||
-            !joined(place->options, sizeof place->options, options, "")) {
+            !joined(place->options, sizeof place->options, options, "") ||
+            !joined(place->more, sizeof place->more, line ? line : "", "")) {
             return 0;
         }
     }
@@ -261,7 +262,7 @@ size_t find_places(const char *home, Place *places, size_t most) {
                    ? read_slots(text, places, most)
                    : 0;
     }
-    *places = (Place){0};
+    *places = (Place){.more = "no-address"};
     setting("HSMBRIDGE_PKCS11", places->options, sizeof places->options);
     return joined(places->socket, sizeof places->socket, home, "/engine.sock");
 }
@@ -284,7 +285,7 @@ static void explain(const char *home, const char *socket) {
     int length =
         is_empty ? snprintf(reason, sizeof reason, "Run `hsmbridge init`: there is no HSM in %s yet.", home)
                  : snprintf(reason, sizeof reason, "No daemon answers at %s: `hsmbridge serve` starts one.", socket);
-    if (length > 0) log_refusal("connect", CKR_DEVICE_REMOVED, (const uint8_t *)reason, strlen(reason));
+    if (length > 0) log_reason("connect", CKR_DEVICE_REMOVED, reason);
 }
 
 int connect_to_daemon(const char *home, const char *socket, bool may_start) {

@@ -12,6 +12,7 @@ typedef struct {
     char socket[104];  /* of a daemon, or of a relay to one that is elsewhere */
     char cluster[256]; /* its identifier; empty for the HSM of the home */
     char options[256]; /* what the configuration says, for the daemon */
+    char more[64];     /* what else it says, which an older daemon may ignore */
 } Place;
 
 /* Writes the path of the HSM's folder; returns false if none is known, or it is longer than that. */

@@ -131,9 +131,15 @@ CK_RV C_OpenSession(CK_SLOT_ID slotID, CK_FLAGS flags, CK_VOID_PTR pApplication,
     if (rv != CKR_OK) return rv;
     if (!phSession) return CKR_ARGUMENTS_BAD;
     if ((pApplication || Notify) && !is_standard(slotID)) {
-        static const char REASON[] = "Nothing is ever notified: give no callback. HSMBRIDGE_PKCS11=standard allows it.";
-        log_refusal("openSession", CKR_ARGUMENTS_BAD, (const uint8_t *)REASON, strlen(REASON));
+        log_reason("openSession", CKR_ARGUMENTS_BAD,
+                   "Nothing is ever notified: give no callback. HSMBRIDGE_PKCS11=standard allows it.");
         return CKR_ARGUMENTS_BAD;
+    }
+    if (pApplication || Notify) { /* the strict mode refuses it all the same */
+        Call call;
+        begin_of_slot(&call, slotID, "callback", 0);
+        exchange(&call);
+        if (end(&call) == CKR_ACTION_PROHIBITED) return CKR_ARGUMENTS_BAD;
     }
     if (!(flags & CKF_SERIAL_SESSION)) return CKR_SESSION_PARALLEL_NOT_SUPPORTED;
     return open_session(slotID, flags & (CKF_SERIAL_SESSION | CKF_RW_SESSION), phSession);

@@ -1,11 +1,13 @@
 #include "link.h"
 
 #include "log.h"
+#include "settings.h"
 
 #include <errno.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -126,19 +128,25 @@ static void write_option(Writer *writer, const char *name, const char *value) {
 static CK_RV say_hello(int socket, Slot *slot, bool join) {
     Call call = {0};
     const Place *place = &slot->place;
+    char strictness[64];
+    bool is_strict =
+        !join && setting("HSMBRIDGE_AS_AWS", strictness, sizeof strictness) && strcasecmp(strictness, "false");
     write_request(&call, "hello", 2);
     write_array(&call.request, 1);
     write_number(&call.request, 1);
-    write_map(&call.request, 3u + join + (*place->cluster != '\0'));
+    write_map(&call.request, 4u + join + is_strict + (*place->cluster != '\0'));
     write_option(&call.request, "client", "hsmbridge-pkcs11");
     write_option(&call.request, "interface", "pkcs11");
     write_option(&call.request, "behavior", place->options);
+    write_option(&call.request, "configuration", place->more);
+    if (is_strict) write_option(&call.request, "as_aws", strictness);
     if (*place->cluster) write_option(&call.request, "cluster", place->cluster);
     if (join) {
         write_text(&call.request, "session");
         write_bytes(&call.request, slot->token, sizeof slot->token);
     }
     call.rv = call.request.failed ? CKR_HOST_MEMORY : ask(socket, &call);
+    bool is_known = false; /* a daemon repeats the rules that it knows */
     size_t entries = call.rv == CKR_OK ? read_map(&call.result) : 0;
     while (entries-- && !call.result.failed) {
         size_t length, value_length;
@@ -147,8 +155,13 @@ static CK_RV say_hello(int socket, Slot *slot, bool join) {
             const uint8_t *token = read_bytes(&call.result, &value_length);
             if (token && value_length == sizeof slot->token) memcpy(slot->token, token, sizeof slot->token);
         } else {
+            is_known |= name && length == 6 && memcmp(name, "as_aws", 6) == 0;
             skip(&call.result);
         }
+    }
+    if (call.rv == CKR_OK && is_strict && !is_known) {
+        call.rv = CKR_GENERAL_ERROR;
+        log_reason("hello", call.rv, "The daemon is of an older release, which ignores HSMBRIDGE_AS_AWS: update it.");
     }
     return end(&call);
 }

@@ -6,11 +6,12 @@ from pathlib import Path
 
 import click
 
+from bridge.cli.additions import note_sdk3
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util import approvals, hsms, keys, users
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import connected, entries
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import Management
 from bridge.cli.client_sdk3.syntax import Table, Terminal, converse
-from bridge.cli.connection import hsm_options, require_here
+from bridge.cli.connection import hsm_options, require_here, strict_options
 from bridge.cli.help import environment
 
 _TABLE = Table(
@@ -26,6 +27,7 @@ _TABLE = Table(
 
 @click.command("cloudhsm_mgmt_util", epilog=environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE"))
 @hsm_options
+@strict_options
 @click.argument("config", required=False, type=click.Path(path_type=Path))
 def cloudhsm_mgmt_util(config: Path | None) -> None:
     """Manage the HSMs of a cluster as with AWS's tool of that name, of client SDK 3.
@@ -40,6 +42,7 @@ def cloudhsm_mgmt_util(config: Path | None) -> None:
     """
     require_here()
     with connected(entries(config)) as servers:
+        note_sdk3(servers[0].cluster)
         tool = Management(servers, Terminal())
         converse(tool.terminal, tool.prompt, _TABLE, tool)
         click.echo("\ndisconnecting from servers, please wait...\n")

@@ -8,10 +8,11 @@ from functools import partial
 
 import click
 
+from bridge.cli.additions import note_sdk3
 from bridge.cli.client_sdk3.key_mgmt_util import files, finding, generating, signing, users, wrapping
 from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool
 from bridge.cli.client_sdk3.syntax import End, Misused, Table, Terminal, converse
-from bridge.cli.connection import hsm_home, hsm_options, require_here
+from bridge.cli.connection import hsm_home, hsm_options, require_here, strict_options
 from bridge.cli.help import environment
 from bridge.cli.prompts import ask_passphrase
 from bridge.cluster import Cluster
@@ -48,6 +49,7 @@ _ONE_LINE = "singlecmd"
     context_settings={"ignore_unknown_options": True, "allow_interspersed_args": False},
 )
 @hsm_options
+@strict_options
 @click.argument("words", metavar="[singlecmd COMMAND...]", nargs=-1, type=click.UNPROCESSED)
 @click.pass_context
 def key_mgmt_util(context: click.Context, words: tuple[str, ...]) -> None:
@@ -67,6 +69,7 @@ def key_mgmt_util(context: click.Context, words: tuple[str, ...]) -> None:
         raise click.UsageError(f"{words[0]!r} is not {_ONE_LINE}, after which commands follow.")
     home = hsm_home()
     with closing(Cluster(home, partial(ask_passphrase, home))) as cluster:
+        note_sdk3(cluster)
         tool = KeyTool(cluster, Terminal())
         if not words:
             converse(tool.terminal, lambda: "Command:  ", TABLE, tool)

@@ -11,6 +11,7 @@ from bridge.cli.client_sdk3.syntax import Given, Terminal
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode, SessionRules
 from bridge.engine.membership import HANDLES
+from bridge.engine.strictness import asked_strictness
 
 SUCCESS = "HSM Return: SUCCESS"
 
@@ -35,7 +36,7 @@ class KeyTool:
         self.cluster = cluster
         self.terminal = terminal
         # Client SDK 3 is content with a key that one HSM has, and makes longer secrets (user guide, "genSymKey").
-        self.session = cluster.open_session(SessionRules(min_hsms=1, longest_secret=3583))
+        self.session = cluster.open_session(SessionRules(min_hsms=1, longest_secret=3583, as_aws=asked_strictness()))
         self.failed = False
         self._nodes: Collection[int] | None = None
 

@@ -1,0 +1,167 @@
+"""What scripts can do here and not with AWS's tools is recorded, and the strict mode refuses it."""
+
+from __future__ import annotations
+
+import shutil
+from pathlib import Path
+
+import pytest
+from conftest import PASSWORDS
+from cryptography.hazmat.primitives.asymmetric.ec import SECP256R1, generate_private_key
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
+from server.daemon import running
+
+from bridge.engine.additions import DOORS
+from bridge.engine.strictness import Strictness
+from bridge.store.home import set_strictness
+from bridge.store.uses import FOLDER, clear_uses, read_uses
+from cli.command import ADMIN, ALICE, answer, process, refusal, run
+
+PIN = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"alice:{PASSWORDS['alice'].decode()}"}
+STRICT = {"HSMBRIDGE_AS_AWS": "true"}
+LAX = {"HSMBRIDGE_AS_AWS": ""}
+"""Makes the runner take back what the options set."""
+NEW_HOME = {**ALICE, **ADMIN}
+OF_THE_DOOR = {"odd-passwords", *(row.name for row in DOORS["command line"])}
+OWN_LOGIN = ("own-options", "a login without CLOUDHSM_PIN")
+KEY = ("--filter", "attr.label=signer")
+
+
+def recorded(home: Path) -> set[tuple[str, str]]:
+    return {use[:2] for use in read_uses(home) if use.name in OF_THE_DOOR}
+
+
+@pytest.fixture
+def home(home: Path) -> Path:
+    """An HSM with a key, which has recorded nothing."""
+    pair = ("--curve", "secp256r1", "--public-label", "public", "--private-label", "signer")
+    answer(run(home, PIN, "key", "generate-asymmetric-pair", "ec", *pair, "--private-attributes", "sign=true"))
+    assert recorded(home) == set()
+    clear_uses(home)
+    return home
+
+
+@pytest.mark.parametrize(
+    ("variables", "line", "expected"),
+    [
+        (ALICE, "keys", {("own-commands", "keys")}),
+        ({}, "audit show", {("own-commands", "audit show")}),
+        ({}, "audit verify", {("own-commands", "audit verify")}),
+        ({}, "cluster list", {("own-commands", "cluster list")}),
+        (ALICE, "key list", {OWN_LOGIN}),
+        (PIN, "key list --home {home}", {("own-options", "--home")}),
+        (PIN, "--home {home} user list", {("own-options", "--home")}),
+        (PIN, "key list", set()),
+        ({}, "cluster hsm-info", set()),
+        ({}, "keys --help", set()),
+        ({}, "status", set()),
+        (ADMIN, "configure --home {home} --enable-audit-crypto", set()),
+        ({}, "cluster stop-hsm --home {home} 127.0.1.1", set()),
+        ({**PIN, "CLOUDHSM_PIN": PIN["CLOUDHSM_PIN"] + "\r\n"}, "key list", {("odd-passwords", "")}),
+    ],
+)
+def test_what_is_hsmbridges_own_is_recorded(
+    home: Path, variables: dict[str, str], line: str, expected: set[tuple[str, str]]
+) -> None:
+    result = run(home, variables, *line.format(home=home).split())
+    assert result.exit_code == 0 or line == "status", result.output
+    assert recorded(home) == expected
+
+
+def test_the_strict_mode_refuses_none_of_that(home: Path, tmp_path: Path) -> None:
+    set_strictness(home, Strictness.ON)
+    answer(run(home, {}, "cluster", "add-hsm"))
+    request = run(home, ALICE, "certificate", "request", "--label", "signer", "--subject", "CN=signer")
+    assert request.exit_code == 0, request.output
+    (file := tmp_path / "new.pem").write_bytes(
+        generate_private_key(SECP256R1()).private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
+    )
+    assert run(home, ALICE, "import", file, "--keystore", tmp_path / "keys.p12").exit_code == 0
+    run(home, ADMIN, "key", "set-attribute", "--as-admin", *KEY, "--name", "trusted", "--value", "true")
+    assert recorded(home) == {
+        ("own-commands", "cluster add-hsm"),
+        ("own-commands", "certificate request"),
+        ("import-private-keys", "import"),
+        ("own-options", "--as-admin"),
+        OWN_LOGIN,
+    }
+
+
+@pytest.mark.parametrize(
+    ("line", "row", "text"),
+    [
+        ("key generate-file --encoding masked-object", "key-files", "invalid value 'masked-object' for '--encoding"),
+        ("key generate-file --encoding pkcs11-provider-pem", "key-files", "invalid value 'pkcs11-provider-pem' for"),
+        ("cluster backup --key-file {new}/key {new}/file", "backup-by-order", "unrecognized subcommand 'backup'"),
+        ("cluster clone {new}/clone", "backup-by-order", "unrecognized subcommand 'clone'"),
+    ],
+)
+def test_what_cloudhsm_cli_lacks_is_wrong_usage(home: Path, tmp_path: Path, line: str, row: str, text: str) -> None:
+    (new := tmp_path / "new").mkdir()
+    words = [*line.format(new=new).split(), *((*KEY, "--path", new / "file") if row == "key-files" else ())]
+    refused = run(home, PIN | LAX, "--as-aws", *words)
+    assert (refused.exit_code, refused.stdout) == (2, "")
+    assert refused.stderr.startswith(f"Error: {text}")
+    assert f"({row}, documented)" in refused.stderr
+    assert not any(new.iterdir())
+    answer(run(home, PIN | LAX, *words))
+    assert [count for use, count in read_uses(home).items() if use.name in OF_THE_DOOR] == [2]
+
+
+def test_a_masked_object_is_not_imported(home: Path, tmp_path: Path) -> None:
+    path = ("--path", tmp_path / "masked")
+    answer(run(home, PIN, "key", "generate-file", "--encoding", "masked-object", *KEY, *path))
+    answer(run(home, PIN, "key", "delete", *KEY))
+    refused = run(home, PIN | LAX, "key", "import", "masked-object", *path, "--aws-limits")
+    assert (refused.exit_code, "unrecognized subcommand 'masked-object'" in refused.stderr) == (2, True)
+    answer(run(home, PIN | LAX, "key", "import", "masked-object", *path))
+    assert ("key-files", "key import masked-object") in recorded(home)
+
+
+def test_the_interactive_mode_goes_on_after_a_refusal(home: Path, tmp_path: Path) -> None:
+    script = f"key import masked-object --path x\ncluster clone {tmp_path / 'clone'}\ncluster hsm-info\n"
+    result = run(home, STRICT, "interactive", stdin=script.encode())
+    assert result.stderr.count("Error: unrecognized subcommand") == 2
+    assert answer(result)["hsms"]
+
+
+def test_a_typing_error_is_not_lax(home: Path, tmp_path: Path) -> None:
+    assert "not 'ture'" in refusal(run(home, {"HSMBRIDGE_AS_AWS": "ture"}, "cluster", "clone", tmp_path / "clone"))
+
+
+@pytest.mark.parametrize("tool", ["key_mgmt_util", "cloudhsm_mgmt_util"])
+def test_the_tools_of_sdk_3_are_for_hsm1(home: Path, tmp_path: Path, tool: str) -> None:
+    assert run(home, {}, tool).exit_code == 0
+    refused = run(home, LAX, tool, "--as-aws")
+    assert refused.exit_code == 1
+    assert "Client SDK 3 does not support hsm2m.medium" in refused.stderr
+    assert recorded(home) == {("sdk3-tools", tool)}
+    assert run(old := tmp_path / "old", NEW_HOME, "init", "--hsm-type", "hsm1.medium").exit_code == 0
+    assert run(old, STRICT, tool).exit_code == 0
+    assert recorded(old) == {("sdk3", tool)}
+
+
+def test_a_daemon_records_and_refuses(pristine_home: Path, tmp_path: Path) -> None:
+    with running(pristine_home) as daemon:
+        where = ("--endpoint", f"unix:{daemon.socket}")
+        answer(run(tmp_path, ALICE, "key", "list", *where))
+        assert (
+            process(tmp_path, PIN, "key", "import", "masked-object", "--path", "x", "--as-aws", *where).returncode == 2
+        )
+        assert recorded(daemon.home) == {
+            ("own-options", "--endpoint"),
+            OWN_LOGIN,
+            ("key-files", "key import masked-object"),
+        }
+
+
+def test_commands_work_where_nothing_can_be_recorded(home: Path) -> None:
+    shutil.rmtree(home / FOLDER)
+    (home / FOLDER).touch()
+    assert run(home, {}, "audit", "verify").exit_code == run(home, ALICE, "keys").exit_code == 0
+
+
+def test_a_folder_without_an_hsm_stays_empty(tmp_path: Path) -> None:
+    (empty := tmp_path / "empty").mkdir()
+    assert run(empty, {}, "audit", "show").exit_code == run(empty, {}, "cluster", "list").exit_code == 1
+    assert not any(empty.iterdir())

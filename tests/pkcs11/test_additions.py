@@ -1,0 +1,215 @@
+"""What C programs can do here and not with AWS is recorded, and the strict mode refuses it."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import pytest
+from server.daemon import changed_settings, running
+
+from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode
+from bridge.engine.additions import ADDITIONS, DOORS
+from bridge.engine.strictness import Strictness
+from bridge.pkcs11 import build, vendor_numbers
+from bridge.store.home import set_strictness
+from bridge.store.uses import clear_uses, read_uses
+from pkcs11.conftest import PIN, Module
+from pkcs11.cryptoki import Program
+
+Compile = Callable[[str], Path]
+Start = Callable[..., Program]
+R = ReturnCode
+
+STANDARD, STRICT = "HSMBRIDGE_PKCS11=standard", "HSMBRIDGE_AS_AWS=true"
+ALWAYS = {
+    "two-hashes": ("pkcs11-oaep-two-hashes", "", R.MECHANISM_PARAM_INVALID),
+    "two-hashes-within": ("pkcs11-oaep-two-hashes", "", R.MECHANISM_PARAM_INVALID),
+    "label": ("pkcs11-oaep-label", "", R.MECHANISM_PARAM_INVALID),
+    "value": ("secret-value", "", R.ATTRIBUTE_SENSITIVE),
+}
+"""The attempts of additions.c that pass by default, with their rows and details, and AWS's codes."""
+WITH_STANDARD = {
+    "no-encrypt": ("standard-usage", "no CKA_ENCRYPT", R.KEY_FUNCTION_NOT_PERMITTED),
+    "no-wrap": ("standard-usage", "no CKA_WRAP", R.KEY_FUNCTION_NOT_PERMITTED),
+    "not-private": ("standard-usage", "CKA_PRIVATE false", R.ATTRIBUTE_VALUE_INVALID),
+    "change": ("standard-change", "", R.FUNCTION_NOT_SUPPORTED),
+    "exponent": ("standard-exponent", "", R.TEMPLATE_INCOMPLETE),
+    "callback": ("standard-sessions", "a callback", R.ARGUMENTS_BAD),
+    "read-only": ("standard-sessions", "a key in a read-only session", R.SESSION_READ_ONLY),
+    "key-wrap": ("standard-key-wrap", "mechanism 0x2109", R.MECHANISM_INVALID),
+    "numbers": ("standard-numbers", "mechanism 0x1055", R.MECHANISM_INVALID),
+    "size": ("standard-size", "AES_ECB", R.DATA_LEN_RANGE),
+}
+ALL = ALWAYS | WITH_STANDARD
+CERTIFICATE = {Attribute.CLASS: 1, 0x80: 0, 0x101: b"subject", Attribute.VALUE: b"certificate"}
+OF_THE_DOOR = {row.name for row in DOORS["PKCS#11"]}
+
+
+@pytest.fixture(scope="module")
+def shared(pristine_home: Path) -> Iterator[Module]:
+    with running(pristine_home) as daemon, changed_settings(daemon, clear_extraction=True):
+        yield Module(build.build(), daemon)
+
+
+@pytest.fixture
+def module(shared: Module) -> Module:
+    """The module and a daemon, whose home has recorded nothing."""
+    clear_uses(shared.daemon.home)
+    return shared
+
+
+@pytest.fixture(scope="module")
+def additions(compiled: Compile) -> Path:
+    return compiled("additions")
+
+
+@pytest.fixture
+def start(module: Module, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Start]:
+    """Start a program of alice's with variables, and a configuration file if its cluster is given."""
+    programs: list[Program] = []
+
+    def started(cluster: object = None, **variables: str) -> Program:
+        if cluster is not None:
+            (file := tmp_path / "pkcs11.cfg").write_text(json.dumps({"clusters": [{"cluster": cluster}]}))
+            variables["CLOUDHSM_CONFIG_FILENAME"] = str(file)
+            variables["HSMBRIDGE_COMMAND"] = str(Path(sys.executable).with_name("hsmbridge"))
+        for name, value in {**module.environment, **variables}.items():
+            monkeypatch.setenv(name, value)
+        programs.append(Program(module.path, tmp_path))
+        programs[-1].login(PIN)
+        return programs[-1]
+
+    yield started
+    for program in programs:
+        program.close()
+
+
+def recorded(module: Module, rows: set[str] = OF_THE_DOOR) -> set[tuple[str, str]]:
+    return {use[:2] for use in read_uses(module.daemon.home) if use.name in rows}
+
+
+def refusals(module: Module, program: Path, *variables: str) -> dict[str, ReturnCode]:
+    codes = dict(line.split() for line in module.run("env", *variables, *module.arguments(program)).splitlines())
+    assert codes.keys() == ALL.keys()
+    return {name: R(int(code, 16)) for name, code in codes.items() if int(code, 16)}
+
+
+@contextmanager
+def strict_home(module: Module) -> Iterator[None]:
+    set_strictness(module.daemon.home, Strictness.ON)
+    try:
+        yield
+    finally:
+        set_strictness(module.daemon.home, Strictness.OFF)
+
+
+@pytest.mark.parametrize(
+    ("variables", "refused", "noted"),
+    [
+        ([], WITH_STANDARD, ALWAYS),
+        ([STANDARD, "HSMBRIDGE_AS_AWS=false"], {}, ALL),
+        ([STRICT], ALL, ALWAYS),
+        ([STANDARD, STRICT], ALL, ALL),
+    ],
+    ids=["default", "standard", "strict", "standard and strict"],
+)
+def test_additions_pass_or_have_awss_codes(
+    module: Module, additions: Path, variables: list[str], refused: dict[str, tuple], noted: dict[str, tuple]
+) -> None:
+    assert refusals(module, additions, *variables) == {name: row[2] for name, row in refused.items()}
+    assert recorded(module) == {row[:2] for row in noted.values()}
+
+
+def test_a_strict_home_counts_more_than_the_variables(module: Module, additions: Path) -> None:
+    with strict_home(module):
+        assert refusals(module, additions, STANDARD, "HSMBRIDGE_AS_AWS=false").keys() == ALL.keys()
+
+
+def test_the_log_names_the_row(module: Module, additions: Path) -> None:
+    said = module.run("env", STANDARD, STRICT, "HSMBRIDGE_PKCS11_LOG=stderr", *module.arguments(additions))
+    assert all(f"({name}, " in said for name, _, _ in ALL.values() if name != "secret-value")  # no call fails
+
+
+def test_a_typing_error_is_not_lax(module: Module, additions: Path) -> None:
+    variables = ("HSMBRIDGE_AS_AWS=ture", "HSMBRIDGE_PKCS11_LOG=stderr")
+    assert "is true, limits or false" in module.run("env", *variables, *module.arguments(additions), code=1)
+
+
+def test_standard_alone_is_no_addition(module: Module, start: Start) -> None:
+    program = start(HSMBRIDGE_PKCS11="standard")
+    key = program.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 16, Attribute.ENCRYPT: True})
+    program.encrypt(key, MechanismType.AES_ECB, bytes(16272))
+    program.sign(key, MechanismType.AES_CMAC, b"secret keys sign unless their template forbids it")
+    assert program.find({Attribute.CLASS: 1}) == []
+    assert recorded(module, set(ADDITIONS) - {"key-on-one-hsm"}) == {("no-configuration", "PKCS#11")}
+
+
+def test_ml_dsa_keys_cannot_be_imported_in_any_mode(start: Start) -> None:
+    key = {Attribute.CLASS: ObjectClass.PRIVATE_KEY, Attribute.KEY_TYPE: KeyType.ML_DSA, Attribute.VALUE: bytes(32)}
+    with pytest.raises(HsmError, match="TEMPLATE_INCOMPLETE"):
+        start(HSMBRIDGE_PKCS11="standard").create({**key, Attribute.PARAMETER_SET: 1})
+
+
+def test_our_vendor_numbers_are_recorded_and_not_those_of_a_header_in_the_home(
+    module: Module, compiled: Compile
+) -> None:
+    program = ("env", STRICT, *module.arguments(compiled("vendor")))
+    header = Path(shutil.copy(build.HEADERS / vendor_numbers.FILE, module.daemon.home))
+    module.run(*program)
+    header.unlink()
+    assert recorded(module) == set()
+    module.run(*program)
+    assert recorded(module) == {("own-header", "CKA_CLOUDHSM_PARAMETER_SET")}
+
+
+def test_a_file_that_names_the_cluster_is_a_configuration(module: Module, start: Start) -> None:
+    start({"cluster_id": "cluster-abcdefghijk"})
+    assert recorded(module, {"no-configuration"}) == set()
+    start({})
+    assert recorded(module, {"no-configuration"}) == {("no-configuration", "PKCS#11")}
+
+
+def test_the_strict_mode_wants_two_hsms_unless_the_check_is_off(start: Start) -> None:
+    lasting = {Attribute.VALUE_LEN: 16, Attribute.TOKEN: True}
+    with pytest.raises(HsmError, match="FUNCTION_FAILED"):
+        start(HSMBRIDGE_AS_AWS="true").generate_key(MechanismType.AES_KEY_GEN, lasting)
+    unchecked = start({"options": {"disable_key_availability_check": True}})
+    unchecked.destroy(unchecked.generate_key(MechanismType.AES_KEY_GEN, lasting))
+
+
+def test_the_strict_mode_keeps_certificates_only_with_the_setting(module: Module, start: Start) -> None:
+    with pytest.raises(HsmError, match="FUNCTION_FAILED"):
+        start(HSMBRIDGE_PKCS11="standard", HSMBRIDGE_AS_AWS="true").create(CERTIFICATE)
+    assert recorded(module) == {("certificates", "")}
+
+
+def test_certificates_have_awss_rates_if_the_limits_are_asked_for(module: Module, start: Start) -> None:
+    """Each kind of call is repeated until the limit is passed, so a slow machine only needs more of them."""
+    lax = start(HSMBRIDGE_PKCS11="certificates", HSMBRIDGE_AS_AWS="true")
+    limited = start(HSMBRIDGE_AS_AWS="limits")
+    handle = lax.create(CERTIFICATE)
+
+    def calls(program: Program) -> dict[str, Callable[[], int]]:
+        def code(name: str, *arguments: int) -> int:
+            return program.code(name, program.session, *arguments, *program._template({Attribute.LABEL: "label"}))
+
+        return {
+            "write": lambda: code("C_SetAttributeValue", handle),
+            "read": lambda: code("C_GetAttributeValue", handle),
+            "search": lambda: code("C_FindObjectsInit") or program.code("C_FindObjectsFinal", program.session),
+        }
+
+    for use in ("write", "read"):
+        for _ in range(1000):
+            assert calls(lax)[use]() == 0
+            if ("certificate-rate", use) in recorded(module):
+                break
+    assert recorded(module) == {("certificates", ""), ("certificate-rate", "write"), ("certificate-rate", "read")}
+    first = {name: next(filter(None, (call() for _ in range(1000))), 0) for name, call in calls(limited).items()}
+    assert first == {"write": R.FUNCTION_FAILED, "read": R.DEVICE_ERROR, "search": R.FUNCTION_FAILED}
+    lax.destroy(handle)
