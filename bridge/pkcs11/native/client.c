@@ -100,10 +100,7 @@ CK_RV open_library(void) {
     }
     pthread_mutex_unlock(&library.lock);
     if (rv != CKR_OK) return rv;
-    Call call;
-    begin_of_slot(&call, FIRST_SLOT, "mechanisms", 0); /* only to see that the HSM is there */
-    exchange(&call);
-    if (end(&call) == CKR_OK) return CKR_OK;
+    if (tell(begin_of_slot(FIRST_SLOT, "mechanisms", 0)) == CKR_OK) return CKR_OK; /* the HSM is there */
     close_library();
     return CKR_GENERAL_ERROR;
 }
@@ -208,43 +205,43 @@ void remember_login(CK_SLOT_ID slot, const CK_UTF8CHAR *pin, size_t length) {
     keep_pin(&library.slots[slot - FIRST_SLOT], pin, length);
 }
 
-void begin_of_slot(Call *call, CK_SLOT_ID slot, const char *method, size_t arguments) {
-    *call = (Call){.rv = require_slot(slot), .slot = slot - FIRST_SLOT};
-    if (call->rv != CKR_OK) return;
-    write_request(call, method, 1 + arguments);
-    write_number(&call->request, 0);
+Call begin_of_slot(CK_SLOT_ID slot, const char *method, size_t arguments) {
+    Call call = {.rv = require_slot(slot), .slot = slot - FIRST_SLOT};
+    if (call.rv != CKR_OK) return call;
+    write_request(&call, method, 1 + arguments);
+    write_number(&call.request, 0);
+    return call;
 }
 
-void begin(Call *call, CK_SESSION_HANDLE session, const char *method, size_t arguments) {
-    *call = (Call){.rv = require_open()};
-    if (call->rv != CKR_OK) return;
+Call begin(CK_SESSION_HANDLE session, const char *method, size_t arguments) {
+    Call call = {.rv = require_open(), .session = session};
+    if (call.rv != CKR_OK) return call;
     pthread_mutex_lock(&library.lock);
     Session *of = look_up(session);
     if (!of) {
-        call->rv = CKR_SESSION_HANDLE_INVALID;
         pthread_mutex_unlock(&library.lock);
-        return;
+        return (Call){.rv = CKR_SESSION_HANDLE_INVALID};
     }
-    call->session = session;
-    call->slot = of->slot;
-    call->link = of->link;
+    call.slot = of->slot;
+    call.link = of->link;
     bool may_write = (of->flags & CKF_RW_SESSION) != 0;
     bool at_once = of->waits && strcmp(method, "whole") == 0;
     if (at_once) {
         enum { HEAD = LENGTH_BYTES + 5 + 9 + 5 + 5 }; /* the array, the number and "begin", in front of the arguments */
-        write_request(call, "atOnce", 4 + arguments);
-        write_raw(&call->request, of->beginning.bytes + HEAD, of->beginning.length - HEAD);
+        write_request(&call, "atOnce", 4 + arguments);
+        write_raw(&call.request, of->beginning.bytes + HEAD, of->beginning.length - HEAD);
     } else if (of->waits) {
-        write_raw(&call->request, of->beginning.bytes, of->beginning.length);
-        call->start = call->request.length;
+        write_raw(&call.request, of->beginning.bytes, of->beginning.length);
+        call.start = call.request.length;
     }
     of->waits = false;
     if (strcmp(method, "begin") != 0 && strcmp(method, "whole") != 0 && strcmp(method, "check") != 0) library.changes++;
     pthread_mutex_unlock(&library.lock);
-    if (at_once) return;
-    write_request(call, method, 1 + arguments);
+    if (at_once) return call;
+    write_request(&call, method, 1 + arguments);
     /* With its lowest bit a session tells whether it may write. */
-    write_number(&call->request, 2 * session + may_write);
+    write_number(&call.request, 2 * session + may_write);
+    return call;
 }
 
 bool may_wait(const Call *call) {
@@ -293,13 +290,13 @@ static void wait_again(const Call *call) {
     pthread_mutex_unlock(&library.lock);
 }
 
-void exchange(Call *call) {
+bool exchange(Call *call) {
     if (call->rv == CKR_OK && call->request.failed) call->rv = CKR_HOST_MEMORY;
     if (call->rv == CKR_OK && call->request.length - call->start - LENGTH_BYTES > MOST_MESSAGE)
         call->rv = CKR_DATA_LEN_RANGE;
     if (call->rv != CKR_OK) {
         wait_again(call);
-        return;
+        return false;
     }
     Slot *slot = &library.slots[call->slot];
     Link *link = &slot->links[call->link];
@@ -307,11 +304,10 @@ void exchange(Call *call) {
     call->rv = require_open(); /* another thread may have closed the library */
     if (call->rv == CKR_OK) converse(library.home, slot, link, call);
     pthread_mutex_unlock(&link->turn);
+    return call->rv == CKR_OK;
 }
 
-CK_RV tell(CK_SESSION_HANDLE session, const char *method) {
-    Call call;
-    begin(&call, session, method, 0);
+CK_RV tell(Call call) {
     exchange(&call);
     return end(&call);
 }
@@ -321,16 +317,13 @@ CK_RV C_CloseSession(CK_SESSION_HANDLE session) {
     CK_SESSION_INFO found;
     CK_RV rv = find_session(session, &found);
     if (rv != CKR_OK) return rv;
-    tell(session, "closeSession"); /* without the daemon, its keys are gone anyway */
+    tell(begin(session, "closeSession", 0)); /* without the daemon, its keys are gone anyway */
     Slot *of = &library.slots[found.slotID - FIRST_SLOT];
     pthread_mutex_lock(&of->opening);
     forget_session(session);
     if (!next_session(found.slotID, 0)) {
-        Call call;
         remember_login(found.slotID, NULL, 0);
-        begin_of_slot(&call, found.slotID, "leave", 0);
-        exchange(&call);
-        end(&call);
+        tell(begin_of_slot(found.slotID, "leave", 0));
     }
     pthread_mutex_unlock(&of->opening);
     return CKR_OK;

@@ -22,12 +22,12 @@ CK_RV find_session(CK_SESSION_HANDLE session, CK_SESSION_INFO *found);
 CK_SESSION_HANDLE next_session(CK_SLOT_ID slot, CK_SESSION_HANDLE after);
 
 /* Begins a request of a session, or of the slot. */
-void begin_of_slot(Call *call, CK_SLOT_ID slot, const char *method, size_t arguments);
-void begin(Call *call, CK_SESSION_HANDLE session, const char *method, size_t arguments);
-/* Sends it and reads the answer's code. */
-void exchange(Call *call);
-/* Makes a call that takes a session alone and answers nothing. */
-CK_RV tell(CK_SESSION_HANDLE session, const char *method);
+Call begin_of_slot(CK_SLOT_ID slot, const char *method, size_t arguments);
+Call begin(CK_SESSION_HANDLE session, const char *method, size_t arguments);
+/* Sends it, reads the answer's code, and tells whether the call succeeded. */
+bool exchange(Call *call);
+/* Sends a request whose answer has only a code, and ends the call. */
+CK_RV tell(Call call);
 
 /* Tells whether a request to begin an operation need not be sent before the next one. */
 bool may_wait(const Call *call);

@@ -73,16 +73,15 @@ CK_RV C_GetSlotInfo(CK_SLOT_ID slotID, CK_SLOT_INFO_PTR pInfo) {
 }
 
 /* Begins a call of the slot that fills a target. */
-static void begin_to_fill(Call *call, CK_SLOT_ID slot, const void *target, const char *method, size_t arguments) {
-    begin_of_slot(call, slot, method, arguments);
-    if (call->rv == CKR_OK && !target) call->rv = CKR_ARGUMENTS_BAD;
+static Call begin_to_fill(CK_SLOT_ID slot, const void *target, const char *method, size_t arguments) {
+    Call call = begin_of_slot(slot, method, arguments);
+    if (call.rv == CKR_OK && !target) call.rv = CKR_ARGUMENTS_BAD;
+    return call;
 }
 
 CK_RV C_GetTokenInfo(CK_SLOT_ID slotID, CK_TOKEN_INFO_PTR pInfo) {
-    Call call;
-    begin_to_fill(&call, slotID, pInfo, "describe", 0);
-    exchange(&call);
-    if (call.rv == CKR_OK) {
+    Call call = begin_to_fill(slotID, pInfo, "describe", 0);
+    if (exchange(&call)) {
         size_t length;
         const uint8_t *told = read_bytes(&call.result, &length);
         *pInfo = (CK_TOKEN_INFO){0};
@@ -97,10 +96,8 @@ CK_RV C_GetTokenInfo(CK_SLOT_ID slotID, CK_TOKEN_INFO_PTR pInfo) {
 }
 
 CK_RV C_GetMechanismList(CK_SLOT_ID slotID, CK_MECHANISM_TYPE_PTR pMechanismList, CK_ULONG_PTR pulCount) {
-    Call call;
-    begin_to_fill(&call, slotID, pulCount, "mechanisms", 0);
-    exchange(&call);
-    if (call.rv == CKR_OK) {
+    Call call = begin_to_fill(slotID, pulCount, "mechanisms", 0);
+    if (exchange(&call)) {
         size_t count = read_array(&call.result);
         if (pMechanismList && *pulCount < count) call.rv = CKR_BUFFER_TOO_SMALL;
         for (size_t each = 0; pMechanismList && call.rv == CKR_OK && each < count; each++) {
@@ -112,11 +109,9 @@ CK_RV C_GetMechanismList(CK_SLOT_ID slotID, CK_MECHANISM_TYPE_PTR pMechanismList
 }
 
 CK_RV C_GetMechanismInfo(CK_SLOT_ID slotID, CK_MECHANISM_TYPE type, CK_MECHANISM_INFO_PTR pInfo) {
-    Call call;
-    begin_to_fill(&call, slotID, pInfo, "mechanism", 1);
+    Call call = begin_to_fill(slotID, pInfo, "mechanism", 1);
     write_number(&call.request, type);
-    exchange(&call);
-    if (call.rv == CKR_OK) {
+    if (exchange(&call)) {
         read_array(&call.result);
         pInfo->ulMinKeySize = (CK_ULONG)read_number(&call.result);
         pInfo->ulMaxKeySize = (CK_ULONG)read_number(&call.result);
@@ -135,12 +130,8 @@ CK_RV C_OpenSession(CK_SLOT_ID slotID, CK_FLAGS flags, CK_VOID_PTR pApplication,
                    "Nothing is ever notified: give no callback. HSMBRIDGE_PKCS11=standard allows it.");
         return CKR_ARGUMENTS_BAD;
     }
-    if (pApplication || Notify) { /* the strict mode refuses it all the same */
-        Call call;
-        begin_of_slot(&call, slotID, "callback", 0);
-        exchange(&call);
-        if (end(&call) == CKR_ACTION_PROHIBITED) return CKR_ARGUMENTS_BAD;
-    }
+    if ((pApplication || Notify) && tell(begin_of_slot(slotID, "callback", 0)) == CKR_ACTION_PROHIBITED)
+        return CKR_ARGUMENTS_BAD; /* the strict mode refuses it all the same */
     if (!(flags & CKF_SERIAL_SESSION)) return CKR_SESSION_PARALLEL_NOT_SUPPORTED;
     return open_session(slotID, flags & (CKF_SERIAL_SESSION | CKF_RW_SESSION), phSession);
 }
@@ -158,28 +149,25 @@ CK_RV C_GetSessionInfo(CK_SESSION_HANDLE hSession, CK_SESSION_INFO_PTR pInfo) {
     if (rv != CKR_OK) return rv;
     if (!pInfo) return CKR_ARGUMENTS_BAD;
     *pInfo = found;
-    Call call;
-    begin(&call, hSession, "state", 0);
+    Call call = begin(hSession, "state", 0);
     exchange(&call);
     read_handle(&call, &pInfo->state);
     return end(&call);
 }
 
 CK_RV C_Login(CK_SESSION_HANDLE hSession, CK_USER_TYPE userType, CK_UTF8CHAR_PTR pPin, CK_ULONG ulPinLen) {
-    Call call;
-    begin(&call, hSession, "login", 2);
+    Call call = begin(hSession, "login", 2);
     if (call.rv == CKR_OK && !pPin) call.rv = CKR_ARGUMENTS_BAD;
     write_number(&call.request, userType);
     write_data(&call, pPin, ulPinLen);
-    exchange(&call);
-    if (call.rv == CKR_OK) remember_login(FIRST_SLOT + call.slot, pPin, ulPinLen);
+    if (exchange(&call)) remember_login(FIRST_SLOT + call.slot, pPin, ulPinLen);
     return end(&call);
 }
 
 CK_RV C_Logout(CK_SESSION_HANDLE hSession) {
     CK_SESSION_INFO found;
     CK_RV rv = find_session(hSession, &found);
-    if (rv == CKR_OK) rv = tell(hSession, "logout");
+    if (rv == CKR_OK) rv = tell(begin(hSession, "logout", 0));
     if (rv == CKR_OK) remember_login(found.slotID, NULL, 0);
     return rv;
 }
@@ -194,24 +182,20 @@ static CK_RV end_with_handle(Call *call, CK_OBJECT_HANDLE_PTR target) {
 
 CK_RV C_CreateObject(CK_SESSION_HANDLE hSession, CK_ATTRIBUTE_PTR pTemplate, CK_ULONG ulCount,
                      CK_OBJECT_HANDLE_PTR phObject) {
-    Call call;
-    begin(&call, hSession, "createObject", 1);
+    Call call = begin(hSession, "createObject", 1);
     write_template(&call, pTemplate, ulCount);
     return end_with_handle(&call, phObject);
 }
 
 CK_RV C_DestroyObject(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE hObject) {
-    Call call;
-    begin(&call, hSession, "destroyObject", 1);
+    Call call = begin(hSession, "destroyObject", 1);
     write_number(&call.request, hObject);
-    exchange(&call);
-    return end(&call);
+    return tell(call);
 }
 
 CK_RV C_GetAttributeValue(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE hObject, CK_ATTRIBUTE_PTR pTemplate,
                           CK_ULONG ulCount) {
-    Call call;
-    begin(&call, hSession, "values", 2);
+    Call call = begin(hSession, "values", 2);
     if (call.rv == CKR_OK && (!pTemplate || !ulCount || ulCount > MOST_ATTRIBUTES)) call.rv = CKR_ARGUMENTS_BAD;
     write_number(&call.request, hObject);
     write_array(&call.request, ulCount);
@@ -224,26 +208,21 @@ CK_RV C_GetAttributeValue(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE hObject, 
 
 CK_RV C_SetAttributeValue(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE hObject, CK_ATTRIBUTE_PTR pTemplate,
                           CK_ULONG ulCount) {
-    Call call;
-    begin(&call, hSession, "setValues", 2);
+    Call call = begin(hSession, "setValues", 2);
     write_number(&call.request, hObject);
     write_template(&call, pTemplate, ulCount);
-    exchange(&call);
-    return end(&call);
+    return tell(call);
 }
 
 CK_RV C_FindObjectsInit(CK_SESSION_HANDLE hSession, CK_ATTRIBUTE_PTR pTemplate, CK_ULONG ulCount) {
-    Call call;
-    begin(&call, hSession, "beginSearch", 1);
+    Call call = begin(hSession, "beginSearch", 1);
     write_template(&call, pTemplate, ulCount);
-    exchange(&call);
-    return end(&call);
+    return tell(call);
 }
 
 CK_RV C_FindObjects(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE_PTR phObject, CK_ULONG ulMaxObjectCount,
                     CK_ULONG_PTR pulObjectCount) {
-    Call call;
-    begin(&call, hSession, "search", 1);
+    Call call = begin(hSession, "search", 1);
     /* Programs for CloudHSM, AWS's samples among them, ask without an array how many there are. */
     write_room(&call, phObject, pulObjectCount ? &ulMaxObjectCount : NULL);
     exchange(&call);
@@ -261,13 +240,12 @@ CK_RV C_FindObjects(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE_PTR phObject, C
 }
 
 CK_RV C_FindObjectsFinal(CK_SESSION_HANDLE hSession) {
-    return tell(hSession, "endSearch");
+    return tell(begin(hSession, "endSearch", 0));
 }
 
 CK_RV C_GenerateKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_ATTRIBUTE_PTR pTemplate,
                     CK_ULONG ulCount, CK_OBJECT_HANDLE_PTR phKey) {
-    Call call;
-    begin(&call, hSession, "generateKey", 2);
+    Call call = begin(hSession, "generateKey", 2);
     write_mechanism(&call, pMechanism);
     write_template(&call, pTemplate, ulCount);
     return end_with_handle(&call, phKey);
@@ -277,14 +255,12 @@ CK_RV C_GenerateKeyPair(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism,
                         CK_ULONG ulPublicKeyAttributeCount, CK_ATTRIBUTE_PTR pPrivateKeyTemplate,
                         CK_ULONG ulPrivateKeyAttributeCount, CK_OBJECT_HANDLE_PTR phPublicKey,
                         CK_OBJECT_HANDLE_PTR phPrivateKey) {
-    Call call;
-    begin(&call, hSession, "generateKeyPair", 3);
+    Call call = begin(hSession, "generateKeyPair", 3);
     if (call.rv == CKR_OK && (!phPublicKey || !phPrivateKey)) call.rv = CKR_ARGUMENTS_BAD;
     write_mechanism(&call, pMechanism);
     write_template(&call, pPublicKeyTemplate, ulPublicKeyAttributeCount);
     write_template(&call, pPrivateKeyTemplate, ulPrivateKeyAttributeCount);
-    exchange(&call);
-    if (call.rv == CKR_OK) read_array(&call.result);
+    if (exchange(&call)) read_array(&call.result);
     read_handle(&call, phPublicKey);
     read_handle(&call, phPrivateKey);
     return end(&call);
@@ -292,14 +268,12 @@ CK_RV C_GenerateKeyPair(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism,
 
 CK_RV C_WrapKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_OBJECT_HANDLE hWrappingKey,
                 CK_OBJECT_HANDLE hKey, CK_BYTE_PTR pWrappedKey, CK_ULONG_PTR pulWrappedKeyLen) {
-    Call call;
-    begin(&call, hSession, "wrapKey", 4);
+    Call call = begin(hSession, "wrapKey", 4);
     write_mechanism(&call, pMechanism);
     write_number(&call.request, hWrappingKey);
     write_number(&call.request, hKey);
     write_room(&call, pWrappedKey, pulWrappedKeyLen);
-    exchange(&call);
-    if (call.rv == CKR_OK) read_array(&call.result);
+    if (exchange(&call)) read_array(&call.result);
     return_iv(&call, pMechanism);
     read_output(&call, pWrappedKey, pulWrappedKeyLen);
     return end(&call);
@@ -308,8 +282,7 @@ CK_RV C_WrapKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_OBJE
 CK_RV C_UnwrapKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_OBJECT_HANDLE hUnwrappingKey,
                   CK_BYTE_PTR pWrappedKey, CK_ULONG ulWrappedKeyLen, CK_ATTRIBUTE_PTR pTemplate,
                   CK_ULONG ulAttributeCount, CK_OBJECT_HANDLE_PTR phKey) {
-    Call call;
-    begin(&call, hSession, "unwrapKey", 4);
+    Call call = begin(hSession, "unwrapKey", 4);
     write_mechanism(&call, pMechanism);
     write_number(&call.request, hUnwrappingKey);
     write_data(&call, pWrappedKey, ulWrappedKeyLen);
@@ -319,8 +292,7 @@ CK_RV C_UnwrapKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_OB
 
 CK_RV C_DeriveKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_OBJECT_HANDLE hBaseKey,
                   CK_ATTRIBUTE_PTR pTemplate, CK_ULONG ulAttributeCount, CK_OBJECT_HANDLE_PTR phKey) {
-    Call call;
-    begin(&call, hSession, "deriveKey", 3);
+    Call call = begin(hSession, "deriveKey", 3);
     write_mechanism(&call, pMechanism);
     write_number(&call.request, hBaseKey);
     write_template(&call, pTemplate, ulAttributeCount);
@@ -331,8 +303,7 @@ CK_RV C_GenerateRandom(CK_SESSION_HANDLE hSession, CK_BYTE_PTR pRandomData, CK_U
     CK_RV rv;
     do {
         CK_ULONG room = ulRandomLen < PIECE ? ulRandomLen : PIECE;
-        Call call;
-        begin(&call, hSession, "random", 1);
+        Call call = begin(hSession, "random", 1);
         if (call.rv == CKR_OK && !pRandomData && room) call.rv = CKR_ARGUMENTS_BAD;
         write_number(&call.request, room);
         exchange(&call);

@@ -6,8 +6,7 @@
 /* Begins an operation with a key, or a digest with none. An IV that the HSM made goes to where the caller's is. */
 static CK_RV begin_operation(CK_SESSION_HANDLE session, const char *operation, CK_MECHANISM_PTR mechanism,
                              CK_OBJECT_HANDLE key) {
-    Call call;
-    begin(&call, session, "begin", 3);
+    Call call = begin(session, "begin", 3);
     write_text(&call.request, operation);
     write_mechanism(&call, mechanism);
     write_number(&call.request, key);
@@ -24,39 +23,37 @@ static CK_RV begin_operation(CK_SESSION_HANDLE session, const char *operation, C
 /* Ends a call of an operation, and the operation with any error, as the standard has it: the daemon does not know of
  * those that were found here. */
 static CK_RV end_of(Call *call, const char *operation) {
-    CK_SESSION_HANDLE session = call->session;
     CK_RV rv = end(call);
     if (rv == CKR_ARGUMENTS_BAD || rv == CKR_DATA_LEN_RANGE || rv == CKR_HOST_MEMORY) {
-        begin(call, session, "cancel", 1);
-        write_text(&call->request, operation);
-        exchange(call);
-        end(call);
+        Call cancel = begin(call->session, "cancel", 1);
+        write_text(&cancel.request, operation);
+        tell(cancel);
     }
     return rv;
+}
+
+static CK_RV send_data(CK_SESSION_HANDLE session, const char *method, const char *operation, const CK_BYTE *data,
+                       CK_ULONG length) {
+    Call call = begin(session, method, 2);
+    write_text(&call.request, operation);
+    write_data(&call, data, length);
+    exchange(&call);
+    return end_of(&call, operation);
 }
 
 /* Sends data that are too long for one message ahead of the rest, which is left to be sent. */
 static CK_RV send_ahead(CK_SESSION_HANDLE session, const char *operation, const CK_BYTE **data, CK_ULONG *length,
                         bool parts) {
     CK_RV rv = CKR_OK;
-    while (rv == CKR_OK && *data && *length > PIECE) {
-        Call call;
-        begin(&call, session, parts ? "part" : "ahead", 2);
-        write_text(&call.request, operation);
-        write_data(&call, *data, PIECE);
-        exchange(&call);
-        rv = end_of(&call, operation);
-        *data += PIECE;
-        *length -= PIECE;
-    }
+    for (; rv == CKR_OK && *data && *length > PIECE; *data += PIECE, *length -= PIECE)
+        rv = send_data(session, parts ? "part" : "ahead", operation, *data, PIECE);
     return rv;
 }
 
 /* Does a whole operation, or with a method for that the next part or the end of one, and gives its result. */
 static CK_RV transform(CK_SESSION_HANDLE session, const char *method, const char *operation, const void *data,
                        CK_ULONG length, CK_BYTE_PTR target, CK_ULONG_PTR room) {
-    Call call;
-    begin(&call, session, method, 3);
+    Call call = begin(session, method, 3);
     write_text(&call.request, operation);
     write_data(&call, data, length);
     write_room(&call, target, room);
@@ -109,13 +106,7 @@ static CK_RV transform_part(CK_SESSION_HANDLE session, const char *operation, co
 
 static CK_RV add_part(CK_SESSION_HANDLE session, const char *operation, const CK_BYTE *data, CK_ULONG length) {
     CK_RV rv = send_ahead(session, operation, &data, &length, true);
-    if (rv != CKR_OK) return rv;
-    Call call;
-    begin(&call, session, "part", 2);
-    write_text(&call.request, operation);
-    write_data(&call, data, length);
-    exchange(&call);
-    return end_of(&call, operation);
+    return rv == CKR_OK ? send_data(session, "part", operation, data, length) : rv;
 }
 
 /* Functions that differ in their names alone. */
@@ -168,8 +159,7 @@ TAKES_PARTS(C_VerifyUpdate, "verify")
 
 static CK_RV check(CK_SESSION_HANDLE session, const char *method, const CK_BYTE *data, CK_ULONG length,
                    const CK_BYTE *signature, CK_ULONG signature_length) {
-    Call call;
-    begin(&call, session, method, 2);
+    Call call = begin(session, method, 2);
     write_data(&call, data, length);
     write_data(&call, signature, signature_length);
     exchange(&call);
