@@ -198,19 +198,16 @@ def _private_key(session: Session, user: str, label: str) -> KeyInfo:
             f"{len(found)} private keys have the label {label!r}: {names}. Give the one you mean a label of its own: "
             f"`hsmbridge key set-attribute --filter key-reference={reference(found[0])} --name label --value NEW`.",
         )
-    others = session.find({Attribute.CLASS: ObjectClass.PRIVATE_KEY})
-    raise HsmError(ReturnCode.OBJECT_HANDLE_INVALID, _missing(session, user, label, others))
-
-
-def _missing(session: Session, user: str, label: str, others: list[int]) -> str:
-    if not others:
-        return (
+    if not (others := session.find({Attribute.CLASS: ObjectClass.PRIVATE_KEY})):
+        raise HsmError(
+            ReturnCode.OBJECT_HANDLE_INVALID,
             f"Crypto user {user!r} has no private keys: `hsmbridge keytool -genkeypair … -storetype CloudHSM` makes "
             "one, with its certificate."
         )
     labels = sorted({str(session.info(handle).attributes[Attribute.LABEL]) for handle in others})
     listed = ", ".join(map(repr, labels[:_SHOWN])) + (f" and {len(labels) - _SHOWN} more" if labels[_SHOWN:] else "")
-    return f"No private key of crypto user {user!r} has the label {label!r}; there are {listed}."
+    why = f"No private key of crypto user {user!r} has the label {label!r}; there are {listed}."
+    raise HsmError(ReturnCode.OBJECT_HANDLE_INVALID, why)
 
 
 def _print(made: x509.Certificate | x509.CertificateSigningRequest, out: Path | None) -> None:

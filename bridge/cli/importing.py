@@ -194,14 +194,8 @@ def _count(number: int, noun: str) -> str:
 def supported(session: Session, source: Source, progress: Progress, *, skip: bool) -> tuple[Source, list[str]]:
     """Return what of a source can be imported, and a sentence for each reason to leave something out.
 
-    Args:
-        session: with the HSM.
-        source: what a file holds.
-        progress: told of each key.
-        skip: whether to leave out anything.
-
     Raises:
-        HsmError: ``DATA_INVALID``, with these sentences, if something must not be left out, or if no key remains.
+        HsmError: ``DATA_INVALID``, with these sentences, if there are any without ``skip``, or if no key remains.
     """
     refused: dict[str, list[str]] = {}
     keys = []

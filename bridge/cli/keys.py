@@ -34,12 +34,14 @@ def keys(as_json: bool) -> None:
     with refusals_in_json(as_json), own_session() as (session, user):
         found = visible(session, session.find({}))
         if as_json:
-            count = len(found)
             partial = session.partial_keys(key.handle for key in found)
             matched = [whole_key(key, partial) for key in found]
-            answer({"matched_keys": matched, "total_key_count": count, "returned_key_count": count})
+            answer({"matched_keys": matched, "total_key_count": len(found), "returned_key_count": len(found)})
         elif found:
-            _print_table([_HEADINGS, *(_row(key) for key in found)])
+            rows = [_HEADINGS, *map(_row, found)]
+            widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
+            for row in rows:
+                click.echo("  ".join(map(str.ljust, row, widths)).rstrip())
         else:
             where = connection()
             click.echo(f"Crypto user {user!r} sees no keys in {printable(home_of(where) or where.endpoint)}.")
@@ -55,10 +57,3 @@ def _row(key: KeyInfo) -> tuple[str, ...]:
         size_of(key.attributes),
         ", ".join(name for name in _SHOWN_FLAGS if key.attributes.get(FIELDS[name].attribute) is True),
     )
-
-
-def _print_table(rows: list[tuple[str, ...]]) -> None:
-    widths = [max(map(len, column)) for column in zip(*rows, strict=True)]
-    for row in rows:
-        cells = (cell.ljust(width) for cell, width in zip(row, widths, strict=True))
-        click.echo("  ".join(cells).rstrip())

@@ -76,6 +76,7 @@ def pkcs11(include: bool, compile_: bool, openssl: str | None, slots: bool) -> N
     Environment, of programs that load it:
       HSMBRIDGE_HOME            the folder of the HSM
       HSMBRIDGE_PKCS11          `standard`: do what PKCS#11 has, also where AWS's library refuses it
+      HSMBRIDGE_AS_AWS          `true`: refuse all that AWS is known to refuse; `limits`: apply its limits too
       HSMBRIDGE_PKCS11_LOG      a file, or `stderr`, for the reasons of refused calls
       CLOUDHSM_CONFIG_FILENAME  the configuration file, as for AWS's library
     """

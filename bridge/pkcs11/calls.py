@@ -10,6 +10,7 @@ from weakref import WeakKeyDictionary
 
 from bridge.contract.requests import Served
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
+from bridge.engine.additions import ADDITIONS
 from bridge.engine.attributes import Attributes
 from bridge.engine.parameters import Oaep, Parameter, RsaAesKeyWrap
 from bridge.engine.strictness import Strictness
@@ -99,10 +100,8 @@ class Calls:
 
     def _use(self, name: str, detail: str, code: ReturnCode) -> None:
         """Record the use of an addition, which the strict mode refuses with this code."""
-        try:
+        with said({ADDITIONS[name].code: code}):
             self._session.use_addition(name, detail)
-        except HsmError as error:
-            raise HsmError(code, error.message) from None
 
     def _refuse_as_aws(self, name: str, detail: str, code: ReturnCode, message: str) -> None:
         """Refuse what CloudHSM's library refuses, and PKCS#11 allows; with ``standard`` it is an addition."""

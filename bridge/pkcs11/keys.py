@@ -18,11 +18,6 @@ from bridge.pkcs11.calls import OF_KEY, Calls, said
 from bridge.pkcs11.key_components import imported
 from bridge.pkcs11.values import RECOVER, attributes_of, with_defaults
 
-_EDWARDS_PAIRS = {MechanismType.EC_KEY_PAIR_GEN: MechanismType.EC_EDWARDS_KEY_PAIR_GEN}
-"""CloudHSM makes Ed25519 keys with the mechanism of the other curves."""
-
-_SECRETIVE = (Attribute.SENSITIVE, Attribute.EXTRACTABLE)
-
 _CERTIFICATE_RATES = {"read": 10, "write": 1}
 """Calls a second for each HSM (user guide, "pkcs11-certificate-storage-limits")."""
 
@@ -85,7 +80,7 @@ class KeyCalls(Calls):
         if Attribute.VALUE_LEN not in given:
             why = "A secret of ECDH without a KDF needs VALUE_LEN."
             self._refuse_as_aws("standard-usage", "ECDH without CKA_VALUE_LEN", ReturnCode.TEMPLATE_INCOMPLETE, why)
-        if False in map(given.get, _SECRETIVE):
+        if False in (given.get(Attribute.SENSITIVE), given.get(Attribute.EXTRACTABLE)):
             why = "SENSITIVE and EXTRACTABLE are true on a secret of ECDH without a KDF: leave them out."
             detail = "ECDH with CKA_SENSITIVE or CKA_EXTRACTABLE false"
             self._refuse_as_aws("standard-usage", detail, ReturnCode.ATTRIBUTE_VALUE_INVALID, why)
@@ -124,9 +119,9 @@ class KeyCalls(Calls):
         return self._made(session, key, template)
 
     def _create_certificate(self, template: Mapping[int, object]) -> int:
-        if self._wants_standard and not self._keeps_certificates:
-            self._session.use_addition("certificates")  # so that the report says what the strict mode misses
         if not self._keeps_certificates:
+            if self._wants_standard:
+                self._session.use_addition("certificates")  # the strict mode wants the setting
             raise HsmError(
                 ReturnCode.FUNCTION_FAILED,
                 "Certificates are kept only if the configuration says so: `hsmbridge configure "
@@ -200,7 +195,8 @@ class KeyCalls(Calls):
             of_private = self._template(private, ObjectClass.PRIVATE_KEY)
             engine = self._mechanism(mechanism)[0].of_keys
             if of_public.get(Attribute.EC_PARAMS) == ED25519_PARAMS:
-                engine = _EDWARDS_PAIRS.get(engine, engine)
+                if engine is MechanismType.EC_KEY_PAIR_GEN:  # CloudHSM makes them with the mechanism of other curves
+                    engine = MechanismType.EC_EDWARDS_KEY_PAIR_GEN
                 if of_private.get(Attribute.KEY_TYPE) == KeyType.EC:
                     of_private[Attribute.KEY_TYPE] = KeyType.EC_EDWARDS
             if engine is MechanismType.RSA_PKCS_KEY_PAIR_GEN and Attribute.PUBLIC_EXPONENT not in of_public:

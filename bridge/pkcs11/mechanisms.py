@@ -282,18 +282,14 @@ MECHANISMS: Mapping[int, Row] = _rows()
 """What CloudHSM's library has."""
 
 
-def _standard() -> dict[int, Row]:
-    """Return the same with what PKCS#11 has and CloudHSM's library refuses, or does without saying so."""
-    aliases = {0x210B: 0x8000_216F, 0x210C: 0x8000_210A, 0x1057: 0x8000_1057, 0x1C: 0x8000_001C, 0x1D: 0x8000_001D}
-    rows = {**MECHANISMS, **{number: MECHANISMS[same] for number, same in aliases.items()}}
-    rows[0x1055] = Row(M.EC_EDWARDS_KEY_PAIR_GEN, (255, 255), ("generate pair",))
-    return {
-        number: row._replace(told=("digest",) if row.engine is None else _SIGN if row.told == ("sign",) else row.told)
-        for number, row in rows.items()
-    }
-
-
-STANDARD_MECHANISMS: Mapping[int, Row] = _standard()
+_ALIASES = {0x210B: 0x8000_216F, 0x210C: 0x8000_210A, 0x1057: 0x8000_1057, 0x1C: 0x8000_001C, 0x1D: 0x8000_001D}
+_TOLD: Mapping[tuple[str, ...], tuple[str, ...]] = {(): ("digest",), ("sign",): _SIGN}
+STANDARD_MECHANISMS: Mapping[int, Row] = {
+    **{number: row._replace(told=_TOLD.get(row.told, row.told)) for number, row in MECHANISMS.items()},
+    **{number: MECHANISMS[same] for number, same in _ALIASES.items()},
+    0x1055: Row(M.EC_EDWARDS_KEY_PAIR_GEN, (255, 255), ("generate pair",)),
+}
+"""The same with what PKCS#11 has and CloudHSM's library refuses, or does without saying so."""
 
 _KEY_WRAP = "standard-key-wrap", "CloudHSM's library refuses the mechanism: choose one of CKM_CLOUDHSM_AES_KEY_WRAP_…."
 _NUMBERS = "standard-numbers", "CloudHSM's library has another number for the mechanism, in its vendor header."

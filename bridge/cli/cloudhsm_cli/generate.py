@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Mapping
 from typing import Any
 
 import click
@@ -17,6 +17,9 @@ from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, Role
 from bridge.engine.attributes import Attributes
 from bridge.engine.parameter_sets import PARAMETER_SETS
 from bridge.engine.quorum import KeyQuorum
+
+_Asked = Mapping[str, Any]
+"""The values of a command's options, by their names."""
 
 _ED25519 = "ed25519"
 _CURVES = ("prime256v1", "secp256r1", "secp224r1", "secp384r1", "secp256k1", "secp521r1", _ED25519)
@@ -72,14 +75,14 @@ def aes(**asked: Any) -> dict[str, object]:
       hsmbridge key generate-symmetric aes --label data --key-length-bytes 32 --attributes encrypt=true decrypt=true
       hsmbridge key generate-symmetric aes --label kek --key-length-bytes 32 --attributes wrap=true unwrap=true
     """
-    return _generate_secret(KeyType.AES, MechanismType.AES_KEY_GEN, **asked)
+    return _generate_secret(KeyType.AES, MechanismType.AES_KEY_GEN, asked)
 
 
 @symmetric.command("generic-secret")
 @_secret_key_options("1 to 800")
 def generic_secret(**asked: Any) -> dict[str, object]:
     """Generate a key for HMAC and key derivation."""
-    return _generate_secret(KeyType.GENERIC_SECRET, MechanismType.GENERIC_SECRET_KEY_GEN, **asked)
+    return _generate_secret(KeyType.GENERIC_SECRET, MechanismType.GENERIC_SECRET_KEY_GEN, asked)
 
 
 @pair.command("rsa")
@@ -101,7 +104,7 @@ def rsa(bits: int, public_exponent: int, **asked: Any) -> dict[str, object]:
     """
     exponent = public_exponent.to_bytes(max(1, (public_exponent.bit_length() + 7) // 8))
     value: Attributes = {Attribute.MODULUS_BITS: bits, Attribute.PUBLIC_EXPONENT: exponent}
-    return _generate_pair(KeyType.RSA, MechanismType.RSA_PKCS_KEY_PAIR_GEN, value, **asked)
+    return _generate_pair(KeyType.RSA, MechanismType.RSA_PKCS_KEY_PAIR_GEN, value, asked)
 
 
 @pair.command("ec")
@@ -119,7 +122,7 @@ def ec(curve: str, **asked: Any) -> dict[str, object]:
     key_type, mechanism = KeyType.EC, MechanismType.EC_KEY_PAIR_GEN
     if curve == _ED25519:
         key_type, mechanism = KeyType.EC_EDWARDS, MechanismType.EC_EDWARDS_KEY_PAIR_GEN
-    return _generate_pair(key_type, mechanism, dict([parse_value("curve", curve)]), **asked)
+    return _generate_pair(key_type, mechanism, dict([parse_value("curve", curve)]), asked)
 
 
 @pair.command("ml-dsa")
@@ -133,45 +136,29 @@ def ec(curve: str, **asked: Any) -> dict[str, object]:
 def ml_dsa(mldsa_algorithm: str, **asked: Any) -> dict[str, object]:
     """Generate an ML-DSA key pair. Each key does only what its attributes allow."""
     value = dict([parse_value("mldsa-algorithm", mldsa_algorithm)])
-    return _generate_pair(KeyType.ML_DSA, MechanismType.ML_DSA_KEY_PAIR_GEN, value, **asked)
+    return _generate_pair(KeyType.ML_DSA, MechanismType.ML_DSA_KEY_PAIR_GEN, value, asked)
 
 
-def _generate_secret(
-    key_type: KeyType,
-    mechanism: MechanismType,
-    *,
-    label: str,
-    length: int,
-    attributes: Attributes,
-    session: bool,
-    **sharing: Any,
-) -> dict[str, object]:
-    more: Attributes = {Attribute.VALUE_LEN: length}
-    new = template(ObjectClass.SECRET_KEY, key_type, label, attributes, session=session, more=more)
+def _generate_secret(key_type: KeyType, mechanism: MechanismType, asked: _Asked) -> dict[str, object]:
+    new = _template(ObjectClass.SECRET_KEY, key_type, asked, "", {Attribute.VALUE_LEN: asked["length"]})
     with logged_in(Role.CRYPTO_USER) as hsm:
-        return {"key": new_key(hsm, hsm.generate_key(mechanism, new, **_sharing(**sharing)))}
+        return {"key": new_key(hsm, hsm.generate_key(mechanism, new, **_sharing(asked)))}
 
 
-def _generate_pair(
-    key_type: KeyType,
-    mechanism: MechanismType,
-    value: Attributes,
-    *,
-    public_label: str,
-    private_label: str,
-    public_attributes: Attributes,
-    private_attributes: Attributes,
-    session: bool,
-    **sharing: Any,
-) -> dict[str, object]:
-    public = template(ObjectClass.PUBLIC_KEY, key_type, public_label, public_attributes, session=session, more=value)
-    private = template(ObjectClass.PRIVATE_KEY, key_type, private_label, private_attributes, session=session)
+def _generate_pair(key_type: KeyType, mechanism: MechanismType, value: Attributes, asked: _Asked) -> dict[str, object]:
+    public = _template(ObjectClass.PUBLIC_KEY, key_type, asked, "public_", value)
+    private = _template(ObjectClass.PRIVATE_KEY, key_type, asked, "private_", {})
     with logged_in(Role.CRYPTO_USER) as hsm:
-        made = hsm.generate_key_pair(mechanism, public, private, **_sharing(**sharing))
-        names = ("public_key", "private_key")
-        return {name: new_key(hsm, handle) for name, handle in zip(names, made, strict=True)}
+        public_key, private_key = hsm.generate_key_pair(mechanism, public, private, **_sharing(asked))
+        return {"public_key": new_key(hsm, public_key), "private_key": new_key(hsm, private_key)}
 
 
-def _sharing(share_crypto_users: Sequence[str], manage: int, use: int) -> Any:
+def _template(kind: ObjectClass, key_type: KeyType, asked: _Asked, half: str, more: Attributes) -> Attributes:
+    """Return the template of a key, whose options' names begin with ``half``."""
+    label, attributes = asked[f"{half}label"], asked[f"{half}attributes"]
+    return template(kind, key_type, label, attributes, session=asked["session"], more=more)
+
+
+def _sharing(asked: _Asked) -> Any:
     """Return with whom a new key is shared, and how many must approve its use, as a session takes it."""
-    return {"shared_with": share_crypto_users, "quorum": KeyQuorum(manage, use)}
+    return {"shared_with": asked["share_crypto_users"], "quorum": KeyQuorum(asked["manage"], asked["use"])}

@@ -13,16 +13,15 @@ from bridge.cli.json_answers import JsonCommand
 from bridge.overriding import override
 
 _ENVIRONMENT = environment(
-    "HSMBRIDGE_HOME",
-    "HSMBRIDGE_PASSPHRASE",
-    "HSMBRIDGE_ENDPOINT",
-    "HSMBRIDGE_TLS_CA_DATA",
-    "CLOUDHSM_ROLE",
-    "CLOUDHSM_PIN",
-    "HSM_USER",
-    "HSM_PASSWORD",
-    "HSMBRIDGE_ADMIN_PASSWORD",
-    "HSMBRIDGE_NEW_PASSWORD",
+    *("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_ENDPOINT", "HSMBRIDGE_TLS_CA_DATA", "HSMBRIDGE_AS_AWS"),
+    *(
+        "CLOUDHSM_ROLE",
+        "CLOUDHSM_PIN",
+        "HSM_USER",
+        "HSM_PASSWORD",
+        "HSMBRIDGE_ADMIN_PASSWORD",
+        "HSMBRIDGE_NEW_PASSWORD",
+    ),
 )
 
 

@@ -67,12 +67,7 @@ def _run(line: list[str], kept: Kept) -> None:
 
 
 def _lines(read: Callable[[], str]) -> Iterator[list[str]]:
-    """Give the words of each line that has some.
-
-    Args:
-        read: returns a line; raises EOFError or StopIteration at the end of the input, and KeyboardInterrupt for a line
-            to be forgotten.
-    """
+    """Give the words of each line that has some; Ctrl-C forgets a line."""
     for number in itertools.count(1):
         try:
             line = _split(read())

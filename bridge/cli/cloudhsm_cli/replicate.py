@@ -89,11 +89,7 @@ def _log_in(cluster: str, session: Session, given: Credentials) -> None:
 
 @contextmanager
 def _clones(source: str, destination: str, default: Role) -> Iterator[tuple[Session, Session]]:
-    """Give sessions with two clusters, logged in; refuse two that are no clones of each other.
-
-    Args:
-        default: the role to log in with, if the environment does not say it.
-    """
+    """Give sessions with two clones, logged in with the role of the environment or the default; refuse others."""
     stays = kept()
     where = stays.where if stays else connection()
     if where.cluster is not None and not stays:

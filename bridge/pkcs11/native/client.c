@@ -282,20 +282,16 @@ void operation_is_over(const Call *call, const char *operation) {
     pthread_mutex_unlock(&library.lock);
 }
 
-/* Keeps the beginning of an operation that a request would have brought, had it not been refused here. */
-static void wait_again(const Call *call) {
-    pthread_mutex_lock(&library.lock);
-    Session *of = look_up(call->session);
-    if (of && call->start) of->waits = true;
-    pthread_mutex_unlock(&library.lock);
-}
-
 bool exchange(Call *call) {
     if (call->rv == CKR_OK && call->request.failed) call->rv = CKR_HOST_MEMORY;
     if (call->rv == CKR_OK && call->request.length - call->start - LENGTH_BYTES > MOST_MESSAGE)
         call->rv = CKR_DATA_LEN_RANGE;
     if (call->rv != CKR_OK) {
-        wait_again(call);
+        /* Keep the beginning of an operation that the request would have brought. */
+        pthread_mutex_lock(&library.lock);
+        Session *of = look_up(call->session);
+        if (of && call->start) of->waits = true;
+        pthread_mutex_unlock(&library.lock);
         return false;
     }
     Slot *slot = &library.slots[call->slot];

@@ -80,11 +80,7 @@ static CK_RV read_answer(int socket, Call *call) {
     if (length > MOST_MESSAGE) return CKR_DEVICE_REMOVED;
     discard(&call->answer);
     call->answer = (Writer){.bytes = malloc(length ? length : 1), .length = length, .room = length};
-    if (!call->answer.bytes) {
-        call->answer = (Writer){0};
-        return CKR_DEVICE_REMOVED;
-    }
-    if (!receive_all(socket, call->answer.bytes, length)) return CKR_DEVICE_REMOVED;
+    if (!call->answer.bytes || !receive_all(socket, call->answer.bytes, length)) return CKR_DEVICE_REMOVED;
     call->result = (Reader){.at = call->answer.bytes, .end = call->answer.bytes + length};
     size_t elements = read_array(&call->result);
     uint64_t number = read_number(&call->result);

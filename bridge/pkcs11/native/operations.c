@@ -10,10 +10,7 @@ static CK_RV begin_operation(CK_SESSION_HANDLE session, const char *operation, C
     write_text(&call.request, operation);
     write_mechanism(&call, mechanism);
     write_number(&call.request, key);
-    if (may_wait(&call)) {
-        discard(&call.request);
-        return CKR_OK;
-    }
+    if (may_wait(&call)) return end(&call);
     exchange(&call);
     if (next_kind(&call.result) == NOTHING) remember_beginning(&call, operation);
     return_iv(&call, mechanism);
