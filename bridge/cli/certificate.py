@@ -202,7 +202,7 @@ def _private_key(session: Session, user: str, label: str) -> KeyInfo:
         raise HsmError(
             ReturnCode.OBJECT_HANDLE_INVALID,
             f"Crypto user {user!r} has no private keys: `hsmbridge keytool -genkeypair … -storetype CloudHSM` makes "
-            "one, with its certificate."
+            "one, with its certificate.",
         )
     labels = sorted({str(session.info(handle).attributes[Attribute.LABEL]) for handle in others})
     listed = ", ".join(map(repr, labels[:_SHOWN])) + (f" and {len(labels) - _SHOWN} more" if labels[_SHOWN:] else "")

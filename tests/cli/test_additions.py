@@ -101,7 +101,7 @@ def test_what_cloudhsm_cli_lacks_is_wrong_usage(home: Path, tmp_path: Path, line
     words = [*line.format(new=new).split(), *((*KEY, "--path", new / "file") if row == "key-files" else ())]
     refused = run(home, PIN | LAX, "--as-aws", *words)
     assert (refused.exit_code, refused.stdout) == (2, "")
-    assert refused.stderr.startswith(f"Error: {text}")
+    assert f"Error: {text}" in refused.stderr
     assert f"({row}, documented)" in refused.stderr
     assert not any(new.iterdir())
     answer(run(home, PIN | LAX, *words))

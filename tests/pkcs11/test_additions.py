@@ -10,6 +10,8 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
+from cli import command
+from facts.fact import HERE
 from server.daemon import changed_settings, running
 
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode
@@ -213,3 +215,22 @@ def test_certificates_have_awss_rates_if_the_limits_are_asked_for(module: Module
     first = {name: next(filter(None, (call() for _ in range(1000))), 0) for name, call in calls(limited).items()}
     assert first == {"write": R.FUNCTION_FAILED, "read": R.DEVICE_ERROR, "search": R.FUNCTION_FAILED}
     lax.destroy(handle)
+
+
+def test_the_facts_hold_in_the_strict_mode_and_use_nothing_that_it_refuses(pristine_home: Path, tmp_path: Path) -> None:
+    with running(pristine_home) as daemon:
+        module = Module(build.build(), daemon)
+        command.answer(command.run(daemon.home, {}, "cluster", "add-hsm"))
+        variables = (STRICT, *map("=".join, command.ALICE.items()))
+        module.run(
+            "env",
+            *variables,
+            sys.executable,
+            HERE / "run.py",
+            "--module",
+            module.path,
+            "--yes",
+            "--out",
+            tmp_path / "md",
+        )
+        assert recorded(module, set(filter(Strictness.ON.refuses, ADDITIONS))) == set()
