@@ -175,10 +175,8 @@ def aws(
             verb.serve(lambda known: None if ready else _print_variables(known, services, logged=True))
         else:
             # One that runs already may have other options.
-            known = verb.start(
-                any_will_do=options == server.Options(as_aws=as_aws) and not (ready and any(shape.values()))
-            )
-            _print_variables(_strict_enough(known, as_aws), services)
+            plain = options == server.Options(as_aws=as_aws) and not (ready and any(shape.values()))
+            _print_variables(_strict_enough(verb.start(any_will_do=plain), as_aws), services)
 
 
 def _make_ready(home: Path, as_aws: Strictness, shape: Mapping[str, Any]) -> None:

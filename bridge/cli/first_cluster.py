@@ -82,9 +82,7 @@ def _require_shape(home: Path, asked: Mapping[str, object], made: Mapping[str, o
     for name, value in asked.items():
         if made.get(name) != value:
             option = f"--{name.replace('_', '-')}"
-            how = (
-                f"with {option} {made[name]}, not {value or 'an empty one'}" if made.get(name) else f"without {option}"
-            )
+            how = f"with {option} {made[name]}, not {value or 'none'}" if made.get(name) else f"without {option}"
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,
                 f"The cluster in {printable(home)} was made {how}. Give the options of its first start, or none of "

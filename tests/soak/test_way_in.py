@@ -69,7 +69,7 @@ def test_the_first_block_of_the_readme_signs_a_jar(machine: dict[str, str], tmp_
 
 
 @needs_maven
-@pytest.mark.parametrize(("example", "ci", "tests"), [("testcontainers", "gitlab", 2), ("spring-boot", "github", 1)])
+@pytest.mark.parametrize(("example", "ci", "tests"), [("testcontainers", "gitlab", 3), ("spring-boot", "github", 1)])
 def test_a_project_builds_on_an_empty_runner(
     machine: dict[str, str], tmp_path: Path, example: str, ci: str, tests: int
 ) -> None:

@@ -6,12 +6,15 @@ import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.wait.strategy.Wait;
 import org.testcontainers.utility.DockerImageName;
+import org.testcontainers.utility.MountableFile;
 
 /**
  * AWS's API with CloudHSM and KMS, and an active cluster with a crypto user.
@@ -35,7 +38,12 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> {
   private static final Pattern CERTIFICATE =
       Pattern.compile("-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----\n", Pattern.DOTALL);
 
-  private final String user = "app";
+  private static final Pattern USER = Pattern.compile("(?m)^export HSM_USER='?(\\w+)");
+  private static final String TWIN = "HSMBRIDGE_TWIN";
+  private static final String AS_AWS = "HSMBRIDGE_AS_AWS";
+
+  private final List<String> twin = new ArrayList<>();
+  private String user = "app";
   private final String password = UUID.randomUUID().toString().replace("-", "");
   private String authority;
 
@@ -56,26 +64,97 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> {
   public HsmBridgeContainer(DockerImageName image) {
     super(image);
     withExposedPorts(API, HSM);
-    withEnv("HSM_USER", user);
     withEnv("HSM_PASSWORD", password);
     withCommand("--test-credentials");
     waitingFor(Wait.forHttp("/console/login").forPort(API));
   }
 
+  /** Sets the type of the HSMs: {@code hsm2m.medium} or {@code hsm1.medium}. */
+  public HsmBridgeContainer withHsmType(String type) {
+    return withEnv("HSMBRIDGE_HSM_TYPE", type);
+  }
+
+  /** Sets the mode of the cluster: {@code NON_FIPS} or {@code FIPS}. */
+  public HsmBridgeContainer withMode(String mode) {
+    return withEnv("HSMBRIDGE_MODE", mode);
+  }
+
+  /** Sets the number of HSMs; by default there is one, and two in the strict mode. */
+  public HsmBridgeContainer withHsms(int count) {
+    return withEnv("HSMBRIDGE_HSMS", Integer.toString(count));
+  }
+
+  /** Refuses what AWS is known to refuse. */
+  public HsmBridgeContainer withAsAws() {
+    return "limits".equals(getEnvMap().get(AS_AWS)) ? this : withEnv(AS_AWS, "true");
+  }
+
+  /** Applies AWS's rates and delays too. */
+  public HsmBridgeContainer withAwsLimits() {
+    return withEnv(AS_AWS, "limits");
+  }
+
+  /** Adds files or folders that describe a cluster, whose twin this is; {@link #getUser()} is then one of its users. */
+  public HsmBridgeContainer withTwin(Path... files) {
+    for (Path file : files) {
+      if (!Files.exists(file)) {
+        throw new IllegalArgumentException("There is no file or folder " + file.toAbsolutePath() + " for the twin.");
+      }
+      // Messages have the file's name, and whoever the container's user is can read it.
+      String inside = "/twin-" + twin.size() + "-" + String.valueOf(file.getFileName()).replace(':', '-');
+      withCopyFileToContainer(MountableFile.forHostPath(file, 0555), inside);
+      twin.add(inside);
+    }
+    return twin.isEmpty() ? this : withEnv(TWIN, String.join(":", twin));
+  }
+
+  /** Returns what programs have used that AWS refuses or lacks, as {@code hsmbridge report} prints it. */
+  public String report() {
+    return printed("hsmbridge", "report");
+  }
+
+  @Override
+  protected void configure() {
+    if (!getEnvMap().containsKey(TWIN) && !getEnvMap().containsKey("HSM_USER")) {
+      withEnv("HSM_USER", user);
+    }
+  }
+
   @Override
   protected void containerIsStarted(InspectContainerResponse info) {
+    String login = printed("hsmbridge", "aws", "login");
+    Matcher certificate = CERTIFICATE.matcher(login);
+    Matcher name = USER.matcher(login);
+    if (!certificate.find() || !name.find()) {
+      throw new IllegalStateException("The container has no cluster.");
+    }
+    authority = certificate.group();
+    user = name.group(1);
+  }
+
+  @Override
+  protected void containerIsStopping(InspectContainerResponse info) {
     try {
-      ExecResult printed = execInContainer("hsmbridge", "aws", "login");
-      Matcher found = CERTIFICATE.matcher(printed.getStdout());
-      if (!found.find()) {
-        throw new IllegalStateException("The container has no cluster. " + printed.getStderr());
+      if (authority != null) {
+        logger().info("{}", report());
       }
-      authority = found.group();
+    } catch (RuntimeException e) {
+      logger().warn("There is no report: {}", e.getMessage());
+    }
+  }
+
+  private String printed(String... command) {
+    try {
+      ExecResult result = execInContainer(command);
+      if (result.getExitCode() != 0) {
+        throw new IllegalStateException(String.join(" ", command) + " failed. " + result.getStderr());
+      }
+      return result.getStdout();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("Interrupted while the container was asked for its CA", e);
+      throw new IllegalStateException("Interrupted while the container ran a command", e);
     }
   }
 
