@@ -115,11 +115,7 @@ class Api:
         return Query(ec2=True) if model and model.metadata["protocol"] == "ec2" else form, model, operation
 
     def carry_out(self, name: str, call: Call) -> Mapping[str, Any]:
-        """Call the method of a service, if the caller may; record the call.
-
-        Raises:
-            AwsError: the service's refusal.
-        """
+        """Call the method of a service, if the caller may; record the call, and raise its refusal as AwsError."""
         known, model = self.services[name], service(name).operation_model(call.operation)
         result: Mapping[str, Any] | None = None
         refused: AwsError | None = None
@@ -147,11 +143,7 @@ class Api:
         return {member: value for member, value in result.items() if member != EVENT}
 
     def permit(self, name: str, call: Call) -> None:
-        """Refuse an action that is no operation of the service's model, if the caller may not do it; record the call.
-
-        Raises:
-            AwsError: as :func:`authorize`.
-        """
+        """Refuse an action that is no operation of the service's model, unless the caller may do it; record it."""
         known, refused = self.services[name], None
         try:
             authorize(known, call)

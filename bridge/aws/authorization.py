@@ -12,11 +12,7 @@ from bridge.aws.policies import decide, listed
 
 
 def authorize(known: Service, call: Call) -> None:
-    """Refuse what policies do not allow on each resource.
-
-    Raises:
-        AwsError: with the service's own code; the message names the action and the resource.
-    """
+    """Refuse what policies do not allow on each resource, with the service's own code."""
     for action, resource in known.needs(call):
         require(call, action, resource, known.denied)
 

@@ -201,11 +201,7 @@ class Service(Protocol):
         return  # most services have none
 
     def vouched(self, call: Call) -> Caller:
-        """Return who calls an operation that takes no signature, but another proof in the call.
-
-        Raises:
-            AwsError: if there is no such operation here, or the proof is none.
-        """
+        """Return who calls an operation that takes another proof than a signature; raise AwsError if it is none."""
         raise AwsError("UnknownOperationException", f"hsmbridge has no {call.operation}.", 501)
 
     def refusal(self, error: HsmError) -> AwsError:

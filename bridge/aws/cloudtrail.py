@@ -52,12 +52,7 @@ class TrailFile:
             raise _unrecorded(f"the disk that holds {self._path.parent} is full")
 
     def note(self, source: str, place: Place, name: str, facts: Mapping[str, Any]) -> None:
-        """Append what a service did by itself.
-
-        Args:
-            name: what happened, such as ``DeleteKey``.
-            facts: more members of the event, with CloudTrail's names.
-        """
+        """Append what a service did by itself, such as ``DeleteKey``; ``facts`` have CloudTrail's names."""
         internal = {"accountId": place.account, "invokedBy": "AWS Internal"}
         origin = {"sourceIPAddress": "AWS Internal", "userAgent": "AWS Internal", "requestParameters": None}
         with suppress(AwsError):  # it has happened, and nobody asks for it

@@ -164,12 +164,7 @@ def is_readable(name: str, value: str) -> bool:
 
 
 def holds(name: str, wanted: Sequence[Any], given: str | Sequence[str] | None, variables: Variables) -> bool:
-    """Tell whether a condition holds.
-
-    Args:
-        wanted: the values in the policy.
-        given: what the request has; None if it does not have the key.
-    """
+    """Tell whether a policy's ``wanted`` values fit those that a request has; None if it lacks the key."""
     found = operator_of(name)
     if found is None:
         return False

@@ -62,12 +62,7 @@ def new_facts(url: str, variables: Mapping[str, str], **more: Any) -> Facts:
 def facts(folder: Path, verb: str = "aws", patience: float = 0) -> Facts:
     """Return what the server of a folder says of itself; wait for one that is being started.
 
-    Args:
-        verb: that starts one.
-        patience: seconds to wait for one to be started.
-
-    Raises:
-        HsmError: ``FUNCTION_FAILED`` if there is none.
+    If there is none after ``patience`` seconds, HsmError names the ``verb`` that starts one.
     """
     begun = time.monotonic()
     while time.monotonic() - begun < patience + (_START_SECONDS if is_served(folder) else 0):

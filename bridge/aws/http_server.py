@@ -76,11 +76,7 @@ class Verb:
         return facts(self.folder, self.name)
 
     def serve(self, ready: Callable[[Facts], None]) -> None:
-        """Serve in this process until told to stop, and log to standard error.
-
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` if another process does; what making it raises.
-        """
+        """Serve in this process until told to stop, and log to standard error; raise HsmError if another does."""
         start_log()
         try:
             with translating(self.folder):

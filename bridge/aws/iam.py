@@ -75,11 +75,7 @@ class Iam(Service):
         yield f"iam:{call.operation}", Resource(self._owner(call).arn if about else "*")
 
     def _owner(self, call: Call) -> _Owner:
-        """Return the user or the role that a call names, or the user who calls.
-
-        Raises:
-            AwsError: ``NoSuchEntity``; ``ValidationException`` if a role names no user.
-        """
+        """Return the user or the role that a call names, or the user who calls."""
         kind = "Role" if "RoleName" in call.given else "User"
         name = call.given.get(f"{kind}Name") or ("" if call.caller.is_role else call.caller.user)
         if not name:

@@ -186,15 +186,7 @@ class Identities:
             self._records.put(ROLE, place, name, known | _with(policy) | more)
 
     def put_provider(self, issuer: str, account: str, keys: Mapping[str, Any], audiences: Sequence[str]) -> None:
-        """Add an identity provider, or replace it.
-
-        Args:
-            issuer: as its tokens name it.
-            keys: with which it signs tokens, as a JSON Web Key Set.
-
-        Raises:
-            AwsError: ``ValidationError`` if the issuer or the keys are none.
-        """
+        """Add an identity provider, or replace it: the issuer that its tokens name, and its JSON Web Key Set."""
         if not _ISSUER.fullmatch(issuer):
             # Conditions begin with its name, which must be none of AWS's.
             raise AwsError("ValidationError", f"{issuer!r} is no issuer: it is https:// with a host name, and no port.")
@@ -204,13 +196,9 @@ class Identities:
     def add_user(
         self, name: str, account: str = FIRST_ACCOUNT, policy: Mapping[str, Any] | None = ADMINISTRATOR
     ) -> str:
-        """Add a user, or give one another policy; return a new access key of the user.
+        """Add a user, or give one another policy; return a new access key. Raises as :meth:`set_policy`.
 
-        Args:
-            policy: None for the one that the user has, or for one that allows nothing.
-
-        Raises:
-            AwsError: as :func:`require_policy`.
+        With None for the policy, a user keeps the present one, and a new user may do nothing.
         """
         key = _new_key("AKIA")
         with self._records.changing():
@@ -221,11 +209,7 @@ class Identities:
         return key
 
     def set_policy(self, name: str, account: str, policy: Mapping[str, Any]) -> None:
-        """Give a user another policy; add the user if there is none.
-
-        Raises:
-            AwsError: as :func:`require_policy`.
-        """
+        """Give a user another policy; add the user if there is none. Raises as :func:`require_policy`."""
         require_policy(policy)
         place = Place(account, _NOWHERE)
         with self._records.changing():

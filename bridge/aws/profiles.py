@@ -71,19 +71,11 @@ class Profiles:
         self._write()
 
     def set_policy(self, name: str, policy: Mapping[str, Any]) -> None:
-        """Give a user a policy in the place of the one before.
-
-        Raises:
-            AwsError: ``NoSuchEntity``; as :func:`bridge.aws.policies.require_policy`.
-        """
+        """Give a user a policy in the place of the one before; raises ``NoSuchEntity``, and as ``require_policy``."""
         self._identities.set_policy(name, self._user(name)["account"], policy)
 
     def remove_key(self, name: str) -> None:
-        """Take a user's access key back.
-
-        Raises:
-            AwsError: ``NoSuchEntity`` if there is no such user, or no key.
-        """
+        """Take a user's access key back; raise ``NoSuchEntity`` if there is no such user, or no key."""
         keys = self._user(name)["access-keys"]
         if not keys:
             raise AwsError("NoSuchEntity", f"The user {name} has no access key.", 404)

@@ -16,11 +16,7 @@ _IPV6 = re.compile(r"[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]*", re.IGNORECASE)
 
 
 def published(host: str = "", port: int = 0) -> Address:
-    """Return the address by which other machines know AWS's interfaces; the arguments are the defaults.
-
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` if the variable is no address.
-    """
+    """Return the address by which other machines know the server, or these defaults; refuse a malformed variable."""
     text = setting(HOST).strip()
     if not text or _IPV6.fullmatch(text):
         return Address(text or host, port)

@@ -39,13 +39,7 @@ _STRONGER = (
 
 
 def for_this_machine(known: Facts, services: Iterable[str], *, with_key: bool = False) -> Iterator[str]:
-    """Return the lines for the shell that runs this command.
-
-    Args:
-        known: what the server says of itself.
-        services: whose clients are to come here.
-        with_key: whether to set the access key itself too, and not only its file.
-    """
+    """Return the lines for this command's shell; ``with_key`` sets the access key itself, and not only its file."""
     url, ours = known["url"], endpoints(known["url"])
     wanted = {name: value for name, value in known["variables"].items() if name not in ours} | endpoints(url, services)
     earlier = [name for name in ours if name not in wanted and os.environ.get(name) == url]

@@ -204,12 +204,7 @@ class Homes:
                     path.unlink()
 
     def secret(self, folder: Path) -> bytes:
-        """Return a secret that a folder keeps (32 bytes), as homes keep their master keys; the first call makes it.
-
-        Raises:
-            HsmError: ``PIN_INCORRECT`` if the passphrase is not the one of that time; as
-                :func:`bridge.store.open_home`.
-        """
+        """Return a secret that a folder keeps (32 bytes), as homes keep their master keys; the first call makes it."""
         with translating(folder):
             if not (folder / MASTER_KEY).exists():
                 make_folder(folder)

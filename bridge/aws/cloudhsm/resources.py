@@ -148,11 +148,7 @@ class Resources:
                 self.save(kind, place, changed)
 
     def cluster(self, call: Call) -> Record:
-        """Return the cluster that a call is about.
-
-        Raises:
-            AwsError: ``CloudHsmResourceNotFoundException``.
-        """
+        """Return the cluster that a call is about; raises ``CloudHsmResourceNotFoundException``."""
         return self.found(CLUSTER, call.place, call.given["ClusterId"])
 
     def backup(self, call: Call) -> Record:
@@ -271,13 +267,9 @@ def tags(record: Mapping[str, object] | None) -> dict[str, str]:
 def chosen(
     records: Iterable[Record], given: Mapping[str, Any], filters: Mapping[str, Callable[[Record], Any]]
 ) -> list[Record]:
-    """Return the records that pass all filters of a call; of a filter's values one is enough.
+    """Return the records that pass all filters of a call, and refuse an unknown filter.
 
-    Args:
-        filters: return what a record has for each.
-
-    Raises:
-        AwsError: ``CloudHsmInvalidRequestException`` if there is no such filter.
+    Each of ``filters`` returns what a record has for it; of a filter's values in the call one is enough.
     """
     wanted = given.get("Filters") or {}
     for name in wanted:
@@ -287,11 +279,7 @@ def chosen(
 
 
 def new_tags(given: Sequence[Record] | None) -> list[Record]:
-    """Return tags that a request gives.
-
-    Raises:
-        AwsError: ``CloudHsmTagException`` if a key comes twice, or is one of AWS's own.
-    """
+    """Return the tags of a request; raise ``CloudHsmTagException`` for a key that comes twice, or is AWS's own."""
     keys = [tag["Key"] for tag in given or ()]
     for key in keys:
         if key.lower().startswith("aws:"):

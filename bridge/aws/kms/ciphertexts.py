@@ -60,11 +60,7 @@ def _der(tag: int, *parts: bytes) -> bytes:
 
 
 def decoded(blob: bytes) -> Ciphertext:
-    """Read what :meth:`Ciphertext.encoded` wrote.
-
-    Raises:
-        AwsError: ``InvalidCiphertextException`` for anything else.
-    """
+    """Read what :meth:`Ciphertext.encoded` wrote; raise ``InvalidCiphertextException`` for anything else."""
     key = uuid.UUID(bytes=blob[_HEADER - _KEY : _HEADER]) if len(blob) >= _HEADER else None
     _, found, rest = blob[_HEADER:].partition(_der(0x06, _AES_256_GCM[2:]) + bytes.fromhex("3011040c"))
     iv, data = rest[:_IV], rest[_IV + len(_TAG_BYTES) :]

@@ -211,11 +211,7 @@ class Stores(Resources):
         return _noted(store)
 
     def _changed_proxy(self, call: Call, store: Record) -> Record:
-        """Return the members of a store that a call changes and that are about its proxy, which answers.
-
-        Raises:
-            AwsError: ``CustomKeyStoreInvalidStateException`` if the store must be disconnected first.
-        """
+        """Return the members of a store that a call changes and that are about its proxy, which answers."""
         about_proxy = {name for name in call.given if name.startswith("Xks")}
         if about_proxy and not is_external(store):
             raise invalid("An AWS CloudHSM key store has no external key store proxy.")
@@ -289,11 +285,7 @@ class Stores(Resources):
         return {"Plaintext": made, **_noted(store)}
 
     def store_of_new_key(self, call: Call, spec: str) -> Record:
-        """Return the members of a new key that name its store; none for a key in KMS's own HSMs.
-
-        Raises:
-            AwsError: if the store cannot have the key.
-        """
+        """Return the members of a new key that name its store, if it has one; refuse a key that it cannot have."""
         if "CustomKeyStoreId" not in call.given:
             return {}
         if spec != SYMMETRIC:

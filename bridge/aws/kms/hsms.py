@@ -64,11 +64,7 @@ class Backing:
             self.session.generate_key(spec.generation, {**public, **private})
 
     def use(self, operation: str, key: BackingKey, kind: ObjectClass, *arguments: Any) -> Any:
-        """Carry out an operation of :class:`bridge.engine.Session` with a key, or with one half of a pair.
-
-        Args:
-            arguments: as the operation takes them after the key's handle.
-        """
+        """Carry out an operation of :class:`bridge.engine.Session`, with the handle of a key and then the arguments."""
         try:
             return getattr(self.session, operation)(self._handle(key, kind), *arguments)
         except HsmError as error:
@@ -201,11 +197,7 @@ class Hsms:
             return self.opened[name]
 
     def log_in(self, store: Record, member: str = "_password") -> Backing:
-        """Log in to the cluster of a custom key store, with the password that a member of its record has.
-
-        Raises:
-            HsmError: as :class:`bridge.cluster.Cluster` and ``login``.
-        """
+        """Log in to the cluster of a store, with the password that a member of its record has; raises HsmError."""
         cluster = store["CloudHsmClusterId"]
         home = self._clusters.folder(cluster)
         if not home.exists():

@@ -47,11 +47,7 @@ def asked_tags(given: Mapping[str, Any]) -> dict[str, str]:
 
 
 def with_tags(known: dict[str, str], given: Mapping[str, Any]) -> dict[str, str]:
-    """Return the tags of a key with those that a request gives.
-
-    Raises:
-        AwsError: ``TagException`` if one is twice there, or AWS's own, or if there are too many.
-    """
+    """Return a key's tags with those of a request; raise ``TagException`` for doubles, AWS's own, or too many."""
     tags = asked_tags(given)
     if any(name.lower().startswith("aws:") for name in tags):
         raise AwsError("TagException", "Tags beginning with aws: are reserved")

@@ -85,11 +85,7 @@ class Resources:
         self._working, self._moving = threading.Lock(), threading.Lock()
 
     def find(self, call: Call, name: str, *, alias: bool = False) -> Record:
-        """Return a key by its identifier or its ARN; with ``alias``, by an alias too.
-
-        Raises:
-            AwsError: ``NotFoundException``, ``InvalidArnException``.
-        """
+        """Return a key by its identifier or its ARN, or with ``alias`` by an alias too; raise AwsError for none."""
         place, kind, identifier = call.place, "key", name
         if name.startswith("arn:"):
             found = _ARN.fullmatch(name)
@@ -129,11 +125,7 @@ class Resources:
 
     @contextmanager
     def changing(self, call: Call) -> Iterator[Record]:
-        """Change the key that a call names, unless its deletion is pending.
-
-        Raises:
-            AwsError: as :meth:`find`; ``KMSInvalidStateException``.
-        """
+        """Change the key that a call names; raise ``KMSInvalidStateException`` if its deletion is pending."""
         with self.records.changing():
             key = self.find(call, call.given["KeyId"])
             require_kept(key)
@@ -186,23 +178,14 @@ class Resources:
         return key
 
     def require_usable(self, call: Call, key: Record, usage: str) -> None:
-        """Refuse a key that cannot be used now, or not for that, and end a dry run.
-
-        Raises:
-            AwsError: as :meth:`require_fit`; ``DryRunOperationException`` if all is right, and was only asked.
-        """
+        """Refuse a key as :meth:`require_fit` does, end a dry run, and count the use for the quotas."""
         self.require_fit(call, key, usage)
         require_wet(call)
         if call.operation != "GetPublicKey":
             count_use(call, key)
 
     def require_fit(self, call: Call, key: Record, usage: str) -> None:
-        """Refuse a key that cannot be used now, or not for that.
-
-        Raises:
-            AwsError: ``DisabledException``, ``KMSInvalidStateException``, ``InvalidKeyUsageException``,
-                ``UnsupportedOperationException``.
-        """
+        """Raise AwsError for a key that cannot be used now, or not for that."""
         state, name = self.state(key), key["Arn"]
         require_enabled(key | {"KeyState": state})
         if state != "Enabled":

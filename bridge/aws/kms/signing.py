@@ -25,11 +25,7 @@ _Work = tuple[MechanismType, bytes, Parameter | None]
 
 
 def _work_of(algorithm: str, kind: str, message: bytes) -> _Work:
-    """Return what the HSM signs for a message of the kind ``RAW``, ``DIGEST`` or ``EXTERNAL_MU``.
-
-    Raises:
-        AwsError: ``ValidationException`` if the algorithm does not sign that.
-    """
+    """Return what the HSM signs for a message of the kind ``RAW``, ``DIGEST`` or ``EXTERNAL_MU``."""
     if algorithm.startswith("HMAC"):
         return MechanismType[f"SHA{algorithm[-3:]}_HMAC"], message, None
     if algorithm == "ML_DSA_SHAKE_256" and kind != "DIGEST":

@@ -150,12 +150,7 @@ def asked(given: Mapping[str, Any]) -> dict[str, str]:
 
 
 def spec_of(name: str, usage: str) -> Spec:
-    """Return the spec of a new key.
-
-    Raises:
-        AwsError: ``UnsupportedOperationException`` if there are no such keys here, ``ValidationException`` if they are
-            not for that usage.
-    """
+    """Return the spec of a new key; raise AwsError if there are no such keys here, or none for that usage."""
     spec = _known(name)
     if usage not in spec.algorithms:
         raise AwsError("ValidationException", f"KeyUsage {usage} is not compatible with KeySpec {name}")
