@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import os
+import sys
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
@@ -11,8 +13,11 @@ from unittest.mock import patch
 
 import pytest
 from cli.command import process, run
+from facts import doors
+from facts.fact import Door, facts_of
 
 from aws.container import Container
+from aws.served import Served
 from bridge.aws.cloudhsm import AT_ONCE, REALISTIC, CloudHsm, Homes
 from bridge.aws.cloudhsm.ready import Users, begin, finish
 from bridge.aws.cloudtrail import TrailFile
@@ -25,6 +30,7 @@ from bridge.cli.home_files import read_login
 from bridge.cluster import Cluster, members
 from bridge.engine import HsmError, Role
 from bridge.engine.strictness import Strictness
+from bridge.production.report import collect, report_of
 from bridge.production.twin import plan_of
 from bridge.store.home import home_strictness
 from bridge.store.uses import Use, read_uses
@@ -198,3 +204,16 @@ def test_a_start_that_was_killed_is_redone_as_the_next_one_says(tmp_path: Path, 
         session = cluster.open_session()
         session.login(Role.CRYPTO_USER, "payments", login["HSM_PASSWORD"].encode())
         assert (len(cluster.all()), session.settings.mode, len(session.find({}))) == (1, "fips", 1)
+
+
+def test_the_facts_hold_in_the_strict_mode(tmp_path_factory: pytest.TempPathFactory) -> None:
+    served, facts = Served(tmp_path_factory.mktemp("facts") / "home", "--as-aws"), facts_of(Door.AWS)
+    try:
+        with served.environment():
+            environment = {**os.environ, "AWS_ENDPOINT_URL": served.url, "AWS_DEFAULT_REGION": "us-east-1"}
+        seen = doors.aws(sys.executable, environment, "fact-").run([fact.name for fact in facts], 60)
+    finally:
+        served.run("--stop")
+    assert {fact.name: seen[fact.name] for fact in facts if not fact.holds(seen[fact.name], False)} == {}
+    report = report_of(collect(served.home))
+    assert (report["refused"], report["may-be-refused"], report["notes"]) == ([], [], [])
