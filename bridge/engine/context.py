@@ -52,6 +52,7 @@ class SessionRules:
             socket does so itself.
         longest_secret: bytes of a generic secret that is generated; AWS's clients differ in it.
         internal: whether it is hsmbridge's own, and no program's: it is not in the report, nor strict with its home.
+        exempt_from: an addition that does not concern this kind of client.
     """
 
     defaults: Attributes = field(default_factory=dict)
@@ -64,6 +65,7 @@ class SessionRules:
     longest_secret: int = GENERIC_LENGTHS[-1]
     as_aws: Strictness = Strictness.OFF
     internal: bool = False
+    exempt_from: str | None = None
 
 
 class Context:
@@ -85,6 +87,8 @@ class Context:
 
     def use_addition(self, name: str, detail: str = "", place: str = "") -> None:
         """See :func:`bridge.engine.strictness.use_addition`; what strangers say is recorded when they log in."""
+        if name == self.rules.exempt_from:
+            return
         is_known = self.session.user is not None or self.rules.door.is_owner
         use_addition(self._tally if is_known else self.session.before_login, self.rules.as_aws, name, detail, place)
 

@@ -178,9 +178,9 @@ def _words(options: Mapping[str, object], name: str) -> set[str]:
 
 def rules(options: Mapping[str, object]) -> Mapping[str, object]:
     """Return the rules of a program's session: with CloudHSM's availability check, keys that last are on two HSMs."""
-    if _AVAILABILITY in _words(options, "behavior"):
-        return {"min_hsms": 2}
-    return {"min_hsms": 1} if "no-check" in _words(options, "configuration") else {}
+    least = 1 if "no-check" in _words(options, "configuration") else None
+    # The setting of clear extraction is the JCE's; here the row is secret-value.
+    return {"min_hsms": 2 if _AVAILABILITY in _words(options, "behavior") else least, "exempt_from": "clear-keys"}
 
 
 def active(name: str) -> HsmError:

@@ -125,6 +125,7 @@ def test_additions_pass_or_have_awss_codes(
 ) -> None:
     assert refusals(module, additions, *variables) == {name: row[2] for name, row in refused.items()}
     assert recorded(module) == {row[:2] for row in noted.values()}
+    assert not recorded(module, {"clear-keys"})
 
 
 def test_a_strict_home_counts_more_than_the_variables(module: Module, additions: Path) -> None:

@@ -20,8 +20,10 @@ from bridge.cluster import Cluster
 from bridge.engine import MechanismType, Role
 from bridge.engine.additions import ADDITIONS
 from bridge.engine.settings import HsmType
+from bridge.engine.strictness import Strictness
 from bridge.production.report import Use, collect, lines, report_of
 from bridge.store import create_home
+from bridge.store.home import set_strictness
 from bridge.store.uses import Uses, clear_uses, read_uses
 
 ROOT = Path(__file__).parents[2]

@@ -124,7 +124,7 @@ class _Server:
             if not self._credentials.files():
                 self._credentials.add()
             self._cluster = undo.enter_context(closing(Cluster(home, passphrase)))
-            self._session = self._cluster.open_session(SessionRules(min_hsms=1))
+            self._session = self._cluster.open_session(SessionRules(min_hsms=1, internal=True))
             log_in(self._session)
             self._listener = undo.enter_context(tcp_listener(options.listen))
             self._undo = undo.pop_all()

@@ -36,7 +36,8 @@ class KeyTool:
         self.cluster = cluster
         self.terminal = terminal
         # Client SDK 3 is content with a key that one HSM has, and makes longer secrets (user guide, "genSymKey").
-        self.session = cluster.open_session(SessionRules(min_hsms=1, longest_secret=3583, as_aws=asked_strictness()))
+        rules = SessionRules(min_hsms=1, longest_secret=3583, as_aws=asked_strictness(), exempt_from="key-on-one-hsm")
+        self.session = cluster.open_session(rules)
         self.failed = False
         self._nodes: Collection[int] | None = None
 
