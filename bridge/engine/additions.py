@@ -240,7 +240,7 @@ DOORS: Mapping[str, tuple[Addition, ...]] = {
     Addition("clock", TELL, DOCUMENTED, "", "moves the clock", "waiting periods take days", "Keep it to tests"),
     Addition("any-subnet", REFUSE, INFERRED, "", "names a subnet that nobody made", "CloudHsmInvalidRequestException",
         "Create the subnet first"),
-    Addition("test-login", REFUSE, INFERRED, "", "signs with the access key `test`", "UnrecognizedClientException",
+    Addition("test-login", TELL, INFERRED, "", "signs with the access key `test`", "UnrecognizedClientException",
         "Test with a user and the policies of production"),
     Addition("connect-action", TELL, DOCUMENTED, "", "allows `cloudhsm:Connect`", "no such action", "Leave it out"),
     Addition("policy-at-once", TELL, DOCUMENTED, "", "uses a new user, role or policy at once", "IAM needs seconds",

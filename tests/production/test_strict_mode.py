@@ -26,6 +26,7 @@ from bridge.engine.objects import Certificate
 from bridge.engine.parameter_sets import BY_NUMBER
 from bridge.engine.parameters import Ecdh
 from bridge.engine.strictness import NOWHERE, Strictness, strictness_of, use_addition
+from bridge.engine.usage import _NOT_IN_FIPS
 from bridge.production.report import collect
 from bridge.server.client import connect
 from bridge.server.metrics import Counters
@@ -261,9 +262,14 @@ def test_a_row_is_refused_only_if_aws_is_known_to_refuse_it(row):
     assert "/" not in row.source or (ROOT / row.source).is_file()
 
 
-def test_the_source_names_only_rows_of_the_table():
-    source = "".join(file.read_text() for file in ROOT.glob("bridge/**/*.py"))
+def test_the_source_names_only_rows_and_all_that_the_page_does_not_leave_to_the_reader():
+    files = [*ROOT.glob("bridge/**/*.py"), *ROOT.glob("java/src/main/**/*.java")]
+    source = "".join(file.read_text() for file in files if file != ROOT / "bridge/engine/additions.py")
     named = set(re.findall(r'use_addition[(,] ?(?:[\w.]+, )*"([\w-]+)"', source))
     assert {"hsm1", "rate"} <= named | DEPRECATED.keys() <= ADDITIONS.keys()
-    banned = {key_type for entry in MECHANISMS.values() if entry.fips_ban for key_type in entry.key_types}
-    assert len(banned) == len([row for row in NEEDS if row.startswith("fips-") and row != "fips-small-rsa"])
+    left = (ROOT / "docs/additions.md").read_text().partition("check them yourself:")[2].partition(".")[0]
+    assert [name for name in ADDITIONS if f'"{name}"' not in source] == re.findall(r"`(.+?)`", left)
+
+
+def test_each_ban_of_fips_mode_has_its_row():
+    assert {kind for entry in MECHANISMS.values() if entry.fips_ban for kind in entry.key_types} == _NOT_IN_FIPS.keys()
