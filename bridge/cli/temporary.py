@@ -3,44 +3,84 @@
 from __future__ import annotations
 
 import sys
+from collections.abc import Sequence
+from functools import partial
+from typing import Any
 
 import click
 
 from bridge.cli.help import environment
+from bridge.cli.options import file_option, options
 from bridge.cli.progress import exit_on_signals
 from bridge.text import lines
 
+_shape_options = options(
+    click.option("--hsm-type", metavar="TYPE", help="hsm2m.medium, the default, or hsm1.medium."),
+    click.option("--mode", metavar="MODE", help="fips or non-fips."),
+    click.option("--hsms", type=int, metavar="N", help="How many HSMs; by default 1, or 2 if it is strict."),
+    file_option("--twin", multiple=True, text="File or folder that describes a real cluster; may be repeated."),
+    click.option("--as-aws", is_flag=False, flag_value="true", metavar="[true|limits]", help="Refuse as AWS does."),
+    click.option("--aws-limits", is_flag=True, default=None, help="The same as --as-aws limits."),
+)
 
-@click.command(epilog=environment("TMPDIR"))
+
+@click.command(epilog=environment("HSMBRIDGE_AS_AWS", "TMPDIR"))
 @click.option("--aws", is_flag=True, help="Serve AWS's API instead.")
-def temporary(aws: bool) -> None:
+@_shape_options
+def temporary(aws: bool, **given: Any) -> None:
     """Make HSMs for tests, and remove them when the tests end.
 
-    This is for test frameworks; `io.hsmbridge.testing.TemporaryHsm` in the provider's jar uses it. An empty line on
-    standard input makes an HSM with a crypto user, and a daemon for it. The answer is a line of JSON with its "home",
-    "user", "password" and "admin_password". A line with the name of such a home, without the folders above it, removes
-    that HSM; with options of `hsmbridge fault` behind it, it orders faults. The end of the input removes all.
+    This is for test frameworks; `io.hsmbridge.testing.TemporaryHsm` in the provider's jar uses it. Each line on
+    standard input, in UTF-8 and quoted as for a shell, is answered with a line of JSON. An empty line, or one with the
+    options below, makes an HSM with a crypto user and a daemon; the answer has its "home", "user", "password" and
+    "admin_password". NAME is the last part of its home. The end of the input removes all.
 
-    The line "NAME drill lose-hsm" begins a drill. Each time the answer is {"call": true}, call the program, and send
-    "returned", "threw MESSAGE" or "stop". The last answer is the outcome.
+    Requests:
+      NAME            remove the HSM
+      NAME OPTIONS    order faults, with the options of `hsmbridge fault`
+      NAME drill KIND while the answer is {"call": true}, call the program,
+                      and send "returned", "threw MESSAGE" or "stop"
+      NAME report     the "text" of its report
+      used USES       add the "uses" that "reset" has answered to the report
+      report          that of all HSMs so far; writes $HSMBRIDGE_REPORT
 
     With --aws there is an empty AWS. The line "url" asks for its address and the variables for its clients, "reset"
-    empties it again, and "cluster" makes an active cluster with a crypto user.
+    empties it again, and "cluster" makes an active cluster with a crypto user; the last two take the options below.
 
     Example:
-      echo | hsmbridge temporary
+      echo --mode fips | hsmbridge temporary
     """
-    if aws:
-        from bridge.cli.aws import require_extra
+    from bridge.testing.hsm import planned
 
-        require_extra()
-        from bridge.testing.aws_server import serve
-
-        with exit_on_signals():
-            serve(sys.stdin, sys.stdout)
-        return
-    from bridge.cli.fault import faults_in
-    from bridge.testing.supply import supply
-
+    shape_in = partial(_shape_in, _shape(**given))
+    planned(shape_in([]))
     with exit_on_signals():
-        supply(lines(sys.stdin.buffer), sys.stdout, faults_in)
+        if aws:
+            from bridge.cli.aws import require_extra
+
+            require_extra()
+            from bridge.testing.aws_server import serve
+
+            serve(lines(sys.stdin.buffer), sys.stdout, shape_in)
+        else:
+            from bridge.cli.fault import faults_in
+            from bridge.testing.supply import supply
+
+            supply(lines(sys.stdin.buffer), sys.stdout, faults_in, shape_in)
+
+
+@_shape_options
+def _shape(aws_limits: bool | None, **given: Any) -> dict[str, Any]:
+    shape = {name: value for name, value in given.items() if value not in (None, ())}
+    return shape | {"as_aws": "limits"} if aws_limits else shape
+
+
+_REQUEST = click.command(add_help_option=False)(_shape)
+
+
+def _shape_in(defaults: dict[str, Any], words: Sequence[str]) -> Any:
+    """Return the shape of an HSM that the options of a request ask for; raises ValueError."""
+    try:
+        return defaults | _shape(**_REQUEST.make_context("request", list(words)).params)
+    except click.UsageError as error:
+        raise ValueError(error.format_message()) from None

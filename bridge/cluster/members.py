@@ -123,15 +123,11 @@ def remove(cluster: Cluster, identifier: str) -> Membership:
 def renew(cluster: Cluster, identifier: str) -> None:
     """Put a new HSM at a new address in the place of one; raises as :func:`add` and :func:`remove`."""
     with _managing(cluster):
-        if len(present(cluster)) > 1:
-            remove(cluster, identifier)
-            add(cluster)
-        else:
-            clustered = find(cluster, identifier).membership.clustered
-            add(cluster)
-            remove(cluster, identifier)
-            # Clients that did not want two copies of a key before do not want them now.
-            tell(present(cluster), clustered=clustered)
+        clustered = find(cluster, identifier).membership.clustered
+        add(cluster)
+        remove(cluster, identifier)
+        # Clients that did not want two copies of a key before do not want them now.
+        tell(present(cluster), clustered=clustered)
 
 
 @contextmanager

@@ -3,27 +3,20 @@
 from __future__ import annotations
 
 import json
+import shlex
 import subprocess
 import sys
 from collections.abc import Mapping
+from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from functools import cached_property
 from pathlib import Path
-from typing import Any, Self
+from typing import Any
 
 
 @dataclass(frozen=True)
 class ActiveCluster:
-    """A cluster with an HSM, an admin and a crypto user.
-
-    Attributes:
-        cluster: its identifier.
-        home: its folder, as ``HSMBRIDGE_HOME`` names it.
-        user: the crypto user.
-        password: the crypto user's.
-        admin_password: the password of the admin, whose name is ``admin``.
-        ca: the file of the customer's CA, by which clients know the cluster.
-    """
+    """A cluster with the user ``admin`` and a crypto user; clients know it by the customer's CA in the file ``ca``."""
 
     cluster: str
     home: Path
@@ -43,20 +36,22 @@ class ActiveCluster:
         }
 
 
-class AwsEndpoint:
+class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
     """An empty AWS in a process of its own, which ends with the ``with`` block, or with this process.
 
     Attributes:
         url: the address of all services.
         variables: with which AWS's clients find it and log in.
         access_key, secret_key: of somebody who may do everything. An account's number is that account's access key.
-        region: where clients are.
+        shape: of its clusters, as :class:`bridge.testing.hsm.Shape`; it is as strict from the next :meth:`reset` on.
+        uses: what was used until the last reset, for the report.
     """
 
     def __init__(self) -> None:
-        """Start it."""
+        self.shape: dict[str, Any] = {}
+        self.uses: list[Any] = []
         command = [sys.executable, "-m", "bridge.cli", "temporary", "--aws"]
-        self._process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        self._process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8")
         found = self._ask("url")
         self.url: str = found["url"]
         self.variables: Mapping[str, str] = found["variables"]
@@ -64,11 +59,12 @@ class AwsEndpoint:
             self.variables[name] for name in ("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_REGION")
         )
 
-    def _ask(self, request: str) -> Any:
-        assert self._process.stdin  # noqa: S101 - tells mypy
+    def _ask(self, request: str, **shape: Any) -> Any:
+        for name, given in (self.shape | shape).items():
+            for value in given if isinstance(given, list | tuple) else [given]:
+                request += f" --{name.replace('_', '-')}={shlex.quote(str(value))}"
         assert self._process.stdout  # noqa: S101 - tells mypy
-        self._process.stdin.write(f"{request}\n")
-        self._process.stdin.flush()
+        print(request, file=self._process.stdin, flush=True)
         answer = json.loads(self._process.stdout.readline() or '{"error": "AWS\'s API for tests has ended."}')
         if "error" in answer:
             raise RuntimeError(answer["error"])
@@ -76,11 +72,11 @@ class AwsEndpoint:
 
     def reset(self) -> None:
         """Forget all that was made; addresses and access keys stay."""
-        self._ask("reset")
+        self.uses += json.loads(self._ask("reset").get("uses", "[]"))
 
-    def active_cluster(self) -> ActiveCluster:
-        """Make a cluster with which programs can begin at once."""
-        made = self._ask("cluster")
+    def active_cluster(self, **shape: Any) -> ActiveCluster:
+        """Make a cluster with which programs can begin at once; the arguments count more than :attr:`shape`."""
+        made = self._ask("cluster", **shape)
         return ActiveCluster(**made | {name: Path(made[name]) for name in ("home", "ca")})
 
     @cached_property
@@ -97,9 +93,6 @@ class AwsEndpoint:
     def close(self) -> None:
         """End it."""
         self._process.communicate()
-
-    def __enter__(self) -> Self:
-        return self
 
     def __exit__(self, *_: object) -> None:
         self.close()

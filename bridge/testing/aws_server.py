@@ -8,7 +8,7 @@ import secrets
 import shutil
 import threading
 import time
-from collections.abc import Mapping
+from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import Future, ThreadPoolExecutor
 from pathlib import Path
 from typing import TextIO
@@ -22,10 +22,15 @@ from bridge.aws.http_server import HttpServer
 from bridge.aws.identities import FIRST_REGION
 from bridge.aws.server import Interfaces, Options
 from bridge.engine import HsmError, ReturnCode
+from bridge.engine.strictness import Strictness
 from bridge.privacy import forget_secrets
+from bridge.production.twin import Plan
 from bridge.server.listeners import Address, tcp_listener
 from bridge.store.certificate_files import CUSTOMER_CA, IDENTITY
-from bridge.testing.hsm import keep, new_folder
+from bridge.store.home import set_strictness
+from bridge.testing.findings import rows_of
+from bridge.testing.hsm import Shape, keep, new_folder, planned
+from bridge.text import words
 
 _LOGIN = {
     "AWS_ACCESS_KEY_ID": "test",
@@ -35,14 +40,8 @@ _LOGIN = {
 }
 
 
-def serve(requests: TextIO, answers: TextIO) -> None:
-    """Serve until there are no more requests.
-
-    Args:
-        requests: ``url`` asks for that and the ``variables`` of clients; ``reset`` has everything forgotten;
-            ``cluster`` asks for an active cluster.
-        answers: receives a line of JSON for each, with an ``error`` or what is new.
-    """
+def serve(requests: Iterator[str], answers: TextIO, shape_in: Callable[[list[str]], Shape]) -> None:
+    """Answer requests as the help of ``hsmbridge temporary`` says; ``shape_in`` returns what their options mean."""
     forget_secrets()
     # Clients are in this region, whatever the developer's own configuration says.
     os.environ["AWS_REGION"] = FIRST_REGION
@@ -50,13 +49,13 @@ def serve(requests: TextIO, answers: TextIO) -> None:
     keep(folder)
     with tcp_listener(Address("127.0.0.1", 0)) as listener:
         address = Address(*listener.getsockname()[:2])
-        server = _Server(folder, address)
+        server = _Server(folder, address, shape_in)
         http = HttpServer(server, lambda: None, folder.exists)
         thread = threading.Thread(target=http.run, args=([listener],))
         thread.start()
         try:
-            while line := requests.readline():
-                print(json.dumps(server.carry_out(line.strip())), file=answers, flush=True)
+            for line in requests:
+                print(json.dumps(server.carry_out(line)), file=answers, flush=True)
         finally:
             http.should_exit = True
             thread.join()
@@ -67,8 +66,9 @@ def serve(requests: TextIO, answers: TextIO) -> None:
 class _Server:
     """Answers with the interfaces of one home after the other; the next one is there before it is needed."""
 
-    def __init__(self, folder: Path, address: Address) -> None:
-        self._folder, self._address = folder, address
+    def __init__(self, folder: Path, address: Address, shape_in: Callable[[list[str]], Shape]) -> None:
+        self._folder, self._address, self._shape_in = folder, address, shape_in
+        self._strictness = planned(shape_in([]))[1]
         self._worker = ThreadPoolExecutor(1)
         self._removals: list[Future[None]] = []
         self._number = 0
@@ -79,36 +79,43 @@ class _Server:
         self._number += 1
         home = self._folder / str(self._number)
         folder_of(home)
-        return home, Interfaces(home, self._address, Options(test_credentials=True))
+        return home, Interfaces(home, self._address, Options(test_credentials=True, as_aws=self._strictness))
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         """Answer a request."""
         await self.current.app(scope, receive, send)
 
-    def carry_out(self, request: str) -> Mapping[str, object]:
+    def carry_out(self, line: str) -> Mapping[str, object]:
         """Return what a request asks for, or an ``error``."""
         try:
+            request, *given = words(line) or [""]
+            plan, strictness = planned(self._shape_in(given))
             if request == "url":
                 url = f"http://{self._address}"
                 return {"url": url, "variables": endpoints(url) | _LOGIN}
             if request == "reset":
-                old, (self._home, self.current) = (self._home, self.current), self._next.result()
-                self._next = self._worker.submit(self._made)
-                self._removals.append(self._worker.submit(_remove, *old))
-                return {}
+                uses = rows_of(self._home)
+                # The next one is as strict as this one.
+                for _ in range(1 if strictness is self._strictness else 2):
+                    old, (self._home, self.current) = (self._home, self.current), self._next.result()
+                    self._strictness = strictness
+                    self._next = self._worker.submit(self._made)
+                    self._removals.append(self._worker.submit(_remove, *old))
+                return {"uses": json.dumps(uses)} if uses else {}
             if request == "cluster":
-                return self._cluster()
+                return self._cluster(plan, strictness)
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no request {request!r}.")
-        except (HsmError, OSError) as error:
+        except (HsmError, OSError, ValueError) as error:
             return {"error": str(error)}
 
-    def _cluster(self) -> Mapping[str, object]:
+    def _cluster(self, plan: Plan, strictness: Strictness) -> Mapping[str, object]:
         clusters, now = self.current.services["cloudhsmv2"], time.time()
         assert isinstance(clusters, CloudHsm)  # noqa: S101 - tells mypy
-        users = Users(secrets.token_hex(12).encode(), "alice", secrets.token_hex(12).encode())
-        identifier = begin(clusters, now)
-        finish(clusters, now, identifier, lambda: users)
+        users = Users(secrets.token_hex(12).encode(), plan.user or "alice", secrets.token_hex(12).encode())
+        identifier = begin(clusters, now, plan)
+        finish(clusters, now, identifier, lambda: users, plan)
         home = clusters.homes.folder(identifier)
+        set_strictness(home, strictness.or_stricter(self._strictness))
         return {
             "cluster": identifier,
             "home": str(home),

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import threading
 import time
 from collections.abc import Callable
 from contextlib import ExitStack
 from dataclasses import dataclass, field
+from threading import Timer
 
 from bridge.cluster import Cluster, members
 from bridge.cluster.faults import Order, counted, order
@@ -35,13 +35,8 @@ _FAULTS: dict[str, Order] = {
 class Outcome:
     """What a program did in a drill.
 
-    Attributes:
-        calls: how often it was called during the fault.
-        succeeded: how many of those calls returned.
-        errors: the exceptions that it raised, during the fault and after it.
-        recovered: whether it worked again afterwards.
-        seconds: how long its calls took, from the fault until it worked again.
-        logins: how many logins were refused in the drill ``refuse-login``.
+    It tells how many calls succeeded during the fault, all exceptions of the program, whether it worked again
+    afterwards, how long its calls took until then, and how many logins were refused.
     """
 
     drill: str
@@ -76,75 +71,56 @@ def drill(cluster: Cluster, name: str, program: Callable[[], object], patience: 
     """
     if name not in DRILLS:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no drill {name!r}; there are {', '.join(DRILLS)}.")
-    run = _Run(cluster, program, patience, Outcome(name))
-    try:
-        # A program that has logged in does not do so again.
-        if name != "refuse-login":
-            order(cluster, **_WATCHED)
-            program()
-        # Each in turn, because nobody can choose the HSM on which a session key lives.
-        for hsm in [""] if name in _FAULTS else [members.named(each).identifier for each in cluster.now()]:
-            run.during_fault(hsm)
+    outcome, fault, used, logs_in = Outcome(name), ExitStack(), list[int](), name == "refuse-login"
+
+    def mend(lost: str) -> None:
+        used.append(counted(cluster))
+        if lost:
+            members.start(cluster, lost)
+        if name == "replace-hsm":
+            members.renew(cluster, lost)
         order(cluster, **_WATCHED)
-        run.outcome.recovered = any(run.call() for _ in range(_CALLS))
+
+    try:
+        order(cluster, **_WATCHED)
+        # A program that has logged in does not do so again.
+        if not logs_in:
+            program()
+        used_before = counted(cluster)
+        # Each in turn, because nobody can choose the HSM on which a session key lives.
+        for lost in [""] if name in _FAULTS else [members.named(each).identifier for each in cluster.now()]:
+            order(cluster, **_FAULTS.get(name, _WATCHED))
+            if lost:
+                members.stop(cluster, lost)
+            with fault:
+                fault.callback(mend, lost)
+                outcome.succeeded += sum(_call(program, outcome, Timer(patience, fault.close)) for _ in range(_CALLS))
+                outcome.calls += _CALLS
+        outcome.recovered = any(_call(program, outcome, Timer(patience, fault.close)) for _ in range(_CALLS))
         # An HSM that is lost counts nothing.
-        met = run.operations or (name not in _FAULTS and (counted(cluster) or (run.used and run.outcome.errors)))
+        met = any(used) or (name not in _FAULTS and (counted(cluster) or (used_before and outcome.errors)))
     finally:
         order(cluster)
     if not met:
-        missed = "did not log in" if name == "refuse-login" else "did not use the HSM"
+        missed = "did not log in" if logs_in else "did not use the HSM"
         raise AssertionError(f"The program never met the drill {name}: it {missed}. Give the drill a call that does.")
-    run.outcome.logins = run.operations if name == "refuse-login" else 0
-    return run.outcome
+    outcome.logins = sum(used) if logs_in else 0
+    return outcome
 
 
-@dataclass
-class _Run:
-    """A drill under way; it knows whether the program used an HSM before a fault, and how often during them."""
-
-    cluster: Cluster
-    program: Callable[[], object]
-    patience: float
-    outcome: Outcome
-    used: bool = False
-    operations: int = 0
-
-    def during_fault(self, hsm: str) -> None:
-        """Call the program while an HSM is lost, or without one while all have the drill's fault."""
-        self.used |= counted(self.cluster) > 0
-        order(self.cluster, **_FAULTS.get(self.outcome.drill, _WATCHED))
-        if hsm:
-            members.stop(self.cluster, hsm)
-        with ExitStack() as fault:
-            fault.callback(self._mend, hsm)
-            for _ in range(_CALLS):
-                timer = threading.Timer(self.patience, fault.close)
-                timer.start()
-                try:
-                    self.outcome.calls += 1
-                    self.outcome.succeeded += self.call()
-                finally:
-                    timer.cancel()
-                    timer.join()
-
-    def _mend(self, hsm: str) -> None:
-        self.operations += counted(self.cluster)
-        if hsm:
-            members.start(self.cluster, hsm)
-        if self.outcome.drill == "replace-hsm":
-            members.renew(self.cluster, hsm)
-        order(self.cluster, **_WATCHED)
-
-    def call(self) -> bool:
-        """Call the program, and tell whether it returned."""
-        began = time.monotonic()
-        try:
-            self.program()
-        except AssertionError:
-            raise
-        except Exception as error:
-            self.outcome.errors.append(error)
-            return False
-        finally:
-            self.outcome.seconds += time.monotonic() - began
-        return True
+def _call(program: Callable[[], object], outcome: Outcome, timer: Timer) -> bool:
+    """Call a program while a timer runs, and tell whether it returned."""
+    timer.start()
+    began = time.monotonic()
+    try:
+        program()
+    except AssertionError:
+        raise
+    except Exception as error:
+        outcome.errors.append(error)
+        return False
+    finally:
+        outcome.seconds += time.monotonic() - began
+        timer.cancel()
+        timer.join()
+    return True

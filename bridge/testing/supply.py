@@ -15,22 +15,23 @@ from bridge.cluster import VARIABLE
 from bridge.engine import HsmError, ReturnCode
 from bridge.pkcs11 import INTERFACE
 from bridge.privacy import forget_secrets
+from bridge.production.report import lines
 from bridge.server.daemon import Service, serve_in_background
 from bridge.server.home_lock import LOG
+from bridge.testing.findings import Rows, in_test, publish, rows_of
 from bridge.testing.hsm import TemporaryHsm, keep, new_folder, remove_hsm
 from bridge.text import as_typed, words
 
 _IDLE_SECONDS = 300.0
 """After which a daemon ends that nobody could end: this process was killed."""
 
+Parser = Callable[[Sequence[str]], Any]
 
-def supply(requests: Iterator[str], answers: TextIO, faults_in: Callable[[Sequence[str]], Mapping[str, Any]]) -> None:
-    """Answer each line with a line of JSON until there are no more, then remove all HSMs that are left.
 
-    Args:
-        requests: as the help of ``hsmbridge temporary`` describes them.
-        answers: receives what each asks for, or an ``error``.
-        faults_in: returns what options of ``hsmbridge fault`` mean to :meth:`TemporaryHsm.fault`.
+def supply(requests: Iterator[str], answers: TextIO, faults_in: Parser, shape_in: Parser) -> None:
+    """Answer requests as the help of ``hsmbridge temporary`` says, then remove all HSMs that are left.
+
+    The parsers return what options mean to :meth:`TemporaryHsm.fault`, and to :class:`TemporaryHsm`.
     """
     forget_secrets()
     # Programs that name a cluster are to have the new HSM too, and not one of the developer's.
@@ -39,7 +40,7 @@ def supply(requests: Iterator[str], answers: TextIO, faults_in: Callable[[Sequen
     folder = new_folder("hsms-", None)
     keep(folder)
     try:
-        _Supply(requests, answers, faults_in, folder).serve_until()
+        _Supply(requests, answers, faults_in, shape_in, folder).serve_until()
     finally:
         remove_hsm(folder)
 
@@ -52,9 +53,11 @@ class _Stopped(BaseException):
 class _Supply:
     requests: Iterator[str]
     answers: TextIO
-    faults_in: Callable[[Sequence[str]], Mapping[str, Any]]
+    faults_in: Parser
+    shape_in: Parser
     folder: Path
     made: dict[str, TemporaryHsm] = field(default_factory=dict)
+    uses: Rows = field(default_factory=list)
 
     def serve_until(self, *ends: str) -> str:
         """Answer requests until one begins with one of these words, and return that; empty at the end of the input."""
@@ -70,8 +73,13 @@ class _Supply:
 
     def _answer(self, line: str) -> Mapping[str, object]:
         name, more, rest = line.partition(" ")
-        if not name:
-            hsm = TemporaryHsm(self.folder)
+        if name == "report":
+            return {"text": publish(sum(map(_uses_of, self.made.values()), self.uses), adding=True)}
+        if name == "used":
+            self.uses += json.loads(rest)
+            return {}
+        if not name or name.startswith("-"):
+            hsm = TemporaryHsm(self.folder, **self.shape_in(words(line)))
             self.made[hsm.home.name] = hsm
             _serve(hsm.home)
             return {key: str(getattr(hsm, key)) for key in ("home", "user", "password", "admin_password")}
@@ -79,12 +87,14 @@ class _Supply:
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no HSM {name!r}; the name is that of its folder.")
         match words(rest):
             case [] if not more:
-                self.made.pop(name).close()
+                with self.made.pop(name) as hsm:
+                    self.uses += _uses_of(hsm)
+            case ["report"]:
+                return {"text": "\n".join(lines(self.made[name].report()))}
             case ["drill", drill]:
                 with suppress(_Stopped):
-                    done = self.made[name].drill(drill, self._call)
-                    errors, nanoseconds = list(map(str, done.errors)), round(done.seconds * 1e9)
-                    return vars(done) | {"errors": errors, "nanoseconds": nanoseconds, "sentence": str(done)}
+                    done = self.made[name].drill(drill.lower().replace("_", "-"), self._call)
+                    return vars(done) | {"errors": list(map(str, done.errors)), "sentence": str(done)}
             case options:
                 self.made[name].fault(**self.faults_in(options))
         return {}
@@ -97,6 +107,12 @@ class _Supply:
             raise ValueError(error)
         if result != "returned":
             raise _Stopped
+
+
+def _uses_of(hsm: TemporaryHsm) -> Rows:
+    # In a file, because an older command would refuse a request with the name.
+    test = hsm.home / "test"
+    return in_test(test.read_text("utf-8", "replace") if test.exists() else "", rows_of(hsm.home))
 
 
 def _serve(home: Path) -> None:

@@ -4,8 +4,9 @@ import subprocess
 from typing import Any
 
 import jpype
+import pytest
 
-from bridge.engine import Attribute
+from bridge.engine import Attribute, MechanismType
 from bridge.testing.hsm import TemporaryHsm
 
 
@@ -36,3 +37,12 @@ def test_script_makes_a_key(cloudhsm: TemporaryHsm) -> None:
     )
     (key,) = cloudhsm.session.find({})
     assert cloudhsm.session.attributes(key)[Attribute.LABEL] == "kek"  # noqa: S101
+
+
+@pytest.mark.cloudhsm(mode="fips", as_aws=True)
+def test_signing_goes_on_when_an_hsm_is_lost(cloudhsm: TemporaryHsm) -> None:
+    """A strict cluster has two HSMs, and a persistent key is on both."""
+    template = {Attribute.VALUE_LEN: 32, Attribute.TOKEN: True, Attribute.SIGN: True}
+    key = cloudhsm.session.generate_key(MechanismType.AES_KEY_GEN, template)
+    outcome = cloudhsm.drill("lose-hsm", lambda: cloudhsm.session.sign(key, MechanismType.AES_CMAC, b"the data"))
+    assert outcome.survived, outcome  # noqa: S101

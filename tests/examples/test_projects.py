@@ -15,6 +15,7 @@ from bridge.jvm import find_jdk, jar_path
 from examples.projects import EXAMPLES, build, copy_of, needs_maven, output_of
 
 GRADLE = shutil.which("gradle")
+PASSES = "Nothing was used that AWS is known to refuse."
 
 
 def test_every_folder_is_listed() -> None:
@@ -37,7 +38,9 @@ def environment(tmp_path: Path) -> dict[str, str]:
 def test_maven(environment: dict[str, str], tmp_path: Path) -> None:
     project = copy_of("maven", tmp_path)
     said = build(project, environment, "verify")
-    assert re.search(r"Tests run: 5, Failures: 0, Errors: 0, Skipped: 0", said), said
+    assert re.search(r"Tests run: 6, Failures: 0, Errors: 0, Skipped: 0", said), said
+    assert said.count(PASSES) == 1, said
+    assert "Corrupted" not in said
 
 
 @pytest.mark.skipif(GRADLE is None, reason="Gradle is not installed, and only Java developers need it")
@@ -62,3 +65,4 @@ def test_gradle(environment: dict[str, str], tmp_path: Path) -> None:
     said = output_of(ran)
     assert said.count(" PASSED\n") == 4, said
     assert "SKIPPED" not in said
+    assert said.count(PASSES) == 1, said

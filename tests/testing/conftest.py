@@ -14,6 +14,9 @@ from server.daemon import until
 
 from bridge.jvm import find_jdk
 
+TWIN = """{"matched_keys": [{"attributes": {"label": "data", "key-type": "aes", "key-length-bytes": 32},
+  "key-info": {"key-owners": [{"username": "app"}]}}]}"""
+
 
 @dataclass(frozen=True)
 class Machine:

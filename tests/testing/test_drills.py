@@ -25,9 +25,7 @@ def one() -> Iterator[TemporaryHsm]:
 
 @pytest.fixture
 def two() -> Iterator[TemporaryHsm]:
-    with TemporaryHsm() as hsm:
-        with closing(Cluster(hsm.home)) as cluster:
-            members.add(cluster)
+    with TemporaryHsm(hsms=2) as hsm:
         yield hsm
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import subprocess
 import sys
 from contextlib import ExitStack
@@ -10,9 +11,12 @@ from pathlib import Path
 import pytest
 from engine.keys import refused
 
-from bridge.engine import ReturnCode, Role
+from bridge.cluster.identifiers import devices
+from bridge.engine import MechanismType, ReturnCode, Role
 from bridge.engine.users import new_user
-from bridge.testing.hsm import TemporaryHsm
+from bridge.store.home import home_strictness
+from bridge.testing.hsm import Shape, TemporaryHsm
+from testing.conftest import Machine
 
 
 def test_only_a_random_password_is_hashed_quickly(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -31,6 +35,71 @@ def test_its_own_session_meets_faults() -> None:
             hsm.session.random(1)
         hsm.fault()
         assert hsm.session.random(1)
+
+
+@pytest.mark.parametrize(
+    ("shape", "hsms", "strictness"),
+    [
+        ({}, 1, "false"),
+        ({"hsms": 3}, 3, "false"),
+        ({"as_aws": True}, 2, "true"),
+        ({"as_aws": "limits", "hsms": "1"}, 1, "limits"),
+    ],
+)
+def test_a_strict_one_has_two_hsms_by_default(shape: Shape, hsms: int, strictness: str) -> None:
+    with TemporaryHsm(**shape) as hsm:
+        assert (len(hsm.session.hsms()), hsm.session.strictness) == (hsms, strictness)
+
+
+def test_the_variable_makes_each_one_strict(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("HSMBRIDGE_AS_AWS", "true")
+    with TemporaryHsm(as_aws=False) as hsm:
+        assert (len(hsm.session.hsms()), hsm.session.strictness) == (2, "true")
+
+
+def test_the_report_has_what_the_test_did_and_nothing_of_making_the_hsm() -> None:
+    with TemporaryHsm(hsms=2) as hsm:
+        assert hsm.report()["verdict"] == "empty"
+        hsm.session.generate_key(MechanismType.DES3_KEY_GEN, {})
+        assert hsm.report()["mode"] == "NON_FIPS"
+
+
+@pytest.mark.parametrize(
+    ("shape", "text"),
+    [
+        ({"mode": "fibs"}, "'fibs'"),
+        ({"hsm_type": "hsm3"}, "'hsm3'"),
+        ({"hsm_type": "hsm1.medium", "mode": "non-fips"}, "hsm1.medium"),
+        ({"hsms": 0}, "1 to 28"),
+        ({"hsms": "two"}, "'two'"),
+        ({"as_aws": "very"}, "'very'"),
+        ({"strict": True}, "no 'strict', but hsm_type, mode, hsms, twin, as_aws"),
+        ({"twin": "nowhere.json"}, "nowhere.json"),
+    ],
+)
+def test_a_wrong_shape_is_refused_and_leaves_nothing(tmp_path: Path, shape: Shape, text: str) -> None:
+    with refused(ReturnCode.ARGUMENTS_BAD, text):
+        TemporaryHsm(tmp_path, **shape)
+    assert list(tmp_path.iterdir()) == []
+
+
+def test_the_command_takes_options_itself_and_in_requests(machine: Machine) -> None:
+    requests = ["", "--hsms 3 --aws-limits", "--hsms", "--help", "--twin 'a b", "--mode=x\r", "nobody report"]
+    command = ["hsmbridge", "temporary", "--as-aws"]
+    with subprocess.Popen(command, env=machine.environment, stdin=-1, stdout=-1, text=True, bufsize=1) as process:
+        print(*requests, sep="\n", file=process.stdin)
+        first, second, *wrong = (json.loads(process.stdout.readline()) for _ in requests)
+        homes = [Path(each["home"]) for each in (first, second)]
+        assert [(len(devices(home)), home_strictness(home)) for home in homes] == [(2, "true"), (3, "limits")]
+    for answer, text in zip(wrong, ("requires", "--help", "quotation mark", "'x'", "no HSM 'nobody'"), strict=True):
+        assert text in answer["error"]
+    ran = subprocess.run([*command, "--hsms", "29"], env=machine.environment, input="", capture_output=True, text=True)
+    assert (ran.returncode > 0, "1 to 28 HSMs" in ran.stderr) == (True, True)
+
+
+def test_a_process_can_have_several(tmp_path: Path) -> None:
+    with TemporaryHsm(tmp_path) as first, TemporaryHsm(tmp_path) as second:
+        assert first.session.random(8) != second.session.random(8)
 
 
 def test_the_next_one_removes_what_a_killed_program_left(tmp_path: Path) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 import subprocess
 from collections.abc import Iterator
@@ -16,7 +17,7 @@ from server.daemon import is_alive, sockets, until
 from short_lived import QUICK_START, compiled
 
 from bridge.jvm import find_jdk, jar_path
-from testing.conftest import Machine
+from testing.conftest import TWIN, Machine
 
 HERE = Path(__file__).parent
 JAVA = str(find_jdk() / "bin" / "java")
@@ -38,6 +39,13 @@ def java(machine: Machine, classpath: str, *arguments: str) -> subprocess.Comple
         text=True,
         timeout=100,
     )
+
+
+def assert_only_reports(ran: subprocess.CompletedProcess[str]) -> None:
+    """Expect that a program has ended well, with nothing on its standard error but one report."""
+    assert ran.returncode == 0, ran
+    assert re.fullmatch(r"(Nothing was used|This (may|would) fail) .*has them too\.\n", ran.stderr, re.DOTALL), ran
+    assert ran.stderr.count("\nOperations\n") == 1
 
 
 @dataclass(frozen=True)
@@ -92,7 +100,7 @@ def test_a_killed_jvm_leaves_nothing_behind(holder: Holder) -> None:
 
 def test_puts_back_what_the_jvm_had(machine: Machine, classes: Path) -> None:
     ran = java(machine, f"{jar_path()}:{classes}", "Restore")
-    assert (ran.returncode, ran.stderr) == (0, "")
+    assert_only_reports(ran)
     refused = "This JVM has a TemporaryHsm that is not closed: close it after each test, and run tests that have one in"
     assert ran.stdout == f"{refused} turn, or in several JVMs.\n" * 2
 
@@ -116,7 +124,7 @@ def test_a_missing_command_is_named(machine: Machine, classes: Path) -> None:
 
 def test_faults_are_seen_as_with_the_original(machine: Machine, classes: Path) -> None:
     ran = java(machine, f"{jar_path()}:{classes}", "Faults")
-    assert (ran.returncode, ran.stderr) == (0, "")
+    assert_only_reports(ran)
     thrown = "com.amazonaws.cloudhsm.jce.jni.exception"
     expected = [
         "--busy: done",
@@ -133,7 +141,7 @@ def test_faults_are_seen_as_with_the_original(machine: Machine, classes: Path) -
 
 def test_drills_say_what_the_program_did(machine: Machine, classes: Path) -> None:
     ran = java(machine, f"{jar_path()}:{classes}", "Drills")
-    assert (ran.returncode, ran.stderr) == (0, "")
+    assert_only_reports(ran)
     expected = [
         "0/3 false true 0 [ProviderException] While an HSM was lost, 0 of 3 calls succeeded; afterwards the program",
         "0/3 false true 0 [ProviderException] While an HSM was lost and came back at a new address",
@@ -147,10 +155,26 @@ def test_drills_say_what_the_program_did(machine: Machine, classes: Path) -> Non
         assert line.startswith(beginning)
 
 
+def test_options_and_the_property_shape_the_hsm(machine: Machine, classes: Path, tmp_path: Path) -> None:
+    path = f"{jar_path()}:{classes}"
+    (twin := tmp_path / "the bank's \\ #Schlüssel.json").write_text(TWIN)
+    ran = java(machine, path, "Shapes", "--twin", str(twin))
+    assert ran.stdout.startswith("app false\n")
+    assert "fips-triple-des" in ran.stdout
+    assert "    at Shapes\n" in ran.stderr
+    ran = java(machine, path, "-Dhsmbridge.as.aws=true", "Shapes", "--mode", "FIPS")
+    assert re.match("alice true\n.*This HSM is in FIPS mode", ran.stdout), ran
+    ran = java(machine, path, "Shapes", "--hsms", "many")
+    assert re.match("No HSM can be made: .*'--hsms': 'many'", ran.stdout), ran
+    assert ran.stderr == ""
+
+
 def test_aws_for_tests_has_a_cluster_at_once(machine: Machine, classes: Path) -> None:
     machine.environment.pop("HSMBRIDGE_CONFIG")
     ran = java(machine, f"{jar_path()}:{classes}", "Aws")
-    assert (ran.stdout, ran.stderr, ran.returncode) == ("RSA\nfalse\nfalse\n", "", 0)
+    assert ran.stdout == "RSA\nfalse\nfalse\n"
+    assert_only_reports(ran)
+    assert re.search(r"generate +RSA 2048", ran.stderr)
 
 
 @needs_maven
@@ -164,3 +188,28 @@ def test_with_junit_4_and_testng(machine: Machine, tmp_path: Path) -> None:
     assert "OK (4 tests)" in ran.stdout, ran
     ran = java(machine, classpath, "org.testng.TestNG", "-d", str(tmp_path / "report"), "-testclass", "EachTest")
     assert re.search("Total tests run: 3, Passes: 2, Failures: 1, Skips: 0", ran.stdout), ran
+
+
+@needs_maven
+def test_the_report_names_the_one_addition_of_three_tests(machine: Machine, tmp_path: Path) -> None:
+    jars, source = libraries(HERE / "frameworks", machine.environment), HERE / "frameworks" / "ReceiptsTest.java"
+    (line,) = (number for number, text in enumerate(source.read_text().splitlines(), 1) if "P1363" in text)
+    classpath = ":".join(map(str, [jar_path(), compiled([source], tmp_path, libraries=jars), *jars]))
+    file = tmp_path / "report.json"
+    machine.environment.update(HSMBRIDGE_REPORT=str(file), HSMBRIDGE_RATE="4000")
+
+    ran = java(machine, classpath, "org.junit.runner.JUnitCore", "ReceiptsTest")
+    assert "OK (3 tests)" in ran.stdout, ran
+    assert ran.stderr.startswith("This would fail in production.\n\nAWS refuses\n  ecdsa-p1363 (seen")
+    assert f"ReceiptsTest.signsForTheBrowser(ReceiptsTest.java:{line})" in ran.stderr
+    report = json.loads(file.read_text())
+    found = [each for kind in ("refused", "may-be-refused", "limits", "needs", "notes") for each in report[kind]]
+    # These two are about the machine that runs this.
+    (only,) = (each for each in found if each["row"] not in ("other-system", "other-jdk"))
+    assert (only["row"], len(only["places"]), report["hsms"]) == ("ecdsa-p1363", 1, 3)
+
+    machine.environment["HSMBRIDGE_AS_AWS"] = "true"
+    ran = java(machine, classpath, "org.junit.runner.JUnitCore", "ReceiptsTest")
+    assert "1) signsForTheBrowser(ReceiptsTest)\njava.security.NoSuchAlgorithmException" in ran.stdout, ran
+    assert "Tests run: 3,  Failures: 1" in ran.stdout
+    assert [each["count"] for each in json.loads(file.read_text())["operations"] if each["operation"] == "sign"] == [3]

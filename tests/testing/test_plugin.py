@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import json
 import shutil
 import subprocess
 import sys
 from pathlib import Path
 
-from testing.conftest import Machine
+from testing.conftest import TWIN, Machine
 
 EXAMPLE = Path(__file__).parents[2] / "examples/python-test/test_signing.py"
 
@@ -87,8 +88,64 @@ def test_a_cluster_is_there_in_one_call(aws_endpoint):
     subprocess.run(made, env=os.environ | cluster.variables, check=True)
 
 
+@pytest.mark.cloudhsm(as_aws=True, mode="fips")
+def test_as_production_is(aws_endpoint):
+    aws_endpoint.reset()
+    aws_endpoint.active_cluster()
+    aws_endpoint.active_cluster(hsm_type="hsm1.medium", hsms=1)
+    known = boto3.client("cloudhsmv2").describe_clusters()["Clusters"]
+    shapes = {(each["HsmType"], each["Mode"], len(each["Hsms"])) for each in known}
+    assert shapes == {("hsm2m.medium", "FIPS", 2), ("hsm1.medium", "FIPS", 1)}
+    with pytest.raises(RuntimeError, match="'fibs': choose"):
+        aws_endpoint.active_cluster(mode="fibs")
+
+
+@pytest.mark.parametrize("strict", [pytest.param(True, marks=pytest.mark.cloudhsm(as_aws=True)), False])
+def test_strictness_comes_and_goes(aws_endpoint, strict):
+    assert (aws_endpoint.active_cluster().home / "as-aws").exists() == strict
+
+
 def test_no_trace():
     assert "AWS_ENDPOINT_URL_KMS" not in os.environ
+"""
+
+SHAPES = """
+import pytest
+
+from bridge.engine import HsmError, MechanismType
+
+pytestmark = pytest.mark.cloudhsm(as_aws=True)
+
+
+def test_of_the_run(cloudhsm):
+    assert (len(cloudhsm.session.hsms()), cloudhsm.session.strictness) == (3, "true")
+    with pytest.raises(HsmError, match="FIPS mode"):
+        cloudhsm.session.generate_key(MechanismType.DES3_KEY_GEN, {})
+
+
+@pytest.mark.cloudhsm(mode="NON_FIPS", hsms=1, as_aws=False)
+def test_of_its_own(cloudhsm):
+    assert (len(cloudhsm.session.hsms()), cloudhsm.session.strictness) == (1, "false")
+    cloudhsm.session.generate_key(MechanismType.DES3_KEY_GEN, {})
+
+
+@pytest.mark.cloudhsm(twin="Schlüssel der Bank.json")
+def test_twin(cloudhsm):
+    assert (cloudhsm.user, len(cloudhsm.session.find({}))) == ("app", 1)
+
+
+def test_without_a_fixture():
+    pass
+
+
+@pytest.mark.cloudhsm(mode="fibs")
+def test_wrong_value(cloudhsm):
+    pass
+
+
+@pytest.mark.cloudhsm("fips")
+def test_no_name(cloudhsm):
+    pass
 """
 
 UNUSED = """
@@ -127,18 +184,39 @@ def run(machine: Machine, folder: Path, tests: str, *options: str) -> str:
 
 def test_each_test_has_an_hsm_of_its_own_also_in_several_processes(machine: Machine, tmp_path: Path) -> None:
     shutil.copy(EXAMPLE, tmp_path)
-    said = run(machine, tmp_path, TESTS, "-n", "2")
+    report = tmp_path / "report.json"
+    said = run(machine, tmp_path, TESTS, "-n", "2", f"--cloudhsm-report={report}")
     assert "AssertionError: on purpose" in said
-    assert " 1 failed, 8 passed in " in said, said
+    assert " 1 failed, 9 passed in " in said, said
+    assert said.count("= hsmbridge =") == 1
+    (need,) = (each for each in json.loads(report.read_text())["needs"] if each["row"] == "key-on-one-hsm")
+    assert {"test_it.py::test_session[0]", "test_it.py::test_session[1]"} <= set(need["places"])
 
 
 def test_each_test_has_an_empty_aws_also_in_several_processes(machine: Machine, tmp_path: Path) -> None:
     said = run(machine, tmp_path, AWS, "-n", "2")
-    assert " 5 passed in " in said, said
+    assert " 8 passed in " in said, said
+    assert "    at test_it.py::test_a_cluster_is_there_in_one_call\n" in said
+    assert "test-login" not in said
 
 
 def test_costs_nothing_where_it_is_not_used(machine: Machine, tmp_path: Path) -> None:
-    assert " 1 passed in " in run(machine, tmp_path, UNUSED)
+    machine.environment["HSMBRIDGE_REPORT"] = str(tmp_path / "report.json")
+    said = run(machine, tmp_path, UNUSED, "--cloudhsm-mode=fips")
+    assert " 1 passed in " in said
+    assert "= hsmbridge =" not in said
+    assert not (tmp_path / "report.json").exists()
+
+
+def test_markers_count_more_than_options_and_those_more_than_the_ini_file(machine: Machine, tmp_path: Path) -> None:
+    (tmp_path / "pytest.ini").write_text("[pytest]\ncloudhsm_mode = fips\ncloudhsm_hsms = 4\ncloudhsm_rate = 9")
+    (tmp_path / "Schlüssel der Bank.json").write_text(TWIN)
+    said = run(machine, tmp_path, SHAPES, "--strict-markers", "--cloudhsm-hsms", "3", "--tb=short")
+    assert " 4 passed, 2 errors in " in said, said
+    assert "'fibs': choose" in said
+    assert "The marker cloudhsm takes named arguments" in said
+    assert "fips-triple-des (seen" in said
+    assert "    at test_it.py::test_of_its_own\n" in said
 
 
 def test_pytest_lists_the_fixtures(machine: Machine, tmp_path: Path) -> None:

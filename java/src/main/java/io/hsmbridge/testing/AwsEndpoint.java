@@ -1,10 +1,10 @@
 package io.hsmbridge.testing;
 
-import io.hsmbridge.json.JsonNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.Map;
 
 /**
  * An empty AWS with CloudHSM and KMS, in a process that ends when this is closed, or with the JVM.
@@ -26,49 +26,42 @@ public final class AwsEndpoint implements AutoCloseable {
   private final URI url;
 
   AwsEndpoint() throws IOException {
-    url = URI.create(supply.ask("url").text("url"));
+    url = URI.create(supply.ask("url").get("url"));
+    supply.ask("reset " + Supply.line());
+    Supply.ENDPOINTS.add(this);
   }
 
-  /**
-   * Returns the address of all services.
-   *
-   * @return such as {@code http://127.0.0.1:40123}
-   */
+  /** Returns the address of all services, such as {@code http://127.0.0.1:40123}. */
   public URI url() {
     return url;
   }
 
   /** Forgets all that was made. The address and the access keys stay. */
   public void reset() {
-    try {
-      supply.ask("reset");
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    String uses = supply.ask("reset " + Supply.line(), UncheckedIOException::new).get("uses");
+    if (uses != null) {
+      Supply.HSMS.ask("used " + uses, UncheckedIOException::new);
     }
   }
 
-  /**
-   * Makes an active cluster.
-   *
-   * @return what programs need to use it
-   */
+  /** Makes an active cluster, and returns what programs need to use it. */
   public ActiveCluster activeCluster() {
-    try {
-      JsonNode made = supply.ask("cluster");
-      return new ActiveCluster(
-          made.text("cluster"),
-          Path.of(made.text("home")),
-          made.text("user"),
-          made.text("password"),
-          Path.of(made.text("ca")));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+    return activeCluster(new String[0]);
+  }
+
+  /** Makes an active cluster, with options as {@link TemporaryHsm#TemporaryHsm(String...)} takes them. */
+  public ActiveCluster activeCluster(String... options) {
+    Map<String, String> made = supply.ask("cluster " + Supply.line(options), UncheckedIOException::new);
+    return new ActiveCluster(
+        made.get("cluster"), Path.of(made.get("home")), made.get("user"), made.get("password"), Path.of(made.get("ca")));
   }
 
   /** Ends the process, and removes all clusters. */
   @Override
   public void close() {
+    if (Supply.ENDPOINTS.remove(this)) {
+      reset();
+    }
     try {
       supply.end();
     } catch (IOException e) {
@@ -77,12 +70,9 @@ public final class AwsEndpoint implements AutoCloseable {
   }
 
   /**
-   * A cluster with an HSM and a crypto user.
+   * A cluster with a crypto user.
    *
-   * @param identifier of the cluster
    * @param home its folder, which the system property {@code hsmbridge.home} names to {@code new CloudHsmProvider()}
-   * @param user the crypto user
-   * @param password the crypto user's
    * @param authority the file of the customer's CA, by which clients know the cluster
    */
   public record ActiveCluster(String identifier, Path home, String user, String password, Path authority) {

@@ -14,11 +14,7 @@ public enum Drill {
   /** One call of the tested program. */
   @FunctionalInterface
   public interface Program {
-    /**
-     * Uses the HSM.
-     *
-     * @throws Exception if the call fails
-     */
+    /** Uses the HSM. */
     void call() throws Exception;
   }
 }

@@ -3,21 +3,20 @@ package io.hsmbridge.testing;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import io.hsmbridge.connection.Connection;
-import io.hsmbridge.json.JsonNode;
 import io.hsmbridge.locate.Locator;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.Provider;
 import java.security.Security;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import javax.security.auth.login.LoginException;
 
 /**
@@ -40,7 +39,6 @@ import javax.security.auth.login.LoginException;
 public final class TemporaryHsm implements AutoCloseable {
 
   private static final String NAME = CloudHsmProvider.PROVIDER_NAME;
-  private static final Supply HSMS = new Supply();
   private static final AtomicBoolean TAKEN = new AtomicBoolean();
 
   private final AtomicBoolean open = new AtomicBoolean(true);
@@ -59,6 +57,11 @@ public final class TemporaryHsm implements AutoCloseable {
    * @throws IllegalStateException if this JVM has one that is not closed, or none can be made; the message says why
    */
   public TemporaryHsm() {
+    this(new String[0]);
+  }
+
+  /** Makes one with options of {@code hsmbridge temporary}, such as {@code "--mode", "fips", "--as-aws"}. */
+  public TemporaryHsm(String... options) {
     if (Locator.isHosted()) {
       throw new IllegalStateException(
           "Python hosts this JVM, and its programs use the HSM of the host: run these tests with plain java.");
@@ -71,15 +74,19 @@ public final class TemporaryHsm implements AutoCloseable {
     displaced = Security.getProvider(NAME);
     position = Arrays.asList(Security.getProviders()).indexOf(displaced) + 1;
     try {
-      JsonNode made = HSMS.ask("");
-      home = Path.of(made.text("home"));
-      user = made.text("user");
-      password = made.text("password");
+      Map<String, String> made = Supply.HSMS.ask(Supply.line(options));
+      home = Path.of(made.get("home"));
+      user = made.get("user");
+      password = made.get("password");
     } catch (IOException e) {
       TAKEN.set(false);
       throw new IllegalStateException("No HSM can be made: " + e.getMessage(), e);
     }
     try {
+      Optional<String> test =
+          StackWalker.getInstance()
+              .walk(all -> all.map(each -> each.getClassName()).dropWhile(getClass().getName()::equals).findFirst());
+      Files.writeString(home.resolve("test"), test.orElse(""));
       // The user's own configuration may lead to another HSM.
       Path configuration = Files.writeString(home.resolve("cloudhsm-jce.cfg"), "{}");
       set("hsmbridge.config", configuration.toString());
@@ -104,9 +111,8 @@ public final class TemporaryHsm implements AutoCloseable {
   }
 
   /**
-   * Starts an empty AWS, for tests of programs that use CloudHSM's API or KMS. It needs no HSM of this class.
+   * Starts an empty AWS, for tests of programs that use CloudHSM's API or KMS. Close it after them.
    *
-   * @return where it is; close it after the tests
    * @throws IllegalStateException if it does not start; the message says why
    */
   public static AwsEndpoint aws() {
@@ -117,38 +123,22 @@ public final class TemporaryHsm implements AutoCloseable {
     }
   }
 
-  /**
-   * Returns the registered provider.
-   *
-   * @return the provider {@code CloudHSM}
-   */
+  /** Returns the registered provider, {@code CloudHSM}. */
   public Provider provider() {
     return provider;
   }
 
-  /**
-   * Returns the folder of the HSM, for programs that the test starts: {@code HSMBRIDGE_HOME} names it to them.
-   *
-   * @return an absolute path
-   */
+  /** Returns the absolute folder of the HSM; {@code HSMBRIDGE_HOME} names it to programs that the test starts. */
   public Path home() {
     return home;
   }
 
-  /**
-   * Returns the name of the crypto user.
-   *
-   * @return what {@code HSM_USER} is set to
-   */
+  /** Returns the name of the crypto user, to which {@code HSM_USER} is set. */
   public String user() {
     return user;
   }
 
-  /**
-   * Returns the password of the crypto user, which is random.
-   *
-   * @return what {@code HSM_PASSWORD} is set to
-   */
+  /** Returns the random password of the crypto user, to which {@code HSM_PASSWORD} is set. */
   public String password() {
     return password;
   }
@@ -157,58 +147,55 @@ public final class TemporaryHsm implements AutoCloseable {
    * Orders that something goes wrong with the HSM, in place of what was ordered before. Programs meet it with their next
    * operation.
    *
-   * <pre>
-   * hsm.fault("--fail", "sign", "--times", "2");
-   * …
-   * hsm.fault("--clear");
-   * </pre>
-   *
-   * @param options those of the command {@code hsmbridge fault}
+   * @param options those of {@code hsmbridge fault}, such as {@code "--fail", "sign"} or {@code "--clear"}
    * @throws IllegalArgumentException if the command has no such options; the message says why
    */
   public void fault(String... options) {
-    try {
-      HSMS.ask(home.getFileName() + " " + String.join(" ", options).replaceAll("\\s+", " "));
-    } catch (IOException e) {
-      throw new IllegalArgumentException("No fault is ordered: " + e.getMessage(), e);
-    }
+    ask(String.join(" ", options), e -> new IllegalArgumentException("No fault is ordered: " + e.getMessage(), e));
   }
 
   /**
    * Calls a program before, during and after a fault. In the end no fault is left, whatever the program does.
    *
-   * @param drill what goes wrong
    * @param program such as {@code () -> service.sign(data)}; an {@link Error} of it ends the drill
-   * @return what the program did
    * @throws AssertionError if the program never met the fault, or failed before it
    */
   public Outcome drill(Drill drill, Drill.Program program) {
     List<Exception> errors = new ArrayList<>();
-    try {
-      JsonNode said = HSMS.ask(home.getFileName() + " drill " + drill.name().toLowerCase(Locale.ROOT).replace('_', '-'));
-      while (said.flag("call") != null) {
-        String result = "stop";
-        try {
-          program.call();
-          result = "returned";
-        } catch (Exception e) {
-          errors.add(e);
-          result = "threw " + e;
-        } finally {
-          said = HSMS.ask(result);
-        }
+    Function<IOException, RuntimeException> failure =
+        e -> {
+          throw new AssertionError(e.getMessage(), errors.isEmpty() ? null : errors.get(0));
+        };
+    Map<String, String> said = ask("drill " + drill, failure);
+    while (said.containsKey("call")) {
+      String result = "stop";
+      try {
+        program.call();
+        result = "returned";
+      } catch (Exception e) {
+        errors.add(e);
+        result = "threw " + e;
+      } finally {
+        said = Supply.HSMS.ask(result, failure);
       }
-      return new Outcome(
-          said.number("calls"),
-          said.number("succeeded"),
-          List.copyOf(errors),
-          said.flag("recovered"),
-          Duration.ofNanos(said.number("nanoseconds")),
-          said.number("logins"),
-          said.text("sentence"));
-    } catch (IOException e) {
-      throw new AssertionError(e.getMessage(), errors.isEmpty() ? null : errors.get(0));
     }
+    return new Outcome(
+        Integer.parseInt(said.get("calls")),
+        Integer.parseInt(said.get("succeeded")),
+        List.copyOf(errors),
+        Boolean.parseBoolean(said.get("recovered")),
+        Double.parseDouble(said.get("seconds")),
+        Integer.parseInt(said.get("logins")),
+        said.get("sentence"));
+  }
+
+  /** Returns what {@code hsmbridge report} says of this HSM; the JVM prints the report of all when it ends. */
+  public String report() {
+    return ask("report", IllegalStateException::new).get("text");
+  }
+
+  private Map<String, String> ask(String request, Function<IOException, RuntimeException> failure) {
+    return Supply.HSMS.ask(home.getFileName() + " " + request, failure);
   }
 
   /**
@@ -239,7 +226,7 @@ public final class TemporaryHsm implements AutoCloseable {
           }
         });
     try {
-      HSMS.ask(home.getFileName().toString());
+      Supply.HSMS.ask(home.getFileName().toString());
     } catch (IOException e) {
       throw new IllegalStateException("The HSM in " + home + " cannot be removed: " + e.getMessage(), e);
     } finally {

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.hsmbridge.testing.Drill;
+import io.hsmbridge.testing.Outcome;
 import io.hsmbridge.testing.TemporaryHsm;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyFactory;
@@ -20,8 +22,8 @@ import org.junit.jupiter.api.Test;
 class SigningServiceTest {
   private static final byte[] DATA = "an order".getBytes(StandardCharsets.UTF_8);
 
-  /** A new HSM for each test. */
-  @AutoClose private final TemporaryHsm hsm = new TemporaryHsm();
+  /** A new cluster for each test: two HSMs in FIPS mode, which refuse what AWS refuses. */
+  @AutoClose private final TemporaryHsm hsm = new TemporaryHsm("--mode", "fips", "--as-aws");
 
   private SigningService service;
 
@@ -56,6 +58,12 @@ class SigningServiceTest {
     assertTrue(service.verify(DATA, found.sign(DATA)));
     Exception refusal = assertThrows(IllegalStateException.class, () -> SigningService.find("no-such-pair"));
     assertTrue(refusal.getMessage().contains("no-such-pair:"), refusal.getMessage());
+  }
+
+  @Test
+  void signingGoesOnWhenAnHsmIsLost() {
+    Outcome outcome = hsm.drill(Drill.LOSE_HSM, () -> service.sign(DATA));
+    assertTrue(outcome.survived(), outcome::toString);
   }
 
   @Test

@@ -1,0 +1,51 @@
+import static org.junit.Assert.assertEquals;
+import static org.junit.Assert.assertNull;
+import static org.junit.Assert.assertTrue;
+
+import io.hsmbridge.testing.TemporaryHsm;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.Signature;
+import java.security.spec.ECGenParameterSpec;
+import org.junit.After;
+import org.junit.Before;
+import org.junit.Test;
+
+/** A user's three tests, of which one would fail with AWS. */
+public class ReceiptsTest {
+  private final TemporaryHsm hsm = new TemporaryHsm();
+  private KeyPair pair;
+
+  @Before
+  public void makeKeys() throws Exception {
+    KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", "CloudHSM");
+    generator.initialize(new ECGenParameterSpec("secp256r1"));
+    pair = generator.generateKeyPair();
+  }
+
+  @After
+  public void removeHsm() {
+    hsm.close();
+  }
+
+  @Test
+  public void theKeyHasNoBytes() {
+    assertNull(pair.getPrivate().getEncoded());
+  }
+
+  @Test
+  public void signsForTheArchive() throws Exception {
+    assertTrue(signed(Signature.getInstance("SHA256withECDSA", "CloudHSM")).length > 64);
+  }
+
+  @Test
+  public void signsForTheBrowser() throws Exception {
+    assertEquals(64, signed(Signature.getInstance("SHA256withECDSAinP1363Format", "CloudHSM")).length);
+  }
+
+  private byte[] signed(Signature signature) throws Exception {
+    signature.initSign(pair.getPrivate());
+    signature.update(new byte[1]);
+    return signature.sign();
+  }
+}
