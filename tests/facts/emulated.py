@@ -15,6 +15,9 @@ from pathlib import Path
 from click.testing import CliRunner
 
 from bridge.cli import cli
+from bridge.cluster.config_file import ConfigFile
+from bridge.engine.additions import DOORS, Effect
+from bridge.store.uses import read_uses
 from bridge.testing.hsm import TemporaryHsm
 
 _COMMAND = Path(sys.executable).with_name("hsmbridge")
@@ -32,6 +35,21 @@ def emulated_hsm() -> Iterator[dict[str, str]]:
     with TemporaryHsm() as hsm:
         login = {"HSMBRIDGE_HOME": str(hsm.home), "HSM_USER": hsm.user, "HSM_PASSWORD": hsm.password}
         yield {**without_logins(os.environ), **login}
+
+
+def strictly(environment: Mapping[str, str]) -> dict[str, str]:
+    """Return the variables for the strict mode, with the key availability check off, as for a cluster of one HSM."""
+    file = ConfigFile.read(Path(environment["HSMBRIDGE_HOME"]) / "strict.cfg")
+    file.cluster(None)["options"] = {"disable_key_availability_check": True}
+    file.write()
+    return {**environment, "HSMBRIDGE_AS_AWS": "true", "HSMBRIDGE_CONFIG": str(file.path)}
+
+
+def refused_additions(environment: Mapping[str, str]) -> list[str]:
+    """Return what Java programs have used that AWS is said to refuse, each with its place."""
+    names = {row.name for row in DOORS["JCE"] if row.effect is Effect.REFUSE}
+    uses = read_uses(Path(environment["HSMBRIDGE_HOME"]))
+    return sorted(f"{use.name} at {use.place}" for use in uses if use.name in names)
 
 
 @contextmanager

@@ -1,7 +1,8 @@
 """Checks facts about AWS: ``python tests/facts/run.py``.
 
-Without options, all programs run with hsmbridge. With --jar, --module, --cli, --profile or --endpoint, only the
-programs for what you name run, and with that. HSM_USER and HSM_PASSWORD log in to the HSM.
+Without options, all programs run with hsmbridge, those in Java in its strict mode. With --jar, --module, --cli,
+--profile or --endpoint, only the programs for what you name run, and with that. HSM_USER and HSM_PASSWORD log in to the
+HSM.
 """
 
 from __future__ import annotations
@@ -23,7 +24,14 @@ sys.path[0] = str(Path(__file__).resolve().parents[1])
 from bridge.jvm import jar_path  # noqa: E402 - the line above says where the next ones are
 from bridge.pkcs11 import build  # noqa: E402
 from facts import doors  # noqa: E402
-from facts.emulated import emulated_aws, emulated_cli, emulated_hsm, without_logins  # noqa: E402
+from facts.emulated import (  # noqa: E402
+    emulated_aws,
+    emulated_cli,
+    emulated_hsm,
+    refused_additions,
+    strictly,
+    without_logins,
+)
 from facts.fact import Door, Fact, Malformed, facts_of  # noqa: E402
 from facts.report import Result, Run, without_secrets, write  # noqa: E402
 from facts.worker import NotStarted, Worker  # noqa: E402
@@ -91,6 +99,8 @@ def main() -> int:
             if named(given) and not given.yes and not agreed():
                 raise Unwanted("Nothing was run. --yes runs the programs without a question.")
             runs = [run(target, facts[target.door], prefix, given.fips) for target in targets]
+            for use in [] if named(given) else refused_additions(targets[0].environment):
+                print(f"A Java program used the addition {use}.")
     except (Unwanted, Malformed) as refusal:
         print(refusal, file=sys.stderr)
         return REFUSED
@@ -157,7 +167,7 @@ def emulated(stack: ExitStack, with_aws: bool) -> Iterator[Target]:
     environment = stack.enter_context(emulated_hsm())
     pin = f"{environment['HSM_USER']}:{environment['HSM_PASSWORD']}"
     environment |= {"CLOUDHSM_PIN": pin, "CLOUDHSM_ROLE": "crypto-user"}
-    yield Target(Door.JAVA, str(jar_path()), environment)
+    yield Target(Door.JAVA, str(jar_path()), strictly(environment))
     yield Target(Door.PKCS11, str(build.build()), environment)
     yield Target(Door.CLI, str(stack.enter_context(emulated_cli(environment))), environment)
     if with_aws:

@@ -17,16 +17,20 @@ RUN = Path(__file__).parent / "run.py"
 
 
 def run(folder: Path, *options: str | Path, code: int = 0, **environment: str) -> str:
-    """Run facts, and return the report."""
+    """Run facts, and return what the runner says, and its report."""
     report = folder / "facts.md"
     command = [sys.executable, RUN, "--out", report, *options]
     ran = subprocess.run(command, env={**os.environ, **environment}, capture_output=True, text=True, check=False)
     assert ran.returncode == code, ran.stdout + ran.stderr
-    return report.read_text(encoding="utf-8") if report.exists() else ran.stderr
+    return ran.stdout + report.read_text(encoding="utf-8") if report.exists() else ran.stderr
 
 
 def test_every_fact_holds(tmp_path: Path) -> None:
-    assert "## Different" not in run(tmp_path)
+    said = run(tmp_path)
+    assert "## Different" not in said
+    # AWS passes the other programs, so that a row which one of them uses would be wrong.
+    used = re.findall(r"used the addition (\S+) at (\w*)", said)
+    assert used == [("ecdsa-p1363", "NoP1363Format"), ("key-without-label", "KeyWithoutLabel")]
 
 
 def test_the_page_on_compatibility_says_what_the_facts_say() -> None:

@@ -21,7 +21,7 @@ from provider.certificates import chain_for
 from provider.ciphers import DECRYPT, ENCRYPT, UNWRAP, cipher, gcm, oaep, secret
 from provider.conftest import Account, Jvm, load_store
 from provider.jca import DATA, EXCEPTIONS, FACTORIES, generate, java, refused, sign, signature
-from provider.maps import PROVIDER, attributes, choice, curve, jbytes, pair_attributes, secret_key
+from provider.maps import PROVIDER, attributes, choice, curve, jbytes, null, pair_attributes, secret_key
 from provider.strict import provider_of, recording
 from provider.test_agreement import agreement
 from provider.test_quorum import NAMES, Guarded, approved, found, guarded  # noqa: F401 - the last is a fixture
@@ -299,9 +299,34 @@ def test_what_jca_only_tries_is_no_use(
     assert [use.name for use in uses] == ["cloudhsm-first"] * (position == 1)
 
 
+def test_xml_signatures_do_without_p1363_if_the_provider_is_named(jvm: Jvm, providers: Callable[..., Any]) -> None:
+    def signed(provider: Any) -> None:
+        document = java("javax.xml.parsers.DocumentBuilderFactory").newDefaultNSInstance().newDocumentBuilder()
+        order = document.parse(java("java.io.ByteArrayInputStream")(b"<order/>")).getDocumentElement()
+        context = java("javax.xml.crypto.dsig.dom.DOMSignContext")(ec_pair(provider).getPrivate(), order)
+        context.setProperty("org.jcp.xml.dsig.internal.dom.SignatureProvider", provider)
+        make = java("javax.xml.crypto.dsig.XMLSignatureFactory").getInstance("DOM")
+        info = make.newSignedInfo(
+            make.newCanonicalizationMethod(
+                "http://www.w3.org/2001/10/xml-exc-c14n#", null("javax.xml.crypto.dsig.spec.C14NMethodParameterSpec")
+            ),
+            make.newSignatureMethod("http://www.w3.org/2001/04/xmldsig-more#ecdsa-sha256", None),
+            java("java.util.List").of(
+                make.newReference("", make.newDigestMethod("http://www.w3.org/2001/04/xmlenc#sha256", None))
+            ),
+        )
+        make.newXMLSignature(info, None).sign(context)
+
+    with recording(jvm.home) as uses:
+        signed(providers("true"))
+    assert uses == []
+
+
 def test_the_availability_check_is_on_unless_the_program_switches_it_off(providers: Callable[..., Any]) -> None:
-    with pytest.raises(jpype.JException, match="at least 2 HSMs"):
-        secret_key(providers("true", checks=True), bytes(16), TOKEN=True)
+    generator = service("KeyGenerator", "AES")(providers("true", checks=True))
+    generator.init(attributes(SIZE=jpype.JInt(128), TOKEN=True))
+    with refused(f"{EXCEPTIONS}.InternalException", "at least 2 HSMs"):
+        generator.generateKey()
     secret_key(providers("true"), bytes(16), TOKEN=True).destroy()
 
 

@@ -1,0 +1,17 @@
+// A key in the HSM that has no label does not become an entry of a keystore.
+// Source: seen, client SDK 5.18
+// Prints: KeyStoreException: The given alias … does not match label ""…
+
+import java.security.KeyStore;
+import javax.crypto.KeyGenerator;
+
+class KeyWithoutLabel {
+  public static void main(String[] args) throws Exception {
+    KeyGenerator generator = KeyGenerator.getInstance("AES", "CloudHSM");
+    generator.init(256);
+    KeyStore keys = KeyStore.getInstance("CloudHSM");
+    keys.load(null, null);
+    keys.setKeyEntry(args[0], generator.generateKey(), null, null);
+    System.out.println("set");
+  }
+}
