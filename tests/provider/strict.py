@@ -9,7 +9,7 @@ from typing import Any
 
 from bridge.engine.additions import ADDITIONS, Effect
 from bridge.store.uses import Use, read_uses
-from provider.conftest import PASSWORD
+from provider.conftest import PASSWORD, Jvm
 from provider.jca import java, pin
 from provider.maps import PROVIDER
 
@@ -17,9 +17,12 @@ SURROUNDINGS = {"no-configuration", "other-system", "other-jdk", "wrong-address"
 """Rows that depend on the machine and the way to the engine."""
 
 
-def provider_of(user: str | None, as_aws: str, *, checks: bool = False) -> Any:
+def provider_of(user: str | None, as_aws: str, *, checks: bool = False, at: Jvm | None = None) -> Any:
     """Make a provider with a connection of its own; by default, as for one HSM, without the availability check."""
     cluster = java(f"{PROVIDER}.CloudHsmCluster").builder().withClusterUniqueIdentifier("one")
+    if at is not None:
+        server = java(f"{PROVIDER}.CloudHsmServer").builder().withHostIP(at.server[0]).withPort(at.server[1]).build()
+        cluster.withServer(server).withHsmCAFilePath(str(at.authority))
     if not checks:
         cluster.withOptions(java(f"{PROVIDER}.OptionalParameters").KEY_AVAILABILITY_CHECK, True)
     config = java(f"{PROVIDER}.CloudHsmProviderConfig").builder().withCluster(cluster.build()).build()

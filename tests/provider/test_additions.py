@@ -13,6 +13,7 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
+from bridge.cluster.config_file import ConfigFile
 from bridge.cluster.session import ClusterSession
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.additions import ADDITIONS, DOORS
@@ -328,6 +329,28 @@ def test_the_availability_check_is_on_unless_the_program_switches_it_off(provide
     with refused(f"{EXCEPTIONS}.InternalException", "at least 2 HSMs"):
         generator.generateKey()
     secret_key(providers("true"), bytes(16), TOKEN=True).destroy()
+
+
+def test_a_provider_with_a_server_is_strict_too(jvm: Jvm) -> None:
+    with refused(NO_ALGORITHM, "ecdsa-p1363"):
+        signature(P1363, provider_of(None, "true", at=jvm))
+
+
+@pytest.mark.in_process("a JVM without a host keeps the variables that it started with")
+def test_the_host_reads_its_variable_and_the_configuration_file_anew(
+    jvm: Jvm, providers: Callable[..., Any], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("HSMBRIDGE_AS_AWS", "true")
+    file = ConfigFile.read(jvm.home / "cloudhsm-jce.cfg")
+    file.cluster("one")["options"] = {"disable_key_availability_check": True}
+    file.write()
+    try:
+        provider = providers("", checks=True)
+    finally:
+        file.path.unlink()
+    with refused(NO_ALGORITHM):
+        signature(P1363, provider)
+    secret_key(provider, bytes(16), TOKEN=True).destroy()
 
 
 def test_a_mistyped_strictness_is_refused(jvm: Jvm) -> None:

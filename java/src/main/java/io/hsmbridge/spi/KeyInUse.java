@@ -128,9 +128,9 @@ final class KeyInUse {
   static KeyInUse release(KeyInUse key) {
     if (key != null) {
       key.finished();
-    }
-    if (key != null && key.imported != null) {
-      key.imported.clean();
+      if (key.imported != null) {
+        key.imported.clean();
+      }
     }
     return null;
   }
