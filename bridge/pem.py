@@ -23,12 +23,9 @@ _PUBLIC_KEYS = ("PUBLIC KEY", "RSA PUBLIC KEY")
 
 @dataclass(frozen=True)
 class Block:
-    """One block.
+    """One block, of a ``kind`` such as ``PRIVATE KEY``, with its Base64 on one line.
 
-    Attributes:
-        kind: what the lines around it name, such as ``PRIVATE KEY``.
-        headers: how it is encrypted, in OpenSSL's old form; usually empty.
-        base64: the content on one line.
+    ``headers`` say how it is encrypted, in OpenSSL's old form; usually there are none.
     """
 
     kind: str

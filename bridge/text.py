@@ -144,9 +144,7 @@ def _encoding(data: bytes) -> str:
 def json_value(data: bytes, of_object: Callable[[list[tuple[str, Any]]], Any] = dict) -> Any:
     """Return the value that a JSON file holds; its strings may have line breaks, as pasted Base64 does.
 
-    Args:
-        data: the file's bytes. What is not JSON raises ValueError with a clause.
-        of_object: makes an object of its names and values.
+    ``of_object`` makes an object of its names and values. What is not JSON raises ValueError with a clause.
     """
     text = decoded(data)
     if not text.strip():

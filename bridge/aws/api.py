@@ -38,12 +38,10 @@ _RPC = re.compile(r"/service/([A-Za-z0-9_]+)/operation/([A-Za-z0-9]+)")
 
 @dataclass
 class Api:
-    """The services on one address.
+    """The services on one address, by botocore's names.
 
-    Attributes:
-        services: by botocore's names.
-        clock: returns seconds since 1970, by which resources change.
-        meet_fault: refuses a service's operation if somebody ordered that.
+    ``clock`` returns the seconds since 1970 by which resources change. ``meet_fault`` refuses a service's operation if
+    somebody ordered that.
     """
 
     services: Mapping[str, Service]

@@ -136,11 +136,8 @@ asking: ContextVar[Call | None] = ContextVar("asking", default=None)
 class Outcome(NamedTuple):
     """The outcome of a call, for logs, with CloudTrail's names.
 
-    Attributes:
-        source: the service's name there.
-        answered: the output; None if the service refused.
-        facts: more members of the event.
-        refused: why; None if it did not.
+    ``source`` is the service's name there, and ``facts`` are more members of the event. Either ``answered`` has the
+    output, or ``refused`` says why there is none.
     """
 
     source: str
@@ -174,11 +171,9 @@ class Resource(NamedTuple):
 class Service(Protocol):
     """A service: has a method for each operation, named in snake case, that takes the call and returns the output.
 
-    AWS's API reference documents those; a docstring there says only what is different here.
-
-    Attributes:
-        source: its name in the log of calls, such as ``cloudhsm.amazonaws.com``.
-        denied: the code of its refusals of what a policy does not allow.
+    AWS's API reference documents those; a docstring there says only what is different here. ``source`` is its name in
+    the log of calls, such as ``cloudhsm.amazonaws.com``. ``denied`` is the code with which it refuses what a policy
+    does not allow.
     """
 
     source: str

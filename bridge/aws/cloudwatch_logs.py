@@ -308,10 +308,7 @@ def _matcher(pattern: str) -> Callable[[str], bool]:
     """Return what tells whether a message fits a filter pattern of terms.
 
     All plain terms are in it, no ``-term``, and one of the ``?terms`` if there are some (CloudWatch Logs user guide,
-    "FilterAndPatternSyntax").
-
-    Raises:
-        AwsError: ``InvalidParameterException`` for patterns of other kinds, which fit JSON and columns.
+    "FilterAndPatternSyntax"). Patterns for JSON and columns raise ``InvalidParameterException``.
     """
     terms: dict[str, list[str]] = {"": [], "-": [], "?": []}
     whole = pattern.strip()

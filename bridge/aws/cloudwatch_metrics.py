@@ -61,13 +61,10 @@ _log = logging.getLogger(__name__)
 
 
 class Sample(NamedTuple):
-    """The metrics of an HSM in one minute.
+    """The metrics of an HSM in one minute, by CloudWatch's names.
 
-    Attributes:
-        cluster: its identifier.
-        hsm: its identifier; empty for what the cluster says as a whole.
-        time: the beginning of the minute, in seconds since 1970.
-        values: by CloudWatch's names.
+    ``cluster`` and ``hsm`` are identifiers; ``hsm`` is empty for what the cluster says as a whole. ``time`` is the
+    beginning of the minute, in seconds since 1970.
     """
 
     cluster: str
@@ -134,9 +131,8 @@ class Samples:
 def take(records: Records, homes: Homes, samples: Samples, answered: dict[Path, int], now: float) -> None:
     """Ask all HSMs, and keep what they say.
 
-    Args:
-        homes: of clusters; the daemon of the default home serves those in it.
-        answered: requests until the last time, by the homes of clusters; it is brought up to date.
+    The daemon of the default home serves the clusters in it. ``answered`` has the requests until the last time, by the
+    homes of clusters; it is brought up to date.
     """
     minute = int(now // MINUTE * MINUTE)
     by_place: dict[Place, list[Sample]] = {}

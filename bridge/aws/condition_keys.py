@@ -100,12 +100,10 @@ _OF_SERVICE = re.compile(r"([a-z0-9-]+):.+", re.IGNORECASE)
 
 @lru_cache(maxsize=1024)
 def is_known(key: str, services: frozenset[str]) -> bool:
-    """Tell whether a statement can have a condition key.
+    """Tell whether a statement can have a condition key, whose case does not count.
 
-    Args:
-        key: its name; the case does not count.
-        services: the prefixes of the statement's actions, in lower case; ``*`` for all services. Those that are not
-            served here have keys that are not in the table.
+    ``services`` are the prefixes of the statement's actions, in lower case, or ``*`` for all. Services that are not
+    served here have keys that are not in the table.
     """
     if "${" in key:
         return False  # only values have variables

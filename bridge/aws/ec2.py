@@ -284,8 +284,7 @@ class Ec2(Service):
 def _chosen(call: Call, items: Sequence[Record], *members: str) -> Sequence[Record]:
     """Return the items that a call names by these members, and that its filters leave.
 
-    Raises:
-        AwsError: if there is none of a name; ``InvalidParameterValue`` for a filter that looks at nothing.
+    Raises AwsError for an unknown name, and ``InvalidParameterValue`` for a filter that looks at nothing.
     """
     for member in members:
         wanted = call.given.get(f"{member}s") or ()

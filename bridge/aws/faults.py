@@ -22,16 +22,10 @@ class Faults:
         self._records = records
 
     def order(self, name: str, operation: str, code: str, times: int = 1) -> None:
-        """Make the next calls of an operation fail, in place of what was ordered before.
+        """Make the next calls of an operation fail, in place of what was ordered before; 0 times for none.
 
-        Args:
-            name: the service's, as AWS's command line has it.
-            operation: as that has it, or as the API does.
-            code: of an error that AWS documents for the operation.
-            times: how many calls fail; 0 for none.
-
-        Raises:
-            AwsError: ``ValidationError`` if there is no such service, operation or error.
+        Service and operation are named as in AWS's command line; the operation also as in the API. The code is that of
+        an error which AWS documents for the operation. Raises ``ValidationError`` if one of the three is unknown.
         """
         if name not in SERVICES:
             raise AwsError("ValidationError", f"There is no service {name!r}, but {', '.join(SERVICES)}.")

@@ -45,9 +45,8 @@ def is_private(name: str) -> bool:
 class Guard:
     """Stands before an application.
 
-    Attributes:
-        known_as: tells whether the server can have the host name that a client asks for. A page whose own name leads
-            here is told by that.
+    ``known_as`` tells whether the server can have the host name that a client asks for. That shows up a page whose own
+    name leads here.
     """
 
     app: ASGIApp

@@ -35,10 +35,8 @@ def application(
 ) -> Starlette:
     """Return an application that gets each request with POST, whatever its path.
 
-    Args:
-        answering: runs in a thread, beside the answers to other requests.
-        refusal: answers one whose body nobody reads.
-        others: routes that go before.
+    ``answering`` runs in a thread, beside the answers to other requests. ``refusal`` answers a request whose body
+    nobody reads. The routes in ``others`` come first.
     """
     last = asyncio.Event()
     last.set()
@@ -85,11 +83,7 @@ def host_of(headers: Headers) -> str:
 
 
 async def body_of(request: Request) -> bytes:
-    """Read a body, but no more than there may be of it.
-
-    Raises:
-        AwsError: if it is too long, or comes too slowly.
-    """
+    """Read a body up to its limit; raises AwsError if it is too long, or comes too slowly."""
     too_long = AwsError("RequestEntityTooLargeException", f"A request has at most {LARGEST} bytes.", 413)
     # h11 has refused a length that is no number.
     if int(request.headers.get("content-length", 0)) > LARGEST:

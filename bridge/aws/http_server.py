@@ -49,9 +49,8 @@ class Server(Protocol):
 class Verb:
     """A verb of ``hsmbridge`` that starts a server, one for each folder.
 
-    Attributes:
-        folder: with the server's log, its lock and what it says of itself.
-        make: makes the server; raises :class:`AlreadyServed` if there is one.
+    The folder has the server's log, its lock and what it says of itself. ``make`` makes the server, or raises
+    :class:`AlreadyServed` if there is one.
     """
 
     name: str
@@ -61,9 +60,8 @@ class Verb:
     def start(self, *, any_will_do: bool = False) -> Facts:
         """Start a server that outlives this process, and return when it serves; ``any_will_do`` takes one that runs.
 
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` if one runs otherwise; ``FUNCTION_FAILED`` if it does not start; what
-                making it raises.
+        Raises ``ACTION_PROHIBITED`` if one runs otherwise, ``FUNCTION_FAILED`` if it does not start, and whatever
+        making it raises.
         """
         try:
             with translating(self.folder), closing(self.make()) as server:

@@ -20,12 +20,7 @@ _MOST = 100
 
 
 class _Owner(NamedTuple):
-    """A user or a role.
-
-    Attributes:
-        kind: ``User`` or ``Role``.
-        name: with the path that it may begin with.
-    """
+    """A user or a role: ``kind`` is ``User`` or ``Role``, and the name may begin with a path."""
 
     kind: str
     account: str

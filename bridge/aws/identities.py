@@ -53,12 +53,10 @@ class Identities:
     """Users, roles and access keys, as records of their accounts."""
 
     def __init__(self, records: Records, clock: Callable[[], float] = time.time, *, tests: bool = False) -> None:
-        """Take the records.
+        """Take the records; credentials end by the clock, which is that of the clients and which nobody moves.
 
-        Args:
-            clock: by which credentials end: that of the clients, which nobody moves.
-            tests: whether to know the access keys of test suites: ``test``, and the number of each account. Their
-                secret is ``test``, and their user may do everything.
+        With ``tests``, the access keys of test suites are known: ``test``, and the number of each account. Their secret
+        is ``test``, and their user may do everything.
         """
         self._records = records
         self.clock = clock
@@ -67,8 +65,7 @@ class Identities:
     def secret(self, key: str, *, temporary: bool = False) -> str | None:
         """Return the secret of an access key, or None if there is no such key.
 
-        Args:
-            temporary: whether it may also be one that ends by itself. :meth:`caller` checks the token that it needs.
+        With ``temporary``, it may also be a key that ends by itself. :meth:`caller` checks the token that it needs.
         """
         self._records.refresh()  # with each request
         found = self._known(key) if temporary or not key.startswith(_TEMPORARY) else None
@@ -84,9 +81,8 @@ class Identities:
     def caller(self, key: str, token: str = "", additions: Additions | None = None) -> Caller:
         """Return whose access key it is; a temporary one has a token. ``additions`` records what AWS would not know.
 
-        Raises:
-            AwsError: ``UnrecognizedClientException`` if it was taken back meanwhile, or the token is another;
-                ``ExpiredTokenException``.
+        Raises ``ExpiredTokenException``, or ``UnrecognizedClientException`` if the key was taken back meanwhile or the
+        token is another.
         """
         found = self._known(key)
         if found is None or found.get("token", "") != token:
@@ -112,9 +108,7 @@ class Identities:
         """Return temporary credentials of a user or a role in an account, as STS answers them.
 
         They also end when the access key is taken back with which it all began: ``remove-key`` locks a user out.
-
-        Args:
-            session: what they are for; None for all that the user may do. Its time is that of the clock.
+        ``session`` says what they are for, with the time of the clock; None for all that the user may do.
         """
         now, key = self.clock(), _new_key(_TEMPORARY)
         asked_with = self._known(caller.access_key) or {}
@@ -157,14 +151,10 @@ class Identities:
     def put_role(
         self, name: str, account: str, policy: Mapping[str, Any], trust: Mapping[str, Any] | None, longest: int
     ) -> None:
-        """Add a role, or replace it.
+        """Add a role whose sessions last at most ``longest`` seconds, or replace it.
 
-        Args:
-            trust: who may assume it; None for everybody in the account whose own policy allows that.
-            longest: seconds that a session can have.
-
-        Raises:
-            AwsError: ``ValidationError``, ``EntityAlreadyExists``; as :func:`require_policy`.
+        ``trust`` says who may assume it; None for everybody in the account whose own policy allows that. Raises
+        ``ValidationError``, ``EntityAlreadyExists``, and as :func:`require_policy`.
         """
         if not _ROLE_NAME.fullmatch(name) or not ACCOUNT.fullmatch(account):
             raise AwsError(

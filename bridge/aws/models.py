@@ -81,11 +81,7 @@ def is_region(name: str) -> bool:
 
 
 class InvalidInput(AwsError):
-    """A refusal of input that the model does not allow.
-
-    Attributes:
-        paths: of what is wrong, such as ``tagList.1.member.key``.
-    """
+    """A refusal of input that the model does not allow, at ``paths`` such as ``tagList.1.member.key``."""
 
     def __init__(self, faults: Mapping[str, str]) -> None:
         errors = "error" if len(faults) == 1 else "errors"

@@ -23,13 +23,9 @@ def page(
 ) -> tuple[Sequence[Record], dict[str, str]]:
     """Return a page of records as CloudHSM has it, and the token of the next one as answers have that.
 
-    Args:
-        most: how many a page has if the call does not say.
-        by: the members by which they are sorted; no two records have the same.
-        newest: whether the greatest comes first.
-
-    Raises:
-        AwsError: ``CloudHsmInvalidRequestException`` if the call's token is none.
+    The records are sorted by the members ``by``, in which no two are the same; with ``newest`` the greatest comes
+    first. A page has ``most`` records if the call does not say. Raises ``CloudHsmInvalidRequestException`` for a wrong
+    token.
     """
 
     def order(record: Record) -> list[Any]:
@@ -54,11 +50,7 @@ def page(
 def next_of(given: Mapping[str, Any], most: int = 100) -> tuple[str, int]:
     """Return after which record a call's page begins, and how many records show whether there is another page.
 
-    Args:
-        most: how many a page has if the call does not say.
-
-    Raises:
-        AwsError: ``InvalidMarkerException`` if the call's marker is none.
+    A page has ``most`` records if the call does not say. Raises ``InvalidMarkerException`` for a wrong marker.
     """
     try:
         last = base64.b64decode(given.get("Marker") or "", validate=True).decode()
@@ -68,13 +60,10 @@ def next_of(given: Mapping[str, Any], most: int = 100) -> tuple[str, int]:
 
 
 def kms_page(member: str, records: Iterable[Record], given: Mapping[str, Any], by: str, most: int = 100) -> Record:
-    """Return an output of KMS with a page of records; raises as :func:`next_of`.
+    """Return an output of KMS with a page of records in ``member``; see :func:`next_of` for ``most`` and errors.
 
-    Args:
-        member: the output's member that has them.
-        records: all of them, or at least those that :func:`next_of` tells.
-        by: the member by which they are sorted, a text; no two records have the same.
-        most: how many a page has if the call does not say.
+    ``records`` are all, or at least those that :func:`next_of` tells. They are sorted by the member ``by``, a text in
+    which no two are the same.
     """
     last, enough = next_of(given, most)
     listed = sorted((record for record in records if record[by] > last), key=itemgetter(by))

@@ -103,14 +103,10 @@ def _object(members: list[tuple[str, Any]]) -> dict[str, Any]:
 
 
 def require_policy(policy: object, needed: Collection[str] = ("Action", "Resource"), principals: bool = False) -> None:
-    """Refuse what is no policy, or has something that would not be heeded.
+    """Refuse what is no policy, or has something that would not be heeded: ``MalformedPolicyDocument``.
 
-    Args:
-        needed: what each statement must have.
-        principals: whether it is a resource's own policy, whose statements say whom they are about.
-
-    Raises:
-        AwsError: ``MalformedPolicyDocument``, with what is wrong.
+    Each statement must have what ``needed`` names. With ``principals`` it is a resource's own policy, whose statements
+    say whom they are about.
     """
     if not isinstance(policy, dict) or "Statement" not in policy:
         raise _malformed('a policy is an object with "Version" and "Statement"')

@@ -50,12 +50,8 @@ class Profiles:
     def add(self, name: str, account: str = FIRST_ACCOUNT, policy: Mapping[str, Any] | None = None) -> None:
         """Add a user, or give one whose key was taken back a new one.
 
-        Args:
-            name: which is the profile's too.
-            policy: None for one that allows nothing.
-
-        Raises:
-            AwsError: ``EntityAlreadyExists`` if the user has a key, or is another account's; ``ValidationError``.
+        The profile has the user's name. A user without a policy may do nothing. Raises ``ValidationError``, or
+        ``EntityAlreadyExists`` if the user has a key or is another account's.
         """
         if not _NAME.fullmatch(name) or name in (PROFILE, _DEFAULT) or not ACCOUNT.fullmatch(account):
             raise AwsError(

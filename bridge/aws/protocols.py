@@ -82,11 +82,7 @@ class Form:
         return body
 
     def read(self, operation: OperationModel, body: bytes) -> dict[str, Any]:
-        """Return the input of a request.
-
-        Raises:
-            AwsError: ``SerializationException`` if it cannot be read.
-        """
+        """Return the input of a request; raises ``SerializationException`` if it cannot be read."""
         try:
             answer = {"status_code": 200, "headers": {}, "body": self.checked(body)}
             given: dict[str, Any] = _parser(self.protocol).parse(answer, operation.input_shape)
@@ -238,11 +234,7 @@ def _under(prefix: str, name: str) -> str:
 
 
 def fields_of(body: bytes) -> dict[str, str]:
-    """Return the fields of a form.
-
-    Raises:
-        AwsError: ``MalformedQueryString`` if it cannot be read, or has too many.
-    """
+    """Return the fields of a form; raises ``MalformedQueryString`` if it cannot be read, or has too many."""
     try:
         return dict(parse_qsl(body.decode(), keep_blank_values=True, max_num_fields=_MOST_FIELDS))
     except ValueError as error:

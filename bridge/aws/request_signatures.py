@@ -48,14 +48,10 @@ def signed_for(request: Received) -> str:
 
 
 def signer_of(request: Received, secret_of: Callable[[str], str | None], now: datetime) -> Signer:
-    """Return who signed a request.
+    """Return who signed a request; ``secret_of`` returns the secret of an access key, or None for an unknown one.
 
-    Args:
-        secret_of: returns the secret of an access key, or None if there is no such key.
-        now: the time by which it must not be old.
-
-    Raises:
-        AwsError: as AWS refuses requests that are not signed, by an unknown key, wrongly, or too long ago.
+    Raises AwsError as AWS does for a request that is not signed, by an unknown key, wrongly, or too long before
+    ``now``.
     """
     given = request.headers.get("authorization", "")
     if not given:

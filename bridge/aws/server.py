@@ -105,10 +105,7 @@ def verb(home: Path, options: Options) -> Verb:
 class Interfaces:
     """AWS's interfaces of a home, as an application.
 
-    Attributes:
-        services: by botocore's names.
-        app: answers requests.
-        steps: what is due now and then though nobody asks.
+    ``services`` are by botocore's names, ``app`` answers requests, and ``steps`` are due now and then unasked.
     """
 
     def __init__(self, home: Path, address: Address, options: Options) -> None:

@@ -94,9 +94,7 @@ class Subnets:
         """Return subnets by their identifiers.
 
         One that nobody has named before is there from now on, if possible in a zone that none of the others is in.
-
-        Raises:
-            AwsError: ``InvalidSubnetID.NotFound`` if there are too many, or it was deleted.
+        Raises ``InvalidSubnetID.NotFound`` if there are too many, or it was deleted.
         """
         with self._records.changing():
             vpc = self.vpc(place)

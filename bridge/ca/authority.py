@@ -67,8 +67,7 @@ class Authority:
     def create(self, hosts: Sequence[str], now: datetime) -> x509.Certificate:
         """Make the CA and the server's certificate, both or neither, and return that certificate.
 
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` if there is a CA; as :func:`subject_names`.
+        Raises ``ACTION_PROHIBITED`` if there is a CA, and as :func:`subject_names`.
         """
         names = subject_names(hosts)
         if os.path.lexists(self.folder):
@@ -107,8 +106,7 @@ class Authority:
     def issue(self, name: str, out: Path | None, now: datetime) -> tuple[Client, Path]:
         """Write a new client's files into ``out`` or ``clients/NAME``; return its certificate and that folder.
 
-        Raises:
-            HsmError: ``ARGUMENTS_BAD`` if the name is invalid or in use; as :func:`_write_all`.
+        Raises ``ARGUMENTS_BAD`` if the name is invalid or in use, and as :func:`_write_all`.
         """
         if not _NAME.fullmatch(name):
             raise HsmError(
@@ -146,8 +144,7 @@ class Authority:
     def revoke(self, name: str, now: datetime) -> list[Client]:
         """Revoke a client's certificates, and return them; the server refuses them from the next handshake on.
 
-        Raises:
-            HsmError: ``ARGUMENTS_BAD`` if there is no such client, or all its certificates are revoked.
+        Raises ``ARGUMENTS_BAD`` if there is no such client, or all its certificates are revoked.
         """
         with self._locked():
             of_name = [client for client in self.clients() if client.name == name]
@@ -237,8 +234,7 @@ def _load(path: Path, load: Callable[[bytes], _T]) -> _T:
 def _write_all(folder: Path, files: Mapping[str, bytes]) -> None:
     """Create files in a folder, all or none, and the folder if need be.
 
-    Raises:
-        HsmError: ``ACTION_PROHIBITED`` if one is there already; ``FUNCTION_FAILED`` if the folder cannot be written.
+    Raises ``ACTION_PROHIBITED`` if one is there already, and ``FUNCTION_FAILED`` if the folder cannot be written.
     """
     written: list[Path] = []
     try:

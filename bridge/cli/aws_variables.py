@@ -75,9 +75,8 @@ def _exports(variables: Mapping[str, str]) -> Iterator[str]:
 class Login(NamedTuple):
     """What programs on another machine need.
 
-    Attributes:
-        address: of the first cluster, whose CA is in the file ``authority``; that is None if there is no such cluster.
-        others: the variables of services that were left out, with the values that an earlier login gave them.
+    ``address`` is that of the first cluster, whose CA is in the file ``authority``; that is None if there is no such
+    cluster. ``others`` are the variables of services that were left out, with the values of an earlier login.
     """
 
     variables: Mapping[str, str]

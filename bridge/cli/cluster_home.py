@@ -27,9 +27,8 @@ from bridge.store.home import CLUSTERS, SERVICE, home_words
 def folder_of(identifier: str | None) -> Path:
     """Return the home of a cluster, for None of the HSM that commands use.
 
-    Raises:
-        HsmError: as :func:`bridge.cluster.clusters.home_of`; ``TOKEN_NOT_PRESENT`` too if AWS's interfaces have the
-            cluster, but it has no HSM.
+    Raises as :func:`bridge.cluster.clusters.home_of`; ``TOKEN_NOT_PRESENT`` too if AWS's interfaces have the cluster,
+    but it has no HSM.
     """
     if identifier is None:
         _wait_for_first_cluster()
@@ -111,14 +110,9 @@ _ENDPOINTS = ("AWS_ENDPOINT_URL_CLOUDHSM_V2", "AWS_ENDPOINT_URL")
 def described(cluster: str, endpoint: str | None, region: str | None) -> Sequence[str]:
     """Ask for the addresses of a cluster's HSMs (DescribeClusters); none if nobody says whom to ask.
 
-    Args:
-        cluster: its identifier.
-        endpoint: where AWS's interfaces are; None for that of the environment, as ``hsmbridge aws`` prints it.
-        region: of the cluster; None for that of the environment, as the programs that will use the cluster see it.
-
-    Raises:
-        HsmError: ``TOKEN_NOT_PRESENT`` if there is no such cluster, or it has no HSM; ``FUNCTION_FAILED`` if nobody
-            answers, or refuses.
+    Without an endpoint or a region, those of the environment count, as ``hsmbridge aws`` prints them and the programs
+    that will use the cluster see them. Raises ``TOKEN_NOT_PRESENT`` if no cluster has that identifier or it has no HSM,
+    and ``FUNCTION_FAILED`` if nobody answers, or refuses.
     """
     endpoint = endpoint or next((os.environ[name] for name in _ENDPOINTS if os.environ.get(name)), None)
     if endpoint is None:

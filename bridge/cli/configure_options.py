@@ -149,10 +149,8 @@ def apply_to(entry: Entry, changes: Entry) -> None:
 def find_addresses(file: ConfigFile, identifier: str, changes: Entry, given: Mapping[str, Any]) -> None:
     """Add the servers of a cluster to the changes, and its CA, if nobody named them: AWS's interfaces know them.
 
-    HSMs come and go, so that the file's servers stay only if nobody knows better.
-
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` if there is nobody to ask, and no server in the file; as :func:`described`.
+    HSMs come and go, so that the file's servers stay only if nobody knows better. Raises ``ARGUMENTS_BAD`` if there is
+    nobody to ask and no server in the file, and as :func:`described`.
     """
     known = file.find(identifier) or {}
     if has_only_a_socket(identifier):

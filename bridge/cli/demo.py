@@ -147,12 +147,10 @@ class Walkthrough:
             click.echo(f'$ export {variable}="$(openssl rand -hex 12)"')
 
     def run(self, script: str, *, must_say: str = "") -> None:
-        """Run commands, one a line; refuse to go on when one fails.
+        """Run commands, one a line; refuse to go on when one fails, or the last does not print the line ``must_say``.
 
-        Args:
-            script: the commands; ``hsmbridge`` is this very program, the others are the JDK's. A backslash at the end
-                continues a line. Lines that begin with ``#`` are for the reader.
-            must_say: a line that the last command has to print.
+        ``hsmbridge`` is this very program, the others are the JDK's. A backslash at the end continues a line. Lines
+        that begin with ``#`` are for the reader.
         """
         output = command = ""
         for line in re.split(r"(?<!\\)\n", script.rstrip("\n")):

@@ -64,11 +64,7 @@ def fault(**options: Any) -> dict[str, object]:
 
 
 def faults_in(words: Sequence[str]) -> dict[str, Any]:
-    """Return what the options of the command mean to :func:`bridge.cluster.faults.order`.
-
-    Raises:
-        HsmError: ``ARGUMENTS_BAD``.
-    """
+    """Return what the command's options mean to :func:`bridge.cluster.faults.order`; raises ``ARGUMENTS_BAD``."""
     try:
         with fault.make_context("fault", list(words)) as context:
             return _given(**context.params)

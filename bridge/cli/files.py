@@ -37,14 +37,10 @@ def write(path: Path, data: bytes, *, private: bool = False) -> None:
 
 
 def given_bytes(option: str, text: str | None, path: Path | None, *, random: bool = False) -> bytes:
-    """Return what an option says in Base64, or the file that its second form names.
+    """Return what an option such as ``--data`` says in Base64, or the file that its form with ``-path`` names.
 
-    Args:
-        option: the option's name, such as ``--data``; that of the second form ends in ``-path``.
-        text: Base64, or None.
-        path: a file, or None.
-        random: whether the bytes are a signature or encrypted, so that they are never text by chance, and their Base64
-            never hexadecimal digits: a file may then hold them in Base64 too, and both forms may be hexadecimal.
+    ``random`` bytes are a signature or encrypted, so they are never text by chance, and their Base64 is never
+    hexadecimal digits. A file may then hold them in Base64 too, and both forms may be hexadecimal.
     """
     if (text is None) is (path is None):
         raise click.UsageError(f"Give either {option} or {option}-path.")

@@ -37,13 +37,9 @@ _PLAIN = {"hsm_type": "hsm2m.medium", "mode": "non-fips", "hsms": 1}
 def make_ready(home: Path, twin: Sequence[str] = (), *, strict: bool = False, **options: Any) -> None:
     """Make an active cluster with a crypto user in a home that never had a cluster; redo one that was not finished.
 
-    Passwords that nobody gives are random, and the file env.sh in the cluster's home has them.
-
-    Args:
-        options: of :func:`plan_of`.
-
-    Raises:
-        HsmError: before anything is made, for a mistake in what is given, or if the home has another kind of cluster.
+    Passwords that nobody gives are random, and the file env.sh in the cluster's home has them. The options are those of
+    :func:`plan_of`. Raises HsmError, before anything is made, for a mistake in what is given, or if the home has
+    another kind of cluster.
     """
     plan = plan_of([absolute_path(as_typed(file)) for file in twin], **options)
     # Files say the type and the mode too, if only by leaving them out.

@@ -194,8 +194,7 @@ def _count(number: int, noun: str) -> str:
 def supported(session: Session, source: Source, progress: Progress, *, skip: bool) -> tuple[Source, list[str]]:
     """Return what of a source can be imported, and a sentence for each reason to leave something out.
 
-    Raises:
-        HsmError: ``DATA_INVALID``, with these sentences, if there are any without ``skip``, or if no key remains.
+    Raises ``DATA_INVALID``, with these sentences, if there are any without ``skip``, or if no key remains.
     """
     refused: dict[str, list[str]] = {}
     keys = []

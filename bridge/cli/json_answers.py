@@ -36,8 +36,7 @@ def answer(data: object, error_code: int = 0) -> None:
 def refusals_in_json(asked: bool = True) -> Iterator[None]:
     """Print a refusal inside the block in the envelope of cloudhsm-cli, and end with exit code 1.
 
-    Args:
-        asked: whether the user wants JSON; otherwise the refusal goes on, and is shown as by every other verb.
+    Unless the user ``asked`` for JSON, the refusal goes on, and is shown as by every other verb.
     """
     try:
         yield

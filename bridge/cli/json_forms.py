@@ -132,9 +132,7 @@ def whole_user(
 ) -> dict[str, object]:
     """Return what everybody may know of a user, as one HSM knows the user.
 
-    Args:
-        partial: the users that some HSMs miss.
-        unequal: those whom HSMs know differently, and in which fields.
+    ``partial`` are the users that some HSMs miss; ``unequal`` those whom HSMs know differently, and in which fields.
     """
     name = f"{user.role} {user.name}"
     fields: Any = unequal.get(name, ())

@@ -34,13 +34,8 @@ def template(
 ) -> dict[Attribute, Value]:
     """Return the template of a new key: every attribute that cloudhsm-cli has a default for, and what is given.
 
-    Args:
-        object_class: of the key.
-        key_type: of the key.
-        label: of the key.
-        given: the attributes that the user names.
-        session: whether the key is deleted with its session.
-        more: attributes that its value needs, such as its length.
+    ``given`` are the attributes that the user names, ``more`` those that the value needs, such as its length. A
+    ``session`` key is deleted with its session.
     """
     defaults: dict[Attribute, Value] = {name: name in _TRUE for name in (*_TRUE, *_FALSE)}
     defaults = {name: value for name, value in defaults.items() if object_class in RULES[name].classes}

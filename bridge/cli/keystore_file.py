@@ -29,18 +29,11 @@ _Named = Mapping[str, Certificate]
 
 @contextmanager
 def adding(path: Path, source: Source, *, replace: bool | None = None) -> Iterator[Callable[[], None]]:
-    """Prepare a keystore file that has a source's certificates too.
+    """Prepare a keystore file that has a source's certificates too; give a function that puts it in place.
 
-    During the block the new content is on disk, beside the file.
-
-    Args:
-        path: the keystore file; it need not exist.
-        source: what to add. Without any certificate nothing is prepared, nor asked.
-        replace: whether its certificates replace those that the file has under the same alias; None if the command has
-            no option for it.
-
-    Returns:
-        A function that replaces the file by the new content.
+    During the block the new content is on disk, beside the file. The file need not exist. Without any certificate
+    nothing is prepared, nor asked. ``replace`` says whether certificates replace those of the same alias; it is None if
+    the command has no option for that.
     """
     if not source.certificates:
         yield lambda: None

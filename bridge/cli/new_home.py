@@ -38,13 +38,10 @@ _KEYSTORE_PASSWORD = "HSMBRIDGE_KEYSTORE_PASSWORD"  # noqa: S105 - likewise
 
 @dataclass(frozen=True)
 class Made:
-    """A new home.
+    """A new home, with the passphrase of its master key if it has one.
 
-    Attributes:
-        user: the name of its first crypto user; None if nobody has activated it.
-        passphrase: of its master key, or None.
-        login: the file that keeps the passwords, or None.
-        keeps_passphrase: whether that file has the passphrase too.
+    ``user`` is its first crypto user; None if nobody has activated it. ``login`` is the file that keeps the passwords,
+    if any; with ``keeps_passphrase`` it has the passphrase too.
     """
 
     home: Path

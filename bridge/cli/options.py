@@ -52,10 +52,8 @@ class VariadicOption(click.Option):
 def spread(arguments: Sequence[str], names: Collection[str], commands: Collection[str] = ()) -> list[str]:
     """Write the name of an option before each of its values, which is how click takes several.
 
-    Args:
-        arguments: of a command line, such as ``--filter a b``, which becomes ``--filter a --filter b``.
-        names: of the options that take several values.
-        commands: of a group; what follows one of them is left as it is.
+    If ``names`` has ``--filter``, then ``--filter a b`` becomes ``--filter a --filter b``. What follows one of a
+    group's ``commands`` is left as it is.
     """
     result: list[str] = []
     option, has_value = None, False

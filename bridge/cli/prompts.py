@@ -40,10 +40,8 @@ def ask_secret(
 ) -> str:
     """Return a secret as :func:`ask` does; the terminal does not show what is typed.
 
-    Args:
-        variable: of the environment. A new secret loses what a file or a command added to it.
-        new: whether the secret is being chosen, and so is typed twice; a string is the second prompt.
-        may_be_empty: whether an empty variable is an empty secret; otherwise it counts as not set.
+    A ``new`` secret is being chosen: it is typed twice, and a string is the second prompt. It loses what a file or a
+    command added to the variable. An empty variable counts as not set, unless the secret ``may_be_empty``.
     """
     value = os.environ.get(variable)
     if value and new:
@@ -108,11 +106,8 @@ def ask_passphrase(home: Path | None = None) -> str:
 def ask_login(*, may_be_nobody: bool = False) -> tuple[str, str] | None:
     """Return the name and the password that a crypto user types, for a tool that reads the environment itself.
 
-    Args:
-        may_be_nobody: whether an empty name means that the program logs in itself.
-
-    Returns:
-        None if the environment has both, there is no terminal, or nobody logs in.
+    Returns None if the environment has both, or there is no terminal. With ``may_be_nobody`` an empty name gives None
+    too: the program logs in itself.
     """
     if (os.environ.get("HSM_USER") and os.environ.get("HSM_PASSWORD")) or not sys.stdin.isatty():
         return None

@@ -38,15 +38,10 @@ def servers_of(cluster: Mapping[str, Any]) -> list[Address]:
 
 
 def relay_for(home: Path, cluster: Mapping[str, Any], folder: Path) -> Path:
-    """Return the socket of the relay to a cluster, which is started if it does not run.
+    """Return the socket, in a home, of the relay to a cluster; start the relay if it does not run.
 
-    Args:
-        home: where the socket is.
-        cluster: as the configuration file describes it.
-        folder: of that file, at which its relative paths begin.
-
-    Raises:
-        HsmError: as :func:`run_in_background`, and if the certificates cannot be used.
+    The cluster is as a configuration file describes it, whose relative paths begin at ``folder``. Raises HsmError as
+    :func:`run_in_background`, and if the certificates cannot be used.
     """
     given = json.dumps([cluster, str(folder)], sort_keys=True)
     path = home / f"relay-{hashlib.sha256(given.encode()).hexdigest()[:12]}.sock"

@@ -64,10 +64,7 @@ def _variable_of(password: bytes) -> str | None:
 class Kept:
     """The session of the interactive mode, which all its commands share.
 
-    Attributes:
-        session: with the HSM.
-        where: the HSM is.
-        home: of the HSM, resolved, if it is on this machine.
+    ``home`` is the HSM's folder, resolved, if it is on this machine.
     """
 
     session: Session
@@ -91,8 +88,7 @@ def home_here() -> Path | None:
 def opened(where: Connection = HERE) -> Iterator[Session]:
     """Open a session for the block; nobody is logged in to it.
 
-    Raises:
-        HsmError: as :func:`bridge.store.open_home` and :func:`bridge.server.client.connect`.
+    Raises as :func:`bridge.store.open_home` and :func:`bridge.server.client.connect`.
     """
     least = None
     # On how many HSMs keys must be. Without a usable configuration file nobody says it.
@@ -124,11 +120,8 @@ def anybody() -> AbstractContextManager[Session]:
 def logged_in(default: Role, *, only: bool = False) -> Iterator[Session]:
     """Give a session for the block, with a login.
 
-    In interactive mode it is the login that the user has made, and the HSM refuses what that may not do.
-
-    Args:
-        default: the role to log in with, if the environment does not say it.
-        only: whether a login of another role, which the environment has, is passed over.
+    In interactive mode it is the login that the user has made, and the HSM refuses what that may not do. The role is
+    ``default`` if the environment names none. With ``only``, a login of another role in the environment is passed over.
     """
     with anybody() as session:
         if not kept():
@@ -151,9 +144,8 @@ def own_session(role: Role = Role.CRYPTO_USER, where: Connection | None = None) 
 def credentials(default: Role, prefix: str = "") -> Credentials:
     """Return who logs in: what ``CLOUDHSM_PIN`` says, or else hsmbridge's own variables or the user.
 
-    Args:
-        default: the role, if ``CLOUDHSM_ROLE`` is not set.
-        prefix: of these two variables; ``DESTINATION_`` for the second cluster of a copy.
+    The role is ``default`` if ``CLOUDHSM_ROLE`` is not set. For the second cluster of a copy, these two variables have
+    the prefix ``DESTINATION_``.
     """
     text = setting(prefix + _ROLE) or default.value
     if text.lower() not in (Role.ADMIN.value, Role.CRYPTO_USER.value):

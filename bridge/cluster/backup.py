@@ -22,8 +22,7 @@ from bridge.store.home import CERTIFICATES
 def take(cluster: Cluster) -> Backup:
     """Return what one HSM of the cluster has, all as of one moment: the one with the most keys.
 
-    Raises:
-        HsmError: ``DEVICE_ERROR`` if a key was tampered with; as :meth:`Cluster.first`.
+    Raises ``DEVICE_ERROR`` if a key was tampered with, and as :meth:`Cluster.first`.
     """
     with cluster.managing():
         synchronise(cluster.follow())
@@ -50,14 +49,9 @@ def restore(
 ) -> None:
     """Make a clone: a new home whose HSM has what the backup has.
 
-    Args:
-        home: the folder; it must not exist, or be empty.
-        passphrase: seals its master key; None keeps that in a file of mode 0600.
-        identifier: of the HSM; empty for a new one.
-        address: of the HSM; empty for one that tells it from other clones here.
-
-    Raises:
-        HsmError: as :func:`bridge.store.create_home`.
+    The folder must not exist, or be empty. Without a passphrase the master key is kept in a file of mode 0600. Without
+    an identifier the HSM gets a new one, without an address one that tells it from other clones here. Raises as
+    :func:`bridge.store.create_home`.
     """
     known = backup.membership
     address = address or free_address(home, backup.masking.lineage, known.number)

@@ -30,9 +30,7 @@ def free_address(home: Path, lineage: bytes, number: int, taken: Iterable[str] =
 def home_at(address: str, home: Path, passphrase: Passphrase) -> Path:
     """Return the home of the cluster that has an HSM with an address; the given one if there is none.
 
-    Args:
-        home: of the cluster that counts first, before its clones and the clusters of the default home.
-        passphrase: asks for that of the cluster, which clones have too.
+    The given home counts first, then its clones and the clusters of the default home. Clones have its passphrase.
     """
     known = {home.absolute(), *clusters_here().values()}
     for folder, hsms in _homes(home):

@@ -88,10 +88,7 @@ class Cluster(Locking):
     def follow(self) -> Sequence[Hsm]:
         """Look which HSMs there are, if that may have changed, and return those that can be reached.
 
-        Nobody calls it inside a transaction.
-
-        Raises:
-            HsmError: as :func:`bridge.store.open_home`, if none can be opened.
+        Nobody calls it inside a transaction. Raises as :func:`bridge.store.open_home` if none can be opened.
         """
         if not self.is_current():
             with self._looking:
@@ -193,11 +190,7 @@ class Cluster(Locking):
         return self.first().settings
 
     def first(self) -> Hsm:
-        """Return the first HSM that can be reached.
-
-        Raises:
-            HsmError: ``DEVICE_REMOVED`` if there is none.
-        """
+        """Return the first HSM that can be reached; raises ``DEVICE_REMOVED`` if there is none."""
         for hsm in self.follow():
             return hsm
         raise HsmError(

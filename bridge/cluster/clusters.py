@@ -22,10 +22,8 @@ VARIABLE = "HSMBRIDGE_CLUSTERS"
 def clusters_from_environment() -> dict[str, Path] | None:
     """Return the homes by identifier that ``$HSMBRIDGE_CLUSTERS`` names, or None if it is not set.
 
-    It holds pairs ``identifier=home``, separated as the PATH is (``:``, on Windows ``;``).
-
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` if a pair has no identifier or no home, or an identifier comes twice.
+    It holds pairs ``identifier=home``, separated as the PATH is (``:``, on Windows ``;``). Raises ``ARGUMENTS_BAD`` if
+    a pair has no identifier or no home, or an identifier comes twice.
     """
     text = setting(VARIABLE)
     if not text:
@@ -44,15 +42,11 @@ def clusters_from_environment() -> dict[str, Path] | None:
 
 
 def home_of(identifier: str | None) -> Path:
-    """Return the home of a cluster.
+    """Return the home of a cluster; for None that of :func:`bridge.cluster.default_hsm.usual`.
 
-    Args:
-        identifier: as ``$HSMBRIDGE_CLUSTERS`` names it, or the folder of that name in ``clusters`` of the default home;
-            that of the default home itself is for that. So is any other if there is neither that variable nor
-            ``clusters``. None is for :func:`bridge.cluster.default_hsm.usual`.
-
-    Raises:
-        HsmError: ``TOKEN_NOT_PRESENT`` if no home belongs to the identifier, and as :func:`clusters_from_environment`.
+    The identifier is one of ``$HSMBRIDGE_CLUSTERS``, a folder in ``clusters`` of the default home, or that of the
+    default home itself. Without that variable and ``clusters``, any identifier means the default home. Raises
+    ``TOKEN_NOT_PRESENT`` if no home belongs to it, and as :func:`clusters_from_environment`.
     """
     homes = clusters_from_environment()
     return usual_home() if identifier is None else _named(identifier, homes, default_home())
@@ -118,12 +112,11 @@ class Clusters:
         passphrase: Passphrase = passphrase_from_environment,
         beside: Path | None = None,
     ) -> None:
-        """Take the default cluster, open, and the homes of others.
+        """Take the default cluster, open, and the homes of others by identifier.
 
-        Args:
-            homes: folders by identifier; see :func:`home_of` for None, and for other identifiers.
-            passphrase: asked for homes that are protected by one.
-            beside: the home in whose folder ``clusters`` others are; by default that of the default cluster.
+        See :func:`home_of` for ``homes`` that are None, and for other identifiers. Others are in the folder
+        ``clusters`` of the home ``beside``, by default of the default cluster. The passphrase is asked for homes that
+        have one.
         """
         self._default = cluster.home
         self._beside = beside or cluster.home
@@ -136,8 +129,7 @@ class Clusters:
     def find(self, identifier: str | None) -> Cluster:
         """Return the cluster of an identifier; for None the default one.
 
-        Raises:
-            HsmError: ``TOKEN_NOT_PRESENT`` if no home belongs to the identifier; as :func:`bridge.store.open_home`.
+        Raises ``TOKEN_NOT_PRESENT`` if no home belongs to the identifier, and as :func:`bridge.store.open_home`.
         """
         home = self._default if identifier is None else _named(identifier, self._homes, self._beside)
         self.close_removed()

@@ -32,8 +32,7 @@ CHOICES: Mapping[str, Sequence[str]] = {
 def clusters_of(content: object) -> Sequence[Entry]:
     """Return the clusters of a file, whose values may still be wrong.
 
-    Raises:
-        ValueError: with a clause, if an object or a list is missing where they are.
+    Raises ValueError, with a clause, if an object or a list is missing where they are.
     """
     file = _of_type(dict, content, "the file")
     _of_type(dict, file.get("logging", {}), '"logging"')

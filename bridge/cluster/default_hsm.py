@@ -14,12 +14,10 @@ from bridge.store.sqlite import DATABASE
 
 
 class Choice(NamedTuple):
-    """The HSM that commands and programs use.
+    """The HSM that commands and programs use, and a clause that says ``why``.
 
-    Attributes:
-        home: its folder; if there is no HSM, where ``hsmbridge init`` makes one.
-        cluster: its identifier, if it is in the folder ``clusters`` of the default home.
-        why: it is this one, as a clause.
+    If there is no HSM, ``home`` is where ``hsmbridge init`` makes one. ``cluster`` is its identifier, if it is in the
+    folder ``clusters`` of the default home.
     """
 
     home: Path
@@ -46,9 +44,8 @@ def clusters_here() -> dict[str, Path]:
 def usual() -> Choice:
     """Choose the HSM for programs that name none.
 
-    Raises:
-        HsmError: as :func:`bridge.store.default_home`; ``FUNCTION_FAILED`` if there are clusters, and the configuration
-            file that may choose one cannot be read.
+    Raises as :func:`bridge.store.default_home`; ``FUNCTION_FAILED`` if there are clusters, and the configuration file
+    that may choose one cannot be read.
     """
     home = default_home()
     if clusters := clusters_here():

@@ -110,13 +110,10 @@ def _rate(hsm: Hsm, name: str, /, *arguments: Any, **named: Any) -> int:
 
 
 class _Counts(NamedTuple):
-    """The counts of all processes since an order.
+    """The counts of all processes since the order of a number.
 
-    Attributes:
-        order: its number.
-        operations: how many there were of the kind that fails.
-        load: how many seconds the HSM needs for what it has to do.
-        time: when that was so, in seconds since 1970.
+    ``operations`` counts those of the kind that fails. At ``time``, in seconds since 1970, the HSM needed ``load``
+    seconds for what it had to do.
     """
 
     order: int
@@ -133,11 +130,8 @@ _MOST_LOAD = 1 + 1e-9
 def _count(path: Path, order: int, now: float, rate: int, failing: int) -> int | None:
     """Count an operation; return how many of the kind that fails came before it, or None if there is no room for it.
 
-    Args:
-        path: the file with the counts.
-        now: the time in seconds since 1970.
-        rate: how many such operations a second are not too many; 0 for any number.
-        failing: 1 if it is of the kind that fails, else 0.
+    The file has the counts. ``now`` is in seconds since 1970. ``rate`` operations a second are not too many; 0 for any
+    number. ``failing`` is 1 if the operation is of the kind that fails, else 0.
     """
     with translating(path.parent):
         path.touch(OWNER_ONLY)

@@ -43,12 +43,8 @@ class Order(TypedDict, total=False):
 def order(cluster: Cluster, hsm: str = "", **faults: Unpack[Order]) -> None:
     """Order faults, which all programs meet with their next operation; without any, end those that there are.
 
-    Args:
-        hsm: identifier, address or number of the HSM; empty for all.
-        faults: instead of those that were ordered for it before.
-
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` if there is no such HSM, kind or code; as :class:`bridge.engine.storage.Storage`.
+    They replace the earlier faults of the HSM with that identifier, address or number; of all if ``hsm`` is empty.
+    Raises ``ARGUMENTS_BAD`` for an unknown HSM, kind or code, and as :class:`bridge.engine.storage.Storage`.
     """
     ordered = _faults(faults)
     with cluster.managing():

@@ -40,11 +40,7 @@ def with_name(known: Membership, serial: bytes) -> Membership:
 
 
 def devices(home: Path) -> Sequence[Device]:
-    """Return the HSMs of a cluster, in the order of their numbers.
-
-    Raises:
-        HsmError: as :func:`bridge.store.open_home`.
-    """
+    """Return a cluster's HSMs in the order of their numbers; raises as :func:`bridge.store.open_home`."""
     found = [device(folder) for folder in hsm_folders(home)]
     found = [each._replace(membership=with_name(each.membership, each.serial)) for each in found]
     there = (each for each in found if each.membership.power is not Power.REMOVED)
@@ -52,11 +48,7 @@ def devices(home: Path) -> Sequence[Device]:
 
 
 def chosen(identifier: str, hsms: Iterable[tuple[Membership, _Hsm]]) -> _Hsm:
-    """Return which HSM an identifier, an address or a number means.
-
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` if none.
-    """
+    """Return which HSM an identifier, an address or a number means; raises ``ARGUMENTS_BAD`` if none."""
     for known, hsm in hsms:
         if identifier in (known.identifier, known.address, str(known.number)):
             return hsm

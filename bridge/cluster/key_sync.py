@@ -21,10 +21,8 @@ from bridge.engine.users import Role
 def adopt(hsm: Hsm, put: Sequence[Record], deleted: Sequence[Record]) -> None:
     """Do at one HSM what was done at another; a key stays away whose owner the HSM does not know.
 
-    Users and settings are among it only if the HSM came at that moment: otherwise each HSM changes its own.
-
-    Raises:
-        HsmError: as :class:`bridge.engine.storage.Storage`.
+    Users and settings are among it only if the HSM came at that moment: otherwise each HSM changes its own. Raises as
+    :class:`bridge.engine.storage.Storage`.
     """
     with apart(), hsm.changing() as transaction:
         for record in put:
@@ -53,8 +51,7 @@ def are_alike(hsms: Sequence[Hsm]) -> bool:
 def synchronise(hsms: Sequence[Hsm]) -> None:
     """Bring keys and certificates to the HSMs that miss them, and take away what was destroyed at one.
 
-    Raises:
-        HsmError: as :class:`bridge.engine.storage.Storage`.
+    Raises as :class:`bridge.engine.storage.Storage`.
     """
     for hsm in hsms:
         hsm.catch_up()

@@ -33,10 +33,7 @@ def is_activated(hsms: Sequence[Hsm]) -> bool:
 def require_own_password(home: Path, hsms: Sequence[Hsm], role: Role, name: str, password: bytes) -> None:
     """Refuse a password that is wrong here and right at another HSM, before it is tried: five would lock the account.
 
-    This tells which passwords are right, so only the owner of the folders may ask.
-
-    Raises:
-        HsmError: ``PIN_INCORRECT``.
+    This tells which passwords are right, so only the owner of the folders may ask. The refusal is ``PIN_INCORRECT``.
     """
     others = _neighbours(home)
     if not (hsms and others) or any(_is_right(hsm, role, name, password) for hsm in hsms):

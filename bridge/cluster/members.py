@@ -37,10 +37,8 @@ def add(cluster: Cluster, address: str = "", identifier: str = "") -> Membership
     """Add an HSM, which begins as a copy of one that can be reached.
 
     The cluster works on meanwhile. Without an address the HSM gets the next one, without an identifier a new one.
-
-    Raises:
-        HsmError: ``DEVICE_MEMORY`` if the cluster has as many as it can; ``ARGUMENTS_BAD`` if the address is none, or
-            another HSM's; as :meth:`Cluster.first`.
+    Raises ``DEVICE_MEMORY`` if the cluster has as many as it can, ``ARGUMENTS_BAD`` for a wrong address or another
+    HSM's, and as :meth:`Cluster.first`.
     """
     with _managing(cluster):
         source = cluster.first()
@@ -88,8 +86,7 @@ def start(cluster: Cluster, identifier: str) -> Membership:
 def remove(cluster: Cluster, identifier: str) -> Membership:
     """Remove an HSM for good.
 
-    Raises:
-        HsmError: ``ACTION_PROHIBITED`` if it has the only copy of a key, or is the last one; as :func:`find`.
+    Raises ``ACTION_PROHIBITED`` if it has the only copy of a key or is the last one, and as :func:`find`.
     """
     with _managing(cluster):
         hsm = find(cluster, identifier)

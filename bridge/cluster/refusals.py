@@ -64,10 +64,8 @@ def anywhere(
 ) -> Callable[..., Any]:
     """Return what carries out an operation at one HSM, and at the next if that cannot.
 
-    Args:
-        calls: what does so at each HSM.
-        choose: returns the number of the HSM; numbers go on from the first after the last.
-        on_key_refused: called when an HSM misses a key or forbids its use, before the next one is asked.
+    ``calls`` has a function for each HSM. ``choose`` returns the number of one; after the last comes the first again.
+    ``on_key_refused`` is called when an HSM misses a key or forbids its use, before the next one is asked.
     """
     hsms = len(calls)
 

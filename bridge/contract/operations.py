@@ -28,12 +28,10 @@ _NOT_ASKED = {"admit", "check_use", "ended", "enter", "logged_in", "make_iv", "t
 
 
 class Kind(NamedTuple):
-    """The encoding of one type of value.
+    """The encoding of one type of value, which MessagePack has in one of the ``types``.
 
-    Attributes:
-        types: those that MessagePack has them in.
-        read: makes the engine's value of it; None if it is the same. Raises Unreadable, or HsmError.
-        write: makes what MessagePack can hold of the engine's value; None if it is the same.
+    ``read`` makes the engine's value, or raises Unreadable or HsmError; ``write`` makes what MessagePack can hold. Each
+    is None if the two values are the same.
     """
 
     types: tuple[type, ...]

@@ -59,17 +59,10 @@ def _fields(kind: Any) -> Mapping[str, tuple[Any, bool]]:
 
 
 def unpacked(kind: type[_Record], value: object) -> _Record:
-    """Return the value of the engine that :func:`packed` was given.
+    """Return the record or enumeration that :func:`packed` was given, from what MessagePack brought.
 
-    Fields that this version does not know are passed over.
-
-    Args:
-        kind: a record or an enumeration.
-        value: as MessagePack brought it, arrays as tuples.
-
-    Raises:
-        Unreadable: if it is none of that kind.
-        HsmError: as :func:`bridge.engine.attributes.parse`.
+    Fields that this version does not know are passed over. Arrays come as tuples. Raises Unreadable for a value of
+    another kind, and as :func:`bridge.engine.attributes.parse`.
     """
     result: _Record = _read(kind, value, kind.__name__)
     return result

@@ -41,14 +41,9 @@ class Malformed(Exception):
 
 
 def length_of(header: bytes | bytearray | memoryview, limit: int) -> int:
-    """Return the length in bytes of the frame that begins here.
+    """Return the length in bytes of the frame that begins with these four or more bytes.
 
-    Args:
-        header: at least the first four bytes.
-        limit: the most that the peer may send now, in bytes.
-
-    Raises:
-        Malformed: if there is no such frame.
+    Raises Malformed if there is no such frame within the limit, which is the most that the peer may send now.
     """
     length: int = _LENGTH.unpack_from(header)[0]
     if not 1 <= length <= limit:
@@ -62,14 +57,7 @@ def framed(body: bytes) -> bytes:
 
 
 def decode_request(frame: bytes | bytearray | memoryview) -> Request:
-    """Read a request.
-
-    Args:
-        frame: without its length.
-
-    Raises:
-        Malformed: if it is none.
-    """
+    """Read a request from a frame without its length; raises Malformed if it is none."""
     try:
         message = msgpack.unpackb(
             frame, use_list=False, ext_hook=_refuse_extension, max_array_len=MOST_ENTRIES, max_map_len=MOST_ENTRIES
@@ -97,11 +85,7 @@ def _refuse_extension(_code: int, _data: bytes) -> NoReturn:
 
 
 def encode_success(number: int, result: object) -> bytes:
-    """Return the frame of an answer.
-
-    Raises:
-        HsmError: ``DATA_LEN_RANGE`` if the result does not fit a frame.
-    """
+    """Return the frame of an answer; raises ``DATA_LEN_RANGE`` if the result does not fit a frame."""
     body: bytes = msgpack.Packer(buf_size=1024).pack((number, 0, result))
     if len(body) > MAX_FRAME:
         raise HsmError(

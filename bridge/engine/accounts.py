@@ -33,15 +33,11 @@ class Accounts(Part):
 
     @operation(everywhere=True)
     def create_user(self, role: Role, name: str, password: bytes, approval: Approval | None = None) -> UserInfo:
-        """Create a user.
+        """Create a user; see :func:`bridge.engine.users.new_user` for name and password.
 
-        Args:
-            name: 1 to 31 letters, digits or underscores; not case-sensitive. The same may exist in the other role.
-            password: 8 to 32 characters in UTF-8.
-
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` unless an admin asks, ``ARGUMENTS_BAD`` for the role, the name, or one that
-                exists, ``PIN_LEN_RANGE`` or ``PIN_INVALID`` for the password, ``DEVICE_MEMORY`` if the HSM has no room.
+        The same name may exist in the other role. Raises ``ACTION_PROHIBITED`` unless an admin asks; ``ARGUMENTS_BAD``
+        for the role, the name, or one that exists; ``PIN_LEN_RANGE`` or ``PIN_INVALID`` for the password;
+        ``DEVICE_MEMORY`` if the HSM has no room.
         """
         opcode = Opcode.CREATE_CO if role is Role.ADMIN else Opcode.CREATE_USER
         with self._context.audited(opcode, user=Actor(role, name.lower())) as entry:
@@ -55,10 +51,8 @@ class Accounts(Part):
     def delete_user(self, role: Role, name: str, approval: Approval | None = None) -> UserInfo:
         """Delete a user; return the user as before.
 
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` unless an admin asks, for the admin's own account, for a crypto user who
-                owns keys, and if a key or a service then has too few approvers; ``ARGUMENTS_BAD`` if there is no such
-                user.
+        Raises ``ACTION_PROHIBITED`` unless an admin asks, for the admin's own account, for a crypto user who owns keys,
+        and if a key or a service then has too few approvers; ``ARGUMENTS_BAD`` if there is no such user.
         """
         with self._context.audited(Opcode.DELETE_USER, user=Actor(role, name.lower())) as entry:
             actor = self._context.admin("deletes users")
@@ -117,9 +111,8 @@ class Accounts(Part):
     ) -> UserInfo:
         """Set a user's password, unlock the account, and remove the second factor and, if asked, the approver's key.
 
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` if a crypto user asks for another's password, ``ARGUMENTS_BAD`` if there
-                is no such user, ``PIN_LEN_RANGE`` or ``PIN_INVALID`` for the password.
+        Raises ``ACTION_PROHIBITED`` if a crypto user asks for another's password, ``ARGUMENTS_BAD`` if there is no such
+        user, and ``PIN_LEN_RANGE`` or ``PIN_INVALID`` for the password.
         """
         with self._context.audited(Opcode.CHANGE_PSWD, user=Actor(role, name.lower())) as entry:
             own = self._is_own(role, name, "changes the password of another user")
@@ -139,12 +132,9 @@ class Accounts(Part):
     ) -> UserInfo:
         """Set a user's password together with a second factor, which every login asks for from then on.
 
-        Args:
-            public_key: that checks the second factor: RSA-2048, SubjectPublicKeyInfo in PEM or DER.
-            signature: over the digest of :meth:`Login.mfa_token`, made with the key's private half.
-
-        Raises:
-            HsmError: as :meth:`change_password`; ``PUBLIC_KEY_INVALID``, ``SIGNATURE_INVALID``.
+        The public key checks the factor: RSA-2048, SubjectPublicKeyInfo in PEM or DER. Its private half made the
+        signature, over the digest of :meth:`Login.mfa_token`. Raises ``PUBLIC_KEY_INVALID``, ``SIGNATURE_INVALID``, and
+        as :meth:`change_password`.
         """
         with self._context.audited(Opcode.REGISTER_MFA_KEY, user=Actor(role, name.lower())) as entry:
             own = self._is_own(role, name, "changes the password of another user")
@@ -163,9 +153,8 @@ class Accounts(Part):
     def deregister_mfa(self, role: Role, name: str, approval: Approval | None = None) -> UserInfo:
         """Remove a user's second factor; the password stays.
 
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` if a crypto user asks for another, ``ARGUMENTS_BAD`` if there is no such
-                user or no second factor.
+        Raises ``ACTION_PROHIBITED`` if a crypto user asks for another, and ``ARGUMENTS_BAD`` if there is no such user
+        or no second factor.
         """
         with self._context.audited(Opcode.DEREGISTER_MFA_KEY, user=Actor(role, name.lower())) as entry:
             own = self._is_own(role, name, "removes the second factor of another user")
@@ -199,8 +188,7 @@ class Accounts(Part):
     def activate(self, password: bytes) -> UserInfo:
         """Give the admin of a new HSM its first password (user guide, "activate-cluster"); needs no login.
 
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` if that was done, ``PIN_LEN_RANGE`` or ``PIN_INVALID``.
+        Raises ``ACTION_PROHIBITED`` if that was done, ``PIN_LEN_RANGE`` or ``PIN_INVALID``.
         """
         with self._context.audited(Opcode.CHANGE_PSWD, user=Actor(Role.UNACTIVATED_ADMIN, FIRST_ADMIN)) as entry:
             self._context.require_open()
@@ -224,14 +212,12 @@ class Accounts(Part):
     def register_approver_key(self, public_key: bytes, approval_data: bytes, signature: bytes) -> UserInfo:
         """Register the key with which the user who is logged in approves (user guide, "quorum-auth-chsm-cli").
 
-        Args:
-            public_key: RSA-2048, SubjectPublicKeyInfo in PEM or DER.
-            approval_data: of a token for ``REGISTRATION`` that was made in this login.
-            signature: over its SHA-256 digest, RSA PKCS#1 v1.5: the proof that the user has the private half.
+        The key is RSA-2048, SubjectPublicKeyInfo in PEM or DER. The approval data are those of a token for
+        ``REGISTRATION`` from this login. The signature over their SHA-256 digest, RSA PKCS#1 v1.5, proves that the user
+        has the private half.
 
-        Raises:
-            HsmError: ``PUBLIC_KEY_INVALID``, ``QUORUM_FAILED``, ``ACTION_PROHIBITED`` if the key is the user's second
-                factor, which only changes with it.
+        Raises ``PUBLIC_KEY_INVALID``, ``QUORUM_FAILED``, or ``ACTION_PROHIBITED`` if the key is the user's second
+        factor, which only changes with it.
         """
         with self._context.audited(Opcode.REGISTER_QUORUM_KEY) as entry:
             actor = self._context.actor()
@@ -260,8 +246,7 @@ class Accounts(Part):
 def add_user(context: Context, transaction: Transaction, made: User, approval: Approval | None) -> User:
     """Add a user if there is room, with its number if that is free; return the user as added.
 
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` if the name is taken, ``DEVICE_MEMORY``, ``QUORUM_REQUIRED``, ``QUORUM_FAILED``.
+    Raises ``ARGUMENTS_BAD`` if the name is taken, ``DEVICE_MEMORY``, ``QUORUM_REQUIRED`` or ``QUORUM_FAILED``.
     """
     users = context.hsm.users()
     if any((user.role, user.name) == (made.role, made.name) for user in users):

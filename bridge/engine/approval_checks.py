@@ -27,8 +27,7 @@ def approve(
 ) -> None:
     """Use up the approvals of what an admin does, or of what a crypto user does with a key.
 
-    Raises:
-        HsmError: ``QUORUM_REQUIRED`` without an approval, ``QUORUM_FAILED`` for one that is not enough.
+    Raises ``QUORUM_REQUIRED`` without an approval, and ``QUORUM_FAILED`` for one that is not enough.
     """
     users, key = context.hsm.users(), 0
     if obj is None:
@@ -53,9 +52,8 @@ def with_approvals(
 ) -> _Result:
     """Do something with keys and use up the approvals that they need, both or neither.
 
-    Args:
-        work: what is done; it gets the transaction, or None if no approval is needed.
-        entry: what the work is, if it changes the HSM in the transaction, which then records it.
+    The work gets the transaction, or None if no approval is needed. If it changes the HSM in the transaction, ``entry``
+    says what it is, and the transaction records it.
     """
     needed = [(obj, approval) for obj, approval in approvals if required_for(obj.quorum, service)]
     if not needed:
@@ -79,8 +77,7 @@ def required_for(quorum: KeyQuorum, service: Service) -> int:
 def find_token(context: Context, approval: Approval, service: Service, key: int) -> Token:
     """Return the token that an approval is for.
 
-    Raises:
-        HsmError: ``QUORUM_FAILED`` if there is none that this login may still use for the service and the key.
+    Raises ``QUORUM_FAILED`` if there is none that this login may still use for the service and the key.
     """
     tokens = context.hsm.tokens()
     token = next((each for each in tokens if hmac.compare_digest(each.approval_data, approval.approval_data)), None)

@@ -40,14 +40,12 @@ class Approvals(Part):
     def set_quorum_value(self, service: Service, value: int, approval: Approval | None = None) -> None:
         """Set how many approvals a service needs (user guide, "quorum-auth-chsm-cli-first-time").
 
-        Args:
-            service: ``USER``, ``QUORUM`` or ``CLUSTER``; ``QUORUM`` comes first, and governs the others.
-            value: from 2 to 8, and to the number of admins; 1 for no approvals.
-            approval: for the service ``QUORUM``, once it has a value of 2 or more.
+        The service is ``USER``, ``QUORUM`` or ``CLUSTER``. ``QUORUM`` comes first and governs the others: the approval
+        is for it, once it has a value of 2 or more. A value is from 2 to 8, and at most the number of admins; 1 is for
+        no approvals.
 
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` unless an admin asks, ``ATTRIBUTE_VALUE_INVALID`` for the value,
-                ``ARGUMENTS_BAD`` for a service that has none.
+        Raises ``ACTION_PROHIBITED`` unless an admin asks, ``ATTRIBUTE_VALUE_INVALID`` for the value, and
+        ``ARGUMENTS_BAD`` for a service that has none.
         """
         with self._context.audited(Opcode.SET_M_VALUE) as entry:
             self._context.admin("sets quorum values")
@@ -72,8 +70,7 @@ class Approvals(Part):
     def set_timeouts(self, generated: int | None = None, approved: int | None = None) -> Timeouts:
         """Set the :class:`Timeouts` of tokens in seconds, and return them all; None leaves one as it is.
 
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` unless an admin asks, ``ATTRIBUTE_VALUE_INVALID``.
+        Raises ``ACTION_PROHIBITED`` unless an admin asks, or ``ATTRIBUTE_VALUE_INVALID``.
         """
         with self._context.audited(Opcode.SET_TOKEN_TIMEOUT) as entry:
             self._context.admin("sets the timeouts of tokens")
@@ -95,17 +92,12 @@ class Approvals(Part):
     def generate_token(self, service: Service, key: int | None = None) -> bytes:
         """Make a token for one operation of this login; it replaces the user's last one for the same.
 
-        Args:
-            service: what it is for; an admin's services, a crypto user's, or ``REGISTRATION``.
-            key: the handle of a key with quorum values, for the services of keys.
+        The service is an admin's, a crypto user's, or ``REGISTRATION``; those of keys need the handle of a key with
+        quorum values. Returns the approval data, 80 bytes, whose SHA-256 digest approvers sign.
 
-        Returns:
-            Its approval data, 80 bytes, whose SHA-256 digest approvers sign.
-
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` for another role's service, ``ARGUMENTS_BAD`` without a key or with one,
-                ``OBJECT_HANDLE_INVALID``, ``KEY_FUNCTION_NOT_PERMITTED`` for a key that needs no approval,
-                ``DEVICE_MEMORY`` if there are 1,024 tokens that may still be used.
+        Raises ``ACTION_PROHIBITED`` for another role's service, ``ARGUMENTS_BAD`` for a missing or needless key,
+        ``OBJECT_HANDLE_INVALID``, ``KEY_FUNCTION_NOT_PERMITTED`` for a key that needs no approval, and
+        ``DEVICE_MEMORY`` if there are 1,024 tokens that may still be used.
         """
         with self._context.audited(Opcode.GET_TOKEN, key=key or 0) as entry:
             actor = self._context.actor()
@@ -156,11 +148,7 @@ class Approvals(Part):
         return found
 
     def token(self, service: Service, key: int | None = None) -> TokenInfo:
-        """Return the user's own token for a service.
-
-        Raises:
-            HsmError: ``ARGUMENTS_BAD`` if there is none that may still be used.
-        """
+        """Return the user's own token for a service; raises ``ARGUMENTS_BAD`` if none may still be used."""
         tokens = self.tokens()
         actor = self._context.actor()
         for token in tokens:

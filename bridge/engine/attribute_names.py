@@ -20,9 +20,8 @@ from bridge.text import hex_bytes
 class Field:
     """The notation of one attribute.
 
-    Attributes:
-        show: from the engine's value to JSON's.
-        parse: from text to the engine's value; raises ValueError. None for a template, which holds other attributes.
+    ``show`` turns the engine's value into JSON's. ``parse`` turns text into the engine's value, or raises ValueError;
+    it is None for a template, which holds other attributes.
     """
 
     attribute: Attribute

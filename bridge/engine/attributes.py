@@ -99,11 +99,7 @@ Attributes = Mapping[Attribute, Value]
 
 
 def number(attributes: Attributes, name: Attribute) -> int:
-    """Return an attribute that is a number.
-
-    Raises:
-        KeyError: if it is absent.
-    """
+    """Return an attribute that is a number; raises KeyError if it is absent."""
     value = attributes[name]
     if not isinstance(value, int):
         raise AssertionError(f"{name.name} is no number")
@@ -113,8 +109,7 @@ def number(attributes: Attributes, name: Attribute) -> int:
 def key_type_of(attributes: Attributes) -> KeyType:
     """Return the ``KEY_TYPE`` that a caller asks for.
 
-    Raises:
-        HsmError: ``TEMPLATE_INCOMPLETE`` if it is absent, ``ATTRIBUTE_VALUE_INVALID`` if there is no such type.
+    Raises ``TEMPLATE_INCOMPLETE`` if it is absent, and ``ATTRIBUTE_VALUE_INVALID`` if there is no such type.
     """
     if Attribute.KEY_TYPE not in attributes:
         raise HsmError(ReturnCode.TEMPLATE_INCOMPLETE, "The new key needs its type, the attribute KEY_TYPE.")
@@ -229,9 +224,7 @@ _NUMBERS = range(2**63)
 def parse(named: Mapping[str, object]) -> dict[Attribute, Value]:
     """Turn names without ``CKA_`` and untyped values, as a door receives them, into attributes.
 
-    Raises:
-        HsmError: ``ATTRIBUTE_TYPE_INVALID`` for an unknown name, ``ATTRIBUTE_VALUE_INVALID`` for a value of
-            another type.
+    Raises ``ATTRIBUTE_TYPE_INVALID`` for an unknown name, and ``ATTRIBUTE_VALUE_INVALID`` for a value of another type.
     """
     attributes: dict[Attribute, Value] = {}
     for name, value in named.items():

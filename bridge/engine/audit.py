@@ -151,8 +151,7 @@ class Record:
 class Entry:
     """An operation under way, which becomes one record, or one for each key that it imports.
 
-    Attributes:
-        recorded: whether its record was written, or belongs to a transaction that has not failed.
+    It is ``recorded`` once its record was written, or belongs to a transaction that has not failed.
     """
 
     def __init__(

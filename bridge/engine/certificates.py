@@ -25,9 +25,8 @@ class Certificates(Part):
     def put_certificate(self, certificate: Certificate) -> int:
         """Add a certificate, or replace the one with its handle; return the handle.
 
-        Raises:
-            HsmError: ``ATTRIBUTE_VALUE_INVALID`` if a field is missing or too long, ``OBJECT_HANDLE_INVALID``,
-                ``DEVICE_MEMORY`` if there are as many as the HSM holds.
+        Raises ``ATTRIBUTE_VALUE_INVALID`` if a field is missing or too long, ``OBJECT_HANDLE_INVALID``, or
+        ``DEVICE_MEMORY`` if there are as many as the HSM holds.
         """
         with self._context.audited(
             Opcode.MODIFY_OBJECT if certificate.handle else Opcode.CREATE_OBJECT, key=certificate.handle

@@ -47,8 +47,7 @@ class Configuration(Part):
     def use_addition(self, name: str, detail: str = "", place: str = "") -> None:
         """Record that the program uses a row of :data:`bridge.engine.additions.ADDITIONS`; it needs no login.
 
-        Raises:
-            HsmError: with the row's code and AWS's text, if the strict mode refuses it.
+        Raises HsmError, with the row's code and AWS's text, if the strict mode refuses it.
         """
         self._context.use_addition(name, detail, place)
 
@@ -96,8 +95,7 @@ class Configuration(Part):
     ) -> Settings:
         """Change the settings of the same names, and return all as they are now; None leaves one as it is.
 
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` unless an admin asks.
+        Raises ``ACTION_PROHIBITED`` unless an admin asks.
         """
         with self._context.audited(Opcode.CONFIGURE) as entry:
             self._context.admin("changes the HSM's settings")
@@ -115,15 +113,11 @@ class Configuration(Part):
 
     @operation(everywhere=True)
     def register_trust_anchor(self, certificate: bytes, approval: Approval | None = None) -> TrustAnchor:
-        """Trust the client certificates of an authority.
+        """Trust the client certificates of an authority, whose own certificate is given in PEM.
 
-        Args:
-            certificate: of the authority, PEM; a chain of several is one anchor. Private keys beside them are not
-                kept.
-
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` unless ``admin`` asks, or if the HSM's type has no mutual TLS,
-                ``DATA_LEN_RANGE``, ``DATA_INVALID``, ``DEVICE_MEMORY`` for a third one.
+        A chain of several is one anchor; private keys beside them are not kept. Raises ``ACTION_PROHIBITED`` unless
+        ``admin`` asks or if the HSM's type has no mutual TLS, ``DATA_LEN_RANGE``, ``DATA_INVALID``, and
+        ``DEVICE_MEMORY`` for a third anchor.
         """
         with self._context.audited(Opcode.CERT_AUTH_STORE_CERT) as entry:
             self._first_admin()
@@ -163,9 +157,8 @@ class Configuration(Part):
     def set_mtls_enforcement(self, level: MtlsEnforcement, approval: Approval | None = None) -> None:
         """Set who must show a client certificate: nobody, or everybody who connects with the cluster.
 
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` also for ``CLUSTER`` from a session without mutual TLS. ``NONE`` may come
-                from the HSM's own process, so that the home's owner gets in when no certificate does.
+        Raises ``ACTION_PROHIBITED`` also for ``CLUSTER`` from a session without mutual TLS. ``NONE`` may come from the
+        HSM's own process, so that the home's owner gets in when no certificate does.
         """
         with self._context.audited(Opcode.CERT_AUTH_SET_ENFORCEMENT) as entry:
             self._first_admin()

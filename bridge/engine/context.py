@@ -69,11 +69,7 @@ class SessionRules:
 
 
 class Context:
-    """The context of one session's operations.
-
-    Attributes:
-        ivs: those that were made for encryptions to come.
-    """
+    """The context of one session's operations; ``ivs`` were made for encryptions to come."""
 
     def __init__(
         self, hsm: State, rules: SessionRules, session: SessionState, ivs: dict[bytes, None] | None = None
@@ -219,14 +215,9 @@ class Context:
         one transaction. Otherwise the end of the block records it, unless the block did so before it changed the
         session's own state.
 
-        Args:
-            key: the handle that the caller names.
-            by: the handle of the key that wraps, unwraps or is derived from.
-            user: the user that the caller names. The record of a refusal names only users that exist: people type
-                passwords where names belong.
-
-        Raises:
-            HsmError: as the block; as :class:`Storage` if it cannot be recorded, whatever the block did or raised.
+        ``key`` is the handle that the caller names, ``by`` that of the key that wraps, unwraps or is derived from. The
+        record of a refusal names the ``user`` only if there is one: people type passwords where names belong. If the
+        operation cannot be recorded, this raises as :class:`Storage`, whatever the block did or raised.
         """
         entry = Entry(opcode, self.session.number, self.session.user, key=key, by=by, user=user)
         try:

@@ -11,12 +11,10 @@ from bridge.engine.errors import HsmError, ReturnCode
 
 @dataclass(frozen=True)
 class Curve:
-    """One curve.
+    """One curve, named as in SEC 2.
 
-    Attributes:
-        name: as SEC 2 spells it.
-        params: the DER object identifier, ``CKA_EC_PARAMS``.
-        order_bytes: length of the group order, rounded up.
+    ``params`` is the DER object identifier, ``CKA_EC_PARAMS``; ``order_bytes`` the length of the group order, rounded
+    up.
     """
 
     name: str

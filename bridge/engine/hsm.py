@@ -36,13 +36,9 @@ class Hsm(State):
     ) -> None:
         """Create the first admin, named ``admin``, and the first crypto user, both or none.
 
-        Args:
-            mode: of the HSM, for good; None for the usual one of its type.
-            random_passwords: whether nobody can guess them, so that their hashes need not be slow.
-
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` if there are users, ``ARGUMENTS_BAD`` if the type does not exist in the
-                mode, and as :func:`bridge.engine.users.new_user`.
+        The mode is for good; None means the usual one of the type. Nobody can guess ``random_passwords``, so their
+        hashes need not be slow. Raises ``ACTION_PROHIBITED`` if there are users, ``ARGUMENTS_BAD`` if the type does not
+        exist in the mode, and as :func:`bridge.engine.users.new_user`.
         """
         settings = Settings(policy.mode_of(hsm_type, mode), hsm_type=hsm_type)
         admin = new_user(Role.ADMIN, FIRST_ADMIN, admin_password, random=random_passwords)
@@ -56,11 +52,7 @@ class Hsm(State):
         self._add_first_users([admin, without_login(*_APPLIANCE_USER)], settings)
 
     def _add_first_users(self, users: Sequence[User], settings: Settings) -> None:
-        """Add users to an HSM that has none, with its settings, all of them or none.
-
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` if there are users.
-        """
+        """Add the first users and the settings, all or none; raises ``ACTION_PROHIBITED`` if there are users."""
         with self.changing() as transaction:
             if self._users:
                 raise HsmError(ReturnCode.ACTION_PROHIBITED, "This HSM already has its first users.")
@@ -82,9 +74,7 @@ class Hsm(State):
     ) -> Session:
         """Open a session that nobody has logged in to.
 
-        Args:
-            state: where its login and its session keys are kept; None for the memory of this process.
-            ivs: see :class:`Context`; None for none yet.
+        ``state`` keeps its login and its session keys, by default in this process. See :class:`Context` for ``ivs``.
         """
         return Session(Context(self, rules or SessionRules(), state or SessionState(self._presence), ivs))
 

@@ -55,9 +55,8 @@ _MALFORMED = (ValueError, UnsupportedAlgorithm, InternalError)
 def import_private(der: bytes) -> PrivateKey:
     """Parse and check a private key that was made elsewhere: unencrypted PKCS#8 (RFC 5958).
 
-    Raises:
-        HsmError: ``ATTRIBUTE_VALUE_INVALID`` if it is no such structure or no valid key, ``KEY_SIZE_RANGE``,
-            ``KEY_TYPE_INCONSISTENT`` or ``CURVE_NOT_SUPPORTED`` if the HSM does not hold such keys.
+    Raises ``ATTRIBUTE_VALUE_INVALID`` if it is no such structure or no valid key; ``KEY_SIZE_RANGE``,
+    ``KEY_TYPE_INCONSISTENT`` or ``CURVE_NOT_SUPPORTED`` if the HSM does not hold such keys.
     """
     _check_encoding(der)
     try:
@@ -177,13 +176,9 @@ def import_public(der: bytes) -> PublicKey:
 def import_value(template: Attributes) -> Key:
     """Parse and check the value of a key that was made elsewhere.
 
-    Args:
-        template: holds exactly one of ``PRIVATE_KEY_INFO``, ``PUBLIC_KEY_INFO`` and ``VALUE``; the public key may
-            stand beside the private one. ``KEY_TYPE`` says what ``VALUE`` is, AES if it is absent.
-
-    Raises:
-        HsmError: ``TEMPLATE_INCOMPLETE``, ``KEY_TYPE_INCONSISTENT`` if ``KEY_TYPE`` contradicts the value, and as
-            :func:`import_private`.
+    The template holds exactly one of ``PRIVATE_KEY_INFO``, ``PUBLIC_KEY_INFO`` and ``VALUE``; the public key may stand
+    beside the private one. ``KEY_TYPE`` says what ``VALUE`` is, AES if it is absent. Raises ``TEMPLATE_INCOMPLETE``,
+    ``KEY_TYPE_INCONSISTENT`` if the type contradicts the value, and as :func:`import_private`.
     """
     private, public, secret = (
         template.get(name) for name in (Attribute.PRIVATE_KEY_INFO, Attribute.PUBLIC_KEY_INFO, Attribute.VALUE)
@@ -201,15 +196,11 @@ def import_value(template: Attributes) -> Key:
 
 
 def parse_unwrapped(template: Attributes, value: bytes) -> Key:
-    """Parse and check the value of a key that was just unwrapped.
+    """Parse and check a value that was just unwrapped: PKCS#8 DER of a private key, or the bytes of a secret key.
 
-    Args:
-        template: holds ``CLASS``, private or secret key, and ``KEY_TYPE``, AES if it is absent from a secret key's.
-        value: PKCS#8 DER of a private key, the bytes of a secret key.
-
-    Raises:
-        HsmError: ``TEMPLATE_INCOMPLETE`` without ``CLASS``, ``TEMPLATE_INCONSISTENT`` for another class,
-            ``KEY_SIZE_RANGE``, and ``WRAPPED_KEY_INVALID`` for whatever else is wrong with the value.
+    The template's ``CLASS`` says which; a secret key without ``KEY_TYPE`` is AES. Raises ``TEMPLATE_INCOMPLETE``
+    without a class, ``TEMPLATE_INCONSISTENT`` for another one, ``KEY_SIZE_RANGE``, and ``WRAPPED_KEY_INVALID`` for
+    whatever else is wrong with the value.
     """
     object_class = template.get(Attribute.CLASS)
     if object_class is None:

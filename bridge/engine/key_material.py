@@ -123,8 +123,7 @@ def unsigned_bytes(number: int) -> bytes:
 def supported_private(key: object) -> PrivateKey:
     """Return a private key that was parsed, unless the HSM has no such keys.
 
-    Raises:
-        HsmError: ``KEY_TYPE_INCONSISTENT`` or ``CURVE_NOT_SUPPORTED``.
+    Raises ``KEY_TYPE_INCONSISTENT`` or ``CURVE_NOT_SUPPORTED``.
     """
     if isinstance(key, EllipticCurvePrivateKey):
         curve_named(key.curve.name)
@@ -153,8 +152,7 @@ def unsupported(kind: str) -> HsmError:
 def check_rsa_bits(bits: int, *, private: bool = False) -> None:
     """Refuse RSA modulus lengths that CloudHSM does not have: ``KEY_SIZE_RANGE``.
 
-    Args:
-        private: whether it is that of a private key from outside.
+    ``private`` says that it is the length of a private key from outside.
     """
     if bits not in RSA_BITS and not (private and bits in OLD_RSA_BITS):
         old = f", private ones from outside also {' or '.join(map(str, OLD_RSA_BITS))}" if private else ""

@@ -22,8 +22,7 @@ _MOST_LABELS = 500_000
 class KeyInfo(NamedTuple):
     """The description of a key, for users who see it.
 
-    Attributes:
-        value_length: in bytes, of a secret key itself, of a private key in PKCS#8, of a public one with its algorithm.
+    ``value_length`` is in bytes: of a secret key itself, a private key in PKCS#8, a public one with its algorithm.
     """
 
     handle: int
@@ -40,9 +39,8 @@ class KeySearch(Part):
     def find(self, template: Attributes) -> list[int]:
         """Find the keys that have all attributes of a template; return their handles in ascending order.
 
-        Raises:
-            HsmError: ``DEVICE_ERROR`` if a stored key was tampered with; ``ATTRIBUTE_SENSITIVE`` if the template
-                asks for a secret value.
+        Raises ``DEVICE_ERROR`` if a stored key was tampered with, and ``ATTRIBUTE_SENSITIVE`` if the template asks for
+        a secret value.
         """
         with self._context.refusals(Opcode.FIND_OBJECTS):
             user = self._context.viewer()
@@ -64,13 +62,9 @@ class KeySearch(Part):
         return f"{session.number}.{session.version}.{self._hsm.generation}"
 
     def labels(self, after: str) -> list[str]:
-        """Return the labels of private and secret keys, each once.
+        """Return the next labels of private and secret keys, each once, ascending, and as many as fit one message.
 
-        Args:
-            after: the last label of the call before; empty to begin.
-
-        Returns:
-            The next ones in ascending order, as many as fit one message; empty if there are no more.
+        ``after`` is the last label of the call before, or empty to begin. The list is empty if there are no more.
         """
         with self._context.refusals(Opcode.FIND_OBJECTS):
             found = self._search(

@@ -32,11 +32,7 @@ class KeyManagement(Part):
 
     @operation(quick=True)
     def check_generation(self, mechanism_number: int, template: Attributes) -> None:
-        """Refuse a size, curve or parameter set that a key could not be generated with.
-
-        Args:
-            template: of the secret or the public key.
-        """
+        """Refuse a size, curve or parameter set in the template of a secret or public key that is to be generated."""
         known = MECHANISMS.get(mechanism_number)
         pair = known is not None and known.generate_pair is not None
         with self._context.refusals(Opcode.GENERATE_KEY_PAIR if pair else Opcode.GENERATE_KEY):
@@ -59,12 +55,8 @@ class KeyManagement(Part):
     ) -> int:
         """Generate a secret key, and return its handle.
 
-        Args:
-            template: attributes of the key; ``VALUE_LEN`` in bytes for AES and generic secrets.
-
-        Raises:
-            HsmError: ``MECHANISM_INVALID``, ``TEMPLATE_INCOMPLETE``, ``TEMPLATE_INCONSISTENT``,
-                ``ATTRIBUTE_VALUE_INVALID``, ``KEY_SIZE_RANGE``.
+        AES keys and generic secrets need ``VALUE_LEN``, in bytes. Raises ``MECHANISM_INVALID``,
+        ``TEMPLATE_INCOMPLETE``, ``TEMPLATE_INCONSISTENT``, ``ATTRIBUTE_VALUE_INVALID`` or ``KEY_SIZE_RANGE``.
         """
         with self._context.audited(Opcode.GENERATE_KEY) as entry:
             user = self._context.crypto_user()
@@ -86,11 +78,8 @@ class KeyManagement(Part):
     ) -> tuple[int, int]:
         """Generate a key pair, both halves or none; return the handles of the public and the private key.
 
-        Args:
-            public: attributes of the public key, with ``MODULUS_BITS`` or ``EC_PARAMS``.
-
-        Raises:
-            HsmError: as :meth:`generate_key`, and ``CURVE_NOT_SUPPORTED``.
+        The public template has ``MODULUS_BITS`` or ``EC_PARAMS``. Raises ``CURVE_NOT_SUPPORTED``, and as
+        :meth:`generate_key`.
         """
         with self._context.audited(Opcode.GENERATE_KEY_PAIR) as entry:
             user = self._context.crypto_user()
@@ -111,9 +100,8 @@ class KeyManagement(Part):
     def import_for_use(self, template: Attributes) -> int:
         """Import a key as a session key for an operation that was given a software key.
 
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` for a private or secret key while implicit import is switched off, and as
-                :meth:`import_keys`.
+        Raises ``ACTION_PROHIBITED`` for a private or secret key while implicit import is switched off, and as
+        :meth:`import_keys`.
         """
         with self._context.audited(Opcode.CREATE_OBJECT) as entry:
             if SECRET_VALUES & template.keys():
@@ -124,15 +112,12 @@ class KeyManagement(Part):
     def import_keys(self, templates: Iterable[Attributes]) -> list[int]:
         """Import keys that were made elsewhere, all of them or none; return their handles.
 
-        Args:
-            templates: for each key its attributes, taken one after the other as keys are checked; among them exactly
-                one of ``PRIVATE_KEY_INFO`` (PKCS#8 DER), ``PUBLIC_KEY_INFO`` (SubjectPublicKeyInfo DER) and ``VALUE``
-                (bytes of a secret key, of an AES key if ``KEY_TYPE`` does not say otherwise).
+        The templates are taken one after the other as keys are checked. Each has exactly one of ``PRIVATE_KEY_INFO``
+        (PKCS#8 DER), ``PUBLIC_KEY_INFO`` (SubjectPublicKeyInfo DER) and ``VALUE`` (bytes of a secret key, of an AES key
+        if ``KEY_TYPE`` does not say otherwise).
 
-        Raises:
-            HsmError: ``TEMPLATE_INCOMPLETE``, ``TEMPLATE_INCONSISTENT``, ``ATTRIBUTE_VALUE_INVALID``,
-                ``KEY_SIZE_RANGE``, ``KEY_TYPE_INCONSISTENT``, ``CURVE_NOT_SUPPORTED``; ``ACTION_PROHIBITED`` if this
-                session imports no keys.
+        Raises ``TEMPLATE_INCOMPLETE``, ``TEMPLATE_INCONSISTENT``, ``ATTRIBUTE_VALUE_INVALID``, ``KEY_SIZE_RANGE``,
+        ``KEY_TYPE_INCONSISTENT`` or ``CURVE_NOT_SUPPORTED``; ``ACTION_PROHIBITED`` if this session imports no keys.
         """
         with self._context.audited(Opcode.CREATE_OBJECT) as entry:
             return self._import(templates, entry)
@@ -162,14 +147,9 @@ class KeyManagement(Part):
     def set_attributes(self, handle: int, template: Attributes, approval: Approval | None = None) -> None:
         """Change attributes of a key in one transaction; ``TOKEN`` true makes a session key persistent.
 
-        An admin sets ``TRUSTED`` on anybody's token key, and nothing else.
-
-        Args:
-            approval: see :class:`KeyManagement`; an admin needs none.
-
-        Raises:
-            HsmError: as :func:`bridge.engine.templates.change`; ``OBJECT_HANDLE_INVALID``, ``ACTION_PROHIBITED`` if the
-                user does not own the key.
+        An admin sets ``TRUSTED`` on anybody's token key, and nothing else. See :class:`KeyManagement` for the approval;
+        an admin needs none. Raises ``OBJECT_HANDLE_INVALID``, ``ACTION_PROHIBITED`` if the user does not own the key,
+        and as :func:`bridge.engine.templates.change`.
         """
         with self._context.audited(Opcode.MODIFY_OBJECT, key=handle) as entry:
             user = self._context.viewer()
@@ -207,9 +187,7 @@ class KeyManagement(Part):
     def destroy(self, handle: int) -> None:
         """Destroy a key for good.
 
-        Raises:
-            HsmError: ``OBJECT_HANDLE_INVALID``, ``ACTION_PROHIBITED`` if the user does not own it or it is not
-                destroyable.
+        Raises ``OBJECT_HANDLE_INVALID``, or ``ACTION_PROHIBITED`` if the user does not own it or it is not destroyable.
         """
         with self._context.audited(Opcode.TOMBSTONE_OBJECT, key=handle) as entry:
             user = self._context.crypto_user()
@@ -233,12 +211,8 @@ class KeyManagement(Part):
     def share(self, handle: int, name: str, approval: Approval | None = None) -> None:
         """Let another crypto user use a key, but not delete, wrap, share, change or derive from it.
 
-        Args:
-            handle: of a private or secret token key that the user owns.
-
-        Raises:
-            HsmError: ``OBJECT_HANDLE_INVALID``; ``ACTION_PROHIBITED`` if the user does not own the key, or such keys
-                are not shared; ``ARGUMENTS_BAD`` if there is no such crypto user, or it has the key already.
+        Raises ``OBJECT_HANDLE_INVALID``; ``ACTION_PROHIBITED`` unless it is a private or secret token key that the user
+        owns; ``ARGUMENTS_BAD`` if there is no such crypto user, or it has the key already.
         """
         self._reshare(handle, approval, lambda obj: self._shared(obj, [*obj.shared_with, name]))
 

@@ -34,8 +34,7 @@ class Login(Part):
     def mfa_token(self) -> bytes:
         """Return the digest that the second factor of the next login in this session signs.
 
-        Returns:
-            32 random bytes, to be taken as a SHA-256 digest; each is good for one login or one change of the factor.
+        It is 32 random bytes, to be taken as a SHA-256 digest, and good for one login or one change of the factor.
         """
         with self._context.refusals(Opcode.GET_MFA_TOKEN):
             self._context.require_open()
@@ -45,14 +44,10 @@ class Login(Part):
 
     @operation(name="loginAs")
     def login(self, role: Role, name: str, password: bytes, mfa_signature: bytes | None = None) -> None:
-        """Log a user in.
+        """Log a user in; one with a second factor signs the digest of :meth:`mfa_token` with RSA PKCS#1 v1.5.
 
-        Args:
-            mfa_signature: over the digest of :meth:`mfa_token`, RSA PKCS#1 v1.5, of a user with a second factor.
-
-        Raises:
-            HsmError: ``USER_ALREADY_LOGGED_IN``, ``PIN_INCORRECT``, ``PIN_LOCKED``, ``SESSION_CLOSED``;
-                ``DEVICE_REMOVED`` without the client certificate that mutual TLS asks for.
+        Raises ``USER_ALREADY_LOGGED_IN``, ``PIN_INCORRECT``, ``PIN_LOCKED`` or ``SESSION_CLOSED``; ``DEVICE_REMOVED``
+        without the client certificate that mutual TLS asks for.
         """
         self.enter({self._hsm.membership.number: self.admit(role, name, password, mfa_signature)})
 
@@ -91,11 +86,7 @@ class Login(Part):
         self._context.count_login()
 
     def logout(self) -> None:
-        """End the login and destroy the session keys.
-
-        Raises:
-            HsmError: ``USER_NOT_LOGGED_IN`` if nobody was.
-        """
+        """End the login and destroy the session keys; raises ``USER_NOT_LOGGED_IN`` if there is no login."""
         with self._context.audited(Opcode.LOGOUT):
             self._context.require_open()
             self._context.session.log_out()
@@ -117,10 +108,8 @@ def authenticate(hsm: State, role: Role, name: str, password: bytes, second_fact
 
     The count is on disk before the answer is given. It does not go up beforehand, or else many right logins at one
     moment would lock the account between them. Guesses made at one moment gain nothing by it, since each has its answer
-    only after it has been counted.
-
-    Raises:
-        HsmError: ``PIN_INCORRECT`` for a wrong password or an unknown user alike, ``PIN_LOCKED``.
+    only after it has been counted. Raises ``PIN_LOCKED``, or ``PIN_INCORRECT`` for a wrong password or an unknown user
+    alike.
     """
     known = hsm.find_user(role, name)
     # How long a locked account takes must not tell which password is right.

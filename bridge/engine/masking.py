@@ -40,12 +40,8 @@ class Masking(Part):
     def extract_masked(self, handle: int) -> bytes:
         """Return a token key, with its value, attributes, owner, shares and quorum values, for a clone.
 
-        Args:
-            handle: of a key that the user owns; an admin names any.
-
-        Raises:
-            HsmError: ``OBJECT_HANDLE_INVALID``, ``DEVICE_ERROR``; ``ACTION_PROHIBITED`` for a session key, or if the
-                crypto user does not own the key.
+        An admin names any key. Raises ``OBJECT_HANDLE_INVALID`` or ``DEVICE_ERROR``; ``ACTION_PROHIBITED`` for a
+        session key, or if the crypto user does not own the key.
         """
         with self._context.audited(Opcode.EXTRACT_MASKED_OBJECT_USER, key=handle) as entry:
             user = self._context.viewer()
@@ -57,18 +53,13 @@ class Masking(Part):
     def insert_masked(self, blob: bytes) -> int:
         """Add a key that :meth:`extract_masked` returned, here or in a clone, just as it was there.
 
-        Args:
-            blob: of a key that the user owns; an admin brings any.
+        An admin brings any key. Returns its new handle: each clone counts its own. A key from another HSM of the same
+        cluster comes in :func:`apart <bridge.engine.peers.apart>`, and keeps its handle.
 
-        Returns:
-            The key's new handle: each clone counts its own. One from another HSM of the same cluster comes in
-            :func:`apart <bridge.engine.peers.apart>`, and keeps its own.
-
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` if the blob comes from no clone, if the crypto user does not own the key, if
-                it is trusted or has quorum values and no admin brings it, or if it is here already;
-                ``ENCRYPTED_DATA_INVALID`` if the blob was changed; ``ARGUMENTS_BAD`` if it holds a user, or if the
-                key's owner, or somebody with whom it is shared, is no crypto user here; as :func:`put_keys`.
+        Raises ``ACTION_PROHIBITED`` if the blob comes from no clone, if the crypto user does not own the key, if it is
+        trusted or has quorum values and no admin brings it, or if it is here already; ``ENCRYPTED_DATA_INVALID`` if the
+        blob was changed; ``ARGUMENTS_BAD`` if it holds a user, or if the key's owner, or somebody with whom it is
+        shared, is no crypto user here; and as :func:`put_keys`.
         """
         with self._context.audited(Opcode.INSERT_MASKED_OBJECT_USER) as entry:
             user = self._context.viewer()
@@ -87,8 +78,7 @@ class Masking(Part):
     def extract_masked_user(self, role: Role, name: str) -> bytes:
         """Return a user, with password, second factor and approver's key, for a clone.
 
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` unless an admin asks, ``ARGUMENTS_BAD`` if there is no such user.
+        Raises ``ACTION_PROHIBITED`` unless an admin asks, and ``ARGUMENTS_BAD`` if there is no such user.
         """
         with self._context.audited(Opcode.EXTRACT_MASKED_USER, user=Actor(role, name.lower())):
             self._context.admin("replicates users")
@@ -99,15 +89,12 @@ class Masking(Part):
     def insert_masked_user(self, blob: bytes, approval: Approval | None = None, replaces: bool = False) -> UserInfo:
         """Add a user that :meth:`extract_masked_user` returned, here or in a clone.
 
-        The user's number is kept if it is free. Wrong passwords count anew: each HSM counts its own.
+        The user's number is kept if it is free. Wrong passwords count anew: each HSM counts its own. With ``replaces``,
+        a user of that role and name becomes as the other one is, and keeps number and keys.
 
-        Args:
-            replaces: whether a user of that role and name becomes as the other one is, and keeps number and keys.
-
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` unless an admin asks, or if the blob comes from no clone;
-                ``ENCRYPTED_DATA_INVALID`` if it was changed; ``ARGUMENTS_BAD`` if it holds a key;
-                ``USER_ALREADY_LOGGED_IN`` if the user to replace is; as :func:`add_user`.
+        Raises ``ACTION_PROHIBITED`` unless an admin asks, or if the blob comes from no clone;
+        ``ENCRYPTED_DATA_INVALID`` if it was changed; ``ARGUMENTS_BAD`` if it holds a key; ``USER_ALREADY_LOGGED_IN`` if
+        the user to replace is; and as :func:`add_user`.
         """
         with self._context.audited(Opcode.INSERT_MASKED_USER) as entry:
             self._context.admin("replicates users")

@@ -25,14 +25,10 @@ def new_key(
     secret_type: KeyType = KeyType.AES,
     handle: int | None = None,
 ) -> HsmObject:
-    """Return a new key, which is not added yet.
+    """Return a new key, which is not added yet; ``secret_type`` says what the bytes of a secret key are.
 
-    Args:
-        secret_type: what the bytes of a secret key are.
-        handle: of the key; None to allocate one, which is impossible in a transaction.
-
-    Raises:
-        HsmError: ``KEY_TYPE_INCONSISTENT``, ``KEY_SIZE_RANGE``; as :func:`bridge.engine.templates.complete`.
+    Without a handle it allocates one, which is impossible in a transaction. Raises ``KEY_TYPE_INCONSISTENT``,
+    ``KEY_SIZE_RANGE``, and as :func:`bridge.engine.templates.complete`.
     """
     facts = describe(key, secret_type)
     policy.require_kind(facts, context.hsm.settings.mode, context.hsm.profile)
@@ -49,8 +45,7 @@ def new_key(
 def add_keys(context: Context, user: str, objects: Sequence[HsmObject], entry: Entry) -> list[int]:
     """Add session keys and token keys, all or none, and record it; return their handles.
 
-    Raises:
-        HsmError: ``USER_NOT_LOGGED_IN`` if the user's login has ended meanwhile; as :func:`put_keys`.
+    Raises ``USER_NOT_LOGGED_IN`` if the user's login has ended meanwhile, and as :func:`put_keys`.
     """
     entry.makes(objects)
     token = [obj for obj in objects if obj.attributes[Attribute.TOKEN]]
@@ -73,9 +68,8 @@ def add_keys(context: Context, user: str, objects: Sequence[HsmObject], entry: E
 def put_keys(context: Context, transaction: Transaction, objects: Sequence[HsmObject]) -> None:
     """Add token keys.
 
-    Raises:
-        HsmError: ``DEVICE_MEMORY`` if the HSM is full, ``FUNCTION_FAILED`` if keys must be on more HSMs;
-            ``USER_NOT_LOGGED_IN`` or ``ARGUMENTS_BAD`` if one of their users was deleted.
+    Raises ``DEVICE_MEMORY`` if the HSM is full, ``FUNCTION_FAILED`` if keys must be on more HSMs, and
+    ``USER_NOT_LOGGED_IN`` or ``ARGUMENTS_BAD`` if one of their users was deleted.
     """
     for owner in {obj.owner for obj in objects}:
         context.require_copies(owner)

@@ -72,11 +72,8 @@ class HsmObject:
 class Certificate:
     """An X.509 certificate; only ``value`` and ``subject`` must be there. All fields but ``label`` are as in PKCS#11.
 
-    Attributes:
-        handle: unique among keys and certificates; 0 for a new one.
-        value: DER.
-        subject: DER.
-        start_date: eight digits, or nothing; the same for ``end_date``.
+    ``value`` and ``subject`` are DER, and a date is eight digits or nothing. The handle is unique among keys and
+    certificates; 0 for a new one.
     """
 
     handle: int

@@ -21,11 +21,9 @@ MlDsaPublicKey = MLDSA44PublicKey | MLDSA65PublicKey | MLDSA87PublicKey
 
 @dataclass(frozen=True)
 class ParameterSet:
-    """One parameter set.
+    """One parameter set, with the name of FIPS 204 and the lengths of its table 2.
 
-    Attributes:
-        number: the value of ``CKA_PARAMETER_SET``, a ``CKP_ML_DSA_`` number of PKCS#11 v3.2, section 6.67.
-        name: as FIPS 204 spells it; the lengths are from its table 2.
+    ``number`` is the value of ``CKA_PARAMETER_SET``, a ``CKP_ML_DSA_`` number of PKCS#11 v3.2, section 6.67.
     """
 
     number: int

@@ -97,11 +97,9 @@ class CounterKdf:
 class LabelledKdf:
     """For CloudHSM's counter KDF: each block's input is counter, label, a zero byte, context, length (NIST SP 800-108).
 
-    Attributes:
-        prf: ``CKM_`` number of the code that makes the blocks, HMAC with some hash or AES-CMAC.
-        length_method: what the length counts; only 1 exists, the bits of all that is derived.
-        label: what the derived key is for.
-        context: who it is for.
+    ``prf`` is the ``CKM_`` number of the code that makes the blocks: HMAC with some hash, or AES-CMAC. The label says
+    what the derived key is for, the context who it is for. The only ``length_method`` is 1: the length counts the bits
+    of all that is derived.
     """
 
     prf: int
@@ -130,9 +128,7 @@ _UINT32 = struct.Struct(">I")
 def decode(kind: ParameterClass, encoded: bytes) -> Parameter:
     """Read a parameter of a class; raises ``MECHANISM_PARAM_INVALID``.
 
-    Args:
-        encoded: its fields in order: numbers as four bytes big-endian, byte strings with their length in four bytes
-            before them.
+    Its fields come in order: numbers as four bytes big-endian, byte strings after their length in four bytes.
     """
     values: list[int | bytes] = []
     position = 0
@@ -154,11 +150,7 @@ def decode(kind: ParameterClass, encoded: bytes) -> Parameter:
 
 
 def encode(parameter: Parameter) -> bytes:
-    """Return a parameter as :func:`decode` reads it.
-
-    Raises:
-        HsmError: ``MECHANISM_PARAM_INVALID`` for a number that does not fit into four bytes.
-    """
+    """Return a parameter as :func:`decode` reads it; a number beyond four bytes is ``MECHANISM_PARAM_INVALID``."""
     encoded = b""
     for name, is_bytes in _fields(type(parameter)):
         value = getattr(parameter, name)

@@ -41,8 +41,7 @@ def require_shareable(obj: HsmObject, user: str) -> None:
 def require_users(obj: HsmObject, names: Collection[str]) -> None:
     """Refuse a new key if its owner, or somebody with whom it is shared, was deleted while it was made.
 
-    Raises:
-        HsmError: ``USER_NOT_LOGGED_IN``, ``ARGUMENTS_BAD``.
+    Raises ``USER_NOT_LOGGED_IN`` or ``ARGUMENTS_BAD``.
     """
     if obj.owner not in names:
         raise not_logged_in()
@@ -54,8 +53,7 @@ def require_users(obj: HsmObject, names: Collection[str]) -> None:
 def require_free_label(obj: HsmObject, others: Sequence[HsmObject]) -> None:
     """Refuse a label that another private or secret key of the same owner has: ``ATTRIBUTE_VALUE_INVALID``.
 
-    Args:
-        others: the token keys that have it already.
+    ``others`` are the token keys that have the label already.
     """
     for other in others:
         if other.owner == obj.owner and other.object_class is not ObjectClass.PUBLIC_KEY:
@@ -74,8 +72,7 @@ def require_destroyable(obj: HsmObject) -> None:
 def require_wrappable(obj: HsmObject, user: str, wrapping: HsmObject) -> None:
     """Refuse to wrap a key that may not leave the HSM, or not under this wrapping key.
 
-    Raises:
-        HsmError: ``KEY_NOT_WRAPPABLE``, ``KEY_UNEXTRACTABLE`` or ``ACTION_PROHIBITED``.
+    Raises ``KEY_NOT_WRAPPABLE``, ``KEY_UNEXTRACTABLE`` or ``ACTION_PROHIBITED``.
     """
     if obj.object_class is ObjectClass.PUBLIC_KEY:
         raise HsmError(ReturnCode.KEY_NOT_WRAPPABLE, f"{obj} is a public key, which is no secret: read its value.")
@@ -139,8 +136,7 @@ def require_available(min_hsms: int, hsms: int) -> None:
 def require_clear_extraction(obj: HsmObject, user: str, *, switched_on: bool) -> None:
     """Refuse to return a key's value in clear (user guide, "java-lib-configs-getencoded").
 
-    Raises:
-        HsmError: ``KEY_UNEXTRACTABLE``, ``ACTION_PROHIBITED``, or ``QUORUM_REQUIRED`` for a key with quorum values.
+    Raises ``KEY_UNEXTRACTABLE``, ``ACTION_PROHIBITED``, or ``QUORUM_REQUIRED`` for a key with quorum values.
     """
     if not switched_on:
         raise HsmError(
@@ -164,8 +160,7 @@ def require_clear_extraction(obj: HsmObject, user: str, *, switched_on: bool) ->
 def require_ecdh_without_kdf(settings: Settings, *, in_clear: bool) -> None:
     """Refuse ECDH without a key derivation function where it is off: ``ATTRIBUTE_VALUE_INVALID``, as CloudHSM does.
 
-    Args:
-        in_clear: whether the secret is to leave the HSM instead of becoming a key in it.
+    With ``in_clear`` the secret is to leave the HSM instead of becoming a key in it.
     """
     if settings.ecdh_without_kdf or (settings.mode is Mode.NON_FIPS and not in_clear):
         return
@@ -184,11 +179,7 @@ def _require_extractable(obj: HsmObject) -> None:
 
 
 def mode_of(hsm_type: HsmType, mode: Mode | None) -> Mode:
-    """Return the mode of a new HSM: the one asked for, or the usual one of its type.
-
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` if the type does not exist in the mode.
-    """
+    """Return the mode asked for, or the type's usual one; raises ``ARGUMENTS_BAD`` if the type lacks that mode."""
     modes = PROFILES[hsm_type].modes
     if mode is not None and mode not in modes:
         raise HsmError(
@@ -201,8 +192,7 @@ def mode_of(hsm_type: HsmType, mode: Mode | None) -> Mode:
 def require_room(new: Sequence[HsmObject], count: Callable[[bool], int], profile: Profile) -> None:
     """Refuse token keys that the HSM has no room for (user guide, "limits"): ``DEVICE_MEMORY``.
 
-    Args:
-        count: tells how many token keys there are, or how many asymmetric ones.
+    ``count`` tells how many token keys there are, or how many asymmetric ones.
     """
     pairs = sum(obj.object_class is not ObjectClass.SECRET_KEY for obj in new)
     for asymmetric, added, limit, kind in (

@@ -74,9 +74,7 @@ _NUMBERS: Mapping[Service, int] = {
 class KeyQuorum(NamedTuple):
     """The numbers of approvals that a key needs; 0 for none.
 
-    Attributes:
-        manage: to wrap, unwrap, share, unshare it, and to change its attributes.
-        use: to sign with it.
+    ``manage`` is to wrap, unwrap, share and unshare it, and to change its attributes; ``use`` is to sign with it.
     """
 
     manage: int = 0
@@ -87,12 +85,7 @@ NO_QUORUM = KeyQuorum()
 
 
 class Timeouts(NamedTuple):
-    """The time that a token has, in seconds.
-
-    Attributes:
-        generated: for it to be approved.
-        approved: once it has been.
-    """
+    """The seconds that a token has: from being ``generated`` to its approval, and once it is ``approved``."""
 
     generated: int = USUAL_TIMEOUT
     approved: int = USUAL_TIMEOUT
@@ -117,12 +110,10 @@ class Approval(NamedTuple):
 
 
 class TokenInfo(NamedTuple):
-    """The description of a token, for everybody.
+    """The description of a token, for everybody; it ``expires_in`` so many seconds.
 
-    Attributes:
-        key: the handle of the key that it is for; None if it is for none.
-        approvals: always 0, as approvals are given with the operation, which uses the token up.
-        expires_in: seconds.
+    ``key`` is the handle of its key, or None. ``approvals`` is always 0: they are given with the operation, which uses
+    the token up.
     """
 
     role: Role
@@ -137,8 +128,7 @@ class TokenInfo(NamedTuple):
 def approval_of(approval_data: bytes, signatures: Iterable[object]) -> Approval:
     """Return an approval as a door was given it; raises ``ARGUMENTS_BAD``.
 
-    Args:
-        signatures: for each a tuple of the approver's name, role or None, and the signature.
+    Each signature comes as a tuple of the approver's name, the role or None, and the signature itself.
     """
     return Approval(approval_data, tuple(_signature(each) for each in signatures))
 
@@ -155,13 +145,10 @@ def _signature(given: object) -> Signature:
 
 @dataclass(frozen=True)
 class Token:
-    """A token.
+    """A token, which can be used in the login that it was made in.
 
-    Attributes:
-        number: of 32 bits, unique among the tokens of the HSM.
-        login: that it was made in, and can be used in.
-        key: the handle of the key that it is for; 0 for none.
-        created: seconds since 1970.
+    Its number has 32 bits, and is unique among the HSM's tokens. ``key`` is the handle of its key, or 0. ``created`` is
+    in seconds since 1970.
     """
 
     number: int
@@ -200,8 +187,7 @@ def new_token(service: Service, actor: Actor, key: int, now: int, tokens: Iterab
 def approver_key(encoded: bytes) -> bytes:
     """Read an approver's public key, as :func:`bridge.pem.public_key` does; return its SubjectPublicKeyInfo in DER.
 
-    Raises:
-        HsmError: ``PUBLIC_KEY_INVALID`` if it is no RSA key of 2048 bits.
+    Raises ``PUBLIC_KEY_INVALID`` if it is no RSA key of 2048 bits.
     """
     try:
         key = public_key(encoded)
@@ -231,8 +217,7 @@ def is_signed(public_key: bytes, digest: bytes, signature: bytes) -> bool:
 def require_key_quorum(quorum: KeyQuorum, users: int) -> None:
     """Refuse quorum values that a key cannot have: ``ATTRIBUTE_VALUE_INVALID``.
 
-    Args:
-        users: how many may use the key, its owner included.
+    ``users`` says how many may use the key, its owner included.
     """
     if quorum == NO_QUORUM:
         return

@@ -38,10 +38,8 @@ class Presence(Protocol):
 class SessionState(Locking):
     """The login and the session keys of one session; any thread may use them.
 
-    Attributes:
-        number: the session's number in the audit log, of 32 bits.
-        version: changes whenever the login or the session keys do, and never repeats.
-        before_login: the additions that a stranger has used.
+    ``number`` names the session in the audit log, and has 32 bits. ``version`` changes whenever the login or the
+    session keys do, and never repeats. ``before_login`` has the additions that a stranger has used.
     """
 
     def __init__(self, presence: Presence) -> None:
@@ -63,8 +61,7 @@ class SessionState(Locking):
     def log_in(self, user: Actor) -> None:
         """Note who is logged in.
 
-        Raises:
-            HsmError: ``USER_ALREADY_LOGGED_IN`` if somebody is, ``SESSION_CLOSED``; as :meth:`Presence.enter`.
+        Raises ``USER_ALREADY_LOGGED_IN`` if somebody is, ``SESSION_CLOSED``, and as :meth:`Presence.enter`.
         """
         with self._lock:
             if self.closed:
@@ -76,11 +73,7 @@ class SessionState(Locking):
             self._changed()
 
     def log_out(self) -> None:
-        """End the login, and destroy the keys.
-
-        Raises:
-            HsmError: ``USER_NOT_LOGGED_IN`` if nobody was.
-        """
+        """End the login, and destroy the keys; raises ``USER_NOT_LOGGED_IN`` if there is no login."""
         with self._lock:
             if self.user is None:
                 raise not_logged_in()
@@ -122,8 +115,7 @@ class SessionState(Locking):
     def put(self, user: str, objects: Sequence[HsmObject]) -> None:
         """Add session keys, or replace those of the same handles, all or none.
 
-        Raises:
-            HsmError: ``USER_NOT_LOGGED_IN`` if that user is not logged in any more; then nothing was added.
+        Raises ``USER_NOT_LOGGED_IN``, and adds nothing, if that user's login has ended.
         """
         with self._lock:
             if self.user is None or self.user.name != user:

@@ -93,14 +93,9 @@ class State(Locking):
     def count_password(self, role: Role, name: str, known: User | None) -> tuple[User | None, bool]:
         """Count a password on disk; a right one is written only if it ends a row of wrong ones.
 
-        Args:
-            known: the user for whom the password was right when it was checked; None if it was wrong.
-
-        Returns:
-            The user as before this password, and whether it is right still.
-
-        Raises:
-            HsmError: as :class:`Storage`; what could not be written is counted in memory until it can.
+        ``known`` is the user for whom the password was right when it was checked; None if it was wrong. Returns the
+        user as before this password, and whether it is right still. Raises as :class:`Storage`; what could not be
+        written is counted in memory until it can.
         """
         self.refresh()
         key = role, name
@@ -142,11 +137,7 @@ class State(Locking):
         return user is not None and actor.admitted_by(self.membership.number, user)
 
     def user(self, role: Role, name: str) -> User:
-        """Return a user, as of the last refresh.
-
-        Raises:
-            HsmError: ``ARGUMENTS_BAD`` if there is no user of that role and name.
-        """
+        """Return a user, as of the last refresh; raises ``ARGUMENTS_BAD`` if none has that role and name."""
         user = self._users.get((role, name.lower()))
         if user is None:
             raise HsmError(
@@ -202,8 +193,7 @@ class State(Locking):
     def settings(self) -> Settings:
         """The newest settings, whichever process set them.
 
-        Raises:
-            HsmError: as :class:`Storage`; ``DEVICE_ERROR`` if the stored ones were tampered with.
+        Raises ``DEVICE_ERROR`` if the stored ones were tampered with, and as :class:`Storage`.
         """
         self.refresh()
         return self._settings
@@ -276,10 +266,8 @@ class State(Locking):
     def changing(self, entry: Entry | None = None) -> Iterator[Transaction]:
         """Begin a transaction that starts from the newest state and ends with this memory up to date.
 
-        One thread of a process changes the HSM at a time. If the block raises, nothing has happened.
-
-        Args:
-            entry: an operation that is done with the block, and recorded in the audit log by the same transaction.
+        One thread of a process changes the HSM at a time. If the block raises, nothing has happened. ``entry`` is the
+        operation that the block does; the same transaction records it in the audit log.
         """
         peers = self.peers
         if peers is None or is_apart():
@@ -313,18 +301,13 @@ class State(Locking):
                 self.refresh()
 
     def get(self, handle: int) -> HsmObject | None:
-        """Return a token key as of the last refresh, whoever owns it.
-
-        Raises:
-            HsmError: ``DEVICE_ERROR`` if what is stored of it was tampered with.
-        """
+        """Return anybody's token key as of the last refresh; raises ``DEVICE_ERROR`` if it was tampered with."""
         return self._keys.get(handle)
 
     def all(self) -> Sequence[HsmObject]:
         """Return all token keys as of the last refresh.
 
-        Raises:
-            HsmError: ``DEVICE_ERROR`` if any stored key was tampered with: its label may be any that is looked for.
+        Raises ``DEVICE_ERROR`` if any stored key was tampered with: its label may be any that is looked for.
         """
         with self._lock:
             return self._keys.all()

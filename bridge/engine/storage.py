@@ -102,9 +102,8 @@ class Masker(Protocol):
     def unmask(self, blob: bytes, /) -> HsmObject | User:
         """Return the key or the user that was masked, as it was where it comes from.
 
-        Raises:
-            HsmError: ``ACTION_PROHIBITED`` if it comes from an HSM that shares no key with this one,
-                ``ENCRYPTED_DATA_INVALID`` if it was changed, or is nothing of that sort.
+        Raises ``ACTION_PROHIBITED`` if it comes from an HSM that shares no key with this one, and
+        ``ENCRYPTED_DATA_INVALID`` if it was changed or is nothing of that sort.
         """
 
 

@@ -60,17 +60,11 @@ def complete(
     provenance: Provenance,
     now_ms: int,
 ) -> dict[Attribute, Value]:
-    """Return all attributes of a new key.
+    """Return a value for every attribute that a new key's class has, secret values excepted.
 
-    Args:
-        facts: what follows from the key's value, as :func:`bridge.engine.key_material.describe` tells.
-        defaults: what the session puts in place of the table's defaults.
-
-    Returns:
-        A value for every attribute that the key's class has, secret values excepted.
-
-    Raises:
-        HsmError: ``ATTRIBUTE_READ_ONLY``, ``ATTRIBUTE_VALUE_INVALID`` or ``TEMPLATE_INCONSISTENT``.
+    ``facts`` follow from the key's value, as :func:`bridge.engine.key_material.describe` tells. ``defaults`` are the
+    session's, in place of the table's. Raises ``ATTRIBUTE_READ_ONLY``, ``ATTRIBUTE_VALUE_INVALID`` or
+    ``TEMPLATE_INCONSISTENT``.
     """
     object_class = ObjectClass(number(facts, Attribute.CLASS))
     for attribute, value in given.items():
@@ -98,8 +92,7 @@ def complete(
 def merged(given: Attributes, obj: HsmObject, name: Attribute) -> dict[Attribute, Value]:
     """Add what a key's ``UNWRAP_TEMPLATE`` or ``DERIVE_TEMPLATE`` prescribes for the keys that come from it.
 
-    Raises:
-        HsmError: ``TEMPLATE_INCONSISTENT`` if the caller asks for something else.
+    Raises ``TEMPLATE_INCONSISTENT`` if the caller asks for something else.
     """
     prescribed = template(obj.attributes, name)
     for attribute, value in prescribed:
@@ -177,16 +170,11 @@ def check_label(label: str) -> None:
 def change(
     obj: HsmObject, given: Attributes, *, by_admin: bool = False, fixed: frozenset[Attribute] = frozenset()
 ) -> Mapping[Attribute, Value]:
-    """Return a key's attributes after a change that its rules allow.
+    """Return a key's attributes after a change that its rules allow; a value that it has already is no change.
 
-    Args:
-        given: the attributes to change; a value that the key already has is no change.
-        by_admin: whether an admin asks, who changes ``TRUSTED`` and nothing else.
-        fixed: attributes that the HSM's type does not let change, whatever their rules say.
-
-    Raises:
-        HsmError: ``ACTION_PROHIBITED`` if the key is not modifiable, ``ATTRIBUTE_TYPE_INVALID`` if it has no such
-            attribute, ``ATTRIBUTE_READ_ONLY`` if the attribute does not change that way.
+    An admin changes ``TRUSTED`` and nothing else. The HSM's type keeps the ``fixed`` attributes, whatever their rules
+    say. Raises ``ACTION_PROHIBITED`` if the key is not modifiable, ``ATTRIBUTE_TYPE_INVALID`` if it has no such
+    attribute, and ``ATTRIBUTE_READ_ONLY`` if the attribute does not change that way.
     """
     changes = {name: value for name, value in given.items() if obj.attributes.get(name) != value}
     if changes and Attribute.MODIFIABLE not in obj.allowed:

@@ -47,8 +47,7 @@ class TokenKeys:
     def all(self) -> Sequence[HsmObject]:
         """Return all keys.
 
-        Raises:
-            HsmError: ``DEVICE_ERROR`` if any stored key was tampered with: its label may be any that is looked for.
+        Raises ``DEVICE_ERROR`` if any stored key was tampered with: its label may be any that is looked for.
         """
         self._require_intact()
         return [stored.key for stored in self._stored.values()]

@@ -40,12 +40,9 @@ def usable(
 ) -> Function:
     """Return a mechanism's function if a key may be used with it.
 
-    Args:
-        usage: the attribute that must be true, such as ``SIGN``, which also names the function.
-
-    Raises:
-        HsmError: ``MECHANISM_INVALID``, ``KEY_TYPE_INCONSISTENT``, ``KEY_FUNCTION_NOT_PERMITTED``,
-            ``MECHANISM_PARAM_INVALID``, ``QUORUM_REQUIRED``.
+    ``usage`` is the attribute that must be true, such as ``SIGN``, and also names the function. Raises
+    ``MECHANISM_INVALID``, ``KEY_TYPE_INCONSISTENT``, ``KEY_FUNCTION_NOT_PERMITTED``, ``MECHANISM_PARAM_INVALID`` or
+    ``QUORUM_REQUIRED``.
     """
     entry = mechanism(number)
     operation = usage.name.lower()
@@ -67,15 +64,10 @@ def usable(
 def offered(
     context: Context, entry: Mechanism, operation: str, function: _Function | None, *given: object
 ) -> _Function:
-    """Return a mechanism's function, unless it has none or the HSM's mode forbids it.
+    """Return a mechanism's function; raises ``MECHANISM_INVALID`` if it has none, or the HSM's mode forbids it.
 
-    Args:
-        operation: its field that is to be called, such as ``encrypt``.
-        function: that field's value, or what checks its arguments.
-        given: what the entry's ``fips_ban_on`` takes.
-
-    Raises:
-        HsmError: ``MECHANISM_INVALID``.
+    ``operation`` names the entry's field, such as ``encrypt``. ``function`` is that field's value, or what checks its
+    arguments. ``given`` is what the entry's ``fips_ban_on`` takes.
     """
     verb = operation.replace("_", " ")
     if function is None:

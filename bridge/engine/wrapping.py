@@ -56,18 +56,11 @@ class Wrapping(Part):
         approval: Approval | None = None,
         wrapping_approval: Approval | None = None,
     ) -> bytes:
-        """Encrypt a key with another.
+        """Encrypt the private or secret key of ``handle`` with another: its PKCS#8 DER, or its bytes.
 
-        Args:
-            handle: the private or secret key to take out of the HSM.
-
-        Returns:
-            The wrapped value: the bytes of a secret key, PKCS#8 DER of a private one. The GCM mechanisms put the
-            12-byte IV that the HSM made before it; ``AES_GCM`` unwraps what follows, with that IV in its parameter.
-
-        Raises:
-            HsmError: ``KEY_UNEXTRACTABLE``, ``KEY_NOT_WRAPPABLE``, ``KEY_SIZE_RANGE`` if the mechanism does not take a
-                value of that length, ``ACTION_PROHIBITED`` if the user does not own the key.
+        The GCM mechanisms put the 12-byte IV that the HSM made before the result; ``AES_GCM`` unwraps what follows,
+        with that IV in its parameter. Raises ``KEY_UNEXTRACTABLE``, ``KEY_NOT_WRAPPABLE``, ``KEY_SIZE_RANGE`` if the
+        mechanism does not take a value of that length, and ``ACTION_PROHIBITED`` if the user does not own the key.
         """
         with self._context.audited(Opcode.WRAP_KEY, key=handle, by=wrapping) as entry:
             user = self._context.crypto_user()
@@ -95,12 +88,8 @@ class Wrapping(Part):
     ) -> int:
         """Decrypt a key into the HSM with another, and return the new handle.
 
-        Args:
-            given: attributes of the new key, with ``CLASS`` and ``KEY_TYPE``; the unwrapping key's
-                ``UNWRAP_TEMPLATE`` is added.
-
-        Raises:
-            HsmError: ``WRAPPED_KEY_INVALID``, ``WRAPPED_KEY_LEN_RANGE``, and as :meth:`Keys.import_key`.
+        The given attributes have ``CLASS`` and ``KEY_TYPE``; the unwrapping key's ``UNWRAP_TEMPLATE`` is added. Raises
+        ``WRAPPED_KEY_INVALID``, ``WRAPPED_KEY_LEN_RANGE``, and as :meth:`Keys.import_key`.
         """
         with self._context.audited(Opcode.UNWRAP_KEY, by=handle) as entry:
             user = self._context.crypto_user()
@@ -132,13 +121,11 @@ class Wrapping(Part):
     def derive(self, handle: int, number: int, given: Attributes, parameter: Parameter | None = None) -> int:
         """Derive a secret key from another key, and return the new handle.
 
-        Args:
-            given: attributes of the new key, with ``KEY_TYPE`` and, but for ECDH without a KDF, ``VALUE_LEN``; the base
-                key's ``DERIVE_TEMPLATE`` is added.
+        The given attributes have ``KEY_TYPE`` and, but for ECDH without a KDF, ``VALUE_LEN``; the base key's
+        ``DERIVE_TEMPLATE`` is added.
 
-        Raises:
-            HsmError: ``TEMPLATE_INCOMPLETE``, ``KEY_SIZE_RANGE``, ``PUBLIC_KEY_INVALID``; ``ACTION_PROHIBITED`` if the
-                user does not own the key; ``ATTRIBUTE_VALUE_INVALID`` for ECDH without a KDF, if it is off.
+        Raises ``TEMPLATE_INCOMPLETE``, ``KEY_SIZE_RANGE`` or ``PUBLIC_KEY_INVALID``; ``ACTION_PROHIBITED`` if the user
+        does not own the key; ``ATTRIBUTE_VALUE_INVALID`` for ECDH without a KDF, if it is off.
         """
         with self._context.audited(Opcode.DERIVE_KEY, by=handle) as entry:
             if isinstance(parameter, Ecdh) and parameter.plain:
@@ -149,8 +136,7 @@ class Wrapping(Part):
     def derive_value(self, handle: int, number: int, given: Attributes, parameter: Parameter | None = None) -> bytes:
         """Derive a secret as :meth:`derive` does, and return it in clear instead of keeping a key.
 
-        Returns:
-            The secret: of ECDH without a KDF if that is switched on, of everything else while clear extraction is.
+        ECDH without a KDF must be switched on for its secret, and clear extraction for every other.
         """
         with self._context.audited(Opcode.DERIVE_KEY, by=handle):
             user = self._context.crypto_user()
@@ -181,11 +167,8 @@ class Wrapping(Part):
     def export(self, handle: int) -> bytes:
         """Return a key's value in clear: a public key's always, others' while clear extraction is switched on.
 
-        Returns:
-            PKCS#8 DER of a private key, the bytes of a secret key, SubjectPublicKeyInfo DER of a public one.
-
-        Raises:
-            HsmError: ``KEY_UNEXTRACTABLE``, ``ACTION_PROHIBITED``, ``OBJECT_HANDLE_INVALID``.
+        The value is PKCS#8 DER of a private key, the bytes of a secret key, SubjectPublicKeyInfo DER of a public one.
+        Raises ``KEY_UNEXTRACTABLE``, ``ACTION_PROHIBITED`` or ``OBJECT_HANDLE_INVALID``.
         """
         # CloudHSM's client has the HSM wrap the key, and unwraps it in software.
         with self._context.audited(Opcode.NIST_AES_WRAP, key=handle) as entry:

@@ -25,11 +25,7 @@ Address = tuple[str] | tuple[str, int]
 
 
 def jar_path() -> Path:
-    """Return the path of the provider's jar.
-
-    Raises:
-        HsmError: ``FUNCTION_FAILED`` if it was not built.
-    """
+    """Return the path of the provider's jar; raises ``FUNCTION_FAILED`` if it was not built."""
     if not _JAR.is_file():
         raise HsmError(
             ReturnCode.FUNCTION_FAILED,
@@ -119,17 +115,11 @@ def need_jvm(options: Sequence[str] = (), classpath: Sequence[str] = ()) -> None
 
 
 def start_jvm(options: Sequence[str], classpath: Sequence[str], *, interrupt: bool) -> None:
-    """Start the JVM with the provider's jar in front of the class path.
+    """Start the JVM with the provider's jar in front of the program's class path.
 
-    Args:
-        options: as the JNI invocation interface takes them, one string each.
-        classpath: the program's own entries.
-        interrupt: whether signals end the process as they end ``java``; otherwise they are Python's.
-
-    Raises:
-        HsmError: ``FUNCTION_FAILED`` if the jar is missing.
-        NoJdk: if there is no JDK.
-        RuntimeError: if the JVM refuses its options; it has said why on standard error.
+    Each option is one string, as the JNI invocation interface takes them. With ``interrupt``, signals end the process
+    as they end ``java``; otherwise they are Python's. Raises ``FUNCTION_FAILED`` without the jar, NoJdk without a JDK,
+    and RuntimeError if the JVM refuses its options; it has said why on standard error.
     """
     jdk = find_jdk()
     # Newer JVMs would warn about JPype's native code.

@@ -31,14 +31,7 @@ class NoJdk(Exception):
 
 
 def find_jdk() -> Path:
-    """Find a JDK.
-
-    Returns:
-        Its folder, so that ``find_jdk() / "bin" / "keytool"`` is a program.
-
-    Raises:
-        NoJdk: if there is none of release 17 or newer.
-    """
+    """Return the folder of a JDK, with ``bin/keytool`` in it; raises NoJdk if none has release 17 or newer."""
     for home in _homes():
         if release(home) >= OLDEST:
             return home
@@ -69,11 +62,7 @@ def release(home: Path) -> int:
 
 
 def library(home: Path) -> Path:
-    """Return the JVM's shared library of a JDK.
-
-    Raises:
-        NoJdk: if the folder has none.
-    """
+    """Return the JVM's shared library of a JDK; raises NoJdk if the folder has none."""
     names = {"win32": "bin/server/jvm.dll", "darwin": "lib/server/libjvm.dylib"}
     path = home / names.get(sys.platform, "lib/server/libjvm.so")
     if not path.is_file():

@@ -17,9 +17,7 @@ class WrongPassword(Exception):
 def opened(kind: str, content: bytes, password: str) -> Any:
     """Return a ``java.security.KeyStore`` with the content of a file.
 
-    Raises:
-        WrongPassword: as far as the JDK can tell.
-        ValueError: if the JDK cannot read the file; the message says why, as a clause.
+    Raises WrongPassword, as far as the JDK can tell, or ValueError with a clause that says why it cannot read the file.
     """
     need_jvm()
     store = jpype.JClass("java.security.KeyStore").getInstance(kind)
@@ -66,12 +64,8 @@ def is_signed_by(certificate: bytes, issuer: bytes) -> bool:
 def written(certificates: Mapping[str, bytes], password: str) -> bytes:
     """Return a PKCS#12 file with trusted certificate entries, which Java has read again.
 
-    Args:
-        certificates: by names; Java makes small letters of capitals.
-        password: of the file.
-
-    Raises:
-        ValueError: if Java cannot read one, which would hide all others; the message is the reason.
+    Java makes small letters of the capitals in their names. Raises ValueError, with the reason, if Java cannot read a
+    certificate, which would hide all others.
     """
     need_jvm()
     store = jpype.JClass("java.security.KeyStore").getInstance("PKCS12")

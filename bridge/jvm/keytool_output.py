@@ -47,8 +47,7 @@ class KeytoolOutput:
     def __init__(self, arguments: Sequence[str]) -> None:
         """Find the file among the arguments of keytool; the JVM must run.
 
-        Raises:
-            HsmError: ``FUNCTION_FAILED`` if there is no room for a draft.
+        Raises ``FUNCTION_FAILED`` if there is no room for a draft.
         """
         self.arguments = list(arguments)
         self._target: Path | None = None
@@ -90,11 +89,7 @@ class KeytoolOutput:
         jpype.JClass("io.hsmbridge.launcher.FileNameReplacer").install(str(self._draft), name)
 
     def publish(self) -> None:
-        """Replace the file by what keytool has written.
-
-        Raises:
-            HsmError: ``FUNCTION_FAILED`` if the file cannot be written.
-        """
+        """Replace the file by what keytool has written; raises ``FUNCTION_FAILED`` if it cannot be written."""
         if self._target is not None and self._draft.exists() and self._draft.stat().st_mtime:
             content = self._draft.read_bytes()
             self._draft.unlink()

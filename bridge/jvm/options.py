@@ -57,14 +57,10 @@ _IGNORED = {"-server", "-client", "-Xdiag", "-jre-restrict-search", "-no-jre-res
 
 
 def parse(arguments: Sequence[str], environment: Mapping[str, str]) -> Command:
-    """Read a command line of ``java``.
+    """Read what follows ``java`` on a command line, and the variables ``JDK_JAVA_OPTIONS`` and ``CLASSPATH``.
 
-    Args:
-        arguments: what follows ``java``; ``@file`` arguments before the program are expanded.
-        environment: for ``JDK_JAVA_OPTIONS`` and ``CLASSPATH``.
-
-    Raises:
-        ValueError: if an option lacks its value or an argument file is missing.
+    ``@file`` arguments before the program are expanded. Raises ValueError if an option lacks its value, or such a file
+    is missing.
     """
     command = Command()
     waiting = _split(environment.get("JDK_JAVA_OPTIONS", "")) + list(arguments)

@@ -33,11 +33,7 @@ _forked: list[bool] = []
 
 
 def refuse_forked() -> None:
-    """Refuse to continue in a process that was forked from one with a JVM.
-
-    Raises:
-        HsmError: ``ACTION_PROHIBITED``.
-    """
+    """Refuse to continue in a process that was forked from one with a JVM: ``ACTION_PROHIBITED``."""
     if _forked:
         raise HsmError(ReturnCode.ACTION_PROHIBITED, _FORKED)
 

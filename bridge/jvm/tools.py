@@ -59,9 +59,8 @@ Login = Callable[[], tuple[str, str] | None]
 class _Job(NamedTuple):
     """What a command line asks for.
 
-    Attributes:
-        logs_in: whether the program uses the HSM, so that a crypto user is asked for.
-        prepare: runs in the JVM before the program; returns whether the HSM comes before other providers.
+    ``logs_in`` says that the program uses the HSM, so that a crypto user is asked for. ``prepare`` runs in the JVM
+    before the program, and returns whether the HSM comes before other providers.
     """
 
     command: Command

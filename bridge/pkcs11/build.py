@@ -43,11 +43,8 @@ def is_current() -> bool:
 def build(*, strict: bool = False) -> Path:
     """Compile the module, unless it is up to date, and return its path.
 
-    Args:
-        strict: whether warnings are errors; not for users, because a newer compiler may warn of more.
-
-    Raises:
-        BuildError: if there is no compiler, or it fails.
+    ``strict`` makes errors of warnings; it is not for users, because a newer compiler may warn of more. Raises
+    BuildError if there is no compiler, or it fails.
     """
     if is_current() and not strict:
         return MODULE

@@ -39,8 +39,7 @@ def is_certificate(template: Mapping[int, object]) -> bool:
 def with_attributes(certificate: Certificate, template: Mapping[int, object]) -> Certificate:
     """Return a certificate with the attributes of a template.
 
-    Raises:
-        HsmError: ``ATTRIBUTE_TYPE_INVALID``, ``ATTRIBUTE_READ_ONLY`` for the check value, ``ATTRIBUTE_VALUE_INVALID``.
+    Raises ``ATTRIBUTE_TYPE_INVALID``, ``ATTRIBUTE_VALUE_INVALID``, or ``ATTRIBUTE_READ_ONLY`` for the check value.
     """
     changes: dict[str, object] = {}
     for number, value in template.items():

@@ -24,9 +24,8 @@ _LONGEST = 1024
 def imported(template: Mapping[int, object]) -> dict[Attribute, Value]:
     """Return the template of an object to create as the engine imports it.
 
-    Raises:
-        HsmError: ``TEMPLATE_INCOMPLETE`` if a part is missing, ``ATTRIBUTE_VALUE_INVALID`` if the parts make no key; as
-            :func:`attributes_of`.
+    Raises ``TEMPLATE_INCOMPLETE`` if a part is missing, ``ATTRIBUTE_VALUE_INVALID`` if the parts make no key, and as
+    :func:`attributes_of`.
     """
     object_class = template.get(A.CLASS)
     known = long_of(object_class) if isinstance(object_class, bytes) else None

@@ -209,11 +209,7 @@ class KeyCalls(Calls):
     def wrap_key(
         self, session: int, mechanism: tuple[object, ...], wrapping: int, key: int, room: int | None
     ) -> list[object]:
-        """Encrypt a key with another.
-
-        Returns:
-            The IV that the HSM made, if the caller keeps it apart, and the wrapped key or its length.
-        """
+        """Wrap a key; return the IV that the HSM made, if the caller keeps it apart, and the result or its length."""
         row, sent = self._mechanism(mechanism)
         with said(_OF_WRAPPING):
             attributes = self._session.attributes(wrapping)

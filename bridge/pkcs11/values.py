@@ -39,11 +39,7 @@ def long_of(value: bytes) -> int:
 
 
 def parsed(template: tuple[object, ...]) -> dict[int, object]:
-    """Return a template by the numbers of its attributes.
-
-    Raises:
-        HsmError: ``TEMPLATE_INCONSISTENT`` if one occurs twice.
-    """
+    """Return a template by the numbers of its attributes; raises ``TEMPLATE_INCONSISTENT`` if one occurs twice."""
     found: dict[int, object] = dict(template)  # type: ignore[arg-type] # pairs, as the module writes them
     if len(found) < len(template):
         raise HsmError(ReturnCode.TEMPLATE_INCONSISTENT, "An attribute occurs twice in the template: give it once.")
@@ -53,9 +49,8 @@ def parsed(template: tuple[object, ...]) -> dict[int, object]:
 def attributes_of(template: Mapping[int, object]) -> dict[Attribute, Value]:
     """Return a template as the engine takes it.
 
-    Raises:
-        HsmError: ``ATTRIBUTE_TYPE_INVALID`` for an attribute that keys have not, ``ATTRIBUTE_VALUE_INVALID`` for a
-            value of another form, ``TEMPLATE_INCONSISTENT``.
+    Raises ``ATTRIBUTE_TYPE_INVALID`` for an attribute that keys do not have, ``ATTRIBUTE_VALUE_INVALID`` for a value of
+    another form, or ``TEMPLATE_INCONSISTENT``.
     """
     attributes = {
         _known(number): _value(_known(number), value) for number, value in template.items() if number not in RECOVER

@@ -29,11 +29,8 @@ def open_log(folder: Path) -> int:
 def run_in_background(folder: Path, run: Callable[[Callable[[], None], BinaryIO], None]) -> None:
     """Run a server in a process that outlives this one, and return when it serves.
 
-    Args:
-        run: serves. It takes a function to call as soon as it does, and a pipe that its child processes must close.
-
-    Raises:
-        HsmError: ``FUNCTION_FAILED`` if it ends before it serves.
+    ``run`` serves. It takes a function to call as soon as it does, and a pipe that its child processes must close.
+    Raises ``FUNCTION_FAILED`` if it ends before it serves.
     """
     reader, writer = os.pipe()
     with open(reader, "rb") as from_server, open(writer, "wb", buffering=0) as to_caller:

@@ -66,10 +66,8 @@ class Service:
 def serve(home: Path, service: Service, passphrase: Passphrase) -> None:
     """Serve a home in this process until told to stop; log to standard error.
 
-    Raises:
-        AlreadyServed: if another daemon does.
-        HsmError: as :func:`bridge.store.open_home`; ``ARGUMENTS_BAD`` if an address cannot be listened on,
-            ``TOKEN_NOT_PRESENT`` if certificates are missing.
+    Raises AlreadyServed if another daemon does, ``ARGUMENTS_BAD`` if an address cannot be listened on,
+    ``TOKEN_NOT_PRESENT`` if certificates are missing, and as :func:`bridge.store.open_home`.
     """
     start_log()
     with translating(home):

@@ -40,9 +40,8 @@ _HSM = "HSM:"
 def dial(endpoint: str, ca: Path | None, certificate: Path | None, key: Path | None, timeout: float) -> socket.socket:
     """Connect to a daemon; :func:`bridge.server.client.connect` describes the arguments.
 
-    Raises:
-        HsmError: ``ARGUMENTS_BAD``, ``DEVICE_REMOVED`` if nobody answers there, or nobody who can be trusted;
-            ``TOKEN_NOT_PRESENT`` if a file of TLS is missing or cannot be used.
+    Raises ``ARGUMENTS_BAD``; ``DEVICE_REMOVED`` if nobody answers there, or nobody who can be trusted;
+    ``TOKEN_NOT_PRESENT`` if a file of TLS is missing or cannot be used.
     """
     try:
         if endpoint.startswith(UNIX):

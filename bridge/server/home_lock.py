@@ -129,8 +129,7 @@ def _polling(seconds: float) -> Iterator[None]:
 def wait_until_answering(home: Path) -> bool:
     """Wait for a daemon that another process is starting or ending; return whether one serves now.
 
-    Raises:
-        HsmError: ``FUNCTION_FAILED`` if it neither answers nor ends within 30 s.
+    Raises ``FUNCTION_FAILED`` if it neither answers nor ends within 30 s.
     """
     for _ in _polling(_START_SECONDS):
         with suppress(OSError), socket.socket(socket.AF_UNIX) as probe:
@@ -167,8 +166,7 @@ def make_way(home: Path) -> bool:
 def stop(home: Path) -> bool:
     """End the daemon of a home and wait for it; return whether there was one.
 
-    Raises:
-        HsmError: ``FUNCTION_FAILED`` if it does not end.
+    Raises ``FUNCTION_FAILED`` if it does not end.
     """
     if not is_served(home):
         return False

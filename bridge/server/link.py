@@ -20,10 +20,8 @@ _READ = 64 * 1024
 class Link:
     """One connection; safe for use by many threads.
 
-    Nothing is sent twice: whether a request whose answer did not come was carried out, only its caller can judge.
-
-    Attributes:
-        logged_in: whether a user is, so that the daemon takes long requests.
+    Nothing is sent twice: whether a request whose answer did not come was carried out, only its caller can judge. While
+    a user is ``logged_in``, the daemon takes long requests.
     """
 
     def __init__(self, connection: socket.socket, where: str, timeout: float) -> None:
@@ -39,9 +37,8 @@ class Link:
     def call(self, method: str, *arguments: object) -> object:
         """Send a request, and return its result, arrays as tuples.
 
-        Raises:
-            HsmError: as the daemon refuses; ``DEVICE_REMOVED`` if the connection is lost, ``DEVICE_ERROR`` if the
-                answer is none, ``ARGUMENTS_BAD`` or ``DATA_LEN_RANGE`` for what cannot be sent.
+        Raises as the daemon refuses; ``DEVICE_REMOVED`` if the connection is lost, ``DEVICE_ERROR`` if what comes is no
+        answer, and ``ARGUMENTS_BAD`` or ``DATA_LEN_RANGE`` for what cannot be sent.
         """
         with self._lock:
             if self._lost:
@@ -129,8 +126,7 @@ class Link:
 def exchange(connection: socket.socket, request: bytes, end: float) -> tuple[int, int, object]:
     """Send a request; return the answer's number, code and content, which must come by ``end`` (``time.monotonic``).
 
-    Raises:
-        Malformed: if what comes is no answer.
+    Raises Malformed if what comes is no answer.
     """
     connection.settimeout(_left(end))
     connection.sendall(request)

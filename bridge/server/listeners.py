@@ -45,9 +45,7 @@ def parse_address(text: str) -> Address:
 def unix_listener(home: Path) -> socket.socket:
     """Listen on the home's socket, in the place of an old one; the caller must hold the home's lock.
 
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` if the path is too long.
-        OSError: if it cannot be made.
+    Raises ``ARGUMENTS_BAD`` if the path is too long, and OSError if the socket cannot be made.
     """
     path = home / SOCKET
     length = len(os.fsencode(path))
@@ -92,8 +90,7 @@ def tcp_listener(address: Address) -> socket.socket:
 def activated() -> list[socket.socket]:
     """Return the listening sockets that systemd made (sd_listen_fds(3)), and forget that it did.
 
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` if one of them does not listen for streams.
+    Raises ``ARGUMENTS_BAD`` if one of them does not listen for streams.
     """
     if os.environ.get("LISTEN_PID") != str(os.getpid()):
         return []

@@ -79,11 +79,8 @@ class Counters:
     def __init__(self, path: Path, methods: Sequence[str]) -> None:
         """Put a file of mode 0600, with all numbers at zero, in the place of the one that may be there.
 
-        Who still has the old one mapped is not disturbed.
-
-        Raises:
-            OSError: if it cannot be written.
-            ValueError: if the names of the methods are too long for the header.
+        Who still has the old one mapped is not disturbed. Raises OSError if it cannot be written, and ValueError if the
+        names of the methods are too long for the header.
         """
         header = json.dumps({"format": _FORMAT, "slots": 1, "methods": list(methods)}).encode()
         if len(header) > _HEADER:
@@ -121,11 +118,9 @@ class Counters:
 
 
 class Requests(NamedTuple):
-    """The requests for one method.
+    """The requests for one method, and the seconds that all of them took together.
 
-    Attributes:
-        seconds: how long all of them took together.
-        buckets: how many took up to each of BOUNDS and longer than the one before; the last, longer than all.
+    ``buckets`` count those that took up to each of BOUNDS and longer than the one before; the last, longer than all.
     """
 
     succeeded: int
@@ -153,9 +148,7 @@ class Snapshot:
 def read(path: Path) -> Snapshot:
     """Return what has been counted so far; the daemon goes on meanwhile.
 
-    Raises:
-        HsmError: ``FUNCTION_FAILED`` if that is no such file.
-        OSError: if it cannot be read.
+    Raises ``FUNCTION_FAILED`` for a file of another kind, and OSError if it cannot be read.
     """
     content = path.read_bytes()
     try:
@@ -177,12 +170,7 @@ def read(path: Path) -> Snapshot:
 
 
 class Tally(NamedTuple):
-    """The numbers of one cluster.
-
-    Attributes:
-        sessions: of the daemon's clients.
-        keys: session keys by the number of the HSM that has them, in decimal.
-    """
+    """The sessions of one cluster's clients, and their session keys by the HSM's number in decimal."""
 
     sessions: int = 0
     keys: Mapping[str, int] = {}

@@ -10,11 +10,10 @@ IDLE_SECONDS = 300.0
 
 @dataclass(frozen=True)
 class Timing:
-    """In seconds.
+    """The seconds that a peer has.
 
-    Attributes:
-        frame: for a frame to arrive whole, and for answers to be taken.
-        hello: for the handshake of TLS, and again for ``hello``.
+    ``frame`` is for a frame to arrive whole, and for answers to be taken. ``hello`` is for the handshake of TLS, and
+    again for ``hello``.
     """
 
     frame: float = 30.0

@@ -35,10 +35,8 @@ def server_context(certs: Path, anchors: Anchors = lambda: ()) -> ssl.SSLContext
     """Make the server's context from the folder of ``hsmbridge certs create``.
 
     The context notices when its files or the HSM's trust anchors change. So the next handshake refuses a revoked
-    certificate, or shows a renewed one, without a restart.
-
-    Raises:
-        HsmError: ``TOKEN_NOT_PRESENT`` if a file is missing, unreadable or unusable.
+    certificate, or shows a renewed one, without a restart. Raises ``TOKEN_NOT_PRESENT`` if a file is missing,
+    unreadable or unusable.
     """
     paths = [certs / name for name in (CA, SERVER, SERVER_KEY, REVOKED)]
     remedy = "move that folder away and make it anew with `hsmbridge certs create`"
@@ -56,9 +54,8 @@ def cluster_context(identity: Path, anchors: Anchors) -> ssl.SSLContext:
 def https_context(certificate: Path, key: Path, clients: Path | None = None) -> ssl.SSLContext:
     """Make the context of an HTTPS server from PEM files; it reloads them and raises as :func:`server_context` does.
 
-    Args:
-        certificate: the server's certificate, and those between it and its CA.
-        clients: the CAs of which every client must show a certificate; None if clients need none.
+    ``certificate`` has the server's, and those between it and its CA. Every client must show a certificate of the CAs
+    in ``clients``, unless that is None.
     """
     paths = [certificate, key, *filter(None, [clients])]
     return _Files(paths, lambda: (), _of_https, "give others").current()
@@ -77,9 +74,8 @@ def wrapped(context: ssl.SSLContext, accepted: socket.socket) -> ssl.SSLSocket:
 def shake_hands(connection: ssl.SSLSocket) -> bytes:
     """Begin TLS, and return who the peer is.
 
-    Raises:
-        Malformed: if the peer does not speak TLS, or shows no certificate that lets it in.
-        OSError: if it has ended the connection, as some who only look whether there is a server.
+    Raises Malformed if the peer does not speak TLS, or shows no certificate that lets it in. Raises OSError if it has
+    ended the connection, as some do who only look whether there is a server.
     """
     try:
         connection.do_handshake()

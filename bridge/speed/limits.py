@@ -20,11 +20,7 @@ _MANY, _FEW = 16_000, 100
 
 
 class Limit(NamedTuple):
-    """A limit for a ratio of two contenders.
-
-    Attributes:
-        of_time: whether it is the ratio of times, and at most so much; otherwise of rates, and at least.
-    """
+    """A limit for a ratio of two contenders: with ``of_time`` the most for times, otherwise the least for rates."""
 
     case: Case
     ours: str

@@ -45,9 +45,8 @@ class MeasuredHsm(NamedTuple):
 def measured_hsm(keys: int = 0) -> Iterator[MeasuredHsm]:
     """Make an HSM, and remove it at the end.
 
-    Args:
-        keys: how many AES keys it holds at the beginning, labelled ``key-0``, ``key-1`` …; if there are any, also a
-            P-256 key pair labelled ``signer``.
+    It begins with so many AES keys, labelled ``key-0``, ``key-1`` …; if there are any, also with a P-256 key pair
+    labelled ``signer``.
     """
     with tempfile.TemporaryDirectory(prefix="hsmbridge-speed-") as folder:
         home = Path(folder) / "hsm"
@@ -110,8 +109,7 @@ _PATTERNS = ("softhsm/libsofthsm2.so", "*/softhsm/libsofthsm2.so", "pkcs11/libso
 def softhsm2_token() -> Iterator[tuple[Path, Mapping[str, str]]]:
     """Make an empty token of SoftHSM2 for the JDK's PKCS#11 provider, and remove it at the end.
 
-    Returns:
-        SunPKCS11's configuration, and variables for programs that use it: with the token's PIN.
+    Gives SunPKCS11's configuration, and variables with the token's PIN for programs that use it.
     """
     library = _library()
     with tempfile.TemporaryDirectory(prefix="hsmbridge-softhsm2-") as name:

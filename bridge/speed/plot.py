@@ -19,9 +19,8 @@ _INCHES_A_BAR = 0.28
 def require_plot(path: Path) -> None:
     """Refuse a picture that could not be drawn, before anything is measured.
 
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` for another kind of file or one that cannot be written; ``FUNCTION_FAILED`` without
-            matplotlib.
+    Raises ``ARGUMENTS_BAD`` for another kind of file or one that cannot be written, and ``FUNCTION_FAILED`` without
+    matplotlib.
     """
     if path.suffix not in SUFFIXES:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A plot is an .svg or a .png file, not {path.name}.")
@@ -38,8 +37,7 @@ def require_plot(path: Path) -> None:
 def plot(results: Sequence[Result], path: Path) -> None:
     """Draw what one operation takes: a bar a contender, from the fastest round to the slowest a line.
 
-    Raises:
-        OSError: if it cannot be written.
+    Raises OSError if the file cannot be written.
     """
     from matplotlib.figure import Figure
 

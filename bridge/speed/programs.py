@@ -36,11 +36,10 @@ def opening(place: MeasuredHsm, rounds: int) -> list[Opening]:
 def signing(
     place: MeasuredHsm, entries: Sequence[int], rounds: int, progress: Progress
 ) -> tuple[dict[int, list[float]], list[float]]:
-    """Sign jars with RSA-2048, in turns.
+    """Sign jars with RSA-2048, in turns, and return the seconds of whole processes.
 
-    Returns:
-        The seconds of whole processes: of ``hsmbridge jarsigner`` by the number of entries, and of the JDK's, with a
-        PKCS#12 key, for the first of these numbers.
+    Those of ``hsmbridge jarsigner`` come by the number of entries. Those of the JDK's, with a PKCS#12 key, are for the
+    first of these numbers.
     """
     folder = place.home.parent
     environment = {**place.environment, _VARIABLE: place.environment["HSM_PASSWORD"]}

@@ -19,12 +19,7 @@ _WARM_UP_ROUNDS = 2
 
 
 class Result(NamedTuple):
-    """The rates of a case.
-
-    Attributes:
-        rates: of each contender, how often a second it was done, round by round.
-        unable: the contenders that do not do it.
-    """
+    """The rates of a case: how often a second each contender did it, round by round, and who is ``unable`` to."""
 
     case: Case
     rates: dict[str, list[float]]

@@ -39,11 +39,8 @@ _INSERT_RECORD = "INSERT INTO audit (sequence, content, link) VALUES (?, ?, ?)"
 class Head(NamedTuple):
     """The end of the log.
 
-    Attributes:
-        length: how many records there are.
-        reboots: how often the HSM was switched on.
-        generation: of the last change of the state.
-        link: of the last record.
+    It tells how many records there are, how often the HSM was switched on, the generation of the last change of the
+    state, and the link of the last record.
     """
 
     length: int
@@ -82,8 +79,7 @@ class AuditLog:
     def append(self, connection: Connection, events: Sequence[Event], generation: int | None = None) -> None:
         """Append records; ``generation`` is that of the transaction's new state, None if only the log changes.
 
-        Raises:
-            HsmError: ``DEVICE_ERROR`` if the head is not what was written.
+        Raises ``DEVICE_ERROR`` if the head is not what was written.
         """
         if not events and generation is None:
             return
@@ -96,11 +92,7 @@ class AuditLog:
         self._put(connection, Head(count, reboots, bound if generation is None else generation, link))
 
     def head(self, connection: Connection) -> Head:
-        """Return the end of the log.
-
-        Raises:
-            HsmError: ``DEVICE_ERROR`` if there is not exactly one, or it is not what was written.
-        """
+        """Return the end of the log; raises ``DEVICE_ERROR`` unless there is exactly one, as it was written."""
         rows = connection.execute(_READ_HEAD).fetchall()
         if self._written is not None and [self._written[0]] == rows:
             return self._written[1]
@@ -151,11 +143,7 @@ def encode_event(event: Event, reboots: int) -> bytes:
 
 
 def decode_record(home: Path, sequence: int, content: bytes) -> Record:
-    """Return a record; whether it is what was written is not checked.
-
-    Raises:
-        HsmError: ``DEVICE_ERROR`` if it cannot be read.
-    """
+    """Return a record without checking that it is what was written; raises ``DEVICE_ERROR`` if it is unreadable."""
     try:
         given: dict[str, Any] = json.loads(content)
         for name in ("actor", "user"):

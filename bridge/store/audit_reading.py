@@ -39,13 +39,9 @@ def read_audit(
 ) -> Iterator[Record]:
     """Read the log of an HSM, which needs neither a login nor the passphrase; nothing is verified.
 
-    Args:
-        since: the sequence number to begin with.
-        pause: called at the end of the log, to wait for more; None to end there.
-        folder: of the HSM; None for the home's first.
-
-    Raises:
-        HsmError: as :func:`bridge.store.open_home`; ``DEVICE_ERROR`` for a record that cannot be read.
+    It reads the HSM in ``folder``, or else the home's first, from the sequence number ``since`` on. At the end of the
+    log it calls ``pause`` to wait for more, or ends if that is None. Raises ``DEVICE_ERROR`` for a record that cannot
+    be read, and as :func:`bridge.store.open_home`.
     """
     require_home(home)
     with closing(AuditParts(folder or home)) as parts:
@@ -118,11 +114,9 @@ def copy_audit(folder: Path, target: Path) -> None:
 def verify_audit(home: Path, passphrase: Passphrase) -> int:
     """Find out whether the log of each HSM of a home is what the HSM wrote, and return the number of records.
 
-    Others may use the home meanwhile. The passphrase is asked for only if the master key is sealed.
-
-    Raises:
-        HsmError: ``DEVICE_ERROR`` for the first record that is wrong, or a head that is, or does not fit the rest of
-            the home; as :func:`bridge.store.open_home`.
+    Others may use the home meanwhile. The passphrase is asked for only if the master key is sealed. Raises
+    ``DEVICE_ERROR`` for the first wrong record, or a head that is wrong or does not fit the rest of the home; and as
+    :func:`bridge.store.open_home`.
     """
     with translating(home):
         require_home(home)

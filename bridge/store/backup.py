@@ -88,8 +88,7 @@ def counted(records: Sequence[Encoded], what: str, progress: Progress) -> Iterat
 def seal(backup: Backup, passphrase: str, progress: Progress, *, random: bool = False) -> bytes:
     """Return the file of a backup; ``random`` is as for :func:`seal_key`.
 
-    Raises:
-        HsmError: ``PIN_INVALID`` if the passphrase is empty or no text.
+    Raises ``PIN_INVALID`` if the passphrase is empty or no text.
     """
     key, nonce = secrets.token_bytes(KEY_BYTES), secrets.token_bytes(_NONCE)
     about = {"created": backup.created, **seal_key(key, passphrase, _FORMAT.decode(), random=random)}
@@ -110,9 +109,8 @@ def _parts(backup: Backup, progress: Progress) -> Iterator[Encoded]:
 def unseal(path: Path, data: bytes, passphrase: str) -> Backup:
     """Return a backup from the data of its file; the path is for messages.
 
-    Raises:
-        HsmError: ``ENCRYPTED_DATA_INVALID`` if it is no backup, was changed or cut, or is newer than this hsmbridge;
-            ``PIN_INCORRECT`` if the passphrase is wrong.
+    Raises ``PIN_INCORRECT`` for a wrong passphrase, and ``ENCRYPTED_DATA_INVALID`` if it is no backup, was changed or
+    cut, or is newer than this hsmbridge.
     """
     sealed, checksum = data[:-_CHECKSUM], data[-_CHECKSUM:]
     if hashlib.sha256(sealed).digest() != checksum:

@@ -47,19 +47,11 @@ def create_home(
 ) -> None:
     """Create a home with an HSM, its admin and its first crypto user; either all of it is created or nothing.
 
-    Args:
-        home: the folder; it must not exist, or be empty.
-        admin_password: of the admin named ``admin``, in UTF-8.
-        user: name of the crypto user.
-        password: of the crypto user, in UTF-8.
-        passphrase: seals the master key; None keeps it in a file of mode 0600.
-        mode: of the HSM, for good; None for the usual one of its type.
-        hsm_type: of the HSM, for good.
-        random_passwords: whether nobody can guess them, so that their hashes need not be slow.
+    The folder must not exist, or be empty. Without a passphrase the master key is kept in a file of mode 0600.
+    Passwords are UTF-8; see :meth:`Hsm.initialize` for them, the users, the mode and the type.
 
-    Raises:
-        HsmError: as :func:`require_no_home` and :meth:`Hsm.initialize`; ``DEVICE_MEMORY`` or ``TOKEN_NOT_PRESENT`` if
-            the folder cannot be written.
+    Raises ``DEVICE_MEMORY`` or ``TOKEN_NOT_PRESENT`` if the folder cannot be written, and as :func:`require_no_home`
+    and :meth:`Hsm.initialize`.
     """
     with _drafting(home, passphrase) as new, _new_hsm(*new) as hsm:
         hsm.initialize(admin_password, user, password, mode, hsm_type, random_passwords=random_passwords)
@@ -76,13 +68,8 @@ def create_unactivated_home(
 ) -> None:
     """Create a home with an HSM as AWS hands it out: its admin has no password before ``cluster activate``.
 
-    Args:
-        home: as for :func:`create_home`, and so are the others.
-        membership: its place in the cluster; None for an HSM that is alone.
-        files: others of the home, as for :func:`restore_home`.
-
-    Raises:
-        HsmError: as :func:`create_home`.
+    ``membership`` is None for an HSM that is alone, and ``files`` are as for :func:`restore_home`. The other arguments
+    and the errors are those of :func:`create_home`.
     """
     with _drafting(home, passphrase, files) as new, _new_hsm(*new) as hsm:
         hsm.initialize_unactivated(mode, hsm_type)
@@ -109,15 +96,8 @@ def restore_home(
 ) -> None:
     """Create a home with an HSM that has what another one had; either all of it is created or nothing.
 
-    Args:
-        home: as for :func:`create_home`, and so is the passphrase.
-        masking: what the HSM has in common with its clones.
-        records: settings, users and keys.
-        membership: its place in the cluster.
-        files: others of the home by their paths in it; those that end with a slash are folders.
-
-    Raises:
-        HsmError: as :func:`create_home`.
+    The HSM is as for :func:`write_copy`. ``files`` are others of the home, by their paths in it; those that end with a
+    slash are folders. Folder, passphrase and errors are those of :func:`create_home`.
     """
     with _drafting(home, passphrase, files) as new:
         write_copy(*new, masking, records, membership)
@@ -129,8 +109,7 @@ def _drafting(
 ) -> Iterator[tuple[Path, bytes, bytes]]:
     """Give an empty folder, which becomes the home with the end of the block; if that raises there is none.
 
-    Returns:
-        The folder, and the new home's master key and identifier.
+    The new home's master key and identifier come with the folder.
     """
     require_no_home(home)
     with translating(home):
@@ -206,17 +185,10 @@ def _fill_in(draft: Path, home: Path) -> None:
 def write_copy(
     folder: Path, key: bytes, home_id: bytes, masking: Masker, records: Iterable[Encoded], membership: Membership
 ) -> None:
-    """Write the files of an HSM that begins with what another one had.
+    """Write the files of an HSM that begins with another one's masking key, settings, users and keys.
 
-    Args:
-        key: the home's master key.
-        home_id: identifies the HSM's own records.
-        masking: what it has in common with the other.
-        records: settings, users and keys.
-        membership: its place in the cluster.
-
-    Raises:
-        HsmError: as :class:`bridge.engine.storage.Storage`.
+    ``key`` is the home's master key, and ``home_id`` identifies the HSM's own records. Raises as
+    :class:`bridge.engine.storage.Storage`.
     """
     write_hsm(folder, Sealer(key, home_id), masking, membership.number)
     with closing(open_storage(folder, key)) as storage:
@@ -228,16 +200,9 @@ def write_copy(
 
 
 def write_hsm(folder: Path, sealer: Sealer, masking: Masker, number: int = 0) -> None:
-    """Write the files of a new HSM without users.
+    """Write the files of a new HSM without users, which has a number and the masking key of its cluster.
 
-    Args:
-        sealer: of its records.
-        masking: what it has in common with the others of its cluster.
-        number: of the HSM in its cluster.
-
-    Raises:
-        OSError: if a file cannot be written.
-        sqlite3.Error: if the database cannot be written.
+    Raises OSError if a file cannot be written, and sqlite3.Error if the database cannot.
     """
     file, first = folder / DATABASE, number * HANDLES + _FIRST_HANDLE
     # SQLite gives its other files the mode of this one.

@@ -31,9 +31,7 @@ itself."""
 def write_new(path: Path, content: bytes, mode: int = OWNER_ONLY) -> None:
     """Create a file and bring it to disk; if that fails, there is none. The umask applies to the mode.
 
-    Raises:
-        FileExistsError: if there is such a file.
-        OSError: if it cannot be written.
+    Raises FileExistsError if there is such a file, and OSError if it cannot be written.
     """
     descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW, mode)
     try:
@@ -74,10 +72,7 @@ _DRAFTS = _DRAFT + "[0-9a-f]" * 16
 def draft_folder(path: Path) -> Iterator[Path]:
     """Make a folder beside another, whose place it is to take; if the block raises it is removed.
 
-    Those that killed processes have left there are removed too.
-
-    Raises:
-        OSError: if it cannot be made.
+    Those that killed processes have left there are removed too. Raises OSError if it cannot be made.
     """
     for left in path.parent.glob(f"{_DRAFTS}/"):
         # A process has the lock as long as there is something in its own.
@@ -129,15 +124,8 @@ def is_alone(descriptor: int) -> bool:
 def replacing(path: Path, content: bytes, *, private: bool = True) -> Iterator[Callable[[], None]]:
     """Bring the new content of a file to disk beside it, to be gone after the block.
 
-    Args:
-        path: the file; it need not exist.
-        private: whether only its owner may read it; otherwise its mode stays, and is the umask's for a new one.
-
-    Returns:
-        A function that puts it in the place of the file. It raises OSError.
-
-    Raises:
-        OSError: if it cannot be written.
+    Gives a function that puts it in the place of the file, which need not exist. Both steps can raise OSError. Only its
+    owner may read a ``private`` file; otherwise its mode stays, and is the umask's for a new one.
     """
     draft = draft_of(path)
     try:
@@ -217,10 +205,7 @@ def require_private(path: Path) -> None:
     """Make a secret file private as :func:`make_private` does, or refuse it.
 
     Where this user cannot change its mode, its group may read it: that is how Kubernetes gives a Secret to a pod.
-
-    Raises:
-        HsmError: ``TOKEN_NOT_PRESENT`` if everybody can read it, or its group can write it.
-        OSError: if the file is not there.
+    Raises ``TOKEN_NOT_PRESENT`` if everybody can read it or its group can write it, and OSError if it is not there.
     """
     make_private(path)
     mode = stat.S_IMODE(path.stat().st_mode)
@@ -237,9 +222,7 @@ def make_private(path: Path) -> None:
     """Take all rights to a file of this user from everybody else, and log a warning if they had any.
 
     What has opened a home's master key or database, such as Kubernetes' ``fsGroup``, has opened all: all are mended.
-
-    Raises:
-        OSError: if the file is not there.
+    Raises OSError if the file is not there.
     """
     mode = path.stat().st_mode
     # Devices, such as a terminal, are left as they are.

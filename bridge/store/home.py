@@ -50,8 +50,7 @@ Passphrase = Callable[[], str | None]
 def default_home() -> Path:
     """Return ``$HSMBRIDGE_HOME``, or the platform's folder for user data.
 
-    Raises:
-        HsmError: ``TOKEN_NOT_PRESENT`` if it is in the user's home folder, and the user has none.
+    Raises ``TOKEN_NOT_PRESENT`` if it is in the user's home folder, and the user has none.
     """
     try:
         return path_setting("HSMBRIDGE_HOME") or platformdirs.user_data_path("hsmbridge", appauthor=False)
@@ -107,9 +106,8 @@ def home_strictness(home: Path) -> Strictness:
 def require_no_home(home: Path) -> None:
     """Refuse a folder that a new home cannot have.
 
-    Raises:
-        HsmError: ``ACTION_PROHIBITED`` if there is something in it, it is no folder, or on a network file system;
-            ``TOKEN_NOT_PRESENT`` if that cannot be told.
+    Raises ``ACTION_PROHIBITED`` if it is not empty, no folder, or on a network file system, and ``TOKEN_NOT_PRESENT``
+    if that cannot be told.
     """
     with translating(home):
         require_local(home)
@@ -158,11 +156,7 @@ def clusters_in(home: Path) -> dict[str, Path]:
 
 
 def require_home(home: Path) -> None:
-    """Refuse a folder that holds no HSM, or another user's.
-
-    Raises:
-        HsmError: ``TOKEN_NOT_PRESENT``; ``ACTION_PROHIBITED`` if it is another user's.
-    """
+    """Refuse a folder that holds no HSM (``TOKEN_NOT_PRESENT``), or is another user's (``ACTION_PROHIBITED``)."""
     with translating(home):
         if has_hsm(home):
             _require_owner(home)

@@ -25,13 +25,9 @@ def hsm_folders(home: Path) -> Sequence[Path]:
 
 
 def add_hsm(home: Path, key: bytes, masking: Masker, records: Iterable[Encoded], membership: Membership) -> None:
-    """Add an HSM to a home, or none if that fails.
+    """Add an HSM with users, settings and keys to a home, or none if that fails.
 
-    Args:
-        key: the home's master key.
-        masking: what the HSMs of the cluster have in common.
-        records: users, settings and keys of the new HSM.
-        membership: its place in the cluster; its folder has its identifier as name.
+    ``key`` is the home's master key, and ``masking`` the cluster's. The HSM's folder has its identifier as name.
     """
     with translating(home):
         (home / HSMS).mkdir(mode=0o700, exist_ok=True)

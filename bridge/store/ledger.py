@@ -22,12 +22,9 @@ Versions = Mapping[bytes, int | None]
 
 
 class HsmRow(NamedTuple):
-    """The one row of the table ``hsm``.
+    """The one row of the table ``hsm``, with the generation of the last change of the state.
 
-    Attributes:
-        generation: of the last change of the state.
-        next_handle: the first handle that nobody has got, which is bound to the ledger.
-        ledger: sealed.
+    ``next_handle`` is the first that nobody has got. It is bound to the ``ledger``, which is sealed.
     """
 
     home_id: bytes
@@ -39,8 +36,7 @@ class HsmRow(NamedTuple):
 def read_hsm(connection: Connection, home: Path) -> HsmRow:
     """Return the row of the HSM itself.
 
-    Raises:
-        HsmError: ``DEVICE_ERROR`` if there is not exactly one, or a column holds what was never written there.
+    Raises ``DEVICE_ERROR`` if there is not exactly one, or a column holds what was never written there.
     """
     rows = connection.execute("SELECT home_id, generation, next_handle, ledger FROM hsm").fetchall()
     if len(rows) == 1:
@@ -95,8 +91,7 @@ class Ledger:
     def matches(self, hsm: HsmRow) -> bool:
         """Tell whether the records seen are the ones that a stored number stands for.
 
-        Raises:
-            SealBroken: if the number itself, or what is bound to it, was changed.
+        Raises SealBroken if the number itself, or what is bound to it, was changed.
         """
         return _open(self._sealer, hsm) == self._total
 
@@ -104,8 +99,7 @@ class Ledger:
 def resealed(home: Path, sealer: Sealer, hsm: HsmRow, *, handles: int = 0, record: bytes | None = None) -> HsmRow:
     """Return the row after so many handles were given out, or with one more record, of the present generation.
 
-    Raises:
-        HsmError: ``DEVICE_ERROR`` if the stored number, or what is bound to it, was changed.
+    Raises ``DEVICE_ERROR`` if the stored number, or what is bound to it, was changed.
     """
     try:
         total = _open(sealer, hsm) ^ (sealer.entry(record, hsm.generation) if record else 0)

@@ -33,11 +33,9 @@ _CONTENT = struct.Struct(">QI")
 
 
 class MaskingKey(Masker):
-    """The masking key of a cluster: its HSMs have it in common.
+    """The masking key of a cluster, 32 bytes: its HSMs have it in common.
 
-    Attributes:
-        key: 32 bytes.
-        lineage: 16 bytes that are equal exactly where the keys are; they tell nothing of them.
+    ``lineage`` is 16 bytes that are equal exactly where the keys are, and tell nothing of them.
     """
 
     key = b""

@@ -17,11 +17,8 @@ _FORMAT = "hsmbridge master key 1"
 def write(path: Path, key: bytes, home_id: bytes, passphrase: str | None) -> None:
     """Write the new file of a home's master key, of 32 bytes.
 
-    Without a passphrase the key is kept in clear, protected by the file's mode only.
-
-    Raises:
-        HsmError: ``PIN_INVALID`` if the passphrase is empty or no text.
-        OSError: if the file cannot be written.
+    Without a passphrase the key is kept in clear, protected by the file's mode only. Raises ``PIN_INVALID`` if the
+    passphrase is empty or no text, and OSError if the file cannot be written.
     """
     kept = {"key": as_text(key)} if passphrase is None else seal_key(key, passphrase, _FORMAT)
     write_new(path, json.dumps({"format": _FORMAT, "home": home_id.hex(), **kept}, indent=1).encode() + b"\n")
@@ -40,10 +37,8 @@ def home_of(path: Path) -> str:
 def read(path: Path, passphrase: str | None) -> bytes:
     """Read a master key, of 32 bytes; the passphrase is needed if it is sealed under one.
 
-    Raises:
-        HsmError: ``PIN_INCORRECT`` if the passphrase is missing or wrong, ``TOKEN_NOT_PRESENT`` as
-            :func:`require_private`, ``DEVICE_ERROR`` if it is no such file.
-        OSError: if it cannot be read.
+    Raises ``PIN_INCORRECT`` if the passphrase is missing or wrong, ``TOKEN_NOT_PRESENT`` as :func:`require_private`,
+    ``DEVICE_ERROR`` for a file of another kind, and OSError if it cannot be read.
     """
     require_private(path)
     content = _load(path)

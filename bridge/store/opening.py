@@ -44,14 +44,11 @@ def open_home(
 ) -> Hsm:
     """Open a home's first HSM, as if it were alone; other processes may have it open too.
 
-    Args:
-        passphrase: asked only if the master key is sealed; by default the variable ``HSMBRIDGE_PASSPHRASE``.
-        clock: returns seconds since 1970.
-        profiles: what each type of HSM holds.
+    The passphrase is asked only if the master key is sealed; by default it is ``HSMBRIDGE_PASSPHRASE``. The clock
+    returns seconds since 1970, and the profiles say what each type of HSM holds.
 
-    Raises:
-        HsmError: ``TOKEN_NOT_PRESENT`` if there is no home, it cannot be read, or has another schema version;
-            ``PIN_INCORRECT`` for the passphrase; ``DEVICE_ERROR`` if what is stored was changed.
+    Raises ``TOKEN_NOT_PRESENT`` if there is no home, it cannot be read, or has another schema version;
+    ``PIN_INCORRECT`` for the passphrase; ``DEVICE_ERROR`` if what is stored was changed.
     """
     with translating(home):
         require_home(home)

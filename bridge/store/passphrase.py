@@ -22,15 +22,10 @@ _SCRYPT_LIMITS = {"n": [2**power for power in range(1, 21)], "r": range(1, 9), "
 
 
 def seal_key(key: bytes, passphrase: str, purpose: str, *, random: bool = False) -> dict[str, object]:
-    """Return a key sealed under a passphrase, as a part of a file's JSON.
+    """Return a key of 32 bytes sealed under a passphrase, as a part of a file's JSON.
 
-    Args:
-        key: 32 bytes.
-        purpose: what the file is; :func:`unseal_key` needs the same.
-        random: whether the passphrase is a random key itself, which stretching makes no harder to guess.
-
-    Raises:
-        HsmError: ``PIN_INVALID`` if the passphrase is empty or no text in UTF-8.
+    ``purpose`` says what the file is; :func:`unseal_key` needs the same. A ``random`` passphrase is a key itself, which
+    stretching makes no harder to guess. Raises ``PIN_INVALID`` if it is empty or no text in UTF-8.
     """
     if not passphrase or any("\ud800" <= character <= "\udfff" for character in passphrase):
         raise HsmError(ReturnCode.PIN_INVALID, "A passphrase is text in UTF-8 and not empty.")
@@ -44,10 +39,7 @@ def seal_key(key: bytes, passphrase: str, purpose: str, *, random: bool = False)
 def unseal_key(content: Mapping[str, object], passphrase: str, purpose: str) -> bytes | None:
     """Return the key that a file's JSON has sealed; None if the passphrase is wrong, or the sealed key was changed.
 
-    Raises:
-        KeyError: if something is missing there.
-        TypeError: if something is of another type.
-        ValueError: if something has a value that was never written.
+    Raises KeyError if something is missing, TypeError for another type, and ValueError for a value never written.
     """
     scrypt = content["scrypt"]
     if not isinstance(scrypt, dict) or not all(scrypt[name] in limit for name, limit in _SCRYPT_LIMITS.items()):

@@ -112,8 +112,7 @@ class Records:
     def changes(self, connection: Connection, since: int) -> Changes:
         """Return what happened after a generation, or for 0 everything; the connection has a transaction begun.
 
-        Raises:
-            HsmError: ``DEVICE_ERROR`` if a record other than a key's is not what was written, or one is gone.
+        Raises ``DEVICE_ERROR`` if a record other than a key's is not what was written, or one is gone.
         """
         hsm = read_hsm(connection, self._home)
         complete = since == 0 or since != self._seen

@@ -71,8 +71,7 @@ def _old_records(connection: Connection, there: set[str]) -> Iterator[tuple[byte
 def version_of(connection: Connection, home: Path) -> int:
     """Return a database's schema version; 0 for an empty one.
 
-    Raises:
-        HsmError: ``DEVICE_ERROR`` if it is no database of hsmbridge, ``TOKEN_NOT_PRESENT`` if a newer one wrote it.
+    Raises ``DEVICE_ERROR`` if it is no database of hsmbridge, and ``TOKEN_NOT_PRESENT`` if a newer one wrote it.
     """
     names = tables(connection)
     if not names:

@@ -43,11 +43,7 @@ class Sealer:
         return nonce + AESGCM(key).encrypt(nonce, secret, bound)
 
     def open(self, name: bytes, generation: int, readable: bytes, sealed: bytes) -> bytes:
-        """Return the secret part of a record.
-
-        Raises:
-            SealBroken: if any of the four is not what was sealed.
-        """
+        """Return the secret part of a record; raises SealBroken if any of the four is not what was sealed."""
         key, bound = self._context(name, generation, readable)
         try:
             return AESGCM(key).decrypt(sealed[:_NONCE], sealed[_NONCE:], bound)

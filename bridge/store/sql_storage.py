@@ -29,13 +29,10 @@ _HANDLES_AT_ONCE = 1024
 
 
 class SqlTransaction(Transaction):
-    """The changes of one transaction.
+    """The changes of one transaction, which the connection has begun.
 
-    Attributes:
-        connection: with the database's transaction begun.
-        generation: of the state after it.
-        versions: the records it changed, with their new generation, or None for those it removed.
-        events: what it appends to the audit log.
+    ``generation`` is that of the state after it. ``versions`` has the new generation of each record that it changed, or
+    None if it removed it. ``events`` go to the audit log.
     """
 
     def __init__(self, sealer: Sealer, connection: Connection, generation: int) -> None:

@@ -38,11 +38,8 @@ _PRAGMAS = (
 def connect(path: Path) -> sqlite3.Connection:
     """Connect to a database that exists; a transaction begins when the caller says ``BEGIN``.
 
-    Any thread may use the connection, one at a time. If the file is read-only, it only reads.
-
-    Raises:
-        sqlite3.Error: if the file cannot be opened, or is no database.
-        HsmError: as :func:`_reading_mode`.
+    Any thread may use the connection, one at a time. If the file is read-only, it only reads. Raises sqlite3.Error if
+    the file cannot be opened or is no database, and as :func:`_reading_mode`.
     """
     if is_read_only(path):
         return _connect(f"{path.absolute().as_uri()}?{_reading_mode(path)}")
@@ -88,8 +85,7 @@ def is_read_only(path: Path) -> bool:
 def _reading_mode(path: Path) -> str:
     """Return how SQLite reads a database that it cannot write: https://sqlite.org/wal.html#readonly.
 
-    Raises:
-        HsmError: ``TOKEN_WRITE_PROTECTED`` if the last changes are in its log, where only a writer finds them.
+    Raises ``TOKEN_WRITE_PROTECTED`` if the last changes are in its log, where only a writer finds them.
     """
     log = log_of(path)
     if not log.exists():
@@ -119,13 +115,10 @@ def log_number(path: Path) -> int | None:
 
 
 def has_long_log(path: Path) -> bool:
-    """Tell whether a database's log is due to be brought into the database; the caller's connection has the write lock.
+    """Tell whether a database's log is due to be brought into the database; raises OSError if it is unreadable.
 
     SQLite begins a log anew without shortening its file. Pages left of the old one differ from the header in their
-    salt: https://sqlite.org/fileformat2.html#walformat
-
-    Raises:
-        OSError: if the log cannot be read.
+    salt: https://sqlite.org/fileformat2.html#walformat The caller's connection has the write lock.
     """
     file = log_of(path)
     if path.exists() and not file.exists():

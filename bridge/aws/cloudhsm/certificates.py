@@ -58,9 +58,8 @@ class _Authority(NamedTuple):
 def hsm_certificates(folder: Path, key: bytes, mode: Mode) -> dict[str, str]:
     """Return the certificates of a cluster whose first HSM was just made.
 
-    Args:
-        folder: with the two roots, where users find their certificates; it is made when it is first needed.
-        key: the cluster's private key, in PEM.
+    ``key`` is the cluster's private key, in PEM. The folder has the two roots, and users find their certificates there;
+    it is made when it is first needed.
     """
     own = _loaded(key)
     kind = r"\, for FIPS mode" if mode is Mode.FIPS else ""
@@ -121,13 +120,8 @@ def _loaded(key: bytes) -> CertificateIssuerPrivateKeyTypes:
 def require_signed(request: str, signed: str, anchor: str, now: datetime) -> None:
     """Refuse a certificate that is not the customer's for a cluster (user guide, "initialize-cluster").
 
-    Args:
-        request: the cluster's CSR.
-        signed: the certificate.
-        anchor: the CA's certificate that signed it; those above it may follow.
-
-    Raises:
-        AwsError: ``CloudHsmInvalidRequestException``.
+    ``request`` is the cluster's CSR. ``anchor`` is the certificate of the CA that signed; those above it may follow.
+    The refusal is ``CloudHsmInvalidRequestException``.
     """
     certificate, *_ = _read(signed, "SignedCert")
     chain = _read(anchor, "TrustAnchor")

@@ -31,8 +31,7 @@ class Commands:
     def adding(self, address: str) -> Iterator[Membership]:
         """Make a backup, and have the block add an HSM in the zone with the fewest; an empty address is for any.
 
-        Raises:
-            HsmError: ``ARGUMENTS_BAD`` if no subnet has the address, or nobody has activated the cluster.
+        Raises ``ARGUMENTS_BAD`` if no subnet has the address, or nobody has activated the cluster.
         """
         try:
             hsm = self._new_hsm(address or None)

@@ -35,12 +35,8 @@ from bridge.store.sqlite import DATABASE
 class Homes:
     """Each method may be called again after a kill, and then does what is left to do.
 
-    All raise HsmError as :class:`bridge.cluster.Cluster` does.
-
-    Attributes:
-        home: the default home, where they are.
-        passphrase: asks for that of master keys.
-        roots: where the roots of certificates are.
+    All raise HsmError as :class:`bridge.cluster.Cluster` does. The clusters are in the default ``home``, and the roots
+    of certificates in ``roots``. ``passphrase`` asks for that of master keys.
     """
 
     def __init__(self, home: Path, passphrase: Passphrase = passphrase_from_environment) -> None:

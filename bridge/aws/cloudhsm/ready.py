@@ -44,9 +44,7 @@ def begin(clusters: CloudHsm, now: float, plan: Plan = _PLAIN) -> str:
 def finish(clusters: CloudHsm, now: float, cluster: str, users: Callable[[], Users], plan: Plan = _PLAIN) -> None:
     """Make a new cluster ACTIVE, with both users and all of the plan that it began with.
 
-    Args:
-        clusters: neither its delays nor its quota of HSMs count here.
-        users: returns them when the home of the cluster is there.
+    Delays and the quota of HSMs do not count here. ``users`` is called when the home of the cluster is there.
     """
     clusters = copy(clusters)  # which shares its lock
     clusters.delays, clusters.most_hsms = AT_ONCE, sys.maxsize

@@ -64,8 +64,7 @@ class Visit(NamedTuple):
     def described(self) -> Mapping[str, Any]:
         """Return what the service says of it, and the ``port`` of a cluster that other machines reach.
 
-        Raises:
-            AwsError: ``CloudHsmResourceNotFoundException``, or as the service.
+        Raises ``CloudHsmResourceNotFoundException``, or as the service does.
         """
         kind, name = self.resource
         members = f"{kind.capitalize()}s"
@@ -90,8 +89,7 @@ class Visit(NamedTuple):
     def login(self, cluster: str) -> Login | None:
         """Return the login to a cluster, or what was begun of one; None for nothing.
 
-        Raises:
-            AwsError: if the user's policies do not allow ``cloudhsm:Connect``, which also ends the login.
+        If the user's policies do not allow ``cloudhsm:Connect``, this ends the login and raises AwsError.
         """
         try:
             self.api.permit("cloudhsmv2", self._call("Connect", {"ClusterId": cluster}))
@@ -128,9 +126,8 @@ Form = Callable[[Visit], Done]
 def asking(service: str, operation: str, notice: str, path: str = "", **given: str) -> Form:
     """Return a form that asks a service for one operation.
 
-    Args:
-        notice: says that it is done; ``{name}`` stands for a value of the input or the output.
-        given: which name in the page's address, or else which field of the form, each member of the input is.
+    ``given`` maps each member of the input to a name in the page's address, or else to a field of the form. ``notice``
+    says that it is done; ``{name}`` in it stands for a value of the input or the output.
     """
 
     def ask(visit: Visit) -> Done:

@@ -130,8 +130,7 @@ def refusal(error: AwsError | HsmError) -> AwsError:
 def _fields_of(kind: str, body: bytes) -> Fields:
     """Return the fields of a form, and the texts of its files; the kind is the content type.
 
-    Raises:
-        AwsError: ``ValidationException`` for one that no browser sends.
+    Raises ``ValidationException`` for a form that no browser sends.
     """
     try:
         if kind.startswith("multipart/form-data"):

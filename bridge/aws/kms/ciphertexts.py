@@ -27,12 +27,9 @@ _TAG_BYTES = bytes.fromhex("020110")
 
 
 class Ciphertext(NamedTuple):
-    """A ciphertext and what made it.
+    """A ciphertext, with the identifiers of the KMS ``key`` and of its ``material``, the key in the HSM.
 
-    Attributes:
-        key: the identifier of the KMS key.
-        material: the identifier of the key in the HSM.
-        sealed: IV, ciphertext and tag, as the HSM has them.
+    ``sealed`` is IV, ciphertext and tag, as the HSM has them.
     """
 
     key: str

@@ -49,9 +49,8 @@ class Encryption(Resources):
     def source_of(self, call: Call, name: str | None, algorithm: str | None) -> tuple[Record, Ciphertext]:
         """Return the KMS key that made a call's ciphertext, and the ciphertext's parts.
 
-        Raises:
-            AwsError: ``InvalidCiphertextException``, ``IncorrectKeyException``, ``AccessDeniedException`` if no key of
-                the region made it; as :meth:`Resources.find`.
+        Raises ``InvalidCiphertextException``, ``IncorrectKeyException``, ``AccessDeniedException`` if no key of the
+        region made it, and as :meth:`Resources.find`.
         """
         blob = call.given.get("CiphertextBlob")
         unread = bool(call.given.get("DryRun")) and "IGNORE_CIPHERTEXT" in (call.given.get("DryRunModifiers") or ())

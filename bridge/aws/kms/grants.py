@@ -163,18 +163,12 @@ class Grants(Resources):
     def is_granted(
         self, call: Call, key: Record, action: str, context: Mapping[str, str] | None, own: bool
     ) -> bool | None:
-        """Tell whether a grant lets the caller do something with a key.
+        """Tell whether a grant lets the caller do an action, such as ``kms:Decrypt``, with a key.
 
         The developer guide does not say what the users of an account need that has a grant. As with an account in a key
-        policy, a policy of their own must allow it too.
-
-        Args:
-            action: such as ``kms:Decrypt``.
-            context: the encryption context; None if the action has none.
-            own: whether the caller's own policy allows it.
-
-        Returns:
-            None if each such grant is new, and the call does not have its token.
+        policy, a policy of their own must allow it too. ``own`` says whether that policy does. ``context`` is the
+        encryption context, if the action has one. Returns None if each such grant is new, and the call does not have
+        its token.
         """
         operation, given, caller = action.removeprefix("kms:"), call.given, call.caller
         if operation == "CreateGrant":

@@ -172,18 +172,11 @@ def _expiration(call: Call) -> Record:
 
 
 def _take_in(session: Session, key: Record, given: Mapping[str, Any], by: bytes, algorithm: str) -> str:
-    """Unwrap a key into the HSM, where it stays.
+    """Unwrap the key in an import's input into the HSM, where it stays; return its identifier.
 
-    Args:
-        given: the input of the import.
-        by: the private key that unwraps, PKCS#8 DER.
-
-    Returns:
-        The identifier, which follows from the KMS key's name and the key. So the same key is known again.
-
-    Raises:
-        AwsError: as :func:`_require_expected`.
-        HsmError: ``TEMPLATE_INCONSISTENT`` for a key of another spec; as :meth:`bridge.engine.Session.unwrap`.
+    ``by`` is the private key that unwraps, in PKCS#8 DER. The identifier follows from the KMS key's name and the key,
+    so the same key is known again. Raises ``TEMPLATE_INCONSISTENT`` for a key of another spec, and as
+    :func:`_require_expected` and :meth:`bridge.engine.Session.unwrap`.
     """
     spec, label = SPECS[key["KeySpec"]], key["Arn"]
     (key_type,) = mechanism(spec.generation).key_types

@@ -41,9 +41,8 @@ def _has_effect(statement: Mapping[str, Any]) -> bool:
 def new_policy(call: Call, key: str = "") -> str:
     """Return the key policy that a call gives, or the usual one, which leaves it to the account's policies.
 
-    Raises:
-        AwsError: ``MalformedPolicyDocumentException`` if it is no policy, or would lock the caller out;
-            ``LimitExceededException`` if it is too long.
+    Raises ``MalformedPolicyDocumentException`` if it is no policy or would lock the caller out, and
+    ``LimitExceededException`` if it is too long.
     """
     text = call.given.get("Policy")
     if text is None:

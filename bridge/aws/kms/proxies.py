@@ -39,10 +39,8 @@ _SECONDS, _AT_AWS = 5.0, 0.25
 class _Failure(NamedTuple):
     """What callers of KMS see of a proxy's refusal.
 
-    Attributes:
-        connection: the error code of a store that does not connect.
-        store: the refusal to create or change the store.
-        key: the refusal to create a key.
+    ``connection`` is the error code of a store that does not connect. ``store`` is the refusal to create or change the
+    store, and ``key`` the refusal to create a key.
     """
 
     connection: str
@@ -89,16 +87,10 @@ class Proxy(NamedTuple):
         self.ask("health", {}, lambda _: None)
 
     def ask(self, target: str, fields: Mapping[str, Any], read: Callable[[Fields], _Found], key: str = "") -> _Found:
-        """Ask the proxy.
+        """Ask the proxy; raises ProxyError if it refuses, or does not answer as it should.
 
-        Args:
-            target: the end of the path.
-            fields: of the request, but for ``requestMetadata``; bytes go in Base64.
-            read: takes from the answer what is wanted.
-            key: the ARN of the KMS key, if it is about one.
-
-        Raises:
-            ProxyError: if it refuses, or does not answer as it should.
+        ``target`` is the end of the path. ``fields`` are those of the request but for ``requestMetadata``; bytes go in
+        Base64. ``read`` takes what is wanted from the answer. ``key`` is the ARN of the KMS key, if it is about one.
         """
         endpoint, path, key_id = (self.configuration[name] for name in ("UriEndpoint", "UriPath", "AccessKeyId"))
         content = {"requestMetadata": _metadata(key), **fields}

@@ -67,10 +67,8 @@ missing = partial(AwsError, "NotFoundException")
 class Resources:
     """The resources, and what all parts of the service need to change them.
 
-    Attributes:
-        clusters: the service that manages the customers' clusters.
-        trail: the log of calls, and of what the service does by itself.
-        asymmetric: whether custom key stores also have key pairs, which AWS's do not.
+    ``clusters`` manages the customers' clusters. ``trail`` logs calls, and what the service does by itself. With
+    ``asymmetric``, custom key stores also have key pairs, which AWS's do not.
     """
 
     records: Records
@@ -197,16 +195,11 @@ class Resources:
             raise AwsError("UnsupportedOperationException", "hsmbridge has no enclaves.")
 
     def use(self, key: Record, operation: str, *arguments: Any, material: str = "") -> Any:
-        """Use a key in its HSM.
+        """Call an operation of :class:`bridge.engine.Session` with the handle of a key, and then the arguments.
 
-        Args:
-            operation: the name of one of :class:`bridge.engine.Session`.
-            arguments: as that takes them after the key's handle.
-            material: which key in the HSM; the newest if empty.
-
-        Raises:
-            AwsError: ``InvalidCiphertextException``, ``ValidationException``, ``KMSInvalidStateException``.
-            HsmError: for a signature that is not right, or if the region's HSM fails.
+        ``material`` says which key in the HSM; the newest if empty. Raises ``InvalidCiphertextException``,
+        ``ValidationException`` or ``KMSInvalidStateException``; HsmError for a wrong signature, or if the region's HSM
+        fails.
         """
         try:
             kind = kind_of(key["KeySpec"], public=operation in ("encrypt", "verify"))
@@ -223,9 +216,8 @@ class Resources:
     def in_hsm(self, key: Record, work: Callable[[Holder], _Result]) -> _Result:
         """Do something with the HSM of a key.
 
-        Raises:
-            AwsError: ``KMSInvalidStateException`` if a customer's cluster does not do it.
-            HsmError: if the region's HSM does not, or the data are wrong.
+        Raises ``KMSInvalidStateException`` if a customer's cluster does not do it; HsmError if the region's HSM does
+        not, or the data are wrong.
         """
         store = key.get("CustomKeyStoreId")
         return work(self.backing(key)) if store is None else self.in_store(store, lambda: work(self.backing(key)))

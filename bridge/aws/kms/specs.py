@@ -32,13 +32,7 @@ LISTS = {
 
 
 class Spec(NamedTuple):
-    """One key spec.
-
-    Attributes:
-        algorithms: by usage.
-        generation: the mechanism that makes a key.
-        template: of the secret or the public key.
-    """
+    """One key spec: algorithms by usage, the mechanism that makes a key, and the secret or public key's template."""
 
     algorithms: Mapping[str, Sequence[str]]
     generation: MechanismType

@@ -40,11 +40,8 @@ _USES = (
 class Sealed(NamedTuple):
     """A ciphertext, with the names of the specification.
 
-    Attributes:
-        ciphertext: as long as the plaintext.
-        iv: that the HSM made.
-        tag: of 16 bytes.
-        metadata: tells which key it was; see :class:`bridge.aws.xks.keys.ExternalKeys`.
+    The ciphertext is as long as the plaintext, the HSM made the IV, and the tag has 16 bytes. ``metadata`` tells which
+    key it was; see :class:`bridge.aws.xks.keys.ExternalKeys`.
     """
 
     ciphertext: bytes
@@ -144,11 +141,7 @@ def _check_value(key: KeyInfo) -> bytes:
 
 
 def health(cluster: Cluster, session: Session) -> dict[str, Any]:
-    """Encrypt with a key made for it, and describe the proxy and its HSMs.
-
-    Raises:
-        HsmError: if no HSM encrypts.
-    """
+    """Encrypt with a key made for it, and describe the proxy and its HSMs; raises HsmError if none encrypts."""
     key = session.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32})
     try:
         session.encrypt(key, MechanismType.CLOUDHSM_AES_GCM, os.urandom(32), Gcm(b"", b""))

@@ -43,9 +43,8 @@ _log = logging.getLogger(__name__)
 class Proxy:
     """Answers KMS.
 
-    Attributes:
-        health: describes the HSMs; raises HsmError if none works.
-        secret: returns the secret of an access key, or None if there is no such key.
+    ``health`` describes the HSMs, and raises HsmError if none works. ``secret`` returns the secret of an access key, or
+    None if there is no such key.
     """
 
     keys: ExternalKeys

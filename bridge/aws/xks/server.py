@@ -44,12 +44,9 @@ _log = logging.getLogger(__name__)
 
 
 class Files(NamedTuple):
-    """The certificates of the proxy, in PEM.
+    """The server's certificate with those up to its CA, and its private key, in PEM.
 
-    Attributes:
-        certificate: of the server, with those between it and its CA.
-        key: its private key.
-        ca: that clients trust; None if it is public.
+    ``ca`` is the CA that clients trust; None if it is public.
     """
 
     certificate: Path
@@ -60,9 +57,8 @@ class Files(NamedTuple):
 class Clients(NamedTuple):
     """The clients that may connect.
 
-    Attributes:
-        ca: PEM file with the CAs of their certificates.
-        name: in these certificates, such as ``cks.kms.eu-west-1.amazonaws.com``.
+    ``ca`` is a PEM file with the CAs of their certificates. These have the ``name``, such as
+    ``cks.kms.eu-west-1.amazonaws.com``.
     """
 
     ca: Path
@@ -72,9 +68,8 @@ class Clients(NamedTuple):
 class Options(NamedTuple):
     """The options of the server.
 
-    Attributes:
-        files: None for those that ``hsmbridge certs`` makes.
-        clients: None for all who sign their requests.
+    Without ``files`` it takes those of ``hsmbridge certs``. Without ``clients`` all who sign their requests may
+    connect.
     """
 
     listen: Address = ADDRESS
@@ -174,11 +169,7 @@ def _own_files(home: Path) -> Files:
 
 
 def _name(certificate: Path) -> str:
-    """Return the first name of a server, which KMS asks for; addresses are none.
-
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` if the certificate has none.
-    """
+    """Return a server's first name that is no address, which KMS asks for; raises ``ARGUMENTS_BAD`` without one."""
     found = x509.load_pem_x509_certificate(certificate.read_bytes())
     try:
         names = found.extensions.get_extension_for_class(x509.SubjectAlternativeName).value

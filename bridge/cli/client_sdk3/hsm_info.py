@@ -39,11 +39,7 @@ def described(session: Session) -> str:
 
 
 def certificate(home: Path, kind: int) -> bytes:
-    """Return a certificate of a cluster by the number of its type.
-
-    Raises:
-        HsmError: ``TOKEN_NOT_PRESENT`` if the cluster does not have it yet.
-    """
+    """Return a cluster's certificate by the number of its type; raises ``TOKEN_NOT_PRESENT`` if it has none yet."""
     if kind not in _CERTIFICATES:
         raise Misused(f"There is no type {kind}; 4 is the customer's root, 8 the cluster's certificate.")
     identity = home / IDENTITY

@@ -52,9 +52,8 @@ def _number(name: str, text: str) -> int:
 class Command(Generic[_Tool]):
     """A command.
 
-    Attributes:
-        syntax: for help and for the parser: ``<argument>``, ``-option <value>`` and ``-flag``, in brackets if it may be
-            left out.
+    Its syntax serves help and the parser: ``<argument>``, ``-option <value>`` and ``-flag``, in brackets if it may be
+    left out.
     """
 
     run: Callable[[_Tool, Given], None]
@@ -95,11 +94,7 @@ class Table(Generic[_Tool]):
     def run(self, tool: _Tool, words: Sequence[str], *, several: bool = False) -> Sequence[str]:
         """Run the command that words begin with, and return those that do not belong to it.
 
-        Args:
-            several: whether another command may follow.
-
-        Raises:
-            Misused: there is no such command, or it is not written so.
+        With ``several``, another command may follow. Raises Misused for an unknown command, or one not written so.
         """
         if words[0] == "help":
             self.help(*words[1:2])

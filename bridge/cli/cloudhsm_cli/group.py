@@ -28,9 +28,7 @@ _ENVIRONMENT = environment(
 class Described(Command):
     """A command whose help has, outside a session, parts for where the HSM is and for the environment.
 
-    Attributes:
-        environment: that part, unless a command has another epilog.
-        where: the names of the options for where the HSM is.
+    ``where`` names the options of the first part. ``environment`` is the second, unless a command has another epilog.
     """
 
     environment = _ENVIRONMENT

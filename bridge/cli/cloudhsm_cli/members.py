@@ -39,11 +39,7 @@ class HomeCommand(Described, JsonCommand):
 
 
 def chosen_home() -> Path:
-    """Return the home that a command is for.
-
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` if options or variables name a daemon instead.
-    """
+    """Return the home that a command is for; raises ``ARGUMENTS_BAD`` if options or variables name a daemon."""
     home = home_here()
     if home is None:
         raise HsmError(

@@ -67,12 +67,9 @@ _SHOWN = 5
 
 
 class KeyFilter(NamedTuple):
-    """Conditions that keys must meet.
+    """Conditions that keys must meet, with the ``terms`` as they were typed.
 
-    Attributes:
-        terms: as they were typed.
-        handle: of the only key that can match; None for any.
-        template: attributes that must be equal.
+    Only the key with the ``handle`` can match, if there is one. The attributes of the ``template`` must be equal.
     """
 
     terms: Sequence[str]

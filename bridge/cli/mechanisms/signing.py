@@ -26,13 +26,10 @@ class Operation(NamedTuple):
 
 
 class Signing(NamedTuple):
-    """A way to sign data.
+    """A way to sign data, which ``how`` describes in help.
 
-    Attributes:
-        how: for help.
-        options: adds the options of the mechanism, ``--data-type`` among them.
-        operation: makes of the data and these options what the HSM is asked to do.
-        joined: whether a signature is two numbers side by side here and DER in the HSM.
+    ``options`` adds the mechanism's options, ``--data-type`` among them. From these and the data, ``operation`` makes
+    what the HSM is asked to do. A ``joined`` signature is two numbers side by side here, and DER in the HSM.
     """
 
     how: str

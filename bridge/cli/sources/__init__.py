@@ -28,12 +28,8 @@ _HEXADECIMAL = re.compile(rb"(0[xX])?[0-9a-fA-F\s:]+")
 def read(path: Path, passwords: Passwords, progress: Progress) -> Source:
     """Read and decrypt a file of keys and certificates.
 
-    Args:
-        path: the file; its name without extension becomes the alias of a key that has none.
-
-    Raises:
-        HsmError: ``DATA_INVALID`` if the file is damaged, of no known format, or holds what cannot be moved;
-            ``PIN_INCORRECT`` for a wrong password.
+    A key without an alias gets the file's name without extension. Raises ``PIN_INCORRECT`` for a wrong password, and
+    ``DATA_INVALID`` if the file is damaged, of no known format, or holds what cannot be moved.
     """
     try:
         data = file_bytes(path, LARGEST_DATA)

@@ -54,10 +54,8 @@ class SourceKey:
 class HeldCertificate:
     """A certificate in a file that does not say which chain it is in.
 
-    Attributes:
-        name: in the file; may be empty.
-        key_id: the file's identifier of the key that it is for; may be empty.
-        trusted: whether it is marked as an entry of its own.
+    ``name`` and ``key_id`` are the file's own for it and for its key, and may be empty. A ``trusted`` one is marked as
+    an entry of its own.
     """
 
     certificate: Certificate
@@ -160,12 +158,9 @@ def distinct(names: Iterable[str], others: Iterable[str] = ()) -> list[str]:
 
 
 def joined(keys: Sequence[tuple[SourceKey, bytes]], held: Sequence[HeldCertificate], unnamed: str) -> Source:
-    """Give each key its chain.
+    """Give each key its chain; the keys come with the identifiers that they have in the file.
 
-    Args:
-        keys: with the identifiers that they have in the file.
-        held: the file's certificates. Those that are in no chain become entries of their own.
-        unnamed: the beginning of an alias for those among them without a name.
+    Certificates in no chain become entries of their own. The alias of one without a name begins with ``unnamed``.
     """
     fitting: dict[bytes, list[HeldCertificate]] = {}
     for found in held:

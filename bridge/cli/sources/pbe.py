@@ -110,9 +110,7 @@ def decrypt_key(encrypted: bytes, password: str) -> bytes:
 def decrypt(way: bytes, data: bytes, password: str) -> bytes:
     """Decrypt data with an algorithm, which is an ``AlgorithmIdentifier`` in DER.
 
-    Raises:
-        ValueError: if the password is wrong or the data are damaged.
-        Unsupported: if the algorithm is not supported.
+    Raises ValueError for a wrong password or damaged data, and Unsupported for an unknown algorithm.
     """
     name, parameters = algorithm(way)
     if name == _PBES2_SCHEME:
@@ -152,15 +150,10 @@ def mac_is_right(mac: bytes, content: bytes, password: str) -> bool:
 
 
 def derive(digest: Any, purpose: int, password: str, salt: bytes, iterations: int, length: int) -> bytes:
-    """Derive a key, an IV or a MAC key from a password (RFC 7292, appendix B.2).
+    """Derive ``length`` bytes from one of a password's :func:`forms` (RFC 7292, appendix B.2).
 
-    Args:
-        digest: a constructor of :mod:`hashlib`.
-        purpose: 1 for a key, 2 for an IV, 3 for a MAC key.
-        password: one of its :func:`forms`.
-        salt: at least one byte.
-        iterations: at least one.
-        length: of the result, in bytes.
+    ``purpose`` is 1 for a key, 2 for an IV, 3 for a MAC key. ``digest`` is a constructor of :mod:`hashlib`. There is at
+    least one byte of salt, and one iteration.
     """
     block = digest().block_size
     blocks = _repeated(salt, block) + _repeated(password.encode("utf-16-be"), block)

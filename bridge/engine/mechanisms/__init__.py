@@ -33,8 +33,7 @@ def mechanism(number: int) -> Mechanism:
 def parameter_of(number: int, encoded: bytes | None) -> Parameter | None:
     """Decode a mechanism's parameter, if it has one, as it crosses a border.
 
-    Raises:
-        HsmError: ``MECHANISM_INVALID``, ``MECHANISM_PARAM_INVALID``.
+    Raises ``MECHANISM_INVALID`` or ``MECHANISM_PARAM_INVALID``.
     """
     if encoded is None:
         return None

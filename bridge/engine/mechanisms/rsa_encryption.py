@@ -35,8 +35,7 @@ def decrypt_pkcs1(key: RSAPrivateKey, parameter: None, data: bytes) -> bytes:
 def encrypt_oaep(key: RSAPublicKey, parameter: Oaep, data: bytes) -> bytes:
     """Encrypt at most (modulus bytes - 2 * hash bytes - 2) bytes.
 
-    Raises:
-        HsmError: ``DATA_LEN_RANGE``, or ``MECHANISM_PARAM_INVALID`` if the HSM has no such hash.
+    Raises ``DATA_LEN_RANGE``, or ``MECHANISM_PARAM_INVALID`` if the HSM has no such hash.
     """
     _check_data(key, "OAEP", len(data), key.key_size // 8 - 2 * hash_of(parameter.hash).digest_size - 2)
     return key.encrypt(data, _oaep(parameter))
@@ -45,9 +44,8 @@ def encrypt_oaep(key: RSAPublicKey, parameter: Oaep, data: bytes) -> bytes:
 def decrypt_oaep(key: RSAPrivateKey, parameter: Oaep, data: bytes) -> bytes:
     """Decrypt what :func:`encrypt_oaep` made.
 
-    Raises:
-        HsmError: ``ENCRYPTED_DATA_LEN_RANGE``, ``ENCRYPTED_DATA_INVALID``, or ``MECHANISM_PARAM_INVALID`` if the HSM
-            has no such hash.
+    Raises ``ENCRYPTED_DATA_LEN_RANGE``, ``ENCRYPTED_DATA_INVALID``, or ``MECHANISM_PARAM_INVALID`` if the HSM has no
+    such hash.
     """
     return _decrypt(key, _oaep(parameter), data)
 
@@ -71,8 +69,7 @@ def _oaep(parameter: Oaep) -> OAEP:
 def encrypt_raw(key: RSAPublicKey, parameter: None, data: bytes) -> bytes:
     """Raise a big-endian number below the modulus to the public exponent; the result is as long as the modulus.
 
-    Raises:
-        HsmError: ``DATA_LEN_RANGE`` or ``DATA_INVALID``.
+    Raises ``DATA_LEN_RANGE`` or ``DATA_INVALID``.
     """
     size = key.key_size // 8
     _check_data(key, "without padding", len(data), size)
@@ -86,8 +83,7 @@ def encrypt_raw(key: RSAPublicKey, parameter: None, data: bytes) -> bytes:
 def decrypt_raw(key: RSAPrivateKey, parameter: None, data: bytes) -> bytes:
     """Raise a big-endian number below the modulus to the private exponent; the result is as long as the modulus.
 
-    Raises:
-        HsmError: ``ENCRYPTED_DATA_LEN_RANGE`` or ``ENCRYPTED_DATA_INVALID``.
+    Raises ``ENCRYPTED_DATA_LEN_RANGE`` or ``ENCRYPTED_DATA_INVALID``.
     """
     size = key.key_size // 8
     if len(data) > size:
@@ -109,8 +105,7 @@ def decrypt_raw(key: RSAPrivateKey, parameter: None, data: bytes) -> bytes:
 def wrap_with_aes(key: RSAPublicKey, parameter: RsaAesKeyWrap, payload: bytes) -> bytes:
     """Wrap a payload under a temporary AES key (RFC 5649), and that under the RSA key (``CKM_RSA_AES_KEY_WRAP``).
 
-    Raises:
-        HsmError: ``MECHANISM_PARAM_INVALID`` if the HSM has no such hash or AES key.
+    Raises ``MECHANISM_PARAM_INVALID`` if the HSM has no such hash or AES key.
     """
     oaep = _inner_oaep(parameter)
     temporary = secrets.token_bytes(parameter.aes_bits // 8)
@@ -120,8 +115,7 @@ def wrap_with_aes(key: RSAPublicKey, parameter: RsaAesKeyWrap, payload: bytes) -
 def unwrap_with_aes(key: RSAPrivateKey, parameter: RsaAesKeyWrap, wrapped: bytes) -> bytes:
     """Unwrap what :func:`wrap_with_aes` made, whatever length the temporary key has.
 
-    Raises:
-        HsmError: ``WRAPPED_KEY_LEN_RANGE``, ``WRAPPED_KEY_INVALID``, or ``MECHANISM_PARAM_INVALID``.
+    Raises ``WRAPPED_KEY_LEN_RANGE``, ``WRAPPED_KEY_INVALID`` or ``MECHANISM_PARAM_INVALID``.
     """
     oaep = _inner_oaep(parameter)
     size = key.key_size // 8

@@ -61,11 +61,9 @@ def verify_raw(key: RSAPublicKey, parameter: None, data: bytes, signature: bytes
 
 
 def sign_pss(key: RSAPrivateKey, parameter: Pss, data: bytes) -> bytes:
-    """Sign a digest.
+    """Sign a digest; raises ``DATA_LEN_RANGE`` if it is not one of the parameter's hash.
 
-    Raises:
-        HsmError: ``DATA_LEN_RANGE`` if the digest is not one of the parameter's hash, ``MECHANISM_PARAM_INVALID`` if
-            the HSM has no such hash or the salt does not fit.
+    Raises ``MECHANISM_PARAM_INVALID`` if the HSM has no such hash, or the salt does not fit.
     """
     padding, prehashed = _checked(key, parameter, data)
     return key.sign(data, padding, prehashed)
@@ -74,9 +72,7 @@ def sign_pss(key: RSAPrivateKey, parameter: Pss, data: bytes) -> bytes:
 def verify_pss(key: RSAPublicKey, parameter: Pss, data: bytes, signature: bytes) -> None:
     """Verify what :func:`sign_pss` signs; the salt must have the parameter's length.
 
-    Raises:
-        HsmError: ``SIGNATURE_LEN_RANGE``, and as :func:`sign_pss`.
-        InvalidSignature: if it was made with another key or over other data.
+    Raises InvalidSignature for another key or other data, ``SIGNATURE_LEN_RANGE``, and as :func:`sign_pss`.
     """
     padding, prehashed = _checked(key, parameter, data)
     _check_length(key, signature)

@@ -38,11 +38,9 @@ Entry = tuple[str, Path]
 
 @dataclass
 class Server:
-    """An HSM with a session of its own.
+    """An HSM with a session of its own, which commands name by its number.
 
-    Attributes:
-        number: by which commands name it.
-        login: who is logged in, with the type; empty if nobody is.
+    ``login`` says who is logged in, with the type; it is empty if nobody is.
     """
 
     number: int
@@ -57,11 +55,7 @@ class Server:
 
 
 def entries(path: Path | None) -> Sequence[Entry]:
-    """Return which HSMs a configuration file names; without one, all of the home.
-
-    Raises:
-        HsmError: ``ARGUMENTS_BAD`` if it is not as it should be.
-    """
+    """Return the HSMs that a configuration file names, or else all of the home; a wrong file is ``ARGUMENTS_BAD``."""
     home = hsm_home()
     if path is None or (path == OF_SCRIPTS and not path.exists()):
         return [("", home)]

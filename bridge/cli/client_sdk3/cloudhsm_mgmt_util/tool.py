@@ -27,12 +27,10 @@ ensure this operation is executed on all nodes in the cluster.
 
 
 class Management:
-    """The tool.
+    """The tool, with its HSMs by number.
 
-    Attributes:
-        servers: the HSMs, by number.
-        alone: the HSM that commands go to in server mode; None in global mode.
-        approvals: what COs signed, for the next operation of each service.
+    In server mode commands go to the HSM ``alone``; in global mode that is None. ``approvals`` has what COs signed for
+    the next operation of each service.
     """
 
     def __init__(self, servers: Sequence[Server], terminal: Terminal) -> None:
@@ -75,13 +73,10 @@ class Management:
         asks: bool = False,
         failed: str = "{name} failed on server {server}",
     ) -> None:
-        """Do something at each HSM, and say how it went.
+        """Do the work of a named command at each HSM, and say how it went; ``failed`` says where it did not.
 
-        Args:
-            name: of the command.
-            undo: undoes it at an HSM where it was done; the user may abort if there is nothing that does.
-            asks: whether to ask how to go on where it fails; otherwise the next HSM follows.
-            failed: says where it failed.
+        With ``asks``, the user chooses how to go on where it fails; otherwise the next HSM follows. ``undo`` undoes the
+        work at an HSM where it was done; without it, the user may abort.
         """
         question, answers = "Retry/Ignore/Abort?(R/I/A):", "RIA"
         if undo is not None:

@@ -31,8 +31,7 @@ Enter filename (empty for the same file): """
 def _ask_second_factor(tool: Management, given: Given) -> tuple[bytes, Mapping[int, bytes]]:
     """Write digests to the file that a command names, if any, and read it when the user has added signatures.
 
-    Returns:
-        The public key in PEM, if the file has it, and the signatures by number of the HSM.
+    Returns the public key in PEM, if the file has it, and the signatures by number of the HSM.
     """
     if _FACTOR not in given:
         return b"", {}
