@@ -9,7 +9,7 @@ PIP_INSTALL := $(BIN)/python -m pip --disable-pip-version-check install
 PYTEST_ARGS ?=
 # One more than there are processors: a test often waits for something.
 TEST_WORKERS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
-SOCKET_TESTS := $(addprefix tests/provider/test_,keystore.py login.py multi_provider.py quorum.py \
+SOCKET_TESTS := $(addprefix tests/provider/test_,additions.py keystore.py login.py multi_provider.py quorum.py \
 	programs.py::test_the_environment_logs_in_and_explicit_login_is_unavailable)
 JDK_TESTS := tests/jvm tests/locate tests/examples tests/provider tests/tools
 C_SOURCES := $(wildcard bridge/pkcs11/*/*.[ch] tests/pkcs11/programs/*.[ch] tests/facts/*/*.[ch] examples/pkcs11/c/*.c)

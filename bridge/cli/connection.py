@@ -86,20 +86,25 @@ def home_command(
     return lambda function: group.command(name, epilog=epilog)(where(function))
 
 
-def _be_strict(_context: click.Context, parameter: click.Parameter, given: bool) -> None:
+STRICT = {
+    "--as-aws": f"Refuse what AWS is known to refuse, as {AS_AWS}=true does.",
+    "--aws-limits": f"Apply AWS's rates and other limits too, as {AS_AWS}=limits does.",
+}
+
+
+def be_strict(option: str) -> None:
     """Set the variable, which sessions and the programs that this starts read."""
-    if given and (parameter.name == "aws_limits" or setting(AS_AWS).lower() != "limits"):
-        os.environ[AS_AWS] = "limits" if parameter.name == "aws_limits" else "true"
+    if setting(AS_AWS).lower() != "limits":
+        os.environ[AS_AWS] = "limits" if option == "--aws-limits" else "true"
+
+
+def _strict(_context: click.Context, parameter: click.Parameter, given: bool) -> None:
+    if given:
+        be_strict(parameter.opts[0])
 
 
 strict_options = options(
-    *(
-        click.option(name, is_flag=True, expose_value=False, callback=_be_strict, help=text)
-        for name, text in (
-            ("--as-aws", f"Refuse what AWS is known to refuse, as {AS_AWS}=true does."),
-            ("--aws-limits", f"Apply AWS's rates and other limits too, as {AS_AWS}=limits does."),
-        )
-    )
+    *(click.option(name, is_flag=True, expose_value=False, callback=_strict, help=STRICT[name]) for name in STRICT)
 )
 
 connection_options = options(

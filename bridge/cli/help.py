@@ -134,6 +134,7 @@ _MEANINGS = {
     "HSMBRIDGE_TLS_CA_DATA": "the certificate of that daemon's CA, in Base64 or PEM",
     "HSMBRIDGE_AS_AWS": "true: refuse what AWS is known to refuse; limits: apply its limits too",
     "HSMBRIDGE_RATE": "production's requests a second",
+    "HSMBRIDGE_REPORT": "the file for the report in JSON",
     "HSMBRIDGE_CONFIG": "the configuration file",
     "HSMBRIDGE_APPROVAL_FILE": "the file in which approvers sign, for a key that needs approvals",
     "CLOUDHSM_ROLE": "admin or crypto-user: the role to log in with",

@@ -10,19 +10,21 @@ from textwrap import indent
 
 import click
 
+from bridge.cli.connection import STRICT, be_strict, connection, hsm_home
 from bridge.cli.help import environment
 from bridge.cli.options import file_option
 from bridge.overriding import override
 
 
 class Hosted(click.Command):
-    """A command whose arguments all belong to the tool; only a single ``--help`` is ours."""
+    """A command whose arguments all belong to the tool; ours are a single ``--help``, and strictness in front."""
 
     def __init__(self, name: str, summary: str, text: str) -> None:
         """Describe a tool: our help begins with the summary, and goes on with the text."""
         text = (
             f"{summary}: same arguments, output and exit codes.\n\n{text}\n\n"
-            f"`hsmbridge {name} -help` shows the tool's own help. On a terminal, a login that is not set is asked for."
+            f"`hsmbridge {name} -help` shows the tool's own help. On a terminal, a login that is not set is asked for. "
+            "--as-aws or --aws-limits before the other arguments refuses what AWS refuses."
         )
         epilog = environment(
             *("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_ENDPOINT", "HSMBRIDGE_APPROVAL_FILE"),
@@ -40,6 +42,8 @@ class Hosted(click.Command):
         if args == ["--help"]:
             click.echo(self.get_help(ctx))
             ctx.exit()
+        while args and args[0] in STRICT:
+            be_strict(args.pop(0))
         ctx.obj = args
         return []
 
@@ -49,7 +53,6 @@ class Hosted(click.Command):
         sys.modules.setdefault("numpy", None)  # type: ignore[arg-type] # which makes its import fail
         # These load JPype and the engine, which help does without.
         import bridge.jvm
-        from bridge.cli.connection import connection, hsm_home
         from bridge.cli.prompts import ask_login, ask_passphrase
 
         login = partial(ask_login, may_be_nobody=self.name == "java")

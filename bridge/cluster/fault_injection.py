@@ -149,6 +149,15 @@ def _count(path: Path, order: int, now: float, rate: int, failing: int) -> int |
     return counts.operations
 
 
+def operations_since_order(hsm: Hsm, home: Path) -> int:
+    """Return how many operations of the kind that is ordered to fail an HSM has had."""
+    try:
+        counts = _Counts(*_COUNTS.unpack((home / f"faults-{hsm.membership.number}").read_bytes()))
+    except (FileNotFoundError, struct.error):
+        return 0
+    return counts.operations if counts.order == hsm.membership.faults.order else 0
+
+
 def _fails(faults: Faults, before: int) -> bool:
     """Tell whether an operation fails before which there were so many."""
     if faults.times and before >= faults.times:

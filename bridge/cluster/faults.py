@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import secrets
-import struct
-from contextlib import suppress
 from dataclasses import asdict
 from typing import TypedDict, Unpack
 
 from bridge.cluster import members
 from bridge.cluster.cluster import Cluster
-from bridge.cluster.fault_injection import _COUNTS
+from bridge.cluster.fault_injection import operations_since_order
 from bridge.cluster.key_sync import replace_tokens, synchronise
 from bridge.engine import Hsm, HsmError, ReturnCode
 from bridge.engine.membership import ALL, NO_FAULTS, Faults, Power
@@ -86,12 +84,7 @@ def ordered(cluster: Cluster, hsm: str = "") -> dict[str, dict[str, object]]:
 
 def counted(cluster: Cluster) -> int:
     """Return how many operations of the kind that is ordered to fail there were since, at the HSM that had most."""
-    most = 0
-    for hsm in members.present(cluster):
-        with suppress(FileNotFoundError, struct.error):  # it has had none
-            number, operations, *_ = _COUNTS.unpack((cluster.home / f"faults-{hsm.membership.number}").read_bytes())
-            most = max(most, operations if number == hsm.membership.faults.order else 0)
-    return most
+    return max((operations_since_order(hsm, cluster.home) for hsm in members.present(cluster)), default=0)
 
 
 def told(faults: Faults) -> dict[str, object]:

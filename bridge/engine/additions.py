@@ -65,7 +65,8 @@ _NOT_STANDARD = "Test without `HSMBRIDGE_PKCS11=standard`"
 # fmt: off
 DOORS: Mapping[str, tuple[Addition, ...]] = {
 "JCE": (
-    Addition("ecdsa-p1363", REFUSE, SEEN, _LISTED, "signs or verifies with `…withECDSAinP1363Format`", _NO_ALGORITHM,
+    Addition("ecdsa-p1363", REFUSE, SEEN, "tests/facts/java/NoP1363Format.java",
+        "signs or verifies with `…withECDSAinP1363Format`", _NO_ALGORITHM,
         "Take `…withECDSA`, and convert its DER", "no such algorithm: {} for provider CloudHSM"),
     Addition("ml-dsa-set-names", REFUSE, INFERRED, _LISTED, "asks for the key pair generator `ML-DSA-44`, -65 or -87",
         _NO_ALGORITHM, "Take `ML-DSA`, and name the set in the attributes"),

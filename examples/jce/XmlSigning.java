@@ -51,9 +51,10 @@ public final class XmlSigning {
     try {
       XMLSignatureFactory factory = XMLSignatureFactory.getInstance("DOM");
       Document document = parse(ORDER);
-      factory
-          .newXMLSignature(signedInfo(factory, method), null)
-          .sign(new DOMSignContext(pair.getPrivate(), document.getDocumentElement()));
+      DOMSignContext context = new DOMSignContext(pair.getPrivate(), document.getDocumentElement());
+      // Without this, the JDK signs with EC keys in the format of P1363, which AWS's provider does not have.
+      context.setProperty("org.jcp.xml.dsig.internal.dom.SignatureProvider", generator.getProvider());
+      factory.newXMLSignature(signedInfo(factory, method), null).sign(context);
       String signed = print(document);
 
       // Whoever gets the document has the public key alone.

@@ -23,11 +23,12 @@ docker() {{
 }}
 export HSMBRIDGE_AUTOSTART=false
 """
+_REPORT = 'docker exec hsm hsmbridge report --json | grep -q \'"verdict": "passes"\''
 
 
 def test_pasted_at_once_it_signs_a_jar() -> None:
     with reader() as newcomer:
-        printed = newcomer.types(_DOCKER, CONTAINER, "docker exec hsm hsmbridge aws --stop", "wait")
+        printed = newcomer.types(_DOCKER, CONTAINER, _REPORT, "docker exec hsm hsmbridge aws --stop", "wait")
         assert re.search(r"(?s)\tACTIVE\n.*jar signed\..*jar verified\..*\n[0-9a-f]{512}\n$", printed), printed
         assert {json.loads(line)["level"] for line in (newcomer.folder / "log").read_text().splitlines()} == {"INFO"}
 

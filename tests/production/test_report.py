@@ -113,9 +113,7 @@ def test_programs_work_where_nothing_can_be_counted(home):
 def test_the_report_names_row_evidence_and_place(home):
     work(home, ("ecdsa-p1363", "SHA256withECDSAinP1363Format", "A.b(A.java:7)"), ("hkdf", "", "\x1b[2J"))
     printed = run(home, {}, "report").stdout
-    assert printed.startswith(
-        "This would fail in production.\n\nAWS refuses\n  ecdsa-p1363 (seen: java-lib-supported_5)"
-    )
+    assert printed.startswith("This would fail in production.\n\nAWS refuses\n  ecdsa-p1363 (seen: tests/facts/java/")
     assert "    at A.b(A.java:7)\n\nAWS may refuse\n  hkdf (inferred)\n" in printed
     assert "\x1b" not in printed
     (finding,) = answer(run(home, {}, "report", "--json"))["refused"]
