@@ -25,9 +25,8 @@ public final class Json {
   }
 
   /**
-   * Reads a file with one value, in any encoding that {@link Text#decoded} knows.
-   *
-   * @throws IOException if it is no text, or not JSON; the message says where, and why
+   * Reads a file with one value, in any encoding that {@link Text#decoded} knows. If it is no text or not JSON, the
+   * exception says where, and why.
    */
   public static JsonNode parse(Path source, byte[] content) throws IOException {
     String text;
@@ -39,12 +38,7 @@ public final class Json {
     return parse(source, text);
   }
 
-  /**
-   * Reads a text with one value.
-   *
-   * @param source where the text is from, for messages
-   * @throws IOException if the text is not JSON; the message says where, and why
-   */
+  /** Reads a text with one value; if it is not JSON, the exception says where in the source, and why. */
   public static JsonNode parse(Path source, String text) throws IOException {
     Json json = new Json(source, Text.withoutMark(text));
     JsonNode value = json.value(0);

@@ -22,11 +22,7 @@ public record JsonNode(Path source, int line, Object value) {
     return new IOException(Quoting.printable(source + ", line " + line + ": " + what));
   }
 
-  /**
-   * Returns the members of an object.
-   *
-   * @param name what this value is called in a message
-   */
+  /** Returns the members of an object; messages call it by the name. */
   public Map<String, JsonNode> members(String name) throws IOException {
     if (!(value instanceof Map)) {
       throw wrong(name + " must be an object, { … }.");
@@ -37,10 +33,8 @@ public record JsonNode(Path source, int line, Object value) {
   }
 
   /**
-   * Returns a member by its name, in any letter case.
-   *
-   * @return null if there is no such member, or its value is null
-   * @throws IOException if this is no object, or has the name in several cases
+   * Returns a member by its name, in any letter case; null if it is absent or null. Throws if this is no object, or has
+   * the name in several cases.
    */
   public JsonNode member(String name) throws IOException {
     Map<String, JsonNode> members = members("the value");

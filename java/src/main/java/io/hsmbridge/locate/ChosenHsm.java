@@ -9,21 +9,14 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The HSM of this computer that a program uses, as {@code bridge.cluster.default_hsm} chooses it in Python.
- *
- * @param home the folder of the daemon that has it
- * @param identifier by which the daemon finds it; null for the daemon's own
+ * The HSM of this computer that a program uses, as {@code bridge.cluster.default_hsm} chooses it in Python. The daemon
+ * of the home finds it by the identifier, which is null for the daemon's own.
  */
 record ChosenHsm(Home home, String identifier) {
 
   private static final String OTHERS = "HSMBRIDGE_CLUSTERS";
 
-  /**
-   * Chooses.
-   *
-   * @param named the cluster that the program names; null for none
-   * @param first the identifier of the configuration file's cluster for this program; null for none
-   */
+  /** Chooses by the cluster that the program names, and the configuration file's for it; either may be null. */
   static ChosenHsm of(Home home, String named, String first) throws IOException {
     Map<String, Home> clusters = clusters(home);
     String identifier = named != null ? named : first;

@@ -29,9 +29,7 @@ final class CommandFinder {
 
   /**
    * Finds the command: where the user says, on the {@code PATH}, in the installation that has this jar, or in the one
-   * that made the home.
-   *
-   * @return null if it is in none of these places
+   * that made the home. Returns null if it is in none of these places.
    */
   static Path find(Home home) {
     String chosen = Settings.COMMAND.get();

@@ -29,11 +29,8 @@ record ConfigFile(Path path, List<ClusterConfig> clusters, List<ClusterConfig> s
   private static final int LARGEST = 1 << 20;
 
   /**
-   * Finds and reads the file.
-   *
-   * @param home has the file, unless the user names another
-   * @return the file; null if there is none in the home and none is named
-   * @throws IOException if it cannot be read or has a wrong value
+   * Reads the file that the user names, or else the home's; null if none is named and the home has none. Throws if it
+   * cannot be read, or has a wrong value.
    */
   static ConfigFile find(Home home) throws IOException {
     Path named = Settings.CONFIG.path();

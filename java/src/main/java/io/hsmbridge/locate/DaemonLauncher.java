@@ -23,11 +23,7 @@ record DaemonLauncher(Home home) {
     return "`" + (program == null ? "hsmbridge" : Quoting.forShell(program)) + " serve --on-demand`";
   }
 
-  /**
-   * Starts the daemon and waits until it answers; does nothing if one is running.
-   *
-   * @throws IOException if it does not start; the message has its error output
-   */
+  /** Starts the daemon, unless one runs, and waits until it answers; the message of a failure has its error output. */
   void start() throws IOException {
     // A file and not a pipe: the daemon outlives this program and would hold a pipe open.
     Path said = Files.createTempFile("hsmbridge-start-", ".log");

@@ -32,11 +32,7 @@ record Home(Path folder) {
     return home.startsWith("/") ? home : System.getProperty("user.home");
   }
 
-  /**
-   * Makes a path absolute, unless it has characters that this JVM cannot hand to the system.
-   *
-   * @param what names it in the message
-   */
+  /** Makes a path absolute; refuses it, as {@code what}, if this JVM cannot hand its characters to the system. */
   static Path absolute(String what, String path) throws IOException {
     if (SystemText.isLossy(path)) {
       throw new IOException(SystemText.remedy(what));

@@ -10,9 +10,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The daemon that the host of this JVM names in place of an engine of its own. All providers of the JVM use it.
- *
- * @param rules of all sessions; a program cannot lift them
+ * The daemon that the host of this JVM names in place of an engine of its own. All providers of the JVM use it, and no
+ * program can lift the rules of its sessions.
  */
 public record HostsDaemon(Endpoint endpoint, Map<String, Object> rules) {
 

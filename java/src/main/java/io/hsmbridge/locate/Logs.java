@@ -23,11 +23,7 @@ final class Logs {
 
   private Logs() {}
 
-  /**
-   * Adds a file or the terminal.
-   *
-   * @param home has the log file, unless the configuration names one
-   */
+  /** Adds a file or the terminal; the home has the log file, unless the configuration names one. */
   static synchronized void configure(LogConfig config, Home home) throws IOException {
     boolean terminal = TERMINAL.equals(config.type());
     Path file = config.file() == null ? home.logFile() : config.file().toAbsolutePath();

@@ -19,12 +19,9 @@ final class PemKey {
   private PemKey() {}
 
   /**
-   * Converts the key of one PEM block.
-   *
-   * @param label what stands before {@code PRIVATE KEY} in its first line
-   * @param body what stands between its first and its last line
-   * @return PKCS#8 in DER
-   * @throws IllegalArgumentException if it is encrypted, damaged, or of another kind
+   * Converts the key of one PEM block to PKCS#8 in DER. The label stands before {@code PRIVATE KEY} in its first line,
+   * the body between the first and the last. Throws IllegalArgumentException if the key is encrypted, damaged, or of
+   * another kind.
    */
   static byte[] pkcs8(String label, String body) {
     byte[] der = Text.base64(body);

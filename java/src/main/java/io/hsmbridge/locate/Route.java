@@ -10,12 +10,7 @@ import java.util.List;
 import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 
-/**
- * The way to an HSM that was chosen, and what to say if it fails.
- *
- * @param passedOver other ways, with the reasons why they were not chosen
- * @param remedy returns what to do about a failure
- */
+/** The way to an HSM that was chosen, why others were passed over, and what to do about a failure. */
 record Route(Endpoint endpoint, List<String> passedOver, Function<IOException, String> remedy) {
 
   /**

@@ -5,11 +5,7 @@ import java.io.IOException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * The address of one HSM of a cluster.
- *
- * @param port from 1 to 65535
- */
+/** The address of one HSM of a cluster; the port is from 1 to 65535. */
 public record Server(String host, int port) {
 
   public static final int DEFAULT_PORT = 2223;

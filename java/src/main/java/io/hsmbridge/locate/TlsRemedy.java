@@ -7,12 +7,9 @@ import java.security.cert.CertificateException;
 import javax.net.ssl.SSLException;
 
 /**
- * Says what to do about servers that cannot be reached, depending on what went wrong.
- *
- * @param server the first one
- * @param byProgram whether the program names them
- * @param file the configuration file; if there is none and the program names no servers, the settings do
- * @param home has the file that is written unless another one is named
+ * Says what to do about servers that cannot be reached, by the first of them and by what went wrong. The program names
+ * them, or else the configuration file, or without one the settings. The home has the file that is written unless
+ * another one is named.
  */
 record TlsRemedy(Server server, boolean byProgram, ConfigFile file, Home home) {
 

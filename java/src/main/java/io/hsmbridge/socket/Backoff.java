@@ -25,9 +25,8 @@ final class Backoff {
   }
 
   /**
-   * Waits until the next try. An interrupt does not end the wait, but sets the thread's flag.
-   *
-   * @return false, at once, if there is no next try
+   * Waits until the next try; returns false at once if there is none. An interrupt does not end the wait, but sets the
+   * thread's flag.
    */
   boolean waitsForNext() {
     if (tries == mostTries) {

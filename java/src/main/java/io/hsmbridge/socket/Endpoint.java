@@ -17,10 +17,8 @@ public interface Endpoint {
   Wire connect(Duration timeout) throws IOException;
 
   /**
-   * Runs work at the first address where it succeeds, if this endpoint has several.
-   *
-   * @param work an {@link IOException} means that the next address should be tried
-   * @throws IOException if it succeeds at no address; the message says why
+   * Runs work at the first address where it throws no {@link IOException}, if this endpoint has several. If it succeeds
+   * at none, the exception says why.
    */
   default <T> T first(Work<T> work) throws IOException {
     return work.at(this);

@@ -39,11 +39,7 @@ final class LoginAgain {
     source = next;
   }
 
-  /**
-   * Logs in, if somebody was logged in to the last session.
-   *
-   * @throws HsmException if the daemon refuses the login, or has refused it a short time ago
-   */
+  /** Logs in, if somebody was in the last session; throws if the daemon refuses, or did so a short time ago. */
   void to(Link link, long deadline) throws IOException {
     StoredLogin again = refused == null ? login : read();
     if (again == null) {

@@ -42,10 +42,8 @@ final class Sessions {
   }
 
   /**
-   * Opens a link of the current session; if that has ended, opens a new session and logs in.
-   *
-   * @throws HsmException if the daemon refuses the connection or the login
-   * @throws IOException if no connection can be made, or it breaks
+   * Opens a link of the current session; if that has ended, opens a new session and logs in. Throws HsmException if the
+   * daemon refuses the connection or the login, and IOException if there is no connection, or it breaks.
    */
   Link open(long deadline) throws IOException {
     if (SoftwareOnlyThreads.isMarked()) {

@@ -48,10 +48,8 @@ public final class SocketEngine extends Engine {
   }
 
   /**
-   * Opens a session that nobody has logged in to.
-   *
-   * @throws HsmException with {@code DEVICE_REMOVED} and an {@link IOException} as its cause if no daemon answers
-   *     there, or with what it refuses
+   * Opens a session that nobody has logged in to, or throws the daemon's refusal. If none answers there, the code is
+   * {@code DEVICE_REMOVED}, and the cause an {@link IOException}.
    */
   public static SocketEngine open(Endpoint endpoint, ClientOptions options) {
     SocketEngine engine = new SocketEngine(endpoint, options);

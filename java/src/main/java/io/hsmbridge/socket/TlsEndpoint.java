@@ -10,10 +10,8 @@ import java.util.Map;
 import javax.net.ssl.SSLContext;
 
 /**
- * A daemon that listens on TCP, behind TLS 1.3 with client certificates.
- *
- * @param host a name or an address, which the server's certificate must be for
- * @param context has the CA that is trusted, and the client's certificate and key
+ * A daemon that listens on TCP, behind TLS 1.3 with client certificates. Its certificate must be for the host, a name
+ * or an address. The context has the trusted CA, and the client's certificate and key.
  */
 public record TlsEndpoint(String host, int port, SSLContext context) implements Endpoint {
 

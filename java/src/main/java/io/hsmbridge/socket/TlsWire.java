@@ -45,11 +45,7 @@ final class TlsWire implements Wire {
     sent = ByteBuffer.allocate(engine.getSession().getPacketBufferSize());
   }
 
-  /**
-   * Makes the connection a secure one.
-   *
-   * @throws SSLException if the server is not trusted, or does not trust the client
-   */
+  /** Makes the connection secure; throws SSLException if the server is not trusted, or does not trust the client. */
   void shakeHands(long deadline) throws IOException {
     SoftwareOnlyThreads.marked(
         () -> {

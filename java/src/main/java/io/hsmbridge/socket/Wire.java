@@ -30,11 +30,7 @@ public interface Wire extends Closeable {
    */
   void read(ByteBuffer buffer, long deadline) throws IOException;
 
-  /**
-   * Checks, without waiting, that the peer has neither closed the connection nor sent anything.
-   *
-   * @return false if the connection can no longer be used
-   */
+  /** Tells, without waiting, whether the connection is usable: the peer has neither closed it nor sent anything. */
   boolean isQuiet();
 
   /** Closes the connection; never fails, and does not wait for the peer. */

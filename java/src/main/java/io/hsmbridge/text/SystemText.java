@@ -50,12 +50,7 @@ public final class SystemText {
     return System.getProperty("os.name").startsWith("Windows");
   }
 
-  /**
-   * Returns the bytes of an environment variable, which Linux makes readable.
-   *
-   * @param value as the JVM has it
-   * @return null if the bytes cannot be read
-   */
+  /** Returns the bytes, which Linux makes readable, of a variable that the JVM has as this value; else null. */
   public static byte[] bytes(String name, String value) {
     byte[] all;
     try {

@@ -29,10 +29,8 @@ public final class Text {
   private Text() {}
 
   /**
-   * Returns the text of a file: UTF-8, or UTF-16 as PowerShell writes it, with a byte-order mark or without.
-   *
-   * @return the text, without the mark
-   * @throws IOException if it is neither; the message is a clause with the cause and what to do
+   * Returns the text of a file, without a byte-order mark: UTF-8, or UTF-16 as PowerShell writes it, with a mark or
+   * without. If it is neither, the exception has a clause with the cause and what to do.
    */
   public static String decoded(byte[] data) throws IOException {
     ByteBuffer in = ByteBuffer.wrap(data);
@@ -71,11 +69,7 @@ public final class Text {
     return withoutMark(value).replaceFirst("[\r\n]+\\z", "");
   }
 
-  /**
-   * Decodes Base64, which may contain line breaks and spaces.
-   *
-   * @throws IllegalArgumentException if it is none
-   */
+  /** Decodes Base64, which may contain line breaks and spaces; throws IllegalArgumentException if it is none. */
   public static byte[] base64(String text) {
     String digits = text.replaceAll("(?U)\\s", "");
     if (digits.length() % 4 != 0) {
