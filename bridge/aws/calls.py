@@ -43,14 +43,10 @@ class Session(NamedTuple):
 
 
 class Caller(NamedTuple):
-    """The user or the role that calls.
+    """The user or the role that calls, by its name in an account of twelve digits, with its IAM policies.
 
-    Attributes:
-        account: twelve digits.
-        user: the name of the user in it, or of the role.
-        access_key: that signed the request; empty for somebody for whom an identity provider vouches.
-        policies: IAM policies of the user or the role.
-        session: of temporary credentials; None for a user's own access key.
+    ``access_key`` signed the request; it is empty for somebody for whom an identity provider vouches. Only temporary
+    credentials have a ``session``.
     """
 
     account: str
@@ -108,15 +104,10 @@ class Client(NamedTuple):
 
 
 class Call(NamedTuple):
-    """A call of an operation.
+    """A call of an operation such as ``CreateCluster``, with the input that was checked against the service's model.
 
-    Attributes:
-        operation: its name, such as ``CreateCluster``.
-        given: the input, checked against the service's model.
-        place: whose resources it is about, and where.
-        now: seconds since 1970, by the service's clock.
-        identifier: of the request.
-        additions: of the server; what hsmbridge calls by itself is in no report.
+    ``place`` says whose resources it is about, and where. ``now`` is in seconds since 1970, by the service's clock.
+    ``identifier`` is the request's, and ``additions`` are the server's: what hsmbridge calls by itself is in no report.
     """
 
     operation: str

@@ -18,14 +18,11 @@ AS_AWS = "HSMBRIDGE_AS_AWS"
 
 
 class Connection(NamedTuple):
-    """The place of the HSM, by options and environment.
+    """The place of the HSM, by options and environment: a daemon's endpoint, or else a cluster on this machine.
 
-    Attributes:
-        endpoint: of a daemon, ``unix:PATH`` or ``HOST:PORT``; None for a home on this machine.
-        ca: PEM file with the CA of the daemon's certificate; None for that of the home.
-        certificate: PEM file with the client's certificate; None for no TLS, or that of the home.
-        key: PEM file with the client's private key.
-        cluster: identifier of a cluster; None for that of programs that name none.
+    ``endpoint`` is ``unix:PATH`` or ``HOST:PORT``. Without a ``cluster`` it is that of programs that name none. The PEM
+    files have the CA of the daemon's certificate, the client's certificate, and its private key. Without a CA that of
+    the home counts; without a certificate there is no TLS, or that of the home counts.
     """
 
     endpoint: str | None = None

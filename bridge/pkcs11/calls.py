@@ -55,10 +55,9 @@ def renamed(error: HsmError, codes: Mapping[ReturnCode, ReturnCode]) -> HsmError
 class State:
     """The operations that a session has under way, and the keys that end with it.
 
-    Attributes:
-        last: the operation that was begun last, after the name, mechanism and key that it was begun with. Most programs
-            ask for the same again. None if it cannot be used again.
-        key: the handle of the last key, and its attributes; only its type and size are read, which never change.
+    ``last`` is the operation that was begun last, after the name, mechanism and key that it was begun with: most
+    programs ask for the same again. It is None if it cannot be used again. ``key`` has the handle and the attributes of
+    the last key; only its type and size are read, which never change.
     """
 
     operations: dict[str, Operation] = field(default_factory=dict)
@@ -72,13 +71,11 @@ class Calls:
     """The session with the HSM, which all connections of the program share, and the state of this one."""
 
     def __init__(self, served: Served, options: Mapping[str, object]) -> None:
-        """Begin for one connection.
+        """Begin for one connection, whose options ``behavior`` and ``configuration`` have words.
 
-        Args:
-            options: ``behavior`` has words: ``standard`` for what PKCS#11 has and CloudHSM's library refuses,
-                ``certificates`` for certificates as objects, ``availability`` for :func:`rules`. The words of
-                ``configuration`` are ignored by older daemons: ``no-address`` if no file says where the HSM is,
-                ``no-check`` for :func:`rules`.
+        The first has ``standard`` for what PKCS#11 has and CloudHSM's library refuses, ``certificates`` for
+        certificates as objects, and ``availability`` for :func:`rules`. Older daemons ignore the second, which has
+        ``no-address`` if no file says where the HSM is, and ``no-check`` for :func:`rules`.
         """
         self._session: Session = served.session
         self._home = Path(served.home)

@@ -23,14 +23,10 @@ _VENDOR_DEFINED = 0x8000_0000
 
 
 class Numbers(NamedTuple):
-    """Our numbers, by those that programs use.
+    """Our numbers, by those that programs use; ``are_ours`` if they use those that hsmbridge chose.
 
-    Attributes:
-        attributes: ``CKA_`` numbers.
-        sets: ``CKP_`` numbers, of ML-DSA's parameter sets.
-        kdfs: ``CKD_`` numbers.
-        inputs: ``CK_SP800_108_`` numbers, of what goes into a KDF.
-        are_ours: whether programs use the numbers that hsmbridge chose.
+    They are those of attributes (``CKA_``), ML-DSA's parameter sets (``CKP_``), KDFs (``CKD_``) and what goes into a
+    KDF (``CK_SP800_108_``).
     """
 
     attributes: Mapping[int, int]

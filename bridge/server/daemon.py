@@ -46,14 +46,10 @@ _CLOSE_SECONDS, _LOOK_SECONDS = 2.0, 0.05
 
 @dataclass(frozen=True)
 class Service:
-    """The options of a daemon.
+    """The options of a daemon, which serves TLS at the addresses of ``listen``.
 
-    Attributes:
-        listen: addresses for TLS.
-        idle_seconds: after how long without a connection the daemon ends; None for never.
-        on_demand: whether a program asked for it, and no user.
-        timing: for the peers.
-        interfaces: that connections may choose besides the usual one, by their names.
+    It ends after ``idle_seconds`` without a connection, unless that is None. It runs ``on_demand`` if a program asked
+    for it, and no user. Connections may choose one of the ``interfaces`` by its name, instead of the usual one.
     """
 
     listen: Sequence[Address] = ()

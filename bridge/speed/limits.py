@@ -49,13 +49,10 @@ LIMITS = (
 
 
 class Row(NamedTuple):
-    """One limit, and what was measured.
+    """One limit, which is the most that the value may be if ``at_most``, else the least; and what was measured.
 
-    Attributes:
-        against: what it is a ratio to; empty if it is none.
-        value: the ratio of the medians, or the median of the seconds.
-        spread: by how much of their own median the rounds' ratios, or seconds, differ.
-        at_most: whether the limit is the most that the value may be, or the least.
+    The value is the ratio of the medians ``against`` something or, if that is empty, the median of the seconds.
+    ``spread`` says by how much of their own median the rounds' ratios, or seconds, differ.
     """
 
     what: str

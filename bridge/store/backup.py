@@ -45,14 +45,11 @@ _SHOW_EVERY = 500
 
 @dataclass(frozen=True)
 class Backup:
-    """All that a clone begins with.
+    """All that a clone begins with; it was ``created`` at a time such as ``2026-12-21T15:00:00Z``.
 
-    Attributes:
-        created: when it was made, such as ``2026-12-21T15:00:00Z``.
-        masking: what the clone has in common with the cluster.
-        records: settings, users, keys, and the certificates among the keys.
-        membership: of the clone's first HSM, but for its name and address.
-        files: of the home's certificates, by their paths in it; those that end with a slash are folders.
+    The clone has ``masking`` in common with the cluster. ``records`` are settings, users, keys, and the certificates
+    among the keys. ``membership`` is that of its first HSM, but for name and address. ``files`` are the home's
+    certificates by their paths in it; those that end with a slash are folders.
     """
 
     created: str

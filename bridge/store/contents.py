@@ -55,16 +55,10 @@ def held(folder: Path) -> Contents:
 
 
 class Device(NamedTuple):
-    """The description of an HSM.
+    """The description of an HSM, with its place in the cluster as it is written, and the folder of its files.
 
-    Attributes:
-        serial: its serial number.
-        membership: its place in the cluster, as it is written.
-        settings: its type and mode among them.
-        activated: whether its admin has a password.
-        folder: its files.
-        lineage: that of its masking key, as :class:`bridge.store.masking.MaskingKey` has it; empty where only the
-            master key tells it.
+    The settings have its type and mode. It is ``activated`` if its admin has a password. ``lineage`` is as in
+    :class:`bridge.store.masking.MaskingKey`; empty where only the master key tells it.
     """
 
     serial: bytes

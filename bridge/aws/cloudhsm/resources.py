@@ -78,13 +78,10 @@ def state_of(kind: str, record: Record) -> str:
 class Resources:
     """The resources, and what all parts of the service need to change them.
 
-    Attributes:
-        home_place: of the clusters that AWS's interfaces did not make.
-        most_clusters: that an account has in a region (user guide, "limits").
-        most_hsms: the same.
-        daemons: through which clients reach clusters; None if somebody else sees to that.
-        outside: where clients on other machines reach the first cluster; each other one has the next port. None if
-            they reach none.
+    Clusters that AWS's interfaces did not make are in ``home_place``. An account has ``most_clusters`` and
+    ``most_hsms`` in a region (user guide, "limits"). Clients reach clusters through ``daemons``, unless somebody else
+    sees to that. Those on other machines reach the first cluster at ``outside``, if at all, and each other one at the
+    next port.
     """
 
     records: Records

@@ -28,13 +28,10 @@ SPANS: Mapping[str, int] = {"hour": HOUR, "day": DAY, "week": 7 * DAY, "two week
 
 
 class Visit(NamedTuple):
-    """A request of somebody who is logged in.
+    """A request of somebody who is logged in, with the region that the browser had chosen when it asked.
 
-    Attributes:
-        names: what the page's address has for the names in its path.
-        query: what follows the question mark.
-        typed: the fields of a form.
-        region: that the browser had chosen when it asked.
+    ``names`` are what the page's address has for the names in its path, and ``query`` follows the question mark.
+    ``typed`` has the fields of a form.
     """
 
     api: Api
@@ -155,13 +152,10 @@ TAG_FORMS: Mapping[str, Form] = {"tag": _tag, "untag": _untag}
 
 
 class Page(NamedTuple):
-    """A page.
+    """A page, with its template's file and its path below the console's, as starlette writes routes.
 
-    Attributes:
-        path: below the console's, as starlette writes routes.
-        template: its file.
-        show: returns what the template needs, or a file for the browser to save.
-        forms: what each form on it does, by the value of its field ``do``.
+    ``show`` returns what the template needs, or a file for the browser to save. ``forms`` says what each form on it
+    does, by the value of its field ``do``.
     """
 
     path: str

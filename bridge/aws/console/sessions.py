@@ -21,13 +21,9 @@ _IDLE_AT_CLUSTER_SECONDS = 15 * 60.0
 
 
 class Login(NamedTuple):
-    """Somebody who is logged in to a cluster, or about to be.
+    """Somebody who is logged in to a cluster, or about to be; the cluster closes with the login.
 
-    Attributes:
-        cluster: which closes with the login.
-        hsm: the session, which has the operations.
-        role: of the user; None before the login.
-        digest: what the user's second factor signs for the login.
+    ``hsm`` is the session. ``role`` is None before the login, for which the user's second factor signs ``digest``.
     """
 
     cluster: Cluster

@@ -36,15 +36,10 @@ def _rsa_aes(hash_name: str, mgf: str) -> RsaAesKeyWrap:
 
 
 class Wrapping(NamedTuple):
-    """A way to wrap keys.
+    """A way to wrap keys; help says ``how``, that is with what, and a ``fact`` on what is wrapped.
 
-    Attributes:
-        how: for help: with what.
-        fact: for help: a sentence on what is wrapped.
-        options: adds the options of the parameter.
-        parameter: makes the parameter of these options.
-        iv_bytes: so many bytes at the beginning of what was wrapped are answered on their own, and given with ``--iv``
-            to unwrap.
+    ``options`` adds the options from which ``parameter`` makes the parameter. The first ``iv_bytes`` of what was
+    wrapped are answered on their own, and given with ``--iv`` to unwrap.
     """
 
     mechanism: MechanismType

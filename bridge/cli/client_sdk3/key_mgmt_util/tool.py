@@ -77,12 +77,9 @@ def call(
 ) -> Callable[[KeyTool, Given], None]:
     """Return what carries out a command and prints how it went.
 
-    Args:
-        name: of the function that AWS's tool calls, which it prints with its return code.
-        before: other functions that it calls first; they are printed if all went well.
-        after: those that it calls then.
-        status: whether the answer of each HSM is printed.
-        at_end: whether the return code comes last.
+    AWS's tool prints the ``name`` of the function that it calls with its return code, which may come ``at_end``. If all
+    went well, it prints the functions that it calls ``before`` and ``after`` too. With ``status`` it prints each HSM's
+    answer.
     """
 
     def run(tool: KeyTool, given: Given) -> None:
