@@ -18,6 +18,7 @@ from bridge.aws.state import Records
 from bridge.cli.connection import home_command
 from bridge.cli.files import read
 from bridge.cli.help import Commands
+from bridge.cli.options import file_option
 from bridge.quoting import printable
 from bridge.store import default_home
 
@@ -52,7 +53,6 @@ def _policy_in(file: Path, trust: bool = False) -> Any:
 
 
 _name_argument = click.argument("name")
-_policy_file = click.Path(path_type=Path)
 _account_option = click.option(
     "--account", metavar="NUMBER", default="111122223333", show_default=True, help="Twelve digits."
 )
@@ -64,7 +64,7 @@ identities = Commands()
 @home_command(identities, "add-user")
 @_name_argument
 @_account_option
-@click.option("--policy", metavar="FILE", type=_policy_file, help="What the user may do; see set-policy.")
+@file_option("--policy", text="What the user may do; see set-policy.")
 def add_user(name: str, account: str, policy: Path | None) -> None:
     """Add a user with an access key.
 
@@ -102,8 +102,8 @@ def remove_key(name: str) -> None:
 
 @home_command(identities, "add-role")
 @_name_argument
-@click.option("--policy", metavar="FILE", type=_policy_file, required=True, help="What the role may do.")
-@click.option("--trust", metavar="FILE", type=_policy_file, help="Who may assume it; by default the account's users.")
+@file_option("--policy", required=True, text="What the role may do.")
+@file_option("--trust", text="Who may assume it; by default the account's users.")
 @_account_option
 @click.option(
     "--max-session-duration",
@@ -144,7 +144,7 @@ _issuer_argument = click.argument("issuer")
 
 @home_command(identities, "add-identity-provider")
 @_issuer_argument
-@click.option("--keys", metavar="FILE", type=_policy_file, required=True, help="Its keys, as a JSON Web Key Set.")
+@file_option("--keys", required=True, text="Its keys, as a JSON Web Key Set.")
 @click.option(
     "--audience",
     "audiences",

@@ -14,7 +14,7 @@ from bridge.ca.authority import Authority, Client
 from bridge.cli.connection import home_command
 from bridge.cli.help import environment
 from bridge.cli.json_answers import JsonGroup
-from bridge.cli.options import host_option
+from bridge.cli.options import file_option, host_option
 from bridge.store import default_home, require_home
 from bridge.store.errors import translating
 from bridge.store.home import CERTIFICATES
@@ -58,11 +58,10 @@ def renew(hosts: tuple[str, ...]) -> dict[str, object]:
 
 @home_command(certs)
 @click.argument("name")
-@click.option(
+@file_option(
     "--out",
     metavar="FOLDER",
-    type=click.Path(path_type=Path),
-    help="Folder for client.key, client.crt and ca.crt; by default certs/clients/NAME in the HSM's folder.",
+    text="Folder for client.key, client.crt and ca.crt; by default certs/clients/NAME in the HSM's folder.",
 )
 def client(name: str, out: Path | None) -> dict[str, object]:
     """Make a key and a certificate, valid for 825 days, for a client that you call NAME.

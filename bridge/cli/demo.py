@@ -18,6 +18,7 @@ import click
 
 from bridge.cli.help import environment
 from bridge.cli.home_files import write_login
+from bridge.cli.options import file_option
 from bridge.cli.progress import exit_on_signals
 from bridge.engine import HsmError, ReturnCode
 from bridge.jvm import find_jdk
@@ -80,12 +81,7 @@ hsmbridge keys
 
 
 @click.command(epilog=environment("JAVA_HOME"))
-@click.option(
-    "--keep",
-    metavar="DIR",
-    type=click.Path(path_type=Path),
-    help="Work in DIR, which must be new or empty, and keep everything there.",
-)
+@file_option("--keep", metavar="DIR", text="Work in DIR, which must be new or empty, and keep everything there.")
 def demo(keep: Path | None) -> None:
     """Make an HSM, sign jars with its keys, and verify them with the plain JDK.
 

@@ -11,6 +11,7 @@ from bridge.aws.folder import Facts, facts
 from bridge.cli.aws import NOT_RUNNING, require_extra
 from bridge.cli.connection import home_command, hsm_home, hsm_options
 from bridge.cli.help import Commands, environment
+from bridge.cli.options import file_option
 from bridge.cli.prompts import ask_passphrase
 from bridge.cli.serve import listening
 from bridge.cli.sessions import credentials
@@ -22,8 +23,6 @@ if TYPE_CHECKING:
     from bridge.aws.xks.credentials import Credentials
     from bridge.server.listeners import Address
 
-_file = click.Path(path_type=Path)
-
 
 @click.group(
     cls=Commands,
@@ -32,9 +31,9 @@ _file = click.Path(path_type=Path)
 )
 @hsm_options
 @click.option("--listen", type=listening, metavar="[HOST:]PORT", help="Where to serve; by default 127.0.0.1:2226.")
-@click.option("--certificate", type=_file, metavar="FILE", help="Certificate of the server, with those of its CAs.")
-@click.option("--key", type=_file, metavar="FILE", help="Private key of that certificate.")
-@click.option("--client-ca", type=_file, metavar="FILE", help="CAs of which clients must show a certificate.")
+@file_option("--certificate", text="Certificate of the server, with those of its CAs.")
+@file_option("--key", text="Private key of that certificate.")
+@file_option("--client-ca", text="CAs of which clients must show a certificate.")
 @click.option("--client-name", metavar="NAME", help="Common name in the clients' certificate.")
 @click.option("--foreground", is_flag=True, help="Stay, and log to standard error, as service managers want it.")
 @click.option("--stop", is_flag=True, help="End the server.")
