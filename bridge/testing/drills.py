@@ -64,10 +64,8 @@ class Outcome:
 def drill(cluster: Cluster, name: str, program: Callable[[], object], patience: float = PATIENCE) -> Outcome:
     """Call a program before, during and after a fault; in the end no fault is left, whatever the program does.
 
-    Raises:
-        AssertionError: if the program never met the fault. The program's own are passed on, as is all that it raises
-            before the fault.
-        HsmError: ``ARGUMENTS_BAD`` if there is no such drill.
+    Raises ``ARGUMENTS_BAD`` if there is no such drill, and AssertionError if the program never met the fault. The
+    program's own AssertionErrors are passed on, as is all that it raises before the fault.
     """
     if name not in DRILLS:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no drill {name!r}; there are {', '.join(DRILLS)}.")

@@ -33,11 +33,7 @@ public final class Approvals {
     this.connection = connection;
   }
 
-  /**
-   * Sets who is asked for approvals.
-   *
-   * @param newHandler null for the file that the system property names, if it is set
-   */
+  /** Sets who is asked for approvals; null for the file that the system property names, if it is set. */
   public void setHandler(ApprovalHandler newHandler) {
     handler = newHandler;
   }

@@ -137,9 +137,7 @@ public final class Connection {
 
   /**
    * Logs in with the system's credentials, if there are any, for the provider that is made next, which then need not
-   * try them again. If they are wrong, the session is closed.
-   *
-   * @throws LoginException if the credentials are wrong or the account is locked
+   * try them again. If they are wrong or the account is locked, it closes the session and throws.
    */
   public void useSystemLogin() throws LoginException {
     try {
@@ -235,10 +233,8 @@ public final class Connection {
   }
 
   /**
-   * Asks the engine about a size, curve or parameter set before a key is generated. It answers nobody who is not logged
-   * in, which is no error yet: a program may log in until then.
-   *
-   * @throws HsmException if the engine would refuse to make such a key
+   * Asks the engine about a size, curve or parameter set before a key is generated, and throws its refusal. It answers
+   * nobody who is not logged in, which is no error yet: a program may log in until then.
    */
   public void checkGeneration(long mechanism, Map<String, Object> template) {
     try {

@@ -85,11 +85,7 @@ public final class Credentials implements AutoCloseable {
     return user;
   }
 
-  /**
-   * Hands over name and password.
-   *
-   * @throws HsmException if characters were lost, since the rest would count as a wrong password
-   */
+  /** Hands over name and password; refuses if characters were lost, since the rest would be a wrong password. */
   void present(BiConsumer<String, byte[]> receiver) {
     if (password == null) {
       throw new HsmException(ReturnCodes.ARGUMENTS_BAD, SystemText.remedy("The password of " + user));

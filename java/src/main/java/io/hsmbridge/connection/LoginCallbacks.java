@@ -21,10 +21,8 @@ public final class LoginCallbacks {
   private LoginCallbacks() {}
 
   /**
-   * Offers a {@code PasswordCallback} and an {@code AuthenticationStrategyCallback}; one answer is enough.
-   *
-   * @param handler the program's handler, may be null
-   * @throws LoginException if there is no handler or it gives no usable answer
+   * Offers a {@code PasswordCallback} and an {@code AuthenticationStrategyCallback}; one answer is enough. Throws if
+   * the handler is null, or gives no usable answer.
    */
   public static Credentials ask(CallbackHandler handler) throws LoginException {
     if (handler == null) {

@@ -31,10 +31,8 @@ final class SharedSession {
   }
 
   /**
-   * Records a login to this session.
-   *
-   * @return the session to use from now on: this one, or that of another provider with the same user and terms; then
-   *     this one is closed
+   * Records a login, and returns the session to use from now on. If another provider has one with the same user and
+   * terms, it is that, and this one is closed.
    */
   SharedSession joined(String name) {
     Set<SharedSession> ended = new HashSet<>();
@@ -77,11 +75,7 @@ final class SharedSession {
     }
   }
 
-  /**
-   * Records that a provider stops using this session.
-   *
-   * @return true if others still use it, so that the login must not end
-   */
+  /** Records that a provider stops using this session; tells whether others still do, so that the login stays. */
   boolean isLeftToOthers() {
     synchronized (LOGGED_IN) {
       if (logins > 1) {

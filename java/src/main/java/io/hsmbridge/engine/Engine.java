@@ -38,12 +38,7 @@ public abstract class Engine {
     }
   }
 
-  /**
-   * Carries out one operation.
-   *
-   * @param result reads what the operation returns
-   * @param arguments as many as the method takes
-   */
+  /** Carries out one operation, with as many arguments as its method takes, and reads the result. */
   protected abstract <T> T call(Method method, MessageReader.Result<T> result, Object... arguments);
 
   /**
@@ -77,12 +72,9 @@ public abstract class Engine {
   }
 
   /**
-   * Signs, or computes a message authentication code, in one call.
-   *
-   * @param data what the mechanism signs: a digest for ECDSA, RSA PSS and prehashed EdDSA; a DigestInfo or at most
-   *     (modulus bytes - 11) bytes for RSA PKCS#1 v1.5; the message for EdDSA, ML-DSA, HMAC and CMAC; the 64 bytes of
-   *     mu for external-mu ML-DSA
-   * @return the signature or code; ECDSA as DER (RFC 3279)
+   * Signs, or computes a message authentication code, in one call; ECDSA comes as DER (RFC 3279). The data are a digest
+   * for ECDSA, RSA PSS and prehashed EdDSA; a DigestInfo or at most (modulus bytes - 11) bytes for RSA PKCS#1 v1.5; the
+   * message for EdDSA, ML-DSA, HMAC and CMAC; the 64 bytes of mu for external-mu ML-DSA.
    */
   public byte[] sign(long key, long mechanism, byte[] parameter, byte[] data) {
     return process(Method.SIGN, key, mechanism, parameter, ByteBuffer.wrap(data), null, null).array();
@@ -103,21 +95,14 @@ public abstract class Engine {
     return process(Method.ENCRYPT, key, mechanism, parameter, ByteBuffer.wrap(data), null, null).array();
   }
 
-  /**
-   * Decrypts in one call.
-   *
-   * @param parameter as for {@link #encrypt}; for {@code AES_GCM} with the IV
-   * @param data ciphertext; for {@code AES_GCM} with the tag at its end
-   */
+  /** Decrypts in one call; {@code AES_GCM} has the IV in its parameter, and the tag at the end of the data. */
   public byte[] decrypt(long key, long mechanism, byte[] parameter, byte[] data) {
     return process(Method.DECRYPT, key, mechanism, parameter, ByteBuffer.wrap(data), null, null).array();
   }
 
   /**
-   * Tells which HSM this is; needs no login.
-   *
-   * @return the engine's {@code VERSION} (String), the {@code HOME} it serves (String) and its {@code MODE} ({@code
-   *     fips} or {@code non-fips})
+   * Returns the engine's {@code VERSION}, the {@code HOME} it serves and its {@code MODE} ({@code fips} or
+   * {@code non-fips}), all as strings; needs no login.
    */
   public Map<String, Object> info() {
     return call(Method.INFO, MessageReader::template);
@@ -152,30 +137,23 @@ public abstract class Engine {
   }
 
   /**
-   * Generates a key pair.
-   *
-   * @param publicTemplate attributes of the public half, with {@code MODULUS_BITS} or {@code EC_PARAMS}
-   * @return two handles: public, private
+   * Generates a key pair, and returns the handles of the public and the private key. The public template has
+   * {@code MODULUS_BITS} or {@code EC_PARAMS}.
    */
   public long[] generateKeyPair(
       long mechanism, Map<String, Object> publicTemplate, Map<String, Object> privateTemplate) {
     return call(Method.GENERATE_KEY_PAIR, MessageReader::pair, mechanism, publicTemplate, privateTemplate);
   }
 
-  /**
-   * Refuses a size, curve or parameter set that {@link #generateKey} or {@link #generateKeyPair} would refuse.
-   *
-   * @param template of the secret or the public key
-   */
+  /** Refuses a size, curve or parameter set in the template of a secret or public key that is to be generated. */
   public void checkGeneration(long mechanism, Map<String, Object> template) {
     call(Method.CHECK_GENERATION, MessageReader::nil, mechanism, template);
   }
 
   /**
-   * Imports a key made elsewhere.
-   *
-   * @param template {@code CLASS}, {@code KEY_TYPE} and the value: {@code PRIVATE_KEY_INFO} (PKCS#8 DER), {@code
-   *     PUBLIC_KEY_INFO} (SubjectPublicKeyInfo DER) or, for secret keys, {@code VALUE}
+   * Imports a key made elsewhere. The template has {@code CLASS}, {@code KEY_TYPE} and the value:
+   * {@code PRIVATE_KEY_INFO} (PKCS#8 DER), {@code PUBLIC_KEY_INFO} (SubjectPublicKeyInfo DER) or a secret key's
+   * {@code VALUE}.
    */
   public long importKey(Map<String, Object> template) {
     return call(Method.IMPORT_KEY, MessageReader::number, template);
@@ -189,12 +167,7 @@ public abstract class Engine {
     return call(Method.IMPORT_FOR_USE, MessageReader::number, template);
   }
 
-  /**
-   * Finds keys that this session may see.
-   *
-   * @param template attributes that must all be equal; empty for every visible key
-   * @return their handles in ascending order, empty if none matches
-   */
+  /** Returns the handles, in ascending order, of the keys that this session may see and that have all attributes. */
   public long[] find(Map<String, Object> template) {
     return call(Method.FIND, MessageReader::numbers, template);
   }
@@ -205,10 +178,8 @@ public abstract class Engine {
   }
 
   /**
-   * Returns the labels of the private and secret keys that this session may see, each once, some at a time.
-   *
-   * @param after the last label of the previous call; empty to begin
-   * @return empty if there are no more
+   * Returns the next labels of the private and secret keys that this session may see, each once; none at the end.
+   * {@code after} is the last label of the previous call, or empty to begin.
    */
   public String[] labels(String after) {
     return call(Method.LABELS, MessageReader::texts, after);
@@ -255,19 +226,14 @@ public abstract class Engine {
   }
 
   /**
-   * Describes the user's token for a service and a key.
-   *
-   * @return {@code REQUIRED} (Long), the number of approvals that it needs, and {@code EXPIRES_IN} (Long), seconds
+   * Describes the user's token for a service and a key: the number of approvals {@code REQUIRED}, and that it
+   * {@code EXPIRES_IN} so many seconds, both as Long.
    */
   public Map<String, Object> tokenInfo(String service, long key) {
     return call(Method.TOKEN_INFO, MessageReader::template, service, orNull(key));
   }
 
-  /**
-   * Signs with a key that needs approvals; the token cannot be used again.
-   *
-   * @param approval a token for {@code key-usage} of the key, with its signatures
-   */
+  /** Signs with a key that needs approvals, and uses up the approval's token for {@code key-usage} of that key. */
   public byte[] signApproved(long key, long mechanism, byte[] parameter, byte[] data, Approval approval) {
     List<?> signatures =
         approval.signatures().stream().map(one -> Arrays.asList(one.username(), one.role(), one.signature())).toList();
@@ -276,11 +242,8 @@ public abstract class Engine {
   }
 
   /**
-   * Encrypts one key with another.
-   *
-   * @param wrappingKey the handle of a public or secret key with {@code WRAP}
-   * @param key the handle of the private or secret key to wrap; private keys are wrapped as PKCS#8 DER
-   * @return for {@code CLOUDHSM_AES_GCM} as {@link #encrypt} returns it
+   * Encrypts a private key, as PKCS#8 DER, or a secret key with a public or secret key that has {@code WRAP}.
+   * {@code CLOUDHSM_AES_GCM} returns it as {@link #encrypt} does.
    */
   public byte[] wrap(long wrappingKey, long mechanism, byte[] parameter, long key) {
     return call(Method.WRAP, MessageReader::bytes, wrappingKey, mechanism, parameter, key);

@@ -78,11 +78,7 @@ public final class Errors {
     return unchecked(e);
   }
 
-  /**
-   * Maps a refusal to wrap a key.
-   *
-   * @throws IllegalBlockSizeException if the key has no length that the mechanism takes
-   */
+  /** Maps a refusal to wrap a key; throws if the key has no length that the mechanism takes. */
   public static InvalidKeyException wrap(HsmException e) throws IllegalBlockSizeException {
     if (e.code() == ReturnCodes.DATA_LEN_RANGE || e.code() == ReturnCodes.KEY_SIZE_RANGE) {
       throw caused(new IllegalBlockSizeException(e.getMessage()), e);

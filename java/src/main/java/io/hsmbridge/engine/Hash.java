@@ -40,11 +40,7 @@ public enum Hash {
     this.digestInfoPrefix = HexFormat.of().parseHex(digestInfoPrefix);
   }
 
-  /**
-   * Finds the hash that an algorithm's parameters name, with or without the hyphen, in any letter case.
-   *
-   * @throws InvalidAlgorithmParameterException if the HSM has no such hash
-   */
+  /** Finds a hash by its name in parameters, with or without the hyphen, in any case; throws if the HSM lacks it. */
   public static Hash required(String name) throws InvalidAlgorithmParameterException {
     return Arrays.stream(values())
         .filter(hash -> hash.standardName.equalsIgnoreCase(name) || hash.name().equalsIgnoreCase(name))

@@ -7,12 +7,7 @@ public final class HsmException extends RuntimeException {
 
   private final long code;
 
-  /**
-   * Makes the exception; called by implementations of {@link Engine}.
-   *
-   * @param code a {@code CKR_} number, see {@link ReturnCodes}
-   * @param message what was refused, why, and what to do; never a secret
-   */
+  /** Takes a {@code CKR_} number of {@link ReturnCodes}, and a message that never has a secret. */
   public HsmException(long code, String message) {
     super(message);
     this.code = code;

@@ -13,11 +13,7 @@ public final class Janitor {
 
   private Janitor() {}
 
-  /**
-   * Runs an action once, when an object becomes unreachable or the caller asks for it.
-   *
-   * @param action what to do; must not refer to the owner
-   */
+  /** Runs an action once, when its owner becomes unreachable or the caller asks; it must not refer to the owner. */
   public static Cleaner.Cleanable whenUnreachable(Object owner, Runnable action) {
     return CLEANER.register(owner, () -> runUnlessClosed(action));
   }

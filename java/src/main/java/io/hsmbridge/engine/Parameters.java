@@ -46,10 +46,8 @@ public final class Parameters {
   }
 
   /**
-   * For {@code ECDH1_DERIVE}.
-   *
-   * @param sharedInfo of ANSI X9.63, may be empty
-   * @param publicKeyInfo the other side's public key, SubjectPublicKeyInfo DER
+   * For {@code ECDH1_DERIVE}. The shared info of ANSI X9.63 may be empty; the other side's public key is
+   * SubjectPublicKeyInfo DER.
    */
   public static byte[] ecdh(long kdf, byte[] sharedInfo, byte[] publicKeyInfo) {
     return encode(kdf, sharedInfo, publicKeyInfo);

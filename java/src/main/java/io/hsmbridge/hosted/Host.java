@@ -18,19 +18,12 @@ public interface Host {
    */
   long open(String cluster, Map<String, Object> rules);
 
-  /**
-   * Answers a request as a daemon does; docs/protocol.md describes both.
-   *
-   * @param request a frame, in a direct buffer
-   * @return a frame; the caller wipes it
-   */
+  /** Answers a frame in a direct buffer as a daemon does (docs/protocol.md); the caller wipes the answer's frame. */
   byte[] ask(long session, ByteBuffer request);
 
   /**
-   * Lets calls cross the border in memory that both sides see; {@link InProcess} says how.
-   *
-   * @param memory a direct buffer
-   * @return carries out the call that stands in the memory; throws {@link HsmException} if the engine refuses
+   * Lets calls cross the border in a direct buffer that both sides see; {@link InProcess} says how. The result carries
+   * out the call that stands in it, and throws {@link HsmException} if the engine refuses.
    */
   Runnable channel(ByteBuffer memory);
 

@@ -44,11 +44,7 @@ final class ChoiceGuard {
                     + " getInstance, as in getInstance(algorithm, \"CloudHSM\"), to see why.")));
   }
 
-  /**
-   * Tells whether another provider asks while JCA looks for a provider that can use a key.
-   *
-   * @return true if so; false outside of a choice, and for this provider
-   */
+  /** Tells whether another provider, and not this one, asks while JCA looks for a provider that can use a key. */
   static boolean isOthersChoice() {
     Optional<StackFrame> decisive =
         WALKER.walk(frames -> frames.limit(DEPTH).filter(ChoiceGuard::isDecisive).findFirst());

@@ -13,14 +13,7 @@ final class ClearKey {
 
   private ClearKey() {}
 
-  /**
-   * Reads a part of a key, if the HSM returns the key in clear.
-   *
-   * @param algorithm of a {@code KeyFactory}
-   * @param kind the interface that has the part
-   * @param part reads it
-   * @return the part, or null if the key stays in the HSM
-   */
+  /** Reads a part of a key through an interface of the algorithm's software keys; null if it stays in the HSM. */
   static <K extends PrivateKey, T> T part(HsmKey key, String algorithm, Class<K> kind, Function<K, T> part) {
     byte[] encoded = key.getEncoded();
     if (encoded == null) {

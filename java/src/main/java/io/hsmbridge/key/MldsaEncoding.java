@@ -12,12 +12,7 @@ public final class MldsaEncoding {
 
   private MldsaEncoding() {}
 
-  /**
-   * Removes the NULL that a JDK without ML-DSA adds when it reads a certificate.
-   *
-   * @param info SubjectPublicKeyInfo DER of an ML-DSA key
-   * @return the encoding of RFC 9881; the same array if it has no such NULL
-   */
+  /** Removes the NULL that a JDK without ML-DSA adds to a certificate's key; without one, returns the same array. */
   public static byte[] withoutNull(byte[] info) {
     Matcher found = WITH_NULL.matcher(HexFormat.of().formatHex(info));
     return found.matches()

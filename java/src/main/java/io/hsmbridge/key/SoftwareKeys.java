@@ -54,9 +54,8 @@ public final class SoftwareKeys {
   }
 
   /**
-   * Imports a key as {@link #importKey(Engine, Key, Map)} does, for an operation that was given it.
-   *
-   * @throws HsmException if the engine refuses, also because implicit import is switched off
+   * Imports a key as {@link #importKey(Engine, Key, Map)} does, for an operation that was given it. The engine also
+   * refuses if implicit import is switched off.
    */
   public static long importForUse(Engine engine, Key key, Map<String, Object> attributes) throws InvalidKeyException {
     return importKey(engine::importForUse, key, attributes);

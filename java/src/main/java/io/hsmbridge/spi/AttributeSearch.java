@@ -25,11 +25,8 @@ public final class AttributeSearch {
   }
 
   /**
-   * Finds one key.
-   *
-   * @return null if there is none
-   * @throws UnrecoverableKeyException if there are several
-   * @throws InvalidKeySpecException if keys cannot be searched by the specification
+   * Finds one key; null if there is none. Throws UnrecoverableKeyException if there are several, and
+   * InvalidKeySpecException if keys cannot be searched by the specification.
    */
   public Key getKey(KeySpec spec) throws InvalidKeySpecException, UnrecoverableKeyException {
     if (spec instanceof KeyReferenceSpec reference) {
@@ -52,12 +49,7 @@ public final class AttributeSearch {
     return found.isEmpty() ? null : found.get(0);
   }
 
-  /**
-   * Finds keys.
-   *
-   * @param attributes null or empty for all keys
-   * @return in the order of their handles
-   */
+  /** Finds keys, in the order of their handles; all if the attributes are null or empty. */
   public List<Key> getKeys(KeyAttributesMap attributes) throws InvalidKeySpecException {
     if (attributes != null && attributes.get(KeyAttribute.KEY_TYPE) == KeyType.EC_EDWARDS) {
       connection.useAddition("extra-members", "KeyType.EC_EDWARDS");

@@ -14,16 +14,14 @@ interface CipherInput {
   int finalSize(int length);
 
   /**
-   * Takes data, and writes to a buffer what is ready: as many bytes as {@link #updateSize} says.
-   *
-   * @throws HsmException if the engine refuses; call {@link #reset} then
+   * Takes data, and writes to a buffer what is ready: as many bytes as {@link #updateSize} says. If the engine refuses
+   * with an HsmException, call {@link #reset}.
    */
   void update(byte[] data, int offset, int length, ByteBuffer output);
 
   /**
-   * Returns the rest of the result. Changes nothing, so that a caller can try again with a larger buffer.
-   *
-   * @throws IllegalBlockSizeException if there is more data than one call can take
+   * Returns the rest of the result, and throws if there is more data than one call can take. Changes nothing, so that a
+   * caller can try again with a larger buffer.
    */
   byte[] finish(byte[] data, int offset, int length) throws IllegalBlockSizeException;
 

@@ -31,10 +31,8 @@ class HsmSignature extends SignatureSpi {
   private boolean started;
 
   /**
-   * Makes a signature.
-   *
-   * @param input null if the algorithm needs parameters first
-   * @param keyAlgorithms what {@code getAlgorithm} of a key may return; messages name the first
+   * Takes the algorithms that keys may have, of which messages name the first. The input is null if the algorithm needs
+   * parameters first.
    */
   HsmSignature(Connection connection, long mechanism, SignatureInput input, String... keyAlgorithms) {
     this.connection = connection;

@@ -48,10 +48,8 @@ final class KeyInUse {
   private final Cleaner.Cleanable imported;
 
   /**
-   * Starts to use a key; call {@link #release} afterwards.
-   *
-   * @param attributes what the key gets if it is imported
-   * @throws InvalidKeyException if the key is destroyed, belongs to another provider, or cannot be imported
+   * Starts to use a key, which gets the attributes if it is imported; call {@link #release} afterwards. Throws if the
+   * key is destroyed, belongs to another provider, or cannot be imported.
    */
   KeyInUse(Connection connection, Key key, Map<String, Object> attributes) throws InvalidKeyException {
     this.connection = connection;
@@ -94,9 +92,8 @@ final class KeyInUse {
   }
 
   /**
-   * Passes the key's handle to an operation of the engine, and keeps key and session alive meanwhile.
-   *
-   * @throws IllegalStateException if the program has destroyed the key
+   * Passes the key's handle to an operation of the engine, and keeps key and session alive meanwhile. Throws
+   * IllegalStateException if the program has destroyed the key.
    */
   <T> T use(LongFunction<T> operation) {
     if (own != null && own.isDestroyed()) {

@@ -28,13 +28,7 @@ class KeyParts {
   final long keyType;
   private final List<String> keyAlgorithms;
 
-  /**
-   * Describes an algorithm.
-   *
-   * @param algorithm the name of the JDK's factory
-   * @param keyType the engine's number
-   * @param keyAlgorithms what {@code getAlgorithm} of a key may return
-   */
+  /** Takes the name of the JDK's factory, the engine's number, and what {@code getAlgorithm} of a key may return. */
   KeyParts(String algorithm, long keyType, List<String> keyAlgorithms) {
     this.algorithm = algorithm;
     this.keyType = keyType;

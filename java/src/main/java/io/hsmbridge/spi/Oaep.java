@@ -9,20 +9,12 @@ import java.security.spec.MGF1ParameterSpec;
 import javax.crypto.spec.OAEPParameterSpec;
 import javax.crypto.spec.PSource;
 
-/**
- * The parameters of RSA OAEP (RFC 8017, 7.1).
- *
- * @param hash of the label
- * @param mgfHash of the mask generation function MGF1
- */
+/** The parameters of RSA OAEP (RFC 8017, 7.1): the hashes of the label and of the mask generation function MGF1. */
 record Oaep(Hash hash, Hash mgfHash, PSource.PSpecified label) {
 
   /**
-   * Returns the parameters that a caller gives.
-   *
-   * @param given null for the transformation's own
-   * @param anyHash whether another hash than the transformation's may be given
-   * @throws InvalidAlgorithmParameterException if the HSM does not have them, or the transformation has another hash
+   * Returns the parameters that a caller gives, or for null the transformation's own. Throws if the HSM does not have
+   * them, or if they have another hash than the transformation and {@code anyHash} is false.
    */
   Oaep with(AlgorithmParameterSpec given, boolean anyHash) throws InvalidAlgorithmParameterException {
     if (given == null) {

@@ -29,10 +29,8 @@ final class PssSignature extends HsmSignature {
   private int modulusBits;
 
   /**
-   * Makes a signature.
-   *
-   * @param fixed the hash in the algorithm's name, which MGF1 uses too; the salt is as long as a digest. Null for
-   *     {@code RSASSA-PSS}, whose parameters the caller must set.
+   * Takes the hash in the algorithm's name, which MGF1 uses too; the salt is as long as a digest. It is null for
+   * {@code RSASSA-PSS}, whose parameters the caller must set.
    */
   PssSignature(Connection connection, Hash fixed) {
     super(connection, Mechanisms.RSA_PKCS_PSS, null, "RSA");

@@ -27,10 +27,8 @@ final class RsaCipher extends HsmCipher {
   private Oaep oaep;
 
   /**
-   * Makes a cipher.
-   *
-   * @param standard the OAEP parameters if the caller gives none; null for another padding
-   * @param anyHash whether the caller may give OAEP parameters with another hash
+   * {@code standard} are the OAEP parameters if the caller gives none; null for another padding. With {@code anyHash}
+   * the caller may give some with another hash.
    */
   RsaCipher(Connection connection, Transformation transformation, Oaep standard, boolean anyHash) {
     super(connection, transformation);

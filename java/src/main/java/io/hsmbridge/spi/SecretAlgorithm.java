@@ -57,9 +57,8 @@ enum SecretAlgorithm {
   }
 
   /**
-   * Adds the key type to a template and, if the algorithm has a natural one, the length.
-   *
-   * @throws InvalidAlgorithmParameterException if the template names another type, or lacks a length that it needs
+   * Adds the key type to a template and, if the algorithm has a natural one, the length. Throws if the template names
+   * another type, or lacks a length that it needs.
    */
   void complete(Map<String, Object> template) throws InvalidAlgorithmParameterException {
     Templates.putSame(template, Attributes.KEY_TYPE, keyType);

@@ -75,20 +75,16 @@ final class Templates {
   private Templates() {}
 
   /**
-   * Makes a template for a key to unwrap or derive; components of keys are left out.
-   *
-   * @throws InvalidAlgorithmParameterException if a size is no positive multiple of 8 bits, or the HSM does not have
-   *     the curve; names the attribute
+   * Makes a template for a key to unwrap or derive; components of keys are left out. Throws, and names the attribute,
+   * if a size is no positive multiple of 8 bits or the HSM does not have the curve.
    */
   static Map<String, Object> of(KeyAttributesMap map) throws InvalidAlgorithmParameterException {
     return without(COMPONENTS, map);
   }
 
   /**
-   * Makes a template for a key to generate.
-   *
-   * @throws InvalidAlgorithmParameterException as {@link #of}; also if the map has a component of a key, such as {@code
-   *     EC_POINT} or {@code VALUE}, and then its cause is an {@link AddAttributeException}
+   * Makes a template for a key to generate. Throws as {@link #of}; also, with an {@link AddAttributeException} as the
+   * cause, if the map has a component of a key, such as {@code EC_POINT} or {@code VALUE}.
    */
   static Map<String, Object> forGeneration(KeyAttributesMap map) throws InvalidAlgorithmParameterException {
     for (KeyAttribute component : COMPONENTS) {
@@ -103,11 +99,9 @@ final class Templates {
   }
 
   /**
-   * Makes a template for a key to import, without its components, which the caller adds.
-   *
-   * @return a new template, which may be changed: labels, flags, class, type and {@code VALUE_LEN}
-   * @throws InvalidKeySpecException if a size is no positive multiple of 8 bits, or the map has another class or type;
-   *     names the attribute
+   * Makes a new template for a key to import: labels, flags, class, type and {@code VALUE_LEN}. The caller adds the
+   * components. Throws, and names the attribute, if a size is no positive multiple of 8 bits, or the map has another
+   * class or type.
    */
   static Map<String, Object> forImport(KeyAttributesMap map, long keyClass, long keyType)
       throws InvalidKeySpecException {
@@ -161,11 +155,7 @@ final class Templates {
     return template;
   }
 
-  /**
-   * Sets an attribute whose value is known.
-   *
-   * @throws InvalidAlgorithmParameterException if the caller has given another value
-   */
+  /** Sets an attribute whose value is known; throws if the caller has given another value. */
   static void putSame(Map<String, Object> template, String name, long value)
       throws InvalidAlgorithmParameterException {
     Object given = template.put(name, value);
@@ -182,10 +172,9 @@ final class Templates {
   }
 
   /**
-   * Makes a template for a search, in which {@code MODULUS} and {@code EC_POINT} are allowed.
-   *
-   * @throws InvalidKeySpecException if the map has a part of a private or secret key, a size that no key has, or a
-   *     curve or point that the HSM does not have; names the attribute
+   * Makes a template for a search, in which {@code MODULUS} and {@code EC_POINT} are allowed. Throws, and names the
+   * attribute, for a part of a private or secret key, a size that no key has, or a curve or point that the HSM does not
+   * have.
    */
   static Map<String, Object> forSearch(KeyAttributesMap map) throws InvalidKeySpecException {
     for (KeyAttribute secret : SECRET) {

@@ -5,12 +5,8 @@ import java.util.Set;
 import javax.crypto.Cipher;
 
 /**
- * The facts about a cipher that do not depend on its kind.
- *
- * @param name such as {@code AES/CBC/NoPadding}
- * @param keyAlgorithm the algorithm of its keys
- * @param mechanism the engine's number
- * @param modes the {@link Cipher} modes that it has
+ * The facts about a cipher that do not depend on its kind: a name such as {@code AES/CBC/NoPadding}, the algorithm of
+ * its keys, the engine's number, and its {@link Cipher} modes.
  */
 record Transformation(String name, String keyAlgorithm, long mechanism, Set<Integer> modes) {
 

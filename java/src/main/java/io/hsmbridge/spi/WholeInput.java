@@ -22,12 +22,7 @@ final class WholeInput implements CipherInput {
   private int count;
   private boolean overflowed;
 
-  /**
-   * Begins empty.
-   *
-   * @param operation processes all data
-   * @param resultSize returns the longest result for a length of the data
-   */
+  /** Takes what processes all data, and what returns the longest result for a length of the data. */
   WholeInput(UnaryOperator<byte[]> operation, IntUnaryOperator resultSize) {
     this.operation = operation;
     this.resultSize = resultSize;
