@@ -155,6 +155,8 @@ def _lines(seen: Status) -> Iterator[str]:
         yield _row("version", f"{seen.info.get('VERSION')}, mode {seen.info.get('MODE')}")
     if seen.started:
         yield _row("started", f"{seen.started:%Y-%m-%d %H:%M:%S %Z}, {_age(seen.started)} ago")
+    if "daemon-as-aws" in facts:
+        yield _row("strict", f"{facts['daemon-as-aws']}, with the programs that connect to it")
     yield _row("socket", str(facts.get("socket", "")))
     yield _row("TLS", ", ".join(facts.get("listen") or ["not listening"]))
     workers = facts.get("workers", [])

@@ -61,14 +61,14 @@ def with_faults(hsm: Hsm, home: Path, name: str, operation: Callable[..., Any]) 
 
 
 def at_real_rate(
-    hsm: Hsm, home: Path, name: str, operation: Callable[..., Any], refuse: Callable[[], None]
+    hsm: Hsm, home: Path, name: str, operation: Callable[..., Any], session: Session
 ) -> Callable[..., Any]:
-    """Return an operation that calls ``refuse`` if it comes more often than the real HSM can do it."""
+    """Return an operation that is refused to a session's user if it comes more often than the real HSM can do it."""
 
     def carry_out(*arguments: Any, **named: Any) -> Any:
-        rate = _rate(hsm, name, *arguments, **named)
+        rate = _rate(hsm, name, *arguments, **named) if session.logged_in else 0
         if rate and not take_load(home / f"rate-{hsm.membership.number}", hsm.now_us() / 1_000_000, rate):
-            refuse()
+            session.use_addition("rate")
         return operation(*arguments, **named)
 
     return carry_out if name in _WITH_PRIVATE_KEYS else operation
@@ -76,7 +76,10 @@ def at_real_rate(
 
 def take_load(path: Path, now: float, rate: int) -> bool:
     """Tell whether there is room for one more operation at so many a second; all processes count in one file."""
-    return _count(path, 0, now, rate, 0) is not None
+    try:
+        return _count(path, 0, now, rate, 0) is not None
+    except HsmError:
+        return True  # where nothing can be written, nothing is counted
 
 
 def repeated(operation: Callable[..., Any]) -> Callable[..., Any]:

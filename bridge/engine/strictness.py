@@ -13,6 +13,9 @@ from bridge.text import as_typed, setting
 
 VARIABLE = "HSMBRIDGE_AS_AWS"
 
+_WITH_LABELS = frozenset({"key-without-label", "keytool-inside", "entry-twice"})
+"""Rows whose detail is a label, which is for the message only: the tally is not encrypted."""
+
 
 class Strictness(StrEnum):
     """How much is refused as AWS does; each refuses what the one before it does."""
@@ -92,7 +95,7 @@ def use_addition(tally: Tally, strictness: Strictness, name: str, detail: str = 
     row = ADDITIONS.get(name)
     if row is None:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no addition {name[:32]!r}: update hsmbridge.")
-    tally.counter(name, detail, place)[0] += 1
+    tally.counter(name, "" if name in _WITH_LABELS else detail, place)[0] += 1
     if strictness.refuses(name):
         text = f"{row.text.format(detail)}. " if row.text else ""
         raise HsmError(

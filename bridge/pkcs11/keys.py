@@ -136,11 +136,7 @@ class KeyCalls(Calls):
         """Record that certificates are read or written, and whether more often than the real HSMs allow."""
         self._session.use_addition("certificates")
         rate = _CERTIFICATE_RATES[use] * len(self._session.hsms())
-        try:
-            has_room = take_load(self._home / f"rate-certificates-{use}", time.time(), rate)
-        except HsmError:
-            return  # where nothing can be written, nothing is counted
-        if not has_room:
+        if not take_load(self._home / f"rate-certificates-{use}", time.time(), rate):
             self._use("certificate-rate", use, code)
 
     def _certificate(self, handle: int) -> Certificate | None:

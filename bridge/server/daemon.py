@@ -138,6 +138,7 @@ class _Daemon:
             "socket": path,
             "started": datetime.now(UTC).isoformat(timespec="seconds").replace("+00:00", "Z"),
             "on-demand": service.on_demand,
+            **({} if as_aws is Strictness.OFF else {"daemon-as-aws": as_aws.value}),
         }
         forget_secrets()
         _, most = resource.getrlimit(resource.RLIMIT_NOFILE)

@@ -10,7 +10,7 @@ from pathlib import Path
 import platformdirs
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.strictness import Strictness, strictness_of
+from bridge.engine.strictness import Strictness
 from bridge.quoting import for_shell
 from bridge.store.errors import translating
 from bridge.store.mounts import require_local
@@ -98,7 +98,7 @@ def home_strictness(home: Path) -> Strictness:
     """Return how strict a home is with all its clients."""
     with translating(home):
         try:
-            return strictness_of((home / AS_AWS).read_text(errors="replace"))
+            return Strictness.LIMITS if b"limits" in (home / AS_AWS).read_bytes().lower() else Strictness.ON
         except FileNotFoundError:
             return Strictness.OFF
 

@@ -65,7 +65,7 @@ class Uses(Tally, Locking):
             else:
                 key = _encoded(name)
             if key not in self._counters:
-                if not self._free:  # a damaged file
+                if not self._free:  # closed, or a damaged file
                     return super().counter(name)
                 at = self._free.pop()
                 memory[at : at + _SLOT] = bytes(_COUNT) + key
@@ -86,13 +86,9 @@ class Uses(Tally, Locking):
         return memory
 
     def close(self) -> None:
-        """Leave the file to others; nobody uses its counters any more."""
+        """Count no more. Other threads may still hold counters: the file is free when the last one is gone."""
         with self._lock:
-            while self._counters:
-                self._counters.popitem()[1].release()
-            if self._memory is not None:
-                self._memory.close()
-            self._memory, self._free = None, []
+            self._memory, self._counters, self._free = mmap.mmap(-1, _SLOT), {}, []
 
 
 def _count(slot: bytes) -> int:

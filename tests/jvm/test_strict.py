@@ -29,7 +29,7 @@ def additions(home: Path) -> set[Use]:
 
 
 def test_a_hosted_program(runner: Runner, home: Path, classes: Path) -> None:
-    ran = runner.bridge("--as-aws", "java", *QUICK_START, "-cp", str(classes), "Additions", "127.0.0.1")
+    ran = runner.bridge("java", "--as-aws", *QUICK_START, "-cp", str(classes), "Additions", "127.0.0.1")
     assert ran.stdout.startswith(REFUSAL), ran.stderr
     assert additions(home) == {USE, Use("wrong-address")}
 

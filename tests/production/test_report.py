@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import json
 import os
 import signal
@@ -46,6 +47,7 @@ def work(home: Path, *additions: tuple[str, ...]) -> None:
 
 def test_operations_are_counted_exactly_and_add_up_over_runs(home):
     work(home)
+    gc.collect()
     work(home)
     assert collect(home) == {
         P256: 400,
@@ -93,6 +95,15 @@ def test_a_running_program_counts_on_after_clearing(tmp_path):
         clear_uses(tmp_path)
         assert not read_uses(tmp_path)
         counter[0] += 1
+    assert read_uses(tmp_path) == {Use("sign"): 1}
+
+
+def test_closing_does_not_disturb_who_still_counts(tmp_path):
+    uses = Uses(tmp_path)
+    counter = uses.counter("sign")
+    uses.close()
+    counter[0] += 1
+    uses.counter("late")[0] += 1
     assert read_uses(tmp_path) == {Use("sign"): 1}
 
 

@@ -174,6 +174,30 @@ def test_the_real_rate_applies_with_the_limits_only(home, log_in):
     assert rows(home) == {"rate"}
 
 
+def test_a_stranger_takes_nothing_of_the_rate(home, cluster):
+    with refused(ReturnCode.USER_NOT_LOGGED_IN):
+        cluster.open_session(SessionRules(as_aws=LIMITS)).sign(1, M.ECDSA, bytes(32))
+    assert not list(home.glob("rate-*"))
+
+
+def test_there_is_no_rate_where_it_cannot_be_counted(home, log_in):
+    (home / "rate-0").mkdir()
+    session = log_in(as_aws=LIMITS)
+    assert session.sign(new_pair(session)[1], M.ECDSA, bytes(32))
+
+
+def test_a_label_is_in_the_refusal_and_not_in_the_tally(home, log_in):
+    with refused(ReturnCode.FUNCTION_NOT_SUPPORTED, 'The given alias "payroll" does not match label ""'):
+        log_in(as_aws=ON).use_addition("key-without-label", "payroll")
+    assert rows(home) == {"key-without-label"}
+    assert b"payroll" not in (home / "uses/0").read_bytes()
+
+
+def test_an_empty_file_makes_a_home_strict_too(home, log_in):
+    (home / "as-aws").touch()
+    assert log_in().strictness is ON
+
+
 def test_what_a_stranger_says_is_recorded_only_after_a_login(home, cluster):
     session = cluster.open_session(SessionRules(as_aws=ON, door=Door.NETWORK))
     with refused(ReturnCode.FUNCTION_NOT_SUPPORTED, "no such algorithm: NONEwith… for provider CloudHSM"):
@@ -220,6 +244,7 @@ def test_a_daemon_is_strict_with_all_unless_a_program_started_it(pristine_home):
             closing(connect(f"unix:{daemon.socket}")) as remote,
         ):
             assert remote.strictness is expected
+            assert ("  strict" in run(daemon.home, {}, "status").stdout) is (expected is not OFF)
 
 
 def test_with_the_limits_the_owner_has_no_more_clients_than_aws_takes(home, cluster):

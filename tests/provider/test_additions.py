@@ -267,7 +267,7 @@ def test_open_operations(jvm: Jvm, providers: Callable[..., Any]) -> None:
             list(begun(limited, 1001))
         assert len(list(begun(providers("true"), 1100))) == 1100
     assert str(caught.value.getMessage()).startswith(ADDITIONS["open-operations"].text)
-    assert [use.name for use in uses] == ["open-operations"] * 2
+    assert [use.name for use in uses] == ["open-operations"]
 
 
 def test_a_use_is_sent_once_and_a_refusal_each_time(jvm: Jvm, providers: Callable[..., Any]) -> None:

@@ -41,6 +41,7 @@ SIGNATURES: Mapping[str, tuple[str, ...]] = {
     "unwrap": ("integer", "integer", "parameter", "bytes", "template"),
     "derive": ("integer", "integer", "parameter", "template"),
     "deriveValue": ("integer", "integer", "parameter", "template"),
+    "strictness": (),
     "useAddition": ("string", "string", "string"),
 }
 """The types of the arguments of each method of the Java interface, written down a second time on purpose."""
@@ -72,7 +73,6 @@ MANAGEMENT: Mapping[str, tuple[str, ...]] = {
     "partialUsers": (),
     "unequalUsers": (),
     "settings": (),
-    "strictness": (),
     "configure": ("template",),
     "trustAnchors": (),
     "registerTrustAnchor": ("bytes", "approval"),

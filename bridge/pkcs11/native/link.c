@@ -125,8 +125,8 @@ static CK_RV say_hello(int socket, Slot *slot, bool join) {
     Call call = {0};
     const Place *place = &slot->place;
     char strictness[64];
-    bool is_strict =
-        !join && setting("HSMBRIDGE_AS_AWS", strictness, sizeof strictness) && strcasecmp(strictness, "false");
+    bool is_strict = !join && setting("HSMBRIDGE_AS_AWS", strictness, sizeof strictness) &&
+                     strcasecmp(strictness, "false") && strcmp(strictness, "0");
     write_request(&call, "hello", 2);
     write_array(&call.request, 1);
     write_number(&call.request, 1);

@@ -268,6 +268,8 @@ public final class Shell {
         return engine.importForUse(in.template());
       case "find":
         return numbers(engine.find(in.template()));
+      case "strictness":
+        return engine.strictness();
       case "revision":
         return engine.revision();
       case "labels":

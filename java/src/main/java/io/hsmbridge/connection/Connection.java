@@ -176,6 +176,15 @@ public final class Connection {
     return !additions.contains(List.of(name, detail)) && !SoftwareOnlyThreads.isMarked();
   }
 
+  /** Tells whether the engine applies AWS's limits; an older or unreachable one does not. */
+  public boolean hasLimits() {
+    try {
+      return engine().strictness().equals("limits");
+    } catch (HsmException e) {
+      return false;
+    }
+  }
+
   /** Tells of an addition for which no checked exception of AWS is known. */
   public void useAddition(String name, String detail) {
     useAddition(name, detail, Errors::unchecked);

@@ -280,6 +280,11 @@ public abstract class Engine {
     return call(Method.DERIVE_VALUE, MessageReader::bytes, baseKey, mechanism, parameter, template);
   }
 
+  /** Returns how much is refused as with AWS: {@code false}, {@code true} or {@code limits}. */
+  public String strictness() {
+    return call(Method.STRICTNESS, MessageReader::text);
+  }
+
   /** Records that the program uses what AWS lacks; the strict mode may refuse it. Needs no login. */
   public void useAddition(String name, String detail, String place) {
     call(Method.USE_ADDITION, MessageReader::nil, name, detail, place);

@@ -31,6 +31,7 @@ public enum Method {
   UNWRAP("unwrap", false),
   DERIVE("derive", false),
   DERIVE_VALUE("deriveValue", true),
+  STRICTNESS("strictness", true),
   USE_ADDITION("useAddition", true);
 
   /** Whether it may be sent again if the first answer is lost. */

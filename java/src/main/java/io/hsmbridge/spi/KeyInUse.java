@@ -78,17 +78,26 @@ final class KeyInUse {
   }
 
   private void count() {
-    if (OPEN.size() >= POOL && connection.isNewAddition("open-operations", "")) {
-      // AWS's client takes back the sessions of operations that the program has dropped.
-      System.gc();
-      OPEN.removeIf(each -> each.refersTo(null));
+    if (OPEN.size() >= POOL) {
+      // AWS's client takes back the sessions of operations that the program has dropped. Only a collection tells them
+      // from open ones, and that costs a program too much unless it has asked for the limits.
+      if (connection.hasLimits() && hasCollected()) {
+        OPEN.removeIf(each -> each.refersTo(null));
+      } else {
+        OPEN.clear();
+      }
       if (OPEN.size() >= POOL) {
         connection.useAddition("open-operations", "");
       }
     }
-    if (OPEN.size() < POOL) {
-      OPEN.add(counted);
-    }
+    OPEN.add(counted);
+  }
+
+  /** Collects garbage, unless the JVM's options forbid that. */
+  private static boolean hasCollected() {
+    Reference<Object> garbage = new WeakReference<>(new Object());
+    System.gc();
+    return garbage.refersTo(null);
   }
 
   /**
