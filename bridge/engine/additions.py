@@ -79,7 +79,7 @@ DOORS: Mapping[str, tuple[Addition, ...]] = {
     Addition("algorithm-parameters", REFUSE, INFERRED, _LISTED, "asks CloudHSM for `AlgorithmParameters`",
         _NO_ALGORITHM, "Name no provider for them"),
     Addition("ecdh-plain-key", REFUSE, SEEN, "tests/facts/java/EcdhWithoutKdf.java",
-        "derives a key with ECDH without a KDF, while that is off", "refused",
+        "uses ECDH without a KDF, while that is off", "refused",
         "Use a KDF, or `--enable-ecdh-without-kdf` with `hsmbridge configure` and `configure-jce`",
         code=ReturnCode.ATTRIBUTE_VALUE_INVALID),
     Addition("ecdh-bouncycastle-spec", REFUSE, INFERRED, "", "gives `KeyAgreement` a `UserKeyingMaterialSpec`",
@@ -99,7 +99,7 @@ DOORS: Mapping[str, tuple[Addition, ...]] = {
         "Import the key first, with a `KeyFactory` or `SecretKeyFactory`",
         "Non CloudHsm key is not supported for this cipher operation", ReturnCode.ACTION_PROHIBITED),
     Addition("provider-by-key-ec", TELL, INFERRED, "", "signs with an EC key of the HSM, and names no provider",
-        "SunEC takes the key, and fails", "Name the provider"),
+        "SunEC takes the key, and fails", "Name the provider; where you cannot, as in TLS, try it with a cluster"),
     Addition("cloudhsm-first", TELL, DOCUMENTED, "java-library-install_5", "has CloudHSM as its first provider",
         "TLS, certificates and keystores then go to the HSM", "Register it last"),
     Addition("found-as-service", TELL, UNKNOWN, "", "lets the JDK find the provider by its name",
@@ -263,6 +263,9 @@ DOORS: Mapping[str, tuple[Addition, ...]] = {
 ),
 }
 # fmt: on
+
+FORBIDDEN = "this HSM's type or mode has refused it"
+"""The detail of a need that the HSM of the test did not meet."""
 
 ADDITIONS: Mapping[str, Addition] = {row.name: row for rows in DOORS.values() for row in rows}
 

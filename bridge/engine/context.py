@@ -7,7 +7,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 
 from bridge.engine import policy
-from bridge.engine.attributes import Attribute, Attributes, KeyType, ObjectClass, number
+from bridge.engine.attributes import Attribute, Attributes, KeyType, number
 from bridge.engine.audit import Entry, Opcode
 from bridge.engine.doors import Door
 from bridge.engine.errors import HsmError, ReturnCode
@@ -104,16 +104,19 @@ class Context:
         """Return the count of an operation with such keys, and record what they need of production."""
         if obj is None:
             return self._tally.counter(operation)
-        kind = obj.key_type.title
-        if obj.key_type is KeyType.EC_EDWARDS:
-            self.use_addition("fips-ed25519")
-        elif obj.key_type is KeyType.ML_DSA:
-            self.use_addition("hsm2m-only", kind)
-        elif obj.object_class is not ObjectClass.SECRET_KEY:
-            kind += f" {size_of(obj.attributes)}"
-            if obj.key_type is KeyType.RSA and number(obj.attributes, Attribute.MODULUS_BITS) < RSA_BITS.start:
-                self.use_addition("fips-small-rsa", kind)
-        return self._tally.counter(operation, kind)
+        self.note_kind(obj.attributes)
+        is_sized = obj.key_type in (KeyType.RSA, KeyType.EC)
+        return self._tally.counter(operation, obj.key_type.title + (f" {size_of(obj.attributes)}" if is_sized else ""))
+
+    def note_kind(self, attributes: Attributes, detail: str = "") -> None:
+        """Record a kind of key that not every type and mode of HSM has."""
+        key_type = attributes[Attribute.KEY_TYPE]
+        if key_type == KeyType.EC_EDWARDS:
+            self.use_addition("fips-ed25519", detail)
+        elif key_type == KeyType.ML_DSA:
+            self.use_addition("hsm2m-only", detail or "ML-DSA")
+        elif key_type == KeyType.RSA and number(attributes, Attribute.MODULUS_BITS) < RSA_BITS.start:
+            self.use_addition("fips-small-rsa", detail)
 
     def require_place(self) -> None:
         """Raise Moved in a session of a cluster if the HSM's membership has changed, as of the last refresh."""

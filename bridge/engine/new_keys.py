@@ -5,9 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from bridge.engine import policy
+from bridge.engine.additions import FORBIDDEN
 from bridge.engine.attributes import Attribute, Attributes, KeyType
 from bridge.engine.audit import Entry
 from bridge.engine.context import Context
+from bridge.engine.errors import HsmError
 from bridge.engine.key_material import Key, describe, encode
 from bridge.engine.objects import HsmObject
 from bridge.engine.settings import PROFILES, HsmType
@@ -31,7 +33,11 @@ def new_key(
     ``KEY_SIZE_RANGE``, and as :func:`bridge.engine.templates.complete`.
     """
     facts = describe(key, secret_type)
-    policy.require_kind(facts, context.hsm.settings.mode, context.hsm.profile)
+    try:
+        policy.require_kind(facts, context.hsm.settings.mode, context.hsm.profile)
+    except HsmError:
+        context.note_kind(facts, FORBIDDEN)
+        raise
     attributes = complete(
         template,
         facts,

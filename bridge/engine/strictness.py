@@ -47,7 +47,7 @@ def strictness_of(text: str) -> Strictness:
     """Return what a value of the variable means; raises ``ARGUMENTS_BAD``, so that no typing error is lax."""
     found = _SPELLINGS.get(as_typed(text).strip().lower())
     if found is None:
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{VARIABLE} is true, limits or false, not {text[:32]!r}.")
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"as_aws or {VARIABLE} is true, limits or false, not {text[:32]!r}.")
     return found
 
 
@@ -98,7 +98,7 @@ def use_addition(tally: Tally, strictness: Strictness, name: str, detail: str = 
     tally.counter(name, "" if name in _WITH_LABELS else detail, place)[0] += 1
     if strictness.refuses(name):
         text = f"{row.text.format(detail)}. " if row.text else ""
+        who = "The strict mode" if row.evidence is Evidence.UNKNOWN else "Like AWS, the strict mode"
         raise HsmError(
-            row.code,
-            f"{text}Like AWS, the strict mode refuses a program that {row.use} ({name}, {row.evidence}). {row.remedy}.",
+            row.code, f"{text}{who} refuses a program that {row.use} ({name}, {row.evidence}). {row.remedy}."
         )

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Collection
 from typing import Any, TypeVar
 
+from bridge.engine.additions import FORBIDDEN
 from bridge.engine.attributes import Attribute, KeyType, ObjectClass
 from bridge.engine.context import Context
 from bridge.engine.errors import HsmError, ReturnCode
@@ -74,13 +75,13 @@ def offered(
         raise HsmError(ReturnCode.MECHANISM_INVALID, f"{entry.type.name} does not {verb}; choose another mechanism.")
     banned = entry.fips_ban is not None and operation in entry.fips_ban_covers
     if banned and (entry.fips_ban_on is None or entry.fips_ban_on(*given)):
-        if context.hsm.settings.mode is Mode.FIPS:
+        (key_type,), is_fips = entry.key_types, context.hsm.settings.mode is Mode.FIPS
+        context.use_addition(_NOT_IN_FIPS[key_type], FORBIDDEN if is_fips else "")
+        if is_fips:
             raise HsmError(
                 ReturnCode.MECHANISM_INVALID,
                 f"This HSM is in FIPS mode, which does not allow {entry.type.name} to {verb}: {entry.fips_ban}.",
             )
-        (key_type,) = entry.key_types
-        context.use_addition(_NOT_IN_FIPS[key_type])
     return function
 
 

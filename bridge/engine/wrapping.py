@@ -129,7 +129,7 @@ class Wrapping(Part):
         """
         with self._context.audited(Opcode.DERIVE_KEY, by=handle) as entry:
             if isinstance(parameter, Ecdh) and parameter.plain:
-                policy.require_ecdh_without_kdf(self._hsm.settings, in_clear=False)
+                self._require_plain_ecdh(in_clear=False)
             user = self._context.crypto_user()
             return add_keys(self._context, user, [self._derived(user, handle, number, given, parameter)], entry)[0]
 
@@ -142,12 +142,17 @@ class Wrapping(Part):
             user = self._context.crypto_user()
             plain = isinstance(parameter, Ecdh) and parameter.plain
             if plain:
-                policy.require_ecdh_without_kdf(self._hsm.settings, in_clear=True)
+                self._require_plain_ecdh(in_clear=True)
             secret = self._derived(user, handle, number, {Attribute.EXTRACTABLE: True, **given}, parameter)
             policy.require_clear_extraction(secret, user, switched_on=plain or self._clear_extraction)
             if not plain:
                 self._context.use_addition("clear-keys")
             return secret.material
+
+    def _require_plain_ecdh(self, *, in_clear: bool) -> None:
+        settings = self._hsm.settings
+        self._context.use_addition("ecdh-plain-bytes" if settings.ecdh_without_kdf else "ecdh-plain-key")
+        policy.require_ecdh_without_kdf(settings, in_clear=in_clear)
 
     def _derived(
         self, user: str, handle: int, number: int, given: Attributes, parameter: Parameter | None
@@ -155,8 +160,6 @@ class Wrapping(Part):
         obj = self._context.key(handle, user)
         derive = usable(self._context, obj, Attribute.DERIVE, number, parameter)
         policy.require_owner(obj, user)
-        if isinstance(parameter, Ecdh) and parameter.plain:
-            self._context.use_addition("ecdh-plain-bytes" if self._hsm.settings.ecdh_without_kdf else "ecdh-plain-key")
         self._context.count("derive", obj)
         attributes = merged(given, obj, Attribute.DERIVE_TEMPLATE)
         key_type = key_type_of(attributes)

@@ -11,7 +11,7 @@ from typing import Any
 
 from bridge.cluster.fault_injection import RATES
 from bridge.engine import KeyType
-from bridge.engine.additions import ADDITIONS, DEPRECATED, Effect, Evidence
+from bridge.engine.additions import ADDITIONS, DEPRECATED, FORBIDDEN, Effect, Evidence
 from bridge.engine.membership import CHECKED
 from bridge.engine.settings import HsmType
 from bridge.quoting import printable
@@ -76,7 +76,7 @@ def report_of(uses: Mapping[Use, int], rate: int | None = None) -> Report:
         if use.name not in ADDITIONS
     ]
     # Whether production reaches a limit that a test has reached, and whether it tries again then, nobody knows here.
-    doubts = found["may-be-refused"] or found["limits"]
+    doubts = found["may-be-refused"] or found["limits"] or any(use.detail == FORBIDDEN for use in uses)
     return {
         "verdict": "fails" if found["refused"] else "may-fail" if doubts else "passes" if uses else "empty",
         **found,

@@ -26,6 +26,13 @@ _log = logging.getLogger(__name__)
 Progress = Callable[[str, int, int], None]
 """Takes what is being done, how many are done, and how many there are."""
 
+_OF_CLUSTERS = (
+    *("Mode", "HsmType", "Hsms", "ClusterId", "State", "StateMessage", "CreateTimestamp", "Certificates", "TagList"),
+    *("BackupPolicy", "BackupRetentionPolicy", "SourceBackupId", "HsmTypeRollbackExpiration"),
+    *("SecurityGroup", "SubnetMapping", "VpcId", "NetworkType"),
+)
+"""All fields, so that a misspelt mode does not give a twin that allows more than production."""
+
 
 @dataclass(frozen=True)
 class Plan:
@@ -93,7 +100,7 @@ def _cluster(found: Sequence[Node]) -> Node | None:
             f"The files describe {len(there)} clusters, and a twin is one: save what "
             "`aws cloudhsmv2 describe-clusters --filters clusterIds=ID` prints in the cluster's region."
         )
-    return there[0] if there else None
+    return there[0].only(*_OF_CLUSTERS) if there else None
 
 
 def _users(nodes: Sequence[Node], keys: Sequence[Listed], note: Note) -> dict[Actor, None]:

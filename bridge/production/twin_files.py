@@ -108,4 +108,5 @@ def _answers(file: Path, text: str) -> Iterator[Node]:
         data = answer["data"] if isinstance(answer.get("data"), Node) else answer
         if not data.keys() & {"users", "matched_keys", "Clusters"}:
             raise data.mistake(f"This has no 'users', 'matched_keys' or 'Clusters': {_WANTED}.")
-        yield data
+        pages = ("total_key_count", "returned_key_count", "next_token", "NextToken", "ResponseMetadata")
+        yield data.only("users", "matched_keys", "Clusters", "error_code", *pages)

@@ -38,6 +38,7 @@ _KINDS: Mapping[str, type] = {
     "started": str,
     "restarts": int,
     "on-demand": bool,
+    "daemon-as-aws": str,
 }
 """What a daemon writes of itself; of a daemon of another version some may be missing."""
 

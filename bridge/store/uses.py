@@ -98,7 +98,7 @@ def _count(slot: bytes) -> int:
 
 
 def _encoded(name: str, detail: str = "", place: str = "") -> bytes:
-    text = "\t".join(" ".join(part.split()) for part in (name, detail[:64], place[-150:]))
+    text = "\t".join(" ".join(part.split()) for part in (name, detail[:64], place[-180:]))
     return text.encode(errors="replace")[: _SLOT - _COUNT].ljust(_SLOT - _COUNT, b"\0")
 
 

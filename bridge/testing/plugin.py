@@ -27,6 +27,7 @@ _OPTIONS = {
 }
 _USES = pytest.StashKey[list[Any]]()
 """What the tests used, once one has had a fixture."""
+_CRASHED = pytest.StashKey[str]()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -68,8 +69,10 @@ def _keep(request: pytest.FixtureRequest, uses: list[Any]) -> None:
 
 
 @pytest.hookimpl(optionalhook=True)
-def pytest_testnodedown(node: Any) -> None:
+def pytest_testnodedown(node: Any, error: object) -> None:
     """Take what the tests of a worker of pytest-xdist used."""
+    if error:
+        node.config.stash[_CRASHED] = "This report is not whole: a worker crashed, and what its tests used is lost.\n"
     if "cloudhsm" in getattr(node, "workeroutput", {}):
         node.config.stash.setdefault(_USES, []).extend(node.workeroutput.pop("cloudhsm"))
 
@@ -84,7 +87,7 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
         if text and (terminal := config.pluginmanager.get_plugin("terminalreporter")):
             terminal.write("\n")
             terminal.section("hsmbridge")
-            terminal.write(text)
+            terminal.write(config.stash.get(_CRASHED, "") + text)
 
 
 @pytest.fixture

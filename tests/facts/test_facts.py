@@ -30,7 +30,7 @@ def test_every_fact_holds(tmp_path: Path) -> None:
     assert "## Different" not in said
     # AWS passes the other programs, so that a row which one of them uses would be wrong.
     used = re.findall(r"used the addition (\S+) at (\w*)", said)
-    assert used == [("ecdsa-p1363", "NoP1363Format"), ("key-without-label", "KeyWithoutLabel")]
+    assert used == [("ecdh-plain-key", ""), ("ecdsa-p1363", "NoP1363Format"), ("key-without-label", "KeyWithoutLabel")]
 
 
 def test_the_page_on_compatibility_says_what_the_facts_say() -> None:

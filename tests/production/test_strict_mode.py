@@ -25,13 +25,15 @@ from bridge.engine.mechanisms import MECHANISMS
 from bridge.engine.objects import Certificate
 from bridge.engine.parameter_sets import BY_NUMBER
 from bridge.engine.parameters import Ecdh
+from bridge.engine.settings import HsmType
 from bridge.engine.strictness import NOWHERE, Strictness, strictness_of, use_addition
 from bridge.engine.usage import _NOT_IN_FIPS
-from bridge.production.report import collect
+from bridge.production.report import collect, report_of
 from bridge.server.client import connect
 from bridge.server.metrics import Counters
 from bridge.server.peer_identity import identity_of_user
 from bridge.server.sessions import Sessions
+from bridge.store import create_home
 from bridge.store.home import set_strictness
 
 A, M = Attribute, MechanismType
@@ -96,6 +98,18 @@ NEEDS: dict[str, Callable[[Session], object]] = {
 def test_what_needs_a_type_or_a_mode_works_and_is_recorded_alone(home, log_in, row, as_aws):
     NEEDS[row](log_in(as_aws=as_aws))
     assert rows(home) == {row}
+
+
+@pytest.mark.parametrize("row", NEEDS)
+def test_what_the_type_or_the_mode_refuses_casts_doubt(tmp_path, row):
+    home, password = tmp_path / "hsm1", PASSWORDS["alice"]
+    create_home(home, admin_password=password, user="alice", password=password, hsm_type=HsmType.HSM1_MEDIUM)
+    with closing(Cluster(home)) as cluster, closing(cluster.open_session()) as session:
+        session.login(Role.CRYPTO_USER, "alice", password)
+        with pytest.raises(HsmError):
+            NEEDS[row](session)
+    report = report_of(collect(home))
+    assert (report["verdict"], report["hsm-type"], rows(home)) == ("may-fail", "hsm2m.medium", {row, "hsm1"})
 
 
 def test_usual_work_uses_no_addition(home, log_in):
@@ -244,7 +258,7 @@ def test_a_daemon_is_strict_with_all_unless_a_program_started_it(pristine_home):
             closing(connect(f"unix:{daemon.socket}")) as remote,
         ):
             assert remote.strictness is expected
-            assert ("  strict" in run(daemon.home, {}, "status").stdout) is (expected is not OFF)
+            assert ("  strict  " in run(daemon.home, {}, "status").stdout) is (expected is not OFF)
 
 
 def test_with_the_limits_the_owner_has_no_more_clients_than_aws_takes(home, cluster):

@@ -235,6 +235,8 @@ QUORUM = {"key-info": {"key-quorum-values": {"manage-key-quorum-value": 2, "use-
         ([{"Clusters": [{"Mode": "FIPS"}]}, page(key("a", EC, curve="ed25519"))], "{", "FIPS mode.*no Ed25519"),
         ([{"Clusters": [{"HsmType": "hsm1.medium", "Mode": "NON_FIPS"}]}], "{", "does not exist in the mode"),
         ([{"Clusters": [{}, {}]}], "{", "2 clusters.*--filters clusterIds="),
+        ([{"Clusters": [{"mode": "FIPS"}]}], '"mode"', "There is no 'mode' here; there are Mode"),
+        ([{"matched_keys": [], "Mode": "FIPS"}], '"Mode"', "There is no 'Mode' here"),
         ([{"Clusters": []}], "{", "0 clusters"),
     ],
 )

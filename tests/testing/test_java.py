@@ -192,16 +192,15 @@ def test_with_junit_4_and_testng(machine: Machine, tmp_path: Path) -> None:
 
 @needs_maven
 def test_the_report_names_the_one_addition_of_three_tests(machine: Machine, tmp_path: Path) -> None:
-    jars, source = libraries(HERE / "frameworks", machine.environment), HERE / "frameworks" / "ReceiptsTest.java"
-    (line,) = (number for number, text in enumerate(source.read_text().splitlines(), 1) if "P1363" in text)
-    classpath = ":".join(map(str, [jar_path(), compiled([source], tmp_path, libraries=jars), *jars]))
+    jars, sources = libraries(HERE / "frameworks", machine.environment), list(HERE.glob("frameworks/Receipts*.java"))
+    classpath = ":".join(map(str, [jar_path(), compiled(sources, tmp_path, libraries=jars), *jars]))
     file = tmp_path / "report.json"
     machine.environment.update(HSMBRIDGE_REPORT=str(file), HSMBRIDGE_RATE="4000")
 
     ran = java(machine, classpath, "org.junit.runner.JUnitCore", "ReceiptsTest")
     assert "OK (3 tests)" in ran.stdout, ran
     assert ran.stderr.startswith("This would fail in production.\n\nAWS refuses\n  ecdsa-p1363 (seen")
-    assert f"ReceiptsTest.signsForTheBrowser(ReceiptsTest.java:{line})" in ran.stderr
+    assert "at Receipts.forTheBrowser(Receipts.java:15) from signsForTheBrowser(ReceiptsTest.java:42)\n" in ran.stderr
     report = json.loads(file.read_text())
     found = [each for kind in ("refused", "may-be-refused", "limits", "needs", "notes") for each in report[kind]]
     # These two are about the machine that runs this.

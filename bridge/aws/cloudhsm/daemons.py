@@ -49,6 +49,8 @@ class Daemons:
         """Make homes as strict as the server, for all their clients."""
         for home in homes:
             if home_strictness(home) is not self._as_aws:
+                if self._as_aws is Strictness.OFF:
+                    _log.warning("a cluster is no longer strict, since this server is not", extra={"home": str(home)})
                 with translating(home):
                     set_strictness(home, self._as_aws)
 

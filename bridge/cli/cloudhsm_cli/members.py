@@ -35,7 +35,7 @@ class HomeCommand(Described, JsonCommand):
     """A command for the owner of a home on this machine; nobody logs in."""
 
     environment = environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE")
-    where = ("home", "cluster_id")
+    where = ("home", "cluster_id", "as_aws", "aws_limits")
 
 
 def chosen_home() -> Path:

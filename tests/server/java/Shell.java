@@ -268,6 +268,9 @@ public final class Shell {
         return engine.importForUse(in.template());
       case "find":
         return numbers(engine.find(in.template()));
+      case "useAddition":
+        engine.useAddition(in.text(), in.text(), in.text());
+        return null;
       case "strictness":
         return engine.strictness();
       case "revision":

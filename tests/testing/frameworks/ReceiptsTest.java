@@ -5,7 +5,6 @@ import static org.junit.Assert.assertTrue;
 import io.hsmbridge.testing.TemporaryHsm;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
-import java.security.Signature;
 import java.security.spec.ECGenParameterSpec;
 import org.junit.After;
 import org.junit.Before;
@@ -35,17 +34,11 @@ public class ReceiptsTest {
 
   @Test
   public void signsForTheArchive() throws Exception {
-    assertTrue(signed(Signature.getInstance("SHA256withECDSA", "CloudHSM")).length > 64);
+    assertTrue(Receipts.forTheArchive(pair.getPrivate()).length > 64);
   }
 
   @Test
   public void signsForTheBrowser() throws Exception {
-    assertEquals(64, signed(Signature.getInstance("SHA256withECDSAinP1363Format", "CloudHSM")).length);
-  }
-
-  private byte[] signed(Signature signature) throws Exception {
-    signature.initSign(pair.getPrivate());
-    signature.update(new byte[1]);
-    return signature.sign();
+    assertEquals(64, Receipts.forTheBrowser(pair.getPrivate()).length);
   }
 }

@@ -26,7 +26,6 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import javax.security.auth.login.LoginException;
 
 /** A provider's session with the HSM, and its login; the keys made through the provider share it. */
@@ -221,12 +220,22 @@ public final class Connection {
     additions.add(List.of(name, detail));
   }
 
+  /** Returns the program's nearest frame, and the test that led there from another file: frameworks use reflection. */
   private static String place() {
-    return Stream.of(new Throwable().getStackTrace())
-        .filter(at -> !NO_PROGRAM.matcher(at.getModuleName() + "/" + at.getClassName()).matches())
-        .map(at -> at.toString().replaceFirst(".*/", ""))
-        .findFirst()
-        .orElse("");
+    StackTraceElement nearest = null;
+    StackTraceElement last = null;
+    for (StackTraceElement at : new Throwable().getStackTrace()) {
+      if (!NO_PROGRAM.matcher(at.getModuleName() + "/" + at.getClassName()).matches()) {
+        nearest = nearest == null ? at : nearest;
+        last = at;
+      } else if (last != null && at.getClassName().equals("java.lang.reflect.Method")) {
+        break;
+      }
+    }
+    String place = nearest == null ? "" : nearest.toString().replaceFirst(".*/", "");
+    return last == null || Objects.equals(last.getFileName(), nearest.getFileName())
+        ? place
+        : place + " from " + last.getMethodName() + "(" + last.getFileName() + ":" + last.getLineNumber() + ")";
   }
 
   /** Signs as {@link Engine#sign} does, with approvals if the HSM wants them. */
