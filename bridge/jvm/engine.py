@@ -87,12 +87,12 @@ class Channel:
             parameter = parameter_of(mechanism, bytes(memory[end : end + options]))
             end += options
         data = memory[_HEADER : _HEADER + length]
-        given: Any = data if mechanism in _IN_PLACE else bytes(data)
+        given: Any = data if operation >= _ENCRYPT and mechanism in _IN_PLACE else data.tobytes()
         result: bytes | memoryview = b""
         if operation == _SIGN:
-            result = session.sign(key, mechanism, bytes(given), parameter)
+            result = session.sign(key, mechanism, given, parameter)
         elif operation == _VERIFY:
-            session.verify(key, mechanism, bytes(given), bytes(memory[end : end + signature]), parameter)
+            session.verify(key, mechanism, given, bytes(memory[end : end + signature]), parameter)
         elif operation == _ENCRYPT:
             result = session.encrypt(key, mechanism, given, parameter)
         else:

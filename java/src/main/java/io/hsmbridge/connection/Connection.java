@@ -46,6 +46,7 @@ public final class Connection {
   private final Approvals approvals = new Approvals(this);
   private final Set<List<String>> additions = ConcurrentHashMap.newKeySet();
   private final Surroundings surroundings;
+  private final boolean hasLimits;
 
   /** Whether this is the default HSM, whose providers can share a session. */
   private final boolean shares;
@@ -60,6 +61,7 @@ public final class Connection {
     this.session = new SharedSession(found);
     this.shares = shares;
     this.surroundings = new Surroundings(found.addition());
+    this.hasLimits = appliesLimits(found.engine());
   }
 
   /** Opens a session with the default HSM, see {@link Locator}. */
@@ -175,12 +177,15 @@ public final class Connection {
     return !additions.contains(List.of(name, detail)) && !SoftwareOnlyThreads.isMarked();
   }
 
-  /** Tells whether the engine applies AWS's limits; an older or unreachable one does not. */
   public boolean hasLimits() {
+    return hasLimits;
+  }
+
+  private static boolean appliesLimits(Engine engine) {
     try {
-      return engine().strictness().equals("limits");
+      return engine.strictness().equals("limits");
     } catch (HsmException e) {
-      return false;
+      return false; // an older daemon lacks the method
     }
   }
 

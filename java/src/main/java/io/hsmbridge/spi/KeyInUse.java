@@ -36,7 +36,9 @@ final class KeyInUse {
 
   private static final Set<Reference<KeyInUse>> OPEN = ConcurrentHashMap.newKeySet();
 
-  private final Reference<KeyInUse> counted = new WeakReference<>(this);
+  /** Null without the limits: counting would cost every operation time, and the program collections of garbage. */
+  private final Reference<KeyInUse> counted;
+
   private final Connection connection;
 
   /** Null if the key is imported. */
@@ -53,7 +55,7 @@ final class KeyInUse {
    */
   KeyInUse(Connection connection, Key key, Map<String, Object> attributes) throws InvalidKeyException {
     this.connection = connection;
-    count();
+    counted = connection.hasLimits() ? count() : null;
     if (key instanceof HsmKey given && (given.belongsTo(connection) || !(key instanceof PublicKey))) {
       if (!given.belongsTo(connection)) {
         throw new InvalidKeyException("The " + given + " was made through another provider instance; use that one.");
@@ -77,11 +79,10 @@ final class KeyInUse {
     }
   }
 
-  private void count() {
+  private Reference<KeyInUse> count() {
     if (OPEN.size() >= POOL) {
-      // AWS's client takes back the sessions of operations that the program has dropped. Only a collection tells them
-      // from open ones, and that costs a program too much unless it has asked for the limits.
-      if (connection.hasLimits() && hasCollected()) {
+      // AWS's client takes back the sessions of operations that the program has dropped.
+      if (hasCollected()) {
         OPEN.removeIf(each -> each.refersTo(null));
       } else {
         OPEN.clear();
@@ -90,7 +91,9 @@ final class KeyInUse {
         connection.useAddition("open-operations", "");
       }
     }
-    OPEN.add(counted);
+    Reference<KeyInUse> open = new WeakReference<>(this);
+    OPEN.add(open);
+    return open;
   }
 
   /** Collects garbage, unless the JVM's options forbid that. */
@@ -122,7 +125,9 @@ final class KeyInUse {
   }
 
   void finished() {
-    OPEN.remove(counted);
+    if (counted != null) {
+      OPEN.remove(counted);
+    }
   }
 
   /** Signs, with approvals if the key needs them. */
