@@ -185,6 +185,8 @@ class Fake:
             token = request[3].get("session", bytes(32))
             answer = {"protocol": 1, "session": token, "max_frame": 1 << 20, "max_data": (1 << 20) - 4096}
             return frame(number, 0, answer)
+        if method == "strictness":  # each new provider asks
+            return frame(number, 0, "false")
         self.requests.append(request)
         return frame(number, 0, None) if method in ("login", "close") else self.answering(request)
 
