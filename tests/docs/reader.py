@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import contextlib
+import itertools
 import json
 import os
 import re
@@ -59,9 +61,17 @@ def _beside_others(script: str) -> str:
     return script.replace("0.0.0.0", "127.0.0.1")  # noqa: S104
 
 
+_PORTS = itertools.cycle(range(0, 200, 5))
+"""Of this process; clusters take the ports that follow the first one."""
+
+
 def _free_port() -> str:
-    with socket.create_server(("127.0.0.1", 0)) as listener:
-        return str(listener.getsockname()[1])
+    """Return one below the range from which the system serves other tests, which could get it before its server."""
+    for _ in range(40):
+        port = 10_000 + os.getpid() % 100 * 200 + next(_PORTS)
+        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):
+            return str(port)
+    raise AssertionError("no port is free")
 
 
 _HSMBRIDGE = """\
