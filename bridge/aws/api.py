@@ -17,7 +17,7 @@ from botocore.model import ServiceModel
 
 from bridge.aws.additions import Additions
 from bridge.aws.authorization import authorize
-from bridge.aws.calls import EVENT, HEADERS, Call, Caller, Client, Outcome, Service, asking
+from bridge.aws.calls import EVENT, HEADERS, Call, Caller, Client, Outcome, Service
 from bridge.aws.errors import AwsError
 from bridge.aws.folder import SERVICES
 from bridge.aws.identities import FIRST_REGION, Identities
@@ -130,7 +130,6 @@ class Api:
             known.settle(call.now)
             authorize(known, call)
             self.meet_fault(name, call.operation)
-            asking.set(call)
             result = method(call) or {}
         except HsmError as error:
             refused = known.refusal(error)

@@ -5,7 +5,6 @@ from __future__ import annotations
 import base64
 import hashlib
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from contextvars import ContextVar
 from functools import lru_cache
 from typing import Any, NamedTuple, Protocol
 
@@ -120,10 +119,6 @@ class Call(NamedTuple):
     client: Client = Client()
     additions: Additions = Additions()
     exists: Callable[[str], bool] = lambda _: False
-
-
-asking: ContextVar[Call | None] = ContextVar("asking", default=None)
-"""The call that is being carried out, for what a service tells others; None for what it does by itself."""
 
 
 class Outcome(NamedTuple):

@@ -27,6 +27,7 @@ from bridge.aws.cloudhsm.resources import (
 )
 from bridge.aws.errors import AwsError
 from bridge.aws.pagination import page
+from bridge.aws.published import published
 from bridge.aws.state import Place, Record, public
 from bridge.aws.subnets import block_of
 from bridge.cluster.identifiers import new_identifier
@@ -85,7 +86,7 @@ class Clusters(Resources):
         for subnet in subnets:
             if subnet.get("_only_named"):
                 call.additions.use("any-subnet", subnet["SubnetId"])
-        return {"Cluster": self._shown(place, cluster)}
+        return {"Cluster": self._shown(call, cluster)}
 
     def _source(self, call: Call) -> Record | None:
         """Return the backup that a new cluster begins with, of this account or shared by another."""
@@ -116,7 +117,7 @@ class Clusters(Resources):
         filters = {
             "clusterIds": lambda each: each["ClusterId"],
             "vpcIds": lambda each: each["VpcId"],
-            "states": lambda each: self._shown(call.place, each)["State"],
+            "states": lambda each: self._shown(call, each)["State"],
         }
         found = chosen(self.records.all(CLUSTER, call.place).values(), call.given, filters)
         if not {"clusterIds", "states"} & (call.given.get("Filters") or {}).keys():
@@ -124,7 +125,7 @@ class Clusters(Resources):
         listed, more = page(found, call.given, _PAGE, "CreateTimestamp", "ClusterId")
         ports = ",".join(str(cluster[PORT]) for cluster in listed if PORT in cluster)
         headers = {HEADERS: {PORTS: ports}} if ports else {}
-        shown = [self._shown(call.place, cluster) for cluster in listed]
+        shown = [self._shown(call, cluster) for cluster in listed]
         for hsm in (hsm for cluster in shown for hsm in cluster["Hsms"]):
             call.additions.unawaited.pop(hsm["HsmId"], None)
         return {"Clusters": shown, **more, **headers}
@@ -144,7 +145,7 @@ class Clusters(Resources):
             for backup in self.records.all(BACKUP, place).values():
                 if backup.get("ClusterId") == cluster["ClusterId"] and backup["BackupState"] == "READY":
                     self.change(BACKUP, place, backup, _due=self.expiry(place, backup))
-        return {"Cluster": self._shown(place, cluster)}
+        return {"Cluster": self._shown(call, cluster)}
 
     def _change_type(self, call: Call, cluster: Record, wanted: str) -> None:
         back = cluster.get("_before") == wanted and cluster.get("HsmTypeRollbackExpiration", 0) > call.now
@@ -178,7 +179,7 @@ class Clusters(Resources):
                 "_due": call.now + self.delays.delete_cluster,
             }
             self.save(CLUSTER, call.place, cluster)
-        return {"Cluster": self._shown(call.place, cluster)}
+        return {"Cluster": self._shown(call, cluster)}
 
     def initialize_cluster(self, call: Call) -> Record:
         given = call.given
@@ -278,7 +279,7 @@ class Clusters(Resources):
         ((name, value),) = named.items()
         with self.records.changing():
             cluster = self.cluster(call)
-            there = self.hsms(call.place, cluster)
+            there = self._published_hsms(call, cluster)
             hsm = next((each for each in there if each.get(name) == value), None)
             if hsm is None:
                 raise missing("HSM", value)
@@ -295,9 +296,17 @@ class Clusters(Resources):
             call.additions.use("hsm-at-once", call.operation)
         return {"HsmId": hsm["HsmId"]}
 
-    def _shown(self, place: Place, cluster: Record) -> Any:
+    def _published_hsms(self, call: Call, cluster: Record) -> Sequence[Record]:
+        """Return the HSMs of a cluster, with the address at which the caller reaches them."""
+        hsms, host = self.hsms(call.place, cluster), published(call.client.host).host
+        if self.outside is None or not host:
+            return hsms
+        address = {"EniIp": "127.0.0.1" if host == "localhost" else host}
+        return [hsm | address if "EniIp" in hsm else hsm for hsm in hsms]
+
+    def _shown(self, call: Call, cluster: Record) -> Any:
         """Return a cluster as answers have it."""
-        hsms = [] if cluster["State"] == "DELETED" else self.hsms(place, cluster)
+        hsms = [] if cluster["State"] == "DELETED" else self._published_hsms(call, cluster)
         failed = cluster["State"] == "ACTIVE" and any(hsm["State"] == "DEGRADED" for hsm in hsms)
         return public(cluster | {"Hsms": hsms} | ({"State": "DEGRADED"} if failed else {}))
 

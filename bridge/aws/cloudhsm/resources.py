@@ -12,12 +12,11 @@ from pathlib import Path
 from typing import Any, NamedTuple
 
 from bridge.aws.authorization import permits
-from bridge.aws.calls import Call, Resource, asking
+from bridge.aws.calls import Call, Resource
 from bridge.aws.cloudhsm.daemons import Daemons
 from bridge.aws.cloudhsm.homes import Homes
 from bridge.aws.errors import AwsError
 from bridge.aws.policies import as_stored
-from bridge.aws.published import published
 from bridge.aws.state import Place, Record, Records
 from bridge.aws.subnets import Subnets
 from bridge.engine import HsmError
@@ -215,14 +214,6 @@ class Resources:
 
         Some may have come, gone or failed without AWS's interfaces.
         """
-        call, found = asking.get(), self._hsms(place, cluster)
-        host = published(call.client.host if call else "").host
-        if self.outside is None or not host:
-            return found
-        shown = {"EniIp": "127.0.0.1" if host == "localhost" else host}
-        return [{**hsm, **shown} if "EniIp" in hsm else hsm for hsm in found]
-
-    def _hsms(self, place: Place, cluster: Record) -> Sequence[Record]:
         identifier = cluster["ClusterId"]
         records = [each for each in self.records.all(HSM, place).values() if each["ClusterId"] == identifier]
         known = {each["HsmId"]: each for each in records}

@@ -232,7 +232,7 @@ class Stores(Resources):
             changed["XksProxyConfiguration"]["AccessKeyId"] = credential["AccessKeyId"]
             changed["_password"] = self.hsms.seal(identifier, credential["RawSecretAccessKey"].encode())
         try:
-            self.hsms.proxy(store | changed, call.place.region).check()
+            self.hsms.proxy(store | changed, call.place.region, call).check()
         except ProxyError as error:
             raise AwsError(error.failure.store, str(error)) from None
         return changed
@@ -253,7 +253,7 @@ class Stores(Resources):
             same = key.get("CustomKeyStoreId") == store["CustomKeyStoreId"]
             if same and key["XksKeyConfiguration"]["Id"] == name:
                 raise AwsError("XksKeyAlreadyInUseException", f"The external key {name} belongs to {key['Arn']}.")
-        ExternalKey(self.hsms.proxy(store, call.place.region), name).require_fit()
+        ExternalKey(self.hsms.proxy(store, call.place.region, call), name).require_fit()
         return {"CustomKeyStoreId": store["CustomKeyStoreId"], "XksKeyConfiguration": {"Id": name}}
 
     def delete_custom_key_store(self, call: Call) -> Record:

@@ -31,10 +31,10 @@ class Encryption(Resources):
         given = call.given
         key = self.usable(call, ENCRYPT)
         algorithm = given.get("EncryptionAlgorithm") or SYMMETRIC
-        blob = self._seal(key, given["Plaintext"], given.get("EncryptionContext"), algorithm)
+        blob = self._seal(call, key, given["Plaintext"], given.get("EncryptionContext"), algorithm)
         return used(key, {"CiphertextBlob": blob, "KeyId": key["Arn"], "EncryptionAlgorithm": algorithm})
 
-    def _seal(self, key: Record, plaintext: bytes, context: Context, algorithm: str = SYMMETRIC) -> bytes:
+    def _seal(self, call: Call, key: Record, plaintext: bytes, context: Context, algorithm: str = SYMMETRIC) -> bytes:
         require_algorithm(key, algorithm)
         if algorithm in OAEP:  # RFC 8017, section 7.1.1
             spec, padding = key["KeySpec"], 42 if algorithm.endswith("SHA_1") else 66
@@ -44,13 +44,13 @@ class Encryption(Resources):
         _require_values(context)
         number, parameter = _mechanism(algorithm, context)
         if "XksKeyConfiguration" in key:
-            return self._seal_twice(key, plaintext, context)
+            return self._seal_twice(call, key, plaintext, context)
         sealed: bytes = self.use(key, "encrypt", number, plaintext, parameter)
         if algorithm != SYMMETRIC:
             return sealed
         return Ciphertext(key["KeyId"], backing_key(key).identifier, sealed).encoded()
 
-    def _seal_twice(self, key: Record, plaintext: bytes, context: Context) -> bytes:
+    def _seal_twice(self, call: Call, key: Record, plaintext: bytes, context: Context) -> bytes:
         """Encrypt with KMS's own material, and then with the external key (developer guide, "keystore-external")."""
         if INNER not in key["_materials"][-1]:
             new = secrets.token_hex(32)
@@ -61,14 +61,15 @@ class Encryption(Resources):
                 self.save(key)
         material, (number, parameter) = backing_key(key).identifier, _mechanism(SYMMETRIC, context)
         inner = self.use(key, "encrypt", number, plaintext, parameter)
-        sealed = self.external(key).use("encrypt", key["Arn"], inner, _outer_aad(material, context))
+        sealed = self.external(call, key).use("encrypt", key["Arn"], inner, _outer_aad(material, context))
         return Ciphertext(key["KeyId"], material, sealed).encoded()
 
-    def _open_twice(self, key: Record, source: Ciphertext, context: Context) -> bytes:
+    def _open_twice(self, call: Call, key: Record, source: Ciphertext, context: Context) -> bytes:
         """Decrypt with the external key, and then with KMS's own material if that encrypted too."""
+        external = self.external(call, key)
         if not any(each["id"] == source.material and INNER in each for each in key["_materials"]):
-            return self.external(key).use("decrypt", key["Arn"], source.sealed, bound(context))
-        inner = self.external(key).use("decrypt", key["Arn"], source.sealed, _outer_aad(source.material, context))
+            return external.use("decrypt", key["Arn"], source.sealed, bound(context))
+        inner = external.use("decrypt", key["Arn"], source.sealed, _outer_aad(source.material, context))
         number, parameter = _mechanism(SYMMETRIC, context)
         try:
             return bytes(self.use(key, "decrypt", number, inner, parameter, material=source.material))
@@ -116,7 +117,7 @@ class Encryption(Resources):
         number, parameter = _mechanism(algorithm, context)
         try:
             if "XksKeyConfiguration" in key:
-                return self._open_twice(key, source, context)
+                return self._open_twice(call, key, source, context)
             return bytes(self.use(key, "decrypt", number, source.sealed, parameter, material=source.material))
         except AwsError:
             _require_values(context)  # only now, because commit 062df20 encrypted with empty ones
@@ -139,7 +140,7 @@ class Encryption(Resources):
         self.require_fit(call, target, ENCRYPT)
         plaintext = self._open(call, key, source, given.get("SourceEncryptionContext"), before)
         result = {
-            "CiphertextBlob": self._seal(target, plaintext, given.get("DestinationEncryptionContext"), after),
+            "CiphertextBlob": self._seal(call, target, plaintext, given.get("DestinationEncryptionContext"), after),
             "SourceKeyId": key["Arn"],
             "KeyId": target["Arn"],
             "SourceEncryptionAlgorithm": before,
@@ -157,7 +158,7 @@ class Encryption(Resources):
             raise invalid("Please specify either number of bytes or key spec.")
         key = self.usable(call, ENCRYPT)
         plaintext = secrets.token_bytes(given.get("NumberOfBytes") or _DATA_KEY_BYTES[given["KeySpec"]])
-        blob = self._seal(key, plaintext, given.get("EncryptionContext"))
+        blob = self._seal(call, key, plaintext, given.get("EncryptionContext"))
         made = {"Plaintext": plaintext, "CiphertextBlob": blob, "KeyId": key["Arn"]}
         return used(key, made | _material(key, "KeyMaterialId"))
 
@@ -174,7 +175,7 @@ class Encryption(Resources):
         private = encode(pair)
         made = {
             "PrivateKeyPlaintext": private,
-            "PrivateKeyCiphertextBlob": self._seal(key, private, given.get("EncryptionContext")),
+            "PrivateKeyCiphertextBlob": self._seal(call, key, private, given.get("EncryptionContext")),
             "PublicKey": encode(pair.public_key()),
             "KeyId": key["Arn"],
             "KeyPairSpec": name,

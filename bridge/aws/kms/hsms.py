@@ -10,6 +10,7 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
+from bridge.aws.calls import Call
 from bridge.aws.cloudhsm import Homes
 from bridge.aws.kms.proxies import Proxy
 from bridge.aws.kms.specs import SYMMETRIC, BackingKey, Spec, uses_of
@@ -205,10 +206,10 @@ class Hsms:
             raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"{cluster} has no HSM: create one.")
         return Backing(home, self._passphrase, KMSUSER, self.unseal(store["CustomKeyStoreId"], store[member]))
 
-    def proxy(self, store: Record, region: str) -> Proxy:
+    def proxy(self, store: Record, region: str, call: Call | None) -> Proxy:
         """Return the proxy of an external key store."""
         secret = self.unseal(store["CustomKeyStoreId"], store["_password"]).decode()
-        return Proxy(self._clusters, store["XksProxyConfiguration"], secret, region)
+        return Proxy(self._clusters, store["XksProxyConfiguration"], secret, region, call)
 
     def has_user(self, cluster: str) -> bool:
         """Tell whether a customer's cluster has the user that KMS logs in as."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 import logging
 import secrets
 from collections.abc import Callable
+from functools import partial
 
 from bridge.aws.calls import Call
 from bridge.aws.cloudhsm.resources import CLUSTER
@@ -51,26 +52,26 @@ class Progress(KmsKeys, Rotation, Importing):
                 self._return()
                 self._begun = True
             self._do_due(KEY, self._change, now)
-        self._move_stores(now, timeout=0)  # a cluster or a proxy that hangs keeps only one caller waiting
+        self._move_stores(None, now, 0)  # a cluster or a proxy that hangs keeps only one caller waiting
 
     @override
     def connect_custom_key_store(self, call: Call) -> Record:
         """Connect before answering, unless there is a delay: the next call would not wait for the server's timer."""
         answer = super().connect_custom_key_store(call)
-        self._move_stores(call.now, _PATIENCE)
+        self._move_stores(call, call.now, _PATIENCE)
         return answer
 
     @override
     def disconnect_custom_key_store(self, call: Call) -> Record:
         answer = super().disconnect_custom_key_store(call)
-        self._move_stores(call.now, _PATIENCE)
+        self._move_stores(call, call.now, _PATIENCE)
         return answer
 
-    def _move_stores(self, now: float, timeout: float) -> None:
+    def _move_stores(self, call: Call | None, now: float, timeout: float) -> None:
         """Connect and disconnect the stores that are due, unless another thread is at it for longer than a time-out."""
         if self._moving.acquire(timeout=timeout):
             try:
-                self._do_due(STORE, self._move, now)
+                self._do_due(STORE, partial(self._move, call), now)
             finally:
                 self._moving.release()
 
@@ -104,13 +105,13 @@ class Progress(KmsKeys, Rotation, Importing):
         else:
             self.save(key)  # commit 062df20 looked after disabled keys each day
 
-    def _move(self, place: Place, store: Record, _now: float) -> None:
+    def _move(self, call: Call | None, place: Place, store: Record, _now: float) -> None:
         if store["ConnectionState"] == "DISCONNECTING":
             self._end(place, store, "DISCONNECTED")
             return
         if is_external(store):
             try:
-                self.hsms.proxy(store, place.region).check()
+                self.hsms.proxy(store, place.region, call).check()
                 self._end(place, store, CONNECTED)
             except ProxyError as error:
                 self._end(place, store, "FAILED", ConnectionErrorCode=error.failure.connection)

@@ -17,7 +17,7 @@ from botocore.credentials import Credentials
 from botocore.exceptions import BotoCoreError, ReadTimeoutError, SSLError
 from botocore.httpsession import URLLib3Session
 
-from bridge.aws.calls import asking
+from bridge.aws.calls import Call
 from bridge.aws.cloudhsm import Homes
 from bridge.aws.errors import AwsError
 from bridge.aws.xks import errors
@@ -77,12 +77,16 @@ class ProxyError(Picklable):
 
 
 class Proxy(NamedTuple):
-    """The proxy of one external key store, which must be one of ``hsmbridge xks`` on this machine."""
+    """The proxy of one external key store, which must be one of ``hsmbridge xks`` on this machine.
+
+    ``call`` is the call that KMS is serving, or None for a check that KMS makes by itself.
+    """
 
     homes: Homes
     configuration: Mapping[str, str]
     secret: str
     region: str
+    call: Call | None
 
     def check(self) -> None:
         """Ask whether the proxy works; raises ProxyError if it does not."""
@@ -95,7 +99,7 @@ class Proxy(NamedTuple):
         Base64. ``read`` takes what is wanted from the answer. ``key`` is the ARN of the KMS key, if it is about one.
         """
         endpoint, path, key_id = (self.configuration[name] for name in ("UriEndpoint", "UriPath", "AccessKeyId"))
-        content = {"requestMetadata": _metadata(key), **fields}
+        content = {"requestMetadata": _metadata(self.call, key), **fields}
         body = json.dumps(content, default=lambda data: b64encode(data).decode()).encode()
         request = AWSRequest("POST", f"{endpoint}{path}/{target}", {"Content-Type": "application/json"}, body)
         SigV4Auth(Credentials(key_id, self.secret), SERVICE, self.region).add_auth(request)
@@ -135,9 +139,8 @@ def _connections(authority: str) -> URLLib3Session:
     return URLLib3Session(verify=authority or True, timeout=_SECONDS)
 
 
-def _metadata(key: str) -> Mapping[str, str]:
+def _metadata(call: Call | None, key: str) -> Mapping[str, str]:
     """Return who asks KMS for what; without a call, KMS asks by itself."""
-    call = asking.get()
     if call is None:
         return {"kmsOperation": "KmsHealthCheck", "kmsRequestId": str(uuid.uuid4())}
     found = {"awsPrincipalArn": call.caller.arn, "kmsOperation": call.operation, "kmsRequestId": call.identifier}
@@ -163,7 +166,7 @@ class ExternalKey(NamedTuple):
     def use(self, operation: str, key: str, data: bytes, aad: bytes) -> bytes:
         """Encrypt or decrypt with AES-GCM, for the KMS key with an ARN; raises ``KMSInvalidStateException``."""
         work = self._encrypted if operation == "encrypt" else self._decrypted
-        call = asking.get()
+        call = self.proxy.call
         begun = call.additions.clock() if call else 0
         try:
             result = work(key, data, aad)

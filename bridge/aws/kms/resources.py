@@ -168,9 +168,9 @@ class Resources:
             return self.hsms.of_store(self._connected(key))
         return self.hsms.of_region(place_of({"Arn": _origin(key)}).region)
 
-    def external(self, key: Record) -> ExternalKey:
+    def external(self, call: Call, key: Record) -> ExternalKey:
         """Return the key outside AWS that is behind a key in an external key store."""
-        proxy = self.hsms.proxy(self._connected(key), place_of(key).region)
+        proxy = self.hsms.proxy(self._connected(key), place_of(key).region, call)
         return ExternalKey(proxy, key["XksKeyConfiguration"]["Id"])
 
     def _connected(self, key: Record) -> Record:
