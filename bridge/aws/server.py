@@ -159,18 +159,18 @@ class _Server:
                 self._listener = _listener(options.listen, (records.get(*_PORT) or {"port": 0})["port"])
                 records.put(*_PORT, {"port": self._listener.getsockname()[1]})
             except BaseException:
-                self._lock.let_go()
+                self._lock.release()
                 raise
 
     def run(self, ready: Callable[[], None]) -> None:
         """Serve until told to stop, and clean up."""
         forget_secrets(but_passphrase=True)  # homes are opened later
-        self._lock.sign()
+        self._lock.write_pid()
         address = Address(*self._listener.getsockname()[:2])
         interfaces = Interfaces(self._home, address, self._options)
         if self._options.hsm_ports:
             let_pass(interfaces.steps)  # who waits for this server then reaches the HSMs too
-        self._lock.record(self._facts(address))
+        self._lock.write_record(self._facts(address))
         _log.info("serving", extra={"home": str(self._home), "listen": str(address)})
         ended = threading.Event()
         timer = threading.Thread(target=_let_time_pass, args=(interfaces.steps, ended))
@@ -199,7 +199,7 @@ class _Server:
     def close(self) -> None:
         """Let go of the lock and the address; a process that serves in the background keeps them."""
         self._listener.close()
-        self._lock.let_go()
+        self._lock.release()
 
 
 def _known_as(address: Address, tests: bool, name: str) -> bool:

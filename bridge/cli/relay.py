@@ -22,7 +22,7 @@ from bridge.server.background import run_in_background
 from bridge.server.endpoint import client_contexts
 from bridge.server.hsm_listeners import PORT
 from bridge.server.listeners import Address
-from bridge.server.timing import IDLE_SECONDS
+from bridge.server.timeouts import IDLE_SECONDS
 
 _PIECE = 64 * 1024
 _CONNECT_SECONDS = 10.0

@@ -100,7 +100,7 @@ def serve(
     from bridge.pkcs11 import INTERFACE
     from bridge.server import daemon, home_lock
     from bridge.server.logs import start_log
-    from bridge.server.timing import IDLE_SECONDS, Timing
+    from bridge.server.timeouts import IDLE_SECONDS, Timeouts
     from bridge.store import require_home
 
     home = served_home()
@@ -116,7 +116,7 @@ def serve(
     service = daemon.Service(
         listen=listen,
         idle_seconds=idle_exit or (IDLE_SECONDS if on_demand else None),
-        timing=Timing(timeout, timeout / 3),
+        timeouts=Timeouts(timeout, timeout / 3),
         on_demand=on_demand,
         interfaces={"pkcs11": INTERFACE},
     )
@@ -128,7 +128,7 @@ def serve(
         except home_lock.AlreadyServed:
             if on_demand and home_lock.wait_until_answering(home):
                 return
-            if not on_demand and not home_lock.make_way(home):
+            if not on_demand and not home_lock.stop_if_on_demand(home):
                 raise
         else:
             return

@@ -21,7 +21,7 @@ from bridge.engine.strictness import Strictness
 from bridge.production.report import VERDICTS, collect, report_of
 from bridge.quoting import printable
 from bridge.server.metrics import Requests, Scalar, Snapshot
-from bridge.server.status import TIMEOUT, State, Status, look_at
+from bridge.server.status import TIMEOUT, State, Status, read_status
 from bridge.store import require_home
 from bridge.store.errors import translating
 from bridge.store.home import AS_AWS, home_strictness, hsm_words
@@ -58,7 +58,7 @@ def status(context: click.Context, kind: str | None, timeout: float) -> None:
     """
     home = served_home()
     with translating(home):
-        seen = look_at(home, timeout)
+        seen = read_status(home, timeout)
     if seen.state is State.STOPPED:
         try:
             require_home(home)

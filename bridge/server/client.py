@@ -79,7 +79,7 @@ class RemoteSession(_Contract):
         try:
             return operation.result.value(answer)
         except (Unreadable, HsmError):
-            raise self._link.strange(operation.method) from None
+            raise self._link.invalid_answer(operation.method) from None
 
 
 def asking(operation: Operation) -> Callable[..., Any]:

@@ -30,7 +30,7 @@ from bridge.server.listeners import Address, activated, notify, tcp_listener, un
 from bridge.server.logs import start_log
 from bridge.server.server import Server
 from bridge.server.supervisor import Supervisor
-from bridge.server.timing import Timing
+from bridge.server.timeouts import Timeouts
 from bridge.server.tls import Anchors, cluster_context, server_context
 from bridge.store import Passphrase, passphrase_from_environment, require_home
 from bridge.store.certificate_files import IDENTITY
@@ -55,7 +55,7 @@ class Service:
     listen: Sequence[Address] = ()
     idle_seconds: float | None = None
     on_demand: bool = False
-    timing: Timing = field(default_factory=Timing)
+    timeouts: Timeouts = field(default_factory=Timeouts)
     interfaces: Mapping[str, Interface] = field(default_factory=dict)
 
 
@@ -129,7 +129,7 @@ class _Daemon:
             # cluster at the port that all HSMs have.
             hsms = HsmListeners(home, listeners, elsewhere=service.on_demand and bool(service.listen))
         except BaseException:
-            self._lock.let_go()
+            self._lock.release()
             raise
         path = next(one.getsockname() for one in listeners if one.family == socket.AF_UNIX)
         self._listening = os.stat(path) if owns_socket else None
@@ -152,7 +152,7 @@ class _Daemon:
             tls=tls,
             counters=metrics.Counters(home / metrics.FILE, [*dict.fromkeys([*METHODS, HELLO, *others])]),
             home=home,
-            timing=service.timing,
+            timeouts=service.timeouts,
             interfaces=service.interfaces,
             idle_seconds=service.idle_seconds,
             as_aws=as_aws,
@@ -161,7 +161,7 @@ class _Daemon:
 
     def run(self, ready: Callable[[], None], pipe: BinaryIO | None = None) -> None:
         """Serve until told to stop, and clean up; the arguments are those that :func:`run_in_background` gives."""
-        self._lock.sign()
+        self._lock.write_pid()
         self._facts["pid"] = os.getpid()
 
         def started() -> None:
@@ -171,7 +171,7 @@ class _Daemon:
 
         def serve(pulse: socket.socket, restarts: int) -> None:
             # A new daemon can take the lock as soon as the first process has ended.
-            self._lock.let_go()
+            self._lock.release()
             if pipe is not None:
                 pipe.close()
             self._server(record=lambda: self._record(restarts)).run(pulse)
@@ -188,7 +188,7 @@ class _Daemon:
         """Write down what the daemon is; the serving process does so."""
         listen = _addresses(self._listeners)
         try:
-            self._lock.record({**self._facts, "listen": listen, "workers": [os.getpid()], "restarts": restarts})
+            self._lock.write_record({**self._facts, "listen": listen, "workers": [os.getpid()], "restarts": restarts})
         except OSError as error:
             # The daemon goes on; `hsmbridge status` shows what was before.
             _log.error("the daemon's record cannot be written", extra={"reason": error.strerror})

@@ -50,7 +50,7 @@ class HomeLock:
         try:
             self._take()
         except BaseException:
-            self.let_go()
+            self.release()
             raise
 
     def _take(self) -> None:
@@ -63,11 +63,11 @@ class HomeLock:
             time.sleep(_LOOK_SECONDS)
         raise AlreadyServed(self._home)
 
-    def sign(self) -> None:
+    def write_pid(self) -> None:
         """Write this process's id into the file."""
         os.pwrite(self._descriptor, b"%d" % os.getpid(), 0)
 
-    def record(self, facts: Mapping[str, object]) -> None:
+    def write_record(self, facts: Mapping[str, object]) -> None:
         """Write down for others what the daemon is."""
         replace_file(self._home / RECORD, json.dumps(facts).encode())
 
@@ -84,9 +84,9 @@ class HomeLock:
             if listening is not None and _is_at(self._home / SOCKET, listening):
                 (self._home / SOCKET).unlink()
             (self._home / RECORD).unlink(missing_ok=True)
-        self.let_go()
+        self.release()
 
-    def let_go(self) -> None:
+    def release(self) -> None:
         """Close the file; in a fork of the daemon, the lock stays with the parent."""
         os.close(self._descriptor)
 
@@ -144,7 +144,7 @@ def wait_until_answering(home: Path) -> bool:
     )
 
 
-def make_way(home: Path) -> bool:
+def stop_if_on_demand(home: Path) -> bool:
     """End a home's daemon if a program started it; return whether the user can start another now."""
     if not wait_until_answering(home):
         return True

@@ -54,13 +54,13 @@ class Link:
             except OSError as error:
                 raise self._broken(method, error) from None
             except Malformed:
-                raise self.strange(method) from None
+                raise self.invalid_answer(method) from None
             finally:
                 if answered != number:
                     # A late answer would be taken for that of the next request.
                     self._end()
             if answered != number and (answered or not code):
-                raise self.strange(method)
+                raise self.invalid_answer(method)
             if code:
                 # A daemon of a later release may have more codes.
                 known = ReturnCode(code) if code in set(ReturnCode) else ReturnCode.GENERAL_ERROR
@@ -72,7 +72,7 @@ class Link:
         with self._lock:
             self._end()
 
-    def strange(self, method: str) -> HsmError:
+    def invalid_answer(self, method: str) -> HsmError:
         """Return the refusal of an answer that does not keep to the protocol."""
         return HsmError(
             ReturnCode.DEVICE_ERROR,

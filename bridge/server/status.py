@@ -109,7 +109,7 @@ class NoAnswer(Exception):
     """The daemon cannot be reached, refuses, or does not keep to the protocol; its text says which."""
 
 
-def look_at(home: Path, timeout: float = TIMEOUT) -> Status:
+def read_status(home: Path, timeout: float = TIMEOUT) -> Status:
     """Return the status of a home's daemon; raises OSError if the home cannot be read."""
     # With socket activation, connecting would start the daemon.
     if not is_served(home):

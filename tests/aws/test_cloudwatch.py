@@ -186,4 +186,4 @@ def test_a_daemon_that_starts_has_counted_nothing(account: Watching, home: Path)
     try:
         assert [point["Sum"] for point in statistics(account, "Requests", Namespace="hsmbridge")] == [0]
     finally:
-        lock.let_go()
+        lock.release()

@@ -11,7 +11,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
 from bridge.engine.strictness import Strictness
-from bridge.server.home_lock import is_served, make_way, wait_until_answering
+from bridge.server.home_lock import is_served, stop_if_on_demand, wait_until_answering
 from bridge.server.listeners import Address
 from bridge.store.errors import translating
 from bridge.store.home import home_strictness, set_strictness
@@ -91,4 +91,4 @@ class Daemons:
             child.wait()
         for home in self._homes:
             if is_served(home):
-                make_way(home)
+                stop_if_on_demand(home)

@@ -111,7 +111,7 @@ class _Server:
         self._home, self._clients, files = home, options.clients, options.files
         with ExitStack() as undo:
             self._lock = HomeLock(folder, str(home / DATABASE))
-            undo.callback(self._lock.let_go)
+            undo.callback(self._lock.release)
             self._files = files or _own_files(home)
             self._tls = https_context(*self._files[:2], self._clients and self._clients.ca)
             self._host = _name(self._files.certificate)
@@ -127,8 +127,8 @@ class _Server:
     def run(self, ready: Callable[[], None]) -> None:
         """Serve until told to stop, and clean up."""
         forget_secrets()
-        self._lock.sign()
-        self._lock.record(self._facts())
+        self._lock.write_pid()
+        self._lock.write_record(self._facts())
         check = partial(health, self._cluster, self._session)
         proxy = Proxy(ExternalKeys(self._session), check, self._credentials.secret)
         address = Address(*self._listener.getsockname()[:2])

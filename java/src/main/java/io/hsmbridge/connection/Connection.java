@@ -299,7 +299,7 @@ public final class Connection {
     try {
       engine().login(user, password);
     } catch (HsmException e) {
-      if (RefusedLogin.is(e)) {
+      if (RefusedLogin.isAboutCredentials(e)) {
         REFUSED.set(new RefusedLogin(login, e, null));
       }
       throw e;

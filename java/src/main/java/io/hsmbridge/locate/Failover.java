@@ -29,11 +29,11 @@ final class Failover implements Endpoint {
 
   @Override
   public Wire connect(Duration timeout) throws IOException {
-    return first(place -> place.connect(timeout));
+    return tryInOrder(place -> place.connect(timeout));
   }
 
   @Override
-  public <T> T first(Work<T> work) throws IOException {
+  public <T> T tryInOrder(Work<T> work) throws IOException {
     int first = good;
     IOException failure = null;
     StringJoiner reasons = new StringJoiner("; ");

@@ -20,7 +20,7 @@ public interface Endpoint {
    * Runs work at the first address where it throws no {@link IOException}, if this endpoint has several. If it succeeds
    * at none, the exception says why.
    */
-  default <T> T first(Work<T> work) throws IOException {
+  default <T> T tryInOrder(Work<T> work) throws IOException {
     return work.at(this);
   }
 

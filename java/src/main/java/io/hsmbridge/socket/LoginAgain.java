@@ -50,7 +50,7 @@ final class LoginAgain {
     } catch (HsmException e) {
       Log.LOGGER.log(
           Level.WARNING, "Could not log in again at {0}: {1}", new Object[] {endpoint, e.getMessage()});
-      if (RefusedLogin.is(e)) {
+      if (RefusedLogin.isAboutCredentials(e)) {
         // The same wrong password must not be sent again and again.
         refused = source == null ? null : new RefusedLogin(again, e, refused);
         login = null;

@@ -28,7 +28,7 @@ public final class RefusedLogin {
   }
 
   /** Tells whether a refusal is about the user's name, password or account. */
-  public static boolean is(HsmException e) {
+  public static boolean isAboutCredentials(HsmException e) {
     return e.code() == ReturnCodes.PIN_INCORRECT || e.code() == ReturnCodes.PIN_LOCKED;
   }
 

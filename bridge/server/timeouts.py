@@ -9,7 +9,7 @@ IDLE_SECONDS = 300.0
 
 
 @dataclass(frozen=True)
-class Timing:
+class Timeouts:
     """The seconds that a peer has.
 
     ``frame`` is for a frame to arrive whole, and for answers to be taken. ``hello`` is for the handshake of TLS, and
