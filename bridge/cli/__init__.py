@@ -54,7 +54,7 @@ class _Command(Verbs):
             raise
         except Exception as error:
             # Imported only now, so that help and usage errors need neither the engine nor JPype.
-            from bridge.cli.json_answers import message_of
+            from bridge.cli.json_envelope import message_of
 
             message = message_of(error)
             if message is None:

@@ -12,8 +12,8 @@ import click
 from bridge.cli.additions import note_command
 from bridge.cli.connection import home_command, hsm_home, hsm_options
 from bridge.cli.help import environment
-from bridge.cli.json_answers import answer, refusals_in_json
-from bridge.cli.json_forms import brief_user, reference
+from bridge.cli.json_envelope import print_envelope, refusals_in_json
+from bridge.cli.key_and_user_json import brief_user, reference
 from bridge.cli.prompts import ask_passphrase
 from bridge.cluster.identifiers import chosen, devices
 from bridge.engine.audit import Record
@@ -84,7 +84,7 @@ def verify(as_json: bool) -> None:
         note_command(home := hsm_home())
         count = verify_audit(home, ask_passphrase)
         if as_json:
-            answer({"records": count, "intact": True})
+            print_envelope({"records": count, "intact": True})
         else:
             click.echo(f"The audit log of {printable(home)} is intact: {count} records.")
 

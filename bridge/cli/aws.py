@@ -21,7 +21,7 @@ from bridge.aws.published import published, published_url
 from bridge.cli.aws_identities import aws_records, identities
 from bridge.cli.aws_variables import FORMATS, WEB_IDENTITY, for_this_machine, login_to
 from bridge.cli.connection import home_command, home_option, strict_options
-from bridge.cli.help import Commands, environment
+from bridge.cli.help import CommandGroup, environment
 from bridge.cli.options import Decorator
 from bridge.cli.serve import Seconds, listening
 from bridge.cluster.interprocess_lock import InterProcessLock
@@ -77,7 +77,7 @@ def _shape_option(name: str, metavar: str, text: str, **more: Any) -> Decorator:
 
 
 @click.group(
-    cls=Commands,
+    cls=CommandGroup,
     invoke_without_command=True,
     epilog=environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_AS_AWS", ANY_PRINCIPAL),
 )

@@ -17,8 +17,8 @@ from bridge.aws.identities import PROVIDER, ROLE, Identities
 from bridge.aws.policies import IDENTITY, TRUST, principals_of, read_policy, size_of
 from bridge.aws.state import Records
 from bridge.cli.connection import home_command
-from bridge.cli.files import read
-from bridge.cli.help import Commands
+from bridge.cli.file_io import read
+from bridge.cli.help import CommandGroup
 from bridge.cli.options import file_option
 from bridge.engine.strictness import Strictness, asked_strictness
 from bridge.quoting import printable
@@ -79,7 +79,7 @@ _account_option = click.option(
     "--account", metavar="NUMBER", default="111122223333", show_default=True, help="Twelve digits."
 )
 
-identities = Commands()
+identities = CommandGroup()
 """Has these commands, for ``aws`` to take over."""
 
 

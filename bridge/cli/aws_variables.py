@@ -16,7 +16,7 @@ from bridge.aws.identities import FIRST_REGION
 from bridge.aws.published import published, published_url
 from bridge.aws.state import Place, Records
 from bridge.cli.cluster_home import customer_ca, records_here
-from bridge.cli.files import base64_text, read
+from bridge.cli.file_io import base64_text, read
 from bridge.cli.home_files import first_login
 from bridge.pem import blocks
 from bridge.quoting import for_shell

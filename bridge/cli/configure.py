@@ -19,9 +19,9 @@ from bridge.cli.configure_options import (
 )
 from bridge.cli.connection import HERE, cluster_id, home_option
 from bridge.cli.help import environment
-from bridge.cli.json_answers import JsonGroup
+from bridge.cli.json_envelope import JsonGroup
 from bridge.cli.prompts import ask_passphrase
-from bridge.cli.sessions import own_session
+from bridge.cli.sessions import login_session
 from bridge.cli.used_hsms import telling_of_another_hsm
 from bridge.cluster import Cluster, usual_home
 from bridge.cluster.config_file import ConfigFile, Entry, chosen_path
@@ -136,7 +136,7 @@ def configure(
     if logging:
         file.change_logging(logging)
     # The HSM changes last: a file that cannot be written must not leave it less protected.
-    with own_session(Role.ADMIN, HERE) if in_hsm else nullcontext() as login:
+    with login_session(Role.ADMIN, HERE) if in_hsm else nullcontext() as login:
         if changes or in_file:
             with telling_of_another_hsm():
                 for each in files:

@@ -10,7 +10,7 @@ from typing import Any
 import click
 
 from bridge.cli.cluster_home import addresses_here, customer_ca, described, has_only_a_socket, on_this_machine
-from bridge.cli.files import read
+from bridge.cli.file_io import read
 from bridge.cli.options import Decorator, VariadicOption, options
 from bridge.cluster.config_file import ConfigFile, Entry
 from bridge.cluster.config_rules import CHOICES, HOST, KEY_WRAP_MAPPINGS, PAIRS, key_wrap_mapping

@@ -10,7 +10,7 @@ import click
 
 from bridge.cli.connection import hsm_home, hsm_options
 from bridge.cli.help import environment
-from bridge.cli.json_answers import JsonCommand
+from bridge.cli.json_envelope import JsonCommand
 from bridge.cli.options import Decorator
 from bridge.cli.prompts import ask_passphrase
 from bridge.cluster import Cluster
@@ -63,7 +63,7 @@ def fault(**options: Any) -> dict[str, object]:
         return {"faults": ordered(cluster, given.get("hsm", ""))}
 
 
-def faults_in(words: Sequence[str]) -> dict[str, Any]:
+def parse_fault_options(words: Sequence[str]) -> dict[str, Any]:
     """Return what the command's options mean to :func:`bridge.cluster.faults.order`; raises ``ARGUMENTS_BAD``."""
     try:
         with fault.make_context("fault", list(words)) as context:

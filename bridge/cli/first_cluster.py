@@ -20,7 +20,7 @@ from bridge.aws.profiles import usual_region
 from bridge.aws.state import Place, Records
 from bridge.cli.aws_variables import FIRST_CLUSTER
 from bridge.cli.home_files import ADMIN_PASSWORD, PASSWORD, USER, first_login, write_login
-from bridge.cli.prompts import encoded
+from bridge.cli.prompts import encode_password
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.membership import CHECKED
 from bridge.engine.users import FIRST_ADMIN, require_name, require_password
@@ -91,7 +91,7 @@ def _login(plan: Plan) -> tuple[Users, Mapping[str, str]]:
     random = {ADMIN_PASSWORD: secrets.token_hex(12), USER: plan.user or "crypto_user", PASSWORD: secrets.token_hex(12)}
     given = first_login()
     found = random | given
-    users = Users(encoded(found[ADMIN_PASSWORD]), found[USER], encoded(found[PASSWORD]))
+    users = Users(encode_password(found[ADMIN_PASSWORD]), found[USER], encode_password(found[PASSWORD]))
     require_password(FIRST_ADMIN, users.admin_password)
     require_password(require_name(users.name), users.password)
     # Always with the name, so that nobody tries the password for another user.

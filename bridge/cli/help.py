@@ -129,7 +129,7 @@ class Command(click.Command):
                 yield f"{name} {value}".lstrip()
 
 
-class Commands(click.Group):
+class CommandGroup(click.Group):
     """A group of such commands."""
 
     command_class = Command

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import click
 
-from bridge.cli.files import read
+from bridge.cli.file_io import read
 from bridge.engine import Role
 from bridge.quoting import for_shell, printable
 from bridge.store.files import replace_file, write_new

@@ -9,9 +9,9 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from bridge.cli import files
+from bridge.cli import file_io
+from bridge.cli.import_formats import Passwords, Source, read
 from bridge.cli.prompts import ask_secret
-from bridge.cli.sources import Passwords, Source, read
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import HsmError, ReturnCode
 from bridge.store.files import replacing
@@ -55,7 +55,7 @@ def adding(path: Path, source: Source, *, replace: bool) -> Iterator[Callable[[]
 
 
 def _content(path: Path) -> bytes | None:
-    return files.read(path, LARGEST_DATA) if path.exists() else None
+    return file_io.read(path, LARGEST_DATA) if path.exists() else None
 
 
 def _added(path: Path, content: bytes | None, source: Source, replace: bool) -> bytes:

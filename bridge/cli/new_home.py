@@ -17,7 +17,7 @@ from bridge.cli.connection import HOME
 from bridge.cli.home_files import write_command, write_login
 from bridge.cli.options import file_option, options
 from bridge.cli.progress import exit_on_signals, progress_line
-from bridge.cli.prompts import ask, ask_secret, encoded, password_rule
+from bridge.cli.prompts import ask, ask_secret, encode_password, password_rule
 from bridge.cluster import Cluster
 from bridge.cluster.members import MOST_HSMS
 from bridge.engine import HsmError, ReturnCode
@@ -129,7 +129,7 @@ def make_home(
     passphrase = new_passphrase(sealed)
     login = {"HSMBRIDGE_ADMIN_PASSWORD": admin_password, "HSM_USER": user, "HSM_PASSWORD": password}
     kept = _to_keep(home, login, passphrase, keep_login)
-    passwords = {"admin_password": encoded(admin_password), "password": encoded(password)}
+    passwords = {"admin_password": encode_password(admin_password), "password": encode_password(password)}
     with exit_on_signals(), progress_line() as progress:
         twin.create(home, plan, progress=progress, user=user, passphrase=passphrase, **passwords)
     _finish(home, strictness, new_hsm1)

@@ -49,7 +49,9 @@ class VariadicOption(click.Option):
         return f"{super().make_metavar(ctx)}..."
 
 
-def spread(arguments: Sequence[str], names: Collection[str], commands: Collection[str] = ()) -> list[str]:
+def repeat_variadic_options(
+    arguments: Sequence[str], names: Collection[str], commands: Collection[str] = ()
+) -> list[str]:
     """Write the name of an option before each of its values, which is how click takes several.
 
     If ``names`` has ``--filter``, then ``--filter a b`` becomes ``--filter a --filter b``. What follows one of a

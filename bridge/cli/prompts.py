@@ -88,14 +88,14 @@ def _kept_login() -> str:
     return ""
 
 
-def encoded(secret: str) -> bytes:
+def encode_password(secret: str) -> bytes:
     """Return a password as the engine takes it; bytes of the environment that are not UTF-8 stay as they are."""
     return secret.encode("utf-8", "surrogateescape")
 
 
 def password_rule(name: str) -> Check:
     """Return the check of a new password for the user of that name."""
-    return lambda password: require_password(name, encoded(password))
+    return lambda password: require_password(name, encode_password(password))
 
 
 def ask_passphrase(home: Path | None = None) -> str:

@@ -17,8 +17,8 @@ from cryptography.hazmat.primitives.asymmetric.ec import EllipticCurvePublicKey
 from cryptography.hazmat.primitives.asymmetric.rsa import RSAPublicKey
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_der_public_key
 
-from bridge.cli.files import base64_text
-from bridge.cli.json_forms import reference
+from bridge.cli.file_io import base64_text
+from bridge.cli.key_and_user_json import reference
 from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, ObjectClass, ReturnCode
 from bridge.engine.attributes import number
 from bridge.engine.objects import describe

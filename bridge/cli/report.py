@@ -8,7 +8,7 @@ import click
 
 from bridge.cli.connection import hsm_home, hsm_options, named_cluster
 from bridge.cli.help import environment
-from bridge.cli.json_answers import answer, refusals_in_json
+from bridge.cli.json_envelope import print_envelope, refusals_in_json
 from bridge.engine.additions import DOORS
 from bridge.production.report import collect, folders_of, lines, report_of
 from bridge.store import default_home, require_home
@@ -58,7 +58,7 @@ def report(context: click.Context, rate: int | None, as_json: bool, check: bool,
                 clear_uses(folder)
         found = report_of(collect(home), rate)
     if as_json:
-        answer(found)
+        print_envelope(found)
     elif not clear:
         click.echo("\n".join(lines(found)))
     if check and not clear and found["verdict"] in ("fails", "empty"):

@@ -16,7 +16,7 @@ from bridge.cli.additions import note_command, note_login
 from bridge.cli.cluster_home import folder_of
 from bridge.cli.connection import HERE, Connection, connection, home_of
 from bridge.cli.home_files import ADMIN_PASSWORD, PASSWORD, PASSWORD_OF, USER, first_login, read_login, set_aside
-from bridge.cli.prompts import ask, ask_passphrase, ask_secret, encoded, password_rule
+from bridge.cli.prompts import ask, ask_passphrase, ask_secret, encode_password, password_rule
 from bridge.cluster import Cluster
 from bridge.cluster.config_file import ConfigFile, chosen_path
 from bridge.cluster.login_checks import NotActivated
@@ -134,7 +134,7 @@ def logged_in(default: Role, *, only: bool = False) -> Iterator[Session]:
 
 
 @contextmanager
-def own_session(role: Role = Role.CRYPTO_USER, where: Connection | None = None) -> Iterator[tuple[Session, str]]:
+def login_session(role: Role = Role.CRYPTO_USER, where: Connection | None = None) -> Iterator[tuple[Session, str]]:
     """Log in the user admin, or the crypto user of ``HSM_USER``, for the block; give the user's name too."""
     with opened(where or connection()) as session:
         given = _own_credentials(role, where)
@@ -157,7 +157,7 @@ def credentials(default: Role, prefix: str = "") -> Credentials:
     name, colon, password = pin.partition(":")
     if not name or not colon:
         raise click.UsageError(f"{prefix + _PIN} is a user's name, a colon, and the password.")
-    return Credentials(role, name, encoded(password))
+    return Credentials(role, name, encode_password(password))
 
 
 def _own_credentials(role: Role, where: Connection | None = None) -> Credentials:
@@ -168,16 +168,16 @@ def _own_credentials(role: Role, where: Connection | None = None) -> Credentials
     name = "admin" if role is Role.ADMIN else known.get(USER) or ask(USER, "Crypto user")
     if home and variable in known and not os.environ.get(variable):
         is_kept = read_login(home / LOGIN).get(variable) == known[variable]
-        return Credentials(role, name, encoded(known[variable]), home / LOGIN if is_kept else None)
+        return Credentials(role, name, encode_password(known[variable]), home / LOGIN if is_kept else None)
     who = name if role is Role.ADMIN else f"crypto user {name}"
-    return Credentials(role, name, encoded(ask_secret(variable, f"Password of {who}")))
+    return Credentials(role, name, encode_password(ask_secret(variable, f"Password of {who}")))
 
 
 def new_password(name: str, option: str | None) -> bytes:
     """Return the password that a command sets for a user: of an option, of a variable, or typed twice."""
     check = password_rule(name)
     new = option or ask_secret("HSMBRIDGE_NEW_PASSWORD", "Enter password", new="Confirm password", check=check)
-    return encoded(new)
+    return encode_password(new)
 
 
 def login_password(role: Role, name: str, option: str | None) -> bytes:
@@ -187,7 +187,7 @@ def login_password(role: Role, name: str, option: str | None) -> bytes:
         if not sys.stdin.isatty():
             raise click.UsageError("--password is not given, and standard input is no terminal to ask on.")
         password = click.prompt("Enter password", hide_input=True, err=True)
-    return encoded(str(password))
+    return encode_password(str(password))
 
 
 def _known_password(role: Role, name: str) -> str | None:

@@ -13,7 +13,7 @@ import click
 from bridge.cli.cluster_home import has_only_a_socket, tell_of_a_lost_cluster
 from bridge.cli.connection import hsm_options, served_home
 from bridge.cli.help import environment
-from bridge.cli.json_answers import answer
+from bridge.cli.json_envelope import print_envelope
 from bridge.cli.used_hsms import lines, used_hsms
 from bridge.cluster.default_hsm import usual
 from bridge.engine import HsmError
@@ -65,7 +65,7 @@ def status(context: click.Context, kind: str | None, timeout: float) -> None:
         except HsmError as error:
             seen = replace(seen, problem=error.message)
     if kind == "json":
-        answer(_data(seen) | {"uses": used_hsms()} | {field: value for field, value, _ in _production(home)})
+        print_envelope(_data(seen) | {"uses": used_hsms()} | {field: value for field, value, _ in _production(home)})
     elif kind == "prometheus":
         # Loaded only now: nothing else needs it.
         from bridge.server.prometheus import exposition

@@ -66,10 +66,10 @@ def temporary(aws: bool, **given: Any) -> None:
 
             serve(lines(sys.stdin.buffer), sys.stdout, shape_in)
         else:
-            from bridge.cli.fault import faults_in
+            from bridge.cli.fault import parse_fault_options
             from bridge.testing.supply import supply
 
-            supply(lines(sys.stdin.buffer), sys.stdout, faults_in, shape_in)
+            supply(lines(sys.stdin.buffer), sys.stdout, parse_fault_options, shape_in)
 
 
 @_shape_options

@@ -12,8 +12,8 @@ import json
 from collections.abc import Mapping
 from pathlib import Path
 
-from bridge.cli.files import base64_text, read, write
-from bridge.cli.json_forms import reference
+from bridge.cli.file_io import base64_text, read, write
+from bridge.cli.key_and_user_json import reference
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.quorum import Approval, Service, Signature
 from bridge.text import base64_bytes, json_value

@@ -120,7 +120,7 @@ def jar(out: Path | None) -> None:
       javac -cp "$(hsmbridge jar)" Main.java
       kubectl exec deploy/hsm -- hsmbridge jar --out - >hsmbridge.jar
     """
-    from bridge.cli.files import write
+    from bridge.cli.file_io import write
     from bridge.jvm import jar_path
 
     if out is None:

@@ -10,7 +10,7 @@ import click
 from bridge.aws.folder import Facts, facts
 from bridge.cli.aws import NOT_RUNNING, require_extra
 from bridge.cli.connection import home_command, hsm_home, hsm_options
-from bridge.cli.help import Commands, environment
+from bridge.cli.help import CommandGroup, environment
 from bridge.cli.options import file_option
 from bridge.cli.prompts import ask_passphrase
 from bridge.cli.serve import listening
@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 
 @click.group(
-    cls=Commands,
+    cls=CommandGroup,
     invoke_without_command=True,
     epilog=environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "CLOUDHSM_PIN", "HSM_USER", "HSM_PASSWORD"),
 )

@@ -12,7 +12,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from bridge.cli.options import spread
+from bridge.cli.options import repeat_variadic_options
 from cli.command import ADMIN, answer, run
 
 EVERY_OPTION = """
@@ -330,7 +330,7 @@ def test_a_link_to_the_file_stays_a_link(empty: Path, tmp_path: Path) -> None:
 
 @given(st.lists(st.sampled_from(["-a", "x", "y", "--port", "--", "add-cluster"])))
 def test_only_values_of_the_option_are_spread(arguments: list[str]) -> None:
-    written = spread(arguments, {"-a"}, {"add-cluster"})
+    written = repeat_variadic_options(arguments, {"-a"}, {"add-cluster"})
     assert [word for word in written if word != "-a"] == [word for word in arguments if word != "-a"]
     if "-a" not in arguments:
         assert written == arguments

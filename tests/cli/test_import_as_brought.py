@@ -21,8 +21,8 @@ from cryptography.hazmat.primitives.serialization import (
 )
 from cryptography.x509 import load_pem_x509_certificate
 
+from bridge.cli.import_formats import Passwords, read
 from bridge.cli.keystore_file import adding
-from bridge.cli.sources import Passwords, read
 from bridge.engine import Attribute, HsmError, ObjectClass, Session
 from bridge.jvm import find_jdk
 from bridge.jvm import keystores as jdk

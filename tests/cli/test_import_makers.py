@@ -17,8 +17,8 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from cryptography.x509 import CertificateBuilder, Name, NameAttribute, NameOID, load_pem_x509_certificate
 from once import made_once
 
-from bridge.cli.sources import Passwords, Source, read
-from bridge.cli.sources.certificates import Certificate, by_subject, chain_from
+from bridge.cli.import_formats import Passwords, Source, read
+from bridge.cli.import_formats.certificates import Certificate, by_subject, chain_from
 from bridge.der import items
 from bridge.engine import Attribute, Session
 from bridge.jvm import keystores as jdk

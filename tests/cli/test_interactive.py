@@ -13,7 +13,7 @@ import forking
 import pytest
 from conftest import PASSWORDS
 
-from bridge.cli.cloudhsm_cli.terminal import History, completions, may_hold_a_secret
+from bridge.cli.cloudhsm_cli.history_and_completion import History, completions, may_hold_a_secret
 from bridge.engine import Session
 from cli.command import ALICE, clean_environment, refusal, run
 from cli.terminal import converse

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from bridge.cli.options import spread
+from bridge.cli.options import repeat_variadic_options
 
 NAMES = {"--filter", "--attributes"}
 
@@ -26,4 +26,4 @@ NAMES = {"--filter", "--attributes"}
     ],
 )
 def test_the_name_of_the_option_is_written_before_each_value(given: str, expected: str) -> None:
-    assert spread(given.split(), NAMES) == expected.split()
+    assert repeat_variadic_options(given.split(), NAMES) == expected.split()

@@ -15,7 +15,7 @@ from engine.approvers import approval, register
 from engine.keys import P256, new_aes, new_pair, refused
 from short_lived import compiled_once
 
-from bridge.cli.fault import fault, faults_in
+from bridge.cli.fault import fault, parse_fault_options
 from bridge.cluster import Cluster, faults, members
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role
 from bridge.engine.parameters import Iv
@@ -159,7 +159,7 @@ def manage(action: Callable[[Cluster, str], object], which: slice = slice(None))
 
 
 def order(words: str) -> Step:
-    return lambda use: faults.order(use.doors.cluster, **faults_in(words.format(use=use).split()))
+    return lambda use: faults.order(use.doors.cluster, **parse_fault_options(words.format(use=use).split()))
 
 
 def use_up_the_limit(use: Use) -> None:

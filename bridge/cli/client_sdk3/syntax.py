@@ -13,7 +13,7 @@ from typing import Generic, TypeVar
 
 import click
 
-from bridge.cli.files import read
+from bridge.cli.file_io import read
 from bridge.engine import HsmError
 from bridge.quoting import message_line
 from bridge.text import decoded, lines

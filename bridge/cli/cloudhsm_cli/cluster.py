@@ -6,10 +6,10 @@ from pathlib import Path
 
 import click
 
-from bridge.cli.cloudhsm_cli import backups, members
-from bridge.cli.cloudhsm_cli.group import group
-from bridge.cli.cloudhsm_cli.options import approval_option, password_option
-from bridge.cli.files import read
+from bridge.cli.cloudhsm_cli import cluster_backups, cluster_hsms
+from bridge.cli.cloudhsm_cli.command_classes import group
+from bridge.cli.cloudhsm_cli.common_options import approval_option, password_option
+from bridge.cli.file_io import read
 from bridge.cli.options import file_option
 from bridge.cli.sessions import anybody, logged_in, new_password
 from bridge.engine import HsmError, ReturnCode, Role, Session
@@ -21,8 +21,15 @@ mtls = group("mtls", "Set mutual TLS between client and HSM.")
 cluster = group(
     "cluster",
     "Make clusters, add and remove HSMs, and set their mutual TLS.",
-    *(members.create, members.list_, members.add, members.remove, members.stop, members.start),
-    *(backups.backup, backups.restore, backups.clone),
+    *(
+        cluster_hsms.create,
+        cluster_hsms.list_,
+        cluster_hsms.add,
+        cluster_hsms.remove,
+        cluster_hsms.stop,
+        cluster_hsms.start,
+    ),
+    *(cluster_backups.backup, cluster_backups.restore, cluster_backups.clone),
     mtls,
 )
 

@@ -7,10 +7,10 @@ from typing import Any
 
 import click
 
-from bridge.cli.cloudhsm_cli.group import group
-from bridge.cli.cloudhsm_cli.options import KeyFilter, approval_option, filter_option
-from bridge.cli.files import base64_text, given_bytes
-from bridge.cli.json_forms import reference
+from bridge.cli.cloudhsm_cli.command_classes import group
+from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option
+from bridge.cli.file_io import base64_text, given_bytes
+from bridge.cli.key_and_user_json import reference
 from bridge.cli.mechanisms.signing import SIGNINGS, Signing, der, joined
 from bridge.cli.options import file_option, options
 from bridge.cli.sessions import logged_in

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 
 import click
 
-from bridge.cli.cloudhsm_cli.group import HsmCommand
+from bridge.cli.cloudhsm_cli.command_classes import HsmCommand
 from bridge.cli.connection import connection, home_of
 from bridge.cli.help import SETTINGS
 from bridge.cli.output_errors import readable_usage
@@ -38,7 +38,7 @@ def interactive() -> None:
     read = lines(sys.stdin.buffer).__next__
     if sys.stdin.isatty():
         # Scripts need neither the terminal's library nor the 100 ms that loading it takes.
-        from bridge.cli.cloudhsm_cli.terminal import line_reader
+        from bridge.cli.cloudhsm_cli.history_and_completion import line_reader
 
         read = line_reader()
     with opened(where) as session:

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import click
 
-from bridge.cli.cloudhsm_cli import generate, key_files, replicate, wrap
-from bridge.cli.cloudhsm_cli.group import group
-from bridge.cli.cloudhsm_cli.options import KeyFilter, approval_option, filter_option, role_option
-from bridge.cli.json_forms import brief_key, parse_value, reference, whole_key
+from bridge.cli.cloudhsm_cli import key_files, key_generate, key_wrap, replicate
+from bridge.cli.cloudhsm_cli.command_classes import group
+from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option, role_option
+from bridge.cli.key_and_user_json import brief_key, parse_value, reference, whole_key
 from bridge.cli.options import Decorator, options
 from bridge.cli.sessions import logged_in
 from bridge.engine import HsmError, ReturnCode, Role
@@ -19,7 +19,7 @@ _PAGE = 10
 key = group(
     "key",
     "Make, use and manage keys.",
-    *(generate.symmetric, generate.pair, wrap.wrap, wrap.unwrap),
+    *(key_generate.symmetric, key_generate.pair, key_wrap.wrap, key_wrap.unwrap),
     *(key_files.import_, key_files.generate_file, replicate.key),
 )
 

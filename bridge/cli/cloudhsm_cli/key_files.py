@@ -9,11 +9,11 @@ from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
-from bridge.cli.cloudhsm_cli.group import HsmCommand, group
-from bridge.cli.cloudhsm_cli.options import KeyFilter, attributes_option, filter_option
-from bridge.cli.files import base64_text, read, write
-from bridge.cli.json_forms import new_key, reference
-from bridge.cli.key_templates import template
+from bridge.cli.cloudhsm_cli.command_classes import HsmCommand, group
+from bridge.cli.cloudhsm_cli.common_options import KeyFilter, attributes_option, filter_option
+from bridge.cli.file_io import base64_text, read, write
+from bridge.cli.key_and_user_json import new_key, reference
+from bridge.cli.key_defaults import template
 from bridge.cli.options import file_option
 from bridge.cli.reference_pem import cloudhsm_reference_pem, ksp_reference, reference_pem, uri_pem
 from bridge.cli.sessions import logged_in

@@ -6,9 +6,9 @@ from pathlib import Path
 
 import click
 
-from bridge.cli.cloudhsm_cli.group import HsmCommand, HsmGroup
-from bridge.cli.cloudhsm_cli.options import password_option, user_options
-from bridge.cli.json_answers import JsonCommand
+from bridge.cli.cloudhsm_cli.command_classes import HsmCommand, HsmGroup
+from bridge.cli.cloudhsm_cli.common_options import password_option, user_options
+from bridge.cli.json_envelope import JsonCommand
 from bridge.cli.options import file_option
 from bridge.cli.prompts import ask_path
 from bridge.cli.sessions import Credentials, anybody, kept, login_password

@@ -7,9 +7,9 @@ from pathlib import Path
 
 import click
 
-from bridge.cli.cloudhsm_cli.group import group
-from bridge.cli.cloudhsm_cli.options import KeyFilter, approval_option, filter_option
-from bridge.cli.json_forms import reference
+from bridge.cli.cloudhsm_cli.command_classes import group
+from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option
+from bridge.cli.key_and_user_json import reference
 from bridge.cli.options import file_option
 from bridge.cli.sessions import anybody, logged_in
 from bridge.cli.token_files import write_token

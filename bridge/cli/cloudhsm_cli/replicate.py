@@ -10,10 +10,10 @@ from dataclasses import replace
 import click
 
 from bridge.cli.additions import note_login
-from bridge.cli.cloudhsm_cli.group import HsmCommand
-from bridge.cli.cloudhsm_cli.options import KeyFilter, approval_option, filter_option, user_options
+from bridge.cli.cloudhsm_cli.command_classes import HsmCommand
+from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option, user_options
 from bridge.cli.connection import Connection, cluster_id, connection, home_of
-from bridge.cli.json_forms import new_key, whole_user
+from bridge.cli.key_and_user_json import new_key, whole_user
 from bridge.cli.options import options
 from bridge.cli.sessions import Credentials, credentials, kept, opened
 from bridge.engine import HsmError, ReturnCode, Role, Session

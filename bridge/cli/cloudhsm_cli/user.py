@@ -8,12 +8,12 @@ from pathlib import Path
 import click
 
 from bridge.cli.cloudhsm_cli import replicate
-from bridge.cli.cloudhsm_cli.group import group
+from bridge.cli.cloudhsm_cli.command_classes import group
+from bridge.cli.cloudhsm_cli.common_options import approval_option, password_option, user_options
 from bridge.cli.cloudhsm_cli.login import SIGNED_FILE
-from bridge.cli.cloudhsm_cli.options import approval_option, password_option, user_options
-from bridge.cli.files import read
+from bridge.cli.file_io import read
 from bridge.cli.home_files import renew_login
-from bridge.cli.json_forms import brief_user, whole_user
+from bridge.cli.key_and_user_json import brief_user, whole_user
 from bridge.cli.options import file_option
 from bridge.cli.prompts import ask_path
 from bridge.cli.sessions import anybody, home_here, logged_in, new_password

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 import click
 
-from bridge.cli.json_forms import parse_hex
+from bridge.cli.key_and_user_json import parse_hex
 from bridge.cli.mechanisms import HASHES, MGFS, hash_option, mgf_option
 from bridge.cli.options import Decorator, options
 from bridge.engine import Attribute, HsmError, MechanismType, Session

@@ -20,7 +20,7 @@ from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import Server
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import Management
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.users import NAME, TYPE
 from bridge.cli.client_sdk3.syntax import Command, Given, Misused, text_in
-from bridge.cli.files import read, write
+from bridge.cli.file_io import read, write
 from bridge.engine import Role
 from bridge.engine.peers import apart
 from bridge.engine.private_keys import load_key_file

@@ -13,7 +13,7 @@ from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import PORT
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import Management, reason
 from bridge.cli.client_sdk3.hsm_info import certificate, described, user_of
 from bridge.cli.client_sdk3.syntax import Command, End, Given, end
-from bridge.cli.files import write
+from bridge.cli.file_io import write
 from bridge.cluster.members import named
 from bridge.engine import HsmError
 from bridge.engine.peers import apart

@@ -14,7 +14,7 @@ import click
 
 from bridge.cli.cluster_home import on_this_machine
 from bridge.cli.connection import hsm_home
-from bridge.cli.files import read
+from bridge.cli.file_io import read
 from bridge.cli.prompts import ask_passphrase
 from bridge.cluster import Cluster
 from bridge.cluster.clones import home_at

@@ -9,7 +9,7 @@ import click
 
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import Server
 from bridge.cli.client_sdk3.syntax import Misused, Terminal
-from bridge.cli.files import write
+from bridge.cli.file_io import write
 from bridge.cluster.key_sync import using_up_tokens
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.peers import apart

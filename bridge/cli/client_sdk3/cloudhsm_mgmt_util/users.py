@@ -12,9 +12,9 @@ from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import Server
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import Management
 from bridge.cli.client_sdk3.hsm_info import numbered, role_of, type_of, yes
 from bridge.cli.client_sdk3.syntax import Command, Given, Misused
-from bridge.cli.files import base64_text, read, write
+from bridge.cli.file_io import base64_text, read, write
 from bridge.cli.home_files import renew_login
-from bridge.cli.prompts import encoded
+from bridge.cli.prompts import encode_password
 from bridge.cluster.members import named
 from bridge.cluster.session import require_initialized
 from bridge.engine import HsmError, ReturnCode, Role
@@ -71,7 +71,7 @@ def _log_in(tool: Management, given: Given) -> None:
 
     def log_in(server: Server) -> None:
         if role is not Role.UNACTIVATED_ADMIN:
-            server.session.login(role, given[NAME], encoded(password), signatures.get(server.number))
+            server.session.login(role, given[NAME], encode_password(password), signatures.get(server.number))
         elif not any(user.role is role for user in server.session.users()):
             raise HsmError(ReturnCode.PIN_INCORRECT, "This HSM has been activated: its admin is a CO with a password.")
         # The admin of an HSM that nobody has activated has no password, and sets one with changePswd.
@@ -92,11 +92,11 @@ def _log_out(tool: Management, given: Given) -> None:
 def _new_password(tool: Management, given: Given) -> bytes:
     """Return the new password that a command gives, or that is typed twice."""
     if given[PASSWORD] != _HIDDEN:
-        return encoded(given[PASSWORD])
+        return encode_password(given[PASSWORD])
     password = tool.terminal.secret("Enter new password: ")
     if tool.terminal.secret("Re-enter new password: ") != password:
         raise Misused("The passwords differ.")
-    return encoded(password)
+    return encode_password(password)
 
 
 def _create(tool: Management, given: Given) -> None:

@@ -9,7 +9,7 @@ from functools import partial
 import click
 
 from bridge.cli.additions import note_sdk3
-from bridge.cli.client_sdk3.key_mgmt_util import files, finding, generating, signing, users, wrapping
+from bridge.cli.client_sdk3.key_mgmt_util import generating, import_export, keys, signing, users, wrapping
 from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool
 from bridge.cli.client_sdk3.syntax import End, Misused, Table, Terminal, converse
 from bridge.cli.connection import hsm_home, hsm_options, require_here, strict_options
@@ -21,9 +21,9 @@ TABLE = Table(
     {
         **users.COMMANDS,
         **generating.COMMANDS,
-        **finding.COMMANDS,
+        **keys.COMMANDS,
         **wrapping.COMMANDS,
-        **files.COMMANDS,
+        **import_export.COMMANDS,
         **signing.COMMANDS,
     },
     {

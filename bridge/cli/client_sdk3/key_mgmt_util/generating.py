@@ -10,7 +10,7 @@ import click
 from bridge.cli.client_sdk3.hsm_info import user_of
 from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool, call
 from bridge.cli.client_sdk3.syntax import Command, Given
-from bridge.cli.key_templates import template
+from bridge.cli.key_defaults import template
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.attributes import Attributes, Value
 from bridge.engine.curves import curve_named

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool, answer, call
 from bridge.cli.client_sdk3.syntax import Command, Given, Misused
-from bridge.cli.files import read, write
+from bridge.cli.file_io import read, write
 from bridge.cli.mechanisms.signing import RAW, SIGNINGS, Operation, der, joined
 from bridge.engine import MechanismType
 from bridge.text import LARGEST_DATA

@@ -10,8 +10,8 @@ import click
 from bridge.cli.client_sdk3.hsm_info import certificate, described, numbered, role_of, type_of, yes
 from bridge.cli.client_sdk3.key_mgmt_util.tool import SUCCESS, KeyTool, answer, call, text_of
 from bridge.cli.client_sdk3.syntax import Command, Given, Misused, end
-from bridge.cli.files import write
-from bridge.cli.prompts import encoded
+from bridge.cli.file_io import write
+from bridge.cli.prompts import encode_password
 from bridge.cluster.members import named
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.quorum import Service
@@ -24,7 +24,7 @@ def _log_in(tool: KeyTool, given: Given) -> None:
     if role_of(given["-u"]) is not Role.CRYPTO_USER:
         raise HsmError(ReturnCode.USER_TYPE_INVALID, "Only a CU uses keys.")
     password = tool.terminal.secret("Enter password: ") if "-hpswd" in given else given.get("-p", "")
-    tool.session.login(Role.CRYPTO_USER, given["-s"], encoded(password))
+    tool.session.login(Role.CRYPTO_USER, given["-s"], encode_password(password))
 
 
 def _log_out(tool: KeyTool, given: Given) -> None:

@@ -14,7 +14,7 @@ import msgpack
 from bridge.cli.client_sdk3.key_mgmt_util.generating import PLACE, USES, new_key, users
 from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool, answer, call
 from bridge.cli.client_sdk3.syntax import Command, Given, Misused
-from bridge.cli.files import read, write
+from bridge.cli.file_io import read, write
 from bridge.cli.mechanisms.wrapping import WRAPPINGS, Wrapping
 from bridge.contract import records
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode

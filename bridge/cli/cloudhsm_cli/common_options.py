@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 import click
 
-from bridge.cli.json_forms import parse_assignments, parse_value
+from bridge.cli.key_and_user_json import parse_assignments, parse_value
 from bridge.cli.options import Decorator, VariadicOption, file_option, options
 from bridge.cli.token_files import read_approval
 from bridge.engine import Attribute, HsmError, ReturnCode, Role, Session
@@ -24,7 +24,7 @@ def _converted(convert: Callable[[Any], Any]) -> Callable[[click.Context, click.
 
 
 def filter_option(name: str = "--filter", *, required: bool = True, text: str = "") -> Decorator:
-    """Add ``--filter TERM...`` or its like, which becomes a :class:`bridge.cli.cloudhsm_cli.options.KeyFilter`."""
+    """Add ``--filter TERM...`` or a similar option, whose value is a :class:`KeyFilter`."""
     text = text or "key-reference=0x... or attr.NAME=VALUE; further terms may follow. Exactly one key must match."
     read = _converted(parse_filter)
     return click.option(name, cls=VariadicOption, required=required, metavar="TERM", callback=read, help=text)

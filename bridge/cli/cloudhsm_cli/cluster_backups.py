@@ -10,8 +10,8 @@ from pathlib import Path
 
 import click
 
-from bridge.cli.cloudhsm_cli.members import HomeCommand, chosen_home, new_home
-from bridge.cli.files import read, write
+from bridge.cli.cloudhsm_cli.cluster_hsms import HomeCommand, chosen_home, new_home
+from bridge.cli.file_io import read, write
 from bridge.cli.help import environment
 from bridge.cli.home_files import write_command
 from bridge.cli.new_home import new_passphrase, passphrase_option

@@ -7,12 +7,12 @@ from typing import Any
 
 import click
 
-from bridge.cli.cloudhsm_cli.generate import sharing_options
-from bridge.cli.cloudhsm_cli.group import group
-from bridge.cli.cloudhsm_cli.options import KeyFilter, approval_option, attributes_option, filter_option
-from bridge.cli.files import base64_text, given_bytes, write
-from bridge.cli.json_forms import new_key, reference
-from bridge.cli.key_templates import template
+from bridge.cli.cloudhsm_cli.command_classes import group
+from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, attributes_option, filter_option
+from bridge.cli.cloudhsm_cli.key_generate import sharing_options
+from bridge.cli.file_io import base64_text, given_bytes, write
+from bridge.cli.key_and_user_json import new_key, reference
+from bridge.cli.key_defaults import template
 from bridge.cli.mechanisms.wrapping import WRAPPINGS, Wrapping, share_with
 from bridge.cli.options import file_option, options
 from bridge.cli.sessions import logged_in

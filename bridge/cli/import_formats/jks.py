@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from functools import partial
 from typing import Any
 
-from bridge.cli.sources.entries import (
+from bridge.cli.import_formats.entries import (
     Passwords,
     Progress,
     Source,

@@ -12,7 +12,7 @@ from bridge.cli.client_sdk3.attributes import ALL, listing, written
 from bridge.cli.client_sdk3.hsm_info import owner_text, user_of
 from bridge.cli.client_sdk3.key_mgmt_util.tool import SUCCESS, KeyTool, call, cluster_status, shown
 from bridge.cli.client_sdk3.syntax import Command, Given, Misused, text_in
-from bridge.cli.files import write
+from bridge.cli.file_io import write
 from bridge.engine import Attribute, HsmError, KeyInfo, ObjectClass, ReturnCode
 from bridge.engine.attributes import Value
 from bridge.engine.key_search import visible

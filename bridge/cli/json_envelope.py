@@ -11,7 +11,7 @@ from typing import Any
 import click
 
 from bridge.cli.help import Command
-from bridge.cli.options import VariadicOption, spread
+from bridge.cli.options import VariadicOption, repeat_variadic_options
 from bridge.engine.attribute_names import as_typed
 from bridge.engine.errors import HsmError
 from bridge.overriding import override
@@ -27,7 +27,7 @@ def message_of(error: Exception) -> str | None:
     return as_typed(str(error)) if isinstance(error, refusals) else None
 
 
-def answer(data: object, error_code: int = 0) -> None:
+def print_envelope(data: object, error_code: int = 0) -> None:
     """Print a result, or why there is none, in the envelope of cloudhsm-cli."""
     click.echo(json.dumps({"error_code": error_code, "data": data}, indent=2))
 
@@ -43,7 +43,7 @@ def refusals_in_json(asked: bool = True) -> Iterator[None]:
     except HsmError as error:
         if not asked:
             raise
-        answer(as_typed(error.message), 1)
+        print_envelope(as_typed(error.message), 1)
         click.get_current_context().exit(1)
 
 
@@ -57,7 +57,7 @@ class JsonCommand(Command):
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         names = {name for option in self.params if isinstance(option, VariadicOption) for name in option.opts}
         commands = self.commands if isinstance(self, click.Group) else ()
-        return super().parse_args(ctx, spread(args, names, commands))
+        return super().parse_args(ctx, repeat_variadic_options(args, names, commands))
 
     @override
     def make_context(self, *arguments: Any, **extra: Any) -> click.Context:
@@ -69,7 +69,7 @@ class JsonCommand(Command):
         with refusals_in_json():
             data = super().invoke(ctx)
             if data is not None:
-                answer(data)
+                print_envelope(data)
 
 
 class JsonGroup(click.Group, JsonCommand):

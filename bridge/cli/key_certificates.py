@@ -18,15 +18,15 @@ from cryptography.x509.oid import NameOID
 
 from bridge.ca.certificates import subject_name
 from bridge.cli.connection import connection_options
-from bridge.cli.files import write
+from bridge.cli.file_io import write
 from bridge.cli.help import environment
-from bridge.cli.json_forms import reference
+from bridge.cli.import_formats import Source, SourceKey
+from bridge.cli.import_formats.certificates import Certificate
+from bridge.cli.key_and_user_json import reference
 from bridge.cli.keystore_file import adding
 from bridge.cli.mechanisms.signing import RAW, SIGNINGS
 from bridge.cli.options import file_option, host_option, options
-from bridge.cli.sessions import own_session
-from bridge.cli.sources import Source, SourceKey
-from bridge.cli.sources.certificates import Certificate
+from bridge.cli.sessions import login_session
 from bridge.engine import Attribute, HsmError, KeyInfo, ObjectClass, ReturnCode, Session
 from bridge.engine.key_material import PublicKey
 from bridge.engine.mechanisms.mldsa import require_whole_ml_dsa
@@ -91,7 +91,7 @@ def request(label: str, subject: str | None, hosts: tuple[str, ...], out: Path |
     builder = x509.CertificateSigningRequestBuilder().subject_name(_subject(subject, label))
     if hosts:
         builder = builder.add_extension(_names(hosts), critical=False)
-    with own_session() as (session, user):
+    with login_session() as (session, user):
         _print(builder.sign(*_hsm_key(session, _private_key(session, user, label))), out)
 
 
@@ -132,7 +132,7 @@ def self_signed(
     )
     if hosts:
         builder = builder.add_extension(_names(hosts), critical=False)
-    with own_session() as (session, user):
+    with login_session() as (session, user):
         key, suitable_hash = _hsm_key(session, _private_key(session, user, label))
         public = key.public_key()
         identifier = x509.SubjectKeyIdentifier.from_public_key(public)

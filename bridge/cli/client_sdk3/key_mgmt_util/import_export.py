@@ -18,7 +18,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from bridge.cli.client_sdk3.key_mgmt_util.generating import PLACE, USES, new_key, users
 from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool, answer, call
 from bridge.cli.client_sdk3.syntax import Command, Given
-from bridge.cli.files import base64_text, read, write
+from bridge.cli.file_io import base64_text, read, write
 from bridge.cli.mechanisms.wrapping import WRAPPINGS, share_with
 from bridge.cli.reference_pem import MARK, reference_pem
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode

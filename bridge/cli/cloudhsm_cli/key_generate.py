@@ -7,10 +7,10 @@ from typing import Any
 
 import click
 
-from bridge.cli.cloudhsm_cli.group import group
-from bridge.cli.cloudhsm_cli.options import attributes_option
-from bridge.cli.json_forms import new_key, parse_value
-from bridge.cli.key_templates import session_option, share_option, template
+from bridge.cli.cloudhsm_cli.command_classes import group
+from bridge.cli.cloudhsm_cli.common_options import attributes_option
+from bridge.cli.key_and_user_json import new_key, parse_value
+from bridge.cli.key_defaults import session_option, share_option, template
 from bridge.cli.options import Decorator, options
 from bridge.cli.sessions import logged_in
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, Role

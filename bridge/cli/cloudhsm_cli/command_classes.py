@@ -9,7 +9,7 @@ import click
 
 from bridge.cli.connection import CONNECTION_OPTIONS
 from bridge.cli.help import Command, Helping, environment
-from bridge.cli.json_answers import JsonCommand
+from bridge.cli.json_envelope import JsonCommand
 from bridge.overriding import override
 
 _ENVIRONMENT = environment(

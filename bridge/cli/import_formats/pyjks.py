@@ -18,9 +18,17 @@ from jks.util import (
 )
 from pyasn1.error import PyAsn1Error
 
-from bridge.cli.sources.entries import Passwords, Progress, Source, SourceKey, Unreadable, WrongPassword, certificate
-from bridge.cli.sources.jks import private, secret
-from bridge.cli.sources.jks import read as read_with_jdk
+from bridge.cli.import_formats.entries import (
+    Passwords,
+    Progress,
+    Source,
+    SourceKey,
+    Unreadable,
+    WrongPassword,
+    certificate,
+)
+from bridge.cli.import_formats.jks import private, secret
+from bridge.cli.import_formats.jks import read as read_with_jdk
 from bridge.der import items
 
 # pyjks reads secret keys with javaobj, which would print its state when it meets a damaged one.

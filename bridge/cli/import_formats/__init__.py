@@ -7,8 +7,8 @@ import re
 from contextlib import suppress
 from pathlib import Path
 
-from bridge.cli.sources import diagnosis, foreign, jks, pem, pkcs12
-from bridge.cli.sources.entries import Passwords, Progress, Source, SourceKey, Unreadable, WrongPassword
+from bridge.cli.import_formats import diagnosis, jks, openssh_and_dotnet, pem, pkcs12
+from bridge.cli.import_formats.entries import Passwords, Progress, Source, SourceKey, Unreadable, WrongPassword
 from bridge.der import length_of
 from bridge.engine import HsmError, ReturnCode
 from bridge.pem import blocks
@@ -64,7 +64,7 @@ def unreadable(path: Path, why: str) -> HsmError:
 def _read(data: bytes, unnamed: str, passwords: Passwords, progress: Progress) -> Source:
     if data[:4] in jks.MAGIC:
         if importlib.util.find_spec("jks"):
-            from bridge.cli.sources import pyjks
+            from bridge.cli.import_formats import pyjks
 
             return pyjks.read(data, passwords, progress)
         return jks.read(data, passwords, progress)
@@ -84,7 +84,7 @@ def _read(data: bytes, unnamed: str, passwords: Passwords, progress: Progress) -
         raise Unreadable("its PEM has a BEGIN line without the END line that belongs to it: the file was cut off")
     with suppress(ValueError):
         if "<RSAKeyValue" in decoded(data):
-            return pem.read_der(foreign.from_xml(decoded(data)), unnamed, passwords)
+            return pem.read_der(openssh_and_dotnet.from_xml(decoded(data)), unnamed, passwords)
         inner = base64_bytes(decoded(data))
         if inner[:4] in jks.MAGIC or inner[:1] == _DER or b"-----BEGIN " in inner:
             return _read(inner, unnamed, passwords, progress)

@@ -13,7 +13,7 @@ from cryptography import x509
 from bridge.ca.authority import Authority, Client
 from bridge.cli.connection import home_command
 from bridge.cli.help import environment
-from bridge.cli.json_answers import JsonGroup
+from bridge.cli.json_envelope import JsonGroup
 from bridge.cli.options import file_option, host_option
 from bridge.store import default_home, require_home
 from bridge.store.errors import translating

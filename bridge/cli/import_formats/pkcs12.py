@@ -8,8 +8,8 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 
-from bridge.cli.sources import diagnosis, pbe
-from bridge.cli.sources.entries import (
+from bridge.cli.import_formats import diagnosis, pbe
+from bridge.cli.import_formats.entries import (
     HeldCertificate,
     Passwords,
     Progress,

@@ -11,10 +11,18 @@ from Cryptodome.IO import PEM
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
+from bridge.cli.import_formats import diagnosis, openssh_and_dotnet, pbe
+from bridge.cli.import_formats.certificates import parsed
+from bridge.cli.import_formats.entries import (
+    HeldCertificate,
+    Passwords,
+    Source,
+    SourceKey,
+    Unreadable,
+    distinct,
+    joined,
+)
 from bridge.cli.reference_pem import MARK
-from bridge.cli.sources import diagnosis, foreign, pbe
-from bridge.cli.sources.certificates import parsed
-from bridge.cli.sources.entries import HeldCertificate, Passwords, Source, SourceKey, Unreadable, distinct, joined
 from bridge.der import INTEGER, OCTET_STRING, SEQUENCE, definite, length_of, parts
 from bridge.engine import Attribute
 from bridge.engine.private_keys import UnusableKey, load_private_key
@@ -64,7 +72,7 @@ def _held(der: bytes) -> list[HeldCertificate]:
 def _decrypted(block: Block, alias: str, passwords: Passwords) -> bytes:
     if block.kind == "OPENSSH PRIVATE KEY":
         try:
-            return foreign.from_openssh(block, alias, passwords)
+            return openssh_and_dotnet.from_openssh(block, alias, passwords)
         except ValueError:
             raise Unreadable("it is a damaged key of OpenSSH") from None
     if "DEK-Info:" not in block.headers:

@@ -6,9 +6,9 @@ import click
 
 from bridge.cli.connection import connection, connection_options, home_of
 from bridge.cli.help import environment
-from bridge.cli.json_answers import answer, refusals_in_json
-from bridge.cli.json_forms import reference, shown, whole_key
-from bridge.cli.sessions import own_session
+from bridge.cli.json_envelope import print_envelope, refusals_in_json
+from bridge.cli.key_and_user_json import reference, shown, whole_key
+from bridge.cli.sessions import login_session
 from bridge.engine import Attribute, KeyInfo
 from bridge.engine.attribute_names import FIELDS
 from bridge.engine.key_search import visible
@@ -31,12 +31,12 @@ def keys(as_json: bool) -> None:
     Example:
       HSM_USER=alice HSM_PASSWORD=... hsmbridge keys
     """
-    with refusals_in_json(as_json), own_session() as (session, user):
+    with refusals_in_json(as_json), login_session() as (session, user):
         found = visible(session, session.find({}))
         if as_json:
             partial = session.partial_keys(key.handle for key in found)
             matched = [whole_key(key, partial) for key in found]
-            answer({"matched_keys": matched, "total_key_count": len(found), "returned_key_count": len(found)})
+            print_envelope({"matched_keys": matched, "total_key_count": len(found), "returned_key_count": len(found)})
         elif found:
             rows = [_HEADINGS, *map(_row, found)]
             widths = [max(map(len, column)) for column in zip(*rows, strict=True)]

@@ -8,7 +8,7 @@ from typing import Any
 from Cryptodome.PublicKey import ECC, RSA
 from Cryptodome.Util.asn1 import DerSequence
 
-from bridge.cli.sources.entries import Passwords, Unreadable
+from bridge.cli.import_formats.entries import Passwords, Unreadable
 from bridge.pem import Block
 from bridge.text import base64_bytes
 

@@ -19,13 +19,13 @@ import click
 
 from bridge.cli.connection import connection, connection_options
 from bridge.cli.help import environment
+from bridge.cli.import_formats import Passwords, Progress, Source, SourceKey, diagnosis, read, unreadable
+from bridge.cli.import_formats.certificates import by_subject, chain_from
+from bridge.cli.import_formats.entries import distinct, public_key_of
 from bridge.cli.keystore_file import adding
 from bridge.cli.options import file_option
 from bridge.cli.progress import progress_line
-from bridge.cli.sessions import own_session
-from bridge.cli.sources import Passwords, Progress, Source, SourceKey, diagnosis, read, unreadable
-from bridge.cli.sources.certificates import by_subject, chain_from
-from bridge.cli.sources.entries import distinct, public_key_of
+from bridge.cli.sessions import login_session
 from bridge.contract.wire import MOST_ENTRIES
 from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, MechanismType, ObjectClass, ReturnCode, Session
 from bridge.engine.attributes import Attributes
@@ -74,7 +74,7 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
       hsmbridge import fullchain.pem --keystore keys.p12
     """
     keystore = keystore or Path(f"{file.stem}.cloudhsm.p12")
-    with own_session() as (session, user), progress_line() as progress:
+    with login_session() as (session, user), progress_line() as progress:
         content = read(file, Passwords(file), progress)
         whole = _labelled(file, content, label) if content.keys else _for_keys_of_hsm(session, file, content, label)
         source, left_out = supported(session, whole, progress, skip=skip)

@@ -17,8 +17,8 @@ import click
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
+from bridge.cli.import_formats.certificates import Certificate, by_subject, chain_from, parsed
 from bridge.cli.prompts import ask_secret
-from bridge.cli.sources.certificates import Certificate, by_subject, chain_from, parsed
 from bridge.engine import Attribute, KeyType
 from bridge.engine.attributes import Attributes
 from bridge.engine.private_keys import load_private_key

@@ -11,10 +11,10 @@ from typing import TYPE_CHECKING, Any
 import click
 
 from bridge.cli.additions import note_command
-from bridge.cli.cloudhsm_cli.group import Described
+from bridge.cli.cloudhsm_cli.command_classes import Described
 from bridge.cli.connection import HERE, connection
 from bridge.cli.help import environment
-from bridge.cli.json_answers import JsonCommand
+from bridge.cli.json_envelope import JsonCommand
 from bridge.cli.new_home import NEW_HOME, make_home, new_home_options
 from bridge.cli.prompts import ask_passphrase
 from bridge.cli.sessions import home_here, kept
