@@ -14,7 +14,7 @@ from bridge.text import TRUE_WORDS, setting
 
 ANY_PRINCIPAL = "HSMBRIDGE_ANY_PRINCIPAL"
 
-SPREAD_SECONDS = 5.0
+PROPAGATION_SECONDS = 5.0
 """Until all of AWS knows a new grant or policy; its guides say "a few seconds"."""
 
 
@@ -35,7 +35,7 @@ class Additions:
     def __post_init__(self) -> None:
         self._lock = threading.Lock()
         self._seconds: dict[Hashable, tuple[float, int]] = {}
-        self.unawaited: dict[str, float] = {}
+        self.ready_times: dict[str, float] = {}
         """HSMs, key stores and replicas that nobody has described since the order, and when AWS would have them."""
 
     def use(self, name: str, detail: str = "", code: str = "", text: str = "") -> None:
@@ -45,7 +45,7 @@ class Additions:
         except HsmError as error:
             raise AwsError(code, f"{text}. {error.message}" if text else error.message) from None
 
-    def use_unknown(self, principal: str, code: str, text: str) -> None:
+    def check_unknown_principal(self, principal: str, code: str, text: str) -> None:
         """Refuse a user or a role that is not there with AWS's code and text, unless any principal may be named."""
         if not self.any_principal:
             remedy = "add it first with `hsmbridge aws add-role` or `add-user`"
@@ -56,7 +56,7 @@ class Additions:
 
     def is_early(self, identifier: str) -> bool:
         """Tell whether AWS would not have an HSM or a key store ready yet, and the program has not looked."""
-        return self.clock() < self.unawaited.get(identifier, 0)
+        return self.clock() < self.ready_times.get(identifier, 0)
 
     def count(self, name: str, detail: str, quota: Hashable, most: int) -> None:
         """Count a request; it uses a limit if a quota has had more than ``most`` within a second."""

@@ -17,14 +17,14 @@ from botocore.model import ServiceModel
 
 from bridge.aws.additions import Additions
 from bridge.aws.authorization import authorize
-from bridge.aws.calls import EVENT, HEADERS, Call, Caller, Client, Outcome, Service
 from bridge.aws.errors import AwsError
-from bridge.aws.folder import SERVICES
 from bridge.aws.identities import FIRST_REGION, Identities
-from bridge.aws.models import check, is_region, logged, service
-from bridge.aws.protocols import S3, Cbor, Form, Json, Query, QueryForJson, Response, fields_of
-from bridge.aws.request_signatures import Received, Signer, signed_for, signer_of
-from bridge.aws.state import Place
+from bridge.aws.records import Place
+from bridge.aws.request_signatures import HttpRequest, Signer, signed_for, verify_signature
+from bridge.aws.server_files import SERVICES
+from bridge.aws.service_interface import EVENT, HEADERS, Call, Caller, Client, Outcome, Service
+from bridge.aws.service_models import is_region, logged, service_model, validate
+from bridge.aws.wire_formats import S3, Cbor, Form, Json, Query, QueryForJson, Response, fields_of
 from bridge.engine import HsmError
 
 _log = logging.getLogger(__name__)
@@ -51,7 +51,7 @@ class Api:
     meet_fault: Callable[[str, str], None] = lambda *_: None
     additions: Additions = field(default_factory=Additions)
 
-    def answer(self, request: Received, client: Client | None = None) -> Response:
+    def answer(self, request: HttpRequest, client: Client | None = None) -> Response:
         """Answer a request; nothing that it brings raises an exception."""
         identifier = str(uuid.uuid4())
         form, model = _form_of(request), None
@@ -63,7 +63,7 @@ class Api:
             signer = None
             if operation is None or operation.auth_type != "none":
                 secret = partial(self.identities.secret, temporary=True)
-                signer = signer_of(request, secret, datetime.now(UTC))
+                signer = verify_signature(request, secret, datetime.now(UTC))
             if model is None or operation is None:
                 raise _unknown(asked[:64], model)
             name = model.service_name
@@ -75,7 +75,7 @@ class Api:
             if signer:
                 caller = self.identities.caller(signer.access_key, signer.token, self.additions)
             else:
-                check(operation, given)
+                validate(operation, given)
                 caller = self.services[name].vouched(call)
             call = call._replace(caller=caller, place=place._replace(account=caller.account))
             result = dict(self.carry_out(name, call))
@@ -94,14 +94,14 @@ class Api:
             message = f"The request failed ({type(error).__name__}); this is a defect of hsmbridge."
             return form.refuse(AwsError("InternalFailure", message, 500), identifier, model)
 
-    def settle(self) -> None:
+    def run_due_tasks(self) -> None:
         """Do what time brings to the resources of each service."""
         for known in self.services.values():
-            known.settle(self.clock())
+            known.run_due_tasks(self.clock())
 
-    def _asked(self, request: Received, form: Form) -> tuple[Form, ServiceModel | None, str]:
+    def _asked(self, request: HttpRequest, form: Form) -> tuple[Form, ServiceModel | None, str]:
         """Return in which form a request asks which service for which operation; that need not be there."""
-        models = map(service, self.services)
+        models = map(service_model, self.services)
         if found := _RPC.fullmatch(urlsplit(request.url).path):
             form, prefix, operation = Cbor(), found[1], found[2]
         elif request.method == "POST" and not is_form(request) and (target := request.headers.get("x-amz-target", "")):
@@ -117,28 +117,28 @@ class Api:
 
     def carry_out(self, name: str, call: Call) -> Mapping[str, Any]:
         """Call the method of a service, if the caller may; record the call, and raise its refusal as AwsError."""
-        known, model = self.services[name], service(name).operation_model(call.operation)
+        known, model = self.services[name], service_model(name).operation_model(call.operation)
         result: Mapping[str, Any] | None = None
         refused: AwsError | None = None
-        call = call._replace(additions=self.additions, exists=self.identities.exists)
+        call = call._replace(additions=self.additions, principal_exists=self.identities.exists)
         try:
-            check(model, call.given)
+            validate(model, call.params)
             method = getattr(known, xform_name(call.operation), None)
             if method is None:
                 raise AwsError("UnknownOperationException", f"hsmbridge has no {call.operation}.", 501)
-            known.admit(call)
-            known.settle(call.now)
+            known.check_quotas(call)
+            known.run_due_tasks(call.now)
             authorize(known, call)
             self.meet_fault(name, call.operation)
             result = method(call) or {}
         except HsmError as error:
-            refused = known.refusal(error)
+            refused = known.translate_error(error)
             raise refused from None
         except AwsError as error:
             refused = error
             raise
         finally:
-            given, answered = logged(model.input_shape, call.given), logged(model.output_shape, result)
+            given, answered = logged(model.input_shape, call.params), logged(model.output_shape, result)
             self.trail(call, Outcome(known.source, given, answered, (result or {}).get(EVENT, {}), refused))
         return {member: value for member, value in result.items() if member != EVENT}
 
@@ -153,7 +153,7 @@ class Api:
             refused = error
             raise
         finally:
-            given = {member[:1].lower() + member[1:]: value for member, value in call.given.items()}
+            given = {member[:1].lower() + member[1:]: value for member, value in call.params.items()}
             self.trail(call, Outcome(known.source, given, None, {}, refused))
 
 
@@ -174,7 +174,7 @@ def _require_scope(signer: Signer, service_name: str) -> None:
         raise AwsError("InvalidSignatureException", message)
 
 
-def absent_service(request: Received) -> AwsError | None:
+def absent_service(request: HttpRequest) -> AwsError | None:
     """Return the refusal of a call for a service that is not here; one ``AWS_ENDPOINT_URL`` sends such calls."""
     target, signed = request.headers.get("x-amz-target", "").rpartition(".")[0], signed_for(request)
     # Without a signature, a target or an action, it is an anonymous call of a service such as S3.
@@ -189,31 +189,31 @@ def absent_service(request: Received) -> AwsError | None:
 @cache
 def _served_names() -> set[str]:
     """Return the names that the services have in signatures and targets."""
-    models = [service(name) for name in SERVICES]
+    models = [service_model(name) for name in SERVICES]
     return {name for model in models for name in (model.signing_name, model.metadata.get("targetPrefix")) if name}
 
 
-def refusal(request: Received, error: AwsError) -> Response:
+def refusal(request: HttpRequest, error: AwsError) -> Response:
     """Return the answer to a request that is refused before anybody reads its body."""
     return _form_of(request).refuse(error, str(uuid.uuid4()), None)
 
 
-def is_form(request: Received) -> bool:
+def is_form(request: HttpRequest) -> bool:
     """Tell whether a request is a form, whose fields say which service it asks."""
     in_body = request.method == "POST" and request.headers.get("content-type", "").startswith(_FORM)
     return in_body or "&Action=" in f"&{request.query}"
 
 
-def _fields_in(request: Received) -> bytes:
+def _fields_in(request: HttpRequest) -> bytes:
     """Return the fields of a form: those in the query, and those in the body."""
     return b"&".join(filter(None, (request.query.encode("latin-1"), request.body)))
 
 
-def _query_form(request: Received) -> Query:
+def _query_form(request: HttpRequest) -> Query:
     return QueryForJson() if "application/json" in request.headers.get("accept", "") else Query()
 
 
-def _form_of(request: Received) -> Form:
+def _form_of(request: HttpRequest) -> Form:
     """Return the form in which a client wants its answer, also if nothing else is right."""
     kind, signed = request.headers.get("content-type", ""), signed_for(request)
     anonymous = not signed and request.method in ("GET", "PUT") and absent_service(request)

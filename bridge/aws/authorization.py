@@ -5,30 +5,30 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from typing import Any
 
-from bridge.aws.calls import Call, Caller, Resource, Service
 from bridge.aws.condition_keys import context_of
 from bridge.aws.errors import AwsError
-from bridge.aws.policies import decide, listed
+from bridge.aws.policies import as_list, decide
+from bridge.aws.service_interface import Call, Caller, Resource, Service
 
 
 def authorize(known: Service, call: Call) -> None:
     """Refuse what policies do not allow on each resource, with the service's own code."""
-    for action, resource in known.needs(call):
-        require(call, action, resource, known.denied)
+    for action, resource in known.required_permissions(call):
+        require_permission(call, action, resource, known.denied)
 
 
-def require(call: Call, action: str, resource: Resource, code: str = "AccessDeniedException") -> None:
+def require_permission(call: Call, action: str, resource: Resource, code: str = "AccessDeniedException") -> None:
     """Refuse an action on a resource that policies do not allow, with a code."""
     if reason := _objection(call, action, resource):
         raise AwsError(code, _denial(call, action, resource, reason))
 
 
-def permits(call: Call, action: str, resource: Resource) -> bool:
+def is_permitted(call: Call, action: str, resource: Resource) -> bool:
     """Tell whether a caller may do something to a resource."""
     return not _objection(call, action, resource)
 
 
-def concealed(call: Call, action: str) -> str:
+def concealed_denial(call: Call, action: str) -> str:
     """Return KMS's refusal of a key in another account or of an unknown ciphertext, which hides whether the key exists.
 
     Programs look for these words, such as the encryption provider of Kubernetes.
@@ -45,9 +45,9 @@ def _denial(call: Call, action: str, resource: Resource, reason: str) -> str:
     """Return the text of a refusal (IAM user guide, "troubleshoot_access-denied"), as each service varies it."""
     if call.caller.vouched_for:
         return f"Not authorized to perform {action}"
-    service, name = action.partition(":")[0], resource.shown or resource.arn
+    service, name = action.partition(":")[0], resource.display_name or resource.arn
     if service == "kms" and "resource-based" in reason and name.split(":")[4] != call.caller.account:
-        return concealed(call, action)
+        return concealed_denial(call, action)
     before = "You are not authorized to perform this operation. " if service == "ec2" else ""
     where = f" on resource: {name}" if name != "*" or service in ("iam", "kms") else ""
     why = "" if service == "sts" else f" {reason}"
@@ -63,7 +63,7 @@ def _objection(call: Call, action: str, resource: Resource) -> str:
     context, caller = context_of(resource, call), call.caller
 
     def decision(*policies: Mapping[str, Any]) -> bool | None:
-        return decide(policies, action, resource.arn, context, resource.older_arn)
+        return decide(policies, action, resource.arn, context, resource.legacy_arn)
 
     def says_of(*names: str) -> bool | None:
         return None if resource.policy is None else decision(about(resource.policy, names))
@@ -102,11 +102,11 @@ def account_names(caller: Caller) -> Collection[str]:
 
 def about(policy: Mapping[str, Any], names: Collection[str]) -> Mapping[str, Any]:
     """Return the statements of a resource's policy whose principal is one of these."""
-    statements = [each for each in listed(policy["Statement"]) if not _named(each.get("Principal")).isdisjoint(names)]
+    statements = [each for each in as_list(policy["Statement"]) if not _named(each.get("Principal")).isdisjoint(names)]
     return {**policy, "Statement": statements}
 
 
 def _named(principal: Any) -> set[str]:
     if isinstance(principal, Mapping):
-        return {name for kind in ("AWS", "Federated") for name in listed(principal.get(kind) or [])}
+        return {name for kind in ("AWS", "Federated") for name in as_list(principal.get(kind) or [])}
     return {principal} if isinstance(principal, str) else set()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 
-from bridge.aws.state import Place, Records
+from bridge.aws.records import Place, Records
 from bridge.engine.errors import HsmError, ReturnCode
 
 _KIND, _NOWHERE, _NAME = "clock", Place("", ""), "clock"
@@ -29,7 +29,7 @@ class Clock:
 
     def move(self, seconds: float) -> None:
         """Move it forward; raises HsmError if that is too far."""
-        with self._records.changing():
+        with self._records.transaction():
             ahead = self.ahead() + seconds
             if ahead > _MOST_YEARS * 365 * 86400:
                 raise HsmError(ReturnCode.ARGUMENTS_BAD, f"The clock can be at most {_MOST_YEARS} years ahead.")

@@ -17,10 +17,10 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
-from bridge.aws.calls import Call, Caller, Outcome, Session, unique_identifier
 from bridge.aws.errors import AwsError
-from bridge.aws.protocols import FORM_CODES
-from bridge.aws.state import Place
+from bridge.aws.records import Place
+from bridge.aws.service_interface import Call, Caller, Outcome, Session, unique_identifier
+from bridge.aws.wire_formats import FORM_CODES
 from bridge.server.logs import SharedFile
 
 _log = logging.getLogger(__name__)
@@ -52,7 +52,7 @@ class TrailFile:
         if disk.f_frsize * (disk.f_bavail if os.getuid() else disk.f_bfree) < _ROOM:
             raise _unrecorded(f"the disk that holds {self._path.parent} is full")
 
-    def note(self, source: str, place: Place, name: str, facts: Mapping[str, Any]) -> None:
+    def record_service_event(self, source: str, place: Place, name: str, facts: Mapping[str, Any]) -> None:
         """Append what a service did by itself, such as ``DeleteKey``; ``facts`` have CloudTrail's names."""
         internal = {"accountId": place.account, "invokedBy": "AWS Internal"}
         origin = {"sourceIPAddress": "AWS Internal", "userAgent": "AWS Internal", "requestParameters": None}
@@ -121,7 +121,7 @@ def _event(call: Call, outcome: Outcome) -> dict[str, Any]:
         **({"errorCode": code, "errorMessage": refused.message} if refused else {}),
         "requestParameters": None if code in ("AccessDenied", "ThrottlingException") else _shown(outcome.given),
         "responseElements": None if reads else _shown(outcome.answered),
-        "requestID": call.identifier,
+        "requestID": call.request_id,
         "readOnly": reads or call.operation.startswith("AssumeRole"),
         "eventType": "AwsApiCall",
         **outcome.facts,

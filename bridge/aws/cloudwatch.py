@@ -11,12 +11,12 @@ from math import ceil
 from pathlib import Path
 from typing import Any
 
-from bridge.aws.calls import Call, Resource, Service
 from bridge.aws.cloudhsm import Homes
 from bridge.aws.cloudwatch_metrics import MINUTE, REQUESTS, Samples, take
 from bridge.aws.errors import AwsError
 from bridge.aws.pagination import number_in
-from bridge.aws.state import Place, Record, Records
+from bridge.aws.records import Place, Record, Records
+from bridge.aws.service_interface import Call, Resource, Service
 
 NAMESPACE, OWN_NAMESPACE = "AWS/CloudHSM", "hsmbridge"
 """AWS's, and that of metrics which AWS does not have."""
@@ -64,7 +64,7 @@ class CloudWatch(Service):
         self._sampling = threading.Lock()
         self._next = 0.0
 
-    def settle(self, now: float) -> None:
+    def run_due_tasks(self, now: float) -> None:
         """Take samples once a minute of the real time, by which clients ask for them."""
         if self._clock() >= self._next and self._sampling.acquire(blocking=False):
             try:
@@ -78,12 +78,12 @@ class CloudWatch(Service):
         """Close the samples."""
         self._samples.close()
 
-    def needs(self, call: Call) -> Iterable[tuple[str, Resource]]:
+    def required_permissions(self, call: Call) -> Iterable[tuple[str, Resource]]:
         yield f"cloudwatch:{call.operation}", Resource()
 
     def list_metrics(self, call: Call) -> Record:
         """See ListMetrics; there is a metric for each HSM, and one for all HSMs of a cluster."""
-        given, found = call.given, set[tuple[str, str, tuple[tuple[str, str], ...]]]()
+        given, found = call.params, set[tuple[str, str, tuple[tuple[str, str], ...]]]()
         since = self._clock() - (_THREE_HOURS if given.get("RecentlyActive") else _TWO_WEEKS)
         for sample in self._samples.newest(call.place, since):
             cluster = ("ClusterId", sample.cluster)
@@ -105,7 +105,7 @@ class CloudWatch(Service):
         return {"Metrics": metrics[start : start + _LISTED], **_following(start + _LISTED, len(metrics))}
 
     def get_metric_statistics(self, call: Call) -> Record:
-        given, period = call.given, _period(call.given["Period"])
+        given, period = call.params, _period(call.params["Period"])
         names, extended = given.get("Statistics") or [], given.get("ExtendedStatistics") or []
         if not names and not extended:
             raise AwsError("MissingParameter", "The request must have Statistics or ExtendedStatistics.")
@@ -126,7 +126,7 @@ class CloudWatch(Service):
 
     def get_metric_data(self, call: Call) -> Record:
         """See GetMetricData, without expressions."""
-        given, results = call.given, list[_Result]()
+        given, results = call.params, list[_Result]()
         start, end = _times(given)
         for query in given["MetricDataQueries"]:
             asked = query.get("MetricStat")

@@ -17,12 +17,12 @@ from pathlib import Path
 from shutil import rmtree
 from typing import Any
 
-from bridge.aws.calls import Call, Resource, Service
 from bridge.aws.cloudhsm import Homes
-from bridge.aws.cloudhsm.resources import CLUSTER
+from bridge.aws.cloudhsm.resource_records import CLUSTER
 from bridge.aws.errors import AwsError
 from bridge.aws.pagination import number_in
-from bridge.aws.state import Place, Record, Records
+from bridge.aws.records import Place, Record, Records
+from bridge.aws.service_interface import Call, Resource, Service
 from bridge.engine import HsmError, audit
 from bridge.engine.audit_text import text
 from bridge.store.audit_reading import AuditParts
@@ -71,19 +71,19 @@ class Logs(Service):
         self._records = records
         self._homes = homes
 
-    def needs(self, call: Call) -> Iterable[tuple[str, Resource]]:
-        """See :meth:`Service.needs`; the resources are those of the service authorization reference.
+    def required_permissions(self, call: Call) -> Iterable[tuple[str, Resource]]:
+        """See :meth:`Service.required_permissions`; the resources are those of the service authorization reference.
 
         It has none for DescribeLogGroups. AWS's refusals of that are about a group without a name. What is done to a
         whole group was seen to be allowed by its ARN both with and without ``:*`` at the end.
         """
-        given, group = call.given, _arn(call, _group_name(call.given) or "")
+        given, group = call.params, _arn(call, _group_name(call.params) or "")
         stream = "" if "resourceArn" in given else f":log-stream:{given.get('logStreamName', '')}"
         whole = call.operation not in ("DescribeLogGroups", "GetLogEvents")
-        yield f"logs:{call.operation}", Resource(group if whole else group + stream, older_arn=group + stream)
+        yield f"logs:{call.operation}", Resource(group if whole else group + stream, legacy_arn=group + stream)
 
     def describe_log_groups(self, call: Call) -> Record:
-        given, place = call.given, call.place
+        given, place = call.params, call.place
         there = self._homes.all() & self._records.all(CLUSTER, place).keys()
         names = [f"{PREFIX}{cluster}" for cluster in sorted(there | self._homes.logged(place))]
         if (prefix := given.get("logGroupNamePrefix")) and given.get("logGroupNamePattern"):
@@ -101,7 +101,7 @@ class Logs(Service):
         return {"logGroups": [self._group(call, name) for name in page], **following}
 
     def describe_log_streams(self, call: Call) -> Record:
-        given = call.given
+        given = call.params
         by_time = given.get("orderBy") == "LastEventTime"
         if by_time and given.get("logStreamNamePrefix"):
             raise _invalid("Cannot order by LastEventTime with a logStreamNamePrefix.")
@@ -118,7 +118,7 @@ class Logs(Service):
 
     def get_log_events(self, call: Call) -> Record:
         """See GetLogEvents; a token says in which direction to go on from which event."""
-        given = call.given
+        given = call.params
         group, folders = self._folders(call)
         folder = folders.get(given["logStreamName"])
         if folder is None:
@@ -138,7 +138,7 @@ class Logs(Service):
 
     def filter_log_events(self, call: Call) -> Record:
         """See FilterLogEvents; a token has the direction, and the place at which each stream goes on."""
-        given = call.given
+        given = call.params
         group, folders = self._folders(call)
         names, matches = _chosen(folders, given), _matcher(given.get("filterPattern") or "")
         most, events = min(given.get("limit") or _PAGE, _PAGE), list[Record]()
@@ -164,7 +164,7 @@ class Logs(Service):
         return {"events": events, "searchedLogStreams": [], **({"nextToken": token} if left else {})}
 
     def put_retention_policy(self, call: Call) -> None:
-        group, days = self._folders(call)[0], call.given["retentionInDays"]
+        group, days = self._folders(call)[0], call.params["retentionInDays"]
         if days not in _DAYS:
             raise _invalid(f"Invalid retention value. Valid values are: {list(_DAYS)}")
         self._change(call.place, group, retentionInDays=days)
@@ -184,14 +184,14 @@ class Logs(Service):
         known = self._said(call.place, group)
         days = known.get("retentionInDays")
         kept = 0 if days is None else _now() - int(days) * _DAY
-        return max(call.given.get("startTime") or 0, int(known.get("_since", 0)), kept)
+        return max(call.params.get("startTime") or 0, int(known.get("_since", 0)), kept)
 
     def _said(self, place: Place, group: str) -> Record:
         """Return what users have said of a group."""
         return self._records.get(_KIND, place, group) or {}
 
     def _change(self, place: Place, group: str, **members: int | None) -> None:
-        with self._records.changing():
+        with self._records.transaction():
             self._records.put(_KIND, place, group, self._said(place, group) | members)
 
     def list_tags_for_resource(self, call: Call) -> Record:
@@ -213,7 +213,7 @@ class Logs(Service):
             "logGroupClass": "STANDARD",
             "creationTime": min(begins, default=0),
             "metricFilterCount": 0,
-            **({} if call.given.get("logGroupNamePattern") else stored),
+            **({} if call.params.get("logGroupNamePattern") else stored),
         }
 
     def _logs(self, place: Place, group: str) -> Mapping[str, Path]:
@@ -225,10 +225,10 @@ class Logs(Service):
 
     def _folders(self, call: Call) -> tuple[str, Mapping[str, Path]]:
         """Return the name of the group that a call is about, and the folders of its streams."""
-        name = _group_name(call.given)
+        name = _group_name(call.params)
         if name is None:
             raise _invalid("Either logGroupName or logGroupIdentifier is required.")
-        if call.given.get("logGroupName") and call.given.get("logGroupIdentifier"):
+        if call.params.get("logGroupName") and call.params.get("logGroupIdentifier"):
             raise AwsError("ValidationException", "LogGroup name and LogGroup ARN are mutually exclusive parameters.")
         folders = self._logs(call.place, name) if name.startswith(PREFIX) else {}
         if not folders:

@@ -15,8 +15,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 from bridge.aws.cloudhsm import Homes
-from bridge.aws.cloudhsm.resources import CLUSTER
-from bridge.aws.state import Place, Records, connect
+from bridge.aws.cloudhsm.resource_records import CLUSTER
+from bridge.aws.records import Place, Records, connect
 from bridge.engine import HsmError
 from bridge.engine.settings import HsmType
 from bridge.server.home_lock import is_served
@@ -137,7 +137,7 @@ def take(records: Records, homes: Homes, samples: Samples, answered: dict[Path, 
     minute = int(now // MINUTE * MINUTE)
     by_place: dict[Place, list[Sample]] = {}
     there = homes.all()
-    for place, cluster, _ in records.everywhere(CLUSTER):
+    for place, cluster, _ in records.scan(CLUSTER):
         if cluster not in there:
             continue
         served = homes.folder(cluster)

@@ -13,8 +13,8 @@ from datetime import UTC, datetime
 from functools import lru_cache
 from ipaddress import ip_address
 
-from bridge.aws.calls import Call, Caller, Resource, Session
-from bridge.aws.conditions import Context
+from bridge.aws.condition_operators import Context
+from bridge.aws.service_interface import Call, Caller, Resource, Session
 
 _KEYS: Mapping[str, str] = {
     "aws": """
@@ -119,7 +119,7 @@ def is_known(key: str, services: frozenset[str]) -> bool:
 
 def context_of(resource: Resource, call: Call) -> Context:
     """Return the condition keys that the request of a user or a role has."""
-    removed = call.given.get("TagKeyList") or call.given.get("TagKeys") or ()
+    removed = call.params.get("TagKeyList") or call.params.get("TagKeys") or ()
     changed_tags = [*resource.new_tags, *removed]
     caller, client = call.caller, call.client
     return {

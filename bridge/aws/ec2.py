@@ -11,11 +11,11 @@ from fnmatch import fnmatchcase
 from ipaddress import IPv4Network
 from typing import Any
 
-from bridge.aws.calls import Call, Resource, Service
-from bridge.aws.cloudhsm.resources import CLUSTER, HSM
+from bridge.aws.cloudhsm.resource_records import CLUSTER, HSM
 from bridge.aws.errors import AwsError
-from bridge.aws.models import regions
-from bridge.aws.state import Record, Records, public
+from bridge.aws.records import Record, Records, public_fields
+from bridge.aws.service_interface import Call, Resource, Service
+from bridge.aws.service_models import regions
 from bridge.aws.subnets import SUBNET, VPC, ZONES, Subnets, no_subnet, zone_id
 
 _OTHER_NAMES = {"cidr": "cidrblock"}
@@ -63,13 +63,13 @@ class Ec2(Service):
         self._records = records
         self._subnets = Subnets(records)
 
-    def needs(self, call: Call) -> Iterable[tuple[str, Resource]]:
-        """See :meth:`Service.needs`.
+    def required_permissions(self, call: Call) -> Iterable[tuple[str, Resource]]:
+        """See :meth:`Service.required_permissions`.
 
         The resources and their condition keys are those of the service authorization reference. That a new network
         with tags takes CreateTags too is from the EC2 user guide, "supported-iam-actions-tagging".
         """
-        given, action, region = call.given, f"ec2:{call.operation}", {"ec2:Region": call.place.region}
+        given, action, region = call.params, f"ec2:{call.operation}", {"ec2:Region": call.place.region}
         kinds, tagged, new = _OPERATIONS.get(call.operation, ()), given.get("Resources") or (), _tags_of_new(given)
         for kind in kinds:
             if identifier := given.get(f"{kind.capitalize()}Id"):
@@ -98,7 +98,7 @@ class Ec2(Service):
         if kind == SUBNET and known:
             context["ec2:AvailabilityZoneId"] = zone_id(known["AvailabilityZone"])
             context["ec2:Vpc"] = place.arn("ec2", f"{VPC}/{known['VpcId']}")
-        for name, value in call.given.items():
+        for name, value in call.params.items():
             if name.startswith("Enable"):
                 context |= {"ec2:Attribute": name, f"ec2:Attribute/{name}": str(value.get("Value")).lower()}
         return Resource(place.arn("ec2", f"{kind}/{identifier}"), tags, context=context)
@@ -108,7 +108,7 @@ class Ec2(Service):
 
     def describe_subnets(self, call: Call) -> Record:
         """See DescribeSubnets; one that is named is there."""
-        named = call.given.get("SubnetIds") or ()
+        named = call.params.get("SubnetIds") or ()
         for identifier in named:
             if not _SUBNET.fullmatch(identifier):
                 raise no_subnet(identifier)
@@ -189,18 +189,18 @@ class Ec2(Service):
         block = _block(call)
         if block.prefixlen not in _VPC_SIZES:
             raise AwsError("InvalidVpc.Range", f"The CIDR '{block}' is invalid: it has /16 to /28.")
-        tenancy = call.given.get("InstanceTenancy") or "default"
+        tenancy = call.params.get("InstanceTenancy") or "default"
         vpc = self._subnets.add_vpc(call.place, CidrBlock=str(block), InstanceTenancy=tenancy, Tags=_new_tags(call))
-        return {"Vpc": public(vpc)}
+        return {"Vpc": public_fields(vpc)}
 
     def create_subnet(self, call: Call) -> Record:
         _require_known(call, "VpcId", "CidrBlock", "AvailabilityZone", "TagSpecifications")
         place, block = call.place, _block(call)
         zones = [f"{place.region}{letter}" for letter in ZONES]
-        wanted = call.given.get("AvailabilityZone")
+        wanted = call.params.get("AvailabilityZone")
         if wanted and wanted not in zones:
             raise AwsError("InvalidParameterValue", f"Value ({wanted}) for parameter availabilityZone is invalid.")
-        with self._records.changing():
+        with self._records.transaction():
             vpc = self._vpc(call)
             if not block.subnet_of(IPv4Network(vpc["CidrBlock"])):
                 raise AwsError(
@@ -215,11 +215,11 @@ class Ec2(Service):
             taken = {other["AvailabilityZone"] for other in others}
             zone = wanted or next((zone for zone in zones if zone not in taken), zones[0])
             made = self._subnets.add(place, vpc, zone[-1], CidrBlock=str(block), Tags=_new_tags(call))
-        return {"Subnet": public(made)}
+        return {"Subnet": public_fields(made)}
 
     def delete_subnet(self, call: Call) -> None:
-        identifier = call.given["SubnetId"]
-        with self._records.changing():
+        identifier = call.params["SubnetId"]
+        with self._records.transaction():
             if self._records.get(SUBNET, call.place, identifier) is None:
                 raise no_subnet(identifier)
             for cluster in self._records.all(CLUSTER, call.place).values():
@@ -228,7 +228,7 @@ class Ec2(Service):
             self._subnets.delete(call.place, identifier)
 
     def delete_vpc(self, call: Call) -> None:
-        with self._records.changing():
+        with self._records.transaction():
             identifier = self._vpc(call)["VpcId"]
             for subnet in self._subnets.all(call.place):
                 if subnet["VpcId"] == identifier:
@@ -236,12 +236,12 @@ class Ec2(Service):
             self._records.delete(VPC, call.place, identifier)
 
     def create_tags(self, call: Call) -> None:
-        new = {tag["Key"]: tag.get("Value", "") for tag in call.given["Tags"]}
+        new = {tag["Key"]: tag.get("Value", "") for tag in call.params["Tags"]}
         self._tag(call, lambda tags: tags | new)
 
     def delete_tags(self, call: Call) -> None:
         """See DeleteTags; without any, all go, and one that has a value goes only if it is the resource's."""
-        gone = call.given.get("Tags")
+        gone = call.params.get("Tags")
 
         def goes(key: str, value: str) -> bool:
             return not gone or any(key == tag["Key"] and value == tag.get("Value", value) for tag in gone)
@@ -249,8 +249,8 @@ class Ec2(Service):
         self._tag(call, lambda tags: {key: value for key, value in tags.items() if not goes(key, value)})
 
     def _tag(self, call: Call, change: Callable[[dict[str, str]], dict[str, str]]) -> None:
-        with self._records.changing():
-            for identifier in call.given["Resources"]:
+        with self._records.transaction():
+            for identifier in call.params["Resources"]:
                 kind = identifier.partition("-")[0]
                 found = self._records.get(kind, call.place, identifier) if kind in (VPC, SUBNET) else None
                 if found is None:
@@ -260,21 +260,21 @@ class Ec2(Service):
                 self._records.put(kind, call.place, identifier, found)
 
     def describe_vpc_attribute(self, call: Call) -> Record:
-        name, vpc = call.given["Attribute"], self._vpc(call)
+        name, vpc = call.params["Attribute"], self._vpc(call)
         value = vpc.get("_attributes", {}).get(name, _USUAL_ATTRIBUTES[name])
         return {"VpcId": vpc["VpcId"], name[:1].upper() + name[1:]: {"Value": value}}
 
     def modify_vpc_attribute(self, call: Call) -> None:
-        with self._records.changing():
+        with self._records.transaction():
             vpc = self._vpc(call)
-            given = {name: call.given.get(name[:1].upper() + name[1:]) for name in _USUAL_ATTRIBUTES}
+            given = {name: call.params.get(name[:1].upper() + name[1:]) for name in _USUAL_ATTRIBUTES}
             changed = {name: wanted["Value"] for name, wanted in given.items() if wanted}
             vpc["_attributes"] = vpc.get("_attributes", {}) | changed
             self._records.put(VPC, call.place, vpc["VpcId"], vpc)
 
     def _vpc(self, call: Call) -> Record:
         """Return the VPC that a call names."""
-        identifier = call.given["VpcId"]
+        identifier = call.params["VpcId"]
         for vpc in self._subnets.vpcs(call.place):
             if vpc["VpcId"] == identifier:
                 return vpc
@@ -287,14 +287,14 @@ def _chosen(call: Call, items: Sequence[Record], *members: str) -> Sequence[Reco
     Raises AwsError for an unknown name, and ``InvalidParameterValue`` for a filter that looks at nothing.
     """
     for member in members:
-        wanted = call.given.get(f"{member}s") or ()
+        wanted = call.params.get(f"{member}s") or ()
         if unknown := set(wanted) - {item[member] for item in items}:
             raise AwsError(_MISSING[member], f"There is no {member} '{min(unknown)}'")
         items = [item for item in items if not wanted or item[member] in wanted]
-    for each in call.given.get("Filters") or ():
+    for each in call.params.get("Filters") or ():
         name, wanted = each.get("Name", ""), each.get("Values") or ()
         items = [item for item in items if _fits(item, name, wanted)]
-    return [public(item) for item in items]
+    return [public_fields(item) for item in items]
 
 
 def _fits(item: Mapping[str, Any], name: str, wanted: Sequence[str]) -> bool:
@@ -315,12 +315,12 @@ def _fits(item: Mapping[str, Any], name: str, wanted: Sequence[str]) -> bool:
 
 def _require_known(call: Call, *members: str) -> None:
     """Refuse what a network here cannot have."""
-    if unknown := {name for name, value in call.given.items() if value and name not in members}:
+    if unknown := {name for name, value in call.params.items() if value and name not in members}:
         raise AwsError("UnsupportedOperation", f"hsmbridge's networks have no {min(unknown)}.")
 
 
 def _block(call: Call) -> IPv4Network:
-    text = call.given.get("CidrBlock")
+    text = call.params.get("CidrBlock")
     if not text:
         raise AwsError("MissingParameter", "The request must contain the parameter CidrBlock")
     try:
@@ -330,7 +330,7 @@ def _block(call: Call) -> IPv4Network:
 
 
 def _new_tags(call: Call) -> list[Record]:
-    return [{"Key": key, "Value": value} for key, value in _tags_of_new(call.given).items()]
+    return [{"Key": key, "Value": value} for key, value in _tags_of_new(call.params).items()]
 
 
 def _needed(what: str, by: str) -> AwsError:

@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from typing import Any
 
 from bridge.aws.errors import AwsError
-from bridge.aws.folder import SERVICES
-from bridge.aws.models import description, service
-from bridge.aws.state import Place, Records
+from bridge.aws.records import Place, Records
+from bridge.aws.server_files import SERVICES
+from bridge.aws.service_models import description, service_model
 
 _KIND, _NOWHERE = "fault", Place("", "")
 _THROTTLED = "ThrottlingException"
@@ -29,7 +29,7 @@ class Faults:
         """
         if name not in SERVICES:
             raise AwsError("ValidationError", f"There is no service {name!r}, but {', '.join(SERVICES)}.")
-        model, wanted = service(name), operation.replace("-", "").lower()
+        model, wanted = service_model(name), operation.replace("-", "").lower()
         found = next((each for each in model.operation_names if each.lower() == wanted), None)
         if found is None:
             raise AwsError("ValidationError", f"The service {name} has no operation {operation!r}.")
@@ -39,7 +39,7 @@ class Faults:
         if code not in errors:
             raise AwsError("ValidationError", f"{asked.name} has no error {code!r}, but {', '.join(sorted(errors))}.")
         content = {"code": code, "status": errors[code], "times": times}
-        with self._records.changing():
+        with self._records.transaction():
             self._records.delete(_KIND, _NOWHERE, f"{name} {asked.name}")
             if times:
                 self._records.put(_KIND, _NOWHERE, f"{name} {asked.name}", content)
@@ -55,7 +55,7 @@ class Faults:
         key = f"{name} {operation}"
         if self._records.get(_KIND, _NOWHERE, key) is None:
             return
-        with self._records.changing():
+        with self._records.transaction():
             ordered = self._records.get(_KIND, _NOWHERE, key)
             if ordered is None:  # another call was the last to fail
                 return

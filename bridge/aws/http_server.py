@@ -17,7 +17,7 @@ from anyio.to_thread import current_default_thread_limiter
 from starlette.types import ASGIApp
 from uvicorn.protocols.http.h11_impl import H11Protocol
 
-from bridge.aws.folder import Facts, facts
+from bridge.aws.server_files import ServerInfo, read_server_info
 from bridge.engine import HsmError, ReturnCode
 from bridge.overriding import override
 from bridge.server.background import open_log, run_in_background
@@ -46,7 +46,7 @@ class Server(Protocol):
 
 
 @dataclass
-class Verb:
+class Launcher:
     """A verb of ``hsmbridge`` that starts a server, one for each folder.
 
     The folder has the server's log, its lock and what it says of itself. ``make`` makes the server, or raises
@@ -57,7 +57,7 @@ class Verb:
     folder: Path
     make: Callable[[], Server]
 
-    def start(self, *, any_will_do: bool = False) -> Facts:
+    def start(self, *, any_will_do: bool = False) -> ServerInfo:
         """Start a server that outlives this process, and return when it serves; ``any_will_do`` takes one that runs.
 
         Raises ``ACTION_PROHIBITED`` if one runs otherwise, ``FUNCTION_FAILED`` if it does not start, and whatever
@@ -71,23 +71,21 @@ class Verb:
         except AlreadyServed:
             if not any_will_do:
                 raise self._running() from None
-        return facts(self.folder, self.name)
+        return read_server_info(self.folder, self.name)
 
-    def serve(self, ready: Callable[[Facts], None]) -> None:
+    def serve(self, ready: Callable[[ServerInfo], None]) -> None:
         """Serve in this process until told to stop, and log to standard error; raise HsmError if another does."""
         start_log()
         try:
             with translating(self.folder):
-                self.make().run(lambda: ready(facts(self.folder, self.name)))
+                self.make().run(lambda: ready(read_server_info(self.folder, self.name)))
         except AlreadyServed:
             raise self._running() from None
 
     def _running(self) -> HsmError:
-        return HsmError(
-            ReturnCode.ACTION_PROHIBITED,
-            f"A server runs already, at {facts(self.folder, self.name)['url']}: `hsmbridge {self.name} --stop"
-            f"{hsm_words(self.folder.parent)}` ends it.",
-        )
+        url = read_server_info(self.folder, self.name)["url"]
+        stop = f"hsmbridge {self.name} --stop{hsm_words(self.folder.parent)}"
+        return HsmError(ReturnCode.ACTION_PROHIBITED, f"A server runs already, at {url}: `{stop}` ends it.")
 
 
 class Connection(H11Protocol):

@@ -8,12 +8,12 @@ from dataclasses import dataclass
 from typing import Any, NamedTuple
 from urllib.parse import quote
 
-from bridge.aws.calls import Call, Resource, Service, unique_identifier
 from bridge.aws.errors import AwsError
 from bridge.aws.identities import Identities, invalid_token
-from bridge.aws.models import service
 from bridge.aws.pagination import number_in
-from bridge.aws.state import Record
+from bridge.aws.records import Record
+from bridge.aws.service_interface import Call, Resource, Service, unique_identifier
+from bridge.aws.service_models import service_model
 
 _MOST = 100
 """What a page has if the call does not say."""
@@ -61,24 +61,24 @@ class Iam(Service):
 
     source = "iam.amazonaws.com"
 
-    def needs(self, call: Call) -> Iterable[tuple[str, Resource]]:
-        """See :meth:`Service.needs`; the resources are those of the service authorization reference."""
-        session, shape = call.caller.session, service("iam").operation_model(call.operation).input_shape
+    def required_permissions(self, call: Call) -> Iterable[tuple[str, Resource]]:
+        """See :meth:`Service.required_permissions`; the resources are those of the service authorization reference."""
+        session, shape = call.caller.session, service_model("iam").operation_model(call.operation).input_shape
         if session and not session.role:
             raise invalid_token()  # users with temporary credentials cannot ask IAM without MFA
         action, iam = f"iam:{call.operation}", f"arn:aws:iam::{call.caller.account}"
         if shape is not None and {"UserName", "RoleName"} & shape.members.keys():
             owner = self._named(call)
-            yield action, Resource(owner.arn, shown=f"{owner.kind.lower()} {owner.name.rpartition('/')[2]}")
+            yield action, Resource(owner.arn, display_name=f"{owner.kind.lower()} {owner.name.rpartition('/')[2]}")
         elif call.operation in ("ListRoles", "ListUsers"):
-            yield action, Resource(f"{iam}:{call.operation[4:-1].lower()}{call.given.get('PathPrefix') or '/'}")
+            yield action, Resource(f"{iam}:{call.operation[4:-1].lower()}{call.params.get('PathPrefix') or '/'}")
         else:
             yield action, Resource()
 
     def _named(self, call: Call) -> _Owner:
         """Return the user or the role that a call names, or the user who calls; one that is not there has no record."""
-        kind = "Role" if "RoleName" in call.given else "User"
-        name = call.given.get(f"{kind}Name") or ("" if call.caller.is_role else call.caller.user)
+        kind = "Role" if "RoleName" in call.params else "User"
+        name = call.params.get(f"{kind}Name") or ("" if call.caller.is_role else call.caller.user)
         if not name:
             raise AwsError("ValidationException", "Must specify userName when calling with non-User credentials")
         found = (owner for owner in self._all(call, kind) if owner.named() == {f"{kind}Name": name})
@@ -103,7 +103,9 @@ class Iam(Service):
     def list_users(self, call: Call) -> Record:
         kind = call.operation.removeprefix("List").removesuffix("s")
         described = [owner.described() for owner in self._all(call, kind)]
-        return _page(call, [each for each in described if each["Path"].startswith(call.given.get("PathPrefix") or "/")])
+        return _page(
+            call, [each for each in described if each["Path"].startswith(call.params.get("PathPrefix") or "/")]
+        )
 
     list_roles = list_users
 
@@ -113,7 +115,7 @@ class Iam(Service):
     list_role_policies = list_user_policies
 
     def get_user_policy(self, call: Call) -> Record:
-        owner, name = self._owner(call), call.given["PolicyName"]
+        owner, name = self._owner(call), call.params["PolicyName"]
         policy = owner.record["policies"].get(name)
         if policy is None:
             raise AwsError("NoSuchEntity", f"The {owner.kind.lower()} policy with name {name} cannot be found.", 404)
@@ -129,7 +131,7 @@ class Iam(Service):
 
     def list_groups(self, call: Call) -> Record:
         """Return what hsmbridge has none of, and so no user or role either."""
-        if call.given.get("UserName") or call.given.get("RoleName"):
+        if call.params.get("UserName") or call.params.get("RoleName"):
             self._owner(call)
         return _page(call, [])
 
@@ -140,12 +142,12 @@ class Iam(Service):
 
 def _page(call: Call, items: Sequence[Any]) -> Record:
     """Return a page of a list, which is the only one that the operation's output has."""
-    output = service("iam").operation_model(call.operation).output_shape
+    output = service_model("iam").operation_model(call.operation).output_shape
     member = next(name for name, shape in output.members.items() if shape.type_name == "list")
-    start = number_in(call.given.get("Marker") or "0")
+    start = number_in(call.params.get("Marker") or "0")
     if start is None:
         raise AwsError("ValidationException", "Invalid Marker")
-    end = start + (call.given.get("MaxItems") or _MOST)
+    end = start + (call.params.get("MaxItems") or _MOST)
     more = {"Marker": str(end)} if end < len(items) else {}
     return {member: items[start:end], "IsTruncated": bool(more), **more}
 

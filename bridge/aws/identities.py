@@ -11,12 +11,12 @@ from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import Any
 
-from bridge.aws.additions import SPREAD_SECONDS, Additions
-from bridge.aws.calls import Caller, Session
+from bridge.aws.additions import PROPAGATION_SECONDS, Additions
 from bridge.aws.errors import AwsError
-from bridge.aws.policies import FORM, TRUST, as_stored, listed, require_policy
-from bridge.aws.state import Place, Record, Records
-from bridge.aws.web_tokens import public_keys
+from bridge.aws.policies import POLICY_FORMAT, TRUST, as_list, require_policy, upgrade_policy
+from bridge.aws.records import Place, Record, Records
+from bridge.aws.service_interface import Caller, Session
+from bridge.aws.web_identity_tokens import public_keys
 
 ADMINISTRATOR = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "*", "Resource": "*"}]}
 _NOTHING: Mapping[str, Any] = {"Version": "2012-10-17", "Statement": []}
@@ -91,14 +91,14 @@ class Identities:
             raise AwsError("ExpiredTokenException", "The security token included in the request is expired")
         session = Session(**found["session"]) if "session" in found else None
         if session and session.policy:
-            session = session._replace(policy=as_stored(session.policy, found.get("form", 1)))
+            session = session._replace(policy=upgrade_policy(session.policy, found.get("form", 1)))
         kind = ROLE if session and session.role else _USER
         owner = self.find(kind, found["account"], found["user"])
         if owner is None or (kind == ROLE and owner["created"] > found["session"]["issued"]):  # another of that name
             raise invalid_token()
         if additions and found["secret"] == _TEST:
             additions.use("test-login")
-        elif additions and self.clock() - owner.get("changed", 0) < SPREAD_SECONDS:
+        elif additions and self.clock() - owner.get("changed", 0) < PROPAGATION_SECONDS:
             additions.use("policy-at-once", found["user"])
         return Caller(found["account"], found["user"], key, policies_of(owner), session)
 
@@ -119,10 +119,10 @@ class Identities:
             "token": secrets.token_urlsafe(size)[:size],
             "origin": asked_with.get("origin", caller.access_key),
             "session": session._replace(issued=now)._asdict(),
-            "form": FORM,
+            "form": POLICY_FORMAT,
             "_due": now + seconds,
         }
-        with self._records.changing():
+        with self._records.transaction():
             for place, old, _ in list(self._records.due(_SESSION, now - _DAY)):  # until then, clients learn why
                 self._records.delete(_SESSION, place, old)
             self._records.put(_SESSION, _ANY_ACCOUNT, key, content)
@@ -176,10 +176,10 @@ class Identities:
         require_policy(policy)
         trust = trust or {"Version": "2012-10-17", "Statement": [_everybody(account)]}
         require_policy(trust, TRUST)
-        if any({"Resource", "NotResource"} & statement.keys() for statement in listed(trust["Statement"])):
+        if any({"Resource", "NotResource"} & statement.keys() for statement in as_list(trust["Statement"])):
             raise AwsError("MalformedPolicyDocument", "A trust policy has no Resource: the role is it.")
         place = Place(account, _NOWHERE)
-        with self._records.changing():
+        with self._records.transaction():
             if others := [each for each in self.all(ROLE, account) if each != name and _last(each) == _last(name)]:
                 raise AwsError("EntityAlreadyExists", f"The role {others[0]} has that name already.", 409)
             known = self._records.get(ROLE, place, name) or {"created": self.clock()}
@@ -202,7 +202,7 @@ class Identities:
         With None for the policy, a user keeps the present one, and a new user may do nothing.
         """
         key = _new_key("AKIA")
-        with self._records.changing():
+        with self._records.transaction():
             if policy is not None or self._records.get(_USER, Place(account, _NOWHERE), name) is None:
                 self.set_policy(name, account, _NOTHING if policy is None else policy)
             content = {"account": account, "user": name, "secret": secrets.token_urlsafe(30)}
@@ -213,22 +213,22 @@ class Identities:
         """Give a user another policy; add the user if there is none. Raises as :func:`require_policy`."""
         require_policy(policy)
         place = Place(account, _NOWHERE)
-        with self._records.changing():
+        with self._records.transaction():
             known = self._records.get(_USER, place, name) or {"created": self.clock()}
             # The very first user stands for one whom an account has had for long.
-            changed = self.clock() if any(self._records.everywhere(_USER)) else 0
+            changed = self.clock() if any(self._records.scan(_USER)) else 0
             self._records.put(_USER, place, name, known | _with(policy) | {"changed": changed})
 
     def begin(self) -> None:
         """Give users of earlier versions, which did not write it down, a date of creation."""
-        with self._records.changing():
-            for place, name, user in list(self._records.everywhere(_USER)):
+        with self._records.transaction():
+            for place, name, user in list(self._records.scan(_USER)):
                 if "created" not in user:
                     self._records.put(_USER, place, name, {**user, "created": self.clock()})
 
     def take_back(self, key: str) -> None:
         """Take an access key back."""
-        with self._records.changing():
+        with self._records.transaction():
             self._records.put(_OLD_KEY, _ANY_ACCOUNT, key, {"account": self.account_of(key)})
             self._records.delete(_KEY, _ANY_ACCOUNT, key)
 
@@ -239,7 +239,7 @@ class Identities:
     def users(self) -> list[dict[str, Any]]:
         """Return all users, with their access keys but not the secrets."""
         keys, found = self._records.all(_KEY, _ANY_ACCOUNT), []
-        for place, name, _ in self._records.everywhere(_USER):
+        for place, name, _ in self._records.scan(_USER):
             user = {"account": place.account, "user": name}
             found.append({**user, "access-keys": [key for key, of in keys.items() if user.items() <= of.items()]})
         return found
@@ -258,7 +258,7 @@ def _last(role: str) -> str:
 
 def _with(policy: Mapping[str, Any]) -> Record:
     """Return what a user or a role has with a policy."""
-    return {"policies": {"policy": policy}, "form": FORM}
+    return {"policies": {"policy": policy}, "form": POLICY_FORMAT}
 
 
 def policies_of(owner: Record) -> tuple[Mapping[str, Any], ...]:
@@ -266,7 +266,7 @@ def policies_of(owner: Record) -> tuple[Mapping[str, Any], ...]:
     form = owner.get("form") or 1
     # In the first form, that of commit 062df20, variables worked in policies of every version.
     version = {"Version": "2012-10-17"} if form == 1 else {}
-    return tuple(as_stored(policy | version, form) for policy in owner["policies"].values())
+    return tuple(upgrade_policy(policy | version, form) for policy in owner["policies"].values())
 
 
 def _new_key(beginning: str) -> str:

@@ -10,7 +10,7 @@ from operator import itemgetter
 from typing import Any
 
 from bridge.aws.errors import AwsError
-from bridge.aws.state import Record
+from bridge.aws.records import Record
 
 _LARGEST = {50: 100, 100: 1000}
 """The largest page of KMS, by its usual size; that a higher Limit is no error is inferred."""
@@ -50,7 +50,7 @@ def page(
     return listed[:size], {"NextToken": base64.urlsafe_b64encode(last).decode()}
 
 
-def next_of(given: Mapping[str, Any], most: int = 100) -> tuple[str, int]:
+def kms_page_bounds(given: Mapping[str, Any], most: int = 100) -> tuple[str, int]:
     """Return after which record a call's page begins, and how many records show whether there is another page.
 
     A page has ``most`` records if the call does not say. Raises ``InvalidMarkerException`` for a wrong marker.
@@ -63,18 +63,17 @@ def next_of(given: Mapping[str, Any], most: int = 100) -> tuple[str, int]:
 
 
 def kms_page(member: str, records: Iterable[Record], given: Mapping[str, Any], by: str, most: int = 100) -> Record:
-    """Return an output of KMS with a page of records in ``member``; see :func:`next_of` for ``most`` and errors.
+    """Return a KMS output with one page of records in ``member``, sorted by the unique text member ``by``.
 
-    ``records`` are all, or at least those that :func:`next_of` tells. They are sorted by the member ``by``, a text in
-    which no two are the same.
+    ``records`` must include at least those that :func:`kms_page_bounds` asks for.
     """
-    last, enough = next_of(given, most)
+    last, enough = kms_page_bounds(given, most)
     listed = sorted((record for record in records if record[by] > last), key=itemgetter(by))
     if len(listed) < enough:
         return {member: listed, "Truncated": False}
-    return {member: listed[: enough - 1], "Truncated": True, "NextMarker": marker(listed[enough - 2][by])}
+    return {member: listed[: enough - 1], "Truncated": True, "NextMarker": kms_marker(listed[enough - 2][by])}
 
 
-def marker(last: str) -> str:
+def kms_marker(last: str) -> str:
     """Return KMS's marker for the page that begins after a text."""
     return base64.b64encode(last.encode()).decode()

@@ -13,7 +13,7 @@ from functools import cache
 from typing import Any, NamedTuple
 
 from bridge.aws.condition_keys import is_known
-from bridge.aws.conditions import Context, completed, holds, is_readable, keys_in, like, operator_of, value_of
+from bridge.aws.condition_operators import Context, completed, holds, is_readable, keys_in, like, operator_of, value_of
 from bridge.aws.errors import AwsError
 
 _log = logging.getLogger(__name__)
@@ -46,7 +46,7 @@ _BLANKS = re.compile(r"""("(?:\\.|[^"\\])*"?)|\s+""")
 _LONGEST_OF_SESSION = 2048
 _MISSING = "Missing required field {}"
 
-FORM = 3
+POLICY_FORMAT = 3
 """How new policies are read; records have it beside their policies, but for the first form."""
 
 
@@ -67,20 +67,20 @@ TRUST = BACKUP_POLICY = Kind(("Action",), 'Invalid principal in policy: "{}":"{}
 KEY_POLICY = Kind((), "Policy contains a statement with one or more invalid principals")
 
 
-def as_stored(policy: Mapping[str, Any], form: int) -> Mapping[str, Any]:
+def upgrade_policy(policy: Mapping[str, Any], form: int) -> Mapping[str, Any]:
     """Return a policy that decides as it did when it was stored: until the third form, ARNs were compared as texts."""
-    return policy if form >= FORM else {**policy, "_arns_as_texts": True}
+    return policy if form >= POLICY_FORMAT else {**policy, "_arns_as_texts": True}
 
 
 def decide(
-    policies: Iterable[Mapping[str, Any]], action: str, resource: str, context: Context, older_arn: str = ""
+    policies: Iterable[Mapping[str, Any]], action: str, resource: str, context: Context, legacy_arn: str = ""
 ) -> bool | None:
     """Return what policies say of an action on a resource: False if one denies it, None if none allows it."""
-    arns = (resource, older_arn) if older_arn else (resource,)
+    arns = (resource, legacy_arn) if legacy_arn else (resource,)
     effects = {
         statement["Effect"]
         for policy in policies
-        for statement in listed(policy["Statement"])
+        for statement in as_list(policy["Statement"])
         if _applies(statement, action.lower(), arns, context, policy)
     }
     return False if "Deny" in effects else True if "Allow" in effects else None
@@ -94,7 +94,7 @@ def _applies(
     # Unlike in conditions, a star in a Resource reaches over colons.
     for element, values, read in (("Action", (action,), str.lower), ("Resource", arns, str if as_texts else completed)):
         for name, wanted in ((element, True), (f"Not{element}", False)):
-            patterns = map(read, listed(statement[name])) if name in statement else None
+            patterns = map(read, as_list(statement[name])) if name in statement else None
             if patterns and any(like(value, each, variables) for each in patterns for value in values) is not wanted:
                 return False
     for written, tests in statement.get("Condition", {}).items():
@@ -105,7 +105,7 @@ def _applies(
                 _warn_of(key)
                 if statement["Effect"] != "Deny":
                     return False
-            elif not holds(name, listed(wanted), given, variables):
+            elif not holds(name, as_list(wanted), given, variables):
                 return False
     return True
 
@@ -118,17 +118,17 @@ def _warn_of(key: str) -> None:
 
 def _services(statement: Mapping[str, Any]) -> frozenset[str]:
     """Return the services that a statement is about, as :func:`is_known` takes them."""
-    return frozenset(action.partition(":")[0].lower() for action in listed(statement.get("Action", "*")))
+    return frozenset(action.partition(":")[0].lower() for action in as_list(statement.get("Action", "*")))
 
 
-def size_of(text: str) -> int:
+def policy_size(text: str) -> int:
     """Return how many characters a policy has for AWS, which does not count the blanks between its parts."""
     return len(_BLANKS.sub(r"\1", text))
 
 
 def read_policy(text: str | bytes, kind: Kind = IDENTITY) -> Any:
     """Return a policy in AWS's JSON; arguments and refusals are those of :func:`require_policy`."""
-    if kind is SESSION and size_of(str(text)) > _LONGEST_OF_SESSION:  # the code is inferred
+    if kind is SESSION and policy_size(str(text)) > _LONGEST_OF_SESSION:  # the code is inferred
         raise AwsError("PackedPolicyTooLarge", f"A session policy has at most {_LONGEST_OF_SESSION} characters.")
     try:
         policy = json.loads(text, object_pairs_hook=_object)
@@ -159,7 +159,7 @@ def require_policy(policy: object, kind: Kind = IDENTITY) -> None:
         raise _malformed(f'a policy has no "{min(unknown)}", only "Version", "Id" and "Statement"')
     if policy.get("Version") not in _VERSIONS:
         raise _malformed(f'the "Version" is {_WITH_VARIABLES}, not {policy["Version"]}')
-    statements = listed(policy["Statement"])
+    statements = as_list(policy["Statement"])
     names = [each["Sid"] for each in statements if isinstance(each, dict) and "Sid" in each]
     if not principals and (
         len(names) > len(set(map(str, names))) or not all(_SID.fullmatch(str(name)) for name in names)
@@ -178,7 +178,7 @@ def require_policy(policy: object, kind: Kind = IDENTITY) -> None:
                 missing = _MISSING.format(element) if kind is SESSION and not count else ""
                 raise _malformed(f'each statement has either "{element}" or "Not{element}"', missing)
         for name in _MATCHED & statement.keys():
-            _require_patterns(name, listed(statement[name]), kind)
+            _require_patterns(name, as_list(statement[name]), kind)
         _require_conditions(statement, principals)
         if policy.get("Version") == _WITH_VARIABLES:
             _require_variables(statement)
@@ -205,9 +205,9 @@ def _require_conditions(statement: Mapping[str, Any], principals: bool) -> None:
         if operator_of(name) is None or not isinstance(tests, dict):
             raise _malformed(f"there is no condition operator {name}")
         for key, wanted in tests.items():
-            if not all(isinstance(each, str | int | float) for each in listed(wanted)):
+            if not all(isinstance(each, str | int | float) for each in as_list(wanted)):
                 raise _malformed(f"the condition on {key} has texts, numbers or booleans")
-            for each in listed(wanted):
+            for each in as_list(wanted):
                 if not is_readable(name, str(each)):
                     raise _malformed(f"{name} does not take {each!r}")
             _require_known(key, statement)
@@ -221,7 +221,7 @@ def _require_conditions(statement: Mapping[str, Any], principals: bool) -> None:
 def _require_variables(statement: Mapping[str, Any]) -> None:
     conditions = (wanted for tests in statement.get("Condition", {}).values() for wanted in tests.values())
     for texts in (statement.get("Resource", []), statement.get("NotResource", []), *conditions):
-        for text in listed(texts):
+        for text in as_list(texts):
             for key in keys_in(str(text)):
                 _require_known(key, statement)
 
@@ -243,10 +243,10 @@ def _require_principals(statement: Mapping[str, Any], kind: Kind) -> None:
 
 def principals_of(policy: Mapping[str, Any]) -> Iterable[tuple[str, Any]]:
     """Return the principals of a policy, each with its group, such as ``AWS`` or ``Service``."""
-    for statement in listed(policy["Statement"]):
+    for statement in as_list(policy["Statement"]):
         principal = statement.get("Principal", {})
         groups = principal if isinstance(principal, Mapping) else {"AWS" if principal == "*" else "": principal}
-        yield from ((group, name) for group, names in groups.items() for name in listed(names) or [""])
+        yield from ((group, name) for group, names in groups.items() for name in as_list(names) or [""])
 
 
 def is_principal(name: object) -> bool:
@@ -254,7 +254,7 @@ def is_principal(name: object) -> bool:
     return isinstance(name, str) and _PRINCIPAL.fullmatch(name) is not None
 
 
-def listed(value: Any) -> list[Any]:
+def as_list(value: Any) -> list[Any]:
     """Return the values of an element, of which a policy may have one without a list."""
     return value if isinstance(value, list) else [value]
 

@@ -30,7 +30,7 @@ A presigned URL is good for as long, whatever its X-Amz-Expires says: seen with 
 """
 
 
-class Received(NamedTuple):
+class HttpRequest(NamedTuple):
     """An HTTP request, whose headers have names in lower case."""
 
     method: str
@@ -53,13 +53,13 @@ class Signer(NamedTuple):
     token: str
 
 
-def signed_for(request: Received) -> str:
+def signed_for(request: HttpRequest) -> str:
     """Return the service that the signature names, in a header or in a presigned URL; it is not checked."""
     found = _SCOPE.search(request.headers.get("authorization") or unquote(request.query))
     return found[1] if found else ""
 
 
-def signer_of(request: Received, secret_of: Callable[[str], str | None], now: datetime) -> Signer:
+def verify_signature(request: HttpRequest, secret_of: Callable[[str], str | None], now: datetime) -> Signer:
     """Return who signed a request; ``secret_of`` returns the secret of an access key, or None for an unknown one.
 
     Raises AwsError as AWS does for a request that is not signed, by an unknown key, wrongly, or too long before
@@ -92,7 +92,7 @@ def signer_of(request: Received, secret_of: Callable[[str], str | None], now: da
     return Signer(key, region, service, token)
 
 
-def _signature_of(request: Received) -> tuple[str, str, str]:
+def _signature_of(request: HttpRequest) -> tuple[str, str, str]:
     """Return the signature as an Authorization header has it, its time, and the token of a temporary key."""
     headers = request.headers
     if given := headers.get("authorization"):
@@ -107,7 +107,7 @@ def _signature_of(request: Received) -> tuple[str, str, str]:
     return given, moment, fields.get("X-Amz-Security-Token", "")
 
 
-def _canonical(request: Received, names: list[str]) -> str:
+def _canonical(request: HttpRequest, names: list[str]) -> str:
     """Return what is signed of a request, with the headers of these names."""
     content = hashlib.sha256(request.body).hexdigest()
     path = quote(normalize_url_path(urlsplit(request.url).path), safe="/~")

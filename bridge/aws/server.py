@@ -13,10 +13,9 @@ from ipaddress import ip_address
 from pathlib import Path
 from typing import NamedTuple
 
-from bridge.aws import downloads
+from bridge.aws import jar_downloads
 from bridge.aws.additions import Additions
 from bridge.aws.api import Api, refusal
-from bridge.aws.calls import Service
 from bridge.aws.clock import Clock
 from bridge.aws.cloudhsm import AT_ONCE, REALISTIC, CloudHsm, Daemons, Homes
 from bridge.aws.cloudtrail import TrailFile
@@ -24,20 +23,29 @@ from bridge.aws.cloudwatch import CloudWatch
 from bridge.aws.cloudwatch_logs import Logs
 from bridge.aws.cloudwatch_metrics import FILE as METRICS
 from bridge.aws.cloudwatch_metrics import Samples
-from bridge.aws.console.console import Console
+from bridge.aws.console.routes import Console
+from bridge.aws.credentials_file import PROFILE, Profiles, usual_region
 from bridge.aws.ec2 import Ec2
 from bridge.aws.faults import Faults
-from bridge.aws.folder import CREDENTIALS, DATABASE, TRAIL, Facts, endpoints, folder_of, new_facts
-from bridge.aws.guard import Guard, is_loopback, is_private
-from bridge.aws.http import application
-from bridge.aws.http_server import HttpServer, Verb
+from bridge.aws.http_app import application
+from bridge.aws.http_server import HttpServer, Launcher
 from bridge.aws.iam import Iam
 from bridge.aws.identities import FIRST_ACCOUNT, FIRST_REGION, Identities
 from bridge.aws.kms import Kms
-from bridge.aws.models import is_region
-from bridge.aws.profiles import PROFILE, Profiles, usual_region
-from bridge.aws.published import published
-from bridge.aws.state import Place, Records
+from bridge.aws.published_address import published
+from bridge.aws.records import Place, Records
+from bridge.aws.request_filter import Guard, is_loopback, is_private
+from bridge.aws.server_files import (
+    CREDENTIALS,
+    DATABASE,
+    TRAIL,
+    ServerInfo,
+    aws_folder,
+    endpoint_variables,
+    new_server_info,
+)
+from bridge.aws.service_interface import Service
+from bridge.aws.service_models import is_region
 from bridge.aws.sts import Sts
 from bridge.engine import HsmError
 from bridge.engine.strictness import Strictness
@@ -103,10 +111,10 @@ def services(home: Path, records: Records, trail: TrailFile, options: Options) -
     }
 
 
-def verb(home: Path, options: Options) -> Verb:
+def verb(home: Path, options: Options) -> Launcher:
     """Return what starts the server of a home."""
-    folder = folder_of(home)
-    return Verb("aws", folder, lambda: _Server(home, folder, options))
+    folder = aws_folder(home)
+    return Launcher("aws", folder, lambda: _Server(home, folder, options))
 
 
 class Interfaces:
@@ -130,8 +138,8 @@ class Interfaces:
         api = Api(self.services, Identities(records, tests=tests), now, trail.record, admit, additions)
         console = Console(api, records, Homes(home))
         self._sessions = console.sessions
-        self.steps = (records.refresh, api.settle, console.sessions.settle)
-        app = application(api.answer, refusal, *console.routes(), *downloads.routes())
+        self.steps = (records.refresh, api.run_due_tasks, console.sessions.run_due_tasks)
+        app = application(api.answer, refusal, *console.routes(), *jar_downloads.routes())
         self.app = Guard(app, lru_cache(partial(_known_as, address, tests)))
 
     def close(self) -> None:
@@ -185,16 +193,16 @@ class _Server:
             # Last: whoever waits for the end may remove the folder then.
             self._lock.clean_up(None)
 
-    def _facts(self, address: Address) -> Facts:
+    def _facts(self, address: Address) -> ServerInfo:
         unspecified = ip_address(address.host).is_unspecified
         url = f"http://{address._replace(host='127.0.0.1') if unspecified else address}"
         variables = {
             "AWS_SHARED_CREDENTIALS_FILE": str(self._folder / CREDENTIALS),
             "AWS_PROFILE": PROFILE,
-            **endpoints(url),
+            **endpoint_variables(url),
         }
         _, _, *switches = Options._fields
-        return new_facts(url, variables, **{name: getattr(self._options, name) for name in switches})
+        return new_server_info(url, variables, **{name: getattr(self._options, name) for name in switches})
 
     def close(self) -> None:
         """Let go of the lock and the address; a process that serves in the background keeps them."""

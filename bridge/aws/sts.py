@@ -7,13 +7,13 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from bridge.aws.calls import Call, Caller, Resource, Service, Session
 from bridge.aws.errors import AwsError
 from bridge.aws.identities import PROVIDER, ROLE, Identities
-from bridge.aws.models import check, service
-from bridge.aws.policies import SESSION, as_stored, listed, read_policy
-from bridge.aws.state import Record
-from bridge.aws.web_tokens import check_signature, claims_of, invalid_identity, members_of
+from bridge.aws.policies import SESSION, as_list, read_policy, upgrade_policy
+from bridge.aws.records import Record
+from bridge.aws.service_interface import Call, Caller, Resource, Service, Session
+from bridge.aws.service_models import service_model, validate
+from bridge.aws.web_identity_tokens import check_signature, claims_of, invalid_identity, members_of
 
 _ROLE = re.compile(r"arn:aws:iam::([0-9]{12}):role/([\w+=,.@/-]+)", re.ASCII)
 _HOUR = 60 * 60
@@ -41,8 +41,8 @@ class Sts(Service):
 
     source = "sts.amazonaws.com"
 
-    def needs(self, call: Call) -> Iterable[tuple[str, Resource]]:
-        """See :meth:`Service.needs`; the trust policy of a role is that of the resource."""
+    def required_permissions(self, call: Call) -> Iterable[tuple[str, Resource]]:
+        """See :meth:`Service.required_permissions`; the trust policy of a role is that of the resource."""
         given, before = _given(call), call.caller.session or Session()
         if len(given.get("PolicyArns") or ()) > 10:
             message = "The limit of ARNs for the PolicyArns parameter was exceeded. 10 ARNs can be requested at most in"
@@ -58,7 +58,7 @@ class Sts(Service):
                 raise AwsError(self.denied, "The source identity of a session cannot be changed.")
             context = {f"sts:{name}": given[name] for name in _CONDITIONS if given.get(name)}
             # One that is not there is one that nobody may assume.
-            trust = as_stored(role["trust"], role["form"]) if role else {"Statement": []}
+            trust = upgrade_policy(role["trust"], role["form"]) if role else {"Statement": []}
             resource = Resource(given["RoleArn"], new_tags=tags, policy=trust, context=context)
             yield f"sts:{call.operation}", resource
             if tags or before.transitive:
@@ -70,7 +70,7 @@ class Sts(Service):
         """See :meth:`Service.vouched`: the proof is a token of an identity provider in the role's account."""
         if call.operation != "AssumeRoleWithWebIdentity":
             return super().vouched(call)
-        token, (account, _) = call.given["WebIdentityToken"], _named(call.given)
+        token, (account, _) = call.params["WebIdentityToken"], _named(call.params)
         claims = claims_of(token)
         # Strangers name any issuer, and the records remember for what single one somebody asked.
         provider = self.identities.all(PROVIDER, account).get(claims["iss"])
@@ -79,7 +79,7 @@ class Sts(Service):
         check_signature(token, provider["keys"])
         if claims["exp"] <= self.identities.clock():
             raise AwsError("ExpiredWebToken", "Token expired: ask the identity provider for a new one.")
-        audience = next((each for each in listed(claims.get("aud")) if each in provider["audiences"]), None)
+        audience = next((each for each in as_list(claims.get("aud")) if each in provider["audiences"]), None)
         if audience is None:
             raise invalid_identity("Incorrect token audience")
         name = claims["iss"].removeprefix("https://")  # as policies name the provider
@@ -95,7 +95,7 @@ class Sts(Service):
         return {"UserId": caller.identifier, "Account": caller.account, "Arn": caller.arn}
 
     def get_access_key_info(self, call: Call) -> Record:
-        if account := self.identities.account_of(call.given["AccessKeyId"]):
+        if account := self.identities.account_of(call.params["AccessKeyId"]):
             return {"Account": account}
         raise AwsError("ValidationException", "Access key ID is not valid.")
 
@@ -103,11 +103,11 @@ class Sts(Service):
         caller = call.caller
         if caller.session:
             raise AwsError("AccessDeniedException", "Cannot call GetSessionToken with session credentials")
-        seconds = call.given.get("DurationSeconds") or 12 * _HOUR
+        seconds = call.params.get("DurationSeconds") or 12 * _HOUR
         return self._begin(call, caller.account, caller.user, seconds, Session())
 
     def assume_role(self, call: Call) -> Record:
-        given, before, (account, name) = _given(call), call.caller.session or Session(), _named(call.given)
+        given, before, (account, name) = _given(call), call.caller.session or Session(), _named(call.params)
         role, seconds = self.identities.find(ROLE, account, name), given.get("DurationSeconds") or _HOUR
         if role is None or seconds > role["longest"]:
             message = "The requested DurationSeconds exceeds the MaxSessionDuration set for this role."
@@ -143,7 +143,7 @@ class Sts(Service):
 
     def _begin(self, call: Call, account: str, name: str, seconds: int, session: Session) -> Record:
         """Begin a session; its token is as long as AWS's without tags and policies, of at most 4,096 bytes."""
-        size = max(888, call.given.get("MinimumSessionTokenSize") or 0)
+        size = max(888, call.params.get("MinimumSessionTokenSize") or 0)
         made = self.identities.begin_session(call.caller, account, name, seconds, session, size)
         sizes = {"SessionTokenSize": size, "SessionTokenUtilization": size * 100 // 4096}
         return {"Credentials": made, **sizes, **({"PackedPolicySize": size * 100 // 4096} if session.role else {})}
@@ -152,9 +152,9 @@ class Sts(Service):
 def _given(call: Call) -> Mapping[str, Any]:
     """Return the input of a call; for a web identity, with the members of AssumeRole that its token has as claims."""
     if not call.caller.vouched_for:
-        return call.given
-    given = {**call.given, **members_of(claims_of(call.given["WebIdentityToken"]))}
-    check(service("sts").operation_model("AssumeRole"), given)
+        return call.params
+    given = {**call.params, **members_of(claims_of(call.params["WebIdentityToken"]))}
+    validate(service_model("sts").operation_model("AssumeRole"), given)
     return given
 
 

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from bridge.aws.errors import AwsError
-from bridge.aws.state import Place, Record, Records
+from bridge.aws.records import Place, Record, Records
 
 VPC, SUBNET = "vpc", "subnet"
 """Kinds of records, and the beginnings of identifiers."""
@@ -43,7 +43,7 @@ class Subnets:
 
     def vpc(self, place: Place) -> Record:
         """Return the default VPC of a place."""
-        with self._records.changing():
+        with self._records.transaction():
             for found in self._records.all(VPC, place).values():
                 if found["IsDefault"]:
                     return found
@@ -58,7 +58,7 @@ class Subnets:
         """Add a VPC, with what is not said as it usually is."""
         # 127.0.0.0/16 is for the HSMs of clusters that AWS's interfaces did not make. At random, so that several
         # installations on one machine hardly get in each other's way.
-        taken = {block_of(each) for _, _, each in self._records.everywhere(VPC)}
+        taken = {block_of(each) for _, _, each in self._records.scan(VPC)}
         blocks = [block for number in range(1, _MOST + 1) if (block := f"127.{number}.0.0/16") not in taken]
         if not blocks:
             raise AwsError("VpcLimitExceeded", "The maximum number of VPCs has been reached.")
@@ -86,7 +86,7 @@ class Subnets:
 
     def usual(self, place: Place) -> Sequence[Record]:
         """Return the subnets that are there from the beginning, or new ones if somebody has deleted them all."""
-        with self._records.changing():
+        with self._records.transaction():
             found = [subnet for subnet in self.all(place) if subnet["DefaultForAz"]]
             return found or self._add_usual(place, self.vpc(place))
 
@@ -96,7 +96,7 @@ class Subnets:
         One that nobody has named before is there from now on, if possible in a zone that none of the others is in.
         Raises ``InvalidSubnetID.NotFound`` if there are too many, or it was deleted.
         """
-        with self._records.changing():
+        with self._records.transaction():
             vpc = self.vpc(place)
             known = self._records.all(SUBNET, place)
             taken = {known[each]["AvailabilityZone"][-1] for each in identifiers if each in known}
@@ -140,7 +140,7 @@ class Subnets:
 
     def delete(self, place: Place, identifier: str) -> None:
         """Delete a subnet."""
-        with self._records.changing():
+        with self._records.transaction():
             self._records.delete(SUBNET, place, identifier)
             self._records.put(_DELETED, place, identifier, {})
 

@@ -16,8 +16,8 @@ from click.core import ParameterSource
 
 from bridge.aws.additions import ANY_PRINCIPAL, allows_any_principal
 from bridge.aws.clock import Clock
-from bridge.aws.folder import SERVICES, Facts, facts, folder_of
-from bridge.aws.published import published, published_url
+from bridge.aws.published_address import published, published_url
+from bridge.aws.server_files import SERVICES, ServerInfo, aws_folder, read_server_info
 from bridge.cli.aws_identities import aws_records, identities
 from bridge.cli.aws_variables import FORMATS, WEB_IDENTITY, for_this_machine, login_to
 from bridge.cli.connection import home_command, home_option, strict_options
@@ -162,14 +162,14 @@ def aws(
     as_aws = Strictness.OFF if stop or status else asked_strictness()
     if ready and not (stop or status):
         _make_ready(default_home(), as_aws, shape)
-    folder, switches = folder_of(default_home()), (realistic, asymmetric_key_stores, test_credentials)
+    folder, switches = aws_folder(default_home()), (realistic, asymmetric_key_stores, test_credentials)
     if stop:
         if not home_lock.stop(folder):
             click.echo("hsmbridge: No server runs.", err=True)
     elif status:
         _show_status(context, folder)
     elif home_lock.is_served(folder) and not (listen or hsm_ports or ready or foreground or any(switches)):
-        _print_variables(_require_options(facts(folder), as_aws), services)
+        _print_variables(_require_options(read_server_info(folder), as_aws), services)
     else:
         from bridge.aws import server
 
@@ -188,7 +188,7 @@ def aws(
 def _make_ready(home: Path, as_aws: Strictness, shape: Mapping[str, Any]) -> None:
     """Make the first cluster, unless a server runs; a mistake leaves no new folder behind."""
     new = [each for each in (home / SERVICE, home) if not each.exists()]
-    if home_lock.is_served(folder := folder_of(home)):
+    if home_lock.is_served(folder := aws_folder(home)):
         return
     try:
         # Commands wait for this lock. It comes before the imports, which take longer than a command's own.
@@ -203,7 +203,7 @@ def _make_ready(home: Path, as_aws: Strictness, shape: Mapping[str, Any]) -> Non
         raise
 
 
-def _require_options(known: Facts, asked: Strictness) -> Facts:
+def _require_options(known: ServerInfo, asked: Strictness) -> ServerInfo:
     """Return a running server's facts; refuse one that is less strict than asked for, or lacks --any-principal."""
     running = Strictness(known.get("as_aws", Strictness.OFF))
     if running.or_stricter(asked) is not running:
@@ -225,7 +225,7 @@ def require_extra() -> None:
         )
 
 
-def _print_variables(known: Facts, services: Sequence[str], *, logged: bool = False) -> None:
+def _print_variables(known: ServerInfo, services: Sequence[str], *, logged: bool = False) -> None:
     """Print the variables; ``logged`` is for a server in the foreground, whose output service managers keep."""
     # Programs may get the pod's web identity from elsewhere.
     with_key = WEB_IDENTITY in os.environ and not logged
@@ -240,7 +240,7 @@ def _print_variables(known: Facts, services: Sequence[str], *, logged: bool = Fa
         )
 
 
-def _new_link(known: Facts) -> str:
+def _new_link(known: ServerInfo) -> str:
     from bridge.aws.console.one_time_links import new_link
 
     with aws_records() as records:
@@ -253,7 +253,7 @@ def _show_status(context: click.Context, folder: Path) -> None:
     if not home_lock.is_served(folder):
         click.echo("No server runs: `hsmbridge aws` starts one.")
         context.exit(NOT_RUNNING)
-    known = facts(folder)
+    known = read_server_info(folder)
     click.echo(f"AWS's interfaces are at {known['url']} (pid {known['pid']}), since {known['started']}.")
     as_aws = known.get("as_aws", Strictness.OFF)
     limits = as_aws == Strictness.LIMITS
@@ -285,15 +285,15 @@ _timeout_option = click.option(
 )
 
 
-def _awaited(seconds: float) -> Facts:
+def _awaited(seconds: float) -> ServerInfo:
     """Return what the server says of itself, when there is one."""
-    folder = folder_of(default_home())
+    folder = aws_folder(default_home())
     if seconds > _SILENT_SECONDS:
         with suppress(HsmError):
-            return facts(folder, patience=_SILENT_SECONDS)
+            return read_server_info(folder, patience=_SILENT_SECONDS)
         click.echo(f"hsmbridge: Waiting for the server of {printable(folder)} to start.", err=True)
         seconds -= _SILENT_SECONDS
-    return facts(folder, patience=seconds)
+    return read_server_info(folder, patience=seconds)
 
 
 @home_command(aws, "console", "HSMBRIDGE_HOST")
@@ -374,6 +374,6 @@ def move_clock(time: float) -> None:
 
     It stays so for good. TIME is a number with s, m, h or d. A deleted backup is gone after 7d, for example.
     """
-    with aws_records() as records, closing(Uses(folder_of(default_home()))) as uses:
+    with aws_records() as records, closing(Uses(aws_folder(default_home()))) as uses:
         Clock(records).move(time)
         use_addition(uses, Strictness.OFF, "clock")

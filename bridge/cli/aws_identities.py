@@ -12,10 +12,10 @@ import click
 
 from bridge.aws.additions import Additions, allows_any_principal
 from bridge.aws.errors import AwsError
-from bridge.aws.folder import CREDENTIALS, DATABASE, facts, folder_of
 from bridge.aws.identities import PROVIDER, ROLE, Identities
-from bridge.aws.policies import IDENTITY, TRUST, principals_of, read_policy, size_of
-from bridge.aws.state import Records
+from bridge.aws.policies import IDENTITY, TRUST, policy_size, principals_of, read_policy
+from bridge.aws.records import Records
+from bridge.aws.server_files import CREDENTIALS, DATABASE, aws_folder, read_server_info
 from bridge.cli.connection import home_command
 from bridge.cli.file_io import read
 from bridge.cli.help import CommandGroup
@@ -27,7 +27,7 @@ from bridge.store import default_home
 from bridge.store.uses import Uses
 
 if TYPE_CHECKING:
-    from bridge.aws.profiles import Profiles
+    from bridge.aws.credentials_file import Profiles
 
 _LONGEST = {"user": 6144, "role": 10240, "trust": 2048}
 """The characters of one policy with AWS. Users and roles can have several there, and here one that stands for all."""
@@ -36,16 +36,16 @@ _LONGEST = {"user": 6144, "role": 10240, "trust": 2048}
 @contextmanager
 def aws_records() -> Iterator[Records]:
     """Open what the server keeps."""
-    with closing(Records(folder_of(default_home()) / DATABASE)) as records:
+    with closing(Records(aws_folder(default_home()) / DATABASE)) as records:
         yield records
 
 
 @contextmanager
 def _profiles() -> Iterator[Profiles]:
-    from bridge.aws.profiles import Profiles
+    from bridge.aws.credentials_file import Profiles
 
     with aws_records() as records:
-        profiles = Profiles(records, folder_of(default_home()) / CREDENTIALS)
+        profiles = Profiles(records, aws_folder(default_home()) / CREDENTIALS)
         profiles.begin()
         yield profiles
 
@@ -55,8 +55,8 @@ def _policy_in(file: Path, purpose: str = "user") -> Any:
 
     A refusal names the file.
     """
-    content, folder = read(file), folder_of(default_home())
-    served = facts(folder) if is_served(folder) else {}
+    content, folder = read(file), aws_folder(default_home())
+    served = read_server_info(folder) if is_served(folder) else {}
     strictness = asked_strictness().or_stricter(Strictness(served.get("as_aws", Strictness.OFF)))
     with aws_records() as records, closing(Uses(folder)) as uses:
         additions = Additions(uses, strictness, any_principal=served.get("any_principal") or allows_any_principal())
@@ -64,11 +64,13 @@ def _policy_in(file: Path, purpose: str = "user") -> Any:
         known = Identities(records, tests=served.get("test_credentials", not served))
         try:
             policy = read_policy(content, TRUST if purpose == "trust" else IDENTITY)
-            if size_of(json.dumps(policy, ensure_ascii=False)) > _LONGEST[purpose]:
+            if policy_size(json.dumps(policy, ensure_ascii=False)) > _LONGEST[purpose]:
                 additions.use("big-policy", purpose, "LimitExceeded")
             for group, name in principals_of(policy):
                 if not known.exists(name):
-                    additions.use_unknown(name, "MalformedPolicyDocument", TRUST.wrong_principal.format(group, name))
+                    additions.check_unknown_principal(
+                        name, "MalformedPolicyDocument", TRUST.wrong_principal.format(group, name)
+                    )
         except AwsError as error:
             raise AwsError(error.code, f"{file}: {error.message}") from None
     return policy

@@ -11,10 +11,10 @@ from pathlib import Path
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
-from bridge.aws.folder import SERVICES, Facts, endpoints
 from bridge.aws.identities import FIRST_REGION
-from bridge.aws.published import published, published_url
-from bridge.aws.state import Place, Records
+from bridge.aws.published_address import published, published_url
+from bridge.aws.records import Place, Records
+from bridge.aws.server_files import SERVICES, ServerInfo, endpoint_variables
 from bridge.cli.cluster_home import customer_ca, records_here
 from bridge.cli.file_io import base64_text, read
 from bridge.cli.home_files import first_login
@@ -38,10 +38,12 @@ _STRONGER = (
 """Variables that count more for AWS's clients than those that are printed, or that do not go with them."""
 
 
-def for_this_machine(known: Facts, services: Iterable[str], *, with_key: bool = False) -> Iterator[str]:
+def for_this_machine(known: ServerInfo, services: Iterable[str], *, with_key: bool = False) -> Iterator[str]:
     """Return the lines for this command's shell; ``with_key`` sets the access key itself, and not only its file."""
-    url, ours = known["url"], endpoints(known["url"])
-    wanted = {name: value for name, value in known["variables"].items() if name not in ours} | endpoints(url, services)
+    url, ours = known["url"], endpoint_variables(known["url"])
+    wanted = {name: value for name, value in known["variables"].items() if name not in ours} | endpoint_variables(
+        url, services
+    )
     earlier = [name for name in ours if name not in wanted and os.environ.get(name) == url]
     yield from (f"unset {name}" for name in (*_ACCESS_KEY, *_STRONGER, *earlier) if name in os.environ)
     yield from _exports(wanted | _past_proxies(url) | (_access_key(known) if with_key else {}))
@@ -56,14 +58,14 @@ def _past_proxies(url: str) -> dict[str, str]:
     return dict.fromkeys(names, ",".join(filter(None, (known, host))))
 
 
-def _profile(known: Facts) -> Mapping[str, str]:
+def _profile(known: ServerInfo) -> Mapping[str, str]:
     """Return the first user's profile; it is empty if somebody has removed that user's access key."""
     file = ConfigParser(interpolation=None)
     file.read(known["variables"]["AWS_SHARED_CREDENTIALS_FILE"])
     return dict(file).get(known["variables"]["AWS_PROFILE"], {})
 
 
-def _access_key(known: Facts) -> dict[str, str]:
+def _access_key(known: ServerInfo) -> dict[str, str]:
     profile = _profile(known)
     return {name: profile[name.lower()] for name in _ACCESS_KEY if profile}
 
@@ -86,10 +88,10 @@ class Login(NamedTuple):
     others: Mapping[str, str] = {}
 
 
-def login_to(known: Facts, records: Records, services: Iterable[str], port: int | None) -> Login:
+def login_to(known: ServerInfo, records: Records, services: Iterable[str], port: int | None) -> Login:
     """Return the login to a server; ``port`` is where the first cluster is published, if not at its own."""
     url = published_url(known["url"], "localhost")
-    variables, others = endpoints(url, services), endpoints(url, SERVICES.keys() - set(services))
+    variables, others = endpoint_variables(url, services), endpoint_variables(url, SERVICES.keys() - set(services))
     variables |= dict.fromkeys(_ACCESS_KEY, "test") if known.get("test_credentials") else _access_key(known)
     variables |= dict.fromkeys(("AWS_REGION", "AWS_DEFAULT_REGION"), _profile(known).get("region", FIRST_REGION))
     cluster = (records.get(*FIRST_CLUSTER) or {}).get("cluster", "")

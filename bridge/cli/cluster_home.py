@@ -160,11 +160,11 @@ def records_here(kind: str) -> Mapping[str, Mapping[str, Any]]:
     file = default_home() / SERVICE / "state.db"
     if file.exists():
         # Loaded only now: few commands need it.
-        from bridge.aws.state import Records
+        from bridge.aws.records import Records
 
         # In a home that is read-only nobody can look.
         with suppress(HsmError), closing(Records(file)) as records:
-            return {name: found for _, name, found in records.everywhere(kind)}
+            return {name: found for _, name, found in records.scan(kind)}
     return {}
 
 

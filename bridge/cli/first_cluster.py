@@ -13,11 +13,11 @@ from typing import Any
 
 from bridge.aws.clock import Clock
 from bridge.aws.cloudhsm import CloudHsm, Homes
-from bridge.aws.cloudhsm.ready import Users, abandon, begin, finish
-from bridge.aws.folder import DATABASE, folder_of
+from bridge.aws.cloudhsm.ready_cluster import Users, abandon_cluster, begin_cluster, finish_cluster
+from bridge.aws.credentials_file import usual_region
 from bridge.aws.identities import FIRST_ACCOUNT
-from bridge.aws.profiles import usual_region
-from bridge.aws.state import Place, Records
+from bridge.aws.records import Place, Records
+from bridge.aws.server_files import DATABASE, aws_folder
 from bridge.cli.aws_variables import FIRST_CLUSTER
 from bridge.cli.home_files import ADMIN_PASSWORD, PASSWORD, USER, first_login, write_login
 from bridge.cli.prompts import encode_password
@@ -46,23 +46,23 @@ def make_ready(home: Path, twin: Sequence[str] = (), *, strict: bool = False, **
     said = {**options, **(dict.fromkeys(("twin", "hsm_type", "mode"), True) if twin else {}), "hsms": plan.hsms}
     plan = replace(plan, hsms=plan.hsms or (CHECKED if strict else 1))
     shape = {"twin": _digest(plan), "hsm_type": plan.hsm_type, "mode": plan.mode, "hsms": plan.hsms}
-    database, homes = folder_of(home) / DATABASE, Homes(home)
+    database, homes = aws_folder(home) / DATABASE, Homes(home)
     if not (database.exists() or homes.all()):
         _login(plan)
     with closing(Records(database)) as records:
         clusters = CloudHsm(records, homes, Place(FIRST_ACCOUNT, usual_region()))
         now, known = Clock(records).now(), records.get(*FIRST_CLUSTER)
-        if known["ready"] if known else homes.all() or any(records.everywhere("cluster")):
+        if known["ready"] if known else homes.all() or any(records.scan("cluster")):
             asked = {name: value for name, value in shape.items() if said.get(name)}
             _require_shape(home, asked, known.get("shape", _PLAIN) if known else {})
             return
         users, kept = _login(plan)
         if known:
-            abandon(clusters, now, known["cluster"])
-        with records.changing():
-            known = {"cluster": begin(clusters, now, plan), "ready": False, "shape": shape}
+            abandon_cluster(clusters, now, known["cluster"])
+        with records.transaction():
+            known = {"cluster": begin_cluster(clusters, now, plan), "ready": False, "shape": shape}
             records.put(*FIRST_CLUSTER, known)
-        finish(clusters, now, known["cluster"], lambda: users, plan)
+        finish_cluster(clusters, now, known["cluster"], lambda: users, plan)
         with translating(home):
             write_login(homes.folder(known["cluster"]) / LOGIN, kept)
         records.put(*FIRST_CLUSTER, known | {"ready": True})

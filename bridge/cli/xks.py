@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 import click
 
-from bridge.aws.folder import Facts, facts
+from bridge.aws.server_files import ServerInfo, read_server_info
 from bridge.cli.aws import NOT_RUNNING, require_extra
 from bridge.cli.connection import home_command, hsm_home, hsm_options
 from bridge.cli.help import CommandGroup, environment
@@ -84,7 +84,7 @@ def xks(
         Clients(client_ca.absolute(), client_name) if client_ca and client_name else None,
     )
     if home_lock.is_served(folder) and options == Options() and not foreground:
-        _print_variables(facts(folder, "xks"))
+        _print_variables(read_server_info(folder, "xks"))
         return
     made = verb(hsm_home(), ask_passphrase, credentials(Role.CRYPTO_USER).log_in, options)
     if foreground:
@@ -93,7 +93,7 @@ def xks(
         _print_variables(made.start())
 
 
-def _print_variables(known: Facts) -> None:
+def _print_variables(known: ServerInfo) -> None:
     for name, value in known["variables"].items():
         click.echo(f"export {name}={for_shell(value)}")
 
@@ -102,7 +102,7 @@ def _show_status(context: click.Context, folder: Path) -> None:
     if not home_lock.is_served(folder):
         click.echo("No proxy runs: `hsmbridge xks` starts one.")
         context.exit(NOT_RUNNING)
-    known = facts(folder, "xks")
+    known = read_server_info(folder, "xks")
     click.echo(f"The proxy is at {known['url']} (pid {known['pid']}), since {known['started']}.")
 
 

@@ -17,11 +17,11 @@ from starlette.types import Receive, Scope, Send
 
 from bridge.aws.additions import allows_any_principal
 from bridge.aws.cloudhsm import CloudHsm
-from bridge.aws.cloudhsm.ready import Users, begin, finish
-from bridge.aws.folder import endpoints, folder_of
+from bridge.aws.cloudhsm.ready_cluster import Users, begin_cluster, finish_cluster
 from bridge.aws.http_server import HttpServer
 from bridge.aws.identities import FIRST_REGION
 from bridge.aws.server import Interfaces, Options
+from bridge.aws.server_files import aws_folder, endpoint_variables
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.strictness import Strictness
 from bridge.privacy import forget_secrets
@@ -79,7 +79,7 @@ class _Server:
     def _made(self) -> tuple[Path, Interfaces]:
         self._number += 1
         home = self._folder / str(self._number)
-        folder_of(home)
+        aws_folder(home)
         options = Options(test_credentials=True, as_aws=self._strictness, any_principal=allows_any_principal())
         return home, Interfaces(home, self._address, options)
 
@@ -94,7 +94,7 @@ class _Server:
             plan, strictness = planned(self._shape_in(given))
             if request == "url":
                 url = f"http://{self._address}"
-                return {"url": url, "variables": endpoints(url) | _LOGIN}
+                return {"url": url, "variables": endpoint_variables(url) | _LOGIN}
             if request == "home":
                 return {"home": str(self._home)}
             if request == "reset":
@@ -116,8 +116,8 @@ class _Server:
         clusters, now = self.current.services["cloudhsmv2"], time.time()
         assert isinstance(clusters, CloudHsm)  # noqa: S101 - tells mypy
         users = Users(secrets.token_hex(12).encode(), plan.user or "alice", secrets.token_hex(12).encode())
-        identifier = begin(clusters, now, plan)
-        finish(clusters, now, identifier, lambda: users, plan)
+        identifier = begin_cluster(clusters, now, plan)
+        finish_cluster(clusters, now, identifier, lambda: users, plan)
         home = clusters.homes.folder(identifier)
         set_strictness(home, strictness.or_stricter(self._strictness))
         return {

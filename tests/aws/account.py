@@ -11,12 +11,12 @@ from botocore.awsrequest import AWSPreparedRequest, AWSResponse
 from botocore.config import Config
 
 from bridge.aws.api import Api
-from bridge.aws.calls import Call, Client, Outcome, Service
 from bridge.aws.faults import Faults
 from bridge.aws.iam import Iam
 from bridge.aws.identities import ADMINISTRATOR, FIRST_ACCOUNT, Identities
-from bridge.aws.request_signatures import Received
-from bridge.aws.state import Records
+from bridge.aws.records import Records
+from bridge.aws.request_signatures import HttpRequest
+from bridge.aws.service_interface import Call, Client, Outcome, Service
 from bridge.aws.sts import Sts
 
 REGION = "eu-central-1"
@@ -113,5 +113,5 @@ class Account:
         body = request.body or b""
         body = body.encode() if isinstance(body, str) else body
         asker = Client(agent=headers.get("user-agent", ""))
-        response = self.api.answer(Received(request.method, request.url, headers, body), asker)
+        response = self.api.answer(HttpRequest(request.method, request.url, headers, body), asker)
         return AWSResponse(request.url, response.status, dict(response.headers), _Body(response.body))

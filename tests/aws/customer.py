@@ -20,10 +20,10 @@ from bridge.aws.cloudwatch import CloudWatch
 from bridge.aws.cloudwatch_logs import Logs
 from bridge.aws.cloudwatch_metrics import Samples
 from bridge.aws.ec2 import Ec2
-from bridge.aws.folder import DATABASE, folder_of
 from bridge.aws.identities import FIRST_ACCOUNT
 from bridge.aws.kms import Kms
-from bridge.aws.state import Place, Records
+from bridge.aws.records import Place, Records
+from bridge.aws.server_files import DATABASE, aws_folder
 from bridge.cluster import Cluster
 from bridge.engine.settings import HsmType
 from bridge.store import Passphrase
@@ -81,7 +81,7 @@ class Trail:
     def __init__(self, events: list[tuple[str, Mapping[str, Any]]]) -> None:
         self.noted = events
 
-    def note(self, _source: str, _place: Place, name: str, facts: Mapping[str, Any]) -> None:
+    def record_service_event(self, _source: str, _place: Place, name: str, facts: Mapping[str, Any]) -> None:
         self.noted.append((name, facts))
 
     def events(self, _text: str) -> Sequence[Mapping[str, Any]]:
@@ -92,7 +92,7 @@ class Customer(Account):
     """An account in which clusters are made."""
 
     def __init__(self, folder: Path, passphrase: Passphrase = lambda: None, **options: Any) -> None:
-        records = Records(folder_of(folder) / DATABASE)
+        records = Records(aws_folder(folder) / DATABASE)
         self.hsm = CloudHsm(records, Homes(folder, passphrase), Place(FIRST_ACCOUNT, REGION), **options)
         self.events: list[tuple[str, Mapping[str, Any]]] = []
         self.service = Kms(records, self.hsm, Trail(self.events))

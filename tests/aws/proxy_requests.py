@@ -11,7 +11,7 @@ from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
 
-from bridge.aws.request_signatures import Received
+from bridge.aws.request_signatures import HttpRequest
 
 METADATA = {
     "awsPrincipalArn": "arn:aws:iam::123456789012:user/Alice",
@@ -34,12 +34,12 @@ ENCRYPT = {
 
 def signed(
     credentials: Credentials, url: str, fields: Mapping[str, Any] | bytes, service: str = "kms-xks-proxy"
-) -> Received:
+) -> HttpRequest:
     """Return a request as KMS signs it."""
     body = fields if isinstance(fields, bytes) else json.dumps(fields).encode()
     request = AWSRequest("POST", url, {"Host": url.split("/")[2], "Content-Type": "application/json"}, body)
     SigV4Auth(credentials, service, "us-east-2").add_auth(request)
-    return Received("POST", url, {name.lower(): value for name, value in request.headers.items()}, body)
+    return HttpRequest("POST", url, {name.lower(): value for name, value in request.headers.items()}, body)
 
 
 def to_decrypt(answer: Mapping[str, Any]) -> dict[str, Any]:

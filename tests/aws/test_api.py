@@ -11,10 +11,10 @@ from botocore.exceptions import ClientError
 from aws.account import Account, Clock
 from aws.customer import Customer
 from bridge.aws.errors import AwsError
-from bridge.aws.folder import SERVICES
-from bridge.aws.models import pattern, service
-from bridge.aws.protocols import Cbor, Json, Query
-from bridge.aws.state import Records
+from bridge.aws.records import Records
+from bridge.aws.server_files import SERVICES
+from bridge.aws.service_models import pattern, service_model
+from bridge.aws.wire_formats import Cbor, Json, Query
 
 
 def test_callers_learn_who_they_are(tmp_path: Path) -> None:
@@ -25,10 +25,10 @@ def test_callers_learn_who_they_are(tmp_path: Path) -> None:
 
 
 def test_the_patterns_of_every_model_can_be_used() -> None:
-    shapes = [service(name).shape_for(shape) for name in SERVICES for shape in service(name).shape_names]
+    shapes = [service_model(name).shape_for(shape) for name in SERVICES for shape in service_model(name).shape_names]
     patterns = {shape.metadata["pattern"] for shape in shapes if "pattern" in shape.metadata}
     assert len([pattern(text) for text in patterns]) > 50
-    key = pattern(service("cloudhsmv2").shape_for("TagKey").metadata["pattern"])
+    key = pattern(service_model("cloudhsmv2").shape_for("TagKey").metadata["pattern"])
     assert key.fullmatch("Größe 3/4 @home")
     assert not key.fullmatch("a;b")
 
@@ -55,11 +55,11 @@ def test_each_service_has_its_own_words_for_an_unknown_key(
 
 @pytest.mark.parametrize("code", ["InvalidParameterValue", "InvalidParameterValueException"])
 def test_a_service_that_had_another_protocol_names_errors_for_both(code: str) -> None:
-    error, model = AwsError(code, "why"), service("cloudwatch")
+    error, model = AwsError(code, "why"), service_model("cloudwatch")
     for form in (Json(), Cbor()):
         answer = form.refuse(error, "1", model)
         assert answer.headers["x-amzn-query-error"] == "InvalidParameterValue;Sender"
         assert b"InvalidParameterValueException" in answer.body
     assert b"<Code>InvalidParameterValue</Code>" in Query().refuse(error, "1", model).body
-    other = Json().refuse(error, "1", service("logs"))
+    other = Json().refuse(error, "1", service_model("logs"))
     assert (json.loads(other.body)["__type"], "x-amzn-query-error" in other.headers) == (code, False)

@@ -19,11 +19,11 @@ from facts.fact import Door, facts_of
 from aws.container import Container
 from aws.served import Served
 from bridge.aws.cloudhsm import AT_ONCE, REALISTIC, CloudHsm, Homes
-from bridge.aws.cloudhsm.ready import Users, begin, finish
+from bridge.aws.cloudhsm.ready_cluster import Users, begin_cluster, finish_cluster
 from bridge.aws.cloudtrail import TrailFile
-from bridge.aws.folder import DATABASE, folder_of
+from bridge.aws.records import Records
 from bridge.aws.server import Options, services
-from bridge.aws.state import Records
+from bridge.aws.server_files import DATABASE, aws_folder
 from bridge.cli.aws_variables import FIRST_CLUSTER
 from bridge.cli.first_cluster import make_ready
 from bridge.cli.home_files import read_login
@@ -110,13 +110,13 @@ def test_clusters_are_as_strict_as_the_last_start(strict: Container) -> None:
 
 @pytest.mark.parametrize(("as_aws", "delays"), [(Strictness.ON, AT_ONCE), (Strictness.LIMITS, REALISTIC)])
 def test_limits_bring_the_delays_but_not_for_a_ready_cluster(tmp_path: Path, as_aws: Strictness, delays: Any) -> None:
-    with closing(Records(folder_of(tmp_path) / DATABASE)) as records, closing(TrailFile(tmp_path / "trail")) as trail:
+    with closing(Records(aws_folder(tmp_path) / DATABASE)) as records, closing(TrailFile(tmp_path / "trail")) as trail:
         offered = services(tmp_path, records, trail, Options(as_aws=as_aws))
         clusters = offered["cloudhsmv2"]
         assert isinstance(clusters, CloudHsm)
         clusters.daemons, plan = None, plan_of(hsms=2)
-        cluster = begin(clusters, 1, plan)
-        finish(clusters, 1, cluster, lambda: Users(b"admin-password", "alice", b"alice-password"), plan)
+        cluster = begin_cluster(clusters, 1, plan)
+        finish_cluster(clusters, 1, cluster, lambda: Users(b"admin-password", "alice", b"alice-password"), plan)
         assert (clusters.delays, len(clusters.homes.devices(cluster))) == (delays, 2)
         for each in offered.values():
             each.close()
@@ -180,7 +180,7 @@ def test_a_later_start_does_not_go_on_as_something_else(tmp_path: Path) -> None:
 
 def test_a_volume_of_an_older_image_has_the_plain_shape(tmp_path: Path) -> None:
     make_ready(home := tmp_path / "home")
-    with closing(Records(folder_of(home) / DATABASE)) as records:
+    with closing(Records(aws_folder(home) / DATABASE)) as records:
         records.put(*FIRST_CLUSTER, {"cluster": Homes(home).all().pop(), "ready": True})
     make_ready(home, mode="NON_FIPS", hsm_type="hsm2m.medium", hsms=1)
     with pytest.raises(HsmError, match="was made without --twin"):

@@ -17,7 +17,7 @@ from bridge.aws import cloudtrail
 from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.errors import AwsError
 from bridge.aws.identities import ADMINISTRATOR
-from bridge.aws.state import Place
+from bridge.aws.records import Place
 
 
 def refused(call: Callable[[], object]) -> bool:

@@ -15,7 +15,7 @@ from server.daemon import running, until
 
 from aws.watching import HERE, Watching
 from bridge.aws.cloudwatch_metrics import Sample, Samples
-from bridge.aws.state import Place
+from bridge.aws.records import Place
 from bridge.cluster import Cluster, members
 from bridge.engine import Role
 from bridge.server.client import connect
@@ -82,10 +82,10 @@ def test_each_hsm_has_its_metrics(account: Watching) -> None:
 
 def test_samples_are_taken_each_minute_and_gathered_by_period(account: Watching) -> None:
     for _ in range(4):
-        account.api.settle()
-        account.api.settle()
+        account.api.run_due_tasks()
+        account.api.run_due_tasks()
         account.clock.move(60)
-    account.api.settle()
+    account.api.run_due_tasks()
     begin = moment(account, -4)
     points = statistics(account, "HsmUnhealthy", 4)
     assert [(point["at"], point["SampleCount"]) for point in points] == [
@@ -122,7 +122,7 @@ def test_samples_go_after_15_days(account: Watching) -> None:
     begun = account.clock.now
     for days in (0, 14, 2):
         account.clock.move(days * 24 * HOUR)
-        account.api.settle()
+        account.api.run_due_tasks()
     times = {sample.time for sample in account.samples.between(HERE, account.cluster, 0, account.clock.now + 1)}
     assert times == {begun + days * 24 * HOUR for days in (14, 16)}
 

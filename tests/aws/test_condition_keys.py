@@ -13,14 +13,14 @@ from starlette.requests import Request
 from aws.customer import Customer
 from aws.kms import refused
 from aws.served import Served
-from bridge.aws.authorization import permits
-from bridge.aws.calls import Call, Caller, Client, Resource
+from bridge.aws.authorization import is_permitted
+from bridge.aws.credentials_file import Profiles
 from bridge.aws.errors import AwsError
-from bridge.aws.http import client_of
+from bridge.aws.http_app import client_of
 from bridge.aws.identities import Identities
 from bridge.aws.policies import require_policy
-from bridge.aws.profiles import Profiles
-from bridge.aws.state import Place, Records
+from bridge.aws.records import Place, Records
+from bridge.aws.service_interface import Call, Caller, Client, Resource
 
 EVERYTHING = {"Effect": "Allow", "Action": "*", "Resource": "*"}
 
@@ -81,7 +81,7 @@ def may_list_keys(client: Client, denied: dict[str, Any]) -> bool:
     """Tell whether a user may list keys who may do everything but under a condition."""
     caller = Caller("111122223333", "a", "", (policy(Condition=denied),))
     call = Call("ListKeys", {}, caller, Place("111122223333", "eu-central-1"), 0, "", client)
-    return permits(call, "kms:ListKeys", Resource())
+    return is_permitted(call, "kms:ListKeys", Resource())
 
 
 @pytest.mark.parametrize(("address", "secure"), [("127.0.0.1", True), ("::1", True), ("192.0.2.7", False), ("", False)])

@@ -21,7 +21,7 @@ from aws.account import DAY, REGION
 from aws.customer import ADMIN_PASSWORD, Customer
 from aws.visitor import Visitor, logged_in, text
 from bridge.aws.cloudhsm import REALISTIC
-from bridge.aws.cloudhsm.resources import PORT
+from bridge.aws.cloudhsm.resource_records import PORT
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, Role
 
@@ -79,7 +79,7 @@ def test_a_container_shows_what_programs_need_without_the_command(
     assert "hsmbridge configure --cluster-id" in visitor.read(page)
     monkeypatch.setenv("HSMBRIDGE_CONTAINER", "1")
     monkeypatch.delenv("KUBERNETES_SERVICE_HOST", raising=False)
-    ((place, _, record),) = customer.records.everywhere("cluster")
+    ((place, _, record),) = customer.records.scan("cluster")
     customer.records.put("cluster", place, cluster, record | {PORT: 2224})
     (config,) = re.findall(r'\{"clusters".*\}', visitor.read(page))
     (server,) = json.loads(config)["clusters"][0]["cluster"]["servers"]

@@ -14,9 +14,9 @@ from starlette.routing import Mount, Route
 from aws.account import REGION
 from aws.customer import ADMIN_PASSWORD, Customer
 from aws.visitor import Visitor, text
-from bridge.aws.console.console import _PAGES
 from bridge.aws.console.one_time_links import PATH
 from bridge.aws.console.page import Page
+from bridge.aws.console.routes import _PAGES
 from bridge.aws.identities import ADMINISTRATOR, FIRST_ACCOUNT
 from bridge.aws.policies import decide
 

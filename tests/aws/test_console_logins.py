@@ -14,8 +14,8 @@ from aws.visitor import URL, Visitor, text
 from bridge.aws.console import one_time_links
 from bridge.aws.console.one_time_links import new_link
 from bridge.aws.console.sessions import Login, Sessions
-from bridge.aws.http import LARGEST
-from bridge.aws.profiles import FIRST_USER
+from bridge.aws.credentials_file import FIRST_USER
+from bridge.aws.http_app import MAX_BODY_BYTES
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, Role
 
@@ -111,7 +111,7 @@ def test_a_login_that_nobody_uses_ends_and_sooner_at_a_cluster(home: Path) -> No
         with pytest.raises(HsmError, match="logged in"):
             admin.change_password(Role.CRYPTO_USER, "alice", b"new-password")
         now[0] = 15 * 60 + 1
-        sessions.settle()
+        sessions.run_due_tasks()
         admin.change_password(Role.CRYPTO_USER, "alice", b"new-password")
     now[0] = 12 * 3600
     assert sessions.find(cookie) is found
@@ -120,7 +120,7 @@ def test_a_login_that_nobody_uses_ends_and_sooner_at_a_cluster(home: Path) -> No
 
 
 def test_a_file_that_is_too_long_is_refused_in_words(visitor: Visitor) -> None:
-    answer = visitor.http.post("/console/create", files={"signed": "x" * LARGEST})
+    answer = visitor.http.post("/console/create", files={"signed": "x" * MAX_BODY_BYTES})
     assert (answer.status_code, "at most" in text(answer)) == (413, True)
 
 

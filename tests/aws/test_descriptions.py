@@ -11,7 +11,7 @@ import pytest
 from aws.customer import Customer
 from aws.test_refusals import NEW, SHARE, code_of
 from bridge.aws.identities import FIRST_ACCOUNT
-from bridge.aws.state import Place
+from bridge.aws.records import Place
 
 OTHER = "444455556666"
 
@@ -86,7 +86,7 @@ def test_many_resources_are_described_quickly(customer: Customer) -> None:
     (backup,) = records.all("backup", place).values()
     assert cluster is not None
     cluster["_due"] = None
-    with records.changing():
+    with records.transaction():
         for number in range(1000):
             records.put(
                 "cluster", place, f"cluster-{number}", cluster | {"ClusterId": f"cluster-{number}", "_due": None}

@@ -10,7 +10,7 @@ from botocore.exceptions import ClientError
 from aws.account import REGION, Account, Clock
 from aws.customer import Customer
 from bridge.aws.ec2 import Ec2
-from bridge.aws.state import Records
+from bridge.aws.records import Records
 
 
 @pytest.fixture(scope="module")

@@ -20,13 +20,13 @@ from server.daemon import until
 
 from aws.container import Container, free_ports
 from bridge.aws.api import Api
-from bridge.aws.calls import Call, Caller, Client
 from bridge.aws.cloudhsm import CloudHsm, Homes
 from bridge.aws.cloudhsm.certificates import signed
-from bridge.aws.cloudhsm.ready import Users, begin, finish
-from bridge.aws.folder import DATABASE, folder_of
+from bridge.aws.cloudhsm.ready_cluster import Users, begin_cluster, finish_cluster
 from bridge.aws.identities import ADMINISTRATOR, FIRST_ACCOUNT, Identities
-from bridge.aws.state import Place, Records
+from bridge.aws.records import Place, Records
+from bridge.aws.server_files import DATABASE, aws_folder
+from bridge.aws.service_interface import Call, Caller, Client
 from bridge.cli.first_cluster import make_ready
 from bridge.cli.home_files import read_login
 from bridge.cluster import Cluster
@@ -80,10 +80,10 @@ def test_each_cluster_has_a_port_that_configure_writes(container: Container) -> 
 
 
 def test_the_outside_address_is_that_of_the_request_or_of_a_variable(tmp_path: Path) -> None:
-    with closing(Records(folder_of(tmp_path) / DATABASE)) as records:
+    with closing(Records(aws_folder(tmp_path) / DATABASE)) as records:
         clusters = CloudHsm(records, Homes(tmp_path), Place(FIRST_ACCOUNT, "us-east-1"), outside=Address("::", 1))
-        cluster = begin(clusters, 0)
-        finish(clusters, 0, cluster, lambda: Users(b"admin-password", "alice", b"alice-password"))
+        cluster = begin_cluster(clusters, 0)
+        finish_cluster(clusters, 0, cluster, lambda: Users(b"admin-password", "alice", b"alice-password"))
         api = Api({"cloudhsmv2": clusters}, Identities(records), lambda: 0.0, lambda *_: None)
 
         def shown(host: str) -> str:
@@ -98,13 +98,13 @@ def test_the_outside_address_is_that_of_the_request_or_of_a_variable(tmp_path: P
 
 
 def test_a_cluster_keeps_its_port_while_it_has_no_hsm(tmp_path: Path) -> None:
-    with closing(Records(folder_of(tmp_path) / DATABASE)) as records:
+    with closing(Records(aws_folder(tmp_path) / DATABASE)) as records:
         place, users = Place(FIRST_ACCOUNT, "us-east-1"), Users(b"admin-password", "alice", b"alice-password")
         clusters = CloudHsm(records, Homes(tmp_path), place, outside=Address("127.0.0.1", 5000))
 
         def made() -> str:
-            cluster = begin(clusters, 0)
-            finish(clusters, 0, cluster, lambda: users)
+            cluster = begin_cluster(clusters, 0)
+            finish_cluster(clusters, 0, cluster, lambda: users)
             return cluster
 
         def ports() -> dict[str, int]:

@@ -15,9 +15,9 @@ from starlette.applications import Starlette
 from starlette.testclient import TestClient
 
 from bridge.aws.errors import AwsError
-from bridge.aws.guard import BURST, RATE, Guard, is_private
-from bridge.aws.models import service
-from bridge.aws.protocols import Cbor, Json, Query, fields_of
+from bridge.aws.request_filter import BURST, RATE, Guard, is_private
+from bridge.aws.service_models import service_model
+from bridge.aws.wire_formats import Cbor, Json, Query, fields_of
 
 
 def test_a_client_that_asks_too_often_is_told_so() -> None:
@@ -79,14 +79,14 @@ def test_a_link_elsewhere_leads_to_a_page_that_leads_on() -> None:
 )
 def test_each_client_can_read_why(protocol: str, headers: dict[str, str], monkeypatch: pytest.MonkeyPatch) -> None:
     """Otherwise it does not try again."""
-    monkeypatch.setattr("bridge.aws.guard.BURST", 0)
+    monkeypatch.setattr("bridge.aws.request_filter.BURST", 0)
     answer = TestClient(Guard(Starlette()), "http://localhost").post("/", headers=headers)
     content = {"status_code": answer.status_code, "headers": answer.headers, "body": answer.content, "context": {}}
     assert create_parser(protocol).parse(content, None)["Error"]["Code"] in ("Throttling", "ThrottlingException")
 
 
 def operation() -> OperationModel:
-    return service("cloudhsmv2").operation_model("DescribeClusters")
+    return service_model("cloudhsmv2").operation_model("DescribeClusters")
 
 
 @pytest.mark.parametrize(
@@ -118,7 +118,7 @@ def test_a_body_that_is_nested_or_broken_is_refused_quickly(form: Any, body: byt
 def test_a_time_that_no_clock_shows_is_refused(form: Any) -> None:
     body = b'{"StartTime":1e300}' if isinstance(form, Json) else b"StartTime=1e300"
     with pytest.raises(AwsError, match="cannot be read"):
-        form.read(service("cloudwatch").operation_model("GetMetricData"), body)
+        form.read(service_model("cloudwatch").operation_model("GetMetricData"), body)
 
 
 def test_a_form_has_only_so_many_fields() -> None:

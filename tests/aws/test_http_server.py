@@ -16,8 +16,8 @@ from starlette.responses import Response
 from starlette.types import Receive, Scope, Send
 from uvicorn.server import ServerState
 
-from bridge.aws import http, http_server, protocols
-from bridge.aws.request_signatures import Received
+from bridge.aws import http_app, http_server, wire_formats
+from bridge.aws.request_signatures import HttpRequest
 
 
 @pytest.mark.parametrize("sent", [b"", b"GET / HTTP/1.1\r\n", b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\nGET"])
@@ -76,13 +76,13 @@ def test_slow_requests_do_not_hold_up_others() -> None:
     """There are more of them than Starlette has threads by itself."""
     begun, released, ready = threading.Semaphore(0), threading.Event(), threading.Event()
 
-    def answer(request: Received, _: object) -> protocols.Response:
+    def answer(request: HttpRequest, _: object) -> wire_formats.Response:
         if request.body == b"slow":
             begun.release()
             released.wait()
-        return protocols.Response(200, {}, request.body)
+        return wire_formats.Response(200, {}, request.body)
 
-    server = http_server.HttpServer(http.application(answer, answer), ready.set, lambda: not released.is_set())
+    server = http_server.HttpServer(http_app.application(answer, answer), ready.set, lambda: not released.is_set())
     with socket.create_server(("127.0.0.1", 0)) as listener, ExitStack() as end:
         thread = threading.Thread(target=server.run, args=([listener],))
         thread.start()

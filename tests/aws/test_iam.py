@@ -10,9 +10,9 @@ import pytest
 
 from aws.account import Account, Clock
 from aws.kms import refused
+from bridge.aws.credentials_file import Profiles
 from bridge.aws.identities import ADMINISTRATOR, Identities
-from bridge.aws.profiles import Profiles
-from bridge.aws.state import Place, Records
+from bridge.aws.records import Place, Records
 
 ACCOUNT = "111122223333"
 READER = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "iam:Get*", "Resource": "*"}]}

@@ -17,7 +17,7 @@ _PROGRAM = """
 import os, signal, sys
 from pathlib import Path
 from bridge.aws.cloudhsm import CloudHsm, Homes
-from bridge.aws.state import Place, Records
+from bridge.aws.records import Place, Records
 
 folder, left = Path(sys.argv[1]), int(sys.argv[2])
 
@@ -35,11 +35,11 @@ service = CloudHsm(records, Homes(folder, lambda: None), Place("111122223333", "
 for name in ("fsync", "rename", "replace", "unlink", "rmdir"):
     setattr(os, name, mortal(getattr(os, name)))
 Records._ask = mortal(Records._ask)
-service.settle(float(sys.argv[3]))
+service.run_due_tasks(float(sys.argv[3]))
 """
 
 
-def settle(customer: Customer, steps: int) -> bool:
+def run_due_tasks(customer: Customer, steps: int) -> bool:
     """Do what is due in another process that is killed after so many steps; tell whether it came to the end."""
     arguments = ["-c", _PROGRAM, str(customer.folder), str(steps), str(customer.clock.now)]
     ended = forking.run(arguments, dict(os.environ))
@@ -65,7 +65,7 @@ def test_nothing_is_left_half_done(customer: Customer, stride: int) -> None:
     client.delete_hsm(ClusterId=going, HsmId=customer.hsm.homes.devices(going)[0].membership.identifier)
     client.copy_backup_to_region(BackupId=backup["BackupId"], DestinationRegion="us-east-1")
     steps = stride
-    while not settle(customer, steps):
+    while not run_due_tasks(customer, steps):
         require_whole(customer)
         steps += stride
     assert steps > stride

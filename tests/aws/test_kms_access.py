@@ -302,7 +302,7 @@ def test_a_key_whose_policy_names_no_resource_stays_usable(region: Customer, kms
     """One that commit 062df20 has written, when such a statement counted."""
     owner = {"Effect": "Allow", "Principal": user("root"), "Action": "kms:*"}
     key = new_key(kms)
-    place, _, record = next(found for found in region.records.everywhere("kms-key") if found[1] == key)
+    place, _, record = next(found for found in region.records.scan("kms-key") if found[1] == key)
     del record["_policy_form"]
     region.records.put("kms-key", place, key, record | {"_policy": json.dumps({"Statement": [owner]})})
     assert kms.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"]
@@ -330,7 +330,7 @@ def test_a_stored_deny_whose_star_reaches_over_colons_goes_on_denying(customer: 
 
     call()
     records, member = (customer.records, "_policy_form") if holder == "kms-key" else (customer.users, "form")
-    for place, name, record in list(records.everywhere(holder)):
+    for place, name, record in list(records.scan(holder)):
         records.put(holder, place, name, {**record, member: 2})
     with refused("AccessDenied" if holder == "role" else "AccessDeniedException"):
         call()
@@ -343,7 +343,7 @@ def test_the_deny_of_a_session_that_an_older_version_began_goes_on_denying(custo
     session = customer.client("sts").assume_role(RoleArn="arn:aws:iam::111122223333:role/app", **given)
     kms = customer.client_with(session["Credentials"], "kms")
     assert kms.list_keys()["Keys"] == []
-    ((place, name, record),) = customer.users.everywhere("session-key")
+    ((place, name, record),) = customer.users.scan("session-key")
     customer.users.put("session-key", place, name, {each: record[each] for each in record.keys() - {"form"}})
     with refused("AccessDeniedException", "explicit deny in a session policy"):
         kms.list_keys()

@@ -301,7 +301,7 @@ def test_a_store_is_connected_at_once_though_the_timer_does_the_work(
 
     def connect_with_timer(service: Any, call: Any) -> Any:
         answer = connect(service, call)
-        timer.submit(service.settle, call.now)
+        timer.submit(service.run_due_tasks, call.now)
         assert checking.wait(30)
         return answer
 

@@ -205,7 +205,7 @@ def test_an_imported_key_of_commit_062df20_expires_and_rotates(region: Customer,
     key, until = new_key(kms, Origin="EXTERNAL"), region.clock.now + DAY
     given, material = parameters(kms, key), os.urandom(32)
     old = imported(kms, given, material)
-    place, _, record = next(found for found in region.records.everywhere("kms-key") if found[1] == key)
+    place, _, record = next(found for found in region.records.scan("kms-key") if found[1] == key)
     del record["_imports"]
     known = {"_materials": [{"id": old, "date": region.clock.now}], "_due": until}
     expires = {"ExpirationModel": "KEY_MATERIAL_EXPIRES", "ValidTo": until}
@@ -286,7 +286,7 @@ def test_an_ml_dsa_key_of_an_earlier_version_still_takes_its_material(region: Cu
     """CreateKey made such keys once, with a record like that of any other pair."""
     key, private = new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY", Origin="EXTERNAL"), mldsa.MLDSA44PrivateKey.generate()
     old = {"KeySpec": "ML_DSA_44", "CustomerMasterKeySpec": "ML_DSA_44", "SigningAlgorithms": ["ML_DSA_SHAKE_256"]}
-    with region.records.changing():
+    with region.records.transaction():
         region.service.save(region.service.current(kms.describe_key(KeyId=key)["KeyMetadata"]) | old)
     imported(kms, parameters(kms, key), encode(private))
     signature = kms.sign(KeyId=key, Message=b"x", SigningAlgorithm="ML_DSA_SHAKE_256")["Signature"]

@@ -90,7 +90,7 @@ def test_a_deleted_key_stays_deleted_if_nobody_can_note_it(
     def full(*_: object) -> None:
         raise OSError("the disk is full")
 
-    monkeypatch.setattr(region.service.trail, "note", full)
+    monkeypatch.setattr(region.service.trail, "record_service_event", full)
     key, other = new_key(kms), new_key(kms)
     for name in (key, other):
         kms.schedule_key_deletion(KeyId=name, PendingWindowInDays=7)

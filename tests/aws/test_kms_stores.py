@@ -17,8 +17,8 @@ from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.kms import Kms
 from bridge.aws.kms.ciphertexts import bound, decoded
 from bridge.aws.kms.hsms import Backing
+from bridge.aws.records import Records
 from bridge.aws.server import Options, services
-from bridge.aws.state import Records
 from bridge.cluster import Cluster, members
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role
 from bridge.engine.parameters import Gcm

@@ -18,7 +18,7 @@ from aws.customer import ADMIN_PASSWORD, Customer, activate
 from aws.strict import recording
 from bridge.aws.cloudhsm import AT_ONCE, REALISTIC, CloudHsm, Homes
 from bridge.aws.identities import FIRST_ACCOUNT
-from bridge.aws.state import Place, Records
+from bridge.aws.records import Place, Records
 from bridge.cluster import Cluster, faults, members
 from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, ReturnCode, Role
 from bridge.engine.context import SessionRules
@@ -172,7 +172,7 @@ def test_backups_outlive_the_records(customer: Customer) -> None:
     with closing(Records(customer.folder / "new.db")) as records:
         for _ in range(2):
             place = Place(FIRST_ACCOUNT, REGION)
-            CloudHsm(records, Homes(customer.folder, lambda: None), place).settle(customer.clock.now)
+            CloudHsm(records, Homes(customer.folder, lambda: None), place).run_due_tasks(customer.clock.now)
     assert there < set(folder.iterdir())
 
 

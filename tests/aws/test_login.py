@@ -20,10 +20,10 @@ from starlette.applications import Starlette
 from starlette.testclient import TestClient
 
 from aws.container import Container, free_ports
-from bridge.aws import downloads
-from bridge.aws.folder import SERVICES, folder_of
-from bridge.aws.models import service
+from bridge.aws import jar_downloads
 from bridge.aws.server import Options, verb
+from bridge.aws.server_files import SERVICES, aws_folder
+from bridge.aws.service_models import service_model
 from bridge.cli.aws_variables import FORMATS, Login
 from bridge.jvm import jar_path
 from bridge.server.listeners import Address
@@ -67,7 +67,7 @@ def test_what_is_no_address_is_refused(container: Container, tmp_path: Path, nam
 
 
 def test_the_variables_have_the_names_of_aws_models() -> None:
-    assert {name: service(name).metadata["serviceId"].upper().replace(" ", "_") for name in SERVICES} == SERVICES
+    assert {name: service_model(name).metadata["serviceId"].upper().replace(" ", "_") for name in SERVICES} == SERVICES
 
 
 def test_other_services_stay_where_they_are(container: Container) -> None:
@@ -119,7 +119,7 @@ def test_login_gives_up_without_a_server(tmp_path: Path) -> None:
 
 
 def test_the_record_of_a_killed_server_is_not_taken_for_the_new_ones(tmp_path: Path) -> None:
-    record = folder_of(tmp_path) / "serve.json"
+    record = aws_folder(tmp_path) / "serve.json"
     record.write_text(json.dumps({"pid": os.getpid()}))  # a container has the same process ids each time
     verb(tmp_path, Options()).make().close()
     assert not record.exists()
@@ -163,12 +163,14 @@ def test_the_jar_comes_from_the_server_and_from_a_command(container: Container, 
 
 
 def test_the_maven_repository_shows_nothing_beside_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    assert f"file:///opt/hsmbridge/{downloads.MAVEN.relative_to(sys.prefix)}" in (ROOT / "Containerfile").read_text()
-    monkeypatch.setattr(downloads, "MAVEN", tmp_path / "maven")
+    assert (
+        f"file:///opt/hsmbridge/{jar_downloads.MAVEN.relative_to(sys.prefix)}" in (ROOT / "Containerfile").read_text()
+    )
+    monkeypatch.setattr(jar_downloads, "MAVEN", tmp_path / "maven")
     (tmp_path / "maven").mkdir()
     for file in ("maven/a.pom.sha1", "beside"):
         (tmp_path / file).write_text(file)
-    with TestClient(Starlette(routes=downloads.routes())) as client:
+    with TestClient(Starlette(routes=jar_downloads.routes())) as client:
         assert client.get("/maven/a.pom.sha1").text == "maven/a.pom.sha1"
         assert client.get("/maven/%2e%2e/beside").status_code == 404
         assert client.put("/maven/a.pom.sha1", content=b"other").status_code == 405

@@ -9,7 +9,7 @@ import pytest
 
 from aws.customer import Customer
 from bridge.aws.errors import AwsError
-from bridge.aws.policies import SESSION, decide, read_policy, require_policy, size_of
+from bridge.aws.policies import SESSION, decide, policy_size, read_policy, require_policy
 
 MINE = "arn:aws:cloudhsm:eu-central-1:111122223333:cluster/cluster-aaaaaaaaaaa"
 REQUEST = {
@@ -216,7 +216,7 @@ def test_variables_of_a_stored_policy_go_on_working(customer: Customer) -> None:
     }
     for form, allowed in ((None, True), (2, None)):
         key = customer.identities.add_user("carol", policy={"Statement": [own]})
-        ((place, name, record),) = (each for each in customer.users.everywhere("user") if each[1] == "carol")
+        ((place, name, record),) = (each for each in customer.users.scan("user") if each[1] == "carol")
         customer.users.put("user", place, name, {**record, "form": form})
         policies = customer.identities.caller(key).policies
         assert decide(policies, "cloudhsm:DeleteCluster", MINE, {"aws:username": "carol"}) is allowed
@@ -259,7 +259,7 @@ def test_a_variable_can_be_a_whole_arn() -> None:
 
 def test_blanks_count_only_in_strings() -> None:
     policy = {"Id": 'a "b" \\', "Statement": [{"Sid": " c "}]}
-    assert size_of(json.dumps(policy, indent=4)) == len(json.dumps(policy, separators=(",", ":")))
+    assert policy_size(json.dumps(policy, indent=4)) == len(json.dumps(policy, separators=(",", ":")))
 
 
 @pytest.mark.parametrize(

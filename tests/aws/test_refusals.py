@@ -15,7 +15,7 @@ from cryptography import x509
 from aws.account import DAY
 from aws.customer import Authority, Customer
 from bridge.aws.errors import AwsError
-from bridge.aws.models import service
+from bridge.aws.service_models import service_model
 
 INVALID, MISSING, TAGS = (f"CloudHsm{name}Exception" for name in ("InvalidRequest", "ResourceNotFound", "Tag"))
 DENIED = "CloudHsmAccessDeniedException", 400
@@ -85,7 +85,7 @@ def named(account: Customer, given: dict[str, Any]) -> dict[str, Any]:
 
 
 def test_every_operation_needs_a_right_and_a_database(account: Customer) -> None:
-    assert len(CALLS) == len(service("cloudhsmv2").operation_names) == 18
+    assert len(CALLS) == len(service_model("cloudhsmv2").operation_names) == 18
     nothing = {"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Action": "*", "Resource": "*"}]}
     stranger = account.client("cloudhsmv2", policy=nothing, user="stranger")
     database = account.records._database
@@ -123,9 +123,9 @@ def test_every_operation_is_refused_where_what_is_due_cannot_be_written(account:
 
 
 def test_every_documented_error_can_be_ordered(account: Customer) -> None:
-    for operation in service("cloudhsmv2").operation_names:
+    for operation in service_model("cloudhsmv2").operation_names:
         method = xform_name(operation)
-        errors = service("cloudhsmv2").operation_model(operation).error_shapes
+        errors = service_model("cloudhsmv2").operation_model(operation).error_shapes
         for code in [*(error.error_code for error in errors), "ThrottlingException"]:
             account.faults.order("cloudhsmv2", method.replace("_", "-"), code)
             status = 500 if "InternalFailure" in code else 400

@@ -12,8 +12,8 @@ from botocore.credentials import Credentials
 from botocore.exceptions import ClientError
 
 from aws.account import Account, Clock
-from bridge.aws.request_signatures import Received, signer_of
-from bridge.aws.state import Records
+from bridge.aws.records import Records
+from bridge.aws.request_signatures import HttpRequest, verify_signature
 
 
 @pytest.fixture
@@ -22,23 +22,23 @@ def account(tmp_path: Path) -> Account:
 
 
 @pytest.fixture
-def signed(account: Account, monkeypatch: pytest.MonkeyPatch) -> Received:
+def signed(account: Account, monkeypatch: pytest.MonkeyPatch) -> HttpRequest:
     """A request that boto3 signed, and that was answered."""
-    seen, answer = list[Received](), account.api.answer
+    seen, answer = list[HttpRequest](), account.api.answer
     with monkeypatch.context() as patch:
         patch.setattr(account.api, "answer", lambda request, _: seen.append(request) or answer(request))
         account.client("sts").get_caller_identity()
     return seen[0]
 
 
-def refusal(account: Account, request: Received) -> str:
+def refusal(account: Account, request: HttpRequest) -> str:
     """Return the code with which a request is refused; empty if it is not."""
     answer = account.api.answer(request)
     assert (answer.status == 200) is (b"<Error>" not in answer.body)
     return answer.body.decode().partition("<Code>")[2].partition("</Code>")[0]
 
 
-def test_strangers_leave_nothing_in_memory(account: Account, signed: Received) -> None:
+def test_strangers_leave_nothing_in_memory(account: Account, signed: HttpRequest) -> None:
     given, known = signed.headers["authorization"], set(account.users._read)
     for key in ("A" * 60_000, "B" * 60_000):
         header = {"authorization": given.replace("Credential=AKIA", f"Credential={key}")}
@@ -46,14 +46,14 @@ def test_strangers_leave_nothing_in_memory(account: Account, signed: Received) -
     assert set(account.users._read) == known
 
 
-def test_strangers_learn_nothing_of_a_disk_that_fails(account: Account, signed: Received, tmp_path: Path) -> None:
+def test_strangers_learn_nothing_of_a_disk_that_fails(account: Account, signed: HttpRequest, tmp_path: Path) -> None:
     account.users._read.clear()
     account.users.close()
     answer = account.api.answer(signed)
     assert (answer.status, str(tmp_path) in answer.body.decode()) == (500, False)
 
 
-def test_what_was_signed_cannot_be_changed(account: Account, signed: Received) -> None:
+def test_what_was_signed_cannot_be_changed(account: Account, signed: HttpRequest) -> None:
     wrong = "SignatureDoesNotMatch"
     assert refusal(account, signed._replace(body=signed.body + b"&a=b")) == wrong
     assert refusal(account, signed._replace(url=f"{signed.url}?a=b")) == wrong
@@ -64,7 +64,7 @@ def test_what_was_signed_cannot_be_changed(account: Account, signed: Received) -
     assert refusal(account, signed._replace(headers={**signed.headers, "authorization": changed})) == wrong
 
 
-def test_a_header_that_changes_what_is_asked_must_be_signed(account: Account, signed: Received) -> None:
+def test_a_header_that_changes_what_is_asked_must_be_signed(account: Account, signed: HttpRequest) -> None:
     target = {**signed.headers, "x-amz-target": "BaldrApiService.DeleteCluster"}
     assert refusal(account, signed._replace(headers=target)) == "SignatureDoesNotMatch"
 
@@ -77,11 +77,11 @@ def test_a_header_that_changes_what_is_asked_must_be_signed(account: Account, si
         ("AWS4-HMAC-SHA256 Credential=AKIA/20260101/us-east-1/sts/aws4_request", "IncompleteSignature"),
     ],
 )
-def test_a_signature_must_be_whole(account: Account, signed: Received, given: str, code: str) -> None:
+def test_a_signature_must_be_whole(account: Account, signed: HttpRequest, given: str, code: str) -> None:
     assert refusal(account, signed._replace(headers={**signed.headers, "authorization": given})) == code
 
 
-def test_a_key_must_be_known(account: Account, signed: Received) -> None:
+def test_a_key_must_be_known(account: Account, signed: HttpRequest) -> None:
     for user in account.identities.users():
         for key in user["access-keys"]:
             account.identities.take_back(key)
@@ -107,11 +107,11 @@ def test_whatever_botocore_signs_is_right(target: str, body: bytes) -> None:
     given = {"Host": "aws.invalid:80", "X-Amz-Meta": "a   b\tc", "X-Amz-Empty": "", "Z": "größe"}
     request = AWSRequest("POST", f"http://aws.invalid:80{target}", given, body)
     SigV4Auth(Credentials("KEY", "secret", "token"), "kms", "eu-west-1").add_auth(request)
-    received = Received("POST", request.url, {name.lower(): value for name, value in request.headers.items()}, body)
-    assert signer_of(received, {"KEY": "secret"}.get, datetime.now(UTC)) == ("KEY", "eu-west-1", "kms", "token")
+    received = HttpRequest("POST", request.url, {name.lower(): value for name, value in request.headers.items()}, body)
+    assert verify_signature(received, {"KEY": "secret"}.get, datetime.now(UTC)) == ("KEY", "eu-west-1", "kms", "token")
 
 
 @pytest.mark.parametrize("time", ["", "T", "T120000", "T250000Z", "T12:00:00Z", "T120000+01"])
-def test_a_time_in_another_form_is_refused(account: Account, signed: Received, time: str) -> None:
+def test_a_time_in_another_form_is_refused(account: Account, signed: HttpRequest, time: str) -> None:
     moment = {"x-amz-date": signed.headers["x-amz-date"][:8] + time}
     assert refusal(account, signed._replace(headers={**signed.headers, **moment})) == "IncompleteSignature"

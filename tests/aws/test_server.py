@@ -27,17 +27,17 @@ from server.daemon import until
 
 from aws.account import Account, Clock
 from aws.served import Served
-from bridge.aws import calls, server
+from bridge.aws import server, service_interface
 from bridge.aws.cloudhsm import CloudHsm
 from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.console.sessions import Session as Login
+from bridge.aws.credentials_file import Profiles
 from bridge.aws.errors import AwsError
-from bridge.aws.folder import folder_of
-from bridge.aws.http import LARGEST
+from bridge.aws.http_app import MAX_BODY_BYTES
 from bridge.aws.identities import ADMINISTRATOR, Identities
-from bridge.aws.profiles import Profiles
+from bridge.aws.records import Records
 from bridge.aws.server import services
-from bridge.aws.state import Records
+from bridge.aws.server_files import aws_folder
 from bridge.engine import HsmError, ReturnCode
 from bridge.installation import command_to_add
 
@@ -62,7 +62,7 @@ def test_the_printed_variables_are_all_that_clients_need(served: Served) -> None
 
 
 def test_only_its_owner_sees_into_a_home_that_begins_with_the_server(tmp_path: Path) -> None:
-    folder = folder_of(tmp_path / "new" / "home")
+    folder = aws_folder(tmp_path / "new" / "home")
     assert [stat.S_IMODE(each.stat().st_mode) for each in (folder.parent, folder)] == [0o700] * 2
 
 
@@ -172,7 +172,7 @@ def test_the_user_of_test_suites_can_do_what_others_can(tmp_path: Path) -> None:
         identities.add_user("test", policy=AUDITOR)
         caller = identities.caller("test")
         assert caller.policies == (ADMINISTRATOR,)
-        made = identities.begin_session(caller, caller.account, caller.user, 900, calls.Session(), 888)
+        made = identities.begin_session(caller, caller.account, caller.user, 900, service_interface.Session(), 888)
         assert identities.caller(made["AccessKeyId"], made["SessionToken"]).policies == (ADMINISTRATOR,)
         # Without the option, nothing of it is left.
         with pytest.raises(AwsError, match="invalid"):
@@ -224,7 +224,7 @@ def test_clients_stay_in_their_region_and_find_the_homes_cluster_there(
     monkeypatch.setenv("AWS_SHARED_CREDENTIALS_FILE", str(credentials))
     with closing(Records(tmp_path / "aws.db")) as records:
         Profiles(records, credentials).begin()
-        folder_of(tmp_path)
+        aws_folder(tmp_path)
         account = Account(
             tmp_path, services(tmp_path, records, TrailFile(tmp_path / "trail"), server.Options()), records, Clock()
         )
@@ -321,7 +321,7 @@ def test_an_unsigned_request_gets_nothing_done(served: Served) -> None:
 
 def test_a_body_that_is_too_long_is_refused_before_it_is_read(served: Served) -> None:
     with socket.create_connection(tuple(urlsplit(served.url).netloc.split(":")), timeout=10) as connection:
-        head = f"POST / HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: {LARGEST * 1000}\r\n\r\n"
+        head = f"POST / HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: {MAX_BODY_BYTES * 1000}\r\n\r\n"
         connection.sendall(head.encode())
         assert connection.recv(12) == b"HTTP/1.1 413"
 

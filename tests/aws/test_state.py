@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from bridge.aws.state import Place, Records
+from bridge.aws.records import Place, Records
 
 PLACE = Place("111122223333", "eu-central-1")
 
@@ -54,13 +54,13 @@ def test_a_change_begins_with_what_another_process_changed(records: Records, tmp
     assert records.get("key", PLACE, "one") == {"state": "old"}
     with closing(Records(tmp_path / "records.db")) as others:
         others.put("key", PLACE, "one", {"state": "new"})
-    with records.changing():
+    with records.transaction():
         assert records.get("key", PLACE, "one") == {"state": "new"}
 
 
 def test_a_change_that_fails_leaves_nothing_behind(records: Records) -> None:
     def fail() -> None:
-        with records.changing():
+        with records.transaction():
             records.put("key", PLACE, "one", {"state": "new", "_due": 5})
             assert records.get("key", PLACE, "one") == {"state": "new", "_due": 5}
             assert list(records.due("key", 10))

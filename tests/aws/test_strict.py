@@ -15,12 +15,12 @@ from aws.key_store import KeyStore
 from aws.kms import new_key, refused
 from aws.strict import recording, refused_if
 from bridge.aws.additions import Additions
-from bridge.aws.calls import Call, Caller
 from bridge.aws.cloudhsm import REALISTIC
 from bridge.aws.identities import FIRST_ACCOUNT, Identities
 from bridge.aws.kms import quotas
-from bridge.aws.models import service
-from bridge.aws.state import Place
+from bridge.aws.records import Place
+from bridge.aws.service_interface import Call, Caller
+from bridge.aws.service_models import service_model
 from bridge.engine.strictness import Strictness
 from bridge.store.uses import Use, Uses, clear_uses, read_uses
 
@@ -165,7 +165,7 @@ def test_each_operation_has_its_quota(region: Customer, kms: Any, strictness: St
 
 
 def test_quotas_have_the_names_of_operations_and_specs() -> None:
-    model = service("kms")
+    model = service_model("kms")
     known = {*model.operation_names, *model.shape_for("DataKeyPairSpec").enum, "RSA", "ECC", "ML", "ML_KEM"}
     assert set(quotas._RATES) <= known
 

@@ -12,7 +12,7 @@ from aws.customer import Customer
 from aws.kms import new_key, refused
 from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.errors import AwsError
-from bridge.aws.state import Place
+from bridge.aws.records import Place
 
 ACCOUNT, OTHERS = "111122223333", "444455556666"
 ROLE = f"arn:aws:iam::{ACCOUNT}:role/app"

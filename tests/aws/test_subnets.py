@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from bridge.aws.errors import AwsError
-from bridge.aws.state import Place, Records
+from bridge.aws.records import Place, Records
 from bridge.aws.subnets import Subnets
 
 HERE, THERE = Place("111122223333", "eu-central-1"), Place("111122223333", "us-east-1")

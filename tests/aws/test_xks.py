@@ -13,7 +13,7 @@ from botocore.credentials import Credentials
 
 from aws.proxy_requests import AAD, ENCRYPT, METADATA, PLAINTEXT, signed, to_decrypt
 from bridge.aws.errors import AwsError
-from bridge.aws.request_signatures import Received
+from bridge.aws.request_signatures import HttpRequest
 from bridge.aws.xks.keys import ExternalKeys, Sealed, authenticated
 from bridge.aws.xks.proxy import Proxy
 from bridge.engine import HsmError, ReturnCode, Session
@@ -234,7 +234,7 @@ def test_kms_is_told_why_the_hsm_refuses(
 
 
 def test_a_body_that_nobody_reads(proxy: Proxy) -> None:
-    nothing = Received("POST", URL, {}, b"")
+    nothing = HttpRequest("POST", URL, {}, b"")
     assert proxy.refuse(nothing, AwsError("RequestEntityTooLargeException", "Too long.", 413)).status == 501
     assert proxy.refuse(nothing, AwsError("RequestTimeout", "Too slow.", 408)).status == 400
 

@@ -13,8 +13,8 @@ from starlette.testclient import TestClient
 
 from aws.account import REGION, Account
 from bridge.aws.cloudhsm import Homes
-from bridge.aws.console.console import Console
 from bridge.aws.console.one_time_links import PATH
+from bridge.aws.console.routes import Console
 
 URL = "http://127.0.0.1:4566"
 

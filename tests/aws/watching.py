@@ -10,7 +10,7 @@ from bridge.aws.cloudwatch import CloudWatch
 from bridge.aws.cloudwatch_logs import Logs
 from bridge.aws.cloudwatch_metrics import Samples
 from bridge.aws.identities import FIRST_ACCOUNT
-from bridge.aws.state import Place, Records
+from bridge.aws.records import Place, Records
 from bridge.cluster.identifiers import cluster_identifier
 
 HERE = Place(FIRST_ACCOUNT, REGION)

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 from conftest import PASSWORDS, log_in
 
-from bridge.aws.state import Place, Records
+from bridge.aws.records import Place, Records
 from bridge.cluster.identifiers import cluster_identifier
 from bridge.engine import Role
 from bridge.server.home_lock import AlreadyServed

@@ -13,8 +13,8 @@ from engine.keys import refused
 from locate.conftest import short_copy
 from mounting import mount_namespace
 
-from bridge.aws.folder import CREDENTIALS, DATABASE, folder_of
-from bridge.aws.state import Records
+from bridge.aws.records import Records
+from bridge.aws.server_files import CREDENTIALS, DATABASE, aws_folder
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import ReturnCode
 from bridge.store import open_home
@@ -61,24 +61,24 @@ def test_aws_and_its_clusters_are_mended_together(
     home: Path, tmp_path: Path, caplog: pytest.LogCaptureFixture, first: str
 ) -> None:
     top = tmp_path / "top"
-    Records(folder_of(top) / DATABASE).close()
-    written(folder_of(top) / CREDENTIALS)
+    Records(aws_folder(top) / DATABASE).close()
+    written(aws_folder(top) / CREDENTIALS)
     (top / "clusters").mkdir()
     cluster = home.rename(top / "clusters/cluster-one")
     mount_with_fs_group(top)
-    (Records(folder_of(top) / DATABASE) if first == "aws" else open_home(cluster)).close()
+    (Records(aws_folder(top) / DATABASE) if first == "aws" else open_home(cluster)).close()
     assert open_to_others(top) == []
     assert len(caplog.messages) == 1
 
 
 def test_what_is_not_of_the_home_stays_as_it_is(tmp_path: Path) -> None:
     top = tmp_path / "top"
-    Records(folder_of(top) / DATABASE).close()
+    Records(aws_folder(top) / DATABASE).close()
     beside, outside = written(top / "notes.txt"), written(tmp_path / "outside/file", 0o644)
-    (folder_of(top) / "folder").symlink_to(outside.parent)
-    (folder_of(top) / "file").symlink_to(outside)
+    (aws_folder(top) / "folder").symlink_to(outside.parent)
+    (aws_folder(top) / "file").symlink_to(outside)
     mount_with_fs_group(top)
-    Records(folder_of(top) / DATABASE).close()
+    Records(aws_folder(top) / DATABASE).close()
     assert open_to_others(top) == [top, beside]
     assert mode(outside) == 0o644
 

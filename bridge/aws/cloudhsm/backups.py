@@ -8,13 +8,13 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from bridge.aws.calls import Call
-from bridge.aws.cloudhsm.resources import BACKUP, DAY, Resources, chosen, invalid, missing, new_tags
+from bridge.aws.cloudhsm.resource_records import BACKUP, DAY, Resources, chosen, invalid, missing, new_tags
 from bridge.aws.errors import AwsError
-from bridge.aws.models import is_region
 from bridge.aws.pagination import page
-from bridge.aws.policies import BACKUP_POLICY, FORM, read_policy
-from bridge.aws.state import Place, Record, public
+from bridge.aws.policies import BACKUP_POLICY, POLICY_FORMAT, read_policy
+from bridge.aws.records import Place, Record, public_fields
+from bridge.aws.service_interface import Call
+from bridge.aws.service_models import is_region
 from bridge.cluster.identifiers import new_identifier
 
 _WINDOW = 7 * DAY
@@ -27,7 +27,7 @@ class Backups(Resources):
 
     def describe_backups(self, call: Call) -> Record:
         """See DescribeBackups; deleted backups are there for a day, for those who ask for them."""
-        given = call.given
+        given = call.params
         filters: dict[str, Any] = {
             "backupIds": lambda each: each["BackupId"],
             "sourceBackupIds": lambda each: each.get("SourceBackup"),
@@ -41,48 +41,48 @@ class Backups(Resources):
             found = [each for each in found if each["BackupState"] != "DELETED"]
         newest = not given.get("SortAscending")
         listed, more = page(found, given, _PAGE, "CreateTimestamp", "BackupId", newest=newest)
-        return {"Backups": public(list(listed)), **more}
+        return {"Backups": public_fields(list(listed)), **more}
 
     def modify_backup_attributes(self, call: Call) -> Record:
-        with self.records.changing():
+        with self.records.transaction():
             backup = _ready(self.backup(call))
-            backup["NeverExpires"] = call.given["NeverExpires"]
+            backup["NeverExpires"] = call.params["NeverExpires"]
             backup["_due"] = self.expiry(call.place, backup)
             self.save(BACKUP, call.place, backup)
-        return {"Backup": public(backup)}
+        return {"Backup": public_fields(backup)}
 
     def delete_backup(self, call: Call) -> Record:
         """See DeleteBackup; RestoreBackup brings it back for seven days."""
-        with self.records.changing():
+        with self.records.transaction():
             backup = _ready(self.backup(call))
             end = call.now + _WINDOW
             backup |= {"BackupState": "PENDING_DELETION", "DeleteTimestamp": end, "_due": end}
             self.save(BACKUP, call.place, backup)
-        return {"Backup": public(backup)}
+        return {"Backup": public_fields(backup)}
 
     def restore_backup(self, call: Call) -> Record:
-        with self.records.changing():
+        with self.records.transaction():
             backup = self.backup(call)
             if backup["BackupState"] != "PENDING_DELETION":
                 raise invalid(f"The backup '{backup['BackupId']}' is not in the state PENDING_DELETION.")
             del backup["DeleteTimestamp"]
             backup |= {"BackupState": "READY", "_due": self.expiry(call.place, backup)}
             self.save(BACKUP, call.place, backup)
-        return {"Backup": public(backup)}
+        return {"Backup": public_fields(backup)}
 
     def copy_backup_to_region(self, call: Call) -> Record:
         """See CopyBackupToRegion; the other region's DescribeBackups has the copy's identifier."""
-        region = call.given["DestinationRegion"]
+        region = call.params["DestinationRegion"]
         if region == call.place.region:
             raise invalid(f"The backup is in {region} already: name another DestinationRegion.")
         if (_GOVERNMENT in region) != (_GOVERNMENT in call.place.region):
             raise invalid(f"Backups cannot be copied from {call.place.region} to {region}.")
         if not is_region(region):
             raise invalid(f"There is no region {region}.")
-        with self.records.changing():
+        with self.records.transaction():
             backup = _ready(self.backup(call))
             there, identifier = Place(call.place.account, region), new_identifier("backup")
-            given = call.given.get("TagList")
+            given = call.params.get("TagList")
             copied = {
                 "CreateTimestamp": backup["CreateTimestamp"],
                 "SourceRegion": call.place.region,
@@ -98,14 +98,14 @@ class Backups(Resources):
 
     def put_resource_policy(self, call: Call) -> Record:
         """See PutResourcePolicy; other accounts see the backup at once, without AWS RAM."""
-        text = call.given.get("Policy") or ""
+        text = call.params.get("Policy") or ""
         try:
             read_policy(text, BACKUP_POLICY)
         except AwsError as error:
             raise invalid(error.message) from None
-        with self.records.changing():
+        with self.records.transaction():
             backup = _ready(self._own(call))
-            self.change(BACKUP, call.place, backup, _policy=text, _policy_form=FORM)
+            self.change(BACKUP, call.place, backup, _policy=text, _policy_form=POLICY_FORMAT)
         return {"ResourceArn": backup["BackupArn"], "Policy": text}
 
     def get_resource_policy(self, call: Call) -> Record:
@@ -113,7 +113,7 @@ class Backups(Resources):
         return {"Policy": text} if text else {}
 
     def delete_resource_policy(self, call: Call) -> Record:
-        with self.records.changing():
+        with self.records.transaction():
             backup = self._own(call)
             text = backup.get("_policy")
             if text is None:
@@ -123,7 +123,7 @@ class Backups(Resources):
 
     def _own(self, call: Call) -> Record:
         """Return the backup that a policy is for."""
-        name = call.given.get("ResourceArn")
+        name = call.params.get("ResourceArn")
         if not name or ":backup/" not in name:
             raise invalid("Specify the ResourceArn of a backup: only backups have policies.")
         identifier = name.rpartition("/")[2]
@@ -136,7 +136,7 @@ class Backups(Resources):
         """Return the backups of other accounts that the caller may see."""
         return [
             backup
-            for place, _, backup in self.records.everywhere(BACKUP)
+            for place, _, backup in self.records.scan(BACKUP)
             if place.region == call.place.region
             and place.account != call.place.account
             and self.is_shared(call, backup, "cloudhsm:DescribeBackups")

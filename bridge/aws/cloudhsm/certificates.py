@@ -18,7 +18,7 @@ from cryptography.hazmat.primitives.asymmetric.types import CertificateIssuerPri
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding
 
-from bridge.aws.cloudhsm.resources import invalid
+from bridge.aws.cloudhsm.resource_records import invalid
 from bridge.ca.certificates import private_pem
 from bridge.engine.private_keys import load_key_file
 from bridge.engine.settings import Mode

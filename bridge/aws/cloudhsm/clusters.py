@@ -8,9 +8,8 @@ from datetime import UTC, datetime
 from ipaddress import IPv4Address, IPv4Network
 from typing import Any
 
-from bridge.aws.calls import HEADERS, Call
 from bridge.aws.cloudhsm.certificates import require_signed
-from bridge.aws.cloudhsm.resources import (
+from bridge.aws.cloudhsm.resource_records import (
     BACKUP,
     CLUSTER,
     DAY,
@@ -27,8 +26,9 @@ from bridge.aws.cloudhsm.resources import (
 )
 from bridge.aws.errors import AwsError
 from bridge.aws.pagination import page
-from bridge.aws.published import published
-from bridge.aws.state import Place, Record, public
+from bridge.aws.published_address import published
+from bridge.aws.records import Place, Record, public_fields
+from bridge.aws.service_interface import HEADERS, Call
 from bridge.aws.subnets import block_of
 from bridge.cluster.identifiers import new_identifier
 from bridge.cluster.members import MOST_HSMS
@@ -52,12 +52,12 @@ class Clusters(Resources):
 
     def create_cluster(self, call: Call) -> Record:
         """See CreateCluster; a cluster from a backup is ready when it has an HSM."""
-        given, place = call.given, call.place
+        given, place = call.params, call.place
         if given["HsmType"] != CREATABLE:
             raise invalid("Provided HsmType is not supported.")
         retention = _retention(given.get("BackupRetentionPolicy") or {"Type": "DAYS", "Value": "90"})
         listed = new_tags(given.get("TagList"))
-        with self.records.changing():
+        with self.records.transaction():
             there = [each for each in self.records.all(CLUSTER, place).values() if each["State"] != "DELETED"]
             if len(there) >= self.most_clusters:
                 raise invalid(f"The account has {len(there)} clusters in this region, as many as it can have.")
@@ -90,7 +90,7 @@ class Clusters(Resources):
 
     def _source(self, call: Call) -> Record | None:
         """Return the backup that a new cluster begins with, of this account or shared by another."""
-        if not (name := call.given.get("SourceBackupId")):
+        if not (name := call.params.get("SourceBackupId")):
             return None
         place, identifier = named_backup(call, name)
         found = self.records.get(BACKUP, place, identifier)
@@ -119,23 +119,23 @@ class Clusters(Resources):
             "vpcIds": lambda each: each["VpcId"],
             "states": lambda each: self._shown(call, each)["State"],
         }
-        found = chosen(self.records.all(CLUSTER, call.place).values(), call.given, filters)
-        if not {"clusterIds", "states"} & (call.given.get("Filters") or {}).keys():
+        found = chosen(self.records.all(CLUSTER, call.place).values(), call.params, filters)
+        if not {"clusterIds", "states"} & (call.params.get("Filters") or {}).keys():
             found = [each for each in found if each["State"] != "DELETED"]
-        listed, more = page(found, call.given, _PAGE, "CreateTimestamp", "ClusterId")
+        listed, more = page(found, call.params, _PAGE, "CreateTimestamp", "ClusterId")
         ports = ",".join(str(cluster[PORT]) for cluster in listed if PORT in cluster)
         headers = {HEADERS: {PORTS: ports}} if ports else {}
         shown = [self._shown(call, cluster) for cluster in listed]
         for hsm in (hsm for cluster in shown for hsm in cluster["Hsms"]):
-            call.additions.unawaited.pop(hsm["HsmId"], None)
+            call.additions.ready_times.pop(hsm["HsmId"], None)
         return {"Clusters": shown, **more, **headers}
 
     def modify_cluster(self, call: Call) -> Record:
         """See ModifyCluster: how long backups are kept, and the move to newer HSMs, with the way back for a day."""
-        given, place = call.given, call.place
+        given, place = call.params, call.place
         if not (given.get("HsmType") or given.get("BackupRetentionPolicy")):
             raise invalid("Specify an HsmType or a BackupRetentionPolicy.")
-        with self.records.changing():
+        with self.records.transaction():
             cluster = self.cluster(call)
             if policy := given.get("BackupRetentionPolicy"):
                 cluster["BackupRetentionPolicy"] = _retention(policy)
@@ -167,7 +167,7 @@ class Clusters(Resources):
             cluster["HsmTypeRollbackExpiration"] = call.now + _ROLLBACK
 
     def delete_cluster(self, call: Call) -> Record:
-        with self.records.changing():
+        with self.records.transaction():
             cluster = self.cluster(call)
             if self.hsms(call.place, cluster):
                 raise invalid(f"Cluster '{cluster['ClusterId']}' still contains HSMs: delete them first.")
@@ -182,8 +182,8 @@ class Clusters(Resources):
         return {"Cluster": self._shown(call, cluster)}
 
     def initialize_cluster(self, call: Call) -> Record:
-        given = call.given
-        with self.records.changing():
+        given = call.params
+        with self.records.transaction():
             cluster = self.cluster(call)
             if cluster["State"] != "UNINITIALIZED":
                 raise _not_in(cluster, "UNINITIALIZED")
@@ -204,8 +204,8 @@ class Clusters(Resources):
 
     def create_hsm(self, call: Call) -> Record:
         """See CreateHsm; the HSM has its address when it is there."""
-        given, place = call.given, call.place
-        with self.records.changing():
+        given, place = call.params, call.place
+        with self.records.transaction():
             cluster = self.cluster(call)
             identifier, state = cluster["ClusterId"], cluster["State"]
             there = self.hsms(place, cluster)
@@ -223,8 +223,8 @@ class Clusters(Resources):
             hsm = self.new_hsm(place, cluster, given["AvailabilityZone"], given.get("IpAddress"))
             hsm |= {"State": "CREATE_IN_PROGRESS", "_due": call.now + self.delays.create_hsm}
             self.save(HSM, place, hsm)
-        call.additions.unawaited[hsm["HsmId"]] = call.now + REALISTIC.create_hsm
-        return {"Hsm": public(hsm)}
+        call.additions.ready_times[hsm["HsmId"]] = call.now + REALISTIC.create_hsm
+        return {"Hsm": public_fields(hsm)}
 
     def new_hsm(self, place: Place, cluster: Record, zone: str, wanted: str | None) -> Record:
         """Return the record of a new HSM, which has no state yet."""
@@ -272,12 +272,12 @@ class Clusters(Resources):
         return wanted, wanted
 
     def delete_hsm(self, call: Call) -> Record:
-        given = call.given
+        given = call.params
         named = {name: given[name] for name in ("HsmId", "EniId", "EniIp") if given.get(name)}
         if len(named) != 1:
             raise invalid("Specify exactly one of HsmId, EniId and EniIp.")
         ((name, value),) = named.items()
-        with self.records.changing():
+        with self.records.transaction():
             cluster = self.cluster(call)
             there = self._published_hsms(call, cluster)
             hsm = next((each for each in there if each.get(name) == value), None)
@@ -308,7 +308,7 @@ class Clusters(Resources):
         """Return a cluster as answers have it."""
         hsms = [] if cluster["State"] == "DELETED" else self._published_hsms(call, cluster)
         failed = cluster["State"] == "ACTIVE" and any(hsm["State"] == "DEGRADED" for hsm in hsms)
-        return public(cluster | {"Hsms": hsms} | ({"State": "DEGRADED"} if failed else {}))
+        return public_fields(cluster | {"Hsms": hsms} | ({"State": "DEGRADED"} if failed else {}))
 
 
 def _not_in(cluster: Record, states: str) -> AwsError:

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
-from bridge.aws.calls import Call, Resource, Service
 from bridge.aws.cloudhsm.backups import Backups
 from bridge.aws.cloudhsm.clusters import Clusters
-from bridge.aws.cloudhsm.progress import Progress
-from bridge.aws.cloudhsm.resources import CLUSTER, named_backup, new_tags, tags
+from bridge.aws.cloudhsm.resource_records import CLUSTER, named_backup, new_tags, tags
+from bridge.aws.cloudhsm.state_transitions import Progress
 from bridge.aws.errors import AwsError
 from bridge.aws.pagination import page
-from bridge.aws.state import Place, Record
+from bridge.aws.records import Place, Record
+from bridge.aws.service_interface import Call, Resource, Service
 from bridge.engine import HsmError, ReturnCode
 
 _FAILURES = (ReturnCode.DEVICE_ERROR, ReturnCode.DEVICE_MEMORY, ReturnCode.FUNCTION_FAILED)
@@ -26,13 +26,13 @@ class CloudHsm(Clusters, Backups, Progress, Service):
     source = "cloudhsm.amazonaws.com"
     denied = "CloudHsmAccessDeniedException"
 
-    def needs(self, call: Call) -> Iterable[tuple[str, Resource]]:
-        """See :meth:`Service.needs`; the actions have the names of the operations.
+    def required_permissions(self, call: Call) -> Iterable[tuple[str, Resource]]:
+        """See :meth:`Service.required_permissions`; the actions have the names of the operations.
 
         The service authorization reference has the backup or the cluster that an operation is about. Inferred are the
         new cluster of CreateCluster, the cluster of DeleteHsm, and TagResource for something new with tags.
         """
-        given, place = call.given, call.place
+        given, place = call.params, call.place
         action, new = f"cloudhsm:{call.operation}", tags(given)
         if "ResourceArn" in given:
             resource = self._known(*named_backup(call, given["ResourceArn"]), new)
@@ -58,19 +58,19 @@ class CloudHsm(Clusters, Backups, Progress, Service):
         if self.daemons is not None:
             self.daemons.end()
 
-    def refusal(self, error: HsmError) -> AwsError:
+    def translate_error(self, error: HsmError) -> AwsError:
         if error.code in _FAILURES:
             return AwsError("CloudHsmInternalFailureException", error.message, 500)
         return AwsError("CloudHsmServiceException", error.message)
 
     def _tagged(self, call: Call) -> tuple[str, Record]:
-        identifier = call.given["ResourceId"]
+        identifier = call.params["ResourceId"]
         kind = identifier.partition("-")[0]
         return kind, self.found(kind, call.place, identifier)
 
     def tag_resource(self, call: Call) -> None:
-        given = {tag["Key"]: tag["Value"] for tag in new_tags(call.given["TagList"])}
-        with self.records.changing():
+        given = {tag["Key"]: tag["Value"] for tag in new_tags(call.params["TagList"])}
+        with self.records.transaction():
             kind, record = self._tagged(call)
             changed = tags(record) | given
             if len(changed) > _MOST_TAGS:
@@ -79,9 +79,9 @@ class CloudHsm(Clusters, Backups, Progress, Service):
             self._write(call, kind, record, changed)
 
     def untag_resource(self, call: Call) -> None:
-        with self.records.changing():
+        with self.records.transaction():
             kind, record = self._tagged(call)
-            gone = call.given["TagKeyList"]
+            gone = call.params["TagKeyList"]
             self._write(call, kind, record, {key: value for key, value in tags(record).items() if key not in gone})
 
     def _write(self, call: Call, kind: str, record: Record, changed: dict[str, str]) -> None:
@@ -89,5 +89,5 @@ class CloudHsm(Clusters, Backups, Progress, Service):
 
     def list_tags(self, call: Call) -> Record:
         _, record = self._tagged(call)
-        listed, more = page(record["TagList"], call.given, _PAGE, "Key", newest=False)
+        listed, more = page(record["TagList"], call.params, _PAGE, "Key", newest=False)
         return {"TagList": listed, **more}

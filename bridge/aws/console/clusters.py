@@ -9,7 +9,7 @@ from typing import Any
 from starlette.responses import Response
 
 from bridge.aws.cloudhsm.clusters import CREATABLE
-from bridge.aws.cloudhsm.resources import is_changing
+from bridge.aws.cloudhsm.resource_records import is_changing
 from bridge.aws.console.page import TAG_FORMS, Done, Form, Page, Visit, asking
 from bridge.aws.console.responses import saved
 from bridge.aws.errors import AwsError

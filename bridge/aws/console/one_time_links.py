@@ -6,9 +6,9 @@ import secrets
 import time
 from hashlib import sha256
 
+from bridge.aws.credentials_file import FIRST_USER
 from bridge.aws.identities import Identities
-from bridge.aws.profiles import FIRST_USER
-from bridge.aws.state import Place, Records
+from bridge.aws.records import Place, Records
 
 PATH = "/console"
 """Where the console is."""
@@ -27,7 +27,7 @@ def new_link(records: Records, url: str) -> str:
     if key is None:
         return f"{url}{PATH}/login"
     code, now = secrets.token_urlsafe(24), time.time()
-    with records.changing():
+    with records.transaction():
         for name, link in records.all(_KIND, _NOWHERE).items():
             if link["until"] < now:
                 records.delete(_KIND, _NOWHERE, name)
@@ -37,7 +37,7 @@ def new_link(records: Records, url: str) -> str:
 
 def redeem(records: Records, code: str) -> str | None:
     """Return the access key that a link stands for, which then is used up; None if it is not valid."""
-    with records.changing():
+    with records.transaction():
         link = records.get(_KIND, _NOWHERE, _name(code))
         records.delete(_KIND, _NOWHERE, _name(code))
     return link["key"] if link and link["until"] >= time.time() else None

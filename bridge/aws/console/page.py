@@ -10,14 +10,14 @@ from typing import Any, NamedTuple
 from starlette.responses import Response
 
 from bridge.aws.api import Api
-from bridge.aws.calls import HEADERS, Call, Caller, Client
 from bridge.aws.cloudhsm import Homes
 from bridge.aws.cloudhsm.clusters import PORTS
 from bridge.aws.console.responses import Fields
 from bridge.aws.console.sessions import Login, Session
 from bridge.aws.errors import AwsError
-from bridge.aws.models import InvalidInput
-from bridge.aws.state import Place
+from bridge.aws.records import Place
+from bridge.aws.service_interface import HEADERS, Call, Caller, Client
+from bridge.aws.service_models import InvalidInput
 from bridge.engine import SessionRules
 from bridge.engine.doors import Door
 

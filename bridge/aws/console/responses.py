@@ -20,8 +20,8 @@ from starlette.responses import HTMLResponse, RedirectResponse, Response
 from bridge import __version__
 from bridge.aws.console.one_time_links import PATH
 from bridge.aws.errors import AwsError
-from bridge.aws.http import body_of
-from bridge.aws.models import InvalidInput
+from bridge.aws.http_app import body_of
+from bridge.aws.service_models import InvalidInput
 from bridge.engine import HsmError
 from bridge.quoting import printable
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from hashlib import sha256
 from typing import NamedTuple
 
-from bridge.aws.profiles import usual_region
+from bridge.aws.credentials_file import usual_region
 from bridge.cluster import Cluster
 from bridge.engine import Role
 from bridge.engine import Session as HsmSession
@@ -78,14 +78,14 @@ class Sessions:
 
     def find(self, cookie: str) -> Session | None:
         """Return the login of a browser; None if there is none, or nobody has used it for long."""
-        self.settle()
+        self.run_due_tasks()
         with self._lock:
             found = self._sessions.get(_name(cookie))
             if found:
                 found.used = self._clock()
         return found
 
-    def settle(self) -> None:
+    def run_due_tasks(self) -> None:
         """End the logins that nobody has used for long."""
         now = self._clock()
         with self._lock:

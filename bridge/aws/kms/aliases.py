@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from bridge.aws.authorization import require
-from bridge.aws.calls import Call, Resource
+from bridge.aws.authorization import require_permission
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.condition_keys import of_call, of_key
 from bridge.aws.kms.hsms import kind_of
@@ -12,8 +11,9 @@ from bridge.aws.kms.keys import KmsKeys
 from bridge.aws.kms.resources import ALIAS, KEY, invalid, missing, require_kept
 from bridge.aws.kms.rotation import new_rotation
 from bridge.aws.kms.specs import asked
-from bridge.aws.pagination import kms_page, next_of
-from bridge.aws.state import Record
+from bridge.aws.pagination import kms_page, kms_page_bounds
+from bridge.aws.records import Record
+from bridge.aws.service_interface import Call, Resource
 
 _MOST, _PAGE = 50, 50
 _OF_AWS = "alias/aws/"
@@ -35,7 +35,7 @@ class Aliases(KmsKeys):
     def find(self, call: Call, name: str, *, alias: bool = False) -> Record:
         """See :meth:`Resources.find`; DescribeKey makes the key of an AWS service when somebody first asks for it."""
         if call.operation == "DescribeKey" and _OF_AWS in name:
-            with self.records.changing():
+            with self.records.transaction():
                 self._provide(call, name, name.rpartition(_OF_AWS)[2])
         return super().find(call, name, alias=alias)
 
@@ -46,40 +46,40 @@ class Aliases(KmsKeys):
             policy = service_policy(call.place, service)
             context = of_call(call, None) | of_key(asked({}) | {"_aliases": [own["AliasName"]]})
             new = Resource(call.place.arn("kms", "key/*"), policy=parsed(policy), context=context)
-            require(call, "kms:DescribeKey", new)
+            require_permission(call, "kms:DescribeKey", new)
             given = {"Description": about, "Policy": policy, _BYPASS: True}
-            key = self.current(self.create_key(call._replace(given=given))["KeyMetadata"])
+            key = self.current(self.create_key(call._replace(params=given))["KeyMetadata"])
             self._point(call, own, key | {"KeyManager": "AWS", "_rotation": new_rotation(call.now)})
 
     def create_alias(self, call: Call) -> None:
-        name = call.given["AliasName"]
+        name = call.params["AliasName"]
         _require_own(name)
         if name == "alias/" or ":" in name:
             raise AwsError("InvalidAliasNameException", "An alias has a name after alias/, without a colon.")
-        with self.records.changing():
+        with self.records.transaction():
             if self.records.get(ALIAS, call.place, name):
                 raise AwsError(
                     "AlreadyExistsException", f"An alias with the name {call.place.arn('kms', name)} already exists"
                 )
-            self._point(call, _named(call, name), self.find(call, call.given["TargetKeyId"]))
+            self._point(call, _named(call, name), self.find(call, call.params["TargetKeyId"]))
 
     def update_alias(self, call: Call) -> None:
-        with self.records.changing():
+        with self.records.transaction():
             alias = self._known(call)
-            target = self.find(call, call.given["TargetKeyId"])
+            target = self.find(call, call.params["TargetKeyId"])
             before = self._forget(call, alias)
             if before is not None and _type(before) != _type(target):
                 raise invalid("Both keys must be symmetric, asymmetric or HMAC keys, and have the same KeyUsage.")
             self._point(call, alias, self.current(target))
 
     def delete_alias(self, call: Call) -> None:
-        with self.records.changing():
+        with self.records.transaction():
             alias = self._known(call)
             self._forget(call, alias)
             self.records.delete(ALIAS, call.place, alias["AliasName"])
 
     def _known(self, call: Call) -> Record:
-        name = call.given["AliasName"]
+        name = call.params["AliasName"]
         _require_own(name)
         alias = self.records.get(ALIAS, call.place, name)
         if alias is None:
@@ -105,16 +105,16 @@ class Aliases(KmsKeys):
         return key
 
     def list_aliases(self, call: Call) -> Record:
-        if name := call.given.get("KeyId"):
+        if name := call.params.get("KeyId"):
             key = self.find(call, name)
             names = key["_aliases"] if key["AWSAccountId"] == call.place.account else []
             found = {name: self.records.get(ALIAS, call.place, name) or _named(call, name) for name in names}
         else:
-            next_ones = self.records.some(ALIAS, call.place, *next_of(call.given, _PAGE))
+            next_ones = self.records.page(ALIAS, call.place, *kms_page_bounds(call.params, _PAGE))
             predefined = (_OF_AWS + name for name in _LISTED.split())
             found = {name: _named(call, name) for name in predefined if not self.records.get(ALIAS, call.place, name)}
             found |= {alias["AliasName"]: alias for alias in next_ones}
-        return kms_page("Aliases", found.values(), call.given, "AliasName", _PAGE)
+        return kms_page("Aliases", found.values(), call.params, "AliasName", _PAGE)
 
 
 def _named(call: Call, name: str) -> Record:

@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from datetime import datetime
 from typing import Any
 
-from bridge.aws.calls import Call
 from bridge.aws.kms.specs import DATA_KEYS, SYMMETRIC
-from bridge.aws.state import Record
+from bridge.aws.records import Record
+from bridge.aws.service_interface import Call
 
 Conditions = dict[str, str | list[str]]
 
@@ -38,7 +38,7 @@ _USUAL = (
 
 def of_call(call: Call, context: Mapping[str, str] | None) -> Conditions:
     """Return the conditions that follow from what is asked."""
-    given = call.given
+    given = call.params
     found = Conditions({"kms:CallerAccount": call.caller.account})
     found |= {f"kms:{name}": value for operations, name, value in _USUAL if call.operation in operations}
     for member, name in _GIVEN.items():

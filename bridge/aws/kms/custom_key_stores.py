@@ -6,15 +6,15 @@ import secrets
 from functools import partial
 from typing import Any
 
-from bridge.aws.calls import EVENT, Call
-from bridge.aws.cloudhsm.resources import CLUSTER, REALISTIC
+from bridge.aws.cloudhsm.resource_records import CLUSTER, REALISTIC
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.proxies import ExternalKey, ProxyError
 from bridge.aws.kms.quotas import count_use, rely_on_store
 from bridge.aws.kms.resources import CONNECTED, EXTERNAL, KEY, STORE, Resources, invalid
 from bridge.aws.kms.specs import ENCAPSULATE, SPECS, SYMMETRIC
 from bridge.aws.pagination import kms_page
-from bridge.aws.state import Place, Record, public
+from bridge.aws.records import Place, Record, public_fields
+from bridge.aws.service_interface import EVENT, Call
 from bridge.engine import HsmError
 from bridge.pem import certificates
 from bridge.store.certificate_files import CUSTOMER_CA
@@ -46,7 +46,7 @@ class Stores(Resources):
     """The operations on custom key stores."""
 
     def create_custom_key_store(self, call: Call) -> Record:
-        given, place = call.given, call.place
+        given, place = call.params, call.place
         kind, identifier = given.get("CustomKeyStoreType", _TYPE), f"cks-{secrets.token_hex(9)[:17]}"
         what, needed = _NEEDED[kind]
         if absent := [name for name in needed if not given.get(name)]:
@@ -54,8 +54,8 @@ class Stores(Resources):
         _require_members_of(kind, call)
         empty = {"CustomKeyStoreId": identifier, "XksProxyConfiguration": {}}
         proxy = self._configured(call, empty) if kind == EXTERNAL else {}
-        self.clusters.settle(call.now)
-        with self.records.changing():
+        self.clusters.run_due_tasks(call.now)
+        with self.records.transaction():
             for store in self._all(place):
                 if store["CustomKeyStoreName"] == given["CustomKeyStoreName"]:
                     if kind == store["CustomKeyStoreType"] == _TYPE and self._is_same(store, call):
@@ -77,7 +77,7 @@ class Stores(Resources):
 
     def _new_cluster(self, call: Call, identifier: str) -> Record:
         """Return the members of a new store that are about its cluster."""
-        given, place = call.given, call.place
+        given, place = call.params, call.place
         cluster = self._free_cluster(place, given["CloudHsmClusterId"])
         if _plain(given["TrustAnchorCertificate"]) != self._trust_anchor(cluster):
             message = f"It is not the trust anchor with which {cluster['ClusterId']} was initialized."
@@ -93,8 +93,8 @@ class Stores(Resources):
     def _is_same(self, store: Record, call: Call) -> bool:
         """Tell whether a call asks once more for a store that was not connected yet."""
         password = self.hsms.unseal(store["CustomKeyStoreId"], store["_password"])
-        same = all(store[name] == call.given[name] for name in ("CloudHsmClusterId", "TrustAnchorCertificate"))
-        known = secrets.compare_digest(password, call.given["KeyStorePassword"].encode())
+        same = all(store[name] == call.params[name] for name in ("CloudHsmClusterId", "TrustAnchorCertificate"))
+        known = secrets.compare_digest(password, call.params["KeyStorePassword"].encode())
         return same and known and store["ConnectionState"] == "DISCONNECTED"
 
     def _free_cluster(self, place: Place, identifier: str, store: Record | None = None) -> Record:
@@ -139,7 +139,7 @@ class Stores(Resources):
         return list(self.records.all(STORE, place).values())
 
     def _store(self, call: Call) -> Record:
-        identifier = call.given["CustomKeyStoreId"]
+        identifier = call.params["CustomKeyStoreId"]
         store = self.records.get(STORE, call.place, identifier)
         if store is None:
             raise _unknown_store()
@@ -150,7 +150,7 @@ class Stores(Resources):
         self.records.put(STORE, place, store["CustomKeyStoreId"], store)
 
     def describe_custom_key_stores(self, call: Call) -> Record:
-        given = call.given
+        given = call.params
         names = [name for name in ("CustomKeyStoreId", "CustomKeyStoreName") if name in given]
         if len(names) > 1:
             raise invalid("Specify either CustomKeyStoreId or CustomKeyStoreName, but not both.")
@@ -158,12 +158,12 @@ class Stores(Resources):
         if names and not found:
             raise _unknown_store()
         for store in found:
-            call.additions.unawaited.pop(store["CustomKeyStoreId"], None)
-        return kms_page("CustomKeyStores", map(public, found), given, "CustomKeyStoreId")
+            call.additions.ready_times.pop(store["CustomKeyStoreId"], None)
+        return kms_page("CustomKeyStores", map(public_fields, found), given, "CustomKeyStoreId")
 
     def connect_custom_key_store(self, call: Call) -> Record:
-        self.clusters.settle(call.now)
-        with self.records.changing():
+        self.clusters.run_due_tasks(call.now)
+        with self.records.transaction():
             store = self._store(call)
             _require_state(store, "DISCONNECTED", "CONNECTING", CONNECTED)
             if store["ConnectionState"] == "DISCONNECTED":
@@ -172,11 +172,11 @@ class Stores(Resources):
                     raise _not_active(cluster)
                 due = call.now + self.clusters.delays.connect_key_store
                 self.save_store(call.place, store | {"ConnectionState": "CONNECTING", "_due": due})
-                call.additions.unawaited[store["CustomKeyStoreId"]] = call.now + REALISTIC.connect_key_store
+                call.additions.ready_times[store["CustomKeyStoreId"]] = call.now + REALISTIC.connect_key_store
         return _noted(store)
 
     def disconnect_custom_key_store(self, call: Call) -> Record:
-        with self.records.changing():
+        with self.records.transaction():
             store = self._store(call)
             _require_state(store, "CONNECTING", CONNECTED, "FAILED")
             store.pop("ConnectionErrorCode", None)
@@ -185,10 +185,10 @@ class Stores(Resources):
         return _noted(store)
 
     def update_custom_key_store(self, call: Call) -> Record:
-        given, place = call.given, call.place
-        self.clusters.settle(call.now)
+        given, place = call.params, call.place
+        self.clusters.run_due_tasks(call.now)
         proxy = self._changed_proxy(call, self._store(call))
-        with self.records.changing():
+        with self.records.transaction():
             store = self._store(call) | proxy
             self._require_own_proxy(place, store)
             if name := given.get("NewCustomKeyStoreName"):
@@ -213,7 +213,7 @@ class Stores(Resources):
 
     def _changed_proxy(self, call: Call, store: Record) -> Record:
         """Return the members of a store that a call changes and that are about its proxy, which answers."""
-        about_proxy = {name for name in call.given if name.startswith("Xks")}
+        about_proxy = {name for name in call.params if name.startswith("Xks")}
         _require_members_of(store["CustomKeyStoreType"], call)
         if not about_proxy:
             return {}
@@ -223,7 +223,7 @@ class Stores(Resources):
         return self._configured(call, store)
 
     def _configured(self, call: Call, store: Record) -> Record:
-        given, identifier = call.given, store["CustomKeyStoreId"]
+        given, identifier = call.params, store["CustomKeyStoreId"]
         if given.get("XksProxyConnectivity") == "VPC_ENDPOINT_SERVICE" or any("VpcEndpoint" in name for name in given):
             raise AwsError("UnsupportedOperationException", "hsmbridge has no VPC endpoint services.")
         new = {name: given[member] for member, name in _CONFIGURED.items() if member in given}
@@ -246,7 +246,7 @@ class Stores(Resources):
 
     def _external_key(self, call: Call, store: Record) -> Record:
         """Return the members of a new key that name the key outside AWS."""
-        name = call.given.get("XksKeyId")
+        name = call.params.get("XksKeyId")
         if not name:
             raise invalid("XksKeyId is needed for a key in an external key store.")
         for key in self.records.all(KEY, call.place).values():
@@ -257,7 +257,7 @@ class Stores(Resources):
         return {"CustomKeyStoreId": store["CustomKeyStoreId"], "XksKeyConfiguration": {"Id": name}}
 
     def delete_custom_key_store(self, call: Call) -> Record:
-        with self.records.changing():
+        with self.records.transaction():
             store = self._store(call)
             identifier = store["CustomKeyStoreId"]
             _require_state(store, "DISCONNECTED")
@@ -269,7 +269,7 @@ class Stores(Resources):
         return _noted(store)
 
     def generate_random(self, call: Call) -> Record:
-        given = call.given
+        given = call.params
         if given.get("Recipient"):
             raise AwsError("UnsupportedOperationException", "hsmbridge has no enclaves.")
         if "NumberOfBytes" not in given:
@@ -287,17 +287,17 @@ class Stores(Resources):
 
     def store_of_new_key(self, call: Call, spec: str) -> Record:
         """Return the members of a new key that name its store, if it has one; refuse a key that it cannot have."""
-        if "CustomKeyStoreId" not in call.given:
+        if "CustomKeyStoreId" not in call.params:
             return {}
         if spec != SYMMETRIC:
-            message = f"KeySpec {spec} is not supported for Origin {call.given['Origin']}"
+            message = f"KeySpec {spec} is not supported for Origin {call.params['Origin']}"
             fits = SPECS[spec].is_pair and ENCAPSULATE not in SPECS[spec].algorithms  # CloudHSM has no ML-KEM
-            if not (self.asymmetric and fits and call.given["Origin"] != EXTERNAL):
+            if not (self.asymmetric and fits and call.params["Origin"] != EXTERNAL):
                 raise AwsError("UnsupportedOperationException", f"{message}.")
             call.additions.use("key-pairs-in-key-store", spec, "UnsupportedOperationException", message)
-        self.clusters.settle(call.now)
+        self.clusters.run_due_tasks(call.now)
         store = self._store(call)
-        if is_external(store) is not (call.given["Origin"] == EXTERNAL):
+        if is_external(store) is not (call.params["Origin"] == EXTERNAL):
             raise invalid(f"{store['CustomKeyStoreName']} is of the type {store['CustomKeyStoreType']}.")
         _require_state(store, CONNECTED)
         rely_on_store(call, store["CustomKeyStoreId"])
@@ -332,7 +332,7 @@ def _noted(store: Record) -> dict[str, Any]:
 
 def _require_members_of(kind: str, call: Call) -> None:
     """Refuse the members of an input that are for the other type of store."""
-    for name in call.given:
+    for name in call.params:
         if name in _NEEDED[_TYPE][1] if kind == EXTERNAL else name.startswith("Xks"):
             raise invalid(f"{name}: an {_NEEDED[kind][0]} key store has none.")
 

@@ -6,14 +6,14 @@ import hashlib
 import secrets
 from collections.abc import Mapping
 
-from bridge.aws.authorization import concealed
-from bridge.aws.calls import EVENT, Call
+from bridge.aws.authorization import concealed_denial
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.ciphertexts import Ciphertext, bound, decoded, invalid_ciphertext
 from bridge.aws.kms.materials import INNER, without
 from bridge.aws.kms.resources import KEY, Resources, backing_key, invalid, require_algorithm, used, wrong_origin
 from bridge.aws.kms.specs import ENCRYPT, OAEP, SPECS, SYMMETRIC, new_pair
-from bridge.aws.state import Record
+from bridge.aws.records import Record
+from bridge.aws.service_interface import EVENT, Call
 from bridge.engine import MechanismType
 from bridge.engine.key_material import encode
 from bridge.engine.parameters import Gcm, Parameter
@@ -28,7 +28,7 @@ class Encryption(Resources):
     """The operations that encrypt and decrypt."""
 
     def encrypt(self, call: Call) -> Record:
-        given = call.given
+        given = call.params
         key = self.usable(call, ENCRYPT)
         algorithm = given.get("EncryptionAlgorithm") or SYMMETRIC
         blob = self._seal(call, key, given["Plaintext"], given.get("EncryptionContext"), algorithm)
@@ -55,7 +55,7 @@ class Encryption(Resources):
         if INNER not in key["_materials"][-1]:
             new = secrets.token_hex(32)
             self.backing(key).generate(SPECS[SYMMETRIC], ENCRYPT, backing_key(key, new))
-            with self.records.changing():
+            with self.records.transaction():
                 key = self.current(key)
                 key["_materials"].append({"id": new, INNER: True})
                 self.save(key)
@@ -82,8 +82,8 @@ class Encryption(Resources):
         Raises ``InvalidCiphertextException``, ``IncorrectKeyException``, ``AccessDeniedException`` if no key of the
         region made it, and as :meth:`Resources.find`.
         """
-        blob = call.given.get("CiphertextBlob")
-        unread = bool(call.given.get("DryRun")) and "IGNORE_CIPHERTEXT" in (call.given.get("DryRunModifiers") or ())
+        blob = call.params.get("CiphertextBlob")
+        unread = bool(call.params.get("DryRun")) and "IGNORE_CIPHERTEXT" in (call.params.get("DryRunModifiers") or ())
         if unread or algorithm not in (None, SYMMETRIC):
             if name is None:
                 raise invalid("KeyId must not be null")
@@ -102,14 +102,14 @@ class Encryption(Resources):
 
     def _of_others(self, call: Call, read: Ciphertext) -> Record:
         """Return the key of another account in the region that a ciphertext names."""
-        keys = [key for place, _, key in self.records.everywhere(KEY) if place.region == call.place.region]
+        keys = [key for place, _, key in self.records.scan(KEY) if place.region == call.place.region]
         for key in keys:
             if key["KeyId"] == read.key:
                 return key
         if any(_has(key, read.material) for key in keys):
             raise invalid_ciphertext()  # somebody changed the name
         action = "kms:Decrypt" if call.operation == "Decrypt" else "kms:ReEncryptFrom"
-        raise AwsError("AccessDeniedException", concealed(call, action))
+        raise AwsError("AccessDeniedException", concealed_denial(call, action))
 
     def _open(self, call: Call, key: Record, source: Ciphertext, context: Context, algorithm: str) -> bytes:
         self.require_usable(call, key, ENCRYPT)
@@ -124,7 +124,7 @@ class Encryption(Resources):
             raise
 
     def decrypt(self, call: Call) -> Record:
-        given = call.given
+        given = call.params
         algorithm = given.get("EncryptionAlgorithm") or SYMMETRIC
         key, source = self.source_of(call, given.get("KeyId"), algorithm)
         plaintext = self._open(call, key, source, given.get("EncryptionContext"), algorithm)
@@ -132,7 +132,7 @@ class Encryption(Resources):
         return used(key, result | _material(key, "KeyMaterialId", source.material), source.material)
 
     def re_encrypt(self, call: Call) -> Record:
-        given = call.given
+        given = call.params
         before = given.get("SourceEncryptionAlgorithm") or SYMMETRIC
         after = given.get("DestinationEncryptionAlgorithm") or SYMMETRIC
         key, source = self.source_of(call, given.get("SourceKeyId"), before)
@@ -153,7 +153,7 @@ class Encryption(Resources):
         return answer
 
     def generate_data_key(self, call: Call) -> Record:
-        given = call.given
+        given = call.params
         if ("KeySpec" in given) is ("NumberOfBytes" in given):
             raise invalid("Please specify either number of bytes or key spec.")
         key = self.usable(call, ENCRYPT)
@@ -166,7 +166,7 @@ class Encryption(Resources):
         return without(self.generate_data_key(call), "Plaintext")
 
     def generate_data_key_pair(self, call: Call) -> Record:
-        given, name = call.given, call.given["KeyPairSpec"]
+        given, name = call.params, call.params["KeyPairSpec"]
         key = self.find(call, given["KeyId"], alias=True)
         if "CustomKeyStoreId" in key:
             raise wrong_origin(key)

@@ -9,9 +9,8 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from bridge.aws.additions import SPREAD_SECONDS
-from bridge.aws.authorization import account_names, require
-from bridge.aws.calls import Call, Resource
+from bridge.aws.additions import PROPAGATION_SECONDS
+from bridge.aws.authorization import account_names, require_permission
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.condition_keys import constraints_of, of_call, of_constraints, of_key
 from bridge.aws.kms.materials import without
@@ -20,7 +19,8 @@ from bridge.aws.kms.resources import GRANT, Resources, invalid, place_of, requir
 from bridge.aws.kms.specs import AGREE, DATA_KEYS, ENCAPSULATE, ENCRYPT, MAC, SIGN, SYMMETRIC
 from bridge.aws.pagination import kms_page
 from bridge.aws.policies import is_principal
-from bridge.aws.state import Record
+from bridge.aws.records import Record
+from bridge.aws.service_interface import Call, Resource
 
 _SERVED = {
     ENCRYPT: {"Encrypt", "Decrypt", "ReEncryptFrom", "ReEncryptTo"},
@@ -52,7 +52,7 @@ class Grants(Resources):
     """The operations on grants."""
 
     def create_grant(self, call: Call) -> Record:
-        given = call.given
+        given = call.params
         key = self.find(call, given["KeyId"])
         require_enabled(key)
         rely_on_replica(call, key)
@@ -65,8 +65,8 @@ class Grants(Resources):
             refusal = "InvalidArnException", f"ARN does not refer to a valid principal: {principal}"
             if not (is_principal(principal) or principal.endswith(".amazonaws.com")):
                 raise AwsError(*refusal)
-            if not call.exists(principal):
-                call.additions.use_unknown(principal, *refusal)
+            if not call.principal_exists(principal):
+                call.additions.check_unknown_principal(principal, *refusal)
         constraints = constraints_of(given)
         if "GranteeServicePrincipal" in given and not ("SourceArn" in constraints and _RETIRING & given.keys()):
             raise invalid("A grant for a service principal needs a SourceArn constraint and a retiring principal.")
@@ -90,7 +90,7 @@ class Grants(Resources):
             **({"Constraints": constraints} if constraints else {}),
         }
         place = place_of(key)
-        with self.records.changing():
+        with self.records.transaction():
             known = self._of(key)
             for grant in known:
                 if "Name" in wanted and wanted == without(grant, "GrantId", "CreationDate"):
@@ -102,29 +102,29 @@ class Grants(Resources):
         return _answer(grant)
 
     def _of(self, key: Record) -> Sequence[Record]:
-        return list(self.records.of_key(GRANT, place_of(key), key["Arn"]))
+        return list(self.records.by_key_id(GRANT, place_of(key), key["Arn"]))
 
     def list_grants(self, call: Call) -> Record:
-        key, given = self.find(call, call.given["KeyId"]), call.given
+        key, given = self.find(call, call.params["KeyId"]), call.params
         names = ("GrantId", *_GRANTEES)
         found = [each for each in self._of(key) if all(given.get(name) in (None, each.get(name)) for name in names)]
         return kms_page("Grants", found, given, "GrantId", 50)
 
     def list_retirable_grants(self, call: Call) -> Record:
-        wanted, here = call.given.get("RetiringPrincipal") or "", call.place
-        if f"::{here.account}:" not in wanted or "RetiringServicePrincipal" in call.given:
+        wanted, here = call.params.get("RetiringPrincipal") or "", call.place
+        if f"::{here.account}:" not in wanted or "RetiringServicePrincipal" in call.params:
             raise invalid("RetiringPrincipal is needed, and one in your account, without a service principal.")
         # Those for keys of other accounts too.
-        grants = [grant for place, _, grant in self.records.everywhere(GRANT) if place.region == here.region]
+        grants = [grant for place, _, grant in self.records.scan(GRANT) if place.region == here.region]
         found = [each for each in grants if each.get("RetiringPrincipal") == wanted]
-        return kms_page("Grants", found, call.given, "GrantId", 50)
+        return kms_page("Grants", found, call.params, "GrantId", 50)
 
     def revoke_grant(self, call: Call) -> None:
-        with self.records.changing():
-            self._delete(call, self._named(self.find(call, call.given["KeyId"])["Arn"], call.given["GrantId"]))
+        with self.records.transaction():
+            self._delete(call, self._named(self.find(call, call.params["KeyId"])["Arn"], call.params["GrantId"]))
 
     def retire_grant(self, call: Call) -> None:
-        with self.records.changing():
+        with self.records.transaction():
             grant = self._retired(call)
             self._require_retiring(call, grant)
             self._delete(call, grant)
@@ -149,11 +149,11 @@ class Grants(Resources):
             call = call._replace(caller=caller._replace(policies=(*caller.policies, allowed)))
         elif not {key["AWSAccountId"], grant["IssuingAccount"], *named} & {*account_names(caller)}:
             resource = resource._replace(policy={"Statement": []})
-        require(call, action, resource)
+        require_permission(call, action, resource)
 
     def _retired(self, call: Call) -> Record:
         """Return the grant that a call names by its token, or by its key and its identifier."""
-        given = call.given
+        given = call.params
         if token := given.get("GrantToken"):
             arn, _, identifier = read_token(token).rpartition(" ")
         elif "KeyId" in given and "GrantId" in given:
@@ -178,13 +178,13 @@ class Grants(Resources):
         encryption context, if the action has one. Returns None if each such grant is new, and the call does not have
         its token.
         """
-        operation, given, caller = action.removeprefix("kms:"), call.given, call.caller
+        operation, given, caller = action.removeprefix("kms:"), call.params, call.caller
         if operation == "CreateGrant":
             context = _least(constraints_of(given))
         names = {caller.principal, caller.arn, *(account_names(caller) if own else ())}
         tokens = {read_token(token).rpartition(" ")[2] for token in given.get("GrantTokens") or ()}
         known = {
-            grant["GrantId"] in tokens or call.now - grant["CreationDate"] >= SPREAD_SECONDS
+            grant["GrantId"] in tokens or call.now - grant["CreationDate"] >= PROPAGATION_SECONDS
             for grant in self._of(key)
             if grant.get("GranteePrincipal") in names
             and operation in grant["Operations"]

@@ -10,11 +10,11 @@ from functools import cached_property
 from pathlib import Path
 from typing import Any
 
-from bridge.aws.calls import Call
 from bridge.aws.cloudhsm import Homes
 from bridge.aws.kms.proxies import Proxy
 from bridge.aws.kms.specs import SYMMETRIC, BackingKey, Spec, uses_of
-from bridge.aws.state import Record
+from bridge.aws.records import Record
+from bridge.aws.service_interface import Call
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, HsmError, ObjectClass, ReturnCode, Role, Session, SessionRules
 from bridge.engine.settings import PROFILES, HsmType, Profile

@@ -13,14 +13,14 @@ from collections.abc import Collection, Mapping
 from functools import partial
 from typing import Any
 
-from bridge.aws.calls import Call
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.hsms import public_key
 from bridge.aws.kms.materials import DAY, IMPORTED, imports, is_replica, replicas, without
 from bridge.aws.kms.quotas import rely_on_replica
 from bridge.aws.kms.resources import Resources, backing_key, invalid, missing, require_kept, wrong_origin, wrong_state
 from bridge.aws.kms.specs import OAEP, SPECS, SYMMETRIC, BackingKey, Spec, new_pair, uses_of
-from bridge.aws.state import Record
+from bridge.aws.records import Record
+from bridge.aws.service_interface import Call
 from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, ReturnCode, Session
 from bridge.engine.attributes import Attributes
 from bridge.engine.key_material import encode
@@ -49,7 +49,7 @@ class Importing(Resources):
     """The operations on imported key material."""
 
     def _importable(self, call: Call) -> Record:
-        key = self.find(call, call.given["KeyId"])
+        key = self.find(call, call.params["KeyId"])
         if key["Origin"] != IMPORTED:
             raise wrong_origin(key)
         rely_on_replica(call, key)
@@ -57,7 +57,7 @@ class Importing(Resources):
 
     def get_parameters_for_import(self, call: Call) -> Record:
         """See GetParametersForImport; the token has the private key, so that nobody needs to remember it."""
-        given, key = call.given, self._importable(call)
+        given, key = call.params, self._importable(call)
         require_kept(key)
         algorithm = given["WrappingAlgorithm"]
         if algorithm not in _ALGORITHMS:
@@ -74,7 +74,7 @@ class Importing(Resources):
         }
 
     def import_key_material(self, call: Call) -> Record:
-        given, key = call.given, self._importable(call)
+        given, key = call.params, self._importable(call)
         require_kept(key)
         if key["KeySpec"] != SYMMETRIC and (unusable := _ONLY_SYMMETRIC & given.keys()):
             raise invalid(f"{min(unusable)} is only usable with symmetric encryption keys.")
@@ -85,7 +85,7 @@ class Importing(Resources):
             new["KeyMaterialDescription"] = description
         by, algorithm = self._read_token(call, key)
         session = self.hsms.of_region(call.place.region).session
-        with self.records.changing():
+        with self.records.transaction():
             key = self.current(key)  # another import may have been first
             try:
                 identifier = _take_in(session, key, given, by, algorithm)
@@ -108,7 +108,7 @@ class Importing(Resources):
     def _read_token(self, call: Call, key: Record) -> tuple[bytes, str]:
         """Return the private key that unwraps the material, and the algorithm."""
         try:
-            content = json.loads(self.hsms.unseal(key["Arn"], call.given["ImportToken"].hex()))
+            content = json.loads(self.hsms.unseal(key["Arn"], call.params["ImportToken"].hex()))
         except SealBroken:
             raise AwsError("InvalidImportTokenException", "") from None
         if call.now > content["until"]:
@@ -117,7 +117,7 @@ class Importing(Resources):
 
     def delete_imported_key_material(self, call: Call) -> Record:
         key = self._importable(call)
-        wanted = call.given.get("KeyMaterialId") or key["_materials"][-1]["id"]
+        wanted = call.params.get("KeyMaterialId") or key["_materials"][-1]["id"]
         if wanted not in _known(key):
             raise missing(f"{key['Arn']} has no key material {wanted}.")
         self._delete_materials(key, {wanted})
@@ -134,7 +134,7 @@ class Importing(Resources):
             self._delete_materials(self.current(replica), {key["_next"]})
         for material in gone:
             self.backing(key).destroy(backing_key(key, material))
-        with self.records.changing():
+        with self.records.transaction():
             key = self.current(key)
             key["_imports"] = {name: without(each) if name in gone else each for name, each in imports(key).items()}
             if key.get("_next") in gone and not is_replica(key):
@@ -169,7 +169,7 @@ def _require_expected(key: Record, given: Mapping[str, Any], identifier: str) ->
 
 def _expiration(call: Call) -> Record:
     """Return the members of a key that say when its material expires."""
-    model, until = call.given.get("ExpirationModel") or _EXPIRES, call.given.get("ValidTo")
+    model, until = call.params.get("ExpirationModel") or _EXPIRES, call.params.get("ValidTo")
     if model == _EXPIRES and until is None:
         raise invalid(f"A validTo date must be set if the ExpirationModel is {_EXPIRES}")
     if model != _EXPIRES and until is not None:

@@ -7,29 +7,37 @@ from collections.abc import Mapping
 from functools import lru_cache, partial
 from typing import Any
 
-from bridge.aws.authorization import permits
-from bridge.aws.calls import Call, Resource
+from bridge.aws.authorization import is_permitted
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.condition_keys import of_call
 from bridge.aws.kms.resources import Resources, invalid, missing
 from bridge.aws.kms.shares import share_statements
 from bridge.aws.pagination import kms_page
-from bridge.aws.policies import FORM, KEY_POLICY, as_stored, listed, principals_of, read_policy, size_of
-from bridge.aws.state import Place, Record
+from bridge.aws.policies import (
+    KEY_POLICY,
+    POLICY_FORMAT,
+    as_list,
+    policy_size,
+    principals_of,
+    read_policy,
+    upgrade_policy,
+)
+from bridge.aws.records import Place, Record
+from bridge.aws.service_interface import Call, Resource
 
 _DEFAULT, _OF_RAM = "default", "AWS_RAM"
 _LONGEST = 32 * 1024
 
 
 @lru_cache(maxsize=1024)
-def parsed(policy: str, form: int = FORM) -> Mapping[str, Any]:
+def parsed(policy: str, form: int = POLICY_FORMAT) -> Mapping[str, Any]:
     """Return a policy that :func:`new_policy` has accepted, with the statements that have an effect.
 
     In the first form, that of commit 062df20, a statement without a resource counted: its key stays usable.
     """
     found = json.loads(policy)
-    statements = [each for each in listed(found["Statement"]) if form == 1 or _has_effect(each)]
-    return as_stored({**found, "Statement": statements}, form)
+    statements = [each for each in as_list(found["Statement"]) if form == 1 or _has_effect(each)]
+    return upgrade_policy({**found, "Statement": statements}, form)
 
 
 def _has_effect(statement: Mapping[str, Any]) -> bool:
@@ -43,11 +51,11 @@ def new_policy(call: Call, key: str = "") -> str:
     Raises ``MalformedPolicyDocumentException`` if it is no policy, names a principal that is not there or would lock
     the caller out, and ``LimitExceededException`` if it is too long.
     """
-    text = call.given.get("Policy")
+    text = call.params.get("Policy")
     if text is None:
         statement = {"Sid": "Enable IAM User Permissions", **_allow(call.place, "kms:*")}
         return json.dumps({"Version": "2012-10-17", "Id": "key-default-1", "Statement": [statement]}, indent=2)
-    if (size := size_of(text)) > _LONGEST:
+    if (size := policy_size(text)) > _LONGEST:
         most = f"Keys support only policies up to {_LONGEST} characters long in this region."
         raise AwsError("LimitExceededException", f"{most} The supplied policy was {size} characters long.")
     try:
@@ -55,11 +63,11 @@ def new_policy(call: Call, key: str = "") -> str:
     except AwsError as error:
         raise _malformed(error.message) from None
     for _, name in principals_of(policy):
-        if not call.exists(name):
-            call.additions.use_unknown(name, _MALFORMED, KEY_POLICY.wrong_principal)
-    context = of_call(call._replace(operation="PutKeyPolicy", given={}), None)
+        if not call.principal_exists(name):
+            call.additions.check_unknown_principal(name, _MALFORMED, KEY_POLICY.wrong_principal)
+    context = of_call(call._replace(operation="PutKeyPolicy", params={}), None)
     resource = Resource(call.place.arn("kms", f"key/{key}"), policy=parsed(text), context=context)
-    if not call.given.get("BypassPolicyLockoutSafetyCheck") and not permits(call, "kms:PutKeyPolicy", resource):
+    if not call.params.get("BypassPolicyLockoutSafetyCheck") and not is_permitted(call, "kms:PutKeyPolicy", resource):
         raise _malformed("The new key policy will not allow you to update the key policy in the future.")
     return _with_account_arns(text, policy)
 
@@ -68,8 +76,8 @@ def _with_account_arns(text: str, policy: Record) -> str:
     """Return a policy as KMS stores it: with the ARN of each account that is a principal by its number."""
     if not any(name.isdecimal() for _, name in principals_of(policy)):
         return text
-    for principal in (each["Principal"] for each in listed(policy["Statement"]) if "AWS" in each["Principal"]):
-        arns = [f"arn:aws:iam::{name}:root" if name.isdecimal() else name for name in listed(principal["AWS"])]
+    for principal in (each["Principal"] for each in as_list(policy["Statement"]) if "AWS" in each["Principal"]):
+        arns = [f"arn:aws:iam::{name}:root" if name.isdecimal() else name for name in as_list(principal["AWS"])]
         principal["AWS"] = arns if isinstance(principal["AWS"], list) else arns[0]
     return json.dumps(policy, indent=2, ensure_ascii=False)
 
@@ -98,23 +106,23 @@ class KeyPolicies(Resources):
     """The operations on key policies; each key has one named ``default``, and a shared key a second one."""
 
     def get_key_policy(self, call: Call) -> Record:
-        name = call.given.get("PolicyName", _DEFAULT)
-        if not (policy := _policies(self.find(call, call.given["KeyId"])).get(name)):
+        name = call.params.get("PolicyName", _DEFAULT)
+        if not (policy := _policies(self.find(call, call.params["KeyId"])).get(name)):
             raise missing("No such policy exists")
         return {"Policy": policy, "PolicyName": name}
 
     def put_key_policy(self, call: Call) -> None:
-        if (name := call.given.get("PolicyName", _DEFAULT)) == _OF_RAM:
+        if (name := call.params.get("PolicyName", _DEFAULT)) == _OF_RAM:
             raise invalid("The AWS_RAM policy can only be managed by the RAM service.")
         if name != _DEFAULT:
             raise invalid("Invalid policy name")
-        with self.records.changing():
-            key = self.find(call, call.given["KeyId"])
-            self.save(key | {"_policy": new_policy(call, key["KeyId"]), "_policy_form": FORM})
+        with self.records.transaction():
+            key = self.find(call, call.params["KeyId"])
+            self.save(key | {"_policy": new_policy(call, key["KeyId"]), "_policy_form": POLICY_FORMAT})
 
     def list_key_policies(self, call: Call) -> Record:
-        names = [{"Name": name} for name in _policies(self.find(call, call.given["KeyId"]))]
-        page = kms_page("PolicyNames", names, call.given, "Name")
+        names = [{"Name": name} for name in _policies(self.find(call, call.params["KeyId"]))]
+        page = kms_page("PolicyNames", names, call.params, "Name")
         return page | {"PolicyNames": [each["Name"] for each in page["PolicyNames"]]}
 
 

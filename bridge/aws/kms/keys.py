@@ -13,8 +13,7 @@ from datetime import datetime
 from functools import partialmethod
 from typing import Any
 
-from bridge.aws.additions import SPREAD_SECONDS
-from bridge.aws.calls import EVENT, Call
+from bridge.aws.additions import PROPAGATION_SECONDS
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.custom_key_stores import Stores
 from bridge.aws.kms.key_policies import new_policy
@@ -34,10 +33,11 @@ from bridge.aws.kms.resources import (
     wrong_state,
 )
 from bridge.aws.kms.specs import LISTS, asked, spec_of
-from bridge.aws.models import is_region, service
-from bridge.aws.pagination import kms_page, marker, next_of
-from bridge.aws.policies import FORM
-from bridge.aws.state import Place, Record
+from bridge.aws.pagination import kms_marker, kms_page, kms_page_bounds
+from bridge.aws.policies import POLICY_FORMAT
+from bridge.aws.records import Place, Record
+from bridge.aws.service_interface import EVENT, Call
+from bridge.aws.service_models import is_region, service_model
 from bridge.engine import HsmError
 
 _WINDOW = range(7, 31)
@@ -67,7 +67,7 @@ class KmsKeys(Stores):
     """The operations on keys."""
 
     def create_key(self, call: Call) -> Record:
-        given, place = call.given, call.place
+        given, place = call.params, call.place
         kind = asked(given)
         name, usage, origin = kind["KeySpec"], kind["KeyUsage"], kind["Origin"]
         multi = bool(given.get("MultiRegion"))
@@ -101,7 +101,7 @@ class KmsKeys(Stores):
             **self.store_of_new_key(call, name),
             "_materials": [{"id": material, "date": call.now, **({INNER: True} if origin == EXTERNAL else {})}],
             "_policy": policy,
-            "_policy_form": FORM,
+            "_policy_form": POLICY_FORMAT,
             "_tags": tags,
             "_aliases": [],
         }
@@ -111,15 +111,15 @@ class KmsKeys(Stores):
         return used(key, {"KeyMetadata": self.described(self.current(key))})
 
     def describe_key(self, call: Call) -> Record:
-        key = self.find(call, call.given["KeyId"], alias=True)
+        key = self.find(call, call.params["KeyId"], alias=True)
         for state in ("creating", "updating"):
-            call.additions.unawaited.pop(f"{key['Arn']} is {state}", None)
+            call.additions.ready_times.pop(f"{key['Arn']} is {state}", None)
         return {"KeyMetadata": self.described(key), EVENT: {"resources": resources_of(key)}}
 
     def get_key_last_usage(self, call: Call) -> Record:
         """See GetKeyLastUsage; the log of calls tells it, as far as that goes back."""
-        key = self.find(call, call.given["KeyId"])
-        uses = service("kms").shape_for("KeyLastUsageTrackingOperation").metadata["enum"]
+        key = self.find(call, call.params["KeyId"])
+        uses = service_model("kms").shape_for("KeyLastUsageTrackingOperation").metadata["enum"]
         last: Record = {}
         date = begun = key["CreationDate"]
         for event in self.trail.events(key["Arn"]):
@@ -132,35 +132,35 @@ class KmsKeys(Stores):
 
     def list_keys(self, call: Call) -> Record:
         """See ListKeys; the account's own keys have pages by their identifiers, then shared ones by their ARNs."""
-        given, (account, region), (last, enough) = call.given, call.place, next_of(call.given)
+        given, (account, region), (last, enough) = call.params, call.place, kms_page_bounds(call.params)
         owners, by_arn = given.get("ResourceOwners", [_OWN]), last.startswith("arn:")
         if last and (_SHARED if by_arn else _OWN) not in owners:
             raise AwsError("InvalidMarkerException", "")
-        others = self.records.everywhere(KEY) if _SHARED in owners else ()
+        others = self.records.scan(KEY) if _SHARED in owners else ()
         shared = [key for at, _, key in others if at.region == region and account in key.get("_shared_with", ())]
         own = _OWN in owners and not by_arn
-        found = self.records.some(KEY, call.place, last, enough) if own else shared
+        found = self.records.page(KEY, call.place, last, enough) if own else shared
         names = [{"KeyId": key["KeyId"], "KeyArn": key["Arn"]} for key in found]
         page = kms_page("Keys", names, given, "KeyId" if own else "KeyArn")
-        return {"NextMarker": marker("arn:")} | page | {"Truncated": True} if own and shared else page
+        return {"NextMarker": kms_marker("arn:")} | page | {"Truncated": True} if own and shared else page
 
     def update_key_description(self, call: Call) -> None:
         with self.changing(call) as key:
-            key["Description"] = call.given["Description"]
+            key["Description"] = call.params["Description"]
 
     def tag_resource(self, call: Call) -> None:
         with self.changing(call) as key:
-            key["_tags"] = with_tags(key["_tags"], call.given)
+            key["_tags"] = with_tags(key["_tags"], call.params)
 
     def untag_resource(self, call: Call) -> None:
         with self.changing(call) as key:
-            for name in call.given["TagKeys"]:
+            for name in call.params["TagKeys"]:
                 key["_tags"].pop(name, None)
 
     def list_resource_tags(self, call: Call) -> Record:
-        tags = self.find(call, call.given["KeyId"])["_tags"]
+        tags = self.find(call, call.params["KeyId"])["_tags"]
         listed = [{"TagKey": name, "TagValue": value} for name, value in tags.items()]
-        return kms_page("Tags", listed, call.given, "TagKey", 50)
+        return kms_page("Tags", listed, call.params, "TagKey", 50)
 
     def _switch(self, state: str, call: Call) -> None:
         with self.changing(call) as key:
@@ -172,7 +172,7 @@ class KmsKeys(Stores):
     disable_key = partialmethod(_switch, "Disabled")
 
     def schedule_key_deletion(self, call: Call) -> Record:
-        days = call.given.get("PendingWindowInDays") or _USUAL_WINDOW
+        days = call.params.get("PendingWindowInDays") or _USUAL_WINDOW
         if days not in _WINDOW:
             raise invalid(f"PendingWindowInDays must be between {_WINDOW[0]} and {_WINDOW[-1]}")
         planned: Record = {"KeyState": "PendingDeletion", "DeletionDate": call.now + days * DAY}
@@ -185,8 +185,8 @@ class KmsKeys(Stores):
         return {"KeyId": key["Arn"], "PendingWindowInDays": days, **planned}
 
     def cancel_key_deletion(self, call: Call) -> Record:
-        with self.records.changing():
-            key = self.find(call, call.given["KeyId"])
+        with self.records.transaction():
+            key = self.find(call, call.params["KeyId"])
             if key["KeyState"] not in PENDING_DELETION:
                 raise AwsError("KMSInvalidStateException", f"{key['Arn']} is not pending deletion.")
             for member in ("DeletionDate", "PendingDeletionWindowInDays"):
@@ -196,7 +196,7 @@ class KmsKeys(Stores):
         return {"KeyId": key["Arn"]}
 
     def _primary(self, call: Call) -> Record:
-        key = self.find(call, call.given["KeyId"])
+        key = self.find(call, call.params["KeyId"])
         if not key["MultiRegion"]:
             raise AwsError("UnsupportedOperationException", f"{key['Arn']} is not a multi-region key.")
         if is_replica(key) and call.operation == "UpdatePrimaryRegion":
@@ -209,8 +209,8 @@ class KmsKeys(Stores):
 
     def replicate_key(self, call: Call) -> Record:
         """See ReplicateKey; the new key is there at once, though the answer calls it ``Creating``."""
-        given, there = call.given, call.place._replace(region=call.given["ReplicaRegion"])
-        with self.records.changing():
+        given, there = call.params, call.place._replace(region=call.params["ReplicaRegion"])
+        with self.records.transaction():
             key = self._primary(call)
             name, arn = key["KeyId"], there.arn("kms", f"key/{key['KeyId']}")
             if not is_region(there.region) or arn.split(":")[1] != key["Arn"].split(":")[1]:
@@ -220,13 +220,13 @@ class KmsKeys(Stores):
                 raise AwsError("AlreadyExistsException", message)
             policy, tags = new_policy(call._replace(place=there)), with_tags({}, given)
             own = {"Arn": arn, "CreationDate": call.now, "Description": given.get("Description") or ""}
-            own |= {"_policy": policy, "_policy_form": FORM, "_tags": tags, "_aliases": [], "_imports": {}}
+            own |= {"_policy": policy, "_policy_form": POLICY_FORMAT, "_tags": tags, "_aliases": [], "_imports": {}}
             self.records.put(KEY, there, name, without(key, "_shared_with") | own)
             key["MultiRegionConfiguration"]["ReplicaKeys"].append({"Arn": arn, "Region": there.region})
             self.save(key)
             replica = self.current(key | own)
-        call.additions.unawaited[f"{arn} is creating"] = call.now + SPREAD_SECONDS
-        self.trail.note(self.source, there, "CreateKey", used(replica, {})[EVENT])
+        call.additions.ready_times[f"{arn} is creating"] = call.now + PROPAGATION_SECONDS
+        self.trail.record_service_event(self.source, there, "CreateKey", used(replica, {})[EVENT])
         return {
             "ReplicaKeyMetadata": without(self.described(replica | {"KeyState": "Creating"}), "CurrentKeyMaterialId"),
             "ReplicaPolicy": replica["_policy"],
@@ -234,19 +234,19 @@ class KmsKeys(Stores):
         }
 
     def update_primary_region(self, call: Call) -> None:
-        with self.records.changing():
+        with self.records.transaction():
             before, new = self._primary(call)["MultiRegionConfiguration"], self.new_primary(call)
             require_enabled(new)
-            here = {"Arn": new["Arn"], "Region": call.given["PrimaryRegion"]}
+            here = {"Arn": new["Arn"], "Region": call.params["PrimaryRegion"]}
             others = [before["PrimaryKey"] if each == here else each for each in before["ReplicaKeys"]]
             now = {"MultiRegionKeyType": "PRIMARY", "PrimaryKey": here, "ReplicaKeys": others}
             self.save(new | {"MultiRegionConfiguration": now})
         for each in (here, before["PrimaryKey"]):
-            call.additions.unawaited[f"{each['Arn']} is updating"] = call.now + SPREAD_SECONDS
+            call.additions.ready_times[f"{each['Arn']} is updating"] = call.now + PROPAGATION_SECONDS
 
     def new_primary(self, call: Call) -> Record:
         """Return the replica that a call makes the primary key."""
-        key, region = self._primary(call), call.given["PrimaryRegion"]
+        key, region = self._primary(call), call.params["PrimaryRegion"]
         for each in replicas(key):
             if each["Region"] == region:
                 return self.current(each)
@@ -260,7 +260,7 @@ class KmsKeys(Stores):
         if "_next" in key:  # imported for a rotation that never came
             materials.append(key["_next"])
         outcomes = [{"backingKeyId": each, "deletionStatus": self._destroyed(key, each)} for each in materials]
-        with self.records.changing():
+        with self.records.transaction():
             for alias in key["_aliases"]:
                 self.records.delete(ALIAS, place, alias)
             for name, grant in self.records.all(GRANT, place).items():
@@ -272,7 +272,9 @@ class KmsKeys(Stores):
         if "CloudHsmClusterId" in key:
             keys = json.dumps([{"backingKeyId": each} for each in materials])
             event["additionalEventData"] |= {"backingKeys": keys, "backingKeysDeletionStatus": json.dumps(outcomes)}
-        self.trail.note(self.source, place, "DeleteKey", {"responseElements": {"keyId": key["Arn"]}, **event})
+        self.trail.record_service_event(
+            self.source, place, "DeleteKey", {"responseElements": {"keyId": key["Arn"]}, **event}
+        )
 
     def _without(self, primary: Record, replica: Record) -> None:
         """Write a primary key that has lost a replica; after the last one, it can be deleted too."""

@@ -5,7 +5,7 @@ from __future__ import annotations
 import math
 
 from bridge.aws.kms.specs import SYMMETRIC
-from bridge.aws.state import Record
+from bridge.aws.records import Record
 
 DAY = 24 * 60 * 60.0
 

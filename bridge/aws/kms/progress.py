@@ -7,8 +7,7 @@ import secrets
 from collections.abc import Callable
 from functools import partial
 
-from bridge.aws.calls import Call
-from bridge.aws.cloudhsm.resources import CLUSTER
+from bridge.aws.cloudhsm.resource_records import CLUSTER
 from bridge.aws.kms.custom_key_stores import is_external
 from bridge.aws.kms.hsms import KMSUSER, Backing
 from bridge.aws.kms.importing import Importing
@@ -17,7 +16,8 @@ from bridge.aws.kms.materials import IMPORTED
 from bridge.aws.kms.proxies import ProxyError
 from bridge.aws.kms.resources import CONNECTED, KEY, STORE
 from bridge.aws.kms.rotation import Rotation
-from bridge.aws.state import Place, Record
+from bridge.aws.records import Place, Record
+from bridge.aws.service_interface import Call
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.overriding import override
 
@@ -43,7 +43,7 @@ class Progress(KmsKeys, Rotation, Importing):
 
     _begun = False
 
-    def settle(self, now: float) -> None:
+    def run_due_tasks(self, now: float) -> None:
         """Do what is due."""
         if self._begun and not any(True for kind in (STORE, KEY) for _ in self.records.due(kind, now)):
             return
@@ -82,13 +82,13 @@ class Progress(KmsKeys, Rotation, Importing):
             except Exception:
                 # Whatever is wrong with one resource, the others go on.
                 _log.exception("a change of KMS failed", extra={"what": name})
-                with self.records.changing():
+                with self.records.transaction():
                     if current := self.records.get(kind, place, name):
                         self.records.put(kind, place, name, current | {"_due": now + _AGAIN})
 
     def _return(self) -> None:
         """Log in where KMS was logged in before the server was stopped."""
-        for _, name, store in self.records.everywhere(STORE):
+        for _, name, store in self.records.scan(STORE):
             if store["ConnectionState"] == CONNECTED and not is_external(store):
                 try:
                     self.hsms.of_store(store)
@@ -157,7 +157,7 @@ class Progress(KmsKeys, Rotation, Importing):
 
     def _update(self, place: Place, store: Record, **members: str) -> bool:
         """Write a store with other members, unless a call has changed its state meanwhile."""
-        with self.records.changing():
+        with self.records.transaction():
             current = self.records.get(STORE, place, store["CustomKeyStoreId"])
             if current is None or current["ConnectionState"] != store["ConnectionState"]:
                 return False

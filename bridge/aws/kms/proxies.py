@@ -17,9 +17,9 @@ from botocore.credentials import Credentials
 from botocore.exceptions import BotoCoreError, ReadTimeoutError, SSLError
 from botocore.httpsession import URLLib3Session
 
-from bridge.aws.calls import Call
 from bridge.aws.cloudhsm import Homes
 from bridge.aws.errors import AwsError
+from bridge.aws.service_interface import Call
 from bridge.aws.xks import errors
 from bridge.aws.xks.fields import Fields
 from bridge.aws.xks.keys import SPEC, TAG_BYTES, Sealed, sealed_in
@@ -143,7 +143,7 @@ def _metadata(call: Call | None, key: str) -> Mapping[str, str]:
     """Return who asks KMS for what; without a call, KMS asks by itself."""
     if call is None:
         return {"kmsOperation": "KmsHealthCheck", "kmsRequestId": str(uuid.uuid4())}
-    found = {"awsPrincipalArn": call.caller.arn, "kmsOperation": call.operation, "kmsRequestId": call.identifier}
+    found = {"awsPrincipalArn": call.caller.arn, "kmsOperation": call.operation, "kmsRequestId": call.request_id}
     return found | ({"kmsKeyArn": key} if key else {})
 
 

@@ -5,9 +5,9 @@ Quotas of 2,000 and more are left out: the server throttles before that.
 
 from __future__ import annotations
 
-from bridge.aws.calls import Call
 from bridge.aws.kms.specs import ENCAPSULATE
-from bridge.aws.state import Record
+from bridge.aws.records import Record
+from bridge.aws.service_interface import Call
 
 _NAMES = {
     1: "GetParametersForImport RSA_4096",

@@ -10,8 +10,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any, TypeVar
 
-from bridge.aws.authorization import concealed
-from bridge.aws.calls import EVENT, Call
+from bridge.aws.authorization import concealed_denial
 from bridge.aws.cloudhsm import CloudHsm
 from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.errors import AwsError
@@ -21,7 +20,8 @@ from bridge.aws.kms.materials import IMPORTED, PENDING_DELETION, replicas, synch
 from bridge.aws.kms.proxies import ExternalKey
 from bridge.aws.kms.quotas import count_use, rely_on_replica
 from bridge.aws.kms.specs import LISTS, BackingKey
-from bridge.aws.state import Place, Record, Records, public
+from bridge.aws.records import Place, Record, Records, public_fields
+from bridge.aws.service_interface import EVENT, Call
 from bridge.engine import HsmError, ReturnCode
 
 _Result = TypeVar("_Result")
@@ -97,7 +97,7 @@ class Resources:
             if target is None:
                 raise missing(f"Alias {place.arn('kms', f'alias/{identifier}')} is not found.")
             identifier = target["TargetKeyId"]
-        elif kind == "alias" and "TargetKeyId" in call.given:
+        elif kind == "alias" and "TargetKeyId" in call.params:
             raise invalid("Aliases must refer to keys. Not aliases")
         elif kind == "alias":
             raise AwsError("InvalidArnException", "Key Aliases are not supported for this operation.")
@@ -107,8 +107,8 @@ class Resources:
         if key is None and place.account != call.caller.account:
             action = f"kms:{call.operation}"
             if call.operation == "ReEncrypt":
-                action += "From" if name == call.given.get("SourceKeyId") else "To"
-            raise AwsError("AccessDeniedException", concealed(call, action))
+                action += "From" if name == call.params.get("SourceKeyId") else "To"
+            raise AwsError("AccessDeniedException", concealed_denial(call, action))
         if key is None:
             raise missing(f"Key '{place.arn('kms', f'key/{identifier}')}' does not exist")
         return key
@@ -129,8 +129,8 @@ class Resources:
     @contextmanager
     def changing(self, call: Call) -> Iterator[Record]:
         """Change the key that a call names; raise ``KMSInvalidStateException`` if its deletion is pending."""
-        with self.records.changing():
-            key = self.find(call, call.given["KeyId"])
+        with self.records.transaction():
+            key = self.find(call, call.params["KeyId"])
             require_kept(key)
             yield key
             self.save(key)
@@ -153,7 +153,7 @@ class Resources:
         state = self.state(key)
         if "CloudHsmClusterId" in key and state in ("Enabled", "Disabled") and self._is_lost(key):
             state = "Unavailable"
-        return public(key) | {"KeyState": state, "Enabled": state == "Enabled"}
+        return public_fields(key) | {"KeyState": state, "Enabled": state == "Enabled"}
 
     def _is_lost(self, key: Record) -> bool:
         """Tell whether somebody has deleted a key in the customer's cluster."""
@@ -181,7 +181,7 @@ class Resources:
 
     def usable(self, call: Call, usage: str) -> Record:
         """Return the key that a call names, by its alias too; raises as :meth:`find` and :meth:`require_usable`."""
-        key = self.find(call, call.given["KeyId"], alias=True)
+        key = self.find(call, call.params["KeyId"], alias=True)
         self.require_usable(call, key, usage)
         return key
 
@@ -202,7 +202,7 @@ class Resources:
         if key["KeyUsage"] != usage:
             message = f"{name} key usage is {key['KeyUsage']} which is not valid for {call.operation}."
             raise AwsError("InvalidKeyUsageException", message)
-        if call.given.get("Recipient"):
+        if call.params.get("Recipient"):
             raise AwsError("UnsupportedOperationException", "hsmbridge has no enclaves.")
 
     def use(self, key: Record, operation: str, *arguments: Any, material: str = "") -> Any:
@@ -290,7 +290,7 @@ def require_algorithm(key: Record, algorithm: str) -> None:
 
 def require_wet(call: Call) -> None:
     """End a dry run, which has passed all checks: ``DryRunOperationException``."""
-    if call.given.get("DryRun"):
+    if call.params.get("DryRun"):
         message = "The request would have succeeded, but the DryRun option is set."
         raise AwsError("DryRunOperationException", message)
 

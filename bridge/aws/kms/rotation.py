@@ -4,13 +4,13 @@ from __future__ import annotations
 
 import secrets
 
-from bridge.aws.calls import Call
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.materials import DAY, IMPORTED, PENDING_DELETION, imports, is_replica, replicas
 from bridge.aws.kms.resources import Resources, backing_key, require_enabled, wrong_origin, wrong_state
 from bridge.aws.kms.specs import ENCRYPT, SPECS, SYMMETRIC
 from bridge.aws.pagination import kms_page
-from bridge.aws.state import Record, public
+from bridge.aws.records import Record, public_fields
+from bridge.aws.service_interface import Call
 
 _USUAL_PERIOD = 365
 _MOST_ON_DEMAND = 25
@@ -26,7 +26,7 @@ class Rotation(Resources):
 
     def _rotating(self, call: Call, *origins: str) -> Record:
         """Return a key with one of these origins that can be rotated, and is enabled."""
-        key = self.find(call, call.given["KeyId"])
+        key = self.find(call, call.params["KeyId"])
         if key["Origin"] not in origins:
             raise wrong_origin(key)
         require_enabled(key)
@@ -37,20 +37,20 @@ class Rotation(Resources):
         return key
 
     def enable_key_rotation(self, call: Call) -> None:
-        with self.records.changing():
+        with self.records.transaction():
             key = self._rotating(call, "AWS_KMS")
-            days = call.given.get("RotationPeriodInDays") or _USUAL_PERIOD
+            days = call.params.get("RotationPeriodInDays") or _USUAL_PERIOD
             self.save(key | {"_rotation": new_rotation(call.now, days)})
 
     def disable_key_rotation(self, call: Call) -> None:
-        with self.records.changing():
+        with self.records.transaction():
             key = self._rotating(call, "AWS_KMS")
             key.pop("_rotation", None)
             self.save(key)
 
     def get_key_rotation_status(self, call: Call) -> Record:
         """See GetKeyRotationStatus; Terraform asks it for key pairs too."""
-        key = self.find(call, call.given["KeyId"])
+        key = self.find(call, call.params["KeyId"])
         if key["Origin"] != "AWS_KMS":
             raise wrong_origin(key)
         rotation = key.get("_rotation") if key["KeyState"] not in PENDING_DELETION else None
@@ -73,7 +73,7 @@ class Rotation(Resources):
         new = secrets.token_hex(32)
         if key["Origin"] != IMPORTED:
             self.backing(key).generate(SPECS[SYMMETRIC], ENCRYPT, backing_key(key, new))
-        with self.records.changing():
+        with self.records.transaction():
             key = self.current(key)
             if key["Origin"] == IMPORTED and self._state_of_next(key) != "PENDING_ROTATION":
                 raise wrong_state(f"No available key material pending rotation for the key: {key['Arn']}.")
@@ -89,9 +89,9 @@ class Rotation(Resources):
         return "PENDING_ROTATION" if here else "PENDING_MULTI_REGION_IMPORT_AND_ROTATION"
 
     def list_key_rotations(self, call: Call) -> Record:
-        key = self.find(call, call.given["KeyId"])
+        key = self.find(call, call.params["KeyId"])
         _require_symmetric(key)
-        whole, needed = call.given.get("IncludeKeyMaterial") == "ALL_KEY_MATERIAL", key["_materials"]
+        whole, needed = call.params.get("IncludeKeyMaterial") == "ALL_KEY_MATERIAL", key["_materials"]
         states = [*["NON_CURRENT"] * (len(needed) - 1), "CURRENT", self._state_of_next(key)]
         listed = [
             {
@@ -105,7 +105,7 @@ class Rotation(Resources):
             for number, (each, state) in enumerate(zip([*needed, {"id": key.get("_next")}], states, strict=True))
             if each["id"] and (whole or "type" in each)
         ]
-        return dict(public(kms_page("Rotations", listed, call.given, "_number")))
+        return dict(public_fields(kms_page("Rotations", listed, call.params, "_number")))
 
 
 def _import(key: Record, material: str) -> Record:

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from bridge.aws.calls import Call, Resource, Service
 from bridge.aws.errors import AwsError
 from bridge.aws.kms import condition_keys
 from bridge.aws.kms.aliases import Aliases
@@ -20,7 +19,8 @@ from bridge.aws.kms.resources import ALIAS, EXTERNAL
 from bridge.aws.kms.shares import share_statements
 from bridge.aws.kms.signing import Signing
 from bridge.aws.kms.specs import DATA_KEYS, SYMMETRIC, asked
-from bridge.aws.state import Record
+from bridge.aws.records import Record
+from bridge.aws.service_interface import Call, Resource, Service
 from bridge.engine import HsmError
 
 _WITH_CONTEXT = DATA_KEYS | {"Encrypt"}
@@ -45,13 +45,13 @@ _NOBODY: Mapping[str, Any] = {"Statement": []}
 class Kms(Encryption, Signing, Aliases, KeyPolicies, Grants, Progress, Service):
     """The service ``kms``."""
 
-    def needs(self, call: Call) -> Iterable[tuple[str, Resource]]:
-        """See :meth:`Service.needs`; the actions have the names of the operations, but for ReEncrypt.
+    def required_permissions(self, call: Call) -> Iterable[tuple[str, Resource]]:
+        """See :meth:`Service.required_permissions`; the actions have the names of the operations, but for ReEncrypt.
 
         The resources are those of the service authorization reference. The developer guide adds DescribeClusters for a
         new key store, and TagResource for a new key with tags.
         """
-        given, operation = call.given, call.operation
+        given, operation = call.params, call.operation
         action, context = f"kms:{operation}", given.get("EncryptionContext") or {}
         for token in given.get("GrantTokens") or ():
             read_token(token)  # also where no grant is needed
@@ -102,7 +102,7 @@ class Kms(Encryption, Signing, Aliases, KeyPolicies, Grants, Progress, Service):
         return Resource(
             key["Arn"],
             key["_tags"],
-            asked_tags(call.given),
+            asked_tags(call.params),
             policy,
             lambda action, own: self.is_granted(call, key, action, context, own),
             condition_keys.of_call(call, context) | condition_keys.of_key(key),
@@ -110,16 +110,16 @@ class Kms(Encryption, Signing, Aliases, KeyPolicies, Grants, Progress, Service):
 
     def _on_alias(self, call: Call, action: str) -> Iterable[tuple[str, Resource]]:
         """Return what a change of an alias takes: it is about the alias, and about each key that it names."""
-        name = call.given["AliasName"]
+        name = call.params["AliasName"]
         yield action, Resource(call.place.arn("kms", name), context=condition_keys.of_call(call, None))
         alias = self.records.get(ALIAS, call.place, name)
-        for key in (call.given.get("TargetKeyId"), alias and alias["TargetKeyId"]):
+        for key in (call.params.get("TargetKeyId"), alias and alias["TargetKeyId"]):
             if key:
                 yield action, self._on(call, self.find(call, key))
 
     def _new(self, call: Call, key: Record) -> Iterable[tuple[str, Resource]]:
         """Return what a new key like this one takes, in the region where it will be."""
-        new, region = asked_tags(call.given), call.given.get("ReplicaRegion", call.place.region)
+        new, region = asked_tags(call.params), call.params.get("ReplicaRegion", call.place.region)
         context = condition_keys.of_call(call, None) | condition_keys.of_key(key) | {"aws:RequestedRegion": region}
         resource = Resource(tags=new, new_tags=new, context=context)
         yield "kms:CreateKey", resource
@@ -132,11 +132,11 @@ class Kms(Encryption, Signing, Aliases, KeyPolicies, Grants, Progress, Service):
         since = usage["KeyLastUsage"].get("Timestamp", usage["KeyCreationDate"])
         return {"kms:TrailingDaysWithoutKeyUsage": str(int((call.now - since) // DAY))}
 
-    def admit(self, call: Call) -> None:
-        count_request(call, call.given.get("KeyPairSpec") or call.operation)
+    def check_quotas(self, call: Call) -> None:
+        count_request(call, call.params.get("KeyPairSpec") or call.operation)
 
     def close(self) -> None:
         self.hsms.close()
 
-    def refusal(self, error: HsmError) -> AwsError:
+    def translate_error(self, error: HsmError) -> AwsError:
         return AwsError("KMSInternalException", error.message, 500)

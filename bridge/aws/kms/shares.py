@@ -6,7 +6,7 @@ from collections.abc import Collection
 
 from bridge.aws.identities import ACCOUNT
 from bridge.aws.kms.resources import KEY, invalid, missing
-from bridge.aws.state import Record, Records
+from bridge.aws.records import Record, Records
 
 _ACTIONS = ["kms:Encrypt", "kms:Decrypt", "kms:ReEncrypt*", "kms:GenerateDataKey*", "kms:DescribeKey", "kms:ListGrants"]
 """Those of RAM's default permission, AWSRAMPermissionKMSKeySymmetricEncryption."""
@@ -14,8 +14,8 @@ _ACTIONS = ["kms:Encrypt", "kms:Decrypt", "kms:ReEncrypt*", "kms:GenerateDataKey
 
 def share(records: Records, arn: str, accounts: Collection[str]) -> None:
     """Share a key with these accounts, and with no others."""
-    with records.changing():
-        for place, name, key in records.everywhere(KEY):
+    with records.transaction():
+        for place, name, key in records.scan(KEY):
             if key["Arn"] == arn and key["KeyManager"] == "CUSTOMER":
                 if place.account in accounts or not all(map(ACCOUNT.fullmatch, accounts)):
                     raise invalid("Name other accounts than the key's own, each with its twelve digits.")

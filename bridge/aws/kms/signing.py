@@ -5,11 +5,11 @@ from __future__ import annotations
 import hashlib
 from functools import partialmethod
 
-from bridge.aws.calls import Call
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.resources import Resources, backing_key, invalid, require_algorithm, used
 from bridge.aws.kms.specs import AGREE, ENCAPSULATE, LISTS, MAC, SIGN, SPECS
-from bridge.aws.state import Record
+from bridge.aws.records import Record
+from bridge.aws.service_interface import Call
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode
 from bridge.engine.encodings import digest_info
 from bridge.engine.mechanisms.mlkem import SECRET_BYTES
@@ -59,7 +59,7 @@ class Signing(Resources):
     def _check(self, usage: str, member: str, name: str, call: Call) -> Record:
         key, algorithm, (mechanism, data, parameter) = self._asked(call, usage, member)
         try:
-            self.use(key, "verify", mechanism, data, call.given[name], parameter)
+            self.use(key, "verify", mechanism, data, call.params[name], parameter)
         except HsmError as error:
             if error.code in _WRONG:
                 raise AwsError(f"KMSInvalid{name}Exception", "") from None
@@ -73,13 +73,13 @@ class Signing(Resources):
 
     def _asked(self, call: Call, usage: str, member: str) -> tuple[Record, str, _Work]:
         """Return the key and the algorithm that a call names, and what the HSM does."""
-        given, algorithm = call.given, call.given[member]
+        given, algorithm = call.params, call.params[member]
         key = self.usable(call, usage)
         require_algorithm(key, algorithm)
         return key, algorithm, _work_of(algorithm, given.get("MessageType") or "RAW", given["Message"])
 
     def get_public_key(self, call: Call) -> Record:
-        key = self.find(call, call.given["KeyId"], alias=True)
+        key = self.find(call, call.params["KeyId"], alias=True)
         if not SPECS[key["KeySpec"]].is_pair:
             raise AwsError("UnsupportedOperationException", "")
         self.require_usable(call, key, key["KeyUsage"])
@@ -88,7 +88,7 @@ class Signing(Resources):
         return used(key, {"KeyId": key["Arn"], "PublicKey": public, **shown})
 
     def derive_shared_secret(self, call: Call) -> Record:
-        given = call.given
+        given = call.params
         key = self.usable(call, AGREE)
         secret = self.use(
             key,
@@ -108,7 +108,7 @@ class Signing(Resources):
 
     def decapsulate(self, call: Call) -> Record:
         """See Decapsulate; a wrong ciphertext of the right length gives another secret, and no error."""
-        key, blob = self.find(call, call.given["KeyId"], alias=True), call.given["SharedSecretCiphertextBlob"]
+        key, blob = self.find(call, call.params["KeyId"], alias=True), call.params["SharedSecretCiphertextBlob"]
         self.require_fit(call, key, ENCAPSULATE)
         if len(blob) != (length := _CIPHERTEXT_BYTES[key["KeySpec"]]):
             raise AwsError(
@@ -121,5 +121,5 @@ class Signing(Resources):
 
 
 def _encapsulated(call: Call, key: Record, secret: bytes) -> Record:
-    algorithm = call.given["EncapsulationAlgorithm"]
+    algorithm = call.params["EncapsulationAlgorithm"]
     return used(key, {"KeyId": key["Arn"], "SharedSecret": secret, "EncapsulationAlgorithm": algorithm})

@@ -13,10 +13,10 @@ from datetime import UTC, datetime
 from typing import Any
 from urllib.parse import urlsplit
 
-from bridge.aws.calls import Client
 from bridge.aws.errors import AwsError
-from bridge.aws.protocols import Response
-from bridge.aws.request_signatures import Received, signer_of
+from bridge.aws.request_signatures import HttpRequest, verify_signature
+from bridge.aws.service_interface import Client
+from bridge.aws.wire_formats import Response
 from bridge.aws.xks.credentials import PATH
 from bridge.aws.xks.errors import AUTHENTICATION, INTERNAL, NO_PATH, OF_HSM, UNSUPPORTED, VALIDATION, XksError
 from bridge.aws.xks.fields import OPTIONAL_METADATA, Fields
@@ -51,7 +51,7 @@ class Proxy:
     health: Callable[[], Mapping[str, Any]]
     secret: Callable[[str], str | None]
 
-    def answer(self, request: Received, _client: Client | None = None) -> Response:
+    def answer(self, request: HttpRequest, _client: Client | None = None) -> Response:
         """Answer a request, and log it; nothing that it brings raises an exception."""
         began, noted = time.monotonic(), dict[str, object]()
         try:
@@ -69,7 +69,7 @@ class Proxy:
         _log.log(level, "request", extra={**noted, "milliseconds": round(1000 * (time.monotonic() - began), 1)})
         return response
 
-    def refuse(self, _request: Received, error: AwsError) -> Response:
+    def refuse(self, _request: HttpRequest, error: AwsError) -> Response:
         """Answer a request whose body is too long, or never came."""
         return self._refused(XksError(UNSUPPORTED if error.status == 413 else VALIDATION, error.message), {})
 
@@ -77,7 +77,7 @@ class Proxy:
         noted |= {"error": error.code, "reason": error.message}
         return _response(error.status, {"errorName": error.code, "errorMessage": error.message})
 
-    def _carry_out(self, request: Received, noted: dict[str, object]) -> Mapping[str, Any]:
+    def _carry_out(self, request: HttpRequest, noted: dict[str, object]) -> Mapping[str, Any]:
         self._authenticate(request)
         target = urlsplit(request.url)
         found = _TARGET.fullmatch(target.path)
@@ -101,9 +101,9 @@ class Proxy:
         plaintext = self.keys.decrypt(name, sealed_in(fields), fields.optional_data("additionalAuthenticatedData"))
         return {"plaintext": b64encode(plaintext).decode()}
 
-    def _authenticate(self, request: Received) -> None:
+    def _authenticate(self, request: HttpRequest) -> None:
         try:
-            signer = signer_of(request, self.secret, datetime.now(UTC))
+            signer = verify_signature(request, self.secret, datetime.now(UTC))
         except AwsError as error:
             raise XksError(AUTHENTICATION, error.message) from None
         except HsmError as error:

@@ -14,9 +14,9 @@ from typing import NamedTuple
 from cryptography import x509
 from cryptography.x509.oid import NameOID
 
-from bridge.aws.folder import Facts, new_facts
-from bridge.aws.http import application
-from bridge.aws.http_server import Connection, HttpServer, Verb
+from bridge.aws.http_app import application
+from bridge.aws.http_server import Connection, HttpServer, Launcher
+from bridge.aws.server_files import ServerInfo, new_server_info
 from bridge.aws.xks.credentials import PATH, Credentials
 from bridge.aws.xks.keys import ExternalKeys, health
 from bridge.aws.xks.proxy import Proxy
@@ -87,7 +87,7 @@ def folder_of(home: Path) -> Path:
 
 
 def record_of(home: Path) -> Path:
-    """Return the file in which the proxy of a home, if it runs, writes its :data:`bridge.aws.folder.Facts`."""
+    """Return the file in which the running proxy of a home writes its ``ServerInfo``."""
     return home / _FOLDER / RECORD
 
 
@@ -96,10 +96,10 @@ def credentials(home: Path) -> Credentials:
     return Credentials(folder_of(home) / "credentials")
 
 
-def verb(home: Path, passphrase: Passphrase, log_in: Callable[[Session], None], options: Options) -> Verb:
+def verb(home: Path, passphrase: Passphrase, log_in: Callable[[Session], None], options: Options) -> Launcher:
     """Return what starts the proxy of a home, with the crypto user whom ``log_in`` logs in."""
     folder = folder_of(home)
-    return Verb("xks", folder, lambda: _Server(home.resolve(), folder, passphrase, log_in, options))
+    return Launcher("xks", folder, lambda: _Server(home.resolve(), folder, passphrase, log_in, options))
 
 
 class _Server:
@@ -144,7 +144,7 @@ class _Server:
             _log.info("stopped")
             self._lock.clean_up(None)
 
-    def _facts(self) -> Facts:
+    def _facts(self) -> ServerInfo:
         port = self._listener.getsockname()[1]
         url = f"https://{self._host}{'' if port == _HTTPS else f':{port}'}"
         variables = {
@@ -153,7 +153,7 @@ class _Server:
             "XKS_PROXY_CREDENTIALS": str([*self._credentials.files().values()][-1]),
             **({"XKS_PROXY_CA": str(self._files.ca)} if self._files.ca else {}),
         }
-        return new_facts(url, variables)
+        return new_server_info(url, variables)
 
     def close(self) -> None:
         """Let go of the lock, the address and the login; a process that serves in the background keeps them."""

@@ -28,7 +28,7 @@ from bridge.store.contents import Device, held
 from bridge.store.home import CLUSTERS, SERVICE
 
 if TYPE_CHECKING:
-    from bridge.aws.cloudhsm.commands import Commands
+    from bridge.aws.cloudhsm.cli_hooks import CliHooks
 
 
 class HomeCommand(Described, JsonCommand):
@@ -64,7 +64,7 @@ def opened_cluster() -> Iterator[Cluster]:
         yield cluster
 
 
-def _aws(cluster: Cluster) -> AbstractContextManager[Commands | None]:
+def _aws(cluster: Cluster) -> AbstractContextManager[CliHooks | None]:
     """Return what AWS does when HSMs come and go, if its interfaces made the cluster."""
     home = cluster.home
     file = home.parent.parent / SERVICE / "state.db"
@@ -72,11 +72,11 @@ def _aws(cluster: Cluster) -> AbstractContextManager[Commands | None]:
         return nullcontext()
     try:
         # Loaded only now: few clusters need it.
-        from bridge.aws.cloudhsm.commands import commands
+        from bridge.aws.cloudhsm.cli_hooks import cli_hooks
     except ImportError:
         # The server runs in another installation, which has the packages for it.
         return nullcontext()
-    return commands(file, home, partial(ask_passphrase, home))
+    return cli_hooks(file, home, partial(ask_passphrase, home))
 
 
 _hsm_argument = click.argument("hsm", metavar="HSM")

@@ -63,11 +63,11 @@ def connect(file: Path, *statements: str) -> sqlite3.Connection:
     return connection
 
 
-def public(content: Any) -> Any:
+def public_fields(content: Any) -> Any:
     """Return what answers have of a record."""
     if isinstance(content, dict):
-        return {name: public(value) for name, value in content.items() if not name.startswith("_")}
-    return [public(each) for each in content] if isinstance(content, list) else content
+        return {name: public_fields(value) for name, value in content.items() if not name.startswith("_")}
+    return [public_fields(each) for each in content] if isinstance(content, list) else content
 
 
 class Records:
@@ -107,7 +107,7 @@ class Records:
                 self._version = version
 
     @contextmanager
-    def changing(self) -> Iterator[None]:
+    def transaction(self) -> Iterator[None]:
         """Make the changes of a block all or none; one thread does so at a time, and blocks may be nested.
 
         The block begins with what other processes have changed, so that it takes nothing of that back.
@@ -149,19 +149,19 @@ class Records:
         rows = self._ask(f"SELECT name, content {_OF_PLACE}", kind, *place)
         return {name: json.loads(content) for name, content in rows}
 
-    def some(self, kind: str, place: Place, after: str, most: int) -> Iterator[Record]:
+    def page(self, kind: str, place: Place, after: str, most: int) -> Iterator[Record]:
         """Return the records whose names come next after one, in their order."""
         for (content,) in self._ask(
             f"SELECT content {_OF_PLACE} AND name>? ORDER BY name LIMIT ?", kind, *place, after, most
         ):
             yield json.loads(content)
 
-    def of_key(self, kind: str, place: Place, key: str) -> Iterator[Record]:
+    def by_key_id(self, kind: str, place: Place, key: str) -> Iterator[Record]:
         """Return the records that have a ``KeyId``, in the order of their names."""
         for (content,) in self._ask(f"SELECT content {_OF_PLACE} AND {_KEY}=? ORDER BY name", kind, *place, key):
             yield json.loads(content)
 
-    def everywhere(self, kind: str) -> Iterator[tuple[Place, str, Record]]:
+    def scan(self, kind: str) -> Iterator[tuple[Place, str, Record]]:
         """Return the records of a kind of all accounts and regions."""
         for account, region, name, content in self._ask(
             "SELECT account, region, name, content FROM records WHERE kind=?", kind

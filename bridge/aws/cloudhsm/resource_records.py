@@ -11,13 +11,13 @@ from itertools import count
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from bridge.aws.authorization import permits
-from bridge.aws.calls import Call, Resource
+from bridge.aws.authorization import is_permitted
+from bridge.aws.cloudhsm.cluster_files import Homes
 from bridge.aws.cloudhsm.daemons import Daemons
-from bridge.aws.cloudhsm.homes import Homes
 from bridge.aws.errors import AwsError
-from bridge.aws.policies import as_stored
-from bridge.aws.state import Place, Record, Records
+from bridge.aws.policies import upgrade_policy
+from bridge.aws.records import Place, Record, Records
+from bridge.aws.service_interface import Call, Resource
 from bridge.aws.subnets import Subnets
 from bridge.engine import HsmError
 from bridge.engine.membership import Membership
@@ -143,7 +143,7 @@ class Resources:
 
     def change(self, kind: str, place: Place, record: Record, **members: object) -> None:
         """Change members of a resource that others may have changed meanwhile; None takes one away."""
-        with self.records.changing():
+        with self.records.transaction():
             current = self.records.get(kind, place, record[_NAMES[kind]])
             if current is not None:
                 changed = {name: value for name, value in (current | members).items() if value is not None}
@@ -151,11 +151,11 @@ class Resources:
 
     def cluster(self, call: Call) -> Record:
         """Return the cluster that a call is about; raises ``CloudHsmResourceNotFoundException``."""
-        return self.found(CLUSTER, call.place, call.given["ClusterId"])
+        return self.found(CLUSTER, call.place, call.params["ClusterId"])
 
     def backup(self, call: Call) -> Record:
         """Return the backup that a call is about; raises as :meth:`cluster`."""
-        return self.found(BACKUP, call.place, call.given["BackupId"])
+        return self.found(BACKUP, call.place, call.params["BackupId"])
 
     def found(self, kind: str, place: Place, identifier: str) -> Record:
         """Return a resource; raises as :meth:`cluster`."""
@@ -166,8 +166,8 @@ class Resources:
 
     def is_shared(self, call: Call, backup: Record, action: str) -> bool:
         """Tell whether a caller of another account may do something with a backup, by its policy and the caller's."""
-        policy = as_stored(json.loads(backup.get("_policy") or '{"Statement": []}'), backup.get("_policy_form", 1))
-        return permits(call, action, Resource(backup["BackupArn"], tags(backup), policy=policy))
+        policy = upgrade_policy(json.loads(backup.get("_policy") or '{"Statement": []}'), backup.get("_policy_form", 1))
+        return is_permitted(call, action, Resource(backup["BackupArn"], tags(backup), policy=policy))
 
     def expiry(self, place: Place, backup: Record) -> float | None:
         """Return when a backup is deleted, if no other decides about it; None for never."""
@@ -196,7 +196,7 @@ class Resources:
         homes = {home.name: home for home in self.homes.reachable()}
         if self.outside is None:
             return dict.fromkeys(homes.values())
-        clusters = sorted(self.records.everywhere(CLUSTER), key=lambda each: float(each[2]["CreateTimestamp"]))
+        clusters = sorted(self.records.scan(CLUSTER), key=lambda each: float(each[2]["CreateTimestamp"]))
         # One without HSMs keeps its port.
         taken, found = {record.get(PORT) for _, _, record in clusters if record["State"] != "DELETED"}, {}
         for place, name, record in clusters:

@@ -16,15 +16,15 @@ from starlette.staticfiles import StaticFiles
 
 from bridge.aws.api import Api
 from bridge.aws.cloudhsm import Homes
-from bridge.aws.console import backups, clusters, kms, log, metrics, users
+from bridge.aws.console import audit_log, backups, clusters, kms, metrics, users
 from bridge.aws.console.one_time_links import PATH, redeem
 from bridge.aws.console.page import Form, Page, Visit
 from bridge.aws.console.responses import Fields, moved, reading, refusal, shown
 from bridge.aws.console.sessions import Sessions
 from bridge.aws.errors import AwsError
-from bridge.aws.http import client_of
-from bridge.aws.models import regions
-from bridge.aws.state import Records
+from bridge.aws.http_app import client_of
+from bridge.aws.records import Records
+from bridge.aws.service_models import regions
 from bridge.engine import HsmError
 
 _MOVED_SECONDS = 60.0
@@ -36,7 +36,7 @@ def _nothing(_: Visit) -> Mapping[str, Any]:
 
 
 _PAGES = (
-    *(*clusters.PAGES, *users.PAGES, *log.PAGES, *metrics.PAGES, *backups.PAGES, *kms.PAGES),
+    *(*clusters.PAGES, *users.PAGES, *audit_log.PAGES, *metrics.PAGES, *backups.PAGES, *kms.PAGES),
     Page("/{path:path}", "refused.html", _nothing),
 )
 

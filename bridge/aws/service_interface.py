@@ -10,7 +10,7 @@ from typing import Any, NamedTuple, Protocol
 
 from bridge.aws.additions import Additions
 from bridge.aws.errors import AwsError
-from bridge.aws.state import Place
+from bridge.aws.records import Place
 from bridge.engine import HsmError
 
 EVENT = "_event"
@@ -111,14 +111,14 @@ class Call(NamedTuple):
     """
 
     operation: str
-    given: Mapping[str, Any]
+    params: Mapping[str, Any]
     caller: Caller
     place: Place
     now: float
-    identifier: str
+    request_id: str
     client: Client = Client()
     additions: Additions = Additions()
-    exists: Callable[[str], bool] = lambda _: False
+    principal_exists: Callable[[str], bool] = lambda _: False
 
 
 class Outcome(NamedTuple):
@@ -147,7 +147,7 @@ class Resource(NamedTuple):
             policy allows the action too; None if the grant is so new that AWS may not know it.
         context: what else conditions can ask for, with its names.
         shown: its name in refusals, if that is not its Amazon resource name.
-        older_arn: another name by which policies know it too.
+        legacy_arn: another name by which policies know it too.
     """
 
     arn: str = "*"
@@ -156,8 +156,8 @@ class Resource(NamedTuple):
     policy: Mapping[str, Any] | None = None
     granted: Callable[[str, bool], bool | None] = lambda *_: False
     context: Mapping[str, str | list[str]] = {}
-    shown: str = ""
-    older_arn: str = ""
+    display_name: str = ""
+    legacy_arn: str = ""
 
 
 class Service(Protocol):
@@ -171,7 +171,7 @@ class Service(Protocol):
     source: str
     denied: str = "AccessDeniedException"
 
-    def settle(self, now: float) -> None:
+    def run_due_tasks(self, now: float) -> None:
         """Do what time brings, such as the end of a creation; called before each call, and now and then without one."""
         return  # most services have nothing that changes by itself
 
@@ -179,11 +179,11 @@ class Service(Protocol):
         """End what the service has started."""
         return  # most services start nothing
 
-    def needs(self, call: Call) -> Iterable[tuple[str, Resource]]:
+    def required_permissions(self, call: Call) -> Iterable[tuple[str, Resource]]:
         """Return the actions that a call takes, each with what it is done to; none for what everybody may do."""
         return ()
 
-    def admit(self, call: Call) -> None:
+    def check_quotas(self, call: Call) -> None:
         """Count a call for the service's quotas; raise AwsError if it is throttled."""
         return  # most services have none
 
@@ -191,6 +191,6 @@ class Service(Protocol):
         """Return who calls an operation that takes another proof than a signature; raise AwsError if it is none."""
         raise AwsError("UnknownOperationException", f"hsmbridge has no {call.operation}.", 501)
 
-    def refusal(self, error: HsmError) -> AwsError:
+    def translate_error(self, error: HsmError) -> AwsError:
         """Return the service's refusal for one of an HSM."""
         return AwsError("InternalFailure", error.message, 500)

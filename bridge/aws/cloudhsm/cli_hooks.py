@@ -8,18 +8,18 @@ from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 
 from bridge.aws.clock import Clock
+from bridge.aws.cloudhsm.cluster_files import Homes
 from bridge.aws.cloudhsm.clusters import not_activated
-from bridge.aws.cloudhsm.homes import Homes
-from bridge.aws.cloudhsm.resources import CLUSTER, HSM
+from bridge.aws.cloudhsm.resource_records import CLUSTER, HSM
 from bridge.aws.cloudhsm.service import CloudHsm
 from bridge.aws.errors import AwsError
-from bridge.aws.state import Place, Record, Records
+from bridge.aws.records import Place, Record, Records
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.membership import Membership
 from bridge.store import Passphrase
 
 
-class Commands:
+class CliHooks:
     """The commands for the cluster in a home; they raise HsmError as :class:`Homes` does."""
 
     def __init__(self, records: Records, homes: Homes, place: Place, cluster: Record) -> None:
@@ -64,8 +64,8 @@ class Commands:
 
 
 @contextmanager
-def commands(file: Path, home: Path, passphrase: Passphrase) -> Iterator[Commands | None]:
+def cli_hooks(file: Path, home: Path, passphrase: Passphrase) -> Iterator[CliHooks | None]:
     """Return the commands for the cluster in a home; None if AWS's interfaces, with records in a file, have none."""
     with closing(Records(file)) as records:
-        found = {name: (place, cluster) for place, name, cluster in records.everywhere(CLUSTER)}.get(home.name)
-        yield Commands(records, Homes(home.parents[1], passphrase), *found) if found else None
+        found = {name: (place, cluster) for place, name, cluster in records.scan(CLUSTER)}.get(home.name)
+        yield CliHooks(records, Homes(home.parents[1], passphrase), *found) if found else None

@@ -15,13 +15,13 @@ from starlette.responses import Response
 from starlette.routing import BaseRoute, Match, Route
 from starlette.types import Scope
 
-from bridge.aws.calls import Client
 from bridge.aws.errors import AwsError
-from bridge.aws.protocols import Response as Answer
-from bridge.aws.request_signatures import Received
+from bridge.aws.request_signatures import HttpRequest
+from bridge.aws.service_interface import Client
+from bridge.aws.wire_formats import Response as Answer
 from bridge.overriding import override
 
-LARGEST = 1024 * 1024
+MAX_BODY_BYTES = 1024 * 1024
 """Bytes of a request's body: what CloudWatch and CloudWatch Logs take at most."""
 
 _SECONDS = 30.0
@@ -41,8 +41,8 @@ class _QueryRoute(Route):
 
 
 def application(
-    answering: Callable[[Received, Client], Answer],
-    refusal: Callable[[Received, AwsError], Answer],
+    answering: Callable[[HttpRequest, Client], Answer],
+    refusal: Callable[[HttpRequest, AwsError], Answer],
     *others: BaseRoute,
 ) -> Starlette:
     """Return an application that gets each request with POST, whatever its path, and calls in the query of a GET.
@@ -59,7 +59,7 @@ def application(
         scope, host = request.scope, request.headers.get("host", "")
         path, query = scope["raw_path"].decode("latin-1"), scope["query_string"].decode("latin-1")
         headers = {name: value.strip() for name, value in request.headers.items()}
-        received = Received(request.method, f"http://{host}{path}{'?' if query else ''}{query}", headers, b"")
+        received = HttpRequest(request.method, f"http://{host}{path}{'?' if query else ''}{query}", headers, b"")
         try:
             received = received._replace(body=await body_of(request))
         except AwsError as error:
@@ -96,16 +96,16 @@ def host_of(headers: Headers) -> str:
 
 async def body_of(request: Request) -> bytes:
     """Read a body up to its limit; raises AwsError if it is too long, or comes too slowly."""
-    too_long = AwsError("RequestEntityTooLargeException", f"A request has at most {LARGEST} bytes.", 413)
+    too_long = AwsError("RequestEntityTooLargeException", f"A request has at most {MAX_BODY_BYTES} bytes.", 413)
     # h11 has refused a length that is no number.
-    if int(request.headers.get("content-length", 0)) > LARGEST:
+    if int(request.headers.get("content-length", 0)) > MAX_BODY_BYTES:
         raise too_long
     body = bytearray()
     try:
         async with asyncio.timeout(_SECONDS):
             async for part in request.stream():
                 body += part
-                if len(body) > LARGEST:
+                if len(body) > MAX_BODY_BYTES:
                     raise too_long
     except TimeoutError:
         raise AwsError("RequestTimeout", "The request took too long to arrive.", 408) from None

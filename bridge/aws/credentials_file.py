@@ -15,8 +15,8 @@ from botocore.exceptions import BotoCoreError
 
 from bridge.aws.errors import AwsError
 from bridge.aws.identities import ACCOUNT, FIRST_ACCOUNT, FIRST_REGION, Identities
-from bridge.aws.models import is_region
-from bridge.aws.state import Records
+from bridge.aws.records import Records
+from bridge.aws.service_models import is_region
 from bridge.store.errors import translating
 from bridge.store.files import replace_file
 
@@ -59,7 +59,7 @@ class Profiles:
                 f"{name!r} in account {account!r} is no user: a name has up to 64 letters, digits and +=,.@-_, is not "
                 f"{PROFILE} or {_DEFAULT}, and an account has twelve digits.",
             )
-        with self._records.changing():
+        with self._records.transaction():
             known = self._found(name)
             if known and (known["access-keys"] or known["account"] != account):
                 raise AwsError("EntityAlreadyExists", f"There is a user {name} in account {known['account']}.", 409)

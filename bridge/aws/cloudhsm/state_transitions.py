@@ -9,8 +9,8 @@ from __future__ import annotations
 import logging
 
 from bridge.aws.cloudhsm.certificates import hsm_certificates, kept, new_key
-from bridge.aws.cloudhsm.resources import BACKUP, CLUSTER, DAY, HSM, LONGEST_MESSAGE, Resources, state_of
-from bridge.aws.state import Place, Record
+from bridge.aws.cloudhsm.resource_records import BACKUP, CLUSTER, DAY, HSM, LONGEST_MESSAGE, Resources, state_of
+from bridge.aws.records import Place, Record
 from bridge.cluster.identifiers import new_identifier
 from bridge.engine import HsmError
 from bridge.engine.membership import Membership
@@ -28,11 +28,11 @@ class Progress(Resources):
 
     _begun = False
 
-    def settle(self, now: float) -> None:
+    def run_due_tasks(self, now: float) -> None:
         """Do what is due."""
         with self._working:
             if not self._begun:
-                known = {name for kind in (CLUSTER, BACKUP) for _, name, _ in self.records.everywhere(kind)}
+                known = {name for kind in (CLUSTER, BACKUP) for _, name, _ in self.records.scan(kind)}
                 self.homes.forget_others(known)
                 self._begun = True
             self._adopt(now)
@@ -57,7 +57,7 @@ class Progress(Resources):
 
     def _adopt(self, now: float) -> None:
         """Make records of clusters that AWS's interfaces did not make."""
-        for identifier in self.homes.all() - {name for _, name, _ in self.records.everywhere(CLUSTER)}:
+        for identifier in self.homes.all() - {name for _, name, _ in self.records.scan(CLUSTER)}:
             try:
                 devices = self.homes.devices(identifier)
             except HsmError as error:

@@ -13,10 +13,10 @@ from starlette.responses import Response
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from bridge.aws.api import absent_service, is_form, refusal
-from bridge.aws.console.console import greet
+from bridge.aws.console.routes import greet
 from bridge.aws.errors import AwsError
-from bridge.aws.http import host_of
-from bridge.aws.request_signatures import Received
+from bridge.aws.http_app import host_of
+from bridge.aws.request_signatures import HttpRequest
 
 RATE, BURST = 1000, 2000
 """Requests that are answered in a second, and at once after a pause."""
@@ -60,7 +60,7 @@ class Guard:
         """Pass a request on, or refuse it."""
         if scope["type"] == "http":
             headers, query = Headers(scope=scope), scope["query_string"].decode("latin-1")
-            request = Received(scope["method"], f"?{query}", dict(headers.items()), b"")
+            request = HttpRequest(scope["method"], f"?{query}", dict(headers.items()), b"")
             refused: AwsError | None = None
             # First, since clients of S3 put the bucket's name in front of the host's.
             if not is_form(request) and (absent := absent_service(request)):
@@ -89,7 +89,7 @@ class Guard:
         return True
 
 
-def _is_from_here(request: Received) -> bool:
+def _is_from_here(request: HttpRequest) -> bool:
     """Tell whether no page of another origin sent a request; browsers name none in a GET to other than loopback."""
     headers, in_url = request.headers, request.method != "POST" and is_form(request)
     by_browser = in_url and headers.get("user-agent", "").startswith("Mozilla/") and "accept-language" in headers

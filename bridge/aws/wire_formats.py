@@ -19,7 +19,7 @@ from botocore.serialize import create_serializer
 from botocore.utils import parse_timestamp
 
 from bridge.aws.errors import AwsError
-from bridge.aws.models import answering
+from bridge.aws.service_models import answering
 
 _parser, _serializer = cache(create_parser), cache(partial(create_serializer, include_validation=False))
 _MOST_FIELDS = 1000

@@ -12,10 +12,10 @@ from itertools import cycle
 
 from botocore import xform_name
 
-from bridge.aws.calls import Call, Caller
 from bridge.aws.cloudhsm.certificates import signed
-from bridge.aws.cloudhsm.resources import AT_ONCE, CLUSTER
+from bridge.aws.cloudhsm.resource_records import AT_ONCE, CLUSTER
 from bridge.aws.cloudhsm.service import CloudHsm
+from bridge.aws.service_interface import Call, Caller
 from bridge.cluster.identifiers import new_identifier
 from bridge.engine import Role, SessionRules
 from bridge.engine.users import FIRST_ADMIN
@@ -33,7 +33,7 @@ class Users:
     password: bytes = field(repr=False)
 
 
-def begin(clusters: CloudHsm, now: float, plan: Plan = _PLAIN) -> str:
+def begin_cluster(clusters: CloudHsm, now: float, plan: Plan = _PLAIN) -> str:
     """Create a cluster in the home's account and region, also of a type that AWS has ended; return its identifier."""
     identifier, place = new_identifier("cluster"), clusters.home_place
     kind = {"HsmType": plan.hsm_type.value, "Mode": plan.mode.name}
@@ -41,7 +41,9 @@ def begin(clusters: CloudHsm, now: float, plan: Plan = _PLAIN) -> str:
     return identifier
 
 
-def finish(clusters: CloudHsm, now: float, cluster: str, users: Callable[[], Users], plan: Plan = _PLAIN) -> None:
+def finish_cluster(
+    clusters: CloudHsm, now: float, cluster: str, users: Callable[[], Users], plan: Plan = _PLAIN
+) -> None:
     """Make a new cluster ACTIVE, with both users and all of the plan that it began with.
 
     Delays and the quota of HSMs do not count here. ``users`` is called when the home of the cluster is there.
@@ -60,14 +62,14 @@ def finish(clusters: CloudHsm, now: float, cluster: str, users: Callable[[], Use
             session.login(Role.ADMIN, FIRST_ADMIN, wanted.admin_password)
             session.create_user(Role.CRYPTO_USER, wanted.name, wanted.password)
         fill(opened, plan, wanted.admin_password, wanted.password)
-    clusters.settle(now)
+    clusters.run_due_tasks(now)
     for _ in range(1, plan.hsms or 1):
         ask("CreateHsm", AvailabilityZone=next(zones))
 
 
-def abandon(clusters: CloudHsm, now: float, cluster: str) -> None:
+def abandon_cluster(clusters: CloudHsm, now: float, cluster: str) -> None:
     """Delete what there is of a cluster that was not finished; a backup stays if it was initialized."""
-    clusters.settle(now)
+    clusters.run_due_tasks(now)
     found = clusters.records.get(CLUSTER, clusters.home_place, cluster)
     if found and found["State"] != "DELETED":
         for hsm in clusters.hsms(clusters.home_place, found):
@@ -78,4 +80,4 @@ def abandon(clusters: CloudHsm, now: float, cluster: str) -> None:
 def _ask(clusters: CloudHsm, now: float, operation: str, **given: object) -> None:
     place = clusters.home_place
     getattr(clusters, xform_name(operation))(Call(operation, given, Caller(place.account, "", ""), place, now, ""))
-    clusters.settle(now)
+    clusters.run_due_tasks(now)

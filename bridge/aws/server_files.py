@@ -32,7 +32,7 @@ SERVICES: Mapping[str, str] = {
 }
 """Those that are served, by botocore's names, and their names in variables."""
 
-Facts = Mapping[str, Any]
+ServerInfo = Mapping[str, Any]
 """What a server says of itself: ``pid``, ``version``, ``started``, ``url``, the options that switch
 something on, and the ``variables`` with which AWS's clients find it."""
 
@@ -40,7 +40,7 @@ _START_SECONDS = 30.0
 _LOOK_SECONDS = 0.05
 
 
-def folder_of(home: Path) -> Path:
+def aws_folder(home: Path) -> Path:
     """Return the folder in a home, and make both if they are not there."""
     folder = home.resolve() / SERVICE
     with translating(home):
@@ -48,18 +48,18 @@ def folder_of(home: Path) -> Path:
     return folder
 
 
-def endpoints(url: str, services: Iterable[str] = SERVICES) -> dict[str, str]:
+def endpoint_variables(url: str, services: Iterable[str] = SERVICES) -> dict[str, str]:
     """Return the variables that lead AWS's clients to an address."""
     return {f"AWS_ENDPOINT_URL_{SERVICES[name]}": url for name in sorted(services, key=SERVICES.__getitem__)}
 
 
-def new_facts(url: str, variables: Mapping[str, str], **more: Any) -> Facts:
+def new_server_info(url: str, variables: Mapping[str, str], **more: Any) -> ServerInfo:
     """Return what this process says of itself as a server."""
     started = datetime.now(UTC).isoformat(timespec="seconds").replace("+00:00", "Z")
     return {"pid": os.getpid(), "version": __version__, "started": started, "url": url, **more, "variables": variables}
 
 
-def facts(folder: Path, verb: str = "aws", patience: float = 0) -> Facts:
+def read_server_info(folder: Path, verb: str = "aws", patience: float = 0) -> ServerInfo:
     """Return what the server of a folder says of itself; wait for one that is being started.
 
     If there is none after ``patience`` seconds, HsmError names the ``verb`` that starts one.
@@ -67,7 +67,7 @@ def facts(folder: Path, verb: str = "aws", patience: float = 0) -> Facts:
     begun = time.monotonic()
     while time.monotonic() - begun < patience + (_START_SECONDS if is_served(folder) else 0):
         with suppress(FileNotFoundError):
-            found: Facts = json.loads((folder / RECORD).read_bytes())
+            found: ServerInfo = json.loads((folder / RECORD).read_bytes())
             # One that was killed has left its own.
             if is_served(folder) and str(found["pid"]) == (folder / LOCK).read_text():
                 return found

@@ -40,7 +40,7 @@ def description(name: str) -> Mapping[str, Any]:
 
 
 @cache
-def service(name: str) -> ServiceModel:
+def service_model(name: str) -> ServiceModel:
     """Return the model of a service."""
     return ServiceModel(description(name), name)
 
@@ -90,7 +90,7 @@ class InvalidInput(AwsError):
         self.paths = tuple(faults.values())
 
 
-def check(operation: OperationModel, given: Mapping[str, Any]) -> None:
+def validate(operation: OperationModel, given: Mapping[str, Any]) -> None:
     """Refuse input that the model does not allow: InvalidInput, with AWS's words for each thing that is wrong."""
     shape = operation.input_shape
     if shape is not None and (faults := dict(_wrong(shape, given, ""))):

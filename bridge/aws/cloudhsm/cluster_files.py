@@ -11,7 +11,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from bridge.aws.state import Place
+from bridge.aws.records import Place
 from bridge.cluster import Cluster, backup, members
 from bridge.cluster.identifiers import cluster_identifier, devices
 from bridge.engine import HsmError, ReturnCode
