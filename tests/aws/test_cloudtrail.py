@@ -38,7 +38,7 @@ def test_a_change_that_could_not_be_recorded_is_refused(tmp_path: Path, monkeypa
 def test_what_happens_by_itself_needs_no_log(tmp_path: Path) -> None:
     file = TrailFile(tmp_path / "cloudtrail.jsonl")
     file.close()  # as if it could not be written
-    file.note("kms.amazonaws.com", Place("1", "eu-west-1"), "DeleteKey", {})
+    file.record_service_event("kms.amazonaws.com", Place("1", "eu-west-1"), "DeleteKey", {})
 
 
 @pytest.mark.parametrize(
