@@ -33,7 +33,7 @@ def parts(data: bytes) -> list[bytes]:
     return _inside(data, 0, 0)[0]
 
 
-def encoded(tag: int, *content: bytes) -> bytes:
+def encode_value(tag: int, *content: bytes) -> bytes:
     """Return a value with its header."""
     value = b"".join(content)
     size = len(value).to_bytes((len(value).bit_length() + 7) // 8 or 1)
@@ -78,7 +78,7 @@ def length_of(data: bytes) -> int | None:
     return None if length is None else start + length
 
 
-def definite(data: bytes) -> bytes:
+def to_der(data: bytes) -> bytes:
     """Return the first value with every length given in advance.
 
     NSS, and so Firefox and Thunderbird, writes PKCS#12 without. Raises ValueError for what is no ASN.1.
@@ -86,8 +86,8 @@ def definite(data: bytes) -> bytes:
     return _value(data, 0, 0)[0]
 
 
-def values(data: bytes) -> list[bytes]:
-    """Return the sequences that follow each other in a file, as :func:`definite` does the first."""
+def split_sequences(data: bytes) -> list[bytes]:
+    """Return the sequences that follow each other in a file, as :func:`to_der` does the first."""
     at, found = 0, []
     while data[at : at + 1] == bytes([SEQUENCE]):
         value, at = _value(data, at, 0)
@@ -102,10 +102,10 @@ def _value(data: bytes, at: int, depth: int) -> tuple[bytes, int]:
         raise ValueError("it was cut off, or has values too deep in each other")
     if data[at] & _CONSTRUCTED:
         content, end = _inside(data, at, depth)
-        return encoded(data[at], *content), end
+        return encode_value(data[at], *content), end
     if length is None:
         raise ValueError("a value without an end")
-    return encoded(data[at], data[start : start + length]), start + length
+    return encode_value(data[at], data[start : start + length]), start + length
 
 
 def _inside(data: bytes, at: int, depth: int) -> tuple[list[bytes], int]:

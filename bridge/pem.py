@@ -7,8 +7,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, cast
 
-from bridge.der import RSA_ALGORITHMS, SEQUENCE, definite, octets, parts, unsigned, values
-from bridge.text import base64_bytes, decoded
+from bridge.der import RSA_ALGORITHMS, SEQUENCE, octets, parts, split_sequences, to_der, unsigned
+from bridge.text import base64_bytes, decode_text
 
 if TYPE_CHECKING:
     from cryptography.hazmat.primitives.asymmetric.types import PublicKeyTypes
@@ -67,7 +67,7 @@ def blocks(data: bytes) -> Iterator[Block]:
     characters, as in variables and JSON.
     """
     try:
-        text = decoded(data)
+        text = decode_text(data)
     except ValueError:
         text = data.decode("latin-1")
     begin: re.Match[str] | None = None
@@ -98,9 +98,9 @@ def public_key(data: bytes) -> PublicKeyTypes:
         kinds = ", ".join(dict.fromkeys(block.kind for block in found))
         raise ValueError(next((why for kind, why in _OTHERS if kind in kinds), f"it holds no public key, but {kinds}"))
     try:
-        ders = [definite(block.content) for block in usable] or values(data)
+        ders = [to_der(block.content) for block in usable] or split_sequences(data)
         lines = [] if ders else _SSH.findall(data)
-        held = [_held(der) for der in (ders if ders or lines else values(base64_bytes(decoded(data))))]
+        held = [_held(der) for der in (ders if ders or lines else split_sequences(base64_bytes(decode_text(data))))]
         issuers = {issuer for issuer, subject, _ in held if issuer != subject}
         leaves = [_public(info) for _, subject, info in held if subject not in issuers]
         first, *others = leaves + [load_ssh_public_key(line) for line in lines]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import shlex
+from collections.abc import Iterable
 
 _LONGEST = 2000
 """Characters of a message."""
@@ -19,10 +20,10 @@ def printable(value: object) -> str:
 
 def message_line(text: str) -> str:
     """Return a message as one printable line; a long one is shortened."""
-    return printable(shortened(text))
+    return printable(shorten(text))
 
 
-def shortened(text: str) -> str:
+def shorten(text: str) -> str:
     """Leave out the middle of a long message."""
     return text if len(text) <= _LONGEST else f"{text[: _LONGEST // 2]} … {text[-_LONGEST // 2 :]}"
 
@@ -34,6 +35,12 @@ def for_shell(value: object) -> str:
         return shlex.quote(text)
     written = "".join(char if char.isprintable() and char not in "'\\" else _escaped(char) for char in text)
     return f"$'{written}'"
+
+
+def one_of(choices: Iterable[object]) -> str:
+    """List choices for a message, as in ``1, 2 or 3``."""
+    *others, last = map(str, choices)
+    return f"{', '.join(others)} or {last}" if others else last
 
 
 def _escaped(char: str) -> str:

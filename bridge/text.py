@@ -28,10 +28,10 @@ _MARKS = (
 TRUE_WORDS = ("true", "1", "yes", "on")
 
 _MIB = 1024 * 1024
-LARGEST_TEXT = 4 * _MIB
+MAX_TEXT_BYTES = 4 * _MIB
 """Bytes of a file in PEM or JSON, and characters of a line in ``interactive``."""
 
-LARGEST_DATA = 64 * _MIB
+MAX_FILE_BYTES = 64 * _MIB
 """Bytes of a keystore, and of what is signed, verified or unwrapped."""
 
 _NUMBER = re.compile(r"-?[0-9]{1,100}(\.[0-9]{1,99})?([eE][+-]?[0-9]{1,3})?")
@@ -49,7 +49,7 @@ _PIPE_SECONDS = 5.0
 """How long to wait until a program begins to write to a pipe that is read as a file."""
 
 
-def file_bytes(path: Path, largest: int = LARGEST_TEXT) -> bytes:
+def file_bytes(path: Path, largest: int = MAX_TEXT_BYTES) -> bytes:
     """Return the bytes of a file, a device or a pipe, such as ``<(command)`` of a shell.
 
     It is not read if it has more than ``largest`` bytes. The ``strerror`` of an OSError says what is wrong.
@@ -74,7 +74,7 @@ def file_bytes(path: Path, largest: int = LARGEST_TEXT) -> bytes:
     return data
 
 
-def decoded(data: bytes) -> str:
+def decode_text(data: bytes) -> str:
     """Return the text of a file: UTF-8, or UTF-16 as PowerShell writes it, with a byte-order mark or without.
 
     Anything else raises ValueError with a clause that names the cause and the remedy.
@@ -88,9 +88,9 @@ def decoded(data: bytes) -> str:
 
 
 def lines(stream: BinaryIO) -> Iterator[str]:
-    """Decode a pipe as :func:`decoded` does a file, and return each line as soon as it is complete.
+    """Decode a pipe as :func:`decode_text` does a file, and return each line as soon as it is complete.
 
-    Bytes that are no text become U+FFFD. A line of more than :data:`LARGEST_TEXT` characters is cut off after them.
+    Bytes that are no text become U+FFFD. A line of more than :data:`MAX_TEXT_BYTES` characters is cut off after them.
     """
     decoder: codecs.IncrementalDecoder | None = None
     text = ""
@@ -98,7 +98,7 @@ def lines(stream: BinaryIO) -> Iterator[str]:
         decoder = decoder or codecs.getincrementaldecoder(_encoding(data))("replace")
         *whole, text = (text + decoder.decode(data)).removeprefix("\ufeff").split("\n")
         yield from whole
-        text = text[: LARGEST_TEXT + 1]
+        text = text[: MAX_TEXT_BYTES + 1]
     if text:
         yield text
 
@@ -148,7 +148,7 @@ def json_value(data: bytes, of_object: Callable[[list[tuple[str, Any]]], Any] = 
 
     ``of_object`` makes an object of its names and values. What is not JSON raises ValueError with a clause.
     """
-    text = decoded(data)
+    text = decode_text(data)
     if not text.strip():
         raise ValueError("it is empty")
     depth = 0
@@ -175,14 +175,14 @@ def _number(text: str) -> str:
     return text
 
 
-def as_typed(value: str) -> str:
+def strip_bom_and_newline(value: str) -> str:
     """Return a value without what files add: a byte-order mark in front, and a line break at the end."""
     return value.removeprefix("\ufeff").rstrip("\r\n")
 
 
 def setting(name: str) -> str:
     """Return a variable of the environment, which is no secret, as it was typed; empty if it is not set."""
-    return as_typed(os.environ.get(name, ""))
+    return strip_bom_and_newline(os.environ.get(name, ""))
 
 
 def path_setting(name: str) -> Path | None:

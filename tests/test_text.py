@@ -13,22 +13,22 @@ WORDS = 'p\u00e4ss "1"\r\n'
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32"])
 def test_text_is_read_as_editors_and_shells_save_it(encoding):
-    assert text.decoded(WORDS.encode(encoding)) == WORDS
+    assert text.decode_text(WORDS.encode(encoding)) == WORDS
 
 
 def test_an_empty_file_is_an_empty_text():
-    assert text.decoded(b"") == ""
+    assert text.decode_text(b"") == ""
 
 
 def test_a_code_page_is_refused_with_its_remedy():
     with pytest.raises(ValueError, match=r"0xe4 at 1.*save it as UTF-8"):
-        text.decoded(WORDS.encode("cp1252"))
+        text.decode_text(WORDS.encode("cp1252"))
 
 
 @pytest.mark.parametrize("end", ["", "\n", "\r\n", "\r"])
 @pytest.mark.parametrize("begin", ["", "\ufeff"])
 def test_a_value_is_what_was_typed(begin, end):
-    assert text.as_typed(f"{begin} a b {end}") == " a b "
+    assert text.strip_bom_and_newline(f"{begin} a b {end}") == " a b "
 
 
 @pytest.mark.parametrize("typed", ["aGVsbG8=", "aGVs\nbG8=\n", " aGVs\r\n bG8= "])
@@ -67,9 +67,9 @@ def test_a_line_of_a_pipe_does_not_wait_for_the_next():
 
 
 def test_a_line_that_is_no_text_or_too_long_does_not_end_the_others():
-    _, odd, long, last = text.lines(io.BytesIO(b"a\n\xe4\n" + b"x" * (text.LARGEST_TEXT + 5_000_000) + b"\nlast"))
+    _, odd, long, last = text.lines(io.BytesIO(b"a\n\xe4\n" + b"x" * (text.MAX_TEXT_BYTES + 5_000_000) + b"\nlast"))
     assert (odd, last) == ("\ufffd", "last")
-    assert text.LARGEST_TEXT < len(long) < text.LARGEST_TEXT + 5_000_000
+    assert text.MAX_TEXT_BYTES < len(long) < text.MAX_TEXT_BYTES + 5_000_000
 
 
 @pytest.mark.parametrize(
@@ -94,8 +94,8 @@ def test_a_line_that_goes_on_is_refused(line):
 def test_a_file_is_refused_by_its_size_before_it_is_read(tmp_path):
     large = tmp_path / "large"
     large.touch()
-    os.truncate(large, text.LARGEST_TEXT + 1)
-    assert len(text.file_bytes(large, text.LARGEST_DATA)) == text.LARGEST_TEXT + 1
+    os.truncate(large, text.MAX_TEXT_BYTES + 1)
+    assert len(text.file_bytes(large, text.MAX_FILE_BYTES)) == text.MAX_TEXT_BYTES + 1
     os.truncate(large, 2**40)
     with pytest.raises(OSError, match="larger than 4 MiB"):
         text.file_bytes(large)

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 from bridge.aws.errors import AwsError
 from bridge.engine import HsmError
-from bridge.engine.strictness import NOWHERE, Strictness, Tally, use_addition
+from bridge.engine.strictness import NO_TALLY, Strictness, Tally, use_addition
 from bridge.text import TRUE_WORDS, setting
 
 ANY_PRINCIPAL = "HSMBRIDGE_ANY_PRINCIPAL"
@@ -27,7 +27,7 @@ def allows_any_principal() -> bool:
 class Additions:
     """Those of one server, by the names of :mod:`bridge.engine.additions`; any thread may use it."""
 
-    tally: Tally = NOWHERE
+    tally: Tally = NO_TALLY
     strictness: Strictness = Strictness.OFF
     clock: Callable[[], float] = time.time
     any_principal: bool = False

@@ -24,7 +24,7 @@ from bridge.aws.pagination import number_in
 from bridge.aws.records import Place, Record, Records
 from bridge.aws.service_interface import Call, Resource, Service
 from bridge.engine import HsmError, audit
-from bridge.engine.audit_text import text
+from bridge.engine.audit_text import format_record
 from bridge.store.audit_reading import AuditParts
 
 PREFIX = "/aws/cloudhsm/"
@@ -154,7 +154,7 @@ class Logs(Service):
             ahead = merge(*streams, key=lambda found: found[2].event.time, reverse=not forward)
             for name, place, record in islice(ahead, _SEARCHED):
                 places[name] = place + forward
-                if matches(text(record)):
+                if matches(format_record(record)):
                     identifier = f"{record.event.time:020}{record.sequence:012}"
                     events.append({**_event(record), "logStreamName": name, "eventId": identifier})
                     if len(events) == most:
@@ -281,7 +281,7 @@ def _page(items: Sequence[Any], given: Mapping[str, Any]) -> tuple[Sequence[Any]
 def _event(record: audit.Record) -> Record:
     """Return a record as an event; times are in milliseconds."""
     moment = record.event.time // 1000
-    return {"timestamp": moment, "message": text(record), "ingestionTime": moment}
+    return {"timestamp": moment, "message": format_record(record), "ingestionTime": moment}
 
 
 def _window(log: AuditParts, since: int, until: int | None) -> range:

@@ -14,7 +14,7 @@ from bridge.cluster import Cluster
 from bridge.engine import HsmError, Session
 from bridge.engine.additions import ADDITIONS
 from bridge.engine.settings import HsmType
-from bridge.engine.strictness import asked_strictness, use_addition
+from bridge.engine.strictness import strictness_from_env, use_addition
 from bridge.store.home import home_strictness, require_home
 from bridge.store.uses import Uses
 
@@ -62,7 +62,7 @@ def _use(hsm: Session | Path, name: str, detail: str, unknown: str = "") -> None
         if isinstance(hsm, Path):
             require_home(hsm)
             with closing(Uses(hsm)) as uses:
-                use_addition(uses, asked_strictness().or_stricter(home_strictness(hsm)), name, detail)
+                use_addition(uses, strictness_from_env().or_stricter(home_strictness(hsm)), name, detail)
         else:
             hsm.use_addition(name, detail)
     except HsmError as error:

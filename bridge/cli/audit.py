@@ -17,7 +17,7 @@ from bridge.cli.key_and_user_json import brief_user, reference
 from bridge.cli.prompts import ask_passphrase
 from bridge.cluster.identifiers import chosen, devices
 from bridge.engine.audit import Record
-from bridge.engine.audit_text import moment, response_name, text
+from bridge.engine.audit_text import event_time, format_record, response_name
 from bridge.quoting import printable
 from bridge.store import read_audit, verify_audit
 
@@ -65,7 +65,7 @@ def show(hsm: str | None, as_json: bool, since: int, follow: bool) -> None:
         folder = chosen(hsm, ((each.membership, each.folder) for each in devices(home))) if hsm else home
         pause = partial(time.sleep, _POLL_SECONDS) if follow else None
         for record in read_audit(home, since, pause, folder):
-            click.echo(json.dumps(_fields(record)) if as_json else text(record))
+            click.echo(json.dumps(_fields(record)) if as_json else format_record(record))
 
 
 @home_command(audit, None, "HSMBRIDGE_PASSPHRASE", where=hsm_options)
@@ -93,7 +93,7 @@ def _fields(record: Record) -> dict[str, object]:
     """Return a record for JSON."""
     event = record.event
     return {
-        "time": moment(event).isoformat(timespec="microseconds"),
+        "time": event_time(event).isoformat(timespec="microseconds"),
         "usecs": event.time,
         "sequence-number": record.sequence,
         "reboot-counter": record.reboots,

@@ -26,7 +26,7 @@ from bridge.cli.options import Decorator
 from bridge.cli.serve import Seconds, listening
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.strictness import Strictness, asked_strictness, use_addition
+from bridge.engine.strictness import Strictness, strictness_from_env, use_addition
 from bridge.installation import command_to_add
 from bridge.quoting import printable
 from bridge.server import home_lock
@@ -159,7 +159,7 @@ def aws(
         raise click.UsageError("--hsm-ports goes with --listen.")
     if not ready and any(context.get_parameter_source(name) is ParameterSource.COMMANDLINE for name in shape):
         raise click.UsageError("--hsm-type, --mode, --hsms and --twin go with --ready.")
-    as_aws = Strictness.OFF if stop or status else asked_strictness()
+    as_aws = Strictness.OFF if stop or status else strictness_from_env()
     if ready and not (stop or status):
         _make_ready(default_home(), as_aws, shape)
     folder, switches = aws_folder(default_home()), (realistic, asymmetric_key_stores, test_credentials)

@@ -20,7 +20,7 @@ from bridge.cli.connection import home_command
 from bridge.cli.file_io import read
 from bridge.cli.help import CommandGroup
 from bridge.cli.options import file_option
-from bridge.engine.strictness import Strictness, asked_strictness
+from bridge.engine.strictness import Strictness, strictness_from_env
 from bridge.quoting import printable
 from bridge.server.home_lock import is_served
 from bridge.store import default_home
@@ -57,7 +57,7 @@ def _policy_in(file: Path, purpose: str = "user") -> Any:
     """
     content, folder = read(file), aws_folder(default_home())
     served = read_server_info(folder) if is_served(folder) else {}
-    strictness = asked_strictness().or_stricter(Strictness(served.get("as_aws", Strictness.OFF)))
+    strictness = strictness_from_env().or_stricter(Strictness(served.get("as_aws", Strictness.OFF)))
     with aws_records() as records, closing(Uses(folder)) as uses:
         additions = Additions(uses, strictness, any_principal=served.get("any_principal") or allows_any_principal())
         # The endpoints of test suites leave no facts, and know the user `test`.

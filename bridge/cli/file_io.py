@@ -12,10 +12,10 @@ import click
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.store.files import is_device, replace_file
-from bridge.text import LARGEST_DATA, LARGEST_TEXT, base64_bytes, decoded, file_bytes, hex_bytes
+from bridge.text import MAX_FILE_BYTES, MAX_TEXT_BYTES, base64_bytes, decode_text, file_bytes, hex_bytes
 
 
-def read(path: Path, largest: int = LARGEST_TEXT) -> bytes:
+def read(path: Path, largest: int = MAX_TEXT_BYTES) -> bytes:
     """Return what a file holds, as :func:`bridge.text.file_bytes` does."""
     try:
         return file_bytes(path, largest)
@@ -45,10 +45,10 @@ def given_bytes(option: str, text: str | None, path: Path | None, *, random: boo
     if (text is None) is (path is None):
         raise click.UsageError(f"Give either {option} or {option}-path.")
     if path is not None:
-        data = read(path, LARGEST_DATA)
+        data = read(path, MAX_FILE_BYTES)
         if random:
             with suppress(ValueError):
-                return _printed(decoded(data))
+                return _printed(decode_text(data))
         return data
     try:
         return _printed(text or "") if random else base64_bytes(text or "")

@@ -22,13 +22,13 @@ from bridge.cli.aws_variables import FIRST_CLUSTER
 from bridge.cli.home_files import ADMIN_PASSWORD, PASSWORD, USER, first_login, write_login
 from bridge.cli.prompts import encode_password
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.membership import CHECKED
+from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.users import FIRST_ADMIN, require_name, require_password
 from bridge.production.twin import Plan, plan_of
 from bridge.quoting import printable
 from bridge.store.errors import translating
 from bridge.store.home import LOGIN
-from bridge.text import absolute_path, as_typed
+from bridge.text import absolute_path, strip_bom_and_newline
 
 _PLAIN = {"hsm_type": "hsm2m.medium", "mode": "non-fips", "hsms": 1}
 """The shape of a cluster whose record has none."""
@@ -41,10 +41,10 @@ def make_ready(home: Path, twin: Sequence[str] = (), *, strict: bool = False, **
     :func:`plan_of`. Raises HsmError, before anything is made, for a mistake in what is given, or if the home has
     another kind of cluster.
     """
-    plan = plan_of([absolute_path(as_typed(file)) for file in twin], **options)
+    plan = plan_of([absolute_path(strip_bom_and_newline(file)) for file in twin], **options)
     # Files say the type and the mode too, if only by leaving them out.
     said = {**options, **(dict.fromkeys(("twin", "hsm_type", "mode"), True) if twin else {}), "hsms": plan.hsms}
-    plan = replace(plan, hsms=plan.hsms or (CHECKED if strict else 1))
+    plan = replace(plan, hsms=plan.hsms or (MIN_KEY_COPIES if strict else 1))
     shape = {"twin": _digest(plan), "hsm_type": plan.hsm_type, "mode": plan.mode, "hsms": plan.hsms}
     database, homes = aws_folder(home) / DATABASE, Homes(home)
     if not (database.exists() or homes.all()):

@@ -17,7 +17,7 @@ from bridge.engine import Role
 from bridge.quoting import for_shell, printable
 from bridge.store.files import replace_file, write_new
 from bridge.store.home import LOGIN
-from bridge.text import as_typed, decoded, path_setting, setting
+from bridge.text import decode_text, path_setting, setting, strip_bom_and_newline
 
 ADMIN_PASSWORD, USER, PASSWORD = OF_LOGIN = "HSMBRIDGE_ADMIN_PASSWORD", "HSM_USER", "HSM_PASSWORD"
 """Variables that the file of a kept login sets."""
@@ -54,7 +54,11 @@ def first_login(home: Path | None = None) -> dict[str, str]:
 
     Files that ``NAME_FILE`` names, as containers get secrets, count most; then variables; then what the home keeps.
     """
-    files = {name: as_typed(decoded(read(file))) for name in OF_LOGIN if (file := path_setting(f"{name}_FILE"))}
+    files = {
+        name: strip_bom_and_newline(decode_text(read(file)))
+        for name in OF_LOGIN
+        if (file := path_setting(f"{name}_FILE"))
+    }
     kept, user = read_login(home / LOGIN) if home else {}, setting(USER)
     given = {name: os.environ.get(name, "") for name in OF_LOGIN} | {USER: user}
     # The first user's password is not tried for another one, whom that could lock out.

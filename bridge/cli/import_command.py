@@ -29,7 +29,7 @@ from bridge.cli.sessions import login_session
 from bridge.contract.wire import MOST_ENTRIES
 from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, MechanismType, ObjectClass, ReturnCode, Session
 from bridge.engine.attributes import Attributes
-from bridge.engine.importing import import_value
+from bridge.engine.key_import import import_value
 from bridge.engine.key_material import describe as value_attributes
 from bridge.engine.objects import describe
 from bridge.engine.policy import require_kind

@@ -12,7 +12,7 @@ import click
 
 from bridge.cli.help import Command
 from bridge.cli.options import VariadicOption, repeat_variadic_options
-from bridge.engine.attribute_names import as_typed
+from bridge.engine.cli_attribute_names import with_cli_names
 from bridge.engine.errors import HsmError
 from bridge.overriding import override
 
@@ -24,7 +24,7 @@ def message_of(error: Exception) -> str | None:
     # Whoever raised one of these has loaded its module; loading them here would load JPype for every refusal.
     others = (sys.modules.get(module) for module in _REFUSALS)
     refusals = (HsmError, *(getattr(module, _REFUSALS[module.__name__]) for module in others if module))
-    return as_typed(str(error)) if isinstance(error, refusals) else None
+    return with_cli_names(str(error)) if isinstance(error, refusals) else None
 
 
 def print_envelope(data: object, error_code: int = 0) -> None:
@@ -43,7 +43,7 @@ def refusals_in_json(asked: bool = True) -> Iterator[None]:
     except HsmError as error:
         if not asked:
             raise
-        print_envelope(as_typed(error.message), 1)
+        print_envelope(with_cli_names(error.message), 1)
         click.get_current_context().exit(1)
 
 

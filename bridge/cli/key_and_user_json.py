@@ -9,10 +9,10 @@ from typing import Any
 import click
 
 from bridge.engine import Attribute, KeyInfo, ObjectClass, Session
-from bridge.engine.attribute_names import FIELDS
 from bridge.engine.attributes import RULES, Template, Value, number
+from bridge.engine.cli_attribute_names import FIELDS
 from bridge.engine.curves import ED25519_PARAMS, curve_of
-from bridge.engine.parameter_sets import BY_NUMBER
+from bridge.engine.post_quantum import BY_NUMBER
 from bridge.engine.users import Actor, UserInfo
 from bridge.text import hex_bytes
 

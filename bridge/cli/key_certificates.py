@@ -29,9 +29,9 @@ from bridge.cli.options import file_option, host_option, options
 from bridge.cli.sessions import login_session
 from bridge.engine import Attribute, HsmError, KeyInfo, ObjectClass, ReturnCode, Session
 from bridge.engine.key_material import PublicKey
-from bridge.engine.mechanisms.mldsa import require_whole_ml_dsa
+from bridge.engine.mechanisms.mldsa import require_full_ml_dsa
 from bridge.engine.objects import describe
-from bridge.engine.parameter_sets import PARAMETER_SETS
+from bridge.engine.post_quantum import PARAMETER_SETS
 from bridge.quoting import for_shell, printable
 
 _Hash = SHA256 | SHA384 | SHA512 | None
@@ -234,7 +234,7 @@ def _hsm_key(session: Session, key: KeyInfo) -> tuple[CertificateIssuerPrivateKe
     elif isinstance(public, Ed25519PublicKey):
         kind, way = Ed25519PrivateKey, "ed25519"
     else:
-        require_whole_ml_dsa("A certificate or a request of an ML-DSA key")
+        require_full_ml_dsa("A certificate or a request of an ML-DSA key")
         kind = next(known.private_key for known in PARAMETER_SETS if isinstance(public, known.public_key))
         way = "ml-dsa"
     hash_names = [suitable.name] if suitable else ["shake256"] if way == "ml-dsa" else []

@@ -10,9 +10,9 @@ from bridge.cli.json_envelope import print_envelope, refusals_in_json
 from bridge.cli.key_and_user_json import reference, shown, whole_key
 from bridge.cli.sessions import login_session
 from bridge.engine import Attribute, KeyInfo
-from bridge.engine.attribute_names import FIELDS
-from bridge.engine.key_search import visible
-from bridge.engine.key_size_names import size_of
+from bridge.engine.cli_attribute_names import FIELDS
+from bridge.engine.key_material import size_name
+from bridge.engine.key_search import describe_keys
 from bridge.quoting import printable
 
 _HEADINGS = ("KEY", "LABEL", "CLASS", "TYPE", "SIZE", "ATTRIBUTES")
@@ -32,7 +32,7 @@ def keys(as_json: bool) -> None:
       HSM_USER=alice HSM_PASSWORD=... hsmbridge keys
     """
     with refusals_in_json(as_json), login_session() as (session, user):
-        found = visible(session, session.find({}))
+        found = describe_keys(session, session.find({}))
         if as_json:
             partial = session.partial_keys(key.handle for key in found)
             matched = [whole_key(key, partial) for key in found]
@@ -54,6 +54,6 @@ def _row(key: KeyInfo) -> tuple[str, ...]:
         printable(str(key.attributes[Attribute.LABEL])),
         str(attributes["class"]),
         str(attributes["key-type"]),
-        size_of(key.attributes),
+        size_name(key.attributes),
         ", ".join(name for name in _SHOWN_FLAGS if key.attributes.get(FIELDS[name].attribute) is True),
     )

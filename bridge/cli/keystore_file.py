@@ -15,7 +15,7 @@ from bridge.cli.prompts import ask_secret
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import HsmError, ReturnCode
 from bridge.store.files import replacing
-from bridge.text import LARGEST_DATA
+from bridge.text import MAX_FILE_BYTES
 
 if TYPE_CHECKING:
     from bridge.jvm.keystores import CertificateFile
@@ -55,7 +55,7 @@ def adding(path: Path, source: Source, *, replace: bool) -> Iterator[Callable[[]
 
 
 def _content(path: Path) -> bytes | None:
-    return file_io.read(path, LARGEST_DATA) if path.exists() else None
+    return file_io.read(path, MAX_FILE_BYTES) if path.exists() else None
 
 
 def _added(path: Path, content: bytes | None, source: Source, replace: bool) -> bytes:

@@ -21,9 +21,9 @@ from bridge.cli.prompts import ask, ask_secret, encode_password, password_rule
 from bridge.cluster import Cluster
 from bridge.cluster.members import MOST_HSMS
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.membership import CHECKED
+from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.settings import HsmType, Mode
-from bridge.engine.strictness import NOWHERE, Strictness, asked_strictness, use_addition
+from bridge.engine.strictness import NO_TALLY, Strictness, strictness_from_env, use_addition
 from bridge.engine.users import FIRST_ADMIN, require_name
 from bridge.production import twin
 from bridge.store import create_unactivated_home, require_no_home
@@ -104,12 +104,12 @@ def make_home(
     """Create a home as :data:`new_home_options` say; ask for what the environment does not have."""
     require_no_home(home)
     plan = twin.plan_of(**asked)
-    strictness = asked_strictness()
-    plan = replace(plan, hsms=plan.hsms or (usual_hsms if strictness is Strictness.OFF else CHECKED))
+    strictness = strictness_from_env()
+    plan = replace(plan, hsms=plan.hsms or (usual_hsms if strictness is Strictness.OFF else MIN_KEY_COPIES))
     # A twin stands for a cluster that exists.
     new_hsm1 = plan.hsm_type is HsmType.HSM1_MEDIUM and not asked["files"]
     if new_hsm1:
-        use_addition(NOWHERE, strictness, "hsm1-new")
+        use_addition(NO_TALLY, strictness, "hsm1-new")
     if unactivated:
         if keep_login:
             raise click.UsageError("--keep-login has nothing to keep with --unactivated: nobody has a password yet.")

@@ -13,7 +13,7 @@ from typing import Any, TextIO, cast
 import click
 
 from bridge.overriding import override
-from bridge.quoting import message_line, shortened
+from bridge.quoting import message_line, shorten
 
 # From sysexits.h, which Python has on some platforms only.
 _EX_IOERR = 74
@@ -59,7 +59,7 @@ def readable_usage() -> Iterator[None]:
         raise  # a whole page of help
     except click.UsageError as error:
         # Subclasses quote it already.
-        text = message_line(error.message) if type(error) is click.UsageError else shortened(error.format_message())
+        text = message_line(error.message) if type(error) is click.UsageError else shorten(error.format_message())
         raise click.UsageError(text, error.ctx) from None
 
 

@@ -17,7 +17,7 @@ from bridge.engine import HsmError
 from bridge.engine.users import require_password
 from bridge.quoting import for_shell
 from bridge.store.home import LOGIN
-from bridge.text import as_typed, setting
+from bridge.text import setting, strip_bom_and_newline
 
 Check = Callable[[str], object]
 """Raises HsmError for a value that breaks a rule."""
@@ -45,7 +45,7 @@ def ask_secret(
     """
     value = os.environ.get(variable)
     if value and new:
-        value = as_typed(value)
+        value = strip_bom_and_newline(value)
     if value or (may_be_empty and value is not None):
         check(value)
         return value

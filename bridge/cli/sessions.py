@@ -21,7 +21,7 @@ from bridge.cluster import Cluster
 from bridge.cluster.config_file import ConfigFile, chosen_path
 from bridge.cluster.login_checks import NotActivated
 from bridge.engine import HsmError, ReturnCode, Role, Session, SessionRules
-from bridge.engine.strictness import asked_strictness
+from bridge.engine.strictness import strictness_from_env
 from bridge.store.home import CLUSTERS, LOGIN, default_home
 from bridge.text import setting
 
@@ -105,7 +105,7 @@ def opened(where: Connection = HERE) -> Iterator[Session]:
         return
     home = folder_of(where.cluster)
     with closing(Cluster(home, partial(ask_passphrase, home))) as cluster:
-        session = cluster.open_session(SessionRules(min_hsms=least, repeats=repeats, as_aws=asked_strictness()))
+        session = cluster.open_session(SessionRules(min_hsms=least, repeats=repeats, as_aws=strictness_from_env()))
         note_command(session)
         yield session
 

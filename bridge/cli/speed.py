@@ -13,7 +13,7 @@ from click.core import ParameterSource
 from bridge.cli.help import environment
 from bridge.cli.progress import exit_on_signals, progress_line
 from bridge.cli.serve import Seconds
-from bridge.engine.places import processors
+from bridge.engine.concurrency import processor_count
 from bridge.speed import comparison, layers
 from bridge.speed import limits as limited
 from bridge.speed import plot as drawing
@@ -126,7 +126,11 @@ def speed(
     """
     _require_use(click.get_current_context().params)
     usual = Effort(*_EFFORT_OF_THE_LIMITS) if limits else Effort()
-    effort, hands, missed = Effort(rounds or usual.rounds, seconds or usual.seconds), workers or processors(), False
+    effort, hands, missed = (
+        Effort(rounds or usual.rounds, seconds or usual.seconds),
+        workers or processor_count(),
+        False,
+    )
     found: object
     with exit_on_signals(), progress_line() as progress:
         if limits:

@@ -16,7 +16,7 @@ from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.cluster.key_sync import adopt, are_alike, synchronise
 from bridge.cluster.session import ClusterSession
 from bridge.engine import Hsm, HsmError, ReturnCode, Role, Session, SessionRules
-from bridge.engine.fork_safe_locks import Locking, renewed_in_forks
+from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.engine.objects import HsmObject
 from bridge.engine.peers import Peers
 from bridge.engine.session_state import SessionState
@@ -76,7 +76,7 @@ class Cluster(Locking):
         self._last_seen: object = None
         self._looked = -math.inf
         self._settled: object = None
-        renewed_in_forks(self)
+        renew_locks_in_forks(self)
         self.follow()
 
     @override

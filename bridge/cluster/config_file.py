@@ -14,7 +14,7 @@ from typing import Any
 from bridge.cluster.config_rules import CHOICES, PAIRS, clusters_of, require_usable
 from bridge.cluster.config_rules import Entry as Entry
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.membership import CHECKED
+from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.quoting import for_shell
 from bridge.store import default_home
 from bridge.store.files import replace_file
@@ -104,7 +104,7 @@ class ConfigFile:
     def min_hsms(self, identifier: str | None) -> int | None:
         """Return on how many HSMs a cluster's keys must be; None if the file does not say it."""
         disabled = (self.find(identifier) or {}).get("options", {}).get("disable_key_availability_check")
-        return 1 if disabled is True else CHECKED if disabled is False else None
+        return 1 if disabled is True else MIN_KEY_COPIES if disabled is False else None
 
     def repeats(self, identifier: str | None) -> bool:
         """Tell whether clients of a cluster repeat operations that were throttled."""

@@ -10,7 +10,7 @@ from contextlib import ExitStack
 from pathlib import Path
 
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.fork_safe_locks import Locking, renewed_in_forks
+from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.overriding import override
 from bridge.store.errors import translating
 
@@ -25,7 +25,7 @@ class InterProcessLock(Locking):
         """Take a folder or a file that is there; it is only read: this works where nothing can be written too."""
         self._path = path
         self._descriptor: int | None = None
-        renewed_in_forks(self)
+        renew_locks_in_forks(self)
 
     @override
     def renew_locks(self) -> None:

@@ -57,7 +57,7 @@ def synchronise(hsms: Sequence[Hsm]) -> None:
         hsm.catch_up()
     if are_alike(hsms):
         return
-    gone = set[int]().union(*(hsm.destroyed() for hsm in hsms))
+    gone = set[int]().union(*(hsm.destroyed_handles() for hsm in hsms))
     records = [record for hsm in hsms for record in _objects(hsm).values() if record.handle not in gone]
     newest = {record.handle: record for record in sorted(records, key=lambda record: getattr(record, "version", 0))}
     for hsm in hsms:

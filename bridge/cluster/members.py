@@ -111,7 +111,7 @@ def remove(cluster: Cluster, identifier: str) -> Membership:
             )
         # One that comes back later would bring them back.
         for other in others:
-            forget(other, hsm.destroyed())
+            forget(other, hsm.destroyed_handles())
         membership = _switch(cluster, hsm, Power.REMOVED)
         _clear_removed(cluster)
     return membership

@@ -4,12 +4,12 @@ Knows no disk, no JVM and no socket; storage and clock are handed in.
 """
 
 from bridge.engine.attributes import Attribute, KeyType, ObjectClass
-from bridge.engine.context import SessionRules
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.hsm import Hsm
 from bridge.engine.key_search import KeyInfo
 from bridge.engine.mechanisms import MechanismType
 from bridge.engine.session import Session
+from bridge.engine.session_context import SessionRules
 from bridge.engine.users import Role, User
 
 __all__ = [

@@ -12,6 +12,7 @@ from enum import Enum, IntEnum
 from types import MappingProxyType
 
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.limits import MAX_ATTRIBUTE_NUMBER
 
 Template = tuple[tuple["Attribute", "Value"], ...]
 """Attributes as a value of an attribute: immutable, in ascending order of their numbers."""
@@ -222,10 +223,6 @@ SECRET_VALUES = frozenset({Attribute.VALUE, Attribute.PRIVATE_KEY_INFO})
 """Attributes that hold key bytes: only ever given, never read back."""
 
 
-_NUMBERS = range(2**63)
-"""What fits CK_ULONG, SQLite and Java's long alike."""
-
-
 def parse(named: Mapping[str, object]) -> dict[Attribute, Value]:
     """Turn names without ``CKA_`` and untyped values, as a door receives them, into attributes.
 
@@ -253,9 +250,10 @@ def _parse_value(attribute: Attribute, value: object) -> Value:
             ReturnCode.ATTRIBUTE_VALUE_INVALID,
             f"Attribute {attribute.name} takes {_KINDS[kind]}, not {_KINDS.get(type(value), 'this value')}.",
         )
-    if kind is int and value not in _NUMBERS:
+    if isinstance(value, int) and not 0 <= value <= MAX_ATTRIBUTE_NUMBER:
         raise HsmError(
-            ReturnCode.ATTRIBUTE_VALUE_INVALID, f"Attribute {attribute.name} takes a number from 0 to {_NUMBERS[-1]}."
+            ReturnCode.ATTRIBUTE_VALUE_INVALID,
+            f"Attribute {attribute.name} takes a number from 0 to {MAX_ATTRIBUTE_NUMBER}.",
         )
     return value
 

@@ -22,12 +22,12 @@ _WRONG_PASSWORD = "163:HSM Error: RET_USER_LOGIN_FAILURE"  # noqa: S105 - a mess
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
 
-def text(record: Record) -> str:
+def format_record(record: Record) -> str:
     """Return a record in the layout of CloudWatch, with an empty line at its end."""
     return "".join(f"{line}\n" for line in _lines(record))
 
 
-def moment(event: Event) -> datetime:
+def event_time(event: Event) -> datetime:
     """Return when something happened."""
     return _EPOCH + timedelta(microseconds=event.time)
 
@@ -39,7 +39,7 @@ def response_name(response: int) -> str:
 
 def _lines(record: Record) -> Iterator[str]:
     event = record.event
-    yield f"Time: {moment(event):%m/%d/%y %H:%M:%S.%f}, usecs:{event.time}"
+    yield f"Time: {event_time(event):%m/%d/%y %H:%M:%S.%f}, usecs:{event.time}"
     yield f"Sequence No : 0x{record.sequence:x}"
     yield f"Reboot counter : 0x{record.reboots:x}"
     yield f"Command Type(hex) : CN_{event.command_type.name} (0x{event.command_type:x})"

@@ -30,6 +30,7 @@ CURVES = (
     Curve("secp384r1", bytes.fromhex("06052b81040022"), ec.SECP384R1(), 48),
     Curve("secp521r1", bytes.fromhex("06052b81040023"), ec.SECP521R1(), 66),
 )
+ED25519 = "ed25519"
 ED25519_PARAMS = bytes.fromhex("06032b6570")
 """The DER object identifier of Ed25519 (RFC 8410, section 3), ``CKA_EC_PARAMS`` of its keys."""
 
@@ -55,3 +56,8 @@ def curve_of(params: bytes) -> Curve:
             f"EC_PARAMS is not the DER object identifier of a curve that the HSM knows: {_SUPPORTED}.",
         )
     return _BY_PARAMS[params]
+
+
+def curve_name(params: bytes) -> str:
+    """Return the name of the curve that has these parameters."""
+    return ED25519 if params == ED25519_PARAMS else curve_of(params).name

@@ -8,7 +8,7 @@ from weakref import WeakSet
 
 
 class Locking(Protocol):
-    """Something with locks of its own, which :func:`renewed_in_forks` looks after."""
+    """Something with locks of its own, which :func:`renew_locks_in_forks` looks after."""
 
     def renew_locks(self) -> None:
         """Make its locks: when it is made, and again in each fork."""
@@ -17,7 +17,7 @@ class Locking(Protocol):
 _LOCKING: WeakSet[Locking] = WeakSet()
 
 
-def renewed_in_forks(owner: Locking) -> None:
+def renew_locks_in_forks(owner: Locking) -> None:
     """Make an object's locks now, and again in each fork, where only the thread that forked goes on."""
     owner.renew_locks()
     _LOCKING.add(owner)

@@ -7,12 +7,12 @@ from dataclasses import replace
 
 from bridge.engine import policy
 from bridge.engine.audit import Event, Opcode
-from bridge.engine.context import Context, SessionRules
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.hsm_state import State
 from bridge.engine.session import Session
+from bridge.engine.session_context import Context, SessionRules
 from bridge.engine.session_state import SessionState
 from bridge.engine.settings import HsmType, Mode, Settings
-from bridge.engine.state import State
 from bridge.engine.storage import Encoded, Record
 from bridge.engine.users import FIRST_ADMIN, Actor, Role, User, new_user, without_login
 
@@ -107,14 +107,14 @@ class Hsm(State):
         return self._keys.version(handle)
 
     @property
-    def held(self) -> int:
+    def key_count(self) -> int:
         """How many intact token keys there are, as of the last refresh."""
         with self._lock:
             return self._keys.summary()[0]
 
-    def destroyed(self) -> set[int]:
+    def destroyed_handles(self) -> set[int]:
         """Return the handles of all token keys and certificates that there were and that are gone."""
-        return self._storage.destroyed()
+        return self._storage.destroyed_handles()
 
     def has_user(self, role: Role, name: str) -> bool:
         """Tell whether there is a user, as of the last refresh."""

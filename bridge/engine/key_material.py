@@ -18,11 +18,13 @@ from cryptography.hazmat.primitives.serialization import (
     load_der_public_key,
 )
 
-from bridge.der import OCTET_STRING, encoded
-from bridge.engine.attributes import Attribute, KeyType, ObjectClass, Value
-from bridge.engine.curves import ED25519_PARAMS, curve_named
+from bridge.der import OCTET_STRING, encode_value
+from bridge.engine.attributes import Attribute, Attributes, KeyType, ObjectClass, Value, number
+from bridge.engine.curves import ED25519_PARAMS, curve_name, curve_named
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.parameter_sets import (
+from bridge.engine.limits import LEGACY_RSA_BITS, MAX_RSA_BITS, MIN_RSA_BITS, RSA_BITS_STEP
+from bridge.engine.post_quantum import (
+    BY_NUMBER,
     ML_KEM_SETS,
     MlDsaPrivateKey,
     MlDsaPublicKey,
@@ -35,12 +37,6 @@ from bridge.engine.secret_keys import check_value
 PrivateKey = RSAPrivateKey | EllipticCurvePrivateKey | Ed25519PrivateKey | MlDsaPrivateKey | MlKemPrivateKey
 PublicKey = RSAPublicKey | EllipticCurvePublicKey | Ed25519PublicKey | MlDsaPublicKey | MlKemPublicKey
 Key = PrivateKey | PublicKey | bytes
-
-RSA_BITS = range(2048, 4096 + 1, 256)
-OLD_RSA_BITS = (1024, 1536)
-"""Of private keys that come from outside, in non-FIPS mode."""
-RSA_EXPONENT_BITS = 64
-"""So that nobody makes the HSM compute for minutes."""
 
 
 def load(object_class: ObjectClass, material: bytes) -> Key:
@@ -114,23 +110,21 @@ def _describe_numbers(key: PublicKey) -> dict[Attribute, Value]:
         point = key.public_bytes(Encoding.X962, PublicFormat.UncompressedPoint)
         return {
             Attribute.EC_PARAMS: curve_named(key.curve.name).params,
-            Attribute.EC_POINT: encoded(OCTET_STRING, point),
+            Attribute.EC_POINT: encode_value(OCTET_STRING, point),
         }
     if isinstance(key, Ed25519PublicKey):
         return {
             Attribute.EC_PARAMS: ED25519_PARAMS,
-            Attribute.EC_POINT: encoded(OCTET_STRING, key.public_bytes_raw()),
+            Attribute.EC_POINT: encode_value(OCTET_STRING, key.public_bytes_raw()),
         }
     if isinstance(key, MlKemPublicKey):
-        return {
-            Attribute.PARAMETER_SET: next(number for number, kinds in ML_KEM_SETS.items() if isinstance(key, kinds))
-        }
+        return {Attribute.PARAMETER_SET: next(known for known, kinds in ML_KEM_SETS.items() if isinstance(key, kinds))}
     return {Attribute.PARAMETER_SET: parameter_set_of(key).number}
 
 
-def unsigned_bytes(number: int) -> bytes:
+def unsigned_bytes(value: int) -> bytes:
     """Return a non-negative number as unsigned big-endian bytes without leading zeros, as PKCS#11 big integers are."""
-    return number.to_bytes((number.bit_length() + 7) // 8 or 1, "big")
+    return value.to_bytes((value.bit_length() + 7) // 8 or 1, "big")
 
 
 def supported_private(key: object) -> PrivateKey:
@@ -167,9 +161,22 @@ def check_rsa_bits(bits: int, *, private: bool = False) -> None:
 
     ``private`` says that it is the length of a private key from outside.
     """
-    if bits not in RSA_BITS and not (private and bits in OLD_RSA_BITS):
-        old = f", private ones from outside also {' or '.join(map(str, OLD_RSA_BITS))}" if private else ""
+    if bits not in range(MIN_RSA_BITS, MAX_RSA_BITS + 1, RSA_BITS_STEP) and not (private and bits in LEGACY_RSA_BITS):
+        old = f", private ones from outside also {' or '.join(map(str, LEGACY_RSA_BITS))}" if private else ""
         raise HsmError(
             ReturnCode.KEY_SIZE_RANGE,
-            f"RSA keys have 2048 to 4096 bits in steps of 256{old}; {bits} bits were asked for.",
+            f"RSA keys have {MIN_RSA_BITS} to {MAX_RSA_BITS} bits in steps of {RSA_BITS_STEP}{old}; "
+            f"{bits} bits were asked for.",
         )
+
+
+def size_name(attributes: Attributes) -> str:
+    """Return a key's size in a word: bits, or the name of its curve or parameter set."""
+    params = attributes.get(Attribute.EC_PARAMS)
+    if isinstance(params, bytes):
+        return curve_name(params)
+    if Attribute.PARAMETER_SET in attributes:
+        return BY_NUMBER[number(attributes, Attribute.PARAMETER_SET)].name
+    if Attribute.MODULUS_BITS in attributes:
+        return str(number(attributes, Attribute.MODULUS_BITS))
+    return str(8 * number(attributes, Attribute.VALUE_LEN))

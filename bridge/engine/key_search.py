@@ -9,11 +9,11 @@ from typing import NamedTuple
 from bridge.engine import policy
 from bridge.engine.attributes import SECRET_VALUES, Attribute, Attributes, ObjectClass
 from bridge.engine.audit import Opcode
-from bridge.engine.context import Part
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.objects import HsmObject
 from bridge.engine.operation_marks import operation
 from bridge.engine.quorum import NO_QUORUM, KeyQuorum
+from bridge.engine.session_context import Part
 
 _MOST_LABELS = 500_000
 """Bytes of the labels that are returned at once, which fit a message of every door."""
@@ -80,7 +80,7 @@ class KeySearch(Part):
         # Session keys first: one that becomes persistent meanwhile is then seen in one place at least.
         own = self._context.session.all()
         self._hsm.refresh()
-        token = self._hsm.all() if label is None else self._hsm.labelled(label)
+        token = self._hsm.all() if label is None else self._hsm.keys_with_label(label)
         found = {obj.handle: obj for obj in (*own, *token) if (user is None or policy.visible(obj, user)) and fits(obj)}
         persistent = [found.pop(obj.handle) for obj in token if obj.handle in found]
         return [*found.values(), *self._context.available(persistent)]
@@ -101,7 +101,7 @@ class KeySearch(Part):
             return self._context.key(handle, self._context.viewer())
 
 
-def visible(session: KeySearch, handles: Iterable[int]) -> list[KeyInfo]:
+def describe_keys(session: KeySearch, handles: Iterable[int]) -> list[KeyInfo]:
     """Return what the user may know of keys that were found, without those that were deleted since."""
     found = []
     for handle in handles:

@@ -7,14 +7,15 @@ from collections.abc import Callable, Mapping
 from functools import partial
 
 from bridge.engine.audit import Opcode
-from bridge.engine.context import Part
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.hsm_state import State
+from bridge.engine.limits import MAX_FAILED_LOGINS
 from bridge.engine.operation_marks import operation
 from bridge.engine.quorum import is_signed
+from bridge.engine.session_context import Part
 from bridge.engine.session_state import already_logged_in
-from bridge.engine.state import State
-from bridge.engine.users import MAX_FAILURES, Actor, Role, User, password_is_right, same_login
-from bridge.text import as_typed
+from bridge.engine.users import Actor, Role, User, password_is_right, same_login
+from bridge.text import strip_bom_and_newline
 
 
 class Login(Part):
@@ -54,7 +55,7 @@ class Login(Part):
     def admit(self, role: Role, name: str, password: bytes, mfa_signature: bytes | None = None) -> User:
         """Check whether a user may log in, and return the user; arguments and refusals are those of :meth:`login`."""
         session = self._context.session
-        name = as_typed(name).lower()
+        name = strip_bom_and_newline(name).lower()
         with self._context.audited(Opcode.LOGIN, user=Actor(role, name)) as entry:
             self._context.require_open()
             self._hsm.refresh()
@@ -63,7 +64,7 @@ class Login(Part):
                 raise already_logged_in(session.user)
             digest = session.challenge(None)
             known = authenticate(self._hsm, role, name, password, partial(_has_signed, digest, mfa_signature))
-            if as_typed(password.decode(errors="replace")).encode() != password:
+            if strip_bom_and_newline(password.decode(errors="replace")).encode() != password:
                 self._context.use_addition("odd-passwords")
             entry.recorded = True  # by enter
             return known
@@ -120,7 +121,7 @@ def authenticate(hsm: State, role: Role, name: str, password: bytes, second_fact
     if user is not None and user.locked:
         raise HsmError(
             ReturnCode.PIN_LOCKED,
-            f"The account of {role.value} {name!r} is locked after {MAX_FAILURES} wrong passwords; "
+            f"The account of {role.value} {name!r} is locked after {MAX_FAILED_LOGINS} wrong passwords; "
             f"{'another' if role is Role.ADMIN else 'an'} admin unlocks it with a new password: "
             f"`hsmbridge user change-password --username {name} --role {role.value}`.",
         )
@@ -132,7 +133,7 @@ def authenticate(hsm: State, role: Role, name: str, password: bytes, second_fact
 def _wrong_login(role: Role, name: str) -> HsmError:
     return HsmError(
         ReturnCode.PIN_INCORRECT,
-        f"Wrong password, or no {role.value} {name!r}; {MAX_FAILURES} wrong passwords lock an account. "
+        f"Wrong password, or no {role.value} {name!r}; {MAX_FAILED_LOGINS} wrong passwords lock an account. "
         "Users with a second factor give it with the password.",
     )
 

@@ -8,17 +8,17 @@ from dataclasses import replace
 from typing import TypeVar
 
 from bridge.engine import policy
-from bridge.engine.accounts import add_user, require_logged_out, require_person
-from bridge.engine.approval_checks import approve
 from bridge.engine.attributes import Attribute
 from bridge.engine.audit import Opcode
-from bridge.engine.context import Part
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.new_keys import crypto_users, put_keys
+from bridge.engine.key_creation import crypto_users, put_keys
 from bridge.engine.objects import HsmObject
 from bridge.engine.operation_marks import operation
 from bridge.engine.peers import is_apart
 from bridge.engine.quorum import NO_QUORUM, Approval, Service
+from bridge.engine.quorum_checks import approve
+from bridge.engine.session_context import Part
+from bridge.engine.user_management import add_user, require_logged_out, require_person
 from bridge.engine.users import Actor, Role, User, UserInfo
 
 _Masked = TypeVar("_Masked", HsmObject, User)

@@ -5,11 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from enum import StrEnum
 
-HANDLES = 1 << 32
+HANDLES_PER_HSM = 1 << 32
 """Each HSM of a cluster gives out so many handles of its own, so that none of them means two keys."""
-
-CHECKED = 2
-"""On how many HSMs CloudHSM wants a token key to be (user guide, "manage-key-sync")."""
 
 
 class Power(StrEnum):
@@ -63,7 +60,7 @@ class Membership:
 
     Attributes:
         number: of the HSM, which none of its cluster has or had; its new keys have handles from this many times
-            :data:`HANDLES` on.
+            :data:`HANDLES_PER_HSM` on.
         identifier: such as ``hsm-lgavqitns2a``.
         clustered: whether the cluster has, or had, more than one HSM.
         revision: grows whenever an HSM of the cluster comes, goes or changes in what is written here.

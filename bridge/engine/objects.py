@@ -7,7 +7,7 @@ from types import MappingProxyType
 
 from bridge.engine.attributes import SECRET_VALUES, Attribute, Attributes, KeyType, ObjectClass, number
 from bridge.engine.key_material import Key, load
-from bridge.engine.lazy import lazy
+from bridge.engine.lazy_property import lazy_property
 from bridge.engine.quorum import NO_QUORUM, KeyQuorum
 
 
@@ -38,22 +38,22 @@ class HsmObject:
             raise AssertionError("secret values belong into material")
         object.__setattr__(self, "attributes", MappingProxyType(dict(self.attributes)))
 
-    @lazy
+    @lazy_property
     def key(self) -> Key:
         """The parsed key; its value was checked when it was made or imported, and its seal when it was read."""
         return load(self.object_class, self.material)
 
-    @lazy
+    @lazy_property
     def allowed(self) -> frozenset[Attribute]:
         """The attributes that are true, for quick checks of what the key may do."""
         return frozenset(name for name, value in self.attributes.items() if value is True)
 
-    @lazy
+    @lazy_property
     def object_class(self) -> ObjectClass:
         """Public, private or secret key."""
         return ObjectClass(number(self.attributes, Attribute.CLASS))
 
-    @lazy
+    @lazy_property
     def key_type(self) -> KeyType:
         """The algorithm family that the key belongs to."""
         return KeyType(number(self.attributes, Attribute.KEY_TYPE))

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from typing import ClassVar, get_type_hints
 
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.limits import MAX_GCM_BYTES
 
 
 @dataclass(frozen=True)
@@ -21,11 +22,10 @@ class Iv:
 class Gcm:
     """For GCM (NIST SP 800-38D); to encrypt, ``iv`` is empty, because the HSM makes it.
 
-    ``most`` is how many bytes one operation takes, which CloudHSM's clients differ in: here in JCE (user guide,
-    "ki-jce-sdk").
+    ``max_length`` is the most data that one operation accepts. It differs between CloudHSM's clients.
     """
 
-    most: ClassVar[int] = 16_000
+    max_length: ClassVar[int] = MAX_GCM_BYTES
 
     iv: bytes
     aad: bytes

@@ -6,7 +6,7 @@ from collections.abc import Callable, Collection, Sequence
 
 from bridge.engine.attributes import Attribute, Attributes, KeyType, ObjectClass, number, template
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.key_material import RSA_BITS
+from bridge.engine.limits import MIN_RSA_BITS
 from bridge.engine.objects import HsmObject
 from bridge.engine.session_state import not_logged_in
 from bridge.engine.settings import FIPS_KEY_BANS, PROFILES, HsmType, Mode, Profile, Settings
@@ -221,9 +221,9 @@ def require_kind(attributes: Attributes, mode: Mode, profile: Profile) -> None:
             ReturnCode.KEY_TYPE_INCONSISTENT,
             f"This HSM is in FIPS mode, which has no {key_type.title} keys: {FIPS_KEY_BANS[key_type]}.",
         )
-    if mode is Mode.FIPS and key_type is KeyType.RSA and number(attributes, Attribute.MODULUS_BITS) < RSA_BITS.start:
+    if mode is Mode.FIPS and key_type is KeyType.RSA and number(attributes, Attribute.MODULUS_BITS) < MIN_RSA_BITS:
         raise HsmError(
             ReturnCode.KEY_SIZE_RANGE,
-            f"This HSM is in FIPS mode, which has no RSA keys below {RSA_BITS.start} bits; this one has "
+            f"This HSM is in FIPS mode, which has no RSA keys below {MIN_RSA_BITS} bits; this one has "
             f"{number(attributes, Attribute.MODULUS_BITS)}.",
         )

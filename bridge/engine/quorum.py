@@ -20,18 +20,15 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_der_public_key
 
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.limits import (
+    APPROVER_KEY_BITS,
+    DEFAULT_TOKEN_SECONDS,
+    MAX_QUORUM,
+    MIN_QUORUM,
+)
 from bridge.engine.users import Actor, Role
 from bridge.pem import public_key
 
-APPROVER_KEY_BITS = 2048
-MOST_TOKENS = 1024
-"""Of one HSM; when there are as many, those that have expired go."""
-QUORUM_RANGE = range(2, 8 + 1)
-"""Of approvals."""
-TIMEOUT_RANGE = range(1, 86_400 + 1)
-"""Seconds; CloudHSM's own limits are not published."""
-USUAL_TIMEOUT = 600
-"""Seconds."""
 OFF = 1
 """The quorum value of a service that needs no approval."""
 
@@ -87,8 +84,8 @@ NO_QUORUM = KeyQuorum()
 class Timeouts(NamedTuple):
     """The seconds that a token has: from being ``generated`` to its approval, and once it is ``approved``."""
 
-    generated: int = USUAL_TIMEOUT
-    approved: int = USUAL_TIMEOUT
+    generated: int = DEFAULT_TOKEN_SECONDS
+    approved: int = DEFAULT_TOKEN_SECONDS
 
 
 class Signature(NamedTuple):
@@ -221,13 +218,13 @@ def require_key_quorum(quorum: KeyQuorum, users: int) -> None:
     """
     if quorum == NO_QUORUM:
         return
-    if min(quorum) < QUORUM_RANGE[0]:
+    if min(quorum) < MIN_QUORUM:
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID,
             "The manage key and use key quorum values must be set to a value greater than 1, both or neither.",
         )
-    if max(quorum) > QUORUM_RANGE[-1]:
-        raise invalid_value(f"a quorum value is {QUORUM_RANGE[0]} to {QUORUM_RANGE[-1]}, and not {max(quorum)}")
+    if max(quorum) > MAX_QUORUM:
+        raise invalid_value(f"a quorum value is {MIN_QUORUM} to {MAX_QUORUM}, and not {max(quorum)}")
     if max(quorum) > users:
         raise invalid_value(
             f"the key would need {max(quorum)} approvals, and its owner and those who share it are {users}; share it "

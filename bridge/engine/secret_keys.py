@@ -10,10 +10,8 @@ from cryptography.hazmat.primitives.ciphers import BlockCipherAlgorithm, Cipher,
 
 from bridge.engine.attributes import Attribute, Attributes, KeyType, number
 from bridge.engine.errors import HsmError, ReturnCode
-
-DES3_LENGTH = 24
-GENERIC_LENGTHS = range(1, 800 + 1)
-"""What the HSM makes; it stores longer ones that come from outside (user guide, "ki-all")."""
+from bridge.engine.limits import AES_KEY_BITS, DES3_KEY_BYTES, MAX_GENERIC_SECRET_BYTES
+from bridge.quoting import one_of
 
 
 @dataclass(frozen=True)
@@ -42,7 +40,7 @@ def check_length(key_type: KeyType, length: int) -> None:
         raise HsmError(ReturnCode.KEY_SIZE_RANGE, f"{kind.sizes}; this one would have {8 * length} bits.")
 
 
-def made_length(given: Attributes, longest: int) -> int:
+def requested_length(given: Attributes, longest: int) -> int:
     """Return ``VALUE_LEN`` of a key that is generated or derived; raises ``KEY_SIZE_RANGE``."""
     length = number(given, Attribute.VALUE_LEN)
     if not 0 < length <= longest:
@@ -53,8 +51,8 @@ def made_length(given: Attributes, longest: int) -> int:
 def derived_length(given: Attributes, key_type: KeyType) -> int | None:
     """Return how many bytes a derived key is to have, None for all there are; raises ``KEY_SIZE_RANGE``."""
     if Attribute.VALUE_LEN in given:
-        return made_length(given, GENERIC_LENGTHS[-1])
-    return DES3_LENGTH if key_type is KeyType.DES3 else None
+        return requested_length(given, MAX_GENERIC_SECRET_BYTES)
+    return DES3_KEY_BYTES if key_type is KeyType.DES3 else None
 
 
 def check_value(key_type: KeyType, value: bytes) -> bytes:
@@ -74,13 +72,13 @@ def _encrypted_zeros(algorithm: BlockCipherAlgorithm) -> bytes:
 
 _KINDS = {
     KeyType.AES: _Kind(
-        frozenset({16, 24, 32}),
-        "AES keys have 128, 192 or 256 bits",
+        [bits // 8 for bits in AES_KEY_BITS],
+        f"AES keys have {one_of(AES_KEY_BITS)} bits",
         lambda value: _encrypted_zeros(algorithms.AES(value)),
     ),
     KeyType.DES3: _Kind(
-        frozenset({DES3_LENGTH}),
-        "Triple DES keys have 192 bits, parity included",
+        frozenset({DES3_KEY_BYTES}),
+        f"Triple DES keys have {8 * DES3_KEY_BYTES} bits, parity included",
         lambda value: _encrypted_zeros(TripleDES(value)),
     ),
     KeyType.GENERIC_SECRET: _Kind(range(1, 2**31), "A generic secret has at least 8 bits", lambda value: b""),

@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from bridge.engine.accounts import Accounts
-from bridge.engine.approvals import Approvals
-from bridge.engine.certificates import Certificates
-from bridge.engine.configuration import Configuration
+from bridge.engine.certificate_storage import Certificates
 from bridge.engine.crypto import Crypto
+from bridge.engine.key_management import KeyManagement
 from bridge.engine.key_search import KeySearch
-from bridge.engine.keys import KeyManagement
 from bridge.engine.login import Login
 from bridge.engine.masking import Masking
+from bridge.engine.quorum_management import Approvals
+from bridge.engine.settings_management import Configuration
+from bridge.engine.user_management import Accounts
 from bridge.engine.wrapping import Wrapping
 
 

@@ -9,7 +9,7 @@ from contextlib import AbstractContextManager
 from typing import Protocol
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.fork_safe_locks import Locking, renewed_in_forks
+from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.engine.objects import HsmObject
 from bridge.engine.strictness import Waiting
 from bridge.engine.users import Actor
@@ -51,7 +51,7 @@ class SessionState(Locking):
         self._presence = presence
         self._keys: dict[int, HsmObject] = {}
         self._challenge: bytes | None = None
-        renewed_in_forks(self)
+        renew_locks_in_forks(self)
 
     @override
     def renew_locks(self) -> None:

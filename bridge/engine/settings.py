@@ -9,6 +9,7 @@ from types import MappingProxyType
 from typing import NamedTuple
 
 from bridge.engine.attributes import Attribute, KeyType
+from bridge.engine.limits import MAX_ASYMMETRIC_KEYS, MAX_KEYS, MAX_KEYS_HSM1, MAX_USERS, MAX_USERS_HSM1
 from bridge.engine.quorum import ADMIN_SERVICES, OFF, Service, Timeouts
 from bridge.pem import certificates
 
@@ -57,9 +58,9 @@ PROFILES: Mapping[HsmType, Profile] = MappingProxyType(
     {
         HsmType.HSM1_MEDIUM: Profile(
             hsm_type=HsmType.HSM1_MEDIUM,
-            keys=3_300,
-            asymmetric_keys=3_300,
-            users=250,
+            keys=MAX_KEYS_HSM1,
+            asymmetric_keys=MAX_KEYS_HSM1,
+            users=MAX_USERS_HSM1,
             modes=(Mode.FIPS,),
             key_bans=MappingProxyType({**_ONLY_IN_KMS, KeyType.ML_DSA: "ML-DSA exists on hsm2m.medium only"}),
             fixed=frozenset({Attribute.ID, Attribute.DERIVE, Attribute.EXTRACTABLE}),
@@ -67,9 +68,9 @@ PROFILES: Mapping[HsmType, Profile] = MappingProxyType(
         ),
         HsmType.HSM2M_MEDIUM: Profile(
             hsm_type=HsmType.HSM2M_MEDIUM,
-            keys=16_666,
-            asymmetric_keys=3_333,
-            users=1_024,
+            keys=MAX_KEYS,
+            asymmetric_keys=MAX_ASYMMETRIC_KEYS,
+            users=MAX_USERS,
             modes=(Mode.NON_FIPS, Mode.FIPS),
             key_bans=MappingProxyType(_ONLY_IN_KMS),
             fixed=frozenset(),

@@ -29,7 +29,7 @@ class StoredKey(Protocol):
     def label_and_class(self) -> tuple[str, int]:
         """Its label, and the number of its class; anything if it is not intact."""
 
-    def is_called(self, label: str) -> bool:
+    def has_label(self, label: str) -> bool:
         """Tell whether it has a label; anything if it is not intact."""
         return self.label_and_class[0] == label
 
@@ -124,7 +124,7 @@ class Storage(Protocol):
     def changes_since(self, generation: int) -> Changes:
         """Return what happened after a generation; 0 for everything."""
 
-    def destroyed(self) -> set[int]:
+    def destroyed_handles(self) -> set[int]:
         """Return the handles of all token keys that there were and that are gone."""
 
     def encoded(self) -> list[Encoded]:

@@ -9,7 +9,7 @@ from enum import StrEnum
 from bridge.engine.additions import ADDITIONS, Effect, Evidence
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.overriding import override
-from bridge.text import TRUE_WORDS, as_typed, setting
+from bridge.text import TRUE_WORDS, setting, strip_bom_and_newline
 
 VARIABLE = "HSMBRIDGE_AS_AWS"
 
@@ -45,13 +45,13 @@ _SPELLINGS = {
 
 def strictness_of(text: str) -> Strictness:
     """Return what a value of the variable means; raises ``ARGUMENTS_BAD``, so that no typing error is lax."""
-    found = _SPELLINGS.get(as_typed(text).strip().lower())
+    found = _SPELLINGS.get(strip_bom_and_newline(text).strip().lower())
     if found is None:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"as_aws or {VARIABLE} is true, limits or false, not {text[:32]!r}.")
     return found
 
 
-def asked_strictness() -> Strictness:
+def strictness_from_env() -> Strictness:
     """Return what the variable asks for; raises as :func:`strictness_of`."""
     return strictness_of(setting(VARIABLE))
 
@@ -64,7 +64,7 @@ class Tally:
         return memoryview(bytearray(8)).cast("Q")
 
 
-NOWHERE = Tally()
+NO_TALLY = Tally()
 
 
 class Waiting(Tally):

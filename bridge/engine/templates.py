@@ -20,10 +20,8 @@ from bridge.engine.attributes import (
     template,
 )
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.limits import MAX_LABEL_LENGTH
 from bridge.engine.objects import HsmObject
-
-LABEL_LIMIT = 127
-"""Characters (user guide, "cloudhsm_cli-key-attributes")."""
 
 
 class Provenance(NamedTuple):
@@ -157,10 +155,10 @@ def check_label(label: str) -> None:
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID, "The LABEL holds half a surrogate pair: it is no Unicode text."
         )
-    if len(label) > LABEL_LIMIT:
+    if len(label) > MAX_LABEL_LENGTH:
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID,
-            f"A LABEL has at most {LABEL_LIMIT} characters; {len(label)} were given.",
+            f"A LABEL has at most {MAX_LABEL_LENGTH} characters; {len(label)} were given.",
         )
 
 

@@ -52,14 +52,14 @@ class TokenKeys:
         self._require_intact()
         return [stored.key for stored in self._stored.values()]
 
-    def labelled(self, label: str) -> Sequence[HsmObject]:
+    def keys_with_label(self, label: str) -> Sequence[HsmObject]:
         """Return the keys of a label; raises as :meth:`get`, and as :meth:`all` if there are none."""
         if self._was_searched:
             self._index()
             handles = list(self._labels.get(label, ()))
         else:
             # Most commands look for one label: an index would take them longer.
-            handles = [handle for handle, stored in self._stored.items() if stored.is_called(label)]
+            handles = [handle for handle, stored in self._stored.items() if stored.has_label(label)]
             self._was_searched = True
         found = [self.get(handle) for handle in handles]
         if not found:

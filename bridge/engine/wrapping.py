@@ -6,21 +6,21 @@ from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 
 from bridge.engine import policy
-from bridge.engine.approval_checks import with_approvals
 from bridge.engine.attributes import Attribute, Attributes, ObjectClass, key_type_of
 from bridge.engine.audit import Opcode
-from bridge.engine.context import Part
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.importing import import_value, parse_unwrapped
-from bridge.engine.new_keys import add_keys, controlled, new_key, put_keys
+from bridge.engine.key_creation import add_keys, controlled, new_key, put_keys
+from bridge.engine.key_import import import_value, parse_unwrapped
+from bridge.engine.key_usage import usable
 from bridge.engine.objects import HsmObject
 from bridge.engine.operation_marks import operation
 from bridge.engine.parameters import Ecdh, Parameter
 from bridge.engine.quorum import NO_QUORUM, Approval, KeyQuorum, Service
+from bridge.engine.quorum_checks import with_approvals
 from bridge.engine.secret_keys import derived_length
+from bridge.engine.session_context import Part
 from bridge.engine.storage import Transaction
 from bridge.engine.templates import UNWRAPPED, derived_from, merged
-from bridge.engine.usage import usable
 
 _WRAP = {ReturnCode.DATA_LEN_RANGE: ReturnCode.KEY_SIZE_RANGE}
 _UNWRAP = {

@@ -22,7 +22,7 @@ from bridge.contract.requests import RULES, Served, carry_out, refusal, session_
 from bridge.contract.wire import LENGTH_BYTES, decode_request
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.mechanisms import MECHANISMS, parameter_of
-from bridge.engine.strictness import asked_strictness
+from bridge.engine.strictness import strictness_from_env
 
 _Parameters = ParamSpec("_Parameters")
 _Result = TypeVar("_Result")
@@ -125,7 +125,7 @@ class JPypeHost:
         found = self._clusters.find(None if cluster is None else str(cluster))
         own = {name: kind(asked[name]) for name, kind in RULES.items() if name in asked}
         # Java knows the variables as they were when the JVM started, perhaps for another test.
-        own["as_aws"] = str(jpype.JClass("java.lang.System").getProperty("hsmbridge.as.aws") or asked_strictness())
+        own["as_aws"] = str(jpype.JClass("java.lang.System").getProperty("hsmbridge.as.aws") or strictness_from_env())
         rules = session_rules({**own, **self._rules}, repeats="repeats" not in asked or bool(asked["repeats"]))
         number = next(self._numbers)
         self._sessions[number] = Served(found.open_session(rules), os.fspath(found.home))

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 from pathlib import Path
 
-from bridge.text import decoded, file_bytes
+from bridge.text import decode_text, file_bytes
 
 
 class Mode(IntEnum):
@@ -100,7 +100,7 @@ def _expanded(arguments: Sequence[str], command: Command) -> Iterator[str]:
         elif re.match("@[^@]", argument):
             content = file_bytes(Path(argument[1:]))
             try:
-                text = decoded(content)
+                text = decode_text(content)
             except ValueError:
                 text = os.fsdecode(content)
             yield from _split(text)

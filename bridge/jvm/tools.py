@@ -26,7 +26,7 @@ from bridge.jvm.launcher import call_main, load_main, show
 from bridge.jvm.options import Command, Mode, parse, parse_jvm_options
 from bridge.jvm.process import jpypes_hook
 from bridge.store import Passphrase, default_home, passphrase_from_environment
-from bridge.text import LARGEST_DATA, decoded, file_bytes
+from bridge.text import MAX_FILE_BYTES, decode_text, file_bytes
 
 _MODULE = "com.amazonaws.cloudhsm.jce"
 _EXTRACTABLE = "-Dhsmbridge.keytool.extractable="
@@ -291,7 +291,7 @@ def _advise_on_failure(advice: str) -> None:
 def _configured(file: Path) -> list[str]:
     """Return the words of a file of default options (keytool's ``-conf``)."""
     try:
-        return shlex.split(decoded(file_bytes(file)).replace("=", " "))
+        return shlex.split(decode_text(file_bytes(file)).replace("=", " "))
     except (OSError, ValueError):
         return []
 
@@ -314,7 +314,7 @@ def _refuse_stand_in(arguments: Sequence[str]) -> None:
     """Refuse to sign with a key that ``CertificateFile`` has marked as a stand-in: the signature would be wrong."""
     for name in filter(os.path.isfile, _values(arguments, "-keystore")[-1:]):
         with suppress(OSError):
-            for entry in re.findall(rb"stands in for the key (\w+) in the HSM", file_bytes(Path(name), LARGEST_DATA)):
+            for entry in re.findall(rb"stands in for the key (\w+) in the HSM", file_bytes(Path(name), MAX_FILE_BYTES)):
                 if entry.decode() in map(str.lower, arguments):
                     why = f"The entry {entry.decode()} only stands in for a key of the HSM. {_NOT_INSIDE}"
                     raise HsmError(ReturnCode.ARGUMENTS_BAD, why)

@@ -10,9 +10,10 @@ from contextlib import suppress
 
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode, Role
 from bridge.engine.attributes import Attributes
+from bridge.engine.limits import MAX_PKCS11_SESSIONS
 from bridge.engine.operation_marks import operation
 from bridge.pkcs11 import certificates
-from bridge.pkcs11.calls import MOST_SESSIONS, State, active, not_begun
+from bridge.pkcs11.calls import State, active, not_begun
 from bridge.pkcs11.keys import KeyCalls
 from bridge.pkcs11.mechanisms import row_of
 from bridge.pkcs11.operations import Operations
@@ -47,7 +48,7 @@ class Application(KeyCalls, Operations):
         flags = _TOKEN_FLAGS | (_PIN_SET if self._standard else 0)
         if self._wants_fields:
             return ["hsm1", "LS2", serial[:16], flags, *reversed(_PIN_LENGTHS), *_HARDWARE, *_FIRMWARE]
-        numbers = (flags, MOST_SESSIONS, 0, MOST_SESSIONS, 0, *_PIN_LENGTHS, *_MEMORY)
+        numbers = (flags, MAX_PKCS11_SESSIONS, 0, MAX_PKCS11_SESSIONS, 0, *_PIN_LENGTHS, *_MEMORY)
         texts = f"{'hsm1':32}{'CloudHSM':32}{'LS2':16}{serial:16.16}".encode()
         return b"".join((texts, *map(long_bytes, numbers), bytes((*_HARDWARE, *_FIRMWARE)), b" " * 16))
 

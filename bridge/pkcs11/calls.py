@@ -12,6 +12,7 @@ from bridge.contract.requests import Served
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
 from bridge.engine.additions import ADDITIONS
 from bridge.engine.attributes import Attributes
+from bridge.engine.limits import MAX_PKCS11_SESSIONS
 from bridge.engine.parameters import Oaep, Parameter, RsaAesKeyWrap
 from bridge.engine.strictness import Strictness
 from bridge.pkcs11.ciphers import Ciphering
@@ -37,8 +38,6 @@ CODES: Mapping[ReturnCode, ReturnCode] = {
 }
 """Codes that PKCS#11 2.40 has not, and what it says instead."""
 _AVAILABILITY = "availability"
-MOST_SESSIONS = 1024
-"""That the module opens."""
 
 OF_KEY = {ReturnCode.OBJECT_HANDLE_INVALID: ReturnCode.KEY_HANDLE_INVALID}
 
@@ -123,8 +122,10 @@ class Calls:
 
     def _state(self, session: int) -> State:
         if session not in self._states:
-            if len(self._states) >= MOST_SESSIONS:
-                raise HsmError(ReturnCode.SESSION_COUNT, f"A program has at most {MOST_SESSIONS} sessions: close some.")
+            if len(self._states) >= MAX_PKCS11_SESSIONS:
+                raise HsmError(
+                    ReturnCode.SESSION_COUNT, f"A program has at most {MAX_PKCS11_SESSIONS} sessions: close some."
+                )
             self._states[session] = State()
         return self._states[session]
 

@@ -7,8 +7,7 @@ from dataclasses import replace
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
 from bridge.engine.attributes import Attributes, number
-from bridge.engine.crypto import MOST_DATA
-from bridge.engine.mechanisms.gcm import TAG_BITS
+from bridge.engine.limits import GCM_TAG_BITS, MAX_DATA_BYTES
 from bridge.engine.parameters import Gcm, Iv, Parameter
 from bridge.pkcs11.mechanisms import Row
 
@@ -46,8 +45,8 @@ class Ciphering:
         refuse_as_aws: Callable[[str, str, ReturnCode, str], None],
     ) -> None:
         self._refuse_as_aws = refuse_as_aws
-        if isinstance(parameter, Gcm) and parameter.tag_bits not in TAG_BITS:
-            raise HsmError(ReturnCode.MECHANISM_PARAM_INVALID, f"The tag has {max(TAG_BITS)} bits.")
+        if isinstance(parameter, Gcm) and parameter.tag_bits not in GCM_TAG_BITS:
+            raise HsmError(ReturnCode.MECHANISM_PARAM_INVALID, f"The tag has {max(GCM_TAG_BITS)} bits.")
         self._work = session.encrypt if encrypts else session.decrypt
         # The size of a ciphertext is exact, and the IV that the HSM made is good for one encryption.
         self.encrypts = self.exact = encrypts
@@ -95,10 +94,10 @@ class Ciphering:
 
     def next(self, data: bytes) -> bytes:
         """Return the result for what can be worked on with the next part."""
-        if not self._block and len(self._rest) + len(data) > MOST_DATA:
+        if not self._block and len(self._rest) + len(data) > MAX_DATA_BYTES:
             raise HsmError(
                 ReturnCode.DATA_LEN_RANGE if self.encrypts else ReturnCode.ENCRYPTED_DATA_LEN_RANGE,
-                f"The mechanism takes at most {MOST_DATA} bytes, since it works on all of them at once.",
+                f"The mechanism takes at most {MAX_DATA_BYTES} bytes, since it works on all of them at once.",
             )
         blocks = (self._rest + data)[: self.ready(len(data))]
         return (

@@ -11,7 +11,7 @@ from bridge.engine import Attribute, HsmError, ObjectClass, ReturnCode
 from bridge.engine.attributes import Value
 from bridge.engine.curves import curve_of
 from bridge.engine.key_material import PrivateKey, PublicKey, encode
-from bridge.engine.private_keys import rsa_key
+from bridge.engine.private_key_parsing import rsa_key
 from bridge.pkcs11.values import RSA_SECRETS, attributes_of, long_of
 
 A = Attribute

@@ -11,6 +11,14 @@ from typing import Any, NamedTuple
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode
 from bridge.engine.attributes import Attributes, number
 from bridge.engine.key_material import encode
+from bridge.engine.limits import (
+    MAX_AES_BYTES_PKCS11,
+    MAX_DES3_BYTES_PKCS11,
+    MAX_GCM_BYTES_PKCS11,
+    MAX_GENERIC_SECRET_BYTES,
+    MAX_RSA_BITS,
+    MIN_RSA_BITS,
+)
 from bridge.engine.mechanisms.digests import hash_of
 from bridge.engine.parameters import CounterKdf, Ecdh, Eddsa, Gcm, Iv, LabelledKdf, Oaep, Parameter, Pss, RsaAesKeyWrap
 from bridge.pkcs11.key_components import point_on
@@ -24,9 +32,6 @@ _FLAGS = {
     **{"generate pair": 0x1_0000, "wrap": 0x2_0000, "unwrap": 0x4_0000, "derive": 0x8_0000},
 }
 """``CKF_`` numbers by what a mechanism does."""
-
-_MOST_AES, _MOST_GCM, _MOST_DES3 = 16_272, 16_224, 16_280
-"""Bytes that ``C_Encrypt`` takes at most."""
 
 _Reader = Callable[[Any, Attributes], Parameter | None]
 
@@ -104,7 +109,7 @@ def _counter(sent: Any, _key: Attributes) -> Parameter:
 
 
 class _Gcm(Gcm):
-    most = _MOST_GCM
+    max_length = MAX_GCM_BYTES_PKCS11
 
 
 def _gcm(sent: Any, _key: Attributes) -> Parameter:
@@ -218,7 +223,8 @@ def _wrong(what: str) -> HsmError:
     return HsmError(ReturnCode.MECHANISM_PARAM_INVALID, f"The mechanism's parameter is not what it takes: {what}.")
 
 
-_BYTES, _RSA, _EC, _HMAC, _ML_DSA, _NONE = (16, 32), (2048, 4096), (224, 521), (1, 800), (1312, 2592), (0, 0)
+_BYTES, _EC, _ML_DSA, _NONE = (16, 32), (224, 521), (1312, 2592), (0, 0)
+_RSA, _HMAC = (MIN_RSA_BITS, MAX_RSA_BITS), (1, MAX_GENERIC_SECRET_BYTES)
 _CIPHER = ("encrypt", "decrypt")
 _WRAP = ("wrap", "unwrap")
 _SIGN = ("sign", "verify")
@@ -237,23 +243,23 @@ def _rows() -> dict[int, Row]:
         0x1041: Row(M.ECDSA, _EC, _SIGN, in_parts=False),
         0x1050: Row(M.ECDH1_DERIVE, _EC, ("derive",), read=_ecdh),
         0x1080: Row(M.AES_KEY_GEN, _BYTES, ("generate",)),
-        0x1081: Row(M.AES_ECB, _BYTES, _CIPHER, most=_MOST_AES),
-        0x1082: Row(M.AES_CBC, _BYTES, _CIPHER, read=_iv(16), most=_MOST_AES),
-        0x1085: Row(M.AES_CBC_PAD, _BYTES, _CIPHER, read=_iv(16), most=_MOST_AES),
-        0x1086: Row(M.AES_CTR, _BYTES, _CIPHER, read=_counter, most=_MOST_AES),
-        0x1087: Row(M.AES_GCM, _BYTES, (*_CIPHER, *_WRAP), read=_gcm, most=_MOST_GCM),
+        0x1081: Row(M.AES_ECB, _BYTES, _CIPHER, most=MAX_AES_BYTES_PKCS11),
+        0x1082: Row(M.AES_CBC, _BYTES, _CIPHER, read=_iv(16), most=MAX_AES_BYTES_PKCS11),
+        0x1085: Row(M.AES_CBC_PAD, _BYTES, _CIPHER, read=_iv(16), most=MAX_AES_BYTES_PKCS11),
+        0x1086: Row(M.AES_CTR, _BYTES, _CIPHER, read=_counter, most=MAX_AES_BYTES_PKCS11),
+        0x1087: Row(M.AES_GCM, _BYTES, (*_CIPHER, *_WRAP), read=_gcm, most=MAX_GCM_BYTES_PKCS11),
         0x108A: Row(M.AES_CMAC, _BYTES, (*_SIGN, "derive")),
         0x0131: Row(M.DES3_KEY_GEN, (24, 24), ("generate",)),
-        0x0132: Row(M.DES3_ECB, (24, 24), _CIPHER, most=_MOST_DES3),
-        0x0133: Row(M.DES3_CBC, (24, 24), _CIPHER, read=_iv(8), most=_MOST_DES3),
-        0x0136: Row(M.DES3_CBC_PAD, (24, 24), _CIPHER, read=_iv(8), most=_MOST_DES3),
+        0x0132: Row(M.DES3_ECB, (24, 24), _CIPHER, most=MAX_DES3_BYTES_PKCS11),
+        0x0133: Row(M.DES3_CBC, (24, 24), _CIPHER, read=_iv(8), most=MAX_DES3_BYTES_PKCS11),
+        0x0136: Row(M.DES3_CBC_PAD, (24, 24), _CIPHER, read=_iv(8), most=MAX_DES3_BYTES_PKCS11),
         0x0350: Row(M.GENERIC_SECRET_KEY_GEN, _HMAC, ("generate",)),
         0x8000_0001: Row(M.CLOUDHSM_SP800_108_COUNTER_KDF, _HMAC, ("derive",), read=_counter_kdf),
         0x8000_001C: Row(M.ML_DSA_KEY_PAIR_GEN, _ML_DSA, ("generate pair",)),
         0x8000_001D: Row(M.ML_DSA, _ML_DSA, _SIGN),
         0x8000_001E: Row(M.ML_DSA_EXTERNAL_MU, _ML_DSA, _SIGN),
         0x8000_1057: Row(M.EDDSA, (255, 255), _SIGN, read=_eddsa),
-        0x8000_1087: Row(M.CLOUDHSM_AES_GCM, _BYTES, (*_CIPHER, *_WRAP), read=_gcm, most=_MOST_GCM),
+        0x8000_1087: Row(M.CLOUDHSM_AES_GCM, _BYTES, (*_CIPHER, *_WRAP), read=_gcm, most=MAX_GCM_BYTES_PKCS11),
         0x2109: Row(M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, _BYTES, _WRAP, read=_default_iv),
         0x210A: Row(M.CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD, _BYTES, _WRAP, read=_default_iv),
         0x8000_2109: Row(M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, _BYTES, _WRAP, read=_default_iv),

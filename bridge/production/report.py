@@ -12,7 +12,7 @@ from typing import Any
 from bridge.cluster.fault_injection import RATES
 from bridge.engine import KeyType
 from bridge.engine.additions import ADDITIONS, DEPRECATED, FORBIDDEN, Effect, Evidence
-from bridge.engine.membership import CHECKED
+from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.settings import HsmType
 from bridge.quoting import printable
 from bridge.store.errors import translating
@@ -120,7 +120,7 @@ def _sizing(use: Use, hsm_type: HsmType, rate: int | None) -> Report:
     one = RATES[hsm_type][kind]
     further = (_OF_SIX[hsm_type][kind] - 3 * one) / 3
     hsms = rate / one if rate <= 3 * one else 3 + (rate - 3 * one) / further
-    hsms = max(CHECKED, math.ceil(round(hsms, 6)))
+    hsms = max(MIN_KEY_COPIES, math.ceil(round(hsms, 6)))
     evidence = Evidence.DOCUMENTED if use[:2] in _PUBLISHED and hsms <= 6 else Evidence.INFERRED
     return {"hsms": hsms, "evidence": evidence.value, "source": "performance"}
 

@@ -194,7 +194,7 @@ def fill(
             opcode = Opcode.CREATE_CO if user.role is Role.ADMIN else Opcode.CREATE_USER
             transaction.audit(Event(opcode, hsm.now_us(), user=Actor(user.role, user.name)))
         for key in keys:
-            policy.require_free_label(key, hsm.labelled(key.label) if key.label else ())
+            policy.require_free_label(key, hsm.keys_with_label(key.label) if key.label else ())
             transaction.put(key)
             transaction.audit(Event(Opcode.CREATE_OBJECT, hsm.now_us(), key=key.handle))
     for note in plan.notes:

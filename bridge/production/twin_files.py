@@ -10,9 +10,9 @@ from pathlib import Path
 from typing import Any
 
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.attribute_names import as_typed
+from bridge.engine.cli_attribute_names import with_cli_names
 from bridge.quoting import message_line
-from bridge.text import LARGEST_DATA, decoded, file_bytes
+from bridge.text import MAX_FILE_BYTES, decode_text, file_bytes
 
 _AFTER_PROMPTS = re.compile(r'(?:[\s\ufeff]+|[^\n{">$#%]*[>$#%][^\n{]*)*+(.)')
 """The first character after what a terminal shows between answers, such as ``aws-cloudhsm > key list``."""
@@ -45,7 +45,7 @@ class Node(dict[str, Any]):
         try:
             yield
         except HsmError as error:
-            raise self.mistake(as_typed(error.message), name) from None
+            raise self.mistake(with_cli_names(error.message), name) from None
         except ValueError as error:
             raise self.mistake(f"{name!r} does not take {self.get(name)!r}: {error}.", name) from None
 
@@ -70,7 +70,7 @@ def answers(path: Path) -> list[Node]:
     try:
         if path.is_dir() and (files := sorted(filter(Path.is_file, path.glob("[!.]*")))):
             return [answer for file in files for answer in answers(file)]
-        if not path.is_dir() and (found := list(_answers(path, decoded(file_bytes(path, LARGEST_DATA))))):
+        if not path.is_dir() and (found := list(_answers(path, decode_text(file_bytes(path, MAX_FILE_BYTES))))):
             return found
         why = f"it is empty; {_WANTED}"
     except (OSError, ValueError, RecursionError) as error:

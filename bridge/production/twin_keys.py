@@ -10,16 +10,17 @@ from dataclasses import replace
 from typing import Any, NamedTuple
 
 from bridge.engine import Attribute, KeyType
-from bridge.engine.attribute_names import FIELDS, as_typed
 from bridge.engine.attributes import PRIVATE, PUBLIC, RULES, SECRET, Attributes, Origin, Value, key_type_of
+from bridge.engine.cli_attribute_names import FIELDS, with_cli_names
+from bridge.engine.concurrency import processor_count
 from bridge.engine.curves import ED25519_PARAMS
 from bridge.engine.key_material import describe, encode
+from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES
 from bridge.engine.mechanisms import MECHANISMS
 from bridge.engine.objects import HsmObject
-from bridge.engine.places import processors
 from bridge.engine.policy import require_kind
 from bridge.engine.quorum import KeyQuorum, require_key_quorum
-from bridge.engine.secret_keys import GENERIC_LENGTHS, made_length
+from bridge.engine.secret_keys import requested_length
 from bridge.engine.settings import Mode, Profile
 from bridge.engine.templates import Provenance, complete
 from bridge.production.twin_files import Node
@@ -129,14 +130,14 @@ def _keys(node: Node, mode: Mode, profile: Profile, note: Note) -> Iterator[List
         with node.checking():
             _GENERATORS[kind].check(sizes)
             if kind is KeyType.GENERIC_SECRET:
-                made_length(sizes, GENERIC_LENGTHS[-1])
+                requested_length(sizes, MAX_GENERIC_SECRET_BYTES)
             require_key_quorum(quorum, 1 + len(shared))
             attributes = _completed(given | own, sizes | {Attribute.KEY_TYPE: kind, Attribute.CLASS: half})
             require_kind(attributes, mode, profile)
         for name, value in given.items() if len(classes) == 1 else ():
             # cloudhsm-cli shows flags that a class does not have as false, but a public key as extractable.
             if isinstance(value, bool) and attributes.get(name, name is Attribute.EXTRACTABLE) != value:
-                note(as_typed(f"{name.name} cannot be {json.dumps(value)}"), label)
+                note(with_cli_names(f"{name.name} cannot be {json.dumps(value)}"), label)
         key = HsmObject(0, owner, attributes, b"")
         yield Listed(node, key if half is PUBLIC else replace(key, shared_with=shared, quorum=quorum), pair)
 
@@ -156,7 +157,7 @@ def _completed(given: Attributes, facts: Attributes) -> Attributes:
 
 def generated(keys: Sequence[Listed], now_ms: int) -> Iterator[HsmObject]:
     """Return the keys with new values, one after the other; all processors make them."""
-    pool = ThreadPoolExecutor(processors())
+    pool = ThreadPoolExecutor(processor_count())
     try:
         rows = {each.pair: (_GENERATORS[each.key.key_type], each.key.attributes) for each in keys}
         values = {pair: pool.submit(row.generate or row.generate_pair, size) for pair, (row, size) in rows.items()}

@@ -14,7 +14,7 @@ from bridge.contract.records import Unreadable
 from bridge.contract.wire import VERSION
 from bridge.engine import HsmError, ReturnCode, Role, Session
 from bridge.engine.session_state import session_closed
-from bridge.engine.strictness import Strictness, asked_strictness
+from bridge.engine.strictness import Strictness, strictness_from_env
 from bridge.server.endpoint import dial, shows_certificate, without_certificate
 from bridge.server.link import HELLO, Link
 
@@ -145,7 +145,7 @@ def connect(
         HsmError: as :func:`bridge.server.endpoint.dial`, and as ``hello`` is refused; ``FUNCTION_NOT_SUPPORTED`` if
             the daemon does not know one of the rules.
     """
-    if (as_aws := asked_strictness()) is not Strictness.OFF:
+    if (as_aws := strictness_from_env()) is not Strictness.OFF:
         rules = {"as_aws": as_aws.value, **(rules or {})}
     link = Link(dial(endpoint, ca, certificate, key, timeout), endpoint, timeout)
     try:

@@ -19,7 +19,7 @@ from bridge import __version__
 from bridge.cluster import Cluster, Clusters, clusters_from_environment
 from bridge.contract.requests import METHODS, Interface
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.strictness import Strictness, asked_strictness
+from bridge.engine.strictness import Strictness, strictness_from_env
 from bridge.privacy import forget_secrets
 from bridge.server import metrics
 from bridge.server.background import open_log, run_in_background
@@ -111,7 +111,7 @@ class _Daemon:
 
     def __init__(self, home: Path, service: Service, passphrase: Passphrase) -> None:
         # A program's variable is for the program, and not for all who use the daemon that it happened to start.
-        as_aws = Strictness.OFF if service.on_demand else asked_strictness()
+        as_aws = Strictness.OFF if service.on_demand else strictness_from_env()
         # Ask once, now: later, when a worker opens the home of another cluster, nobody is there to answer.
         known = functools.cache(passphrase)
         cluster = _opened(home, known)

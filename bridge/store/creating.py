@@ -11,7 +11,7 @@ from pathlib import Path
 from types import MappingProxyType
 
 from bridge.engine.hsm import Hsm
-from bridge.engine.membership import HANDLES, Membership
+from bridge.engine.membership import HANDLES_PER_HSM, Membership
 from bridge.engine.settings import HsmType, Mode
 from bridge.engine.storage import Encoded, Masker
 from bridge.store import master_key
@@ -204,7 +204,7 @@ def write_hsm(folder: Path, sealer: Sealer, masking: Masker, number: int = 0) ->
 
     Raises OSError if a file cannot be written, and sqlite3.Error if the database cannot.
     """
-    file, first = folder / DATABASE, number * HANDLES + _FIRST_HANDLE
+    file, first = folder / DATABASE, number * HANDLES_PER_HSM + _FIRST_HANDLE
     # SQLite gives its other files the mode of this one.
     write_new(file, b"")
     records = ((SERIAL_NAME, secrets.token_bytes(16), b""), (CLUSTER_NAME, masking.lineage, masking.key))

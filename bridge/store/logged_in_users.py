@@ -12,7 +12,7 @@ from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
-from bridge.engine.fork_safe_locks import Locking, renewed_in_forks
+from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.engine.session_state import Presence
 from bridge.engine.users import Actor, Role
 from bridge.overriding import override
@@ -39,7 +39,7 @@ class HomePresence(Presence, Locking):
         """Take the home's folder; nothing is opened before somebody logs in."""
         self._home = home
         self._held: dict[tuple[Role, str], _Held] = {}
-        renewed_in_forks(self)
+        renew_locks_in_forks(self)
 
     @override
     def enter(self, user: Actor) -> None:

@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.kdf.scrypt import Scrypt
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.text import as_typed
+from bridge.text import strip_bom_and_newline
 
 KEY_BYTES = 32
 # OWASP's Password Storage Cheat Sheet; 128 MiB and about a third of a second.
@@ -44,7 +44,7 @@ def unseal_key(content: Mapping[str, object], passphrase: str, purpose: str) -> 
     scrypt = content["scrypt"]
     if not isinstance(scrypt, dict) or not all(scrypt[name] in limit for name, limit in _SCRYPT_LIMITS.items()):
         raise ValueError
-    sealed, plain = as_bytes(content["sealed"]), as_typed(passphrase)
+    sealed, plain = as_bytes(content["sealed"]), strip_bom_and_newline(passphrase)
     # A file or a variable adds a line break, or did so when the passphrase was set.
     for form in (passphrase, plain if plain != passphrase else f"{plain}\n"):
         kek = _stretch(form, as_bytes(scrypt["salt"]), scrypt["n"], scrypt["r"], scrypt["p"])

@@ -108,7 +108,7 @@ class ReadOnlyStorage(Storage):
         return changes
 
     @override
-    def destroyed(self) -> set[int]:
+    def destroyed_handles(self) -> set[int]:
         return set()  # asked by who writes
 
     @override

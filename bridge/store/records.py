@@ -7,7 +7,7 @@ from pathlib import Path
 from sqlite3 import Connection
 from typing import Any
 
-from bridge.engine.lazy import lazy
+from bridge.engine.lazy_property import lazy_property
 from bridge.engine.objects import HsmObject
 from bridge.engine.storage import Changes, Encoded, StoredKey
 from bridge.engine.users import Role
@@ -57,7 +57,7 @@ class SealedKey(StoredKey):
         self._handle = handle
         self._row = row
 
-    @lazy
+    @lazy_property
     def label_and_class(self) -> tuple[str, int]:
         """See :class:`StoredKey`."""
         try:
@@ -66,17 +66,17 @@ class SealedKey(StoredKey):
             return "", 0  # the seal shows it too
 
     @override
-    def is_called(self, label: str) -> bool:
+    def has_label(self, label: str) -> bool:
         readable = self._row[2]
         # That is a tenth of the work.
-        return isinstance(readable, bytes) and as_label(label) in readable and super().is_called(label)
+        return isinstance(readable, bytes) and as_label(label) in readable and super().has_label(label)
 
-    @lazy
+    @lazy_property
     def version(self) -> int:
         """See :class:`StoredKey`."""
         return version_of(self._row[2])
 
-    @lazy
+    @lazy_property
     def _material(self) -> bytes | None:
         try:
             return self._sealer.open(*self._row)
@@ -88,7 +88,7 @@ class SealedKey(StoredKey):
     def is_intact(self) -> bool:
         return self._material is not None
 
-    @lazy
+    @lazy_property
     def key(self) -> HsmObject:
         """See :class:`StoredKey`."""
         if self._material is None:
@@ -138,7 +138,7 @@ class Records:
         self.ledger.record({SETTINGS_NAME: None, AUDIT_NAME: None, **versions, **audit_head})
         return self.ledger.matches(hsm)
 
-    def destroyed(self, connection: Connection) -> set[int]:
+    def destroyed_handles(self, connection: Connection) -> set[int]:
         """Return the handles of keys and certificates that are gone; no other has them again."""
         keys, certificates = (
             [name.removeprefix(kind) for (name,) in connection.execute(_GONE, (kind, kind + b"\xff" * 20))]

@@ -11,7 +11,7 @@ from sqlite3 import Connection
 
 from bridge.engine.audit import Event
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.fork_safe_locks import Locking, renewed_in_forks
+from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.engine.storage import Changes, Encoded, Record, Storage, Transaction
 from bridge.overriding import override
 from bridge.store.audit import AUDIT_NAME, AuditLog
@@ -76,7 +76,7 @@ class SqlStorage(Storage, Locking):
         self._light = light
         self._log = AuditLog(home, sealer)
         # Threads of one process wait for each other here, since SQLite would have them sleep and try again.
-        renewed_in_forks(self)
+        renew_locks_in_forks(self)
         self._closed = False
         self._sealer = sealer
         self._records = Records(home, sealer)
@@ -122,9 +122,9 @@ class SqlStorage(Storage, Locking):
             return self._records.changes(connection, generation)
 
     @override
-    def destroyed(self) -> set[int]:
+    def destroyed_handles(self) -> set[int]:
         with self._reading() as connection:
-            return self._records.destroyed(connection)
+            return self._records.destroyed_handles(connection)
 
     @override
     def encoded(self) -> list[Encoded]:

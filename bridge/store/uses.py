@@ -19,7 +19,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import NamedTuple
 
-from bridge.engine.fork_safe_locks import Locking, renewed_in_forks
+from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.engine.strictness import Tally
 from bridge.overriding import override
 from bridge.store.files import open_shared
@@ -44,7 +44,7 @@ class Uses(Tally, Locking):
 
     def __init__(self, home: Path) -> None:
         self._folder = home / FOLDER
-        renewed_in_forks(self)
+        renew_locks_in_forks(self)
 
     @override
     def renew_locks(self) -> None:

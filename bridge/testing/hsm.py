@@ -17,8 +17,8 @@ from typing import Any, TypedDict, Unpack
 from bridge.cluster import Cluster
 from bridge.cluster.faults import Order, order
 from bridge.engine import HsmError, ReturnCode, Role, Session
-from bridge.engine.membership import CHECKED
-from bridge.engine.strictness import Strictness, asked_strictness, strictness_of
+from bridge.engine.limits import MIN_KEY_COPIES
+from bridge.engine.strictness import Strictness, strictness_from_env, strictness_of
 from bridge.production.twin import Plan, create, plan_of
 from bridge.store.files import OWNER_ONLY
 from bridge.store.home import set_strictness
@@ -47,13 +47,13 @@ def planned(shape: Shape) -> tuple[Plan, Strictness]:
     """Check a shape; raises ``ARGUMENTS_BAD``. A strict cluster has as many HSMs as AWS's client wants by default."""
     for name in shape.keys() - Shape.__optional_keys__:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"An HSM has no {name!r}, but {', '.join(Shape.__annotations__)}.")
-    strictness = strictness_of(str(shape.get("as_aws", ""))).or_stricter(asked_strictness())
+    strictness = strictness_of(str(shape.get("as_aws", ""))).or_stricter(strictness_from_env())
     twin, hsms = shape.get("twin", ()), str(shape.get("hsms", "")).strip()
     if hsms and not hsms.isdecimal():
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"The number of HSMs is a whole number, not {hsms!r}.")
     files = [twin] if isinstance(twin, str | Path) else twin
     plan = plan_of(files, hsm_type=shape.get("hsm_type"), mode=shape.get("mode"), hsms=int(hsms) if hsms else None)
-    return plan if plan.hsms or strictness is Strictness.OFF else replace(plan, hsms=CHECKED), strictness
+    return plan if plan.hsms or strictness is Strictness.OFF else replace(plan, hsms=MIN_KEY_COPIES), strictness
 
 
 class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):

@@ -20,7 +20,7 @@ from bridge.server.daemon import Service, serve_in_background
 from bridge.server.home_lock import LOG
 from bridge.testing.findings import Rows, in_test, publish, rows_of
 from bridge.testing.hsm import TemporaryHsm, keep, new_folder, remove_hsm
-from bridge.text import as_typed, words
+from bridge.text import strip_bom_and_newline, words
 
 _IDLE_SECONDS = 300.0
 """After which a daemon ends that nobody could end: this process was killed."""
@@ -61,7 +61,7 @@ class _Supply:
 
     def serve_until(self, *ends: str) -> str:
         """Answer requests until one begins with one of these words, and return that; empty at the end of the input."""
-        for line in map(as_typed, self.requests):
+        for line in map(strip_bom_and_newline, self.requests):
             if line.startswith(ends):
                 return line
             try:

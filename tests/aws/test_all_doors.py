@@ -15,7 +15,7 @@ from aws.place import Place, served_cluster
 from aws.visitor import Visitor, text
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, Role
-from bridge.engine.doors import Door
+from bridge.engine.door_permissions import Door
 from bridge.engine.settings import MtlsEnforcement
 from bridge.server.client import connect
 

@@ -21,7 +21,7 @@ from bridge.aws.cloudhsm import Homes
 from bridge.aws.cloudwatch_logs import Logs
 from bridge.cluster import Cluster, members
 from bridge.engine import HsmError, Role
-from bridge.engine.audit_text import text
+from bridge.engine.audit_text import format_record
 from bridge.store import read_audit
 from bridge.store.sqlite import DATABASE
 
@@ -70,7 +70,7 @@ def test_each_cluster_is_a_group_and_each_hsm_a_stream(account: Watching, logs: 
 
 
 def test_events_are_the_records_and_come_in_pages_both_ways(account: Watching, logs: Any, group: str) -> None:
-    wanted = [text(record) for record in read_audit(account.folder.parent)]
+    wanted = [format_record(record) for record in read_audit(account.folder.parent)]
     with closing(Cluster(account.folder.parent)) as cluster:
         stream = members.members(cluster)[0].membership.identifier
     named = {"logGroupName": group, "logStreamName": stream, "limit": 2}

@@ -21,7 +21,7 @@ from bridge.aws.identities import FIRST_ACCOUNT
 from bridge.aws.records import Place, Records
 from bridge.cluster import Cluster, faults, members
 from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, ReturnCode, Role
-from bridge.engine.context import SessionRules
+from bridge.engine.session_context import SessionRules
 from bridge.engine.settings import HsmType
 
 PASSWORD = b"alice-password"

@@ -20,7 +20,7 @@ from store.tampering import execute
 
 from bridge.engine import Hsm, HsmError, ReturnCode, Role
 from bridge.engine.audit import Event, Opcode, Record
-from bridge.engine.audit_text import text
+from bridge.engine.audit_text import format_record
 from bridge.engine.users import Actor
 from bridge.store import create_home
 from cli.command import ADMIN, ALICE, answer, clean_environment, process, refusal, run
@@ -65,7 +65,7 @@ def test_each_hsm_of_a_cluster_has_its_own_log(home: Path) -> None:
 
 def test_the_layout_is_the_original_s() -> None:
     """The example of the user guide, "interpreting-audit-logs", but for the kind of user."""
-    assert text(ALICE_RECORD) == (
+    assert format_record(ALICE_RECORD) == (
         "Time: 12/19/17 21:01:17.174902, usecs:1513717277174902\n"
         "Sequence No : 0x2\n"
         "Reboot counter : 0xe8\n"
@@ -91,7 +91,7 @@ def test_the_layout_is_the_original_s() -> None:
     ],
 )
 def test_refusals_are_worded_as_the_original_s_where_they_are_known(event: Event, line: str) -> None:
-    assert f"\nResponse : {line}" in text(Record(0, 0, event))
+    assert f"\nResponse : {line}" in format_record(Record(0, 0, event))
 
 
 def test_shows_everything_to_who_has_the_home(home: Path, hsm: Hsm) -> None:

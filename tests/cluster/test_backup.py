@@ -26,7 +26,7 @@ from store.tampering import DIGEST, execute
 from bridge.ca.authority import Authority
 from bridge.cluster import Cluster, backup, members
 from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, ReturnCode, Role, Session, SessionRules
-from bridge.engine.membership import HANDLES
+from bridge.engine.membership import HANDLES_PER_HSM
 from bridge.engine.objects import Certificate, HsmObject
 from bridge.engine.peers import apart
 from bridge.engine.quorum import Service
@@ -119,7 +119,7 @@ def test_new_keys_of_clones_have_handles_of_their_own(cluster: Cluster, tmp_path
         members.add(clone)
         with opened(restored(backup.take(clone), tmp_path / "second")) as second:
             made.add(new_aes(unchecked(second, "alice"), TOKEN=True))
-    assert {handle // HANDLES for handle in made} == {2, 4}
+    assert {handle // HANDLES_PER_HSM for handle in made} == {2, 4}
 
 
 def test_a_clone_with_one_hsm_makes_no_keys_unless_the_check_is_off(cluster: Cluster, tmp_path: Path) -> None:

@@ -18,10 +18,10 @@ from short_lived import compiled_once
 from bridge.cli.fault import fault, parse_fault_options
 from bridge.cluster import Cluster, faults, members
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role
+from bridge.engine.limits import MAX_FAILED_LOGINS
 from bridge.engine.parameters import Iv
 from bridge.engine.quorum import KeyQuorum, Service
 from bridge.engine.settings import Mode, MtlsEnforcement
-from bridge.engine.users import MAX_FAILURES
 from bridge.store import create_home
 from bridge.store.audit_reading import AuditParts
 from contract.doors import C_DOORS, OVER_SOCKET, Doors, open_doors
@@ -145,7 +145,7 @@ def set_password(password: bytes) -> Step:
 
 def lock(use: Use) -> None:
     with closing(use.doors.cluster.open_session()) as guesser:
-        for _ in range(MAX_FAILURES):
+        for _ in range(MAX_FAILED_LOGINS):
             with suppress(HsmError):
                 guesser.login(*BOB, ANOTHER)
 

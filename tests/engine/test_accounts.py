@@ -206,7 +206,7 @@ def test_a_second_factor_is_removed_by_its_user_or_an_admin(hsm: Hsm, admin: Ses
 def test_wrong_second_factors_lock_the_account(hsm: Hsm, session: Session) -> None:
     key = key_of("alice")
     session.change_mfa(CRYPTO_USER, "alice", NEW, pem(key), signed(key, session.mfa_token()))
-    for _ in range(users.MAX_FAILURES):
+    for _ in range(users.MAX_FAILED_LOGINS):
         with refused(ReturnCode.PIN_INCORRECT):
             logged_in(hsm, CRYPTO_USER, "alice", NEW)
     again = hsm.open_session()

@@ -309,7 +309,7 @@ def test_a_defect_is_recorded_as_the_doors_report_it(
     def broken(*_: object) -> None:
         raise ZeroDivisionError
 
-    monkeypatch.setattr("bridge.engine.new_keys.describe", broken)
+    monkeypatch.setattr("bridge.engine.key_creation.describe", broken)
     with pytest.raises(ZeroDivisionError):
         new_aes(session)
     assert facts(log.one()) == (Opcode.GENERATE_KEY, ALICE, 0, 0, 0, None, ReturnCode.GENERAL_ERROR)

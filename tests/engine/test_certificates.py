@@ -6,7 +6,7 @@ import pytest
 from conftest import log_in
 
 from bridge.engine import Hsm, ReturnCode, Session
-from bridge.engine.certificates import MOST_CERTIFICATES
+from bridge.engine.limits import MAX_CERTIFICATES
 from bridge.engine.objects import Certificate
 from engine.keys import refused
 
@@ -43,7 +43,7 @@ def test_what_the_hsm_does_not_hold_is_refused(session: Session, wrong: Certific
 
 
 def test_there_are_sixty_at_most_and_only_crypto_users_change_them(hsm: Hsm, session: Session) -> None:
-    for _ in range(MOST_CERTIFICATES):
+    for _ in range(MAX_CERTIFICATES):
         session.put_certificate(NEW)
     with refused(ReturnCode.DEVICE_MEMORY):
         session.put_certificate(NEW)

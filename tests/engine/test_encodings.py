@@ -9,7 +9,7 @@ from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric.padding import PKCS1v15
 from cryptography.hazmat.primitives.asymmetric.utils import encode_dss_signature
 
-from bridge.engine.encodings import der, digest_info, joined
+from bridge.engine.signature_encodings import digest_info, ecdsa_to_der, ecdsa_to_raw
 from engine.keys import software_rsa
 
 KEY = software_rsa()
@@ -23,5 +23,5 @@ def test_a_digest_info_is_what_rsa_signs(kind: type[hashes.HashAlgorithm]) -> No
 
 def test_both_numbers_of_an_ecdsa_signature_have_the_length_of_the_order() -> None:
     signature = encode_dss_signature(1, 2**255)
-    assert joined(signature, 32) == bytes(31) + b"\1" + b"\x80" + bytes(31)
-    assert der(joined(signature, 32)) == signature
+    assert ecdsa_to_raw(signature, 32) == bytes(31) + b"\1" + b"\x80" + bytes(31)
+    assert ecdsa_to_der(ecdsa_to_raw(signature, 32)) == signature

@@ -29,8 +29,8 @@ from bridge.engine import (
     Session,
     SessionRules,
 )
-from bridge.engine.parameter_sets import MlDsaPrivateKey
 from bridge.engine.parameters import Eddsa, Parameter
+from bridge.engine.post_quantum import MlDsaPrivateKey
 from engine.keys import (
     Template,
     expect_code,

@@ -8,8 +8,8 @@ import pytest
 from conftest import log_in
 
 from bridge.engine import Hsm, ReturnCode, Role, Session
+from bridge.engine.limits import MAX_FAILED_LOGINS
 from bridge.engine.quorum import Service
-from bridge.engine.users import MAX_FAILURES
 from engine.approvers import approval, approvers, key_of, pem, signed
 from engine.keys import refused
 
@@ -43,7 +43,7 @@ def test_a_users_number_is_kept_if_it_is_free(hsm: Hsm, clone: Hsm, admin: Sessi
 
 def test_wrong_passwords_are_counted_by_each_hsm(hsm: Hsm, clone: Hsm, admin: Session) -> None:
     admin.create_user(CRYPTO_USER, "carol", CAROL)
-    for _ in range(MAX_FAILURES):
+    for _ in range(MAX_FAILED_LOGINS):
         with refused(ReturnCode.PIN_INCORRECT):
             hsm.open_session().login(CRYPTO_USER, "carol", b"wrong-password")
     made = log_in(clone, "admin").insert_masked_user(admin.extract_masked_user(CRYPTO_USER, "carol"))

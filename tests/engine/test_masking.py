@@ -15,8 +15,8 @@ from hypothesis import strategies as st
 from bridge.engine import Attribute, Hsm, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode, Role, Session
 from bridge.engine.attributes import RULES
 from bridge.engine.audit import LogType, Opcode
-from bridge.engine.context import SessionRules
 from bridge.engine.quorum import KeyQuorum, Service
+from bridge.engine.session_context import SessionRules
 from bridge.engine.settings import FIPS_KEY_BANS, PROFILES, HsmType, Mode
 from bridge.engine.users import Actor
 from bridge.store import open_home, read_audit

@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from bridge.engine import Hsm, ReturnCode, Role, Session, SessionRules
-from bridge.engine.doors import Door
+from bridge.engine.door_permissions import Door
 from bridge.engine.quorum import Service
 from bridge.engine.settings import MtlsEnforcement
 from engine import written

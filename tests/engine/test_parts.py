@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 
 from bridge.engine import Session
-from bridge.engine.context import Part
+from bridge.engine.session_context import Part
 
 
 def test_a_session_is_its_parts_and_no_part_overrides_another() -> None:

@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 
 from bridge.engine import Attribute, MechanismType, Session
-from bridge.engine.places import place, processors
+from bridge.engine.concurrency import processor_count, semaphore
 from engine.keys import new_pair
 
 
@@ -17,8 +17,8 @@ def rsa(session: Session, bits: int) -> tuple[int, int]:
 def test_other_pairs_do_not_wait_for_those_of_one_size(session: Session) -> None:
     with ThreadPoolExecutor(1) as pool:
         with ExitStack() as generating:
-            for _ in range(processors()):
-                generating.enter_context(place("RSA keys of 2304 bits", processors()))
+            for _ in range(processor_count()):
+                generating.enter_context(semaphore("RSA keys of 2304 bits", processor_count()))
             waiting = pool.submit(rsa, session, 2304)
             assert new_pair(session)
             assert rsa(session, 2048)

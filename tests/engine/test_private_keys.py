@@ -15,8 +15,8 @@ from cryptography.hazmat.primitives.asymmetric import ec, mldsa, rsa
 from cryptography.hazmat.primitives.keywrap import aes_key_wrap_with_padding
 
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode, Session
-from bridge.engine.importing import import_private
-from bridge.engine.private_keys import UnusableKey, load_key_file, load_private_key
+from bridge.engine.key_import import import_private
+from bridge.engine.private_key_parsing import UnusableKey, load_key_file, load_private_key
 from engine.keys import public_info, refused, software_rsa
 from engine.written import (
     EC,
@@ -169,4 +169,4 @@ def test_no_other_module_reads_private_keys_of_others() -> None:
         if re.search("load_(der|pem)_private_key", source.read_text(encoding="utf-8"))
     }
     # The last two read what the engine has just made or written itself.
-    assert readers == {"engine/private_keys.py", "engine/key_material.py", "engine/mechanisms/rsa.py"}
+    assert readers == {"engine/private_key_parsing.py", "engine/key_material.py", "engine/mechanisms/rsa.py"}

@@ -11,7 +11,8 @@ import pytest
 from conftest import PASSWORDS, log_in
 
 from bridge.engine import Hsm, ReturnCode, Role, Session
-from bridge.engine.quorum import MOST_TOKENS, Approval, Service, Signature, Timeouts, approval_of
+from bridge.engine.limits import MAX_TOKENS
+from bridge.engine.quorum import Approval, Service, Signature, Timeouts, approval_of
 from bridge.store import open_home
 from engine.approvers import PASSWORD, approval, approvers, key_of, pem, register, signed, signed_by_openssl
 from engine.keys import refused
@@ -304,8 +305,8 @@ def test_a_timeout_that_is_none(admin: Session, seconds: int) -> None:
 def test_there_are_no_more_tokens_than_the_hsm_keeps(
     admin: Session, session: Session, bob: Session, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    assert MOST_TOKENS == 1024
-    monkeypatch.setattr("bridge.engine.approvals.MOST_TOKENS", 2)
+    assert MAX_TOKENS == 1024
+    monkeypatch.setattr("bridge.engine.quorum_management.MAX_TOKENS", 2)
     admin.generate_token(Service.USER)
     session.generate_token(Service.REGISTRATION)
     session.generate_token(Service.REGISTRATION)  # in place of the last one

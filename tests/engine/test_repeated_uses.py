@@ -16,7 +16,7 @@ import pytest
 from conftest import log_in
 
 from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Session, crypto
-from bridge.engine.crypto import MOST_DATA
+from bridge.engine.limits import MAX_DATA_BYTES
 from bridge.engine.parameters import Iv, Pss
 from bridge.store import read_audit
 from engine.keys import Template, new_aes, new_pair, refused
@@ -105,7 +105,7 @@ def test_parameters_and_data_are_checked_each_time(use: Use) -> None:
             with refused(ReturnCode.MECHANISM_PARAM_INVALID):
                 use.bob.encrypt(use.key, M.AES_CBC_PAD, DIGEST, wrong)
         with refused(ReturnCode.DATA_LEN_RANGE):
-            use.bob.encrypt(use.key, M.AES_CBC_PAD, bytes(MOST_DATA + 1), IV)
+            use.bob.encrypt(use.key, M.AES_CBC_PAD, bytes(MAX_DATA_BYTES + 1), IV)
         use.again()
 
 

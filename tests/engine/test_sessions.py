@@ -163,7 +163,7 @@ def test_no_session_key_becomes_a_token_key_of_a_user_who_is_gone(
         admin.delete_user(Role.CRYPTO_USER, "bob")
         return change(*arguments, **named)
 
-    monkeypatch.setattr("bridge.engine.keys.change", meanwhile)
+    monkeypatch.setattr("bridge.engine.key_management.change", meanwhile)
     with refused(ReturnCode.USER_NOT_LOGGED_IN):
         bob.set_attributes(handle, {Attribute.TOKEN: True})
     assert admin.find({}) == []
@@ -243,7 +243,7 @@ def test_a_key_in_the_making_does_not_fall_to_the_next_login(
         session.login(Role.CRYPTO_USER, "bob", PASSWORDS["bob"])
         return describe(*arguments)
 
-    monkeypatch.setattr("bridge.engine.new_keys.describe", meanwhile)
+    monkeypatch.setattr("bridge.engine.key_creation.describe", meanwhile)
     with refused(ReturnCode.USER_NOT_LOGGED_IN):
         new_aes(session)
     monkeypatch.undo()

@@ -11,7 +11,7 @@ from conftest import log_in
 
 from bridge.engine import Attribute, Hsm, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode, Role, Session, keys
 from bridge.engine.audit import Opcode
-from bridge.engine.new_keys import add_keys
+from bridge.engine.key_creation import add_keys
 from bridge.engine.objects import HsmObject
 from bridge.engine.parameters import CounterKdf, Iv, Oaep
 from bridge.engine.quorum import Approval, KeyQuorum, Service

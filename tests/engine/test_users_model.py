@@ -16,8 +16,8 @@ from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, ru
 
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
+from bridge.engine.limits import MAX_FAILED_LOGINS
 from bridge.engine.quorum import Approval, KeyQuorum, Service
-from bridge.engine.users import MAX_FAILURES
 from bridge.store import open_home
 from engine.approvers import approval, key_of, register
 
@@ -133,7 +133,7 @@ class UsersMachine(RuleBasedStateMachine):
             expected = ReturnCode.USER_ALREADY_LOGGED_IN
         elif user is None:
             expected = ReturnCode.PIN_INCORRECT
-        elif user.failures >= MAX_FAILURES:
+        elif user.failures >= MAX_FAILED_LOGINS:
             expected = ReturnCode.PIN_LOCKED
         elif given != user.password:
             user.failures += 1

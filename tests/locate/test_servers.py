@@ -20,7 +20,7 @@ from engine import written
 from jdk_choice import jdks
 from server.daemon import until
 
-from bridge.engine.private_keys import load_key_file
+from bridge.engine.private_key_parsing import load_key_file
 from locate.conftest import IO_EXCEPTION, NewProbe, Probe, short_copy
 
 

@@ -11,13 +11,13 @@ WORDS = 'p\u00e4ss "1"\r\n'
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32"])
 def test_a_file_is_the_same_text_in_java_and_python(shared_probe, encoding):
     data = WORDS.encode(encoding)
-    assert shared_probe("decoded", data.hex()) == text.decoded(data) == WORDS
+    assert shared_probe("decoded", data.hex()) == text.decode_text(data) == WORDS
 
 
 @pytest.mark.parametrize("data", [WORDS.encode("cp1252"), b"\xef\xbb\xbf\xff", b"0\x82\x01\xff"])
 def test_what_is_no_text_is_refused_with_the_same_words(shared_probe, data):
     with pytest.raises(ValueError, match="save it as UTF-8") as refused:
-        text.decoded(data)
+        text.decode_text(data)
     assert shared_probe.refuses("decoded", data.hex(), kind=IO_EXCEPTION) == str(refused.value)
 
 
@@ -35,4 +35,4 @@ def test_what_is_no_base64_is_refused_by_both(shared_probe, typed):
 
 @pytest.mark.parametrize("value", ["", "a", " a \r\n", "a\n\n", "\n", "a\nb", "\ufeffa\r\n", "\ufeff"])
 def test_a_value_is_what_was_typed(shared_probe, value):
-    assert shared_probe("asTyped", value) == text.as_typed(value)
+    assert shared_probe("asTyped", value) == text.strip_bom_and_newline(value)

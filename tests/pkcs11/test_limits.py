@@ -9,7 +9,7 @@ from engine.keys import new_aes, refused
 
 from bridge.contract.requests import Served
 from bridge.engine import ReturnCode, Session
-from bridge.engine.crypto import MOST_DATA
+from bridge.engine.limits import MAX_DATA_BYTES
 from bridge.pkcs11.application import Application
 from bridge.pkcs11.values import long_bytes
 
@@ -57,6 +57,6 @@ def test_it_keeps_only_so_many_sessions(calls: Application) -> None:
 
 def test_it_keeps_only_so_much_data(calls: Application, session: Session) -> None:
     calls.begin(1, "encrypt", (AES_GCM, (bytes(12), 96, b"", 128)), new_aes(session))
-    assert calls.next(1, "encrypt", bytes(MOST_DATA), 0) == b""
+    assert calls.next(1, "encrypt", bytes(MAX_DATA_BYTES), 0) == b""
     with refused(ReturnCode.DATA_LEN_RANGE):
         calls.next(1, "encrypt", b"x", 0)

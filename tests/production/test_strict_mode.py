@@ -20,14 +20,14 @@ from server.door import listening
 from bridge.cluster import Cluster, Clusters, members
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Role, Session, SessionRules
 from bridge.engine.additions import ADDITIONS, DEPRECATED, Effect, Evidence
-from bridge.engine.doors import Door
+from bridge.engine.door_permissions import Door
+from bridge.engine.key_usage import _NOT_IN_FIPS
 from bridge.engine.mechanisms import MECHANISMS
 from bridge.engine.objects import Certificate
-from bridge.engine.parameter_sets import BY_NUMBER
 from bridge.engine.parameters import Ecdh
+from bridge.engine.post_quantum import BY_NUMBER
 from bridge.engine.settings import HsmType
-from bridge.engine.strictness import NOWHERE, Strictness, strictness_of, use_addition
-from bridge.engine.usage import _NOT_IN_FIPS
+from bridge.engine.strictness import NO_TALLY, Strictness, strictness_of, use_addition
 from bridge.production.report import collect, report_of
 from bridge.server.client import connect
 from bridge.server.metrics import Counters
@@ -305,7 +305,7 @@ def test_a_row_is_refused_only_if_aws_is_known_to_refuse_it(row):
     refusing = set()
     for strictness in Strictness:
         try:
-            use_addition(NOWHERE, strictness, row.name, "{0} %s")
+            use_addition(NO_TALLY, strictness, row.name, "{0} %s")
         except HsmError as error:
             refusing.add((strictness, error.code, f"({row.name}, {row.evidence})" in error.message))
     known = row.effect is Effect.REFUSE and row.evidence is not Evidence.INFERRED

@@ -21,8 +21,8 @@ from transport import over_socket
 from bridge.cluster import VARIABLE
 from bridge.engine import Attribute, Hsm, MechanismType, Role, Session
 from bridge.engine.attributes import ObjectClass
+from bridge.engine.hsm_state import State
 from bridge.engine.settings import Mode, Settings
-from bridge.engine.state import State
 from bridge.engine.users import new_user
 from bridge.jvm import start
 from bridge.jvm.host import start_jvm

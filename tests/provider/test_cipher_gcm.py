@@ -90,7 +90,7 @@ def test_more_than_the_limit_is_refused_with_the_limit() -> None:
 
 @pytest.mark.in_process("the engine's limit is raised above the client's")
 def test_data_that_were_not_all_kept_are_never_encrypted_in_part(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("bridge.engine.parameters.Gcm.most", 1 << 24)
+    monkeypatch.setattr("bridge.engine.parameters.Gcm.max_length", 1 << 24)
     one = cipher(GCM, ENCRYPT, secret(KEY))
     assert len(bytes(one.doFinal(bytes(1 << 19)))) == (1 << 19) + 16
     with refused(BLOCK_SIZE, "cut it into parts"):

@@ -248,7 +248,7 @@ def saved(token: dict[str, Any], form: str) -> bytes:
 
 def await_token(file: Path, last: str = "") -> dict[str, Any]:
     """Return the token that is written to a file; not the last one."""
-    while not file.exists() or (token := json.loads(text.decoded(file.read_bytes())))["token"] == last:
+    while not file.exists() or (token := json.loads(text.decode_text(file.read_bytes())))["token"] == last:
         time.sleep(0.05)
     return token
 

@@ -20,7 +20,7 @@ from cryptography.hazmat.primitives.serialization import Encoding
 
 from bridge.aws.cloudhsm.resource_records import invalid
 from bridge.ca.certificates import private_pem
-from bridge.engine.private_keys import load_key_file
+from bridge.engine.private_key_parsing import load_key_file
 from bridge.engine.settings import Mode
 from bridge.store.certificate_files import HARDWARE, HSM, MAKER
 from bridge.store.errors import translating

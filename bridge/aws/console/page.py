@@ -19,7 +19,7 @@ from bridge.aws.records import Place
 from bridge.aws.service_interface import HEADERS, Call, Caller, Client
 from bridge.aws.service_models import InvalidInput
 from bridge.engine import SessionRules
-from bridge.engine.doors import Door
+from bridge.engine.door_permissions import Door
 
 HOUR, DAY = 3600, 24 * 3600
 

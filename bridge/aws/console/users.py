@@ -13,8 +13,8 @@ from bridge.aws.errors import AwsError
 from bridge.aws.pagination import number_in
 from bridge.engine import Attribute, KeyInfo, KeyType, ObjectClass, Role
 from bridge.engine.attributes import number
-from bridge.engine.key_search import visible
-from bridge.engine.key_size_names import size_of
+from bridge.engine.key_material import size_name
+from bridge.engine.key_search import describe_keys
 from bridge.text import base64_bytes
 
 _PAGE = 50
@@ -29,7 +29,7 @@ def _show(visit: Visit) -> Mapping[str, Any]:
         return {"cluster": cluster, "login": None, "roles": _roles_at(visit, cluster["ClusterId"]), "digest": digest}
     wanted, first = visit.query.get("label", ""), number_in(visit.query.get("after", "")) or 0
     handles = login.hsm.find({Attribute.LABEL: wanted} if wanted else {})
-    keys = [_shown(key) for key in visible(login.hsm, handles[first : first + _PAGE])]
+    keys = [_shown(key) for key in describe_keys(login.hsm, handles[first : first + _PAGE])]
     after = str(first + _PAGE) if first + _PAGE < len(handles) else None
     people = [user for user in login.hsm.users() if user.role in _ROLES.values()]
     return {
@@ -61,7 +61,7 @@ def _shown(key: KeyInfo) -> Mapping[str, Any]:
     return {
         "reference": f"0x{key.handle:016x}",
         "label": attributes.get(Attribute.LABEL) or "",
-        "kind": f"{kind} {size_of(attributes)}",
+        "kind": f"{kind} {size_name(attributes)}",
         "role": role.lower(),
         "owner": key.owner,
         "shared": sorted(key.shared_with),

@@ -16,7 +16,7 @@ import click
 from bridge.cli.file_io import read
 from bridge.engine import HsmError
 from bridge.quoting import message_line
-from bridge.text import decoded, lines
+from bridge.text import decode_text, lines
 
 _Tool = TypeVar("_Tool")
 
@@ -152,7 +152,7 @@ def split(line: str) -> list[str]:
 def text_in(path: Path) -> str:
     """Return the text of a file that a command names."""
     try:
-        return decoded(read(path))
+        return decode_text(read(path))
     except ValueError as error:
         raise Misused(f"{path}: {error}.") from None
 

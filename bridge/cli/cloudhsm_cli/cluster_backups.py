@@ -28,7 +28,7 @@ from bridge.store.backup import LARGEST, Backup, seal, unseal
 from bridge.store.files import require_private
 from bridge.store.home import MASTER_KEY
 from bridge.store.master_key import needs_passphrase
-from bridge.text import as_typed
+from bridge.text import strip_bom_and_newline
 
 _ENVIRONMENT = environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_BACKUP_PASSPHRASE")
 
@@ -127,7 +127,7 @@ def _restored(taken: Backup, home: Path, passphrase: str | None) -> dict[str, ob
 
 def _text(key_file: Path) -> str:
     """Return what a key file holds, which may be any bytes, as a passphrase; only its owner can read it."""
-    text = as_typed(read(key_file).decode("latin-1"))
+    text = strip_bom_and_newline(read(key_file).decode("latin-1"))
     require_private(key_file)
     if not text:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{key_file} is empty: name a new file, which gets a key.")

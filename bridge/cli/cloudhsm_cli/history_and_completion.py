@@ -17,7 +17,7 @@ from prompt_toolkit.history import FileHistory
 from bridge.cli.connection import CONNECTION_OPTIONS
 from bridge.cli.options import VariadicOption
 from bridge.cli.verbs import COMMANDS, Verbs
-from bridge.engine.attribute_names import FIELDS
+from bridge.engine.cli_attribute_names import FIELDS
 from bridge.overriding import override
 
 _PROMPT = "aws-cloudhsm > "

@@ -14,7 +14,7 @@ from bridge.cli.help import SETTINGS
 from bridge.cli.output_errors import readable_usage
 from bridge.cli.sessions import Kept, opened
 from bridge.cli.verbs import COMMANDS, Verbs
-from bridge.text import LARGEST_TEXT, lines, words
+from bridge.text import MAX_TEXT_BYTES, lines, words
 
 _END = ("quit", "exit")
 
@@ -83,8 +83,8 @@ def _lines(read: Callable[[], str]) -> Iterator[list[str]]:
 
 def _split(text: str) -> list[str]:
     """Return the words of a line; raises ValueError with a clause."""
-    if len(text) > LARGEST_TEXT:
-        raise ValueError(f"it has more than {LARGEST_TEXT:,} characters")
+    if len(text) > MAX_TEXT_BYTES:
+        raise ValueError(f"it has more than {MAX_TEXT_BYTES:,} characters")
     if "\0" in text or "\ufffd" in text:
         raise ValueError("it is not text in UTF-8: save it as UTF-8")
     return words(text)

@@ -11,7 +11,7 @@ from bridge.cli.key_and_user_json import brief_key, parse_value, reference, whol
 from bridge.cli.options import Decorator, options
 from bridge.cli.sessions import logged_in
 from bridge.engine import HsmError, ReturnCode, Role
-from bridge.engine.key_search import visible
+from bridge.engine.key_search import describe_keys
 from bridge.engine.quorum import Approval
 
 _PAGE = 10
@@ -41,7 +41,7 @@ def list_(filter: KeyFilter, max_items: int, starting_token: str | None, verbose
         matching = filter.all(session)
         start = _position(starting_token, matching)
         page = matching[start : start + max_items]
-        keys = visible(session, page)
+        keys = describe_keys(session, page)
         partial = session.partial_keys(page) if verbose else ()
     data: dict[str, object] = {
         "matched_keys": [whole_key(key, partial) if verbose else brief_key(key) for key in keys],

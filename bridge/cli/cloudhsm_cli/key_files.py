@@ -19,7 +19,7 @@ from bridge.cli.reference_pem import cloudhsm_reference_pem, ksp_reference, refe
 from bridge.cli.sessions import logged_in
 from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, ObjectClass, ReturnCode, Role, Session
 from bridge.engine.attributes import Attributes
-from bridge.engine.key_search import visible
+from bridge.engine.key_search import describe_keys
 from bridge.pem import Block, public_key
 
 _TYPES = {"ec-public": KeyType.EC, "rsa-public": KeyType.RSA}
@@ -117,7 +117,7 @@ def generate_file(encoding: str, path: Path, filter: KeyFilter, every: bool) -> 
         raise click.UsageError(f"Give --filter, or with {_KSP} --all.")
     with logged_in(Role.CRYPTO_USER) as session:
         handles = session.find({Attribute.CLASS: ObjectClass.PRIVATE_KEY}) if every else [filter.one(session)]
-        for key in visible(session, handles):
+        for key in describe_keys(session, handles):
             _write(session, key, encoding, path)
     return {"message": "Successfully generated key file"}
 

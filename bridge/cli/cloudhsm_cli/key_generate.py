@@ -15,20 +15,29 @@ from bridge.cli.options import Decorator, options
 from bridge.cli.sessions import logged_in
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, Role
 from bridge.engine.attributes import Attributes
-from bridge.engine.parameter_sets import PARAMETER_SETS
+from bridge.engine.limits import (
+    MAX_GENERIC_SECRET_BYTES,
+    MAX_QUORUM,
+    MAX_RSA_BITS,
+    MIN_QUORUM,
+    MIN_RSA_BITS,
+    RSA_BITS_STEP,
+)
+from bridge.engine.post_quantum import PARAMETER_SETS
 from bridge.engine.quorum import KeyQuorum
 
 _Asked = Mapping[str, Any]
 """The values of a command's options, by their names."""
 
 _ED25519 = "ed25519"
+_RSA_SIZES = f"{MIN_RSA_BITS} to {MAX_RSA_BITS}, in steps of {RSA_BITS_STEP}."
 _CURVES = ("prime256v1", "secp256r1", "secp224r1", "secp384r1", "secp256k1", "secp521r1", _ED25519)
 """In the order in which cloudhsm-cli names them."""
 
 
 def _quorum_option(argument: str, key: str, what: str) -> Decorator:
     """Add ``--manage-key-quorum-value`` or its like; ``key`` is what the option calls the key."""
-    text = f"How many users must approve to {what} the key, 2 to 8; both values or none."
+    text = f"How many users must approve to {what} the key, {MIN_QUORUM} to {MAX_QUORUM}; both values or none."
     name = f"--{argument}-{key}-quorum-value"
     return click.option(name, argument, type=click.IntRange(0), default=0, metavar="N", help=text)
 
@@ -80,7 +89,7 @@ def aes(**asked: Any) -> dict[str, object]:
 
 
 @symmetric.command("generic-secret")
-@_secret_key_options("1 to 800")
+@_secret_key_options(f"1 to {MAX_GENERIC_SECRET_BYTES}")
 def generic_secret(**asked: Any) -> dict[str, object]:
     """Generate a key for HMAC and key derivation."""
     return _generate_secret(KeyType.GENERIC_SECRET, MechanismType.GENERIC_SECRET_KEY_GEN, asked)
@@ -88,9 +97,7 @@ def generic_secret(**asked: Any) -> dict[str, object]:
 
 @pair.command("rsa")
 @_PAIR_OPTIONS
-@click.option(
-    "--modulus-size-bits", "bits", required=True, type=int, metavar="N", help="2048 to 4096, in steps of 256."
-)
+@click.option("--modulus-size-bits", "bits", required=True, type=int, metavar="N", help=_RSA_SIZES)
 @click.option("--public-exponent", required=True, type=click.IntRange(0), metavar="E", help="Usually 65537.")
 def rsa(bits: int, public_exponent: int, **asked: Any) -> dict[str, object]:
     """Generate an RSA key pair. Each key does only what its attributes allow.

@@ -14,6 +14,7 @@ from bridge.cli.options import file_option
 from bridge.cli.sessions import anybody, logged_in
 from bridge.cli.token_files import write_token
 from bridge.engine import Role
+from bridge.engine.limits import MAX_QUORUM, MIN_QUORUM
 from bridge.engine.quorum import ADMIN_SERVICES, KEY_SERVICES, Approval, Service, TokenInfo
 
 tokens = group("token-sign", "Manage tokens, and how many approvals they need.")
@@ -89,7 +90,7 @@ def list_values() -> dict[str, int]:
 @click.option(
     "--service", required=True, type=click.Choice([service.value for service in ADMIN_SERVICES]), help="The service."
 )
-@click.option("--value", required=True, type=int, help="How many approvals, 2 to 8; 1 for none.")
+@click.option("--value", required=True, type=int, help=f"How many approvals, {MIN_QUORUM} to {MAX_QUORUM}; 1 for none.")
 @approval_option()
 def set_value(service: str, value: int, approval: Approval | None) -> str:
     """Set how many approvals a service needs."""

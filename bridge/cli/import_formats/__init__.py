@@ -12,7 +12,7 @@ from bridge.cli.import_formats.entries import Passwords, Progress, Source, Sourc
 from bridge.der import length_of
 from bridge.engine import HsmError, ReturnCode
 from bridge.pem import blocks
-from bridge.text import LARGEST_DATA, base64_bytes, decoded, file_bytes, hex_bytes
+from bridge.text import MAX_FILE_BYTES, base64_bytes, decode_text, file_bytes, hex_bytes
 
 __all__ = ["Passwords", "Progress", "Source", "SourceKey", "read", "unreadable"]
 
@@ -32,7 +32,7 @@ def read(path: Path, passwords: Passwords, progress: Progress) -> Source:
     ``DATA_INVALID`` if the file is damaged, of no known format, or holds what cannot be moved.
     """
     try:
-        data = file_bytes(path, LARGEST_DATA)
+        data = file_bytes(path, MAX_FILE_BYTES)
     except OSError as error:
         raise unreadable(path, error.strerror or "it cannot be opened") from None
     if not data:
@@ -83,9 +83,9 @@ def _read(data: bytes, unnamed: str, passwords: Passwords, progress: Progress) -
     if b"-----BEGIN " in data:
         raise Unreadable("its PEM has a BEGIN line without the END line that belongs to it: the file was cut off")
     with suppress(ValueError):
-        if "<RSAKeyValue" in decoded(data):
-            return pem.read_der(openssh_and_dotnet.from_xml(decoded(data)), unnamed, passwords)
-        inner = base64_bytes(decoded(data))
+        if "<RSAKeyValue" in decode_text(data):
+            return pem.read_der(openssh_and_dotnet.from_xml(decode_text(data)), unnamed, passwords)
+        inner = base64_bytes(decode_text(data))
         if inner[:4] in jks.MAGIC or inner[:1] == _DER or b"-----BEGIN " in inner:
             return _read(inner, unnamed, passwords, progress)
     raise Unreadable(diagnosis.of_file(data))

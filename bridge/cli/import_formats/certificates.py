@@ -13,7 +13,7 @@ from functools import cached_property, lru_cache
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_der_public_key
 
-from bridge.der import RSA_ALGORITHMS, definite, items, length_of, octets
+from bridge.der import RSA_ALGORITHMS, items, length_of, octets, to_der
 
 
 @dataclass(frozen=True)
@@ -61,7 +61,7 @@ class Certificate:
 def parsed(der: bytes) -> Certificate:
     """Return a certificate, of which a file may have many copies; raises ValueError if it is damaged."""
     length = length_of(der)
-    certificate = Certificate(definite(der) if length is None else der[:length])
+    certificate = Certificate(to_der(der) if length is None else der[:length])
     try:
         _ = certificate.issuer, certificate.subject, certificate.ends, certificate.public_key
     except (IndexError, TypeError) as error:

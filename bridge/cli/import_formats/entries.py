@@ -21,8 +21,8 @@ from bridge.cli.import_formats.certificates import Certificate, by_subject, chai
 from bridge.cli.prompts import ask_secret
 from bridge.engine import Attribute, KeyType
 from bridge.engine.attributes import Attributes
-from bridge.engine.private_keys import load_private_key
-from bridge.text import as_typed
+from bridge.engine.private_key_parsing import load_private_key
+from bridge.text import strip_bom_and_newline
 
 Progress = Callable[[str, int, int], None]
 """Told what is being done, how many of it are done, and how many there are."""
@@ -123,7 +123,7 @@ class Passwords:
     def drop_additions(self) -> bool:
         """Remove what a file or a variable added to the password of the whole file; tell whether there was any."""
         given = self._of_file or ""
-        self._of_file = as_typed(given)
+        self._of_file = strip_bom_and_newline(given)
         return self._of_file != given
 
     def open_key(self, alias: str, decrypt: Callable[[str], _Key | None]) -> _Key:
@@ -139,7 +139,7 @@ class Passwords:
 
     def _of_key(self, alias: str) -> Iterator[str]:
         # The whole variable comes before its lines, because a password may have a line break in it.
-        given = as_typed(os.environ.get("HSMBRIDGE_KEY_PASSWORD", ""))
+        given = strip_bom_and_newline(os.environ.get("HSMBRIDGE_KEY_PASSWORD", ""))
         yield from dict.fromkeys([self.of_file(), given, *re.split("\r?\n", given), *self._typed, ""])
         if alias and sys.stdin.isatty():
             self._typed.append(click.prompt(f"Password of key {alias!r} in {self._name}", hide_input=True, err=True))

@@ -15,7 +15,7 @@ from typing import Any
 from Cryptodome.Cipher import AES, ARC2, ARC4, DES, DES3
 from Cryptodome.Util.Padding import unpad
 
-from bridge.der import algorithm, definite, items, length_of, octets
+from bridge.der import algorithm, items, length_of, octets, to_der
 
 _KEY, _IV, _MAC = 1, 2, 3
 _MOST_ITERATIONS = 10_000_000
@@ -99,7 +99,7 @@ def decrypt_key(encrypted: bytes, typed: str) -> bytes | None:
     """Return what is in an encrypted PKCS#8 key; None if no form of the password opens it. Raises Unsupported."""
     for password in forms(typed):
         with suppress(ValueError, IndexError, TypeError):
-            way, data = items(definite(encrypted))
+            way, data = items(to_der(encrypted))
             key = decrypt(way, octets(data), password)
             # With a wrong password, the padding is right once in 256 times.
             if key.startswith(b"\x30") and length_of(key) == len(key):

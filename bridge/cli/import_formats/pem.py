@@ -23,9 +23,9 @@ from bridge.cli.import_formats.entries import (
     joined,
 )
 from bridge.cli.reference_pem import MARK
-from bridge.der import INTEGER, OCTET_STRING, SEQUENCE, definite, length_of, parts
+from bridge.der import INTEGER, OCTET_STRING, SEQUENCE, length_of, parts, to_der
 from bridge.engine import Attribute
-from bridge.engine.private_keys import UnusableKey, load_private_key
+from bridge.engine.private_key_parsing import UnusableKey, load_private_key
 from bridge.pem import Block
 
 _CIPHERS = ("AES-128-CBC", "AES-192-CBC", "AES-256-CBC", "AES-256-GCM", "DES-CBC", "DES-EDE3-CBC")
@@ -64,7 +64,7 @@ def read_der(der: bytes, unnamed: str, passwords: Passwords) -> Source:
 
 def _held(der: bytes) -> list[HeldCertificate]:
     """Return a certificate, or those of PKCS#7, which Windows writes under BEGIN CERTIFICATE too."""
-    kind, signed, *_ = parts(definite(der))
+    kind, signed, *_ = parts(to_der(der))
     found = parts(parts(parts(signed)[0])[3]) if kind == _SIGNED_DATA else [der]
     return [HeldCertificate(parsed(each)) for each in found]
 
@@ -101,7 +101,7 @@ def _in_clear(der: bytes, alias: str, passwords: Passwords) -> bytes:
 def _kinds(der: bytes) -> list[int]:
     """Return the tags of the first two values in a key, which tell its form."""
     try:
-        return [part[0] for part in parts(definite(der))[:2]]
+        return [part[0] for part in parts(to_der(der))[:2]]
     except ValueError:
         raise Unreadable(diagnosis.of_der(der)) from None
 

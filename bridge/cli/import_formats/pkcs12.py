@@ -22,7 +22,7 @@ from bridge.cli.import_formats.entries import (
     joined,
     secret_key,
 )
-from bridge.der import algorithm, definite, identifier, items, octets
+from bridge.der import algorithm, identifier, items, octets, to_der
 from bridge.engine import Attribute, KeyType
 
 _X509 = "1.2.840.113549.1.9.22.1"
@@ -87,12 +87,12 @@ def read(data: bytes, unnamed: str, passwords: Passwords, progress: Progress) ->
 
 def _open(data: bytes, typed: str) -> list[bytes]:
     """Check the password and return the file's decrypted SafeContents."""
-    _, safe, *mac = items(definite(data))
+    _, safe, *mac = items(to_der(data))
     kind, wrapped = items(safe)
     if identifier(kind) != _DATA:
         raise ValueError("a file signed with a public key")
     content = octets(wrapped)
-    safes = items(definite(content))
+    safes = items(to_der(content))
     for password in pbe.forms(typed):
         if not mac or pbe.mac_is_right(mac[0], content, password):
             with suppress(WrongPassword):
@@ -120,7 +120,7 @@ def _decrypted_safe(safe: bytes, password: str) -> bytes:
 
 def _bags(content: bytes) -> Iterator[_Bag]:
     """Return keys and certificates, and pass over all else, such as revocation lists, as the JDK does."""
-    for bag in items(definite(content)):
+    for bag in items(to_der(content)):
         name, tagged, *more = items(bag)
         kind, value = identifier(name), items(tagged)[0]
         if kind == _BAGS:

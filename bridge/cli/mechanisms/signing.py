@@ -10,7 +10,7 @@ import click
 
 from bridge.cli.mechanisms import HASHES, MGFS, hash_option, mgf_option
 from bridge.cli.options import Decorator, options
-from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session, encodings
+from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session, signature_encodings
 from bridge.engine.curves import curve_of
 from bridge.engine.parameters import Eddsa, Parameter, Pss
 
@@ -63,7 +63,9 @@ def _ecdsa(data: bytes, hash_name: str, data_type: str) -> Operation:
 
 
 def _rsa_pkcs(data: bytes, hash_name: str, data_type: str) -> Operation:
-    return Operation(MechanismType.RSA_PKCS, encodings.digest_info(hash_name, _digest(data, hash_name, data_type)))
+    return Operation(
+        MechanismType.RSA_PKCS, signature_encodings.digest_info(hash_name, _digest(data, hash_name, data_type))
+    )
 
 
 def _rsa_pss(data: bytes, hash_name: str, data_type: str, mgf: str, salt_length: int) -> Operation:
@@ -98,7 +100,7 @@ SIGNINGS = {
 
 def joined(session: Session, handle: int, signature: bytes) -> bytes:
     """Return an ECDSA signature as r and s, each as long as the order of the key's curve."""
-    return encodings.joined(signature, _order_bytes(session, handle))
+    return signature_encodings.ecdsa_to_raw(signature, _order_bytes(session, handle))
 
 
 def der(session: Session, handle: int, signature: bytes) -> bytes:
@@ -108,7 +110,7 @@ def der(session: Session, handle: int, signature: bytes) -> bytes:
         raise HsmError(
             ReturnCode.SIGNATURE_LEN_RANGE, f"A signature with this key has {2 * size} bytes, not {len(signature)}."
         )
-    return encodings.der(signature)
+    return signature_encodings.ecdsa_to_der(signature)
 
 
 def _order_bytes(session: Session, handle: int) -> int:

@@ -6,11 +6,11 @@ from collections.abc import Mapping
 from types import MappingProxyType
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms import aes, aes_keywrap, derivation, des3, ec, edwards, gcm, generic, mldsa, mlkem, rsa
-from bridge.engine.mechanisms.entry import Mechanism, MechanismType
+from bridge.engine.mechanisms import aes, aes_keywrap, derivation, des3, ec, eddsa, gcm, hmac, mldsa, mlkem, rsa
+from bridge.engine.mechanisms.definitions import Mechanism, MechanismType
 from bridge.engine.parameters import Gcm, Parameter, decode, encode
 
-_FAMILIES = (aes, gcm, aes_keywrap, des3, generic, rsa, ec, edwards, mldsa, mlkem, derivation)
+_FAMILIES = (aes, gcm, aes_keywrap, des3, hmac, rsa, ec, eddsa, mldsa, mlkem, derivation)
 
 MECHANISMS: Mapping[int, Mechanism] = MappingProxyType(
     {entry.type: entry for family in _FAMILIES for entry in family.MECHANISMS}

@@ -9,9 +9,9 @@ from cryptography.hazmat.primitives.cmac import CMAC
 
 from bridge.engine.attributes import Attribute, Attributes, KeyType, number
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms.blocks import BlockCipher
-from bridge.engine.mechanisms.entry import Mechanism, MechanismType
-from bridge.engine.mechanisms.generic import code_entry
+from bridge.engine.mechanisms.block_modes import BlockCipher
+from bridge.engine.mechanisms.definitions import Mechanism, MechanismType
+from bridge.engine.mechanisms.hmac import code_entry
 from bridge.engine.parameters import Iv
 from bridge.engine.secret_keys import check_length
 

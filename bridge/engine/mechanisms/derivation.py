@@ -10,12 +10,12 @@ from cryptography.hazmat.primitives.kdf.x963kdf import X963KDF
 
 from bridge.engine.attributes import KeyType
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.importing import import_public
+from bridge.engine.key_import import import_public
+from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES
+from bridge.engine.mechanisms.definitions import Mechanism
+from bridge.engine.mechanisms.definitions import MechanismType as M
 from bridge.engine.mechanisms.digests import hash_of
-from bridge.engine.mechanisms.entry import Mechanism
-from bridge.engine.mechanisms.entry import MechanismType as M
 from bridge.engine.parameters import CounterKdf, Ecdh, Hkdf, LabelledKdf
-from bridge.engine.secret_keys import GENERIC_LENGTHS
 
 _KDF_HASHES = {2: M.SHA_1, 5: M.SHA224, 6: M.SHA256, 7: M.SHA384, 8: M.SHA512}
 """By ``CKD_`` number (PKCS#11 v3.1, section 6.3.16)."""
@@ -96,10 +96,10 @@ def _labelled_kdf(key: bytes, parameter: LabelledKdf, length: int | None) -> byt
     """Derive as the samples of CloudHSM's PKCS#11 library do (aws-cloudhsm-pkcs11-examples, "derivation")."""
     size = _required(length)
     _check_labelled(parameter, size)
-    if parameter.prf != M.AES_CMAC and len(key) not in GENERIC_LENGTHS:
+    if parameter.prf != M.AES_CMAC and len(key) > MAX_GENERIC_SECRET_BYTES:
         raise HsmError(
             ReturnCode.KEY_SIZE_RANGE,
-            f"The KDF derives from keys of at most {GENERIC_LENGTHS[-1]} bytes; this one has {len(key)}.",
+            f"The KDF derives from keys of at most {MAX_GENERIC_SECRET_BYTES} bytes; this one has {len(key)}.",
         )
     data = parameter.label + b"\0" + parameter.context + (8 * size).to_bytes(parameter.length_bits // 8)
     return _in_counter_mode(parameter.prf, key, CounterKdf(parameter.counter_bits, b"", data), size)

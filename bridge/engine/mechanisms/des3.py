@@ -8,10 +8,11 @@ from functools import partial
 from cryptography.hazmat.decrepit.ciphers.algorithms import TripleDES
 
 from bridge.engine.attributes import Attribute, Attributes, KeyType, number
-from bridge.engine.mechanisms.blocks import BlockCipher
-from bridge.engine.mechanisms.entry import Mechanism, MechanismType
+from bridge.engine.limits import DES3_KEY_BYTES
+from bridge.engine.mechanisms.block_modes import BlockCipher
+from bridge.engine.mechanisms.definitions import Mechanism, MechanismType
 from bridge.engine.parameters import Iv
-from bridge.engine.secret_keys import DES3_LENGTH, check_length
+from bridge.engine.secret_keys import check_length
 
 _DES3 = BlockCipher("Triple DES", TripleDES, 8)
 
@@ -28,7 +29,7 @@ def _generate(template: Attributes) -> bytes:
 
     while True:
         try:
-            return DES3.adjust_key_parity(secrets.token_bytes(DES3_LENGTH))
+            return DES3.adjust_key_parity(secrets.token_bytes(DES3_KEY_BYTES))
         except ValueError:  # two of the three keys are equal, which is single DES
             continue
 

@@ -8,7 +8,7 @@ from types import MappingProxyType
 from cryptography.hazmat.primitives import hashes
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms.entry import MechanismType
+from bridge.engine.mechanisms.definitions import MechanismType
 
 _HASHES: Mapping[int, hashes.HashAlgorithm] = MappingProxyType(
     {

@@ -10,10 +10,10 @@ from cryptography.hazmat.primitives.asymmetric.utils import Prehashed, decode_ds
 from bridge.engine.attributes import Attribute, Attributes, KeyType
 from bridge.engine.curves import curve_named, curve_of
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms.entry import Mechanism, MechanismType
+from bridge.engine.limits import MAX_ECDSA_DIGEST_BYTES
+from bridge.engine.mechanisms.definitions import Mechanism, MechanismType
 
 _KEYS = frozenset({KeyType.EC})
-_LONGEST_DIGEST = 64
 
 _BY_LENGTH = {
     20: ec.ECDSA(Prehashed(hashes.SHA1())),  # noqa: S303
@@ -43,12 +43,12 @@ def _fitted(key: ec.EllipticCurvePrivateKey | ec.EllipticCurvePublicKey, digest:
     ECDSA reads the leftmost bits of the digest, as many as the group order has, as a number. So a digest longer
     than the order may be cut there, and a shorter one may get zeros in front as long as it stays within the order.
     """
-    if len(digest) > _LONGEST_DIGEST:
+    if len(digest) > MAX_ECDSA_DIGEST_BYTES:
         raise HsmError(
             ReturnCode.DATA_LEN_RANGE,
-            f"ECDSA signs a digest of at most {_LONGEST_DIGEST} bytes; {len(digest)} were given.",
+            f"ECDSA signs a digest of at most {MAX_ECDSA_DIGEST_BYTES} bytes; {len(digest)} were given.",
         )
-    width = min(curve_named(key.curve.name).order_bytes, _LONGEST_DIGEST)
+    width = min(curve_named(key.curve.name).order_bytes, MAX_ECDSA_DIGEST_BYTES)
     return digest[:width].rjust(width, b"\x00")
 
 
@@ -57,7 +57,7 @@ def _hash_is_weaker(key: Attributes, digest: bytes) -> bool:
     params = key.get(Attribute.EC_PARAMS)
     if not isinstance(params, bytes):
         return False  # no EC key, which is refused as such
-    return 8 * len(digest) < min(curve_of(params).curve.key_size, 8 * _LONGEST_DIGEST)
+    return 8 * len(digest) < min(curve_of(params).curve.key_size, 8 * MAX_ECDSA_DIGEST_BYTES)
 
 
 def _sign(key: ec.EllipticCurvePrivateKey, parameter: None, data: bytes) -> bytes:

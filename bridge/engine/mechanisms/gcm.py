@@ -10,28 +10,27 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 from bridge.engine.attributes import KeyType
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms.entry import Mechanism, MechanismType
+from bridge.engine.limits import GCM_TAG_BITS, GCM_WRAP_TAG_BITS
+from bridge.engine.mechanisms.definitions import Mechanism, MechanismType
 from bridge.engine.parameters import Gcm
+from bridge.quoting import one_of
 
 IV_BYTES = 12
 """Of the IV that the HSM makes; it stands before what ``encrypt`` and ``wrap`` return."""
 
 _KEYS = frozenset({KeyType.AES})
-TAG_BITS = frozenset({128})
-_WRAP_TAG_BITS = frozenset({64, 96, 104, 112, 120, 128})
-"""What NIST SP 800-38D, section 5.2.1.2, has, as far as CloudHSM wraps with it: tags of 8 bytes at least."""
 
 _QUICK_TAG_BITS = 128
 _QUICK_IVS = range(8, 128 + 1)
 
 
-def _seal(tags: frozenset[int], key: bytes, parameter: Gcm, data: bytes) -> bytes:
+def _seal(tags: tuple[int, ...], key: bytes, parameter: Gcm, data: bytes) -> bytes:
     """Return IV, ciphertext and tag; an IV in the parameter is ignored."""
     iv = os.urandom(IV_BYTES)
     return iv + _seal_with(tags, key, parameter, data, iv)
 
 
-def _seal_with(tags: frozenset[int], key: bytes, parameter: Gcm, data: bytes, iv: bytes | None = None) -> bytes:
+def _seal_with(tags: tuple[int, ...], key: bytes, parameter: Gcm, data: bytes, iv: bytes | None = None) -> bytes:
     """Return ciphertext and tag; the session has made sure that an IV in the parameter is new."""
     _check_tag_length(parameter, tags)
     _check_length(len(data), parameter)
@@ -40,7 +39,7 @@ def _seal_with(tags: frozenset[int], key: bytes, parameter: Gcm, data: bytes, iv
     return sealed[: len(data) + parameter.tag_bits // 8]
 
 
-def _open_with_iv(tags: frozenset[int], key: bytes, parameter: Gcm, data: bytes) -> bytes:
+def _open_with_iv(tags: tuple[int, ...], key: bytes, parameter: Gcm, data: bytes) -> bytes:
     """Decrypt what :func:`_seal` returned."""
     if len(data) < IV_BYTES:
         raise HsmError(
@@ -50,7 +49,7 @@ def _open_with_iv(tags: frozenset[int], key: bytes, parameter: Gcm, data: bytes)
     return _open(tags, key, parameter, data[IV_BYTES:], data[:IV_BYTES])
 
 
-def _open(tags: frozenset[int], key: bytes, parameter: Gcm, data: bytes, iv: bytes | None = None) -> bytes:
+def _open(tags: tuple[int, ...], key: bytes, parameter: Gcm, data: bytes, iv: bytes | None = None) -> bytes:
     """Decrypt ciphertext and tag with an IV, by default the parameter's."""
     _check_tag_length(parameter, tags)
     iv, tag = iv or parameter.iv, parameter.tag_bits // 8
@@ -82,21 +81,19 @@ def _open(tags: frozenset[int], key: bytes, parameter: Gcm, data: bytes, iv: byt
         ) from None
 
 
-def _check_tag_length(parameter: Gcm, allowed: frozenset[int]) -> None:
+def _check_tag_length(parameter: Gcm, allowed: tuple[int, ...]) -> None:
     if parameter.tag_bits not in allowed:
-        *others, last = sorted(allowed)
-        lengths = f"{', '.join(map(str, others))} or {last}" if others else str(last)
         raise HsmError(
             ReturnCode.MECHANISM_PARAM_INVALID,
-            f"The AES-GCM tag has {lengths} bits in this operation; {parameter.tag_bits} were asked for.",
+            f"The AES-GCM tag has {one_of(allowed)} bits in this operation; {parameter.tag_bits} were asked for.",
         )
 
 
 def _check_length(length: int, parameter: Gcm) -> None:
-    if length > parameter.most:
+    if length > parameter.max_length:
         raise HsmError(
             ReturnCode.DATA_LEN_RANGE,
-            f"AES-GCM takes at most {parameter.most} bytes of data in one operation; {length} were given. "
+            f"AES-GCM takes at most {parameter.max_length} bytes of data in one operation; {length} were given. "
             "Split the data, each part with an IV of its own.",
         )
 
@@ -106,18 +103,18 @@ MECHANISMS = (
         MechanismType.AES_GCM,
         _KEYS,
         Gcm,
-        encrypt=partial(_seal_with, TAG_BITS),
-        decrypt=partial(_open, TAG_BITS),
-        wrap=partial(_seal, _WRAP_TAG_BITS),
-        unwrap=partial(_open, _WRAP_TAG_BITS),
+        encrypt=partial(_seal_with, GCM_TAG_BITS),
+        decrypt=partial(_open, GCM_TAG_BITS),
+        wrap=partial(_seal, GCM_WRAP_TAG_BITS),
+        unwrap=partial(_open, GCM_WRAP_TAG_BITS),
     ),
     Mechanism(
         MechanismType.CLOUDHSM_AES_GCM,
         _KEYS,
         Gcm,
-        encrypt=partial(_seal, TAG_BITS),
-        decrypt=partial(_open_with_iv, TAG_BITS),
-        wrap=partial(_seal, _WRAP_TAG_BITS),
-        unwrap=partial(_open_with_iv, _WRAP_TAG_BITS),
+        encrypt=partial(_seal, GCM_TAG_BITS),
+        decrypt=partial(_open_with_iv, GCM_TAG_BITS),
+        wrap=partial(_seal, GCM_WRAP_TAG_BITS),
+        unwrap=partial(_open_with_iv, GCM_WRAP_TAG_BITS),
     ),
 )

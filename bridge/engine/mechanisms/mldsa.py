@@ -6,8 +6,8 @@ from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PrivateKey
 
 from bridge.engine.attributes import Attribute, Attributes, KeyType
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms.entry import Mechanism, MechanismType, check_signature_length
-from bridge.engine.parameter_sets import BY_NUMBER, MlDsaPrivateKey, MlDsaPublicKey, parameter_set_of
+from bridge.engine.mechanisms.definitions import Mechanism, MechanismType, check_signature_length
+from bridge.engine.post_quantum import BY_NUMBER, MlDsaPrivateKey, MlDsaPublicKey, parameter_set_of
 
 _KEYS = frozenset({KeyType.ML_DSA})
 _MU_BYTES = 64
@@ -53,7 +53,7 @@ def _verify_mu(key: MlDsaPublicKey, parameter: None, data: bytes, signature: byt
     key.verify_mu(signature, data)
 
 
-def require_whole_ml_dsa(what: str) -> None:
+def require_full_ml_dsa(what: str) -> None:
     """Refuse what cryptography has only since version 49: ``FUNCTION_NOT_SUPPORTED``."""
     if not hasattr(MLDSA44PrivateKey, "sign_mu"):
         raise HsmError(
@@ -63,7 +63,7 @@ def require_whole_ml_dsa(what: str) -> None:
 
 
 def _check_mu(mu: bytes) -> None:
-    require_whole_ml_dsa("ML-DSA with external mu")
+    require_full_ml_dsa("ML-DSA with external mu")
     if len(mu) != _MU_BYTES:
         raise HsmError(
             ReturnCode.DATA_LEN_RANGE,

@@ -6,13 +6,14 @@ from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey, generat
 from cryptography.hazmat.primitives.serialization import load_der_private_key
 
 from bridge.engine.attributes import Attribute, Attributes, KeyType, number
+from bridge.engine.concurrency import processor_count, semaphore
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.key_material import RSA_EXPONENT_BITS, check_rsa_bits
+from bridge.engine.key_material import check_rsa_bits
+from bridge.engine.limits import MAX_RSA_EXPONENT_BITS, MIN_RSA_EXPONENT
 from bridge.engine.mechanisms import rsa_encryption as encryption
 from bridge.engine.mechanisms import rsa_signature as signature
-from bridge.engine.mechanisms.entry import Mechanism, MechanismType
+from bridge.engine.mechanisms.definitions import Mechanism, MechanismType
 from bridge.engine.parameters import Oaep, Pss, RsaAesKeyWrap
-from bridge.engine.places import place, processors
 
 _KEYS = frozenset({KeyType.RSA})
 _USUAL_EXPONENT = 65537
@@ -28,11 +29,11 @@ def _size_and_exponent(template: Attributes) -> tuple[int, int]:
     check_rsa_bits(bits)
     given = template.get(Attribute.PUBLIC_EXPONENT)
     exponent = int.from_bytes(given, "big") if isinstance(given, bytes) else _USUAL_EXPONENT
-    if exponent < _USUAL_EXPONENT or exponent % 2 == 0 or exponent.bit_length() > RSA_EXPONENT_BITS:
+    if exponent < MIN_RSA_EXPONENT or exponent % 2 == 0 or exponent.bit_length() > MAX_RSA_EXPONENT_BITS:
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID,
-            f"PUBLIC_EXPONENT of a new RSA key is odd, at least {_USUAL_EXPONENT} and at most {RSA_EXPONENT_BITS} bits "
-            "long; leave it out for the usual one.",
+            f"PUBLIC_EXPONENT of a new RSA key is odd, at least {MIN_RSA_EXPONENT} and at most "
+            f"{MAX_RSA_EXPONENT_BITS} bits long; leave it out for the usual one.",
         )
     return bits, exponent
 
@@ -40,7 +41,7 @@ def _size_and_exponent(template: Attributes) -> tuple[int, int]:
 def _generate_pair(template: Attributes) -> RSAPrivateKey:
     bits, exponent = _size_and_exponent(template)
     # More at a time would be no quicker, and would keep light work from the processors.
-    with place(f"RSA keys of {bits} bits", processors()):
+    with semaphore(f"RSA keys of {bits} bits", processor_count()):
         return _generate(bits, exponent)
 
 

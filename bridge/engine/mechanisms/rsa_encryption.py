@@ -8,15 +8,16 @@ from cryptography.hazmat.primitives.asymmetric.padding import MGF1, OAEP, PKCS1v
 from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey, RSAPublicKey
 
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.limits import AES_KEY_BITS
 from bridge.engine.mechanisms.aes_keywrap import invalid, unwrap_zero_padded, wrap_zero_padded
 from bridge.engine.mechanisms.digests import hash_of
 from bridge.engine.parameters import Oaep, RsaAesKeyWrap
+from bridge.quoting import one_of
 
 _PKCS1 = PKCS1v15()
 _PKCS1_PADDING_BYTES = 11
 _SEMIBLOCK = 8
 _SHORTEST_KEYWRAP = 2 * _SEMIBLOCK
-_AES_BITS = (128, 192, 256)
 
 
 def encrypt_pkcs1(key: RSAPublicKey, parameter: None, data: bytes) -> bytes:
@@ -130,16 +131,16 @@ def unwrap_with_aes(key: RSAPrivateKey, parameter: RsaAesKeyWrap, wrapped: bytes
         temporary = key.decrypt(wrapped[:size], _oaep(oaep))
     except ValueError:
         raise invalid() from None
-    if 8 * len(temporary) not in _AES_BITS:
+    if 8 * len(temporary) not in AES_KEY_BITS:
         raise invalid()
     return unwrap_zero_padded(temporary, None, wrapped[size:])
 
 
 def _inner_oaep(parameter: RsaAesKeyWrap) -> Oaep:
-    if parameter.aes_bits not in _AES_BITS:
+    if parameter.aes_bits not in AES_KEY_BITS:
         raise HsmError(
             ReturnCode.MECHANISM_PARAM_INVALID,
-            f"The temporary AES key has 128, 192 or 256 bits; {parameter.aes_bits} were asked for.",
+            f"The temporary AES key has {one_of(AES_KEY_BITS)} bits; {parameter.aes_bits} were asked for.",
         )
     return Oaep(parameter.hash, parameter.mgf_hash, parameter.label)
 

@@ -23,7 +23,7 @@ from bridge.cli.client_sdk3.syntax import Command, Given, Misused, text_in
 from bridge.cli.file_io import read, write
 from bridge.engine import Role
 from bridge.engine.peers import apart
-from bridge.engine.private_keys import load_key_file
+from bridge.engine.private_key_parsing import load_key_file
 from bridge.engine.quorum import Approval, Service, Signature
 
 _SERVICES = {3: (Service.USER, "USER_MGMT"), 4: (Service.QUORUM, "MISC_CO")}

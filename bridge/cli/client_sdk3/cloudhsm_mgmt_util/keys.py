@@ -13,7 +13,7 @@ from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import Management
 from bridge.cli.client_sdk3.hsm_info import owner_text, user_of
 from bridge.cli.client_sdk3.syntax import Command, Given, Misused
 from bridge.engine import KeyInfo, Role
-from bridge.engine.key_search import visible
+from bridge.engine.key_search import describe_keys
 
 KEY, USER, FILE = "key-handle", "user-id", "file"
 _ATTRIBUTE, _VALUE, _HASH, _SHARE = "attribute", "value", "key-hash 0|1", "share 1|unshare 0"
@@ -24,7 +24,7 @@ def _find_all(tool: Management, given: Given) -> None:
 
     def keys(server: Server) -> str:
         user = user_of(server.session, number)
-        every = visible(server.session, server.session.find({}))
+        every = describe_keys(server.session, server.session.find({}))
         found = [key for key in every if user.role is Role.CRYPTO_USER and user.name in (key.owner, *key.shared_with)]
         marked = ",".join(f"{key.handle}{'(s)' if key.shared_with else '(o)'}" for key in found)
         digest = f"Key Hash:\n{_digest(every)}\n\n" if hashed and found else ""

@@ -23,7 +23,7 @@ from bridge.cli.mechanisms.wrapping import WRAPPINGS, share_with
 from bridge.cli.reference_pem import MARK, reference_pem
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
 from bridge.engine.attributes import Attributes
-from bridge.engine.private_keys import UnusableKey, load_key_file
+from bridge.engine.private_key_parsing import UnusableKey, load_key_file
 from bridge.pem import Block, blocks, public_key
 
 _FILE, _OUT = "-f", "-out"

@@ -15,7 +15,7 @@ from bridge.cli.client_sdk3.syntax import Command, Given, Misused, text_in
 from bridge.cli.file_io import write
 from bridge.engine import Attribute, HsmError, KeyInfo, ObjectClass, ReturnCode
 from bridge.engine.attributes import Value
-from bridge.engine.key_search import visible
+from bridge.engine.key_search import describe_keys
 from bridge.text import hex_bytes
 
 
@@ -36,7 +36,7 @@ def _find(tool: KeyTool, given: Given) -> str:
         wanted[Attribute.MODULUS] = _hexadecimal(text_in(Path(given["-m"])).rpartition("MODULUS")[2])
     found = tool.session.find(wanted)
     if names := [user_of(tool.session, number).name for number in given.numbers("-u")]:
-        keys = visible(tool.session, found)
+        keys = describe_keys(tool.session, found)
         found = [key.handle for key in keys if all(_may_use(key, name) for name in names)]
     count = f"\n\tTotal number of keys present: {len(found)}\n"
     if not found:

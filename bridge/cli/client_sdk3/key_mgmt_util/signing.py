@@ -11,7 +11,7 @@ from bridge.cli.client_sdk3.syntax import Command, Given, Misused
 from bridge.cli.file_io import read, write
 from bridge.cli.mechanisms.signing import RAW, SIGNINGS, Operation, der, joined
 from bridge.engine import MechanismType
-from bridge.text import LARGEST_DATA
+from bridge.text import MAX_FILE_BYTES
 
 _RSA_HASHES = ("sha1", "sha256", "sha384", "sha512", "sha224")
 _EC_HASHES = ("sha1", "sha224", "sha256", "sha384", "sha512")
@@ -29,7 +29,7 @@ def _operation(given: Given) -> Operation:
     if number not in _SIGNINGS:
         raise Misused(f"There is no mechanism {number}; RSA has 0 to 4, RSA PSS 5 to 9, and ECDSA 15 to 19.")
     name, hash_name = _SIGNINGS[number]
-    data = read(Path(given["-f"]), LARGEST_DATA)
+    data = read(Path(given["-f"]), MAX_FILE_BYTES)
     if name != "rsa-pkcs-pss":
         return SIGNINGS[name].operation(data, hash_name, RAW)
     salt_length = hashlib.new(hash_name).digest_size

@@ -10,8 +10,9 @@ import click
 from bridge.cli.client_sdk3.syntax import Given, Terminal
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode, SessionRules
-from bridge.engine.membership import HANDLES
-from bridge.engine.strictness import asked_strictness
+from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES_SDK3
+from bridge.engine.membership import HANDLES_PER_HSM
+from bridge.engine.strictness import strictness_from_env
 
 SUCCESS = "HSM Return: SUCCESS"
 
@@ -36,7 +37,12 @@ class KeyTool:
         self.cluster = cluster
         self.terminal = terminal
         # Client SDK 3 is content with a key that one HSM has, and makes longer secrets (user guide, "genSymKey").
-        rules = SessionRules(min_hsms=1, longest_secret=3583, as_aws=asked_strictness(), exempt_from="key-on-one-hsm")
+        rules = SessionRules(
+            min_hsms=1,
+            max_secret_bytes=MAX_GENERIC_SECRET_BYTES_SDK3,
+            as_aws=strictness_from_env(),
+            exempt_from="key-on-one-hsm",
+        )
         self.session = cluster.open_session(rules)
         self.failed = False
         self._nodes: Collection[int] | None = None
@@ -45,7 +51,7 @@ class KeyTool:
         """Return which HSMs have a key, by their places; a session key is on that which gave it its handle."""
         hsms = self.cluster.follow()
         found = [node for node, hsm in enumerate(hsms) if hsm.version(handle) >= 0]
-        return found or [node for node, hsm in enumerate(hsms) if hsm.membership.number == handle // HANDLES]
+        return found or [node for node, hsm in enumerate(hsms) if hsm.membership.number == handle // HANDLES_PER_HSM]
 
     def about(self, handle: int) -> int:
         """Return the handle of the key that a command is about: only the HSMs that have it answer."""

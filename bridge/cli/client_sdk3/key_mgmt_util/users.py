@@ -14,8 +14,8 @@ from bridge.cli.file_io import write
 from bridge.cli.prompts import encode_password
 from bridge.cluster.members import named
 from bridge.engine import HsmError, ReturnCode, Role
+from bridge.engine.limits import MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH
 from bridge.engine.quorum import Service
-from bridge.engine.users import PASSWORD_LENGTH
 
 _TITLES = f"{'Index':<12}{'User ID':<12}{'User Type':<16}{'User Name':<20}{'MofnPubKey':<14}{'LoginFailureCnt':<24}2FA"
 
@@ -59,9 +59,9 @@ def _describe_partition(tool: KeyTool, given: Given) -> None:
         "MaxUsers": hsm.profile.users,
         "AvailableUsers": hsm.profile.users - users,
         "MaxKeys": hsm.profile.keys,
-        "OccupiedTokenKeys": hsm.held,
-        "MaxPswdLen": PASSWORD_LENGTH[-1],
-        "MinPswdLen": PASSWORD_LENGTH[0],
+        "OccupiedTokenKeys": hsm.key_count,
+        "MaxPswdLen": MAX_PASSWORD_LENGTH,
+        "MinPswdLen": MIN_PASSWORD_LENGTH,
         "MValue[   USER_MGMT]": values[Service.USER],
         "MValue[     MISC_CO]": values[Service.QUORUM],
     }

@@ -9,12 +9,12 @@ import threading
 _places: dict[str, threading.Semaphore] = {}
 
 
-def processors() -> int:
+def processor_count() -> int:
     """Return how many processors this process may use."""
     return len(os.sched_getaffinity(0)) if sys.platform == "linux" else os.cpu_count() or 1
 
 
-def place(kind: str, places: int) -> threading.Semaphore:
+def semaphore(kind: str, places: int) -> threading.Semaphore:
     """Return what lets so many threads into a block at a time."""
     return _places.setdefault(kind, threading.Semaphore(places))
 

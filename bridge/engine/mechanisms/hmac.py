@@ -9,11 +9,8 @@ from functools import partial
 
 from bridge.engine.attributes import Attribute, Attributes, KeyType, number
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms.entry import Mechanism, MechanismType
-from bridge.engine.secret_keys import GENERIC_LENGTHS
-
-_KEY_LIMIT = GENERIC_LENGTHS[-1]
-_FIPS_LENGTH = 14
+from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES, MAX_HMAC_BYTES, MIN_GENERIC_SECRET_BYTES_FIPS
+from bridge.engine.mechanisms.definitions import Mechanism, MechanismType
 
 
 def _length(template: Attributes) -> int:
@@ -27,9 +24,10 @@ def _generate(template: Attributes) -> bytes:
 
 
 def _hmac(digest: str, limit: int, key: bytes, parameter: None, data: bytes) -> bytes:
-    if len(key) > _KEY_LIMIT:
+    if len(key) > MAX_GENERIC_SECRET_BYTES:
         raise HsmError(
-            ReturnCode.KEY_SIZE_RANGE, f"HMAC takes keys of at most {_KEY_LIMIT} bytes; this one has {len(key)}."
+            ReturnCode.KEY_SIZE_RANGE,
+            f"HMAC takes keys of at most {MAX_GENERIC_SECRET_BYTES} bytes; this one has {len(key)}.",
         )
     if len(data) > limit:
         raise HsmError(
@@ -49,24 +47,25 @@ def code_entry(number: MechanismType, keys: frozenset[KeyType], sign: Callable[.
     return Mechanism(number, keys, sign=sign, verify=verify)
 
 
-def _entry(number: MechanismType, digest: str, limit: int) -> Mechanism:
-    """Return HMAC with one hash, which takes so many bytes of data (user guide, "ki-all")."""
-    return code_entry(number, frozenset({KeyType.GENERIC_SECRET, KeyType.AES}), partial(_hmac, digest, limit))
+def _entry(number: MechanismType, digest: str) -> Mechanism:
+    return code_entry(
+        number, frozenset({KeyType.GENERIC_SECRET, KeyType.AES}), partial(_hmac, digest, MAX_HMAC_BYTES[digest])
+    )
 
 
 MECHANISMS = (
     Mechanism(
         MechanismType.GENERIC_SECRET_KEY_GEN,
         frozenset({KeyType.GENERIC_SECRET}),
-        fips_ban=f"keys have {8 * _FIPS_LENGTH} bits or more (NIST SP 800-131A)",
+        fips_ban=f"keys have {8 * MIN_GENERIC_SECRET_BYTES_FIPS} bits or more (NIST SP 800-131A)",
         fips_ban_covers=frozenset({"generate"}),
-        fips_ban_on=lambda template: _length(template) < _FIPS_LENGTH,
+        fips_ban_on=lambda template: _length(template) < MIN_GENERIC_SECRET_BYTES_FIPS,
         check=_length,
         generate=_generate,
     ),
-    _entry(MechanismType.SHA_1_HMAC, "sha1", 16_288),
-    _entry(MechanismType.SHA224_HMAC, "sha224", 16_256),
-    _entry(MechanismType.SHA256_HMAC, "sha256", 16_288),
-    _entry(MechanismType.SHA384_HMAC, "sha384", 16_224),
-    _entry(MechanismType.SHA512_HMAC, "sha512", 16_224),
+    _entry(MechanismType.SHA_1_HMAC, "sha1"),
+    _entry(MechanismType.SHA224_HMAC, "sha224"),
+    _entry(MechanismType.SHA256_HMAC, "sha256"),
+    _entry(MechanismType.SHA384_HMAC, "sha384"),
+    _entry(MechanismType.SHA512_HMAC, "sha512"),
 )

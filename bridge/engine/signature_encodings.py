@@ -18,7 +18,7 @@ def digest_info(name: str, digest: bytes) -> bytes:
     return _DIGEST_INFO[name] + digest
 
 
-def joined(signature: bytes, size: int) -> bytes:
+def ecdsa_to_raw(signature: bytes, size: int) -> bytes:
     """Return an ECDSA signature, which the HSM makes in DER, as r and s, each of so many bytes."""
     # OpenSSL wrote it: a sequence of two numbers, each after its tag and length. A parser takes three times as long.
     start = 4 if signature[1] < 0x80 else 5
@@ -27,7 +27,7 @@ def joined(signature: bytes, size: int) -> bytes:
     return r[-size:].rjust(size, b"\0") + s[-size:].rjust(size, b"\0")
 
 
-def der(signature: bytes) -> bytes:
-    """Return as DER what :func:`joined` returned."""
+def ecdsa_to_der(signature: bytes) -> bytes:
+    """Return as DER what :func:`ecdsa_to_raw` returned."""
     size = len(signature) // 2
     return encode_dss_signature(int.from_bytes(signature[:size], "big"), int.from_bytes(signature[size:], "big"))

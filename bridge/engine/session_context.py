@@ -9,18 +9,16 @@ from dataclasses import dataclass, field
 from bridge.engine import policy
 from bridge.engine.attributes import Attribute, Attributes, KeyType, number
 from bridge.engine.audit import Entry, Opcode
-from bridge.engine.doors import Door
+from bridge.engine.door_permissions import Door
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.key_material import RSA_BITS
-from bridge.engine.key_size_names import size_of
-from bridge.engine.membership import CHECKED
+from bridge.engine.hsm_state import State
+from bridge.engine.key_material import size_name
+from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES, MIN_KEY_COPIES, MIN_RSA_BITS
 from bridge.engine.objects import HsmObject
 from bridge.engine.peers import Moved
-from bridge.engine.secret_keys import GENERIC_LENGTHS
 from bridge.engine.session_state import SessionState, not_logged_in, session_closed
 from bridge.engine.settings import HsmType
-from bridge.engine.state import State
-from bridge.engine.strictness import NOWHERE, Strictness, use_addition
+from bridge.engine.strictness import NO_TALLY, Strictness, use_addition
 from bridge.engine.users import Actor, Role
 
 _OUTCOMES = frozenset(
@@ -50,7 +48,7 @@ class SessionRules:
             key availability check wants, in the strict mode and where there is, or was, more than one HSM.
         repeats: whether to repeat an operation that HSMs are too busy for, as AWS's client does; the provider over a
             socket does so itself.
-        longest_secret: bytes of a generic secret that is generated; AWS's clients differ in it.
+        max_secret_bytes: bytes of a generic secret that is generated; AWS's clients differ in it.
         internal: whether it is hsmbridge's own, and no program's: it is not in the report, nor strict with its home.
         exempt_from: an addition that does not concern this kind of client.
     """
@@ -62,7 +60,7 @@ class SessionRules:
     min_hsms: int | None = None
     repeats: bool = False
     door: Door = Door.FOLDER
-    longest_secret: int = GENERIC_LENGTHS[-1]
+    max_secret_bytes: int = MAX_GENERIC_SECRET_BYTES
     as_aws: Strictness = Strictness.OFF
     internal: bool = False
     exempt_from: str | None = None
@@ -79,7 +77,7 @@ class Context:
         self.session = session
         self.ivs = {} if ivs is None else ivs
         self._membership = hsm.membership
-        self._tally = NOWHERE if rules.internal else hsm.tally
+        self._tally = NO_TALLY if rules.internal else hsm.tally
 
     def use_addition(self, name: str, detail: str = "", place: str = "") -> None:
         """See :func:`bridge.engine.strictness.use_addition`; what strangers say is recorded when they log in."""
@@ -106,7 +104,9 @@ class Context:
             return self._tally.counter(operation)
         self.note_kind(obj.attributes)
         is_sized = obj.key_type in (KeyType.RSA, KeyType.EC)
-        return self._tally.counter(operation, obj.key_type.title + (f" {size_of(obj.attributes)}" if is_sized else ""))
+        return self._tally.counter(
+            operation, obj.key_type.title + (f" {size_name(obj.attributes)}" if is_sized else "")
+        )
 
     def note_kind(self, attributes: Attributes, detail: str = "") -> None:
         """Record a kind of key that not every type and mode of HSM has."""
@@ -115,7 +115,7 @@ class Context:
             self.use_addition("fips-ed25519", detail)
         elif key_type == KeyType.ML_DSA:
             self.use_addition("hsm2m-only", detail or "ML-DSA")
-        elif key_type == KeyType.RSA and number(attributes, Attribute.MODULUS_BITS) < RSA_BITS.start:
+        elif key_type == KeyType.RSA and number(attributes, Attribute.MODULUS_BITS) < MIN_RSA_BITS:
             self.use_addition("fips-small-rsa", detail)
 
     def require_place(self) -> None:
@@ -144,7 +144,7 @@ class Context:
             self.use_addition("key-on-one-hsm")
         if asked is not None:
             return asked
-        return CHECKED if clustered or self.rules.as_aws is not Strictness.OFF else 1
+        return MIN_KEY_COPIES if clustered or self.rules.as_aws is not Strictness.OFF else 1
 
     def require_open(self) -> None:
         """Refuse to go on in a session that was closed."""

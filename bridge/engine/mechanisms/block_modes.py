@@ -24,7 +24,7 @@ class BlockCipher:
     """A cipher with blocks of so many bytes, and what it does in each mode: ECB has no parameter, CBC has an IV.
 
     The functions take a key, the mechanism's parameter and the data, as the fields of
-    :class:`bridge.engine.mechanisms.entry.Mechanism` do. They raise ``DATA_LEN_RANGE`` or ``ENCRYPTED_DATA_LEN_RANGE``
+    ``Mechanism`` do. They raise ``DATA_LEN_RANGE`` or ``ENCRYPTED_DATA_LEN_RANGE``
     for data that are no whole blocks, ``ENCRYPTED_DATA_INVALID`` for wrong padding, and ``MECHANISM_PARAM_INVALID`` for
     an IV of another length than a block. Those that neither pad nor take padding off also work in place.
     """

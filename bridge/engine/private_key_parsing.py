@@ -24,19 +24,17 @@ from bridge.der import (
     OCTET_STRING,
     RSA_ALGORITHMS,
     SEQUENCE,
-    definite,
-    encoded,
+    encode_value,
     identifier,
     length_of,
     octets,
     parts,
+    to_der,
     unsigned,
 )
 from bridge.engine.curves import CURVES
+from bridge.engine.limits import MAX_ENCODED_KEY_BYTES
 from bridge.pem import blocks
-
-LONGEST_DER = 16 * 1024
-"""Bytes; the longest key that the HSM holds, RSA of 4096 bits, has 2.4 KiB. Parsing huge numbers takes seconds."""
 
 _EC = bytes.fromhex("06072a8648ce3d0201")
 _ML_DSA = tuple(bytes.fromhex("06096086480165030403") + bytes([number]) for number in (17, 18, 19))
@@ -63,10 +61,10 @@ def load_private_key(der: bytes) -> PrivateKeyTypes:
             return key
     except (ValueError, TypeError, InternalError, UnsupportedAlgorithm):
         pass
-    if len(der) > LONGEST_DER:
+    if len(der) > MAX_ENCODED_KEY_BYTES:
         raise ValueError("It is too long for a private key.")
     try:
-        return _made_anew(parts(definite(der)))
+        return _made_anew(parts(to_der(der)))
     except (IndexError, TypeError, InternalError):
         raise ValueError("It is no private key.") from None
 
@@ -91,9 +89,9 @@ def _made_anew(fields: list[bytes]) -> PrivateKeyTypes:
     (name, *parameters), value = parts(fields[1]), octets(fields[2])
     key: PrivateKeyTypes
     if name in RSA_ALGORITHMS:
-        key = _rsa(parts(definite(value)))
+        key = _rsa(parts(to_der(value)))
     elif name == _EC:
-        key = _ec(parts(definite(value)), parameters)
+        key = _ec(parts(to_der(value)), parameters)
     elif name in _ML_DSA:
         key = _ml_dsa(name, value)
     else:
@@ -104,7 +102,9 @@ def _made_anew(fields: list[bytes]) -> PrivateKeyTypes:
 
 
 def _strictly(algorithm: bytes, value: bytes) -> PrivateKeyTypes:
-    der = encoded(SEQUENCE, encoded(INTEGER, b"\0"), encoded(SEQUENCE, algorithm), encoded(OCTET_STRING, value))
+    der = encode_value(
+        SEQUENCE, encode_value(INTEGER, b"\0"), encode_value(SEQUENCE, algorithm), encode_value(OCTET_STRING, value)
+    )
     return load_der_private_key(der, None)
 
 
@@ -179,7 +179,7 @@ def _ml_dsa(name: bytes, value: bytes) -> PrivateKeyTypes:
     if len(value) == _SEED_BYTES:
         seed, expanded = value, []
     elif value[0] == SEQUENCE and length_of(value) == len(value):
-        seed, *expanded = map(octets, parts(definite(value)))
+        seed, *expanded = map(octets, parts(to_der(value)))
     else:
         seed, expanded = octets(value) if len(value) == _SEED_BYTES + 2 else b"", []
     if not seed:
@@ -187,7 +187,7 @@ def _ml_dsa(name: bytes, value: bytes) -> PrivateKeyTypes:
             "The ML-DSA key is in its expanded form only, as JDK 24 and 25 write it. The HSM needs the seed, which "
             "that form does not tell: make the key in the HSM, or with `openssl genpkey`."
         )
-    key = _strictly(name, encoded(0x80, seed))
+    key = _strictly(name, encode_value(0x80, seed))
     # The expanded form and the public key begin with the same 32 bytes, which come from the seed.
     if any(found[:32] != _public_forms(key)[0][:32] for found in expanded):
         raise UnusableKey("The expanded form of the ML-DSA key is not that of its seed: the key is damaged.")

@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from functools import cached_property as lazy
+    from functools import cached_property as lazy_property
 else:
 
-    class lazy:  # noqa: N801 - a decorator
+    class lazy_property:  # noqa: N801 - a decorator
         """A property that is computed once and kept; two threads that read it first may both compute it.
 
         ``functools.cached_property`` of Python 3.11 has one lock for all instances, which a fork may inherit locked.
@@ -29,4 +29,4 @@ else:
             return value
 
 
-__all__ = ["lazy"]
+__all__ = ["lazy_property"]

@@ -6,13 +6,13 @@ import hashlib
 from dataclasses import replace
 from typing import Any
 
-from bridge.engine.approval_checks import approve, find_token
 from bridge.engine.audit import Entry, Opcode
-from bridge.engine.context import Context, Part
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.limits import MAX_USERS_HSM1
 from bridge.engine.operation_marks import operation
 from bridge.engine.quorum import Approval, Service, approver_key, is_signed
-from bridge.engine.settings import PROFILES, HsmType
+from bridge.engine.quorum_checks import approve, find_token
+from bridge.engine.session_context import Context, Part
 from bridge.engine.storage import Transaction
 from bridge.engine.users import FIRST_ADMIN, Actor, Role, User, UserInfo, new_user
 
@@ -256,7 +256,7 @@ def add_user(context: Context, transaction: Transaction, made: User, approval: A
             ReturnCode.DEVICE_MEMORY,
             f"The HSM has {limit:,} users, as many as it has room for; delete others first.",
         )
-    if len(users) >= PROFILES[HsmType.HSM1_MEDIUM].users:
+    if len(users) >= MAX_USERS_HSM1:
         context.use_addition("hsm2m-only", "users")
     approve(context, transaction, approval, Service.USER)
     taken = {0, *(user.number for user in users)}

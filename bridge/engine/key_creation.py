@@ -9,17 +9,15 @@ from bridge.engine import policy
 from bridge.engine.additions import FORBIDDEN
 from bridge.engine.attributes import Attribute, Attributes, KeyType
 from bridge.engine.audit import Entry
-from bridge.engine.context import Context
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.key_material import Key, describe, encode
+from bridge.engine.limits import MAX_KEY_SHARES, MAX_KEYS_HSM1
 from bridge.engine.objects import HsmObject
 from bridge.engine.quorum import KeyQuorum, require_key_quorum
-from bridge.engine.settings import PROFILES, HsmType
+from bridge.engine.session_context import Context
 from bridge.engine.storage import Transaction
 from bridge.engine.templates import Provenance, complete
 from bridge.engine.users import Role
-
-_MOST_SHARES = 7
 
 
 def new_key(
@@ -70,7 +68,7 @@ def shared(context: Context, obj: HsmObject, names: list[str]) -> HsmObject:
             ReturnCode.ARGUMENTS_BAD,
             f"{obj} is shared with that crypto user already, or owned by it; name each once, and not the owner.",
         )
-    if len(users) > _MOST_SHARES:
+    if len(users) > MAX_KEY_SHARES:
         context.use_addition("many-shares")
     return replace(obj, shared_with=users)
 
@@ -107,7 +105,7 @@ def put_keys(context: Context, transaction: Transaction, objects: Sequence[HsmOb
     for owner in {obj.owner for obj in objects}:
         context.require_copies(owner)
     policy.require_room(objects, context.hsm.count, context.hsm.profile)
-    if context.hsm.count(False) + len(objects) > PROFILES[HsmType.HSM1_MEDIUM].keys:
+    if context.hsm.count(False) + len(objects) > MAX_KEYS_HSM1:
         context.use_addition("hsm2m-only", "keys")
     users = crypto_users(context)
     for obj in objects:

@@ -4,18 +4,14 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bridge.engine.approval_checks import approve, required_for
 from bridge.engine.audit import Opcode
-from bridge.engine.context import Part
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.limits import MAX_QUORUM, MAX_TOKEN_SECONDS, MAX_TOKENS, MIN_QUORUM, MIN_TOKEN_SECONDS
 from bridge.engine.operation_marks import operation
 from bridge.engine.quorum import (
     ADMIN_SERVICES,
     KEY_SERVICES,
-    MOST_TOKENS,
     OFF,
-    QUORUM_RANGE,
-    TIMEOUT_RANGE,
     Approval,
     Service,
     Timeouts,
@@ -24,6 +20,8 @@ from bridge.engine.quorum import (
     invalid_value,
     new_token,
 )
+from bridge.engine.quorum_checks import approve, required_for
+from bridge.engine.session_context import Part
 from bridge.engine.settings import QuorumValues
 from bridge.engine.users import Actor, Role
 
@@ -75,10 +73,10 @@ class Approvals(Part):
         with self._context.audited(Opcode.SET_TOKEN_TIMEOUT) as entry:
             self._context.admin("sets the timeouts of tokens")
             for seconds in (generated, approved):
-                if seconds is not None and seconds not in TIMEOUT_RANGE:
+                if seconds is not None and not MIN_TOKEN_SECONDS <= seconds <= MAX_TOKEN_SECONDS:
                     raise HsmError(
                         ReturnCode.ATTRIBUTE_VALUE_INVALID,
-                        f"A timeout of tokens has {TIMEOUT_RANGE[0]} to {TIMEOUT_RANGE[-1]} seconds, not {seconds}.",
+                        f"A timeout of tokens has {MIN_TOKEN_SECONDS} to {MAX_TOKEN_SECONDS} seconds, not {seconds}.",
                     )
             with self._hsm.changing(entry) as transaction:
                 settings = self._hsm.settings
@@ -124,10 +122,10 @@ class Approvals(Part):
                         transaction.delete(token)
                     else:
                         kept.append(token)
-                if len(kept) >= MOST_TOKENS:
+                if len(kept) >= MAX_TOKENS:
                     raise HsmError(
                         ReturnCode.DEVICE_MEMORY,
-                        f"The HSM has {MOST_TOKENS} tokens, as many as it keeps: use them, or delete them with "
+                        f"The HSM has {MAX_TOKENS} tokens, as many as it keeps: use them, or delete them with "
                         "`quorum token-sign delete`.",
                     )
                 made = new_token(service, actor, key or 0, now, kept)
@@ -179,9 +177,9 @@ class Approvals(Part):
 
 def _require_values(values: QuorumValues, value: int, admins: int) -> None:
     """Refuse quorum values of which one has just been set."""
-    if value != OFF and value not in QUORUM_RANGE:
+    if value != OFF and not MIN_QUORUM <= value <= MAX_QUORUM:
         raise invalid_value(
-            f"a quorum value is {QUORUM_RANGE[0]} to {QUORUM_RANGE[-1]}, or {OFF} for no approvals, and not {value}"
+            f"a quorum value is {MIN_QUORUM} to {MAX_QUORUM}, or {OFF} for no approvals, and not {value}"
         )
     if value > admins:
         raise invalid_value(f"there are {admins} admins, who cannot give {value} approvals; create more first")

@@ -12,7 +12,7 @@ from typing import TypeVar
 from bridge.engine.audit import Entry, Opcode
 from bridge.engine.change_recorder import ChangeRecorder
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.fork_safe_locks import Locking, renewed_in_forks
+from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.engine.membership import Membership
 from bridge.engine.objects import Certificate, HsmObject
 from bridge.engine.peers import Peers, apart, is_apart
@@ -20,7 +20,7 @@ from bridge.engine.quorum import Token
 from bridge.engine.session_state import Presence
 from bridge.engine.settings import PROFILES, HsmType, MtlsEnforcement, Profile, Settings
 from bridge.engine.storage import Changes, Storage, Transaction
-from bridge.engine.strictness import NOWHERE
+from bridge.engine.strictness import NO_TALLY
 from bridge.engine.token_keys import TokenKeys
 from bridge.engine.users import Actor, Role, User, same_login
 from bridge.overriding import override
@@ -59,7 +59,7 @@ class State(Locking):
         self._presence = presence
         self._clock = clock
         self._profiles = profiles
-        renewed_in_forks(self)
+        renew_locks_in_forks(self)
         self.generation = 0
         self._keys = TokenKeys()
         self._users: dict[tuple[Role, str], User] = {}
@@ -69,7 +69,7 @@ class State(Locking):
         self.audits_crypto = False
         self.membership = Membership()
         self.peers: Peers | None = None
-        self.tally = NOWHERE
+        self.tally = NO_TALLY
         self.notify: Callable[[], None] = lambda: None
         self._uncounted: dict[tuple[Role, str], int] = defaultdict(int)
         stored = storage.changes_since(0)
@@ -312,10 +312,10 @@ class State(Locking):
         with self._lock:
             return self._keys.all()
 
-    def labelled(self, label: str) -> Sequence[HsmObject]:
+    def keys_with_label(self, label: str) -> Sequence[HsmObject]:
         """Return the token keys of a label as of the last refresh; raises as :meth:`all`."""
         with self._lock:
-            return self._keys.labelled(label)
+            return self._keys.keys_with_label(label)
 
     def _apply(self, changes: Changes) -> None:
         with self._lock:

@@ -7,11 +7,11 @@ from typing import Any, TypeVar
 
 from bridge.engine.additions import FORBIDDEN
 from bridge.engine.attributes import Attribute, KeyType, ObjectClass
-from bridge.engine.context import Context
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.mechanisms import Mechanism, MechanismType, mechanism
 from bridge.engine.objects import HsmObject
 from bridge.engine.parameters import Parameter
+from bridge.engine.session_context import Context
 from bridge.engine.settings import Mode
 from bridge.engine.templates import name_of
 

@@ -10,22 +10,19 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from bridge import __version__
-from bridge.der import definite, values
-from bridge.engine.approval_checks import approve
+from bridge.der import split_sequences, to_der
 from bridge.engine.audit import Opcode
-from bridge.engine.context import Part
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.limits import MAX_TRUST_ANCHOR_BYTES, MAX_TRUST_ANCHORS
 from bridge.engine.operation_marks import operation
 from bridge.engine.quorum import Approval, Service
+from bridge.engine.quorum_checks import approve
+from bridge.engine.session_context import Part
 from bridge.engine.settings import Mode, MtlsEnforcement, Settings, TrustAnchor
 from bridge.engine.storage import Transaction
 from bridge.engine.strictness import Strictness
 from bridge.engine.users import FIRST_ADMIN
 from bridge.pem import CERTIFICATES, blocks
-
-MOST_ANCHORS = 2
-LONGEST_CHAIN = 6980
-"""Bytes of a trust anchor in PEM."""
 
 
 class Configuration(Part):
@@ -133,10 +130,10 @@ class Configuration(Part):
                 anchors = self.settings.trust_anchors
                 if any(anchor.certificate == text for anchor in anchors):
                     raise HsmError(ReturnCode.DATA_INVALID, "Invalid Certificate: Trust anchor already exists.")
-                if len(anchors) >= MOST_ANCHORS:
+                if len(anchors) >= MAX_TRUST_ANCHORS:
                     raise HsmError(ReturnCode.DEVICE_MEMORY, "Maximum number of certificates registered.")
                 taken = {anchor.reference for anchor in anchors}
-                reference = next(number for number in range(1, MOST_ANCHORS + 1) if number not in taken)
+                reference = next(number for number in range(1, MAX_TRUST_ANCHORS + 1) if number not in taken)
                 made = TrustAnchor(reference, text)
                 self._put(transaction, approval, trust_anchors=(*anchors, made))
             return made
@@ -201,7 +198,9 @@ def _checked(given: bytes) -> str:
     import ssl
 
     try:
-        found = [definite(block.content) for block in blocks(given) if block.kind in CERTIFICATES] or values(given)
+        found = [to_der(block.content) for block in blocks(given) if block.kind in CERTIFICATES] or split_sequences(
+            given
+        )
         # The reader that will use the anchor. It takes old certificates that cryptography refuses.
         ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).load_verify_locations(cadata=b"".join(found))
     except (ValueError, ssl.SSLError):
@@ -211,10 +210,10 @@ def _checked(given: bytes) -> str:
             "-print_certs` prints the certificates.",
         ) from None
     text = "".join(map(ssl.DER_cert_to_PEM_cert, found))
-    if len(text) > LONGEST_CHAIN:
+    if len(text) > MAX_TRUST_ANCHOR_BYTES:
         raise HsmError(
             ReturnCode.DATA_LEN_RANGE,
             f"Oversized Certificate: Certificate is too long; it has {len(text)} bytes, and at most "
-            f"{LONGEST_CHAIN} are kept.",
+            f"{MAX_TRUST_ANCHOR_BYTES} are kept.",
         )
     return text

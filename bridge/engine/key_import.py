@@ -13,7 +13,6 @@ from bridge.engine.attributes import Attribute, Attributes, KeyType, ObjectClass
 from bridge.engine.curves import curve_named
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.key_material import (
-    RSA_EXPONENT_BITS,
     Key,
     PrivateKey,
     PublicKey,
@@ -23,7 +22,8 @@ from bridge.engine.key_material import (
     type_of,
     unsupported,
 )
-from bridge.engine.private_keys import LONGEST_DER, UnusableKey, load_private_key
+from bridge.engine.limits import MAX_ENCODED_KEY_BYTES, MAX_RSA_EXPONENT_BITS
+from bridge.engine.private_key_parsing import UnusableKey, load_private_key
 from bridge.engine.secret_keys import check_length, secret_type
 
 _DIFFIE_HELLMAN = (bytes.fromhex("06092a864886f70d010301"), bytes.fromhex("06072a8648ce3e0201"))
@@ -196,10 +196,10 @@ def _of_type(key: PrivateKey | PublicKey, template: Attributes) -> PrivateKey | 
 
 def _check_encoding(der: bytes) -> None:
     """Refuse what the parser should not even see."""
-    if len(der) > LONGEST_DER:
+    if len(der) > MAX_ENCODED_KEY_BYTES:
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID,
-            f"The HSM holds no key whose encoding has more than {LONGEST_DER} bytes; this one has {len(der)}.",
+            f"An encoded key may not have more than {MAX_ENCODED_KEY_BYTES} bytes; this one has {len(der)}.",
         )
     if any(oid in der[:_OID_WITHIN] for oid in _DIFFIE_HELLMAN):
         raise unsupported("a Diffie-Hellman key")
@@ -213,9 +213,9 @@ def _check_size(key: PrivateKey | PublicKey) -> None:
     numbers = public.public_numbers()
     if numbers.n % 2 == 0:
         raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, "The modulus is even: it is no product of two odd primes.")
-    if numbers.e.bit_length() > RSA_EXPONENT_BITS:
+    if numbers.e.bit_length() > MAX_RSA_EXPONENT_BITS:
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID,
-            f"The public exponent of an RSA key has at most {RSA_EXPONENT_BITS} bits; "
+            f"The public exponent of an RSA key has at most {MAX_RSA_EXPONENT_BITS} bits; "
             f"this one has {numbers.e.bit_length()}.",
         )

@@ -10,7 +10,8 @@ from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey,
 from bridge.engine.attributes import Attribute, Attributes, KeyType
 from bridge.engine.curves import ED25519_PARAMS
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms.entry import Mechanism, MechanismType, check_signature_length
+from bridge.engine.limits import MAX_ED25519_MESSAGE_BYTES
+from bridge.engine.mechanisms.definitions import Mechanism, MechanismType, check_signature_length
 from bridge.engine.parameters import Eddsa
 from bridge.engine.settings import FIPS_KEY_BANS
 
@@ -20,7 +21,6 @@ if TYPE_CHECKING:
 _KEYS = frozenset({KeyType.EC_EDWARDS})
 _BAN = FIPS_KEY_BANS[KeyType.EC_EDWARDS]
 _DIGEST_BYTES = 64
-_LONGEST_MESSAGE = 16_000
 _SIGNATURE_BYTES = 64
 _ORDER = 2**252 + 27742317777372353535851937790883648493
 """Of the group of Ed25519 (RFC 8032, section 5.1)."""
@@ -90,11 +90,11 @@ def _is_prehashed(parameter: Eddsa, data: bytes) -> bool:
             ReturnCode.DATA_LEN_RANGE,
             f"Ed25519ph signs a SHA-512 digest, {_DIGEST_BYTES} bytes; {len(data)} were given.",
         )
-    if len(data) > _LONGEST_MESSAGE:
+    if len(data) > MAX_ED25519_MESSAGE_BYTES:
         raise HsmError(
             ReturnCode.DATA_LEN_RANGE,
-            f"Ed25519 signs messages of at most {_LONGEST_MESSAGE:,} bytes; {len(data):,} were given. Ed25519ph signs "
-            "longer ones.",
+            f"Ed25519 signs messages of at most {MAX_ED25519_MESSAGE_BYTES:,} bytes; {len(data):,} were given. "
+            "Ed25519ph signs longer ones.",
         )
     return parameter.prehashed == 1
 

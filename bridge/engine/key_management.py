@@ -6,20 +6,20 @@ from collections.abc import Callable, Iterable
 from dataclasses import replace
 
 from bridge.engine import policy
-from bridge.engine.approval_checks import approve
 from bridge.engine.attributes import SECRET_VALUES, Attribute, Attributes, KeyType, key_type_of
 from bridge.engine.audit import Entry, Opcode
-from bridge.engine.context import Part
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.importing import import_value
+from bridge.engine.key_creation import add_keys, controlled, new_key, put_keys, shared
+from bridge.engine.key_import import import_value
+from bridge.engine.key_usage import offered
 from bridge.engine.mechanisms import MECHANISMS, Mechanism, MechanismType, mechanism
-from bridge.engine.new_keys import add_keys, controlled, new_key, put_keys, shared
 from bridge.engine.objects import HsmObject
 from bridge.engine.operation_marks import operation
 from bridge.engine.quorum import NO_QUORUM, Approval, KeyQuorum, Service, require_key_quorum
-from bridge.engine.secret_keys import made_length
+from bridge.engine.quorum_checks import approve
+from bridge.engine.secret_keys import requested_length
+from bridge.engine.session_context import Part
 from bridge.engine.templates import GENERATED, IMPORTED, change
-from bridge.engine.usage import offered
 
 
 class KeyManagement(Part):
@@ -41,7 +41,7 @@ class KeyManagement(Part):
 
     def _generating(self, mechanism_number: int, template: Attributes) -> Mechanism:
         if mechanism_number == MechanismType.GENERIC_SECRET_KEY_GEN and Attribute.VALUE_LEN in template:
-            made_length(template, self._context.rules.longest_secret)
+            requested_length(template, self._context.rules.max_secret_bytes)
         return mechanism(mechanism_number)
 
     @operation(later=2)
@@ -179,7 +179,7 @@ class KeyManagement(Part):
             return
         with self._hsm.changing(entry) as transaction:
             if rules.unique_labels:
-                policy.require_free_label(changed, self._hsm.labelled(changed.label))
+                policy.require_free_label(changed, self._hsm.keys_with_label(changed.label))
             put_keys(self._context, transaction, [changed])
         session.remove(own.handle)
 

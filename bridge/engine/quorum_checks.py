@@ -8,10 +8,10 @@ from collections.abc import Callable, Collection, Sequence
 from typing import TypeVar
 
 from bridge.engine.audit import Entry
-from bridge.engine.context import Context
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.objects import HsmObject
 from bridge.engine.quorum import OFF, Approval, KeyQuorum, Service, Token, is_signed
+from bridge.engine.session_context import Context
 from bridge.engine.storage import Transaction
 from bridge.engine.users import Role, User
 

@@ -10,9 +10,8 @@ from itertools import starmap
 from typing import Any
 
 from bridge.engine.attributes import KEY_TYPES, RULES, Attribute, KeyType, ObjectClass, Value
-from bridge.engine.curves import ED25519_PARAMS, curve_named
-from bridge.engine.key_size_names import ED25519, curve_name
-from bridge.engine.parameter_sets import BY_NUMBER, PARAMETER_SETS
+from bridge.engine.curves import ED25519, ED25519_PARAMS, curve_name, curve_named
+from bridge.engine.post_quantum import BY_NUMBER, PARAMETER_SETS
 from bridge.text import hex_bytes
 
 
@@ -114,6 +113,6 @@ _WORD = re.compile(r"`[^`]*`|(?<!\w)'[^']*'|\"[^\"]*\"|\b[A-Z]+(?:_[A-Z]+)*\b(?!
 """What is quoted, such as a label, and words in capitals outside."""
 
 
-def as_typed(message: str) -> str:
+def with_cli_names(message: str) -> str:
     """Name attributes as commands do, in a message of the engine, which has the names of PKCS#11 and Java."""
     return _WORD.sub(lambda found: _NAMES.get(found[0], found[0]), message)

@@ -5,14 +5,11 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bridge.engine.audit import Opcode
-from bridge.engine.context import Part
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.limits import MAX_CERTIFICATE_FIELD_BYTES, MAX_CERTIFICATES
 from bridge.engine.objects import Certificate
+from bridge.engine.session_context import Part
 from bridge.engine.templates import check_label
-
-MOST_CERTIFICATES = 60
-_LONGEST = {"value": 32 * 1024, "public_key_info": 16 * 1024, "id": 128}
-"""Bytes of fields."""
 
 
 class Certificates(Part):
@@ -38,9 +35,9 @@ class Certificates(Part):
                 there = self._hsm.certificates()
                 if certificate.handle and certificate.handle not in there:
                     raise _unknown(certificate.handle)
-                if not certificate.handle and len(there) >= MOST_CERTIFICATES:
+                if not certificate.handle and len(there) >= MAX_CERTIFICATES:
                     raise HsmError(
-                        ReturnCode.DEVICE_MEMORY, f"The HSM holds {MOST_CERTIFICATES} certificates: delete one."
+                        ReturnCode.DEVICE_MEMORY, f"The HSM holds {MAX_CERTIFICATES} certificates: delete one."
                     )
                 transaction.put(new)
             self._context.use_addition("hsm2m-only", "certificates")
@@ -62,7 +59,7 @@ def _check(certificate: Certificate) -> None:
     for name in ("value", "subject"):
         if not getattr(certificate, name):
             raise HsmError(ReturnCode.TEMPLATE_INCOMPLETE, f"A certificate needs its {name.upper()}.")
-    for name, most in _LONGEST.items():
+    for name, most in MAX_CERTIFICATE_FIELD_BYTES.items():
         if len(getattr(certificate, name)) > most:
             raise HsmError(
                 ReturnCode.ATTRIBUTE_VALUE_INVALID, f"{name.upper()} of a certificate has at most {most} bytes."

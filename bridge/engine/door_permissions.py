@@ -39,6 +39,6 @@ class Door(Enum):
         return self in (Door.FOLDER, Door.SOCKET)
 
     @property
-    def shows_homes(self) -> bool:
+    def reveals_home(self) -> bool:
         """Whether people learn here where the home is, and may ask for other clusters than the one they called."""
         return self is not Door.NETWORK
