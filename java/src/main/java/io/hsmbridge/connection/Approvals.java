@@ -97,6 +97,6 @@ public final class Approvals {
   }
 
   private static HsmException failed(String reason, Exception cause) {
-    return Errors.caused(new HsmException(ReturnCodes.QUORUM_FAILED, "Quorum Failed: " + reason), cause);
+    return Errors.withCause(new HsmException(ReturnCodes.QUORUM_FAILED, "Quorum Failed: " + reason), cause);
   }
 }

@@ -45,7 +45,7 @@ public final class Connection {
 
   private final Approvals approvals = new Approvals(this);
   private final Set<List<String>> additions = ConcurrentHashMap.newKeySet();
-  private final Surroundings surroundings;
+  private final JvmEnvironment surroundings;
   private final boolean hasLimits;
 
   /** Whether this is the default HSM, whose providers can share a session. */
@@ -60,7 +60,7 @@ public final class Connection {
   private Connection(Locator.Found found, boolean shares) {
     this.session = new SharedSession(found);
     this.shares = shares;
-    this.surroundings = new Surroundings(found.addition());
+    this.surroundings = new JvmEnvironment(found.addition());
     this.hasLimits = appliesLimits(found.engine());
   }
 

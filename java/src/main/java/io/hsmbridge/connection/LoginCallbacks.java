@@ -54,7 +54,7 @@ public final class LoginCallbacks {
         }
       }
     } catch (IOException | UnsupportedCallbackException e) {
-      throw Errors.caused(new LoginException("The callback handler failed: " + e.getMessage() + "." + HOW_TO), e);
+      throw Errors.withCause(new LoginException("The callback handler failed: " + e.getMessage() + "." + HOW_TO), e);
     }
   }
 

@@ -41,7 +41,7 @@ public final class Errors {
     if (e.code() == ReturnCodes.USER_ALREADY_LOGGED_IN) {
       return new AccountAlreadyLoggedInException(e.getMessage(), e);
     }
-    return caused(new LoginException(described(e)), e);
+    return withCause(new LoginException(described(e)), e);
   }
 
   /** Maps a refusal while a key is given to an operation. */
@@ -67,13 +67,13 @@ public final class Errors {
   public static RuntimeException cipher(HsmException e) throws IllegalBlockSizeException, BadPaddingException {
     long code = e.code();
     if (code == ReturnCodes.DATA_LEN_RANGE || code == ReturnCodes.ENCRYPTED_DATA_LEN_RANGE) {
-      throw caused(new IllegalBlockSizeException(e.getMessage()), e);
+      throw withCause(new IllegalBlockSizeException(e.getMessage()), e);
     }
     if (code == ReturnCodes.AEAD_DECRYPT_FAILED) {
-      throw caused(new AEADBadTagException(e.getMessage()), e);
+      throw withCause(new AEADBadTagException(e.getMessage()), e);
     }
     if (code == ReturnCodes.DATA_INVALID || code == ReturnCodes.ENCRYPTED_DATA_INVALID) {
-      throw caused(new BadPaddingException(e.getMessage()), e);
+      throw withCause(new BadPaddingException(e.getMessage()), e);
     }
     return unchecked(e);
   }
@@ -81,7 +81,7 @@ public final class Errors {
   /** Maps a refusal to wrap a key; throws if the key has no length that the mechanism takes. */
   public static InvalidKeyException wrap(HsmException e) throws IllegalBlockSizeException {
     if (e.code() == ReturnCodes.DATA_LEN_RANGE || e.code() == ReturnCodes.KEY_SIZE_RANGE) {
-      throw caused(new IllegalBlockSizeException(e.getMessage()), e);
+      throw withCause(new IllegalBlockSizeException(e.getMessage()), e);
     }
     return invalidKey(e);
   }
@@ -117,7 +117,7 @@ public final class Errors {
   /** Maps a refusal to generate a key. */
   public static RuntimeException generation(HsmException e) {
     if (e.code() == ReturnCodes.KEY_SIZE_RANGE || e.code() == ReturnCodes.CURVE_NOT_SUPPORTED) {
-      return caused(new InvalidParameterException(e.getMessage()), e);
+      return withCause(new InvalidParameterException(e.getMessage()), e);
     }
     return unchecked(e);
   }
@@ -143,7 +143,7 @@ public final class Errors {
   /** Maps a refusal to destroy a key. */
   public static DestroyFailedException destroy(HsmException e) {
     RuntimeException cause = unchecked(e);
-    return caused(new DestroyFailedException(cause.getMessage()), cause);
+    return withCause(new DestroyFailedException(cause.getMessage()), cause);
   }
 
   /** Maps a refusal where no checked exception fits. */
@@ -228,7 +228,7 @@ public final class Errors {
   }
 
   /** Gives a cause to an exception whose constructor takes none. */
-  public static <T extends Exception> T caused(T exception, Throwable cause) {
+  public static <T extends Exception> T withCause(T exception, Throwable cause) {
     exception.initCause(cause);
     return exception;
   }

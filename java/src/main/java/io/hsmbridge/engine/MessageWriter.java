@@ -19,7 +19,7 @@ public final class MessageWriter {
   public static final int HEADER = Integer.BYTES;
 
   /** The most bytes of a frame, without its length. */
-  public static final int MOST_FRAME = 1 << 20;
+  public static final int MAX_FRAME = 1 << 20;
 
   private static final int SMALLEST_BUFFER = 1 << 14;
 
@@ -52,9 +52,9 @@ public final class MessageWriter {
   }
 
   /** Returns the buffer with its content, enlarged if a frame of this length does not fit. */
-  public ByteBuffer withRoomFor(int frame) {
+  public ByteBuffer ensureRoomFor(int frame) {
     if (buffer.capacity() < HEADER + frame) {
-      int size = Math.min(Integer.highestOneBit(HEADER + frame) << 1, HEADER + MOST_FRAME);
+      int size = Math.min(Integer.highestOneBit(HEADER + frame) << 1, HEADER + MAX_FRAME);
       ByteBuffer larger = ByteBuffer.allocateDirect(size);
       int held = Math.max(requested, buffer.position());
       larger.put(buffer.flip());
@@ -131,11 +131,11 @@ public final class MessageWriter {
       return;
     }
     int frame = buffer.position() - HEADER + bytes;
-    if (frame > MOST_FRAME) {
+    if (frame > MAX_FRAME) {
       throw new HsmException(
           ReturnCodes.DATA_LEN_RANGE,
-          "The arguments of an operation can have " + MOST_FRAME + " bytes together. Give longer data in pieces.");
+          "The arguments of an operation can have " + MAX_FRAME + " bytes together. Give longer data in pieces.");
     }
-    withRoomFor(frame).limit(buffer.capacity());
+    ensureRoomFor(frame).limit(buffer.capacity());
   }
 }

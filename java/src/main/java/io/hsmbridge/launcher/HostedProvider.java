@@ -3,8 +3,8 @@ package io.hsmbridge.launcher;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import io.hsmbridge.connection.Connection;
+import io.hsmbridge.connection.JvmEnvironment;
 import io.hsmbridge.connection.ReplaceableProvider;
-import io.hsmbridge.connection.Surroundings;
 import java.io.IOException;
 import java.security.Provider;
 import java.security.Security;
@@ -29,7 +29,7 @@ public final class HostedProvider {
    */
   public static Provider register(boolean first, boolean systemLogin, boolean replaceable)
       throws IOException, ProviderInitializationException, LoginException {
-    Surroundings.generatesForKeytool = first;
+    JvmEnvironment.generatesForKeytool = first;
     Provider present = Security.getProvider(CloudHsmProvider.PROVIDER_NAME);
     if (present instanceof CloudHsmProvider) {
       if (first) {

@@ -55,7 +55,7 @@ final class TlsMaterial {
    * What the configuration does not name comes from the settings, and the CA at last from the home.
    */
   static SSLContext context(ClusterConfig config, Home home) throws IOException {
-    return SoftwareOnlyThreads.marked(() -> made(config, home));
+    return SoftwareOnlyThreads.runMarked(() -> made(config, home));
   }
 
   private static SSLContext made(ClusterConfig config, Home home) throws IOException {

@@ -108,11 +108,11 @@ final class Link {
       wire.read(buffer, deadline);
     }
     int length = buffer.getInt(0);
-    if (length < 1 || length > MessageWriter.MOST_FRAME) {
+    if (length < 1 || length > MessageWriter.MAX_FRAME) {
       throw new ProtocolException("the daemon's answer is no frame of this protocol");
     }
     int end = MessageWriter.HEADER + length;
-    buffer = writer.withRoomFor(length);
+    buffer = writer.ensureRoomFor(length);
     while (buffer.position() < end) {
       wire.read(buffer, deadline);
     }

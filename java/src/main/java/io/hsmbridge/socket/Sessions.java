@@ -55,7 +55,7 @@ final class Sessions {
     // An interrupt would close the files that are read to start a daemon.
     interrupts.defer();
     try {
-      return SoftwareOnlyThreads.marked(() -> endpoint.tryInOrder(place -> openAt(place, deadline)));
+      return SoftwareOnlyThreads.runMarked(() -> endpoint.tryInOrder(place -> openAt(place, deadline)));
     } catch (RefusedHello e) {
       throw e.refusal;
     } catch (IOException e) {

@@ -60,7 +60,7 @@ public final class SocketEngine extends Engine {
       return engine;
     } catch (IOException e) {
       String message = "No daemon answers at " + endpoint + ": " + Quoting.reason(e) + ".";
-      throw Errors.caused(new HsmException(ReturnCodes.DEVICE_REMOVED, message), e);
+      throw Errors.withCause(new HsmException(ReturnCodes.DEVICE_REMOVED, message), e);
     }
   }
 

@@ -47,7 +47,7 @@ final class TlsWire implements Wire {
 
   /** Makes the connection secure; throws SSLException if the server is not trusted, or does not trust the client. */
   void shakeHands(long deadline) throws IOException {
-    SoftwareOnlyThreads.marked(
+    SoftwareOnlyThreads.runMarked(
         () -> {
           engine.beginHandshake();
           try {
@@ -86,7 +86,7 @@ final class TlsWire implements Wire {
 
   @Override
   public void write(ByteBuffer bytes, long deadline) throws IOException {
-    SoftwareOnlyThreads.marked(
+    SoftwareOnlyThreads.runMarked(
         () -> {
           while (bytes.hasRemaining()) {
             encrypt(bytes, deadline);
@@ -106,7 +106,7 @@ final class TlsWire implements Wire {
   @Override
   public void read(ByteBuffer buffer, long deadline) throws IOException {
     if (!decrypted.hasRemaining()) {
-      SoftwareOnlyThreads.marked(
+      SoftwareOnlyThreads.runMarked(
           () -> {
             while (!decrypted.hasRemaining()) {
               decrypt(deadline);

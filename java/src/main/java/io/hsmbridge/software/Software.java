@@ -22,7 +22,7 @@ public final class Software {
 
   /** Returns a digest; this can also be called while the JDK makes its list of providers. */
   public static MessageDigest digest(String algorithm) {
-    return SoftwareOnlyThreads.marked(
+    return SoftwareOnlyThreads.runMarked(
         () -> {
           try {
             return MessageDigest.getInstance(algorithm);

@@ -18,7 +18,7 @@ public final class SoftwareOnlyThreads {
   }
 
   /** Runs work while the calling thread is marked. */
-  public static <T, E extends Exception> T marked(Work<T, E> work) throws E {
+  public static <T, E extends Exception> T runMarked(Work<T, E> work) throws E {
     if (isMarked()) {
       return work.run();
     }

@@ -1,7 +1,7 @@
 package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
-import io.hsmbridge.connection.Surroundings;
+import io.hsmbridge.connection.JvmEnvironment;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.Errors;
@@ -65,8 +65,8 @@ final class KeyEntrySetter {
   }
 
   <E extends Exception> void noticeEcInTool(Key key, Function<HsmException, E> exception) throws E {
-    if (!Surroundings.TOOL.isEmpty() && key instanceof ECPrivateKey) {
-      connection.useAddition("keytool-ec", Surroundings.TOOL, exception);
+    if (!JvmEnvironment.TOOL.isEmpty() && key instanceof ECPrivateKey) {
+      connection.useAddition("keytool-ec", JvmEnvironment.TOOL, exception);
     }
   }
 
@@ -107,7 +107,7 @@ final class KeyEntrySetter {
     String label = entry.label();
     if (label.isEmpty()) {
       requireFree(alias);
-      String addition = Surroundings.generatesForKeytool ? "keytool-inside" : "key-without-label";
+      String addition = JvmEnvironment.generatesForKeytool ? "keytool-inside" : "key-without-label";
       connection.useAddition(addition, Quoting.printable(alias), KeyEntrySetter::refused);
       key.relabel(alias);
     } else if (!label.equals(alias)) {
@@ -118,7 +118,7 @@ final class KeyEntrySetter {
     } else {
       requireOnly(alias, entry);
       // With AWS too, keytool replaces the chain when it imports a CA's reply.
-      if ((toPersist.contains(key.handle()) || !file.chain(alias).isEmpty()) && !Surroundings.TOOL.equals("keytool")) {
+      if ((toPersist.contains(key.handle()) || !file.chain(alias).isEmpty()) && !JvmEnvironment.TOOL.equals("keytool")) {
         connection.useAddition("entry-twice", Quoting.printable(alias), KeyEntrySetter::refused);
       }
     }

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 
 /** The additions in how and where a provider runs. They count from its first use: JCA makes providers just to look. */
-public final class Surroundings {
+public final class JvmEnvironment {
 
   /** {@code keytool} or {@code jarsigner} if the JVM was started for one of them, else empty. */
   public static final String TOOL =
@@ -24,7 +24,7 @@ public final class Surroundings {
   private final String configuration;
   private volatile boolean noticed;
 
-  Surroundings(String configuration) {
+  JvmEnvironment(String configuration) {
     this.configuration = configuration;
   }
 
