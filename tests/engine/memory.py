@@ -31,7 +31,7 @@ class Kept(NamedTuple):
     version: int
     is_intact: bool = True
 
-    def is_called(self, label: str) -> bool:
+    def has_label(self, label: str) -> bool:
         return self.label_and_class[0] == label
 
 

@@ -9,7 +9,18 @@ from typing import Any
 import pytest
 from conftest import log_in
 
-from bridge.engine import Attribute, Hsm, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode, Role, Session, keys
+from bridge.engine import (
+    Attribute,
+    Hsm,
+    HsmError,
+    KeyType,
+    MechanismType,
+    ObjectClass,
+    ReturnCode,
+    Role,
+    Session,
+    key_management,
+)
 from bridge.engine.audit import Opcode
 from bridge.engine.key_creation import add_keys
 from bridge.engine.objects import HsmObject
@@ -369,7 +380,7 @@ def test_a_new_key_is_shared_with_nobody_who_is_gone(
         admin.delete_user(CRYPTO_USER, "bob")
         return add_keys(*given)
 
-    monkeypatch.setattr(keys, "add_keys", late)
+    monkeypatch.setattr(key_management, "add_keys", late)
     with refused(ReturnCode.ARGUMENTS_BAD, "'bob'", "any more"):
         session.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32, **TOKEN}, ["bob"])
     assert session.find({}) == []
