@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 from hypothesis import settings
-from jdk_choice import left_out
-from stretching import stretch_little
+from jdk_choice import tests_for_other_jdks
+from stretching import use_quick_hashes
 from transport import Transport, choose, over_socket
 
 from bridge.engine import Hsm, Role, Session, users
@@ -64,7 +64,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         config.hook.pytest_deselected(items=hosted)
         items[:] = [item for item in items if item not in hosted]
     if not config.getoption("--every-jdk"):
-        elsewhere = set(left_out(items))
+        elsewhere = set(tests_for_other_jdks(items))
         config.hook.pytest_deselected(items=list(elsewhere))
         items[:] = [item for item in items if item not in elsewhere]
     # A long file that begins late would run alone at the end.
@@ -79,7 +79,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
 @pytest.fixture(scope="session", autouse=True)
 def quick_passwords() -> None:
     """Stretch passwords and passphrases little."""
-    stretch_little()
+    use_quick_hashes()
 
 
 @pytest.fixture(scope="session", autouse=True)

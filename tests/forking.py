@@ -239,7 +239,7 @@ def serve(descriptor: int) -> None:
     sys.modules["numpy"] = None  # type: ignore[assignment] # which JPype would load
     for name in _IMPORTS:
         importlib.import_module(name)
-    sys.modules["stretching"].stretch_little()
+    sys.modules["stretching"].use_quick_hashes()
     sys.modules["bridge.privacy"]._DUMPABLE = 1  # tests look into servers, whoever runs them
     sys.path[:] = [path for path in sys.path if path not in ("", _HERE)]
     gc.collect()

@@ -36,7 +36,7 @@ def jdks() -> Sequence[Path]:
     return tuple({release(home): home for home in (usable[0], usable[-1])}.values())
 
 
-def left_out(items: Sequence[pytest.Item]) -> list[pytest.Item]:
+def tests_for_other_jdks(items: Sequence[pytest.Item]) -> list[pytest.Item]:
     """Return the tests that run on another JDK this time."""
     groups: dict[str, list[pytest.Item]] = defaultdict(list)
     for item in items:

@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from once import made_once
+from once import make_once
 
 from bridge.jvm import find_jdk, jar_path
 
@@ -29,7 +29,7 @@ def for_tool(*options: str) -> tuple[str, ...]:
     return tuple(f"-J{option}" for option in options)
 
 
-def compiled(sources: Path | Iterable[Path], folder: Path, *options: str, libraries: Iterable[Path] = ()) -> Path:
+def compile_java(sources: Path | Iterable[Path], folder: Path, *options: str, libraries: Iterable[Path] = ()) -> Path:
     """Compile programs against the provider's jar, without a warning.
 
     Args:
@@ -49,9 +49,9 @@ def compiled(sources: Path | Iterable[Path], folder: Path, *options: str, librar
     return folder
 
 
-def compiled_once(sources: Path, factory: pytest.TempPathFactory, *options: str) -> Path:
-    """Compile the programs below a folder, as :func:`compiled`, for all workers of a test run."""
+def compile_java_once(sources: Path, factory: pytest.TempPathFactory, *options: str) -> Path:
+    """Compile the programs below a folder, as :func:`compile_java`, for all workers of a test run."""
     files = list(sources.rglob("*.java"))
-    return made_once(
-        factory, f"classes of {'-'.join(sources.parts[-2:])}", lambda folder: compiled(files, folder, *options)
+    return make_once(
+        factory, f"classes of {'-'.join(sources.parts[-2:])}", lambda folder: compile_java(files, folder, *options)
     )

@@ -4,7 +4,7 @@ from bridge.engine import users
 from bridge.store import passphrase
 
 
-def stretch_little() -> None:
+def use_quick_hashes() -> None:
     """Hash quickly in this process from now on; homes that exist are read as they were made."""
     users._MEMORY_KIB, users._ITERATIONS = 8, 1
     users._NOBODY = users.PasswordHash(bytes(16), 8, 1, bytes(32))

@@ -14,7 +14,7 @@ from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
 from engine.keys import public_info, software_rsa
-from engine.written import NULL, P256, PSS, RSA, SHORT_EC, certificate, der, in_pem, integer
+from engine.odd_encodings import NULL, P256, PSS, RSA, SHORT_EC, certificate, der, in_pem, integer
 
 from bridge import pem
 from bridge.ca.certificates import Issuer

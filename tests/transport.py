@@ -66,7 +66,7 @@ def java_command(jdk: Path, arguments: Sequence[str]) -> list[str]:
     return [
         str(jdk / "bin" / "java"),
         *QUICK_START,
-        f"-Djava.security.properties={registering(jdk)}",
+        f"-Djava.security.properties={security_properties(jdk)}",
         option,
         f"{jar_path()}:{path}",
         *rest,
@@ -74,7 +74,7 @@ def java_command(jdk: Path, arguments: Sequence[str]) -> list[str]:
 
 
 @functools.cache
-def registering(jdk: Path) -> Path:
+def security_properties(jdk: Path) -> Path:
     """Return a file of security properties that adds the provider behind those of a JDK."""
     properties = (jdk / "conf" / "security" / "java.security").read_text()
     last = max(int(number) for number in re.findall(r"^security\.provider\.(\d+)=", properties, re.MULTILINE))

@@ -19,7 +19,7 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import load_der_public_key
 from examples.projects import libraries, needs_maven
-from short_lived import QUICK_START, compiled
+from short_lived import QUICK_START, compile_java
 
 from aws.customer import ADMIN_PASSWORD
 from aws.key_store import PASSWORD, set_password
@@ -100,7 +100,7 @@ def java(served: Served, objects: Objects, tmp_path_factory: pytest.TempPathFact
             },
         )
     jars = libraries(here, environment)
-    compiled(here, folder, "--release", "17", "-Xlint:all,-classfile", libraries=jars)
+    compile_java(here, folder, "--release", "17", "-Xlint:all,-classfile", libraries=jars)
     command = [find_jdk() / "bin" / "java", *QUICK_START, "-cp", ":".join(map(str, [jar_path(), folder, *jars]))]
     errors = folder / "errors"
     with (

@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives.asymmetric.padding import MGF1, OAEP
 from cryptography.hazmat.primitives.hmac import HMAC
 from cryptography.hazmat.primitives.keywrap import aes_key_wrap_with_padding
 from cryptography.hazmat.primitives.serialization import load_der_public_key
-from engine.written import P256, SHORT_EC
+from engine.odd_encodings import P256, SHORT_EC
 
 from aws.account import DAY
 from aws.customer import Customer

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS
-from once import made_once
+from once import make_once
 
 from cli.dialogue import dialogue
 from cli.shapes import Tutorial
@@ -18,13 +18,13 @@ from cli.stock import make_keystores, make_openssl_files
 @pytest.fixture(scope="session")
 def keystores(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The folder of :func:`cli.stock.make_keystores`."""
-    return made_once(tmp_path_factory, "keystores", make_keystores)
+    return make_once(tmp_path_factory, "keystores", make_keystores)
 
 
 @pytest.fixture(scope="session")
 def openssl_files(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The folder of :func:`cli.stock.make_openssl_files`."""
-    return made_once(tmp_path_factory, "openssl", make_openssl_files)
+    return make_once(tmp_path_factory, "openssl", make_openssl_files)
 
 
 @pytest.fixture

@@ -15,7 +15,7 @@ from cryptography.hazmat.primitives.asymmetric.ec import SECP256R1, generate_pri
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from cryptography.x509 import CertificateBuilder, Name, NameAttribute, NameOID, load_pem_x509_certificate
-from once import made_once
+from once import make_once
 
 from bridge.cli.import_formats import Passwords, Source, read
 from bridge.cli.import_formats.certificates import Certificate, by_subject, chain_from
@@ -63,7 +63,7 @@ def make(folder: Path) -> None:
 
 @pytest.fixture(scope="module")
 def files(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    return made_once(tmp_path_factory, "makers", make)
+    return make_once(tmp_path_factory, "makers", make)
 
 
 def source(file: Path) -> Source:

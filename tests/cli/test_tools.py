@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import NoReturn
 
 import pytest
-from short_lived import compiled_once
+from short_lived import compile_java_once
 
 import bridge.jvm
 from bridge.engine import Role, Session
@@ -87,7 +87,7 @@ def test_who_gives_no_passphrase_is_not_told_of_the_jvm(tmp_path: Path) -> None:
 @pytest.fixture(scope="module")
 def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A folder with the compiled programs of ``java/``."""
-    return compiled_once(Path(__file__).parent / "java", tmp_path_factory)
+    return compile_java_once(Path(__file__).parent / "java", tmp_path_factory)
 
 
 def test_a_terminal_is_asked_for_the_login(home: Path, classes: Path, admin: Session) -> None:

@@ -14,7 +14,7 @@ import pytest
 from jdk_choice import jdks
 from server.daemon import Daemon, running
 from server.test_kills import QUICK
-from short_lived import compiled_once
+from short_lived import compile_java_once
 from soak.load import PROGRAMS, Load, assert_only_kept_keys, loading
 
 from bridge.cluster import Cluster, members
@@ -27,7 +27,7 @@ SOAK_SECONDS = float(os.environ.get("HSMBRIDGE_SOAK_SECONDS", "600"))
 
 @pytest.fixture(scope="module")
 def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    return compiled_once(PROGRAMS, tmp_path_factory)
+    return compile_java_once(PROGRAMS, tmp_path_factory)
 
 
 @pytest.fixture

@@ -28,7 +28,7 @@ C_DOORS = ("C, buffer at once", "C, length first")
 OVER_SOCKET = ("Java", *C_DOORS)
 _COMMAND = (
     f"import runpy, sys; sys.path.append({str(Path(__file__).parents[1])!r}); "
-    "import stretching; stretching.stretch_little(); runpy.run_module('bridge.cli', run_name='__main__')"
+    "import stretching; stretching.use_quick_hashes(); runpy.run_module('bridge.cli', run_name='__main__')"
 )
 """The command hsmbridge, with quick hashes of passwords."""
 

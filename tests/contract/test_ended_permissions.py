@@ -13,7 +13,7 @@ import pytest
 from conftest import PASSWORDS
 from engine.approvers import approval, register
 from engine.keys import P256, new_aes, new_pair, refused
-from short_lived import compiled_once
+from short_lived import compile_java_once
 
 from bridge.cli.fault import fault, parse_fault_options
 from bridge.cluster import Cluster, faults, members
@@ -41,7 +41,7 @@ def doors(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFacto
     with closing(Cluster(home)) as cluster:
         for _ in range(request.param - 1):
             members.add(cluster)
-    with open_doors(home, compiled_once(Path(__file__).parent / "java", tmp_path_factory)) as doors:
+    with open_doors(home, compile_java_once(Path(__file__).parent / "java", tmp_path_factory)) as doors:
         doors.admin.create_user(*BOB, PASSWORD)
         doors.admin.create_user(Role.CRYPTO_USER, "carol", ANOTHER)
         assert not doors.log_in()

@@ -15,7 +15,7 @@ from bridge.engine import Hsm, ReturnCode, Role, Session, SessionRules
 from bridge.engine.door_permissions import Door
 from bridge.engine.quorum import Service
 from bridge.engine.settings import MtlsEnforcement
-from engine import written
+from engine import odd_encodings
 from engine.approvers import PASSWORD, approval, approvers
 from engine.keys import public_info, refused
 
@@ -57,11 +57,11 @@ def test_certificates_alone_are_kept(admin: Session) -> None:
 
 
 def test_an_anchor_may_be_one_that_older_java_wrote(admin: Session) -> None:
-    old = written.certificate(public_info(written.P256.public_key()))
+    old = odd_encodings.certificate(public_info(odd_encodings.P256.public_key()))
     assert ssl.PEM_cert_to_DER_cert(admin.register_trust_anchor(old).certificate) == old
     with refused(ReturnCode.DATA_INVALID, "already exists"):
-        admin.register_trust_anchor(written.in_pem("CERTIFICATE", old))
-    for damaged in (old[:-9], old + b"\x30\0", public_info(written.P256.public_key())):
+        admin.register_trust_anchor(odd_encodings.in_pem("CERTIFICATE", old))
+    for damaged in (old[:-9], old + b"\x30\0", public_info(odd_encodings.P256.public_key())):
         with refused(ReturnCode.DATA_INVALID, "no X.509 certificate"):
             admin.register_trust_anchor(damaged)
 

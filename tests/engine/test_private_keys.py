@@ -18,7 +18,7 @@ from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectCla
 from bridge.engine.key_import import import_private
 from bridge.engine.private_key_parsing import UnusableKey, load_key_file, load_private_key
 from engine.keys import public_info, refused, software_rsa
-from engine.written import (
+from engine.odd_encodings import (
     EC,
     NO_PRIMES,
     NULL,

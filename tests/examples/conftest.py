@@ -12,8 +12,8 @@ import forking
 import pytest
 from cryptography.hazmat.primitives.serialization import Encoding, pkcs12
 from jvm.conftest import Runner, environment_of
-from once import made_once
-from short_lived import compiled
+from once import make_once
+from short_lived import compile_java
 
 from bridge.engine import Hsm
 from bridge.jvm import find_jdk
@@ -29,7 +29,7 @@ def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
     examples = here.parents[1] / "examples"
     sources = [*examples.glob("jce/*.java"), *examples.glob("java-app/*.java"), *here.glob("java/*.java")]
     options = ("--release", "8", "-Xlint:all,-options")
-    return made_once(tmp_path_factory, "classes of examples", lambda folder: compiled(sources, folder, *options))
+    return make_once(tmp_path_factory, "classes of examples", lambda folder: compile_java(sources, folder, *options))
 
 
 @dataclass(frozen=True)

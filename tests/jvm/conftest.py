@@ -12,7 +12,7 @@ import forking
 import pytest
 from conftest import PASSWORDS
 from jdk_choice import jdks
-from short_lived import compiled_once
+from short_lived import compile_java_once
 from transport import java_command
 
 from bridge.jvm.jdk import release
@@ -90,4 +90,4 @@ def environment_of(home: Path, jdk: Path) -> dict[str, str]:
 @pytest.fixture(scope="session")
 def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A folder with the compiled programs of ``java/``."""
-    return compiled_once(SOURCES, tmp_path_factory, "--release", "11")
+    return compile_java_once(SOURCES, tmp_path_factory, "--release", "11")

@@ -16,7 +16,7 @@ from typing import IO, cast
 import pytest
 from cli.command import ALICE, clean_environment, process
 from jdk_choice import jdks
-from short_lived import QUICK_START, compiled_once
+from short_lived import QUICK_START, compile_java_once
 
 from bridge.jvm import jar_path
 
@@ -84,7 +84,7 @@ class Probe:
 @pytest.fixture(scope="session")
 def probe_classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The compiled probe."""
-    return compiled_once(Path(__file__).parent / "java", tmp_path_factory)
+    return compile_java_once(Path(__file__).parent / "java", tmp_path_factory)
 
 
 @contextmanager

@@ -16,7 +16,7 @@ from pathlib import Path
 
 import pytest
 from cli.command import ALICE, answer, process, run
-from engine import written
+from engine import odd_encodings
 from jdk_choice import jdks
 from server.daemon import until
 
@@ -371,8 +371,8 @@ def test_certificates_and_keys_as_people_save_them(
     sec1_key = subprocess.run(sec1, check=True, capture_output=True, text=True).stdout
     assert "BEGIN EC PRIVATE KEY" in sec1_key
     own = load_key_file(key.encode())
-    curve = written.der(0xA0, written.PARAMS[own.curve.name])
-    padded = written.in_pem("EC PRIVATE KEY", written.sec1(own, own.key_size // 8 + 1, curve)).decode()
+    curve = odd_encodings.der(0xA0, odd_encodings.PARAMS[own.curve.name])
+    padded = odd_encodings.in_pem("EC PRIVATE KEY", odd_encodings.sec1(own, own.key_size // 8 + 1, curve)).decode()
     for names, content, encoding in (
         (["ca.crt"], ca, "utf-8-sig"),
         (["ca.crt"], ca, "utf-16"),

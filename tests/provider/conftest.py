@@ -15,7 +15,7 @@ from cli.command import run
 from conftest import PASSWORDS, log_in
 from engine.keys import software_rsa
 from server.daemon import Daemon, serving, short_home
-from short_lived import QUICK_KEYSTORES, QUICK_START, compiled_once
+from short_lived import QUICK_KEYSTORES, QUICK_START, compile_java_once
 from transport import over_socket
 
 from bridge.cluster import VARIABLE
@@ -214,7 +214,7 @@ def first_provider(jvm: Jvm) -> Iterator[Any]:
 @pytest.fixture(scope="session")
 def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A folder with the compiled programs of this folder and those below it."""
-    return compiled_once(Path(__file__).parent, tmp_path_factory)
+    return compile_java_once(Path(__file__).parent, tmp_path_factory)
 
 
 @pytest.fixture

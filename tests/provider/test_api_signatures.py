@@ -9,7 +9,7 @@ import pytest
 from conftest import PASSWORDS
 from jdk_choice import jdks
 from jvm.conftest import Runner, environment_of
-from short_lived import compiled
+from short_lived import compile_java
 from transport import over_socket
 
 from bridge.jvm.jdk import release
@@ -72,7 +72,7 @@ def test_no_public_class_shows_anything_of_the_inside_but_what_jce_needs(jvm: Jv
 
 def test_a_program_that_uses_everything_compiles_for_an_old_jdk(tmp_path: Path) -> None:
     source = Path(__file__).parent / "java" / "Caller.java"
-    compiled([source], tmp_path, "-source", "8", "-target", "8", "-Xlint:-options", "-proc:none")
+    compile_java([source], tmp_path, "-source", "8", "-target", "8", "-Xlint:-options", "-proc:none")
     assert (tmp_path / "Caller.class").exists()
 
 

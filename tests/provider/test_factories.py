@@ -16,7 +16,7 @@ from cryptography.hazmat.primitives.serialization import (
     PublicFormat,
 )
 from engine.keys import private_info, public_info, software_rsa
-from engine.written import certificate, odd_keys
+from engine.odd_encodings import certificate, odd_keys
 
 from provider.certificates import issue
 from provider.conftest import Account, Jvm

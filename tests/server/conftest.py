@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from short_lived import compiled_once
+from short_lived import compile_java_once
 
 from bridge.jvm import find_jdk
 from server.daemon import Daemon, running
@@ -31,7 +31,7 @@ def daemon(pristine_home: Path) -> Iterator[Daemon]:
 @pytest.fixture(scope="session")
 def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The compiled Java client of the tests."""
-    return compiled_once(SOURCES, tmp_path_factory)
+    return compile_java_once(SOURCES, tmp_path_factory)
 
 
 @pytest.fixture(scope="module")

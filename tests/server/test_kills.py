@@ -16,7 +16,7 @@ from pathlib import Path
 import pytest
 from cli.command import process
 from jdk_choice import jdks
-from short_lived import QUICK_START, compiled_once
+from short_lived import QUICK_START, compile_java_once
 from soak.load import PROGRAMS, Load, assert_only_kept_keys, describe, loading
 
 from bridge.server.metrics import Scalar, read
@@ -31,7 +31,7 @@ MIB = 1 << 20
 
 @pytest.fixture(scope="module")
 def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    return compiled_once(PROGRAMS, tmp_path_factory)
+    return compile_java_once(PROGRAMS, tmp_path_factory)
 
 
 def kill_the_server(daemon: Daemon) -> None:

@@ -16,7 +16,7 @@ import pytest
 from jdk_choice import jdks
 from server.daemon import Daemon, running
 from server.door import listening
-from short_lived import compiled_once
+from short_lived import compile_java_once
 
 from bridge.jvm.jdk import release
 from soak.faults import Scene
@@ -35,7 +35,7 @@ INTERVAL, CALM, WARM_UP = 85.0, 600.0, 60.0
 
 @pytest.fixture(scope="module")
 def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    return compiled_once(PROGRAMS, tmp_path_factory)
+    return compile_java_once(PROGRAMS, tmp_path_factory)
 
 
 def kill_the_server(daemon: Daemon) -> None:

@@ -14,7 +14,7 @@ import pytest
 from cli.command import ALICE
 from examples.projects import EXAMPLES, libraries, needs_maven
 from server.daemon import is_alive, sockets, until
-from short_lived import QUICK_START, compiled
+from short_lived import QUICK_START, compile_java
 
 from bridge.jvm import find_jdk, jar_path
 from testing.conftest import TWIN, Machine
@@ -26,7 +26,7 @@ JAVA = str(find_jdk() / "bin" / "java")
 @pytest.fixture(scope="module")
 def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The compiled programs of ``java/``."""
-    return compiled(HERE / "java", tmp_path_factory.mktemp("classes"))
+    return compile_java(HERE / "java", tmp_path_factory.mktemp("classes"))
 
 
 def java(machine: Machine, classpath: str, *arguments: str) -> subprocess.CompletedProcess[str]:
@@ -181,7 +181,7 @@ def test_aws_for_tests_has_a_cluster_at_once(machine: Machine, classes: Path) ->
 def test_with_junit_4_and_testng(machine: Machine, tmp_path: Path) -> None:
     jars = libraries(HERE / "frameworks", machine.environment)
     sources = [*(EXAMPLES / "gradle/src").rglob("*.java"), HERE / "frameworks" / "EachTest.java"]
-    compiled(sources, tmp_path, libraries=jars)
+    compile_java(sources, tmp_path, libraries=jars)
     classpath = ":".join(map(str, [jar_path(), tmp_path, *jars]))
 
     ran = java(machine, classpath, "org.junit.runner.JUnitCore", "com.example.tokens.TokenCipherTest")
@@ -193,7 +193,7 @@ def test_with_junit_4_and_testng(machine: Machine, tmp_path: Path) -> None:
 @needs_maven
 def test_the_report_names_the_one_addition_of_three_tests(machine: Machine, tmp_path: Path) -> None:
     jars, sources = libraries(HERE / "frameworks", machine.environment), list(HERE.glob("frameworks/Receipts*.java"))
-    classpath = ":".join(map(str, [jar_path(), compiled(sources, tmp_path, libraries=jars), *jars]))
+    classpath = ":".join(map(str, [jar_path(), compile_java(sources, tmp_path, libraries=jars), *jars]))
     file = tmp_path / "report.json"
     machine.environment.update(HSMBRIDGE_REPORT=str(file), HSMBRIDGE_RATE="4000")
 

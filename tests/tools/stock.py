@@ -12,7 +12,7 @@ from pathlib import Path
 from conftest import log_in
 from jvm.conftest import environment_of
 from server.daemon import running
-from transport import registering
+from transport import security_properties
 
 from bridge.engine import Attribute
 from bridge.engine.attributes import Attributes, ObjectClass
@@ -51,7 +51,7 @@ class Stock:
     @property
     def registered(self) -> tuple[str, ...]:
         """The option that stands for the line in the JDK's ``java.security``."""
-        return (f"-J-Djava.security.properties={registering(self.tools.jdk)}",)
+        return (f"-J-Djava.security.properties={security_properties(self.tools.jdk)}",)
 
     @property
     def tail(self) -> tuple[str, ...]:

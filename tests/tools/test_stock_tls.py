@@ -10,7 +10,7 @@ from cli.command import answer, run
 from jdk_choice import jdks
 from jvm.conftest import environment_of
 from server.daemon import Daemon, short_home
-from transport import registering
+from transport import security_properties
 
 from bridge.engine import Attribute
 from bridge.jvm import jar_path
@@ -46,7 +46,7 @@ def test_a_client_with_its_files_works_until_it_is_revoked(daemon: Daemon, jdk: 
     # The client has no home: all that it knows is in the configuration.
     elsewhere = {"HSMBRIDGE_HOME": str(tmp_path / "nothing"), "HSMBRIDGE_CONFIG": str(config)}
     tools = Tools(jdk, desk, {**environment_of(daemon.home, jdk), **elsewhere})
-    tail = ("-J-classpath", f"-J{jar_path()}", f"-J-Djava.security.properties={registering(jdk)}")
+    tail = ("-J-classpath", f"-J{jar_path()}", f"-J-Djava.security.properties={security_properties(jdk)}")
     store = ("-keystore", "keys.p12", "-storetype", "CLOUDHSM", "-storepass", STOREPASS)
     pair = ("-keyalg", "EC", "-dname", "CN=x", "-providerName", "CloudHSM", "-keypass", STOREPASS)
     tools.stock("keytool", "-genkeypair", "-alias", name, *pair, *store, *tail)

@@ -18,7 +18,7 @@ from cryptography.hazmat.primitives.serialization import (
     load_pem_public_key,
 )
 from engine.keys import public_info, software_rsa
-from engine.written import NO_PRIMES, P256, SHORT_EC, certificate, in_pem, pkcs1
+from engine.odd_encodings import NO_PRIMES, P256, SHORT_EC, certificate, in_pem, pkcs1
 
 from bridge.cli.client_sdk3.key_mgmt_util import TABLE
 from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool
