@@ -24,8 +24,8 @@ def take(cluster: Cluster) -> Backup:
 
     Raises ``DEVICE_ERROR`` if a key was tampered with, and as :meth:`Cluster.first`.
     """
-    with cluster.managing():
-        synchronise(cluster.follow())
+    with cluster.exclusive_access():
+        synchronise(cluster.reachable_hsms())
         cluster.first()
         hsm = max(cluster.running, key=lambda hsm: len(hsm.versions()))
         made = datetime.fromtimestamp(hsm.now_ms() // 1000, UTC)

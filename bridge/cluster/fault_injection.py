@@ -60,7 +60,7 @@ def with_faults(hsm: Hsm, home: Path, name: str, operation: Callable[..., Any]) 
     return carry_out
 
 
-def at_real_rate(
+def with_real_rate(
     hsm: Hsm, home: Path, name: str, operation: Callable[..., Any], session: Session
 ) -> Callable[..., Any]:
     """Return an operation that is refused to a session's user if it comes more often than the real HSM can do it."""
@@ -82,7 +82,7 @@ def take_load(path: Path, now: float, rate: int) -> bool:
         return True  # where nothing can be written, nothing is counted
 
 
-def repeated(operation: Callable[..., Any]) -> Callable[..., Any]:
+def with_retries(operation: Callable[..., Any]) -> Callable[..., Any]:
     """Return an operation that is repeated if HSMs are busy, up to three times, with pauses that double."""
 
     def carry_out(*arguments: Any, **named: Any) -> Any:

@@ -45,16 +45,16 @@ def order(cluster: Cluster, hsm: str = "", **faults: Unpack[Order]) -> None:
     Raises ``ARGUMENTS_BAD`` for an unknown HSM, kind or code, and as :class:`bridge.engine.storage.Storage`.
     """
     ordered = _faults(faults)
-    with cluster.managing():
+    with cluster.exclusive_access():
         there, chosen = members.present(cluster), _chosen(cluster, hsm)
         # Before programs look for keys on an HSM that could not be reached.
         synchronise([each for each in there if each.membership.power is Power.ON])
         for each in there:
-            replace_tokens(each, cluster.follow())
+            replace_tokens(each, cluster.reachable_hsms())
         members.tell(chosen, faults=ordered)
         members.tell(each for each in there if each not in chosen)
         # An HSM that was full takes them only now.
-        synchronise(cluster.follow())
+        synchronise(cluster.reachable_hsms())
 
 
 def _faults(given: Order) -> Faults:

@@ -12,7 +12,6 @@ from contextlib import contextmanager, suppress
 from bridge.engine import Hsm, HsmError
 from bridge.engine.audit import Event, Opcode
 from bridge.engine.objects import Certificate, HsmObject
-from bridge.engine.peers import apart
 from bridge.engine.quorum import Token
 from bridge.engine.storage import Record
 from bridge.engine.users import Role
@@ -24,7 +23,7 @@ def adopt(hsm: Hsm, put: Sequence[Record], deleted: Sequence[Record]) -> None:
     Users and settings are among it only if the HSM came at that moment: otherwise each HSM changes its own. Raises as
     :class:`bridge.engine.storage.Storage`.
     """
-    with apart(), hsm.changing() as transaction:
+    with hsm.changing(local=True) as transaction:
         for record in put:
             if not _takes(hsm, record):
                 continue

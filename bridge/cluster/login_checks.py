@@ -10,7 +10,8 @@ from bridge.engine import Hsm, HsmError, ReturnCode, Role
 from bridge.engine.users import FIRST_ADMIN, password_is_right
 from bridge.quoting import for_shell
 from bridge.store import open_home
-from bridge.store.home import CLUSTERS, clusters_in, hsm_words
+from bridge.store.certificate_files import CERTIFICATE, CUSTOMER_CA, IDENTITY
+from bridge.store.home import CLUSTERS, LOGIN, clusters_in, hsm_words
 from bridge.store.sqlite import DATABASE
 
 
@@ -25,9 +26,36 @@ class NotActivated(HsmError):
         )
 
 
-def is_activated(hsms: Sequence[Hsm]) -> bool:
-    """Tell whether the admin of a cluster has a password."""
-    return not any(hsm.has_user(Role.UNACTIVATED_ADMIN, FIRST_ADMIN) for hsm in hsms)
+def login_error(error: HsmError, home: Path, hsms: Sequence[Hsm], is_owner: bool) -> HsmError:
+    """Add the home to the error of a failed login: people have several HSMs, with similar passwords."""
+    if any(hsm.has_user(Role.UNACTIVATED_ADMIN, FIRST_ADMIN) for hsm in hsms):
+        return NotActivated(home)
+    hint = f"; `. {for_shell(home / LOGIN)}` sets the login that was kept there"
+    has_login = is_owner and (home / LOGIN).is_file()
+    return HsmError(error.code, f"{error.message} This is the HSM in {home}{hint if has_login else ''}.")
+
+
+def require_initialized(home: Path) -> None:
+    """Refuse to activate a cluster of AWS's API before ``initialize-cluster``."""
+    identity = home / IDENTITY
+    if identity.is_dir() and not any((identity / name).exists() for name in (CUSTOMER_CA, CERTIFICATE)):
+        raise HsmError(
+            ReturnCode.ACTION_PROHIBITED,
+            "The cluster has not been initialized: sign its certificate first, and give it to "
+            "`aws cloudhsmv2 initialize-cluster`. Clients know the cluster by it.",
+        )
+
+
+def require_same_password(hsms: Sequence[Hsm], role: Role, name: str, password: bytes) -> None:
+    """Refuse to create a user whom some of the HSMs have with another password: ``ARGUMENTS_BAD``."""
+    users = {hsm: hsm.find_user(role, name.lower()) for hsm in hsms}
+    for hsm, user in users.items() if None in users.values() else ():
+        if user is not None and not password_is_right(user, password):
+            raise HsmError(
+                ReturnCode.ARGUMENTS_BAD,
+                f"HSM {hsm.membership.identifier} has the {role} {name!r} with another password, and "
+                "others miss this user: give that password, or delete the user first.",
+            )
 
 
 def require_own_password(home: Path, hsms: Sequence[Hsm], role: Role, name: str, password: bytes) -> None:

@@ -14,7 +14,6 @@ from bridge.cluster.identifiers import chosen, new_identifier, with_name
 from bridge.cluster.key_sync import forget, replace_tokens, synchronise
 from bridge.engine import Hsm, HsmError, ReturnCode
 from bridge.engine.membership import Membership, Power
-from bridge.engine.peers import apart
 from bridge.store.contents import Device, device
 from bridge.store.hsms import HSMS, add_hsm, remove_files
 
@@ -53,7 +52,7 @@ def add(cluster: Cluster, address: str = "", identifier: str = "") -> Membership
         # Who changes the source waits meanwhile, and learns then that there is another.
         folder = None
         try:
-            with apart(), source.changing() as transaction:
+            with source.changing(local=True) as transaction:
                 add_hsm(cluster.home, cluster.master_key, source.masker, source.encoded(), made)
                 folder = cluster.home / HSMS / made.identifier
                 transaction.put(_changed(source, news))
@@ -62,7 +61,7 @@ def add(cluster: Cluster, address: str = "", identifier: str = "") -> Membership
                 remove_files(folder)
             raise
         tell((each for each in there if each is not source), **news)
-        synchronise(cluster.follow())
+        synchronise(cluster.reachable_hsms())
         replace_tokens(find(cluster, made.identifier), [source])
     return made
 
@@ -78,7 +77,7 @@ def start(cluster: Cluster, identifier: str) -> Membership:
     with _managing(cluster):
         hsm = find(cluster, identifier)
         # Before anybody looks for them there.
-        synchronise([*(each for each in cluster.follow() if each is not hsm), hsm])
+        synchronise([*(each for each in cluster.reachable_hsms() if each is not hsm), hsm])
         replace_tokens(hsm, cluster.running)
         return _switch(cluster, hsm, Power.ON)
 
@@ -129,7 +128,7 @@ def renew(cluster: Cluster, identifier: str) -> None:
 
 @contextmanager
 def _managing(cluster: Cluster) -> Iterator[None]:
-    with cluster.managing():
+    with cluster.exclusive_access():
         _clear_removed(cluster)
         yield
 
@@ -141,11 +140,11 @@ def _clear_removed(cluster: Cluster) -> None:
             continue
         folder, known = cluster.folder(hsm), hsm.records()[1:]
         if known or folder != cluster.home:
-            with apart(), hsm.changing() as transaction:
+            with hsm.changing(local=True) as transaction:
                 for record in known:
                     transaction.delete(record)
             remove_files(folder)
-            cluster.changed()
+            cluster.invalidate()
 
 
 def find(cluster: Cluster, identifier: str) -> Hsm:
@@ -193,7 +192,7 @@ def _switch(cluster: Cluster, hsm: Hsm, power: Power) -> Membership:
 def tell(hsms: Iterable[Hsm], **changes: Any) -> None:
     """Change the membership of HSMs, and have each process that uses them look anew at the cluster."""
     for hsm in hsms:
-        with apart(), hsm.changing() as transaction:
+        with hsm.changing(local=True) as transaction:
             transaction.put(_changed(hsm, changes))
 
 

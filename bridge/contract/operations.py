@@ -108,7 +108,6 @@ class Operation(NamedTuple):
 
     Attributes:
         method: its name in requests.
-        function: the method itself, or that of the property.
         arguments: how each travels, by its name, in the order of requests.
         switches: those that are given by name only, and travel as a map of those that are not None.
         parameter: where the mechanism's parameter is among the method's own arguments; None if it takes none.
@@ -116,13 +115,24 @@ class Operation(NamedTuple):
 
     name: str
     method: str
-    function: Any
+    signature: inspect.Signature
     is_property: bool
     marks: Marks
     arguments: Mapping[str, Kind]
     switches: Mapping[str, Kind]
     parameter: int | None
     result: Kind
+
+    def encode_arguments(self, values: Mapping[str, Any]) -> list[object]:
+        """Return the arguments of a request; newer ones are left out if they have their defaults, for older daemons."""
+        encoded = [kind.sent(values[name]) for name, kind in self.arguments.items()]
+        for count in filter(None, (self.marks.later, self.marks.latest)):
+            newer = list(self.arguments.items())[-count:]
+            if encoded[-count:] == [kind.sent(self.signature.parameters[name].default) for name, kind in newer]:
+                return encoded[:-count]
+        if self.switches:
+            encoded.append({name: values[name] for name in self.switches if values[name] is not None})
+        return encoded
 
 
 def _operation(name: str, member: Any) -> Operation:
@@ -138,7 +148,7 @@ def _operation(name: str, member: Any) -> Operation:
     first, *others = name.split("_")
     method = marks.name or first + "".join(map(str.capitalize, others))
     result = kind_of(signature.return_annotation)
-    return Operation(name, method, function, isinstance(member, property), marks, kinds, switches, parameter, result)
+    return Operation(name, method, signature, isinstance(member, property), marks, kinds, switches, parameter, result)
 
 
 _PARAMETER = 2

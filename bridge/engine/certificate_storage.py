@@ -31,7 +31,7 @@ class Certificates(Part):
             self._context.crypto_user()
             _check(certificate)
             new = certificate if certificate.handle else replace(certificate, handle=self._hsm.next_handle())
-            with self._hsm.changing(entry) as transaction:
+            with self._context.changing(entry) as transaction:
                 there = self._hsm.certificates()
                 if certificate.handle and certificate.handle not in there:
                     raise _unknown(certificate.handle)
@@ -47,7 +47,7 @@ class Certificates(Part):
         """Delete a certificate; raises ``OBJECT_HANDLE_INVALID``."""
         with self._context.audited(Opcode.TOMBSTONE_OBJECT, key=handle) as entry:
             self._context.crypto_user()
-            with self._hsm.changing(entry) as transaction:
+            with self._context.changing(entry) as transaction:
                 certificate = self._hsm.certificates().get(handle)
                 if certificate is None:
                     raise _unknown(handle)

@@ -15,7 +15,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.engine.membership import Membership
 from bridge.engine.objects import Certificate, HsmObject
-from bridge.engine.peers import Peers, apart, is_apart
+from bridge.engine.peers import Peers
 from bridge.engine.quorum import Token
 from bridge.engine.session_state import Presence
 from bridge.engine.settings import PROFILES, HsmType, MtlsEnforcement, Profile, Settings
@@ -104,10 +104,10 @@ class State(Locking):
         if user is None or (right and not user.failures and not self._uncounted[key]):
             return user, right
         # Each HSM counts for itself, and who has this lock must not wait for the others of the cluster.
-        with apart(), self._lock:
+        with self._lock:
             uncounted = self._uncounted[key]
             self._uncounted[key] += known is None
-            with nullcontext() if self._storage.read_only else self.changing() as transaction:
+            with nullcontext() if self._storage.read_only else self.changing(local=True) as transaction:
                 user = self._users.get(key)
                 right = same_login(user, known)
                 if user is not None:
@@ -218,13 +218,13 @@ class State(Locking):
         """Whether connections must show a client certificate, as of the last refresh."""
         return self._settings.mtls_enforcement is MtlsEnforcement.CLUSTER
 
-    def configure(self, entry: Entry | None = None, /, **switches: bool | None) -> Settings:
+    def configure(self, entry: Entry | None = None, /, *, local: bool = False, **switches: bool | None) -> Settings:
         """Change fields of :class:`Settings` in one transaction, and return all; a switch that is None stays."""
         changed = {name: value for name, value in switches.items() if value is not None}
         for name in changed:
             if type(getattr(self._settings, name, None)) is not bool:
                 raise TypeError(f"{name} is no switch: it does not change.")
-        with self.changing(entry) as transaction:
+        with self.changing(entry, local=local) as transaction:
             new = replace(self._settings, **changed)  # type: ignore[arg-type] # only switches are given
             if new != self._settings:
                 transaction.put(new)
@@ -263,24 +263,25 @@ class State(Locking):
             )
 
     @contextmanager
-    def changing(self, entry: Entry | None = None) -> Iterator[Transaction]:
+    def changing(self, entry: Entry | None = None, *, local: bool = False) -> Iterator[Transaction]:
         """Begin a transaction that starts from the newest state and ends with this memory up to date.
 
         One thread of a process changes the HSM at a time. If the block raises, nothing has happened. ``entry`` is the
-        operation that the block does; the same transaction records it in the audit log.
+        operation that the block does; the same transaction records it in the audit log. A ``local`` change is not
+        copied to the other HSMs of the cluster.
         """
         peers = self.peers
-        if peers is None or is_apart():
+        if peers is None or local:
             with self._changing(entry) as transaction:
                 # What a user changes about a key at one HSM alone is newer than what the others have.
                 changes_keys = peers is not None and entry is not None
                 yield ChangeRecorder(transaction, self._keys.version) if changes_keys else transaction
             return
-        with peers.changing():
+        with peers.lock():
             with self._changing(entry) as transaction:
                 noted = ChangeRecorder(transaction, self._keys.version, self.now_us())
                 yield noted
-            peers.copy(noted.put_records, noted.deleted)
+            peers.replicate(noted.put_records, noted.deleted)
 
     @contextmanager
     def _changing(self, entry: Entry | None) -> Iterator[Transaction]:

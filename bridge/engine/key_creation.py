@@ -85,7 +85,7 @@ def add_keys(context: Context, user: str, objects: Sequence[HsmObject], entry: E
     context.session.put(user, own)
     try:
         if token:
-            with context.hsm.changing(entry) as transaction:
+            with context.changing(entry) as transaction:
                 put_keys(context, transaction, token)
         else:
             context.hsm.record(entry)

@@ -158,7 +158,7 @@ class KeyManagement(Part):
                     entry.on(own)
                     self._change_own(own, template, entry)
                     return
-            with self._hsm.changing(entry) as transaction:
+            with self._context.changing(entry) as transaction:
                 obj = self._context.key(handle, user)
                 entry.on(obj)
                 if user is None:
@@ -177,7 +177,7 @@ class KeyManagement(Part):
             self._hsm.record(entry)
             session.put(own.owner, [changed])
             return
-        with self._hsm.changing(entry) as transaction:
+        with self._context.changing(entry) as transaction:
             if rules.unique_labels:
                 policy.require_free_label(changed, self._hsm.keys_with_label(changed.label))
             put_keys(self._context, transaction, [changed])
@@ -200,7 +200,7 @@ class KeyManagement(Part):
                     self._hsm.record(entry)
                     self._context.session.remove(handle)
                     return
-            with self._hsm.changing(entry) as transaction:
+            with self._context.changing(entry) as transaction:
                 obj = self._context.key(handle, user)
                 entry.on(obj)
                 policy.require_owner(obj, user)
@@ -230,7 +230,7 @@ class KeyManagement(Part):
     def _reshare(self, handle: int, approval: Approval | None, change: Callable[[HsmObject], HsmObject]) -> None:
         with self._context.audited(Opcode.SHARE_OBJECT, key=handle) as entry:
             user = self._context.crypto_user()
-            with self._hsm.changing(entry) as transaction:
+            with self._context.changing(entry) as transaction:
                 obj = self._context.key(handle, user)
                 entry.on(obj)
                 policy.require_shareable(obj, user)

@@ -8,11 +8,10 @@ from functools import partial
 
 from bridge.engine.audit import Opcode
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.hsm_state import State
 from bridge.engine.limits import MAX_FAILED_LOGINS
 from bridge.engine.operation_marks import operation
 from bridge.engine.quorum import is_signed
-from bridge.engine.session_context import Part
+from bridge.engine.session_context import Context, Part
 from bridge.engine.session_state import already_logged_in
 from bridge.engine.users import Actor, Role, User, password_is_right, same_login
 from bridge.text import strip_bom_and_newline
@@ -63,7 +62,7 @@ class Login(Part):
             if session.user is not None:
                 raise already_logged_in(session.user)
             digest = session.challenge(None)
-            known = authenticate(self._hsm, role, name, password, partial(_has_signed, digest, mfa_signature))
+            known = authenticate(self._context, role, name, password, partial(_has_signed, digest, mfa_signature))
             if strip_bom_and_newline(password.decode(errors="replace")).encode() != password:
                 self._context.use_addition("odd-passwords")
             entry.recorded = True  # by enter
@@ -104,7 +103,9 @@ class Login(Part):
             pass
 
 
-def authenticate(hsm: State, role: Role, name: str, password: bytes, second_factor: Callable[[User], bool]) -> User:
+def authenticate(
+    context: Context, role: Role, name: str, password: bytes, second_factor: Callable[[User], bool]
+) -> User:
     """Check a user's password, and the second factor of those who have one, and count the wrong ones.
 
     The count is on disk before the answer is given. It does not go up beforehand, or else many right logins at one
@@ -112,12 +113,13 @@ def authenticate(hsm: State, role: Role, name: str, password: bytes, second_fact
     only after it has been counted. Raises ``PIN_LOCKED``, or ``PIN_INCORRECT`` for a wrong password or an unknown user
     alike.
     """
-    known = hsm.find_user(role, name)
+    known = context.hsm.find_user(role, name)
     # How long a locked account takes must not tell which password is right.
     asked = None if known is None or known.locked else known
-    right = password_is_right(asked, password) and asked is not None and (not asked.mfa or second_factor(asked))
+    right = password_is_right(asked, password, context.rules.hasher)
+    right = right and asked is not None and (not asked.mfa or second_factor(asked))
     # Others may have locked the account or changed the password meanwhile, for checking takes a while.
-    user, right = hsm.count_password(role, name, known if right else None)
+    user, right = context.hsm.count_password(role, name, known if right else None)
     if user is not None and user.locked:
         raise HsmError(
             ReturnCode.PIN_LOCKED,

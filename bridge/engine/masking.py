@@ -14,7 +14,6 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.key_creation import crypto_users, put_keys
 from bridge.engine.objects import HsmObject
 from bridge.engine.operation_marks import operation
-from bridge.engine.peers import is_apart
 from bridge.engine.quorum import NO_QUORUM, Approval, Service
 from bridge.engine.quorum_checks import approve
 from bridge.engine.session_context import Part
@@ -53,8 +52,8 @@ class Masking(Part):
     def insert_masked(self, blob: bytes) -> int:
         """Add a key that :meth:`extract_masked` returned, here or in a clone, just as it was there.
 
-        An admin brings any key. Returns its new handle: each clone counts its own. A key from another HSM of the same
-        cluster comes in :func:`apart <bridge.engine.peers.apart>`, and keeps its handle.
+        An admin brings any key. Returns its new handle: each clone counts its own. In a session with the rule
+        ``local``, the key comes from another HSM of the same cluster, and keeps its handle.
 
         Raises ``ACTION_PROHIBITED`` if the blob comes from no clone, if the crypto user does not own the key, if it is
         trusted or has quorum values and no admin brings it, or if it is here already; ``ENCRYPTED_DATA_INVALID`` if the
@@ -67,9 +66,9 @@ class Masking(Part):
             _require_replicable(sent, user)
             _require_trust_by_admin(sent, user)
             policy.require_kind(sent.attributes, self._hsm.settings.mode, self._hsm.profile)
-            obj = sent if is_apart() else replace(sent, handle=self._hsm.next_handle())
+            obj = sent if self._context.rules.local else replace(sent, handle=self._hsm.next_handle())
             entry.makes([obj])
-            with self._hsm.changing(entry) as transaction:
+            with self._context.changing(entry) as transaction:
                 _require_users(sent, crypto_users(self._context))
                 _require_no_duplicate(sent, self._hsm.all())
                 put_keys(self._context, transaction, [obj])
@@ -102,7 +101,7 @@ class Masking(Part):
             entry.user = Actor(sent.role, sent.name)
             require_person(sent.role)
             sent = replace(sent, failures=0)
-            with self._hsm.changing(entry) as transaction:
+            with self._context.changing(entry) as transaction:
                 known = self._hsm.find_user(sent.role, sent.name) if replaces else None
                 if known is None:
                     return add_user(self._context, transaction, sent, approval).info

@@ -1,4 +1,4 @@
-"""Marks of a session's operations, for what their signatures do not say."""
+"""Properties of a session's operations that their signatures do not show."""
 
 from __future__ import annotations
 
@@ -12,13 +12,12 @@ class Marks(NamedTuple):
     """Marks of an operation.
 
     Attributes:
-        quick: whether it does not wait for the disk, and hashes no password; with
-            arguments that came later it is not quick.
-        later: how many of its last arguments older clients do not know; they are given all or not at all.
-        latest: how many of those came later still, and are also left out by themselves.
-        name: in requests, if it is not the method's own.
-        everywhere: whether each HSM of a cluster does it for itself: what is done to users and policies. All else is
-            done by one, and new keys are copied to the others.
+        quick: it neither waits for the disk nor hashes a password, unless it gets its ``later`` arguments.
+        later: the number of last arguments that older clients do not know; a request has all of them or none.
+        latest: the number of those that were added later still; a request may leave out just these.
+        name: its name in requests, if that is not the method's own.
+        everywhere: each HSM of a cluster runs it, as for changes of users and policies. Other operations run on one
+            HSM, and new keys are copied to the rest.
     """
 
     quick: bool = False
@@ -31,7 +30,7 @@ class Marks(NamedTuple):
 def operation(
     *, quick: bool = False, later: int = 0, latest: int = 0, name: str = "", everywhere: bool = False
 ) -> Callable[[_Function], _Function]:
-    """Mark a method of a part of a session; public methods without marks are operations too."""
+    """Mark a method of a session; public methods without marks are operations too."""
 
     def mark(function: _Function) -> _Function:
         function.marks = Marks(quick, later, latest, name, everywhere)  # type: ignore[attr-defined] # may have any

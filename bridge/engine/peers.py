@@ -1,49 +1,30 @@
-"""The interface between an HSM and the others of its cluster."""
+"""The interface between an HSM and the other HSMs of its cluster."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, contextmanager
-from contextvars import ContextVar
+from collections.abc import Mapping, Sequence
+from contextlib import AbstractContextManager
 from typing import Protocol
 
 from bridge.engine.objects import HsmObject
 from bridge.engine.storage import Record
 
 
-class Moved(Exception):
-    """The membership of an HSM has changed since a session with its cluster began to use it; nothing is done."""
+class MembershipChanged(Exception):
+    """The HSM's membership changed after a cluster's session began to use it; the operation did nothing."""
 
 
 class Peers(Protocol):
-    """The other HSMs of a cluster, as one of them sees them."""
+    """The other HSMs of a cluster, from the view of one of them."""
 
-    def taking(self, owner: str) -> int:
-        """Return how many that can be reached take new token keys of a crypto user."""
+    def count_accepting(self, owner: str) -> int:
+        """Return the number of reachable peers that accept new token keys of a crypto user."""
 
-    def copies(self, keys: Sequence[HsmObject], least: int) -> Mapping[int, int]:
-        """Return by handle how many running HSMs have each key that is left, after copying those on too few."""
+    def count_copies(self, keys: Sequence[HsmObject], minimum: int) -> Mapping[int, int]:
+        """Copy the keys that too few HSMs have; return the number of copies of each remaining key, by handle."""
 
-    def changing(self) -> AbstractContextManager[object]:
-        """Keep everybody else from changing token keys anywhere in the cluster during a block."""
+    def lock(self) -> AbstractContextManager[object]:
+        """Block other changes of token keys in the whole cluster."""
 
-    def copy(self, put: Sequence[Record], deleted: Sequence[Record]) -> None:
-        """Do the same at the others that can be reached, inside such a block."""
-
-
-_apart = ContextVar("apart", default=False)
-
-
-@contextmanager
-def apart() -> Iterator[None]:
-    """Change one HSM in a block, and leave the others of its cluster as they are."""
-    before = _apart.set(True)
-    try:
-        yield
-    finally:
-        _apart.reset(before)
-
-
-def is_apart() -> bool:
-    """Tell whether this thread is in such a block."""
-    return _apart.get()
+    def replicate(self, put: Sequence[Record], deleted: Sequence[Record]) -> None:
+        """Apply a change to the reachable peers; the caller holds :meth:`lock`."""

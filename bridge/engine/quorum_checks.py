@@ -62,7 +62,7 @@ def with_approvals(
         # Before the transaction, so that a refusal does not wait for the disk.
         raise _approval_required()
     name = context.actor().name
-    with context.hsm.changing(entry) as transaction:
+    with context.changing(entry) as transaction:
         for obj, approval in needed:
             # Read again: who may approve may have changed since the key was found.
             approve(context, transaction, approval, service, context.key(obj.handle, name))

@@ -53,7 +53,7 @@ class Approvals(Part):
                     ReturnCode.ARGUMENTS_BAD,
                     f"The service {service} has no quorum value in this HSM; {', '.join(services)} have.",
                 )
-            with self._hsm.changing(entry) as transaction:
+            with self._context.changing(entry) as transaction:
                 settings = self._hsm.settings
                 values = settings.quorum_values._replace(**{service.value: value})
                 _require_values(values, value, sum(user.role is Role.ADMIN for user in self._hsm.users()))
@@ -78,7 +78,7 @@ class Approvals(Part):
                         ReturnCode.ATTRIBUTE_VALUE_INVALID,
                         f"A timeout of tokens has {MIN_TOKEN_SECONDS} to {MAX_TOKEN_SECONDS} seconds, not {seconds}.",
                     )
-            with self._hsm.changing(entry) as transaction:
+            with self._context.changing(entry) as transaction:
                 settings = self._hsm.settings
                 old = settings.timeouts
                 new = Timeouts(
@@ -107,7 +107,7 @@ class Approvals(Part):
             _require_role(actor, service)
             if service in ADMIN_SERVICES and service not in self._hsm.profile.services:
                 raise HsmError(ReturnCode.ARGUMENTS_BAD, f"This HSM's type has no service {service}.")
-            with self._hsm.changing(entry) as transaction:
+            with self._context.changing(entry) as transaction:
                 if key is not None:
                     obj = self._context.key(key, actor.name)
                     if not required_for(obj.quorum, service):
@@ -159,7 +159,7 @@ class Approvals(Part):
         """Delete the user's own tokens, or everybody's, as only an admin may; return how many there were."""
         with self._context.audited(Opcode.DELETE_TOKEN) as entry:
             actor = self._context.admin("deletes the tokens of others") if everybodys else self._context.actor()
-            with self._hsm.changing(entry) as transaction:
+            with self._context.changing(entry) as transaction:
                 gone = [token for token in self._hsm.tokens() if everybodys or (token.role, token.name) == actor[:2]]
                 for token in gone:
                     transaction.delete(token)

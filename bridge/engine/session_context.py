@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 
 from bridge.engine import policy
@@ -15,11 +15,12 @@ from bridge.engine.hsm_state import State
 from bridge.engine.key_material import size_name
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES, MIN_KEY_COPIES, MIN_RSA_BITS
 from bridge.engine.objects import HsmObject
-from bridge.engine.peers import Moved
+from bridge.engine.peers import MembershipChanged
 from bridge.engine.session_state import SessionState, not_logged_in, session_closed
 from bridge.engine.settings import HsmType
+from bridge.engine.storage import Transaction
 from bridge.engine.strictness import NO_TALLY, Strictness, use_addition
-from bridge.engine.users import Actor, Role
+from bridge.engine.users import Actor, PasswordHasher, Role
 
 _OUTCOMES = frozenset(
     {
@@ -51,6 +52,8 @@ class SessionRules:
         max_secret_bytes: bytes of a generic secret that is generated; AWS's clients differ in it.
         internal: whether it is hsmbridge's own, and no program's: it is not in the report, nor strict with its home.
         exempt_from: an addition that does not concern this kind of client.
+        local: whether changes stay on the session's HSM, and are not copied to the others of its cluster.
+        hasher: shared with sessions on other HSMs that get the same passwords, so that each is hashed once.
     """
 
     defaults: Attributes = field(default_factory=dict)
@@ -64,6 +67,8 @@ class SessionRules:
     as_aws: Strictness = Strictness.OFF
     internal: bool = False
     exempt_from: str | None = None
+    local: bool = False
+    hasher: PasswordHasher | None = None
 
 
 class Context:
@@ -118,14 +123,18 @@ class Context:
         elif key_type == KeyType.RSA and number(attributes, Attribute.MODULUS_BITS) < MIN_RSA_BITS:
             self.use_addition("fips-small-rsa", detail)
 
+    def changing(self, entry: Entry | None) -> AbstractContextManager[Transaction]:
+        """Begin a transaction of this session; see :meth:`State.changing`."""
+        return self.hsm.changing(entry, local=self.rules.local)
+
     def require_place(self) -> None:
-        """Raise Moved in a session of a cluster if the HSM's membership has changed, as of the last refresh."""
+        """Raise MembershipChanged in a cluster if the HSM's membership has changed, as of the last refresh."""
         if self.hsm.membership is not self._membership and self.hsm.peers is not None:
-            raise Moved
+            raise MembershipChanged
 
     def require_copies(self, owner: str) -> None:
         """Refuse to make a token key that must be on more HSMs than take it: ``FUNCTION_FAILED``."""
-        others = 0 if self.hsm.peers is None else self.hsm.peers.taking(owner)
+        others = 0 if self.hsm.peers is None else self.hsm.peers.count_accepting(owner)
         policy.require_room_for_copies(self._least(), 1 + others)
 
     def available(self, keys: Sequence[HsmObject]) -> Sequence[HsmObject]:
@@ -133,7 +142,7 @@ class Context:
         peers = self.hsm.peers
         if not keys or (least := self._least()) <= 1:
             return keys
-        copies = {key.handle: 1 for key in keys} if peers is None else peers.copies(keys, least)
+        copies = {key.handle: 1 for key in keys} if peers is None else peers.count_copies(keys, least)
         policy.require_available(least, min(copies.values(), default=least))
         return [key for key in keys if key.handle in copies]
 

@@ -100,6 +100,7 @@ class Configuration(Part):
             self._context.admin("changes the HSM's settings")
             return self._hsm.configure(
                 entry,
+                local=self._context.rules.local,
                 clear_extraction=clear_extraction,
                 implicit_import=implicit_import,
                 audit_crypto=audit_crypto,
@@ -126,7 +127,7 @@ class Configuration(Part):
         with self._context.audited(Opcode.CERT_AUTH_STORE_CERT) as entry:
             self._first_admin()
             text = _checked(certificate)
-            with self._hsm.changing(entry) as transaction:
+            with self._context.changing(entry) as transaction:
                 anchors = self.settings.trust_anchors
                 if any(anchor.certificate == text for anchor in anchors):
                     raise HsmError(ReturnCode.DATA_INVALID, "Invalid Certificate: Trust anchor already exists.")
@@ -143,7 +144,7 @@ class Configuration(Part):
         """Stop trusting an authority; refused with ``ARGUMENTS_BAD`` if no anchor has that reference."""
         with self._context.audited(Opcode.CERT_AUTH_REMOVE_CERT) as entry:
             self._first_admin()
-            with self._hsm.changing(entry) as transaction:
+            with self._context.changing(entry) as transaction:
                 anchors = self.settings.trust_anchors
                 left = tuple(anchor for anchor in anchors if anchor.reference != reference)
                 if left == anchors:
@@ -171,7 +172,7 @@ class Configuration(Part):
                     ReturnCode.ACTION_PROHIBITED,
                     "Failed to set the mtls enforcement. Current connection must be mtls to set this enforcement.",
                 )
-            with self._hsm.changing(entry) as transaction:
+            with self._context.changing(entry) as transaction:
                 self._put(transaction, approval, mtls_enforcement=level)
 
     def _put(self, transaction: Transaction, approval: Approval | None, **changed: object) -> None:

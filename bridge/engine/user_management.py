@@ -43,8 +43,8 @@ class Accounts(Part):
         with self._context.audited(opcode, user=Actor(role, name.lower())) as entry:
             self._context.admin("creates users")
             require_person(role)
-            made = new_user(role, name, password)
-            with self._hsm.changing(entry) as transaction:
+            made = new_user(role, name, password, hasher=self._context.rules.hasher)
+            with self._context.changing(entry) as transaction:
                 return add_user(self._context, transaction, made, approval).info
 
     @operation(everywhere=True)
@@ -57,7 +57,7 @@ class Accounts(Part):
         with self._context.audited(Opcode.DELETE_USER, user=Actor(role, name.lower())) as entry:
             actor = self._context.admin("deletes users")
             require_person(role)
-            with self._hsm.changing(entry) as transaction:
+            with self._context.changing(entry) as transaction:
                 user = self._hsm.user(role, name)
                 if (user.role, user.name) == actor[:2]:
                     raise HsmError(
@@ -116,7 +116,7 @@ class Accounts(Part):
         """
         with self._context.audited(Opcode.CHANGE_PSWD, user=Actor(role, name.lower())) as entry:
             own = self._is_own(role, name, "changes the password of another user")
-            new = new_user(role, name, password).password
+            new = new_user(role, name, password, hasher=self._context.rules.hasher).password
             return self._change(entry, role, name, approval, own, deregister_quorum, password=new, failures=0)
 
     @operation(everywhere=True)
@@ -145,7 +145,7 @@ class Accounts(Part):
                     "The signature is not the key's over the token that this session made last; sign it with "
                     "`openssl pkeyutl -sign -inkey key.pem -pkeyopt digest:sha256`.",
                 )
-            new = new_user(role, name, password).password
+            new = new_user(role, name, password, hasher=self._context.rules.hasher).password
             factor = {"mfa": True, "approver_key": key}
             return self._change(entry, role, name, approval, own, no_key=False, password=new, failures=0, **factor)
 
@@ -173,7 +173,7 @@ class Accounts(Part):
         self, entry: Entry, role: Role, name: str, approval: Approval | None, own: bool, no_key: bool, **new: Any
     ) -> UserInfo:
         """Remove an account's second factor and set ``new`` values, with an approval unless it is the caller's own."""
-        with self._hsm.changing(entry) as transaction:
+        with self._context.changing(entry) as transaction:
             user = self._hsm.user(role, name)
             # The second factor is the approver's key, and takes it along (user guide, "quorum-mfa-cloudhsm-cli").
             changed = replace(replace(user, mfa=False, approver_key=None) if user.mfa or no_key else user, **new)
@@ -193,8 +193,8 @@ class Accounts(Part):
             self._context.require_open()
             # Anybody may ask, and hashing a password is work: first whether there is anything to activate.
             self._unactivated()
-            admin = new_user(Role.ADMIN, FIRST_ADMIN, password)
-            with self._hsm.changing(entry) as transaction:
+            admin = new_user(Role.ADMIN, FIRST_ADMIN, password, hasher=self._context.rules.hasher)
+            with self._context.changing(entry) as transaction:
                 found = self._unactivated()
                 admin = replace(admin, number=found.number)
                 transaction.delete(found)
@@ -221,7 +221,7 @@ class Accounts(Part):
         with self._context.audited(Opcode.REGISTER_QUORUM_KEY) as entry:
             actor = self._context.actor()
             key = approver_key(public_key)
-            with self._hsm.changing(entry) as transaction:
+            with self._context.changing(entry) as transaction:
                 token = find_token(self._context, Approval(approval_data), Service.REGISTRATION, 0)
                 if not is_signed(key, hashlib.sha256(approval_data).digest(), signature):
                     raise HsmError(

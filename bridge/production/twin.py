@@ -15,7 +15,7 @@ from bridge.engine import HsmError, ReturnCode, Role, policy
 from bridge.engine.attributes import PUBLIC
 from bridge.engine.audit import Event, Opcode
 from bridge.engine.settings import PROFILES, HsmType, Mode
-from bridge.engine.users import Actor, hashing_once, new_user, require_name
+from bridge.engine.users import Actor, PasswordHasher, new_user, require_name
 from bridge.production.twin_files import Node, answers
 from bridge.production.twin_keys import Listed, Note, generated, listed, users_of
 from bridge.quoting import message_line
@@ -179,8 +179,11 @@ def fill(
     new = [user for user in plan.users if user not in there]
     if len(there) + len(new) > hsm.profile.users:
         raise HsmError(ReturnCode.DEVICE_MEMORY, f"An {plan.hsm_type} has at most {hsm.profile.users:,} users.")
-    with hashing_once():
-        users = [new_user(role, name, admin_password if role is Role.ADMIN else password) for role, name, _ in new]
+    with closing(PasswordHasher()) as hasher:
+        users = [
+            new_user(role, name, admin_password if role is Role.ADMIN else password, hasher=hasher)
+            for role, name, _ in new
+        ]
     keys = []
     for key in generated(plan.keys, hsm.now_ms()):
         owner = key.owner or first_user

@@ -1,37 +1,34 @@
-"""A client of the daemon: a session like that of the engine, which the daemon carries out."""
+"""The daemon's client in Python."""
 
 from __future__ import annotations
 
-import functools
-import inspect
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from bridge import __version__
 from bridge.contract.operations import OPERATIONS, Operation
 from bridge.contract.records import Unreadable
 from bridge.contract.wire import VERSION
-from bridge.engine import HsmError, ReturnCode, Role, Session
+from bridge.engine import HsmError, ReturnCode, Role
+from bridge.engine.forwarding import ForwardingSession
 from bridge.engine.session_state import session_closed
 from bridge.engine.strictness import Strictness, strictness_from_env
+from bridge.overriding import override
 from bridge.server.endpoint import dial, shows_certificate, without_certificate
 from bridge.server.link import HELLO, Link
 
 TIMEOUT = 60.0
-"""Seconds for one request and its answer; RSA keys of 4096 bits take some."""
+"""Seconds for one request and its response; generating an RSA key of 4096 bits takes several."""
 
-if TYPE_CHECKING:
-    _Contract = Session
-else:
-    _Contract = object
+_OPERATIONS = {operation.name: operation for operation in OPERATIONS}
 
 
-class RemoteSession(_Contract):
+class RemoteSession(ForwardingSession):
     """A session in a daemon, with the methods of :class:`bridge.engine.Session`; safe for use by many threads.
 
     Each raises HsmError as there; ``DEVICE_REMOVED`` once the connection is lost, and with it the session, its login
-    and its session keys. Nothing is asked twice.
+    and its session keys. No request is sent twice.
     """
 
     def __init__(self, link: Link) -> None:
@@ -39,25 +36,29 @@ class RemoteSession(_Contract):
         self._closed = False
 
     @property
+    @override
     def logged_in(self) -> bool:
-        """Whether anybody is."""
+        """Whether a user is logged in."""
         return self._link.logged_in
 
+    @override
     def login(self, role: Role, name: str, password: bytes, mfa_signature: bytes | None = None) -> None:
         """Log in, as :meth:`bridge.engine.Session.login`."""
-        _ASKING["login"](self, role, name, password, mfa_signature)
+        super().login(role, name, password, mfa_signature)
         self._link.logged_in = True
 
+    @override
     def logout(self) -> None:
         """Log out, as :meth:`bridge.engine.Session.logout`."""
-        _ASKING["logout"](self)
+        super().logout()
         self._link.logged_in = False
 
+    @override
     def close(self) -> None:
         """End the session and destroy its session keys; closing twice, or when the connection is lost, does nothing."""
         if not self._closed:
             try:
-                _ASKING["close"](self)
+                super().close()
             except HsmError as error:
                 if error.code not in (ReturnCode.DEVICE_REMOVED, ReturnCode.SESSION_CLOSED):
                     raise
@@ -67,55 +68,32 @@ class RemoteSession(_Contract):
                 self._link.logged_in = False
                 self._link.close()
 
-    def _ask(self, operation: Operation, arguments: list[object]) -> Any:
-        if self._closed:
-            raise session_closed()
-        try:
-            answer = self._link.call(operation.method, *arguments)
-        except HsmError as error:
-            if operation.name.startswith("partial_") and error.message.startswith("There is no method"):
-                return []  # an older daemon does not tell what some of its HSMs miss
-            raise
-        try:
-            return operation.result.value(answer)
-        except (Unreadable, HsmError):
-            raise self._link.invalid_answer(operation.method) from None
-
-
-def asking(operation: Operation) -> Callable[..., Any]:
-    """Return a method that asks the daemon for an operation."""
-    function, kinds, later = operation.function, operation.arguments, operation.marks.later
-    signature = inspect.signature(function)
-    defaults = [kinds[name].sent(signature.parameters[name].default) for name in list(kinds)[len(kinds) - later :]]
-
-    @functools.wraps(function)
-    def ask(self: RemoteSession, *arguments: object, **named: object) -> Any:
-        bound = signature.bind(self, *arguments, **named)
+    @override
+    def _run(self, name: str, /, *arguments: Any, **keywords: Any) -> Any:
+        if name not in _OPERATIONS:
+            raise AttributeError(f"A daemon does not offer {name}.")
+        operation = _OPERATIONS[name]
+        bound = operation.signature.bind(self, *arguments, **keywords)
         bound.apply_defaults()
-        given = bound.arguments
-        sent = [kind.sent(given[name]) for name, kind in kinds.items()]
-        for last in (later, operation.marks.latest):
-            if last and sent[-last:] == defaults[-last:]:
-                del sent[-last:]
-                break
-        if operation.switches:
-            sent.append({name: given[name] for name in operation.switches if given[name] is not None})
-        result = self._ask(operation, sent)
-        data = given.get("data")
-        if isinstance(data, memoryview):
-            data[:] = result  # as the engine does with memory that it is given
+        result = self._request(operation, operation.encode_arguments(bound.arguments))
+        if isinstance(data := bound.arguments.get("data"), memoryview):
+            data[:] = result  # like the engine, which works in place on a memoryview
             return data
         return result
 
-    return ask
-
-
-_ASKING = {operation.name: asking(operation) for operation in OPERATIONS}
-
-for _operation in OPERATIONS:
-    if _operation.name not in vars(RemoteSession):
-        _ask = _ASKING[_operation.name]
-        setattr(RemoteSession, _operation.name, property(_ask) if _operation.is_property else _ask)
+    def _request(self, operation: Operation, arguments: list[object]) -> Any:
+        if self._closed:
+            raise session_closed()
+        try:
+            response = self._link.call(operation.method, *arguments)
+        except HsmError as error:
+            if operation.name.startswith("partial_") and error.message.startswith("There is no method"):
+                return []  # an older daemon does not report what some of its HSMs lack
+            raise
+        try:
+            return operation.result.value(response)
+        except (Unreadable, HsmError):
+            raise self._link.invalid_answer(operation.method) from None
 
 
 def connect(

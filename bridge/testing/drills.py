@@ -86,7 +86,7 @@ def drill(cluster: Cluster, name: str, program: Callable[[], object], patience: 
             program()
         used_before = counted(cluster)
         # Each in turn, because nobody can choose the HSM on which a session key lives.
-        for lost in [""] if name in _FAULTS else [members.named(each).identifier for each in cluster.now()]:
+        for lost in [""] if name in _FAULTS else [members.named(each).identifier for each in cluster.refreshed_hsms()]:
             order(cluster, **_FAULTS.get(name, _WATCHED))
             if lost:
                 members.stop(cluster, lost)

@@ -15,8 +15,7 @@ from conftest import PASSWORDS, log_in
 from engine.approvers import key_of, pem, register, signed
 
 from bridge.cluster import Cluster
-from bridge.engine import Role, Session
-from bridge.engine.peers import apart
+from bridge.engine import Role, Session, SessionRules
 from cli.approving import sign_own, write_keys
 from cli.command import ADMIN, ALICE, BOB, answer, refusal, run
 from cli.dialogue import dialogue
@@ -234,9 +233,15 @@ def test_a_second_factor_is_registered_or_forgotten(home: Path, more: list[str])
     assert run(home, ADMIN, *one, *more).exit_code == 2
 
 
+def local_admin(cluster: Cluster, hsm: int) -> Session:
+    session = cluster.reachable_hsms()[hsm].open_session(SessionRules(local=True))
+    session.login(Role.ADMIN, "admin", PASSWORDS["admin"])
+    return session
+
+
 def create_at_one_hsm(home: Path, hsm: int, role: Role) -> None:
-    with closing(Cluster(home)) as cluster, apart():
-        log_in(cluster.follow()[hsm], "admin").create_user(role, "carol", b"carols-password")
+    with closing(Cluster(home)) as cluster:
+        local_admin(cluster, hsm).create_user(role, "carol", b"carols-password")
 
 
 def carols(home: Path) -> list[tuple[str, object]]:
@@ -285,8 +290,8 @@ def test_a_new_password_removes_the_approvers_key_if_asked(home: Path, options: 
 def test_a_second_factor_on_one_hsm_is_repaired_as_aws_describes(home: Path) -> None:
     assert run(home, ADMIN, "cluster", "add-hsm").exit_code == 0
     key = key_of("alice")
-    with closing(Cluster(home)) as cluster, apart():
-        one = log_in(cluster.follow()[1], "admin")
+    with closing(Cluster(home)) as cluster:
+        one = local_admin(cluster, 1)
         one.change_mfa(Role.CRYPTO_USER, "alice", b"another-password", pem(key), signed(key, one.mfa_token()))
     assert listed(home)["alice", "crypto-user"]["mfa"] == [{"strategy": "token-sign", "status": "inconsistent"}]
     alice = ["--username", "alice", "--role", "crypto-user"]

@@ -28,7 +28,6 @@ from bridge.cluster import Cluster, backup, members
 from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, ReturnCode, Role, Session, SessionRules
 from bridge.engine.membership import HANDLES_PER_HSM
 from bridge.engine.objects import Certificate, HsmObject
-from bridge.engine.peers import apart
 from bridge.engine.quorum import Service
 from bridge.store.backup import Backup, seal, unseal
 from bridge.store.codec import decode
@@ -134,12 +133,11 @@ def test_a_clone_with_one_hsm_makes_no_keys_unless_the_check_is_off(cluster: Clu
 def test_keys_that_one_hsm_cannot_have_are_not_left_out(cluster: Cluster, tmp_path: Path) -> None:
     """Bob is a user of the second HSM only."""
     first, second = cluster.all()
-    with apart(), first.changing() as transaction:
+    with first.changing(local=True) as transaction:
         transaction.delete(first.user(Role.CRYPTO_USER, "bob"))
-    bob = second.open_session(SessionRules(min_hsms=1))
-    with apart():
-        bob.login(Role.CRYPTO_USER, "bob", PASSWORDS["bob"])
-        new_aes(bob, TOKEN=True, LABEL="bob's")
+    bob = second.open_session(SessionRules(min_hsms=1, local=True))
+    bob.login(Role.CRYPTO_USER, "bob", PASSWORDS["bob"])
+    new_aes(bob, TOKEN=True, LABEL="bob's")
     with opened(restored(backup.take(cluster), tmp_path / "clone")) as clone:
         assert [key.label for key in clone.first().all()] == ["bob's"]
 

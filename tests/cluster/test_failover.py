@@ -47,10 +47,10 @@ def test_a_thread_that_saw_the_hsms_earlier_disturbs_no_other(home: Path, monkey
     with closing(Cluster(home)) as cluster:
         session: Any = log_in(cluster, "alice")
         session.random(1)
-        earlier = {"_parts": session._parts, "_seen": session._seen}
+        earlier = {"_sessions": session._sessions, "_known_hsms": session._known_hsms}
         monkeypatch.setattr(ClusterSession, "_drop_lost_keys", lambda session, _: vars(session).update(earlier))
-        cluster.changed()
-        assert session._sessions() != list(earlier["_parts"].values())
+        cluster.invalidate()
+        assert session._open_sessions() != earlier["_sessions"]
 
 
 def test_a_session_ends_while_no_hsm_can_be_reached(home: Path) -> None:

@@ -233,7 +233,7 @@ def test_a_full_hsm_gets_the_keys_later_that_it_missed(cluster: Cluster, start: 
 
     def copies() -> list[list[int]]:
         cluster.refresh()
-        return [[hsm.version(handle) for handle in handles] for hsm in cluster.follow()]
+        return [[hsm.version(handle) for handle in handles] for hsm in cluster.reachable_hsms()]
 
     assert copies() == [[0, 0], [-1, -1]]
     order(cluster)

@@ -14,8 +14,7 @@ import pytest
 from conftest import PASSWORDS, log_in
 from engine.keys import new_aes, refused
 
-from bridge.cluster import Cluster, faults, members
-from bridge.cluster import cluster as cluster_module
+from bridge.cluster import Cluster, faults, hsm_group, members
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.cluster.key_sync import adopt, synchronise
 from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
@@ -49,21 +48,21 @@ class Programs:
             adopt(hsm, put, deleted)
 
         with self.patch.context() as patch:
-            patch.setattr(cluster_module, "adopt", copy)
+            patch.setattr(hsm_group, "adopt", copy)
             with pytest.raises(Killed):
                 yield
 
     def are_alike(self) -> bool:
-        return len({frozenset(hsm.versions().items()) for hsm in self.cluster.follow()}) == 1
+        return len({frozenset(hsm.versions().items()) for hsm in self.cluster.reachable_hsms()}) == 1
 
     def generations(self) -> list[int]:
-        return [hsm.generation for hsm in self.cluster.now()]
+        return [hsm.generation for hsm in self.cluster.refreshed_hsms()]
 
 
 @pytest.fixture
 def two(home: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Programs]:
     """With two HSMs; however slow the machine is, nothing happens because time has passed."""
-    monkeypatch.setattr(cluster_module, "_SYNCHRONISE_SECONDS", 1e9)
+    monkeypatch.setattr(hsm_group, "_SYNCHRONISE_SECONDS", 1e9)
     with closing(Cluster(home)) as cluster, closing(Cluster(home)) as listing:
         members.add(cluster)
         yield Programs(cluster, log_in(cluster, "alice"), listing, log_in(listing, "alice"), monkeypatch)
@@ -119,13 +118,13 @@ def test_a_half_changed_key_is_found_by_its_new_label(two: Programs, half: int) 
 def test_a_half_made_key_is_used_by_its_handle(two: Programs) -> None:
     with two.killed():
         new_aes(two.writer, TOKEN=True)
-    (key,) = (handle for hsm in two.cluster.follow() for handle in hsm.versions())
+    (key,) = (handle for hsm in two.cluster.reachable_hsms() for handle in hsm.versions())
     assert len({two.lister.sign(key, MechanismType.AES_CMAC, b"data") for _ in range(2)}) == 1
 
 
 @pytest.mark.parametrize("destroys", [False, True])
 def test_a_half_ended_use_ends_everywhere_once_an_hsm_refuses_it(two: Programs, half: int, destroys: bool) -> None:
-    key, hsms = new_aes(two.writer, TOKEN=True), len(two.cluster.follow())
+    key, hsms = new_aes(two.writer, TOKEN=True), len(two.cluster.reachable_hsms())
 
     def signs() -> bool:
         with suppress(HsmError):
@@ -143,7 +142,7 @@ def test_a_half_ended_use_ends_everywhere_once_an_hsm_refuses_it(two: Programs, 
 def test_half_copied_certificates_are_finished(two: Programs, half: int) -> None:
     def listed() -> list[Certificate]:
         found = two.lister.certificates()
-        assert all(list(hsm.certificates().values()) == found for hsm in two.cluster.follow())
+        assert all(list(hsm.certificates().values()) == found for hsm in two.cluster.reachable_hsms())
         return found
 
     with two.killed(half):
@@ -163,7 +162,7 @@ def test_an_hsm_that_was_away_does_not_undo_the_change_of_a_certificate(two: Pro
     members.stop(two.cluster, other)
     members.start(two.cluster, away)
     members.start(two.cluster, other)
-    assert "new" in [hsm.certificates()[handle].label for hsm in two.cluster.follow()]
+    assert "new" in [hsm.certificates()[handle].label for hsm in two.cluster.reachable_hsms()]
 
 
 @pytest.mark.parametrize("destroys", [False, True])
@@ -178,7 +177,7 @@ def test_a_listing_waits_only_for_the_key_that_is_being_copied(two: Programs, de
                 two.writer.destroy(old) if destroys else new_aes(two.writer, TOKEN=True)
 
         def finish() -> None:
-            synchronise(two.cluster.now())
+            synchronise(two.cluster.refreshed_hsms())
             two.cluster.lock.__exit__()
 
         def waiting(lock: InterProcessLock, waits: bool = True) -> None:
@@ -220,7 +219,7 @@ def test_a_key_that_no_other_hsm_takes_is_refused(two: Programs, hinder: Callabl
     for _ in range(2):
         with refused(ReturnCode.FUNCTION_FAILED, "availability requirements"):
             two.lister.find({})
-        two.patch.setattr(cluster_module, "synchronise", never)
+        two.patch.setattr(hsm_group, "synchronise", never)
     assert two.generations() == before
 
 
@@ -247,7 +246,7 @@ def test_a_copy_that_fails_is_tried_again_later(two: Programs) -> None:
     with two.killed():
         new_aes(two.writer, TOKEN=True)
     with two.patch.context() as patch, refused(ReturnCode.FUNCTION_FAILED, "availability requirements"):
-        patch.setattr(cluster_module, "synchronise", fail)
+        patch.setattr(hsm_group, "synchronise", fail)
         two.lister.find({})
-    two.patch.setattr(cluster_module, "_SYNCHRONISE_SECONDS", -1.0)
+    two.patch.setattr(hsm_group, "_SYNCHRONISE_SECONDS", -1.0)
     assert len(two.lister.find({})) == 1

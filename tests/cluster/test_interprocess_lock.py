@@ -54,7 +54,7 @@ def test_commands_for_all_hsms_run_one_after_the_other(cluster: Cluster, home: P
     """Otherwise two could use one approval, each at another HSM."""
     admin = log_in(cluster, "admin")
     assert not ends(lambda: admin.configure(clear_extraction=True), InterProcessLock(home), 0.05)
-    assert [hsm.settings.clear_extraction for hsm in cluster.follow()] == [True, True]
+    assert [hsm.settings.clear_extraction for hsm in cluster.reachable_hsms()] == [True, True]
 
 
 def test_a_fork_has_no_lock_of_its_parent(tmp_path: Path) -> None:

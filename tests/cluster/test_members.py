@@ -100,14 +100,14 @@ def test_a_key_that_is_made_while_an_hsm_comes_is_there_too(
     alice = log_in(cluster, "alice")
     disturbed()
     key = new_aes(alice, TOKEN=True)
-    assert [hsm.versions() for hsm in other.follow()] == [{key: 0}] * 2
+    assert [hsm.versions() for hsm in other.reachable_hsms()] == [{key: 0}] * 2
 
 
 def test_a_user_who_is_made_while_an_hsm_comes_is_there_too(cluster: Cluster, disturbed: Callable[[], None]) -> None:
     admin = log_in(cluster, "admin")
     disturbed()
     admin.create_user(Role.CRYPTO_USER, "carol", b"carols-password")
-    assert len(cluster.follow()) == 2
+    assert len(cluster.reachable_hsms()) == 2
     assert admin.partial_users() == []
 
 
@@ -125,7 +125,7 @@ def test_a_user_who_waits_until_a_third_hsm_is_there_is_on_it_too(
 
     monkeypatch.setattr(type(cluster.lock), "__enter__", late)
     admin.create_user(Role.CRYPTO_USER, "carol", b"carols-password")
-    assert len(cluster.follow()) == 3
+    assert len(cluster.reachable_hsms()) == 3
     assert admin.partial_users() == []
 
 
@@ -138,9 +138,9 @@ def test_an_hsm_that_comes_while_another_process_opens_the_cluster_is_seen(
         add(other)
         return found
 
-    monkeypatch.setattr("bridge.cluster.cluster.hsm_folders", before_it_came)
+    monkeypatch.setattr("bridge.cluster.hsm_group.hsm_folders", before_it_came)
     with closing(Cluster(home)) as cluster:
-        assert len(cluster.follow()) == 2
+        assert len(cluster.reachable_hsms()) == 2
 
 
 def test_numbers_are_not_given_again(cluster: Cluster) -> None:
@@ -211,13 +211,13 @@ def test_a_token_that_was_used_while_an_hsm_was_away_is_used_up(cluster: Cluster
     admin.delete_tokens()
     kept = admin.generate_token(Service.USER)
     start(cluster, two)
-    assert [[token.approval_data for token in hsm.tokens()] for hsm in cluster.follow()] == [[kept], [kept]]
+    assert [[token.approval_data for token in hsm.tokens()] for hsm in cluster.reachable_hsms()] == [[kept], [kept]]
 
 
 def test_a_new_hsm_knows_the_tokens_that_are_being_approved(cluster: Cluster) -> None:
     log_in(cluster, "admin").generate_token(Service.USER)
     add(cluster)
-    one, two = cluster.follow()
+    one, two = cluster.reachable_hsms()
     assert one.tokens() == two.tokens() != []
 
 
@@ -382,9 +382,9 @@ def test_a_damaged_hsm_is_left_out_with_one_warning(
     cluster.close()
     (home / "hsms" / two / "hsm.db").write_bytes(b"no database")
     with closing(Cluster(home)) as later:
-        assert len(later.follow()) == 1
-        later.changed()
-        assert len(later.follow()) == 1
+        assert len(later.reachable_hsms()) == 1
+        later.invalidate()
+        assert len(later.reachable_hsms()) == 1
     (warning,) = caplog.records
     assert two in warning.getMessage()
 
@@ -396,5 +396,5 @@ def test_a_copy_that_somebody_made_of_an_hsm_is_none(
     cluster.close()
     shutil.copytree(home / "hsms" / two, home / "hsms" / "backup")
     with closing(Cluster(home)) as later:
-        assert len(later.follow()) == 2
+        assert len(later.reachable_hsms()) == 2
     assert f"it is a copy of {two}" in caplog.text

@@ -308,7 +308,7 @@ def test_a_slow_hsm_delays_the_next_call(doors: Doors, name: str) -> None:
 def test_each_use_has_one_record_while_the_switch_is_on(doors: Doors, name: str) -> None:
     def records() -> int:
         total = 0
-        for hsm in doors.cluster.follow():
+        for hsm in doors.cluster.reachable_hsms():
             with closing(AuditParts(doors.cluster.folder(hsm))) as log:
                 total += log.length()
         return total

@@ -1,7 +1,8 @@
-"""A method that a session gets is served and asked for without another line."""
+"""A method that a session gets needs one more line to work through clusters and daemons."""
 
 from __future__ import annotations
 
+import inspect
 from collections.abc import Iterable
 from typing import Any
 
@@ -9,13 +10,15 @@ import msgpack
 import pytest
 from engine.keys import new_aes, refused
 
+from bridge.cluster.session import ClusterSession
 from bridge.contract.operations import kind_of, operations_of
 from bridge.contract.requests import Served, asked, carry_out
 from bridge.engine import Attribute, HsmError, ReturnCode, Session
 from bridge.engine.attributes import Attributes
-from bridge.engine.operation_marks import operation
+from bridge.engine.forwarding import ForwardingSession, forward
+from bridge.engine.operation_marks import marks_of, operation
 from bridge.engine.quorum import KeyQuorum
-from bridge.server.client import RemoteSession, asking
+from bridge.server import client
 
 
 class Extended(Session):
@@ -45,21 +48,32 @@ class Line:
         return result
 
 
-def test_a_new_method_works_through_every_door(session: Session) -> None:
+def test_a_new_method_works_through_every_door(session: Session, monkeypatch: pytest.MonkeyPatch) -> None:
     session.__class__ = Extended
     new_aes(session, LABEL="one")
     new_aes(session, LABEL="two")
     line = Line(session)
-    (new,) = [each for each in operations_of(Extended) if each.name == "labels_like"]
-    remote: Any = RemoteSession(line)  # type: ignore[arg-type] # it calls nothing else
+    monkeypatch.setattr(client, "_OPERATIONS", {each.name: each for each in operations_of(Extended)})
+    labels_like, remote = forward(Extended.labels_like), client.RemoteSession(line)
     templates = [{Attribute.LABEL: "two"}, {Attribute.LABEL: "one"}]
-    assert asking(new)(remote, templates) == ["two", "one"]
-    assert asking(new)(remote, templates, quorum=KeyQuorum(manage=0, use=2)) == ["two", "one", "used by 2"]
+    assert labels_like(remote, templates) == ["two", "one"]
+    assert labels_like(remote, templates, quorum=KeyQuorum(manage=0, use=2)) == ["two", "one", "used by 2"]
     assert line.requests[0] == ("labelsLike", [{"LABEL": "two"}, {"LABEL": "one"}])
     with refused(ReturnCode.ARGUMENTS_BAD):
-        asking(new)(remote, [{Attribute.LABEL: "two"}], quorum=5)
+        labels_like(remote, [{Attribute.LABEL: "two"}], quorum=5)
 
 
 def test_a_type_that_does_not_travel_is_found_at_once() -> None:
     with pytest.raises(KeyError):
         kind_of("Path")
+
+
+def test_every_operation_is_forwarded_with_its_signature_and_docstring() -> None:
+    for name, member in inspect.getmembers_static(Session):
+        if not name.startswith("_"):
+            assert name in vars(ForwardingSession), f"add `{name} = forward(Session.{name})` to engine/forwarding.py"
+            own, original = (getattr(each, "fget", each) for each in (vars(ForwardingSession)[name], member))
+            assert (inspect.signature(own), own.__doc__) == (inspect.signature(original), original.__doc__)
+            assert own.__name__ == name
+            if marks_of(member).quick:
+                assert name in vars(ClusterSession), f"add `{name} = _fast_path(Session.{name})` to cluster/session.py"

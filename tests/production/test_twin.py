@@ -303,5 +303,7 @@ def test_a_cluster_that_exists_is_filled_on_all_its_hsms(tmp_path: Path) -> None
         with pytest.raises(HsmError, match="The label 'a' is in use"):
             fill(cluster, plan, b"admin-password", b"another-password")
         cluster.open_session().login(Role.CRYPTO_USER, "bob", b"another-password")
-        found = [{(each.attributes[Attribute.LABEL], each.owner) for each in hsm.all()} for hsm in cluster.now()]
+        found = [
+            {(each.attributes[Attribute.LABEL], each.owner) for each in hsm.all()} for hsm in cluster.refreshed_hsms()
+        ]
         assert found == [{("a", "bob"), ("b", "alice")}] * 2

@@ -218,7 +218,7 @@ def test_its_serial_number_is_told_also_without_a_login(released: Path, facts: A
 def test_it_becomes_a_cluster(released: Path) -> None:
     with closing(Cluster(released / "home")) as cluster:
         members.add(cluster)
-        one, two = cluster.follow()
+        one, two = cluster.reachable_hsms()
         assert one.records() == two.records()
         assert one.versions()
         for handle in one.versions():

@@ -227,14 +227,14 @@ def test_a_half_copied_key_does_not_count_where_nobody_can_finish_it(home: Path)
         home,
         """
 from bridge.cluster import Cluster, members
-from bridge.engine.peers import apart
+from bridge.engine import SessionRules
 
 hsm.close()
 cluster = Cluster(home)
 members.add(cluster)
-session = log_in(cluster)
-with apart():
-    session.generate_key(MechanismType.AES_KEY_GEN, {**AES, Attribute.TOKEN: True})
+session = cluster.open_session(SessionRules(local=True))
+session.login(Role.CRYPTO_USER, "alice", b"alice-password")
+session.generate_key(MechanismType.AES_KEY_GEN, {**AES, Attribute.TOKEN: True})
 cluster.close()
 """
         + READ_ONLY

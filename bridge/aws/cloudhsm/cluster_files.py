@@ -16,7 +16,6 @@ from bridge.cluster import Cluster, backup, members
 from bridge.cluster.identifiers import cluster_identifier, devices
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.membership import Membership, Power
-from bridge.engine.peers import apart
 from bridge.engine.settings import HsmType, Mode
 from bridge.store import Passphrase, create_unactivated_home, master_key, passphrase_from_environment
 from bridge.store.audit_reading import copy_audit
@@ -135,7 +134,7 @@ class Homes:
         """Make the HSMs of a cluster those of another type."""
         with closing(self.open(cluster)) as opened, opened.lock:
             for hsm in opened.all():
-                with apart(), hsm.changing() as transaction:
+                with hsm.changing(local=True) as transaction:
                     transaction.put(replace(hsm.settings, hsm_type=hsm_type))
             members.tell(members.present(opened), limited_write=False)
 

@@ -13,6 +13,7 @@ from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import Management
 from bridge.cli.client_sdk3.syntax import Table, Terminal, converse
 from bridge.cli.connection import hsm_options, require_here, strict_options
 from bridge.cli.help import environment
+from bridge.engine.users import PasswordHasher
 
 _TABLE = Table(
     {**users.COMMANDS, **keys.COMMANDS, **approvals.COMMANDS, **hsms.COMMANDS},
@@ -41,8 +42,9 @@ def cloudhsm_mgmt_util(config: Path | None) -> None:
       hsmbridge cloudhsm_mgmt_util cloudhsm_mgmt_util.cfg < commands.txt
     """
     require_here()
-    with connected(entries(config)) as servers:
+    hasher = PasswordHasher()
+    with connected(entries(config), hasher) as servers:
         note_sdk3(servers[0].cluster)
-        tool = Management(servers, Terminal())
+        tool = Management(servers, Terminal(), hasher)
         converse(tool.terminal, tool.prompt, _TABLE, tool)
         click.echo("\ndisconnecting from servers, please wait...\n")

@@ -5,7 +5,6 @@ from __future__ import annotations
 import hashlib
 import re
 from collections.abc import Mapping
-from contextlib import nullcontext
 from pathlib import Path
 
 import click
@@ -22,7 +21,6 @@ from bridge.cli.client_sdk3.cloudhsm_mgmt_util.users import NAME, TYPE
 from bridge.cli.client_sdk3.syntax import Command, Given, Misused, text_in
 from bridge.cli.file_io import read, write
 from bridge.engine import Role
-from bridge.engine.peers import apart
 from bridge.engine.private_key_parsing import load_key_file
 from bridge.engine.quorum import Approval, Service, Signature
 
@@ -85,8 +83,8 @@ def _register(tool: Management, given: Given) -> None:
 def _get_token(tool: Management, given: Given) -> None:
     service = _service(given)
     # In global mode, the HSMs of a cluster give the token to each other: one signature is good for all.
-    with nullcontext() if tool.alone is None else apart():
-        token = tool.targets()[0].session.generate_token(service)
+    session = tool.servers[0].replicating_session if tool.alone is None else tool.alone.session
+    token = session.generate_token(service)
     write(Path(given[_FILE]), token, private=True)
     for server in tool.targets():
         described = _described(server, token, tool.targets()[0].session.user_name)

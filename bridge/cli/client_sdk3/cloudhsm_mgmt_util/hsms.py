@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from contextlib import nullcontext
 from pathlib import Path
 
 import click
@@ -16,7 +15,6 @@ from bridge.cli.client_sdk3.syntax import Command, End, Given, end
 from bridge.cli.file_io import write
 from bridge.cluster.members import named
 from bridge.engine import HsmError
-from bridge.engine.peers import apart
 from bridge.engine.quorum import Service
 
 _SERVER, _KIND = "server", "certificate-type"
@@ -66,11 +64,10 @@ def _certificate(tool: Management, given: Given) -> None:
 def _sync_key(tool: Management, given: Given) -> None:
     source, destination, handle = tool.only("syncKey"), tool.server(given.number(_SERVER)), given.number(KEY)
     try:
-        with apart():
-            masked = source.session.extract_masked(handle)
+        masked = source.session.extract_masked(handle)
         # The HSMs of a clone synchronise a key that is new there.
-        with apart() if source.cluster is destination.cluster else nullcontext():
-            destination.session.insert_masked(masked)
+        session = destination.session if source.cluster is destination.cluster else destination.replicating_session
+        session.insert_masked(masked)
     except HsmError as error:
         click.echo(f"syncKey failed: {reason(error)}")
     else:
@@ -82,12 +79,11 @@ def _sync_user(tool: Management, given: Given) -> None:
     user = user_of(source.session, given.number(USER))
     step = "ExtractMaskedObject"
     try:
-        with apart():
-            masked = source.session.extract_masked_user(user.role, user.name)
-            click.echo(f"{step}: 0x0 !")
-            step = "InsertMaskedObject"
-            destination.session.insert_masked_user(masked, tool.approvals.get(Service.USER), replaces=True)
-            click.echo(f"{step}: 0x0 !")
+        masked = source.session.extract_masked_user(user.role, user.name)
+        click.echo(f"{step}: 0x0 !")
+        step = "InsertMaskedObject"
+        destination.session.insert_masked_user(masked, tool.approvals.get(Service.USER), replaces=True)
+        click.echo(f"{step}: 0x0 !")
     except HsmError as error:
         click.echo(f"{step}: 0x{error.code:x} !\nsyncUser failed: {reason(error)}")
     else:

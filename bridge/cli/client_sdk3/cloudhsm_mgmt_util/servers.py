@@ -6,7 +6,7 @@ import secrets
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, closing, contextmanager
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import cache, partial
 from pathlib import Path
 
@@ -21,7 +21,7 @@ from bridge.cluster.clones import home_at
 from bridge.cluster.members import find, named, present
 from bridge.engine import Hsm, HsmError, ReturnCode, Session, SessionRules
 from bridge.engine.session_state import SessionState
-from bridge.engine.users import Actor, Role
+from bridge.engine.users import Actor, PasswordHasher, Role
 from bridge.overriding import override
 from bridge.store import HomePresence
 from bridge.text import absolute_path, json_value
@@ -40,13 +40,15 @@ Entry = tuple[str, Path]
 class Server:
     """An HSM with a session of its own, which commands name by its number.
 
-    ``login`` says who is logged in, with the type; it is empty if nobody is.
+    ``login`` says who is logged in, with the type; it is empty if nobody is. Changes through ``session`` stay on this
+    HSM; those through ``replicating_session``, which has the same login, are copied to the others.
     """
 
     number: int
     hsm: Hsm
     cluster: Cluster
     session: Session = field(repr=False)
+    replicating_session: Session = field(repr=False)
     login: str = ""
 
     def __str__(self) -> str:
@@ -77,7 +79,7 @@ def entries(path: Path | None) -> Sequence[Entry]:
 
 
 @contextmanager
-def connected(wanted: Sequence[Entry]) -> Iterator[Sequence[Server]]:
+def connected(wanted: Sequence[Entry], hasher: PasswordHasher) -> Iterator[Sequence[Server]]:
     """Connect to HSMs for the block, and say so."""
     click.echo("Connecting to the server(s), it may take time\ndepending on the server(s) load, please wait...")
     servers: list[Server] = []
@@ -101,8 +103,9 @@ def connected(wanted: Sequence[Entry]) -> Iterator[Sequence[Server]]:
                     click.echo(f"Failed to connect to {name}: {error.message}")
                     continue
                 # Client SDK 3 is content with a key that one HSM has.
-                session = hsm.open_session(SessionRules(min_hsms=1), _State(logins))
-                servers.append(Server(len(servers), hsm, cluster, session))
+                rules, state = SessionRules(min_hsms=1), _State(logins)
+                session = hsm.open_session(replace(rules, local=True, hasher=hasher), state)
+                servers.append(Server(len(servers), hsm, cluster, session, hsm.open_session(rules, state)))
                 click.echo(f"Connected to {name}.")
         if not servers:
             raise HsmError(ReturnCode.DEVICE_REMOVED, "None of these HSMs can be reached.")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
+from contextlib import closing
 from pathlib import Path
 
 import click
@@ -12,9 +13,8 @@ from bridge.cli.client_sdk3.syntax import Misused, Terminal
 from bridge.cli.file_io import write
 from bridge.cluster.key_sync import using_up_tokens
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.peers import apart
 from bridge.engine.quorum import Approval, Service
-from bridge.engine.users import hashing_once
+from bridge.engine.users import PasswordHasher
 
 _CAUTION = """
 *************************CAUTION********************************
@@ -33,9 +33,10 @@ class Management:
     the next operation of each service.
     """
 
-    def __init__(self, servers: Sequence[Server], terminal: Terminal) -> None:
+    def __init__(self, servers: Sequence[Server], terminal: Terminal, hasher: PasswordHasher) -> None:
         self.servers = servers
         self.terminal = terminal
+        self._hasher = hasher
         self.alone: Server | None = None
         self.approvals: dict[Service, Approval] = {}
 
@@ -83,7 +84,7 @@ class Management:
             question, answers = "Retry/rollBack/Ignore?(R/B/I):", "RBI"
         done: list[Server] = []
         waiting = list(self.targets())
-        with apart(), hashing_once(), using_up_tokens([server.hsm for server in waiting]):
+        with closing(self._hasher), using_up_tokens([server.hsm for server in waiting]):
             while waiting:
                 server = waiting[0]
                 try:
@@ -109,8 +110,7 @@ class Management:
         texts = []
         for server in self.targets():
             try:
-                with apart():
-                    texts.append(body(server))
+                texts.append(body(server))
             except HsmError as error:
                 texts.append(f"{name} failed: {reason(error)}\n{name} failed on server {server}\n")
         if path is None:

@@ -15,8 +15,8 @@ from bridge.cli.client_sdk3.syntax import Command, Given, Misused
 from bridge.cli.file_io import base64_text, read, write
 from bridge.cli.home_files import renew_login
 from bridge.cli.prompts import encode_password
+from bridge.cluster.login_checks import require_initialized
 from bridge.cluster.members import named
-from bridge.cluster.session import require_initialized
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.quorum import Service
 from bridge.engine.users import FIRST_ADMIN

@@ -54,7 +54,7 @@ def new_key(
 ) -> dict[Attribute, Value]:
     """Return the template of a new key, with what the options say, what it may do, and more that its value needs."""
     if "-min_srv" in given:
-        require_room_for_copies(given.number("-min_srv"), len(tool.cluster.follow()))
+        require_room_for_copies(given.number("-min_srv"), len(tool.cluster.reachable_hsms()))
     chosen = {**USES[object_class, key_type], Attribute.ID: os.fsencode(given.get("-id", ""))}
     if object_class is not ObjectClass.PUBLIC_KEY:
         chosen[Attribute.EXTRACTABLE] = "-nex" not in given

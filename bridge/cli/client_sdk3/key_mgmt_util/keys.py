@@ -64,7 +64,7 @@ def _find_one(tool: KeyTool, given: Given) -> str:
     tool.session.info(handle)
     tool.cluster.refresh()
     missing = shown(HsmError(ReturnCode.OBJECT_HANDLE_INVALID, ""))
-    answers = dict.fromkeys(range(len(tool.cluster.follow())), missing)
+    answers = dict.fromkeys(range(len(tool.cluster.reachable_hsms())), missing)
     return cluster_status(answers | dict.fromkeys(tool.holders(handle), (0, SUCCESS)))
 
 

@@ -49,7 +49,7 @@ class KeyTool:
 
     def holders(self, handle: int) -> Collection[int]:
         """Return which HSMs have a key, by their places; a session key is on that which gave it its handle."""
-        hsms = self.cluster.follow()
+        hsms = self.cluster.reachable_hsms()
         found = [node for node, hsm in enumerate(hsms) if hsm.version(handle) >= 0]
         return found or [node for node, hsm in enumerate(hsms) if hsm.membership.number == handle // HANDLES_PER_HSM]
 
@@ -62,7 +62,7 @@ class KeyTool:
         """Say that all HSMs that a command went to answered the same."""
         nodes, self._nodes = self._nodes, None
         return cluster_status(
-            dict.fromkeys(range(len(self.cluster.follow())) if nodes is None else nodes, (code, text))
+            dict.fromkeys(range(len(self.cluster.reachable_hsms())) if nodes is None else nodes, (code, text))
         )
 
 
