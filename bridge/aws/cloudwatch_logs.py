@@ -25,7 +25,7 @@ from bridge.aws.records import Place, Record, Records
 from bridge.aws.service_interface import Call, Resource, Service
 from bridge.engine import HsmError, audit
 from bridge.engine.audit_text import format_record
-from bridge.store.audit_reading import AuditParts
+from bridge.store.audit_reading import AuditReader
 
 PREFIX = "/aws/cloudhsm/"
 """How the names of groups begin."""
@@ -124,7 +124,7 @@ class Logs(Service):
         if folder is None:
             raise AwsError("ResourceNotFoundException", "The specified log stream does not exist.")
         most = min(given.get("limit") or _PAGE, _PAGE)
-        with closing(AuditParts(folder)) as log:
+        with closing(AuditReader(folder)) as log:
             there = _window(log, self._since(call, group), given.get("endTime"))
             forward, at = _position(given, there)
             at = min(max(at, there.start), there.stop)
@@ -145,7 +145,7 @@ class Logs(Service):
         (forward, places), until, streams = _places(given), given.get("endTime"), []
         with ExitStack() as stack:
             for name in names if forward else names[::-1]:
-                log = stack.enter_context(closing(AuditParts(folders[name])))
+                log = stack.enter_context(closing(AuditReader(folders[name])))
                 there = _window(log, self._since(call, group), None if until is None else until + 1)
                 at = places[name] = min(max(places.get(name, 0 if forward else there.stop), there.start), there.stop)
                 streams.append(
@@ -203,7 +203,7 @@ class Logs(Service):
         # One that is damaged keeps nobody from seeing the others.
         with suppress(HsmError):
             for folder in self._logs(call.place, name).values():
-                with closing(AuditParts(folder)) as log:
+                with closing(AuditReader(folder)) as log:
                     begins += [_event(record)["timestamp"] for record in log.read(0, 1)]
         stored = {"storedBytes": 0, **({} if days is None else {"retentionInDays": days})}
         return {
@@ -261,7 +261,7 @@ def _chosen(folders: Mapping[str, Path], given: Mapping[str, Any]) -> Sequence[s
 
 
 def _stream(arn: str, name: str, folder: Path) -> Record:
-    with closing(AuditParts(folder)) as log:
+    with closing(AuditReader(folder)) as log:
         length = log.length()
         ends = [_event(record)["timestamp"] for at in (0, length - 1) for record in log.read(at, 1)] if length else []
     names = ("creationTime", "firstEventTimestamp"), ("lastEventTimestamp", "lastIngestionTime")
@@ -284,7 +284,7 @@ def _event(record: audit.Record) -> Record:
     return {"timestamp": moment, "message": format_record(record), "ingestionTime": moment}
 
 
-def _window(log: AuditParts, since: int, until: int | None) -> range:
+def _window(log: AuditReader, since: int, until: int | None) -> range:
     """Return the places of the events from one time on and before another; None for no end."""
     length = log.length()
 
@@ -320,7 +320,7 @@ def _places(given: Mapping[str, Any]) -> tuple[bool, dict[str, int]]:
     return not token.startswith("b;"), {name: int(place) for name, place in places}
 
 
-def _following(stream: str, log: AuditParts, there: range) -> Iterator[tuple[str, int, audit.Record]]:
+def _following(stream: str, log: AuditReader, there: range) -> Iterator[tuple[str, int, audit.Record]]:
     """Return the events at places of a stream, which may descend, each with the stream's name and its own place."""
     for start in range(0, len(there), _AT_ONCE):
         part = there[start : start + _AT_ONCE]

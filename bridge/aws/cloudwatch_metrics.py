@@ -22,8 +22,8 @@ from bridge.engine.settings import HsmType
 from bridge.server.home_lock import is_served
 from bridge.server.metrics import FILE as COUNTERS
 from bridge.server.metrics import Scalar, read, read_tally
-from bridge.store.contents import Device, held
-from bridge.store.errors import translating
+from bridge.store.contents import Device, count_contents
+from bridge.store.errors import translate_errors
 from bridge.store.files import write_new
 
 FILE = "metrics.db"
@@ -79,7 +79,7 @@ class Samples:
     def __init__(self, file: Path) -> None:
         self._file, self._folder = file, file.parent
         self._lock = threading.Lock()
-        with translating(self._folder), self._replacing_damaged():
+        with translate_errors(self._folder), self._replacing_damaged():
             self._open()
 
     def _open(self) -> None:
@@ -103,7 +103,7 @@ class Samples:
     def add(self, place: Place, samples: Sequence[Sample]) -> None:
         """Add what the HSMs of a place said, and forget what is too old."""
         rows = [(*place, *sample[:3], json.dumps(sample.values)) for sample in samples]
-        with self._lock, translating(self._folder), self._replacing_damaged():
+        with self._lock, translate_errors(self._folder), self._replacing_damaged():
             self._database.execute("BEGIN")
             self._database.executemany(_INSERT, rows)
             for statement, limit in zip(_FORGET, (_MOST, samples[0].time - _KEPT), strict=True):
@@ -119,7 +119,7 @@ class Samples:
         return self._asked(_NEWEST, *place, since)
 
     def _asked(self, statement: str, *values: str | float) -> Iterator[Sample]:
-        with self._lock, translating(self._folder):
+        with self._lock, translate_errors(self._folder):
             rows = self._database.execute(statement, values).fetchall()
         return (Sample(cluster, hsm, time, json.loads(content)) for cluster, hsm, time, content in rows)
 
@@ -172,7 +172,7 @@ def _new_requests(home: Path, answered: dict[Path, int]) -> int:
 
 def _values(home: Path, served: Path, hsm: Device) -> Mapping[str, float]:
     """Return what an HSM says now."""
-    inside = held(hsm.folder)
+    inside = count_contents(hsm.folder)
     daemons = [daemon for daemon in {home, served} if _counts(daemon)]
     tallies = [read_tally(daemon, served) for daemon in daemons]
     values = {
@@ -180,12 +180,12 @@ def _values(home: Path, served: Path, hsm: Device) -> Mapping[str, float]:
         "HsmKeysSessionOccupied": sum(tally.keys.get(str(hsm.membership.number), 0) for tally in tallies),
         "HsmKeysTokenOccupied": inside.keys,
         "HsmSessionCount": sum(tally.sessions for tally in tallies),
-        "HsmUsersAvailable": max(inside.most_users - inside.users, 0),
+        "HsmUsersAvailable": max(inside.max_users - inside.users, 0),
     }
     if hsm.settings.hsm_type is HsmType.HSM1_MEDIUM:
         counted = [read(daemon / COUNTERS).scalars for daemon in daemons]
         values |= {
-            "HsmUsersMax": inside.most_users,
+            "HsmUsersMax": inside.max_users,
             "HsmSslCtxsOccupied": sum(scalars[Scalar.TLS_CONNECTIONS] for scalars in counted),
             "InterfaceEth2OctetsInput": sum(scalars[Scalar.BYTES_IN] for scalars in counted),
             "InterfaceEth2OctetsOutput": sum(scalars[Scalar.BYTES_OUT] for scalars in counted),

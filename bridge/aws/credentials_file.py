@@ -17,7 +17,7 @@ from bridge.aws.errors import AwsError
 from bridge.aws.identities import ACCOUNT, FIRST_ACCOUNT, FIRST_REGION, Identities
 from bridge.aws.records import Records
 from bridge.aws.service_models import is_region
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.files import replace_file
 
 FIRST_USER = "admin"
@@ -97,7 +97,7 @@ class Profiles:
                 content = {"aws_access_key_id": key, "aws_secret_access_key": secret, "region": region}
                 profiles.read_dict(dict.fromkeys(names, content))
         profiles.write(text)
-        with translating(self._file.parent):
+        with translate_errors(self._file.parent):
             replace_file(self._file, text.getvalue().encode())
 
 

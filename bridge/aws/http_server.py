@@ -23,8 +23,8 @@ from bridge.overriding import override
 from bridge.server.background import open_log, run_in_background
 from bridge.server.home_lock import AlreadyServed
 from bridge.server.logs import start_log
-from bridge.store.errors import translating
-from bridge.store.home import hsm_words
+from bridge.store.errors import translate_errors
+from bridge.store.home import options_for_hsm
 
 _GRACE_SECONDS = 5
 
@@ -64,7 +64,7 @@ class Launcher:
         making it raises.
         """
         try:
-            with translating(self.folder), closing(self.make()) as server:
+            with translate_errors(self.folder), closing(self.make()) as server:
                 # If the log cannot be written, say so while somebody can read it.
                 os.close(open_log(self.folder))
                 run_in_background(self.folder, lambda ready, _: server.run(ready))
@@ -77,14 +77,14 @@ class Launcher:
         """Serve in this process until told to stop, and log to standard error; raise HsmError if another does."""
         start_log()
         try:
-            with translating(self.folder):
+            with translate_errors(self.folder):
                 self.make().run(lambda: ready(read_server_info(self.folder, self.name)))
         except AlreadyServed:
             raise self._running() from None
 
     def _running(self) -> HsmError:
         url = read_server_info(self.folder, self.name)["url"]
-        stop = f"hsmbridge {self.name} --stop{hsm_words(self.folder.parent)}"
+        stop = f"hsmbridge {self.name} --stop{options_for_hsm(self.folder.parent)}"
         return HsmError(ReturnCode.ACTION_PROHIBITED, f"A server runs already, at {url}: `{stop}` ends it.")
 
 

@@ -15,9 +15,9 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.files import require_private, write_new
-from bridge.store.sqlite import preparing
+from bridge.store.sqlite import close_on_error
 
 Record = dict[str, Any]
 
@@ -57,7 +57,7 @@ class Place(NamedTuple):
 
 def connect(file: Path, *statements: str) -> sqlite3.Connection:
     """Open a database for all threads, and execute the statements that prepare it."""
-    with preparing(sqlite3.connect(file, isolation_level=None, check_same_thread=False, timeout=30)) as connection:
+    with close_on_error(sqlite3.connect(file, isolation_level=None, check_same_thread=False, timeout=30)) as connection:
         for statement in statements:
             connection.execute(statement)
     return connection
@@ -85,7 +85,7 @@ class Records:
         self._read: dict[tuple[str, Place, str], str] = {}
         self._first_due: dict[str, float] = {}
         self._version = 0
-        with translating(self._folder):
+        with translate_errors(self._folder):
             if file.exists():
                 require_private(file)
             else:
@@ -97,7 +97,7 @@ class Records:
         """See what other processes have changed until now."""
         # The observer sees changes of other connections only, and need not wait for a thread that writes. One thread
         # asks it at a time: questions that overlap share a transaction, and all get the version of the first.
-        with self._observing, translating(self._folder):
+        with self._observing, translate_errors(self._folder):
             version = self._observer.execute("PRAGMA data_version").fetchone()[0]
         if version != self._version:
             with self._lock:
@@ -193,7 +193,7 @@ class Records:
             self._ask(statement, kind, *place, name, *content)
 
     def _ask(self, statement: str, *values: str | float) -> list[Any]:
-        with self._lock, translating(self._folder):
+        with self._lock, translate_errors(self._folder):
             return self._database.execute(statement, values).fetchall()
 
     def close(self) -> None:

@@ -53,7 +53,7 @@ from bridge.privacy import forget_secrets
 from bridge.server.home_lock import RECORD, HomeLock
 from bridge.server.listeners import Address, tcp_listener
 from bridge.store.home import SERVICE
-from bridge.store.uses import Uses
+from bridge.store.use_counts import Uses
 
 _log = logging.getLogger(__name__)
 

@@ -14,7 +14,7 @@ from typing import Any
 from bridge import __version__
 from bridge.engine import HsmError, ReturnCode
 from bridge.server.home_lock import LOCK, RECORD, is_served
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.files import make_folder
 from bridge.store.home import SERVICE
 
@@ -43,7 +43,7 @@ _LOOK_SECONDS = 0.05
 def aws_folder(home: Path) -> Path:
     """Return the folder in a home, and make both if they are not there."""
     folder = home.resolve() / SERVICE
-    with translating(home):
+    with translate_errors(home):
         make_folder(folder)
     return folder
 

@@ -16,7 +16,7 @@ from bridge.engine.additions import ADDITIONS
 from bridge.engine.settings import HsmType
 from bridge.engine.strictness import strictness_from_env, use_addition
 from bridge.store.home import home_strictness, require_home
-from bridge.store.uses import Uses
+from bridge.store.use_counts import Uses
 
 _OWN = {
     **dict.fromkeys(("keys", "certificate", "audit"), "own-commands"),

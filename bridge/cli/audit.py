@@ -15,7 +15,7 @@ from bridge.cli.help import environment
 from bridge.cli.json_envelope import print_envelope, refusals_in_json
 from bridge.cli.key_and_user_json import brief_user, reference
 from bridge.cli.prompts import ask_passphrase
-from bridge.cluster.identifiers import chosen, devices
+from bridge.cluster.identifiers import devices, select_hsm
 from bridge.engine.audit import Record
 from bridge.engine.audit_text import event_time, format_record, response_name
 from bridge.quoting import printable
@@ -62,7 +62,7 @@ def show(hsm: str | None, as_json: bool, since: int, follow: bool) -> None:
     # Ctrl-C is how --follow is meant to end.
     with suppress(KeyboardInterrupt):
         note_command(home := hsm_home())
-        folder = chosen(hsm, ((each.membership, each.folder) for each in devices(home))) if hsm else home
+        folder = select_hsm(hsm, ((each.membership, each.folder) for each in devices(home))) if hsm else home
         pause = partial(time.sleep, _POLL_SECONDS) if follow else None
         for record in read_audit(home, since, pause, folder):
             click.echo(json.dumps(_fields(record)) if as_json else format_record(record))

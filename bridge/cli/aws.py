@@ -32,7 +32,7 @@ from bridge.quoting import printable
 from bridge.server import home_lock
 from bridge.store import default_home
 from bridge.store.home import SERVICE
-from bridge.store.uses import Uses
+from bridge.store.use_counts import Uses
 
 if TYPE_CHECKING:
     from bridge.server.listeners import Address

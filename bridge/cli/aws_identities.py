@@ -24,7 +24,7 @@ from bridge.engine.strictness import Strictness, strictness_from_env
 from bridge.quoting import printable
 from bridge.server.home_lock import is_served
 from bridge.store import default_home
-from bridge.store.uses import Uses
+from bridge.store.use_counts import Uses
 
 if TYPE_CHECKING:
     from bridge.aws.credentials_file import Profiles

@@ -21,7 +21,7 @@ from bridge.quoting import for_shell, printable
 from bridge.server.listeners import Address
 from bridge.store import default_home
 from bridge.store.certificate_files import CUSTOMER_CA, IDENTITY
-from bridge.store.home import CLUSTERS, SERVICE, home_words
+from bridge.store.home import CLUSTERS, SERVICE, option_for_home
 
 
 def folder_of(identifier: str | None) -> Path:
@@ -75,8 +75,8 @@ def tell_of_a_lost_cluster() -> None:
             _tell(
                 f"The cluster {named}, which {file.path} names first, has no HSM. Commands use "
                 f"{f'the HSM in {used.home}' if used.exists else 'none'}. To let programs do so too, run "
-                f"`hsmbridge configure remove-cluster{home_words(default_home())} --cluster-id {for_shell(named)}`; "
-                f"for a new HSM of the cluster, {remedy}."
+                f"`hsmbridge configure remove-cluster{option_for_home(default_home())} --cluster-id "
+                f"{for_shell(named)}`; for a new HSM of the cluster, {remedy}."
             )
 
 

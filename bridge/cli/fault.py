@@ -14,7 +14,7 @@ from bridge.cli.json_envelope import JsonCommand
 from bridge.cli.options import Decorator
 from bridge.cli.prompts import ask_passphrase
 from bridge.cluster import Cluster
-from bridge.cluster.faults import KINDS, order, ordered
+from bridge.cluster.faults import KINDS, current_faults, order
 from bridge.engine import HsmError, ReturnCode
 
 
@@ -60,7 +60,7 @@ def fault(**options: Any) -> dict[str, object]:
     with closing(Cluster(hsm_home(), ask_passphrase)) as cluster:
         if options["clear"] or given.keys() - {"hsm"}:
             order(cluster, **given)
-        return {"faults": ordered(cluster, given.get("hsm", ""))}
+        return {"faults": current_faults(cluster, given.get("hsm", ""))}
 
 
 def parse_fault_options(words: Sequence[str]) -> dict[str, Any]:

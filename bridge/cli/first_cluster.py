@@ -26,7 +26,7 @@ from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.users import FIRST_ADMIN, require_name, require_password
 from bridge.production.twin import Plan, plan_of
 from bridge.quoting import printable
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.home import LOGIN
 from bridge.text import absolute_path, strip_bom_and_newline
 
@@ -63,7 +63,7 @@ def make_ready(home: Path, twin: Sequence[str] = (), *, strict: bool = False, **
             known = {"cluster": begin_cluster(clusters, now, plan), "ready": False, "shape": shape}
             records.put(*FIRST_CLUSTER, known)
         finish_cluster(clusters, now, known["cluster"], lambda: users, plan)
-        with translating(home):
+        with translate_errors(home):
             write_login(homes.folder(known["cluster"]) / LOGIN, kept)
         records.put(*FIRST_CLUSTER, known | {"ready": True})
 

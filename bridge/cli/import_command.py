@@ -26,7 +26,7 @@ from bridge.cli.keystore_file import adding
 from bridge.cli.options import file_option
 from bridge.cli.progress import progress_line
 from bridge.cli.sessions import login_session
-from bridge.contract.wire import MOST_ENTRIES
+from bridge.contract.wire import MAX_ENTRIES
 from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, MechanismType, ObjectClass, ReturnCode, Session
 from bridge.engine.attributes import Attributes
 from bridge.engine.key_import import import_value
@@ -79,7 +79,7 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
         whole = _labelled(file, content, label) if content.keys else _for_keys_of_hsm(session, file, content, label)
         source, left_out = supported(session, whole, progress, skip=skip)
         missing = _missing(session, user, source, extractable) if content.keys else []
-        at_once = MOST_ENTRIES if connection().endpoint else len(source.keys)
+        at_once = MAX_ENTRIES if connection().endpoint else len(source.keys)
         handles: list[int] = []
         with adding(keystore, source, replace=anew) as publish:
             try:

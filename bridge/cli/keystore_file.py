@@ -14,7 +14,7 @@ from bridge.cli.import_formats import Passwords, Source, read
 from bridge.cli.prompts import ask_secret
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import HsmError, ReturnCode
-from bridge.store.files import replacing
+from bridge.store.files import staged_replacement
 from bridge.text import MAX_FILE_BYTES
 
 if TYPE_CHECKING:
@@ -42,7 +42,7 @@ def adding(path: Path, source: Source, *, replace: bool) -> Iterator[Callable[[]
         raise _unusable(path, str(error)) from None
     with ExitStack() as stack:
         with _writing(path):
-            put = stack.enter_context(replacing(target, content))
+            put = stack.enter_context(staged_replacement(target, content))
 
         def publish() -> None:
             with InterProcessLock(target.parent), _writing(path):

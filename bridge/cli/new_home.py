@@ -19,7 +19,7 @@ from bridge.cli.options import file_option, options
 from bridge.cli.progress import exit_on_signals, progress_line
 from bridge.cli.prompts import ask, ask_secret, encode_password, password_rule
 from bridge.cluster import Cluster
-from bridge.cluster.members import MOST_HSMS
+from bridge.cluster.members import MAX_HSMS
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.settings import HsmType, Mode
@@ -27,9 +27,9 @@ from bridge.engine.strictness import NO_TALLY, Strictness, strictness_from_env, 
 from bridge.engine.users import FIRST_ADMIN, require_name
 from bridge.production import twin
 from bridge.store import create_unactivated_home, require_no_home
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.home import LOGIN, set_strictness
-from bridge.store.uses import Uses
+from bridge.store.use_counts import Uses
 from bridge.text import setting
 
 _PASSPHRASE = "HSMBRIDGE_PASSPHRASE"  # noqa: S105 - the name of a variable
@@ -69,7 +69,7 @@ new_home_options = options(
         help="Type of the HSM, which you cannot change later. It limits how many keys and users there can be, and "
         "which attributes of a key can change. By default hsm2m.medium.",
     ),
-    click.option("--hsms", type=click.IntRange(1, MOST_HSMS), metavar="N", help="How many HSMs."),
+    click.option("--hsms", type=click.IntRange(1, MAX_HSMS), metavar="N", help="How many HSMs."),
     file_option(
         *("--twin", "files"),
         multiple=True,
@@ -148,7 +148,7 @@ def make_home(
 
 def _finish(home: Path, strictness: Strictness, new_hsm1: bool) -> None:
     write_command(home)
-    with translating(home), closing(Uses(home)) as uses:
+    with translate_errors(home), closing(Uses(home)) as uses:
         set_strictness(home, strictness)
         if new_hsm1:
             use_addition(uses, strictness, "hsm1-new")

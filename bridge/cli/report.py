@@ -12,9 +12,9 @@ from bridge.cli.json_envelope import print_envelope, refusals_in_json
 from bridge.engine.additions import DOORS
 from bridge.production.report import collect, folders_of, lines, report_of
 from bridge.store import default_home, require_home
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.home import SERVICE, clusters_in
-from bridge.store.uses import clear_uses
+from bridge.store.use_counts import clear_uses
 
 WOULD_FAIL = 3
 
@@ -51,7 +51,7 @@ def report(context: click.Context, rate: int | None, as_json: bool, check: bool,
         return
     with refusals_in_json(as_json):
         home = default_home() if named_cluster() is None else hsm_home()
-        with translating(home):
+        with translate_errors(home):
             if not clusters_in(home) and not (home / SERVICE).is_dir():
                 require_home(home)
             for folder in folders_of(home) if clear else ():

@@ -23,8 +23,8 @@ from bridge.quoting import printable
 from bridge.server.metrics import Requests, Scalar, Snapshot
 from bridge.server.status import TIMEOUT, State, Status, read_status
 from bridge.store import require_home
-from bridge.store.errors import translating
-from bridge.store.home import AS_AWS, home_strictness, hsm_words
+from bridge.store.errors import translate_errors
+from bridge.store.home import AS_AWS, home_strictness, options_for_hsm
 
 # As systemctl has them.
 _EXIT_CODES = {State.RUNNING: 0, State.NOT_ANSWERING: 1, State.STOPPED: 3}
@@ -57,7 +57,7 @@ def status(context: click.Context, kind: str | None, timeout: float) -> None:
       cd /var/lib/node_exporter && { hsmbridge status --prometheus > .new || true; } && mv .new hsmbridge.prom
     """
     home = served_home()
-    with translating(home):
+    with translate_errors(home):
         seen = read_status(home, timeout)
     if seen.state is State.STOPPED:
         try:
@@ -86,7 +86,7 @@ def _production(home: Path) -> Iterator[tuple[str, str, str]]:
             yield "as-aws", strictness.value, f"The HSM is strict with all programs while {home / AS_AWS} exists."
         if uses := collect(home):
             verdict = report_of(uses)["verdict"]
-            yield "production", verdict, f"{VERDICTS[verdict]} `hsmbridge report{hsm_words(home)}` says more."
+            yield "production", verdict, f"{VERDICTS[verdict]} `hsmbridge report{options_for_hsm(home)}` says more."
 
 
 def _data(seen: Status) -> dict[str, object]:
@@ -135,7 +135,7 @@ def _whose(home: Path) -> Iterator[str]:
         else:
             yield (
                 f"The cluster {chosen.cluster} has a daemon of its own, which "
-                f"`hsmbridge status{hsm_words(chosen.home)}` shows. This is that of the HSM in {home}:"
+                f"`hsmbridge status{options_for_hsm(chosen.home)}` shows. This is that of the HSM in {home}:"
             )
 
 
@@ -143,7 +143,7 @@ def _lines(seen: Status) -> Iterator[str]:
     if seen.state is State.STOPPED:
         yield (
             seen.problem
-            or f"The daemon of {seen.home} does not run: `hsmbridge serve{hsm_words(seen.home)}` starts it."
+            or f"The daemon of {seen.home} does not run: `hsmbridge serve{options_for_hsm(seen.home)}` starts it."
         )
         return
     facts = seen.facts

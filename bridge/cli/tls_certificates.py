@@ -16,7 +16,7 @@ from bridge.cli.help import environment
 from bridge.cli.json_envelope import JsonGroup
 from bridge.cli.options import file_option, host_option
 from bridge.store import default_home, require_home
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.home import CERTIFICATES
 
 _host_option = host_option(
@@ -94,7 +94,7 @@ def revoke(name: str) -> dict[str, object]:
 @contextmanager
 def _authority() -> Iterator[Authority]:
     home = default_home()
-    with translating(home):
+    with translate_errors(home):
         require_home(home)
         yield Authority(home / CERTIFICATES)
 

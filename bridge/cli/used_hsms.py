@@ -17,7 +17,7 @@ from bridge.quoting import for_shell, printable
 from bridge.server.endpoint import CA_DATA, UNIX, authority_data
 from bridge.server.listeners import parse_address
 from bridge.store import default_home
-from bridge.store.home import C_FILE, home_words
+from bridge.store.home import C_FILE, option_for_home
 from bridge.text import path_setting, setting
 
 
@@ -118,7 +118,7 @@ def _now() -> Choice | None:
 
 def _home_again() -> str:
     """Return the option that the next command needs as this one did."""
-    return home_words(default_home()) if option_chose_home() else ""
+    return option_for_home(default_home()) if option_chose_home() else ""
 
 
 def _way_back(before: Choice, after: Choice) -> str:

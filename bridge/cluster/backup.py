@@ -12,10 +12,10 @@ from bridge.cluster.identifiers import new_identifier
 from bridge.cluster.key_sync import synchronise
 from bridge.cluster.members import next_number
 from bridge.engine.membership import Membership
-from bridge.store.backup import Backup, Progress, counted
+from bridge.store.backup import Backup, Progress, with_progress
 from bridge.store.certificate_files import IDENTITY
 from bridge.store.creating import restore_home
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.home import CERTIFICATES
 
 
@@ -58,7 +58,7 @@ def restore(
     restore_home(
         home,
         masking=backup.masking,
-        records=counted(backup.records, "Restoring", progress),
+        records=with_progress(backup.records, "Restoring", progress),
         membership=replace(known, identifier=identifier or new_identifier(), address=address),
         files=backup.files,
         passphrase=passphrase,
@@ -67,7 +67,7 @@ def restore(
 
 def _certificates(home: Path) -> dict[str, bytes]:
     """Return the files with which clients and the daemon know each other."""
-    with translating(home):
+    with translate_errors(home):
         folders = [home / name for name in (CERTIFICATES, IDENTITY) if (home / name).is_dir()]
         # What begins with a dot is being written just now.
         paths = sorted(path for folder in folders for path in (folder, *folder.rglob("[!.]*")))

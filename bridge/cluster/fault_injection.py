@@ -16,7 +16,7 @@ from bridge.engine.mechanisms import mechanism
 from bridge.engine.membership import ALL, Faults
 from bridge.engine.operation_marks import marks_of
 from bridge.engine.settings import HsmType
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.files import OWNER_ONLY
 
 RATES: Mapping[HsmType, Mapping[KeyType, int]] = MappingProxyType(
@@ -67,14 +67,14 @@ def with_real_rate(
 
     def carry_out(*arguments: Any, **named: Any) -> Any:
         rate = _rate(hsm, name, *arguments, **named) if session.logged_in else 0
-        if rate and not take_load(home / f"rate-{hsm.membership.number}", hsm.now_us() / 1_000_000, rate):
+        if rate and not try_add_load(home / f"rate-{hsm.membership.number}", hsm.now_us() / 1_000_000, rate):
             session.use_addition("rate")
         return operation(*arguments, **named)
 
     return carry_out if name in _WITH_PRIVATE_KEYS else operation
 
 
-def take_load(path: Path, now: float, rate: int) -> bool:
+def try_add_load(path: Path, now: float, rate: int) -> bool:
     """Tell whether there is room for one more operation at so many a second; all processes count in one file."""
     try:
         return _count(path, 0, now, rate, 0) is not None
@@ -136,7 +136,7 @@ def _count(path: Path, order: int, now: float, rate: int, failing: int) -> int |
     The file has the counts. ``now`` is in seconds since 1970. ``rate`` operations a second are not too many; 0 for any
     number. ``failing`` is 1 if the operation is of the kind that fails, else 0.
     """
-    with translating(path.parent):
+    with translate_errors(path.parent):
         path.touch(OWNER_ONLY)
         # Emptying the file first would make some file systems wait for the disk.
         with InterProcessLock(path), path.open("r+b", buffering=0) as file:

@@ -46,13 +46,13 @@ def order(cluster: Cluster, hsm: str = "", **faults: Unpack[Order]) -> None:
     """
     ordered = _faults(faults)
     with cluster.exclusive_access():
-        there, chosen = members.present(cluster), _chosen(cluster, hsm)
+        there, chosen = members.existing_hsms(cluster), _chosen(cluster, hsm)
         # Before programs look for keys on an HSM that could not be reached.
         synchronise([each for each in there if each.membership.power is Power.ON])
         for each in there:
             replace_tokens(each, cluster.reachable_hsms())
-        members.tell(chosen, faults=ordered)
-        members.tell(each for each in there if each not in chosen)
+        members.update_membership(chosen, faults=ordered)
+        members.update_membership(each for each in there if each not in chosen)
         # An HSM that was full takes them only now.
         synchronise(cluster.reachable_hsms())
 
@@ -73,21 +73,21 @@ def _faults(given: Order) -> Faults:
     return faults
 
 
-def ordered(cluster: Cluster, hsm: str = "") -> dict[str, dict[str, object]]:
+def current_faults(cluster: Cluster, hsm: str = "") -> dict[str, dict[str, object]]:
     """Return what is ordered for the HSMs that have faults, by identifier; see :func:`order` for the arguments."""
     return {
         each.membership.identifier: {"address": each.membership.address, **faults}
         for each in _chosen(cluster, hsm)
-        if (faults := told(each.membership.faults))
+        if (faults := describe_faults(each.membership.faults))
     }
 
 
-def counted(cluster: Cluster) -> int:
+def count_operations(cluster: Cluster) -> int:
     """Return how many operations of the kind that is ordered to fail there were since, at the HSM that had most."""
-    return max((operations_since_order(hsm, cluster.home) for hsm in members.present(cluster)), default=0)
+    return max((operations_since_order(hsm, cluster.home) for hsm in members.existing_hsms(cluster)), default=0)
 
 
-def told(faults: Faults) -> dict[str, object]:
+def describe_faults(faults: Faults) -> dict[str, object]:
     """Return what is ordered, by the names of the options of ``hsmbridge fault``."""
     usual, given = asdict(NO_FAULTS), asdict(faults)
     del given["order"]
@@ -95,4 +95,4 @@ def told(faults: Faults) -> dict[str, object]:
 
 
 def _chosen(cluster: Cluster, hsm: str) -> list[Hsm]:
-    return [members.find(cluster, hsm)] if hsm else members.present(cluster)
+    return [members.find(cluster, hsm)] if hsm else members.existing_hsms(cluster)

@@ -11,7 +11,7 @@ from contextlib import contextmanager, nullcontext, suppress
 from pathlib import Path
 
 from bridge.cluster.interprocess_lock import InterProcessLock
-from bridge.cluster.key_sync import adopt, are_alike, synchronise
+from bridge.cluster.key_sync import apply_changes, have_same_keys, synchronise
 from bridge.engine import Hsm, HsmError, ReturnCode, Role
 from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.engine.objects import HsmObject
@@ -20,12 +20,12 @@ from bridge.engine.settings import PROFILES, HsmType, Profile, Settings
 from bridge.engine.storage import Record
 from bridge.overriding import override
 from bridge.store import HomePresence, Passphrase, passphrase_from_environment, require_home
-from bridge.store.errors import damaged, translating
-from bridge.store.hsms import hsm_folders
+from bridge.store.errors import tampering_error, translate_errors
+from bridge.store.hsm_folders import hsm_folders
 from bridge.store.mounts import warn_unless_local
 from bridge.store.opening import open_hsm, read_master_key
 from bridge.store.sqlite import DATABASE
-from bridge.store.uses import Uses
+from bridge.store.use_counts import Uses
 
 _log = logging.getLogger(__name__)
 
@@ -55,7 +55,7 @@ class HsmGroup(Locking):
         profiles: Mapping[HsmType, Profile] = PROFILES,
     ) -> None:
         """Open a home; see :func:`bridge.store.open_home` for the arguments and refusals."""
-        with translating(home):
+        with translate_errors(home):
             require_home(home)
             warn_unless_local(home)
             self.master_key = read_master_key(home, passphrase)
@@ -129,7 +129,7 @@ class HsmGroup(Locking):
         hsm = open_hsm(folder, self.master_key, self.presence, self._clock, self._profiles)
         if folder != self.home and folder.name != hsm.membership.identifier:
             # Both would give the same handles to different keys.
-            raise damaged(folder, f"it is a copy of {hsm.membership.identifier}, and copies belong elsewhere")
+            raise tampering_error(folder, f"it is a copy of {hsm.membership.identifier}, and copies belong elsewhere")
         hsm.notify, hsm.tally = self.invalidate, self.uses
         hsm.peers = _Others(self, hsm)
         return hsm
@@ -142,7 +142,7 @@ class HsmGroup(Locking):
         """Finish the changes that a killed program left half-copied, and bring HSMs the keys that they missed."""
         if time.monotonic() - self._looked > _SYNCHRONISE_SECONDS and len(hsm_folders(self.home)) > 1:
             self._looked, self.last_change = time.monotonic(), object()
-        if not are_alike(hsms) and (seen := (self.last_change, [hsm.generation for hsm in hsms])) != self._settled:
+        if not have_same_keys(hsms) and (seen := (self.last_change, [hsm.generation for hsm in hsms])) != self._settled:
             # Whoever has the lock is alive, and finishes the copy. Whoever cannot write still uses what there is.
             with suppress(HsmError), self.lock.if_free():
                 self._settled = seen
@@ -226,7 +226,7 @@ class _Others(Peers):
             return {key.handle: sum(hsm.version(key.handle) >= 0 for hsm in hsms) for key in keys}
 
         there = self._cluster.refreshed_hsms()
-        copies = {key.handle: len(there) for key in keys} if are_alike(there) else count(there)
+        copies = {key.handle: len(there) for key in keys} if have_same_keys(there) else count(there)
         if min(copies.values()) >= minimum:
             return copies
         # With the lock, no living program is in the middle of a copy.
@@ -254,4 +254,4 @@ class _Others(Peers):
         for hsm in self._all():
             # Whoever misses something gets it when the cluster is synchronised.
             with suppress(HsmError):
-                adopt(hsm, put, deleted)
+                apply_changes(hsm, put, deleted)

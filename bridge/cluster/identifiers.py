@@ -14,7 +14,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.membership import Membership, Power
 from bridge.store.contents import Device, device
 from bridge.store.home import CLUSTERS
-from bridge.store.hsms import hsm_folders
+from bridge.store.hsm_folders import hsm_folders
 
 _Hsm = TypeVar("_Hsm")
 
@@ -33,7 +33,7 @@ def address_of(number: int) -> str:
     return str(_FIRST_ADDRESS + number)
 
 
-def with_name(known: Membership, serial: bytes) -> Membership:
+def with_identifier(known: Membership, serial: bytes) -> Membership:
     """Return an HSM's place in its cluster; one that was always alone has had no need of a name."""
     identifier = known.identifier or f"hsm-{_short(serial)}"
     return replace(known, identifier=identifier, address=known.address or address_of(known.number))
@@ -42,12 +42,12 @@ def with_name(known: Membership, serial: bytes) -> Membership:
 def devices(home: Path) -> Sequence[Device]:
     """Return a cluster's HSMs in the order of their numbers; raises as :func:`bridge.store.open_home`."""
     found = [device(folder) for folder in hsm_folders(home)]
-    found = [each._replace(membership=with_name(each.membership, each.serial)) for each in found]
+    found = [each._replace(membership=with_identifier(each.membership, each.serial)) for each in found]
     there = (each for each in found if each.membership.power is not Power.REMOVED)
     return sorted(there, key=lambda each: each.membership.number)
 
 
-def chosen(identifier: str, hsms: Iterable[tuple[Membership, _Hsm]]) -> _Hsm:
+def select_hsm(identifier: str, hsms: Iterable[tuple[Membership, _Hsm]]) -> _Hsm:
     """Return which HSM an identifier, an address or a number means; raises ``ARGUMENTS_BAD`` if none."""
     for known, hsm in hsms:
         if identifier in (known.identifier, known.address, str(known.number)):

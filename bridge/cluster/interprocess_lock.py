@@ -12,7 +12,7 @@ from pathlib import Path
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.overriding import override
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 
 _PATIENCE_SECONDS = 30.0
 _PAUSE_SECONDS = 0.001
@@ -41,7 +41,7 @@ class InterProcessLock(Locking):
             raise self._held()
         try:
             if not self._depth:
-                with translating(self._path):
+                with translate_errors(self._path):
                     self._descriptor = os.open(self._path, os.O_RDONLY | os.O_CLOEXEC)
                 while not _locked(self._descriptor):
                     if time.monotonic() > end:

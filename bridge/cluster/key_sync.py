@@ -17,7 +17,7 @@ from bridge.engine.storage import Record
 from bridge.engine.users import Role
 
 
-def adopt(hsm: Hsm, put: Sequence[Record], deleted: Sequence[Record]) -> None:
+def apply_changes(hsm: Hsm, put: Sequence[Record], deleted: Sequence[Record]) -> None:
     """Do at one HSM what was done at another; a key stays away whose owner the HSM does not know.
 
     Users and settings are among it only if the HSM came at that moment: otherwise each HSM changes its own. Raises as
@@ -42,7 +42,7 @@ def _takes(hsm: Hsm, record: Record) -> bool:
     return has_room and known < record.version and hsm.has_user(Role.CRYPTO_USER, record.owner)
 
 
-def are_alike(hsms: Sequence[Hsm]) -> bool:
+def have_same_keys(hsms: Sequence[Hsm]) -> bool:
     """Tell whether HSMs have the same keys and certificates, as of the last refresh."""
     return all(hsm.summary() == hsms[0].summary() for hsm in hsms[1:])
 
@@ -54,7 +54,7 @@ def synchronise(hsms: Sequence[Hsm]) -> None:
     """
     for hsm in hsms:
         hsm.catch_up()
-    if are_alike(hsms):
+    if have_same_keys(hsms):
         return
     gone = set[int]().union(*(hsm.destroyed_handles() for hsm in hsms))
     records = [record for hsm in hsms for record in _objects(hsm).values() if record.handle not in gone]
@@ -65,14 +65,14 @@ def synchronise(hsms: Sequence[Hsm]) -> None:
         missed = (record for record in newest.values() if isinstance(record, HsmObject) or record.handle not in own)
         put = [record for record in missed if _takes(hsm, record)]
         if put:
-            adopt(hsm, put, ())
-        forget(hsm, gone)
+            apply_changes(hsm, put, ())
+        delete_objects(hsm, gone)
 
 
-def forget(hsm: Hsm, gone: AbstractSet[int]) -> None:
+def delete_objects(hsm: Hsm, gone: AbstractSet[int]) -> None:
     """Delete keys and certificates that were destroyed at other HSMs; raises as :func:`synchronise`."""
     if gone & hsm.versions().keys():
-        adopt(hsm, (), [record for handle, record in _objects(hsm).items() if handle in gone])
+        apply_changes(hsm, (), [record for handle, record in _objects(hsm).items() if handle in gone])
 
 
 def _objects(hsm: Hsm) -> dict[int, HsmObject | Certificate]:
@@ -87,7 +87,7 @@ def replace_tokens(hsm: Hsm, others: Sequence[Hsm]) -> None:
         [record for each in hsms for record in each.records() if isinstance(record, Token)]
         for hsms in ([hsm], others[:1])
     )
-    adopt(hsm, right, [token for token in own if token not in right])
+    apply_changes(hsm, right, [token for token in own if token not in right])
 
 
 @contextmanager
@@ -107,4 +107,4 @@ def using_up_tokens(hsms: Iterable[Hsm]) -> Iterator[None]:
             used += [token for token in tokens if token not in left]
     for hsm in before if used else ():
         with suppress(HsmError):
-            adopt(hsm, (), [token for token in hsm.tokens() if token in used])
+            apply_changes(hsm, (), [token for token in hsm.tokens() if token in used])

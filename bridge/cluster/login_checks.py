@@ -11,7 +11,7 @@ from bridge.engine.users import FIRST_ADMIN, password_is_right
 from bridge.quoting import for_shell
 from bridge.store import open_home
 from bridge.store.certificate_files import CERTIFICATE, CUSTOMER_CA, IDENTITY
-from bridge.store.home import CLUSTERS, LOGIN, clusters_in, hsm_words
+from bridge.store.home import CLUSTERS, LOGIN, clusters_in, options_for_hsm
 from bridge.store.sqlite import DATABASE
 
 
@@ -22,7 +22,7 @@ class NotActivated(HsmError):
         super().__init__(
             ReturnCode.PIN_INCORRECT,
             f"The HSM in {home} was not activated yet, and has no users who can log in: first give its admin a "
-            f"password with `hsmbridge cluster activate{hsm_words(home)}`.",
+            f"password with `hsmbridge cluster activate{options_for_hsm(home)}`.",
         )
 
 
@@ -74,7 +74,7 @@ def require_own_password(home: Path, hsms: Sequence[Hsm], role: Role, name: str,
     else:
         return
     known = any(hsm.has_user(role, name.lower()) for hsm in hsms)
-    create = f"hsmbridge user create --username {for_shell(name)} --role {role.value}{hsm_words(home)}"
+    create = f"hsmbridge user create --username {for_shell(name)} --role {role.value}{options_for_hsm(home)}"
     remedy = "" if known else f": there is no such user, and `{create}` makes one"
     raise HsmError(
         ReturnCode.PIN_INCORRECT,

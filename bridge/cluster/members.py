@@ -10,14 +10,14 @@ from typing import Any
 
 from bridge.cluster.clones import free_address
 from bridge.cluster.cluster import Cluster
-from bridge.cluster.identifiers import chosen, new_identifier, with_name
-from bridge.cluster.key_sync import forget, replace_tokens, synchronise
+from bridge.cluster.identifiers import new_identifier, select_hsm, with_identifier
+from bridge.cluster.key_sync import delete_objects, replace_tokens, synchronise
 from bridge.engine import Hsm, HsmError, ReturnCode
 from bridge.engine.membership import Membership, Power
 from bridge.store.contents import Device, device
-from bridge.store.hsms import HSMS, add_hsm, remove_files
+from bridge.store.hsm_folders import HSMS, add_hsm, remove_files
 
-MOST_HSMS = 28
+MAX_HSMS = 28
 """HSMs of a cluster (user guide, "limits")."""
 
 
@@ -27,8 +27,8 @@ def members(cluster: Cluster) -> list[Device]:
         _clear_removed(cluster)
     return [
         # Old homes have no record of the serial number.
-        device(cluster.folder(hsm))._replace(membership=named(hsm), serial=hsm.identity)
-        for hsm in present(cluster)
+        device(cluster.folder(hsm))._replace(membership=membership_of(hsm), serial=hsm.identity)
+        for hsm in existing_hsms(cluster)
     ]
 
 
@@ -41,9 +41,9 @@ def add(cluster: Cluster, address: str = "", identifier: str = "") -> Membership
     """
     with _managing(cluster):
         source = cluster.first()
-        there = present(cluster)
-        if len(there) >= MOST_HSMS:
-            raise HsmError(ReturnCode.DEVICE_MEMORY, f"A cluster has at most {MOST_HSMS} HSMs.")
+        there = existing_hsms(cluster)
+        if len(there) >= MAX_HSMS:
+            raise HsmError(ReturnCode.DEVICE_MEMORY, f"A cluster has at most {MAX_HSMS} HSMs.")
         number = next_number(cluster)
         made = Membership(
             number, identifier or new_identifier(), _free_address(address, number, cluster), clustered=True
@@ -60,7 +60,7 @@ def add(cluster: Cluster, address: str = "", identifier: str = "") -> Membership
             if folder is not None:
                 remove_files(folder)
             raise
-        tell((each for each in there if each is not source), **news)
+        update_membership((each for each in there if each is not source), **news)
         synchronise(cluster.reachable_hsms())
         replace_tokens(find(cluster, made.identifier), [source])
     return made
@@ -89,7 +89,7 @@ def remove(cluster: Cluster, identifier: str) -> Membership:
     """
     with _managing(cluster):
         hsm = find(cluster, identifier)
-        others = [each for each in present(cluster) if each is not hsm]
+        others = [each for each in existing_hsms(cluster) if each is not hsm]
         if not others:
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,
@@ -110,7 +110,7 @@ def remove(cluster: Cluster, identifier: str) -> Membership:
             )
         # One that comes back later would bring them back.
         for other in others:
-            forget(other, hsm.destroyed_handles())
+            delete_objects(other, hsm.destroyed_handles())
         membership = _switch(cluster, hsm, Power.REMOVED)
         _clear_removed(cluster)
     return membership
@@ -123,7 +123,7 @@ def renew(cluster: Cluster, identifier: str) -> None:
         add(cluster)
         remove(cluster, identifier)
         # Clients that did not want two copies of a key before do not want them now.
-        tell(present(cluster), clustered=clustered)
+        update_membership(existing_hsms(cluster), clustered=clustered)
 
 
 @contextmanager
@@ -148,8 +148,8 @@ def _clear_removed(cluster: Cluster) -> None:
 
 
 def find(cluster: Cluster, identifier: str) -> Hsm:
-    """Return an HSM by its identifier, its address or number; raises as :func:`bridge.cluster.identifiers.chosen`."""
-    return chosen(identifier, ((named(hsm), hsm) for hsm in present(cluster)))
+    """Return an HSM by its identifier, its address or number; raises as :func:`select_hsm`."""
+    return select_hsm(identifier, ((membership_of(hsm), hsm) for hsm in existing_hsms(cluster)))
 
 
 def next_number(cluster: Cluster) -> int:
@@ -158,7 +158,7 @@ def next_number(cluster: Cluster) -> int:
 
 
 def _free_address(wanted: str, number: int, cluster: Cluster) -> str:
-    taken = {named(hsm).address for hsm in present(cluster)}
+    taken = {membership_of(hsm).address for hsm in existing_hsms(cluster)}
     if not wanted:
         return free_address(cluster.home, cluster.first().masker.lineage, number, taken)
     try:
@@ -172,24 +172,24 @@ def _free_address(wanted: str, number: int, cluster: Cluster) -> str:
     return address
 
 
-def named(hsm: Hsm) -> Membership:
+def membership_of(hsm: Hsm) -> Membership:
     """Return an HSM's place in its cluster."""
-    return with_name(hsm.membership, hsm.identity)
+    return with_identifier(hsm.membership, hsm.identity)
 
 
-def present(cluster: Cluster) -> list[Hsm]:
+def existing_hsms(cluster: Cluster) -> list[Hsm]:
     """Return the HSMs that were not removed."""
     return [hsm for hsm in cluster.all() if hsm.membership.power is not Power.REMOVED]
 
 
 def _switch(cluster: Cluster, hsm: Hsm, power: Power) -> Membership:
-    others = [each for each in present(cluster) if each is not hsm]
-    tell([hsm], power=power)
-    tell(others)
+    others = [each for each in existing_hsms(cluster) if each is not hsm]
+    update_membership([hsm], power=power)
+    update_membership(others)
     return hsm.membership
 
 
-def tell(hsms: Iterable[Hsm], **changes: Any) -> None:
+def update_membership(hsms: Iterable[Hsm], **changes: Any) -> None:
     """Change the membership of HSMs, and have each process that uses them look anew at the cluster."""
     for hsm in hsms:
         with hsm.changing(local=True) as transaction:
@@ -197,5 +197,5 @@ def tell(hsms: Iterable[Hsm], **changes: Any) -> None:
 
 
 def _changed(hsm: Hsm, changes: Mapping[str, Any]) -> Membership:
-    known = named(hsm)
+    known = membership_of(hsm)
     return replace(known, revision=known.revision + 1, **changes)

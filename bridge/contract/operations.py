@@ -12,7 +12,7 @@ from functools import partial
 from types import NoneType
 from typing import Any, NamedTuple
 
-from bridge.contract.records import Unreadable, named, packed, unpacked
+from bridge.contract.records import InvalidValue, attributes_to_wire, from_wire, to_wire
 from bridge.engine import KeyInfo, Role, Session
 from bridge.engine.attributes import parse
 from bridge.engine.objects import Certificate
@@ -27,7 +27,7 @@ _NOT_ASKED = {"admit", "check_use", "ended", "enter", "logged_in", "make_iv", "t
 """Methods that are for the doors themselves, or that have a form of their own in :mod:`bridge.contract.requests`."""
 
 
-class Kind(NamedTuple):
+class Codec(NamedTuple):
     """The encoding of one type of value, which MessagePack has in one of the ``types``.
 
     ``read`` makes the engine's value, or raises Unreadable or HsmError; ``write`` makes what MessagePack can hold. Each
@@ -41,7 +41,7 @@ class Kind(NamedTuple):
     def value(self, sent: object) -> Any:
         """Return the engine's value of what was sent; raises as :attr:`read`."""
         if type(sent) not in self.types:
-            raise Unreadable("A value is of another type than it should be.")
+            raise InvalidValue("A value is of another type than it should be.")
         return sent if self.read is None else self.read(sent)
 
     def sent(self, value: Any) -> Any:
@@ -61,45 +61,45 @@ def _pair(values: tuple[object, ...]) -> tuple[int, int]:
     match values:
         case (int(first), int(second)):
             return first, second
-    raise Unreadable("There are two handles, of a pair.")
+    raise InvalidValue("There are two handles, of a pair.")
 
 
-_KINDS: Mapping[str, Kind] = {
-    "None": Kind((NoneType,)),
-    "bool": Kind((bool,)),
-    "int": Kind((int,)),
-    "str": Kind((str,)),
-    "bytes": Kind((bytes,)),
-    "Data": Kind((bytes,), None, bytes),
-    "Attributes": Kind((dict,), parse, lambda attributes: named(attributes.items())),
+_KINDS: Mapping[str, Codec] = {
+    "None": Codec((NoneType,)),
+    "bool": Codec((bool,)),
+    "int": Codec((int,)),
+    "str": Codec((str,)),
+    "bytes": Codec((bytes,)),
+    "Data": Codec((bytes,), None, bytes),
+    "Attributes": Codec((dict,), parse, lambda attributes: attributes_to_wire(attributes.items())),
     # Reading it needs the mechanism: see bridge.contract.requests.
-    "Parameter": Kind((bytes,), None, encode),
-    "dict[str, object]": Kind((dict,)),
-    "object": Kind((NoneType, bool, int, str, bytes, tuple, dict)),
-    "int | bytes": Kind((int, bytes)),
-    "tuple[object, ...]": Kind((tuple,)),
-    "dict[Service, int]": Kind((dict,), lambda sent: {unpacked(Service, name): sent[name] for name in sent}, packed),
-    "tuple[int, int]": Kind((tuple,), _pair, list),
+    "Parameter": Codec((bytes,), None, encode),
+    "dict[str, object]": Codec((dict,)),
+    "object": Codec((NoneType, bool, int, str, bytes, tuple, dict)),
+    "int | bytes": Codec((int, bytes)),
+    "tuple[object, ...]": Codec((tuple,)),
+    "dict[Service, int]": Codec((dict,), lambda sent: {from_wire(Service, name): sent[name] for name in sent}, to_wire),
+    "tuple[int, int]": Codec((tuple,), _pair, list),
     **{
-        word.__name__: Kind((str,), partial(unpacked, word), packed)
+        word.__name__: Codec((str,), partial(from_wire, word), to_wire)
         for word in (MtlsEnforcement, Role, Service, Strictness)
     },
     **{
-        record.__name__: Kind((dict,), partial(unpacked, record), packed)
+        record.__name__: Codec((dict,), partial(from_wire, record), to_wire)
         for record in (Approval, Certificate, KeyInfo, KeyQuorum, Settings, Timeouts, TokenInfo, TrustAnchor, UserInfo)
     },
 }
 """By the type as signatures have it."""
 
 
-def kind_of(annotation: str) -> Kind:
+def codec_of(annotation: str) -> Codec:
     """Return how values of an annotated type travel."""
     if annotation.endswith(" | None"):
-        kind = kind_of(annotation.removesuffix(" | None"))
-        return Kind((*kind.types, NoneType), _optional(kind.read), _optional(kind.write))
+        kind = codec_of(annotation.removesuffix(" | None"))
+        return Codec((*kind.types, NoneType), _optional(kind.read), _optional(kind.write))
     if annotation.startswith(("Iterable[", "list[")):
-        each = kind_of(annotation[annotation.index("[") + 1 : -1])
-        return Kind((tuple,), partial(_each, each.value), partial(_each, each.sent))
+        each = codec_of(annotation[annotation.index("[") + 1 : -1])
+        return Codec((tuple,), partial(_each, each.value), partial(_each, each.sent))
     return _KINDS[annotation]
 
 
@@ -118,10 +118,10 @@ class Operation(NamedTuple):
     signature: inspect.Signature
     is_property: bool
     marks: Marks
-    arguments: Mapping[str, Kind]
-    switches: Mapping[str, Kind]
+    arguments: Mapping[str, Codec]
+    switches: Mapping[str, Codec]
     parameter: int | None
-    result: Kind
+    result: Codec
 
     def encode_arguments(self, values: Mapping[str, Any]) -> list[object]:
         """Return the arguments of a request; newer ones are left out if they have their defaults, for older daemons."""
@@ -143,11 +143,11 @@ def _operation(name: str, member: Any) -> Operation:
     parameter = next((at for at, each in enumerate(parameters) if each.annotation == "Parameter | None"), None)
     if parameter is not None:
         parameters.insert(_PARAMETER, parameters.pop(parameter))
-    kinds = {each.name: kind_of(each.annotation) for each in parameters if each.kind is not each.KEYWORD_ONLY}
-    switches = {each.name: kind_of(each.annotation) for each in parameters if each.kind is each.KEYWORD_ONLY}
+    kinds = {each.name: codec_of(each.annotation) for each in parameters if each.kind is not each.KEYWORD_ONLY}
+    switches = {each.name: codec_of(each.annotation) for each in parameters if each.kind is each.KEYWORD_ONLY}
     first, *others = name.split("_")
     method = marks.name or first + "".join(map(str.capitalize, others))
-    result = kind_of(signature.return_annotation)
+    result = codec_of(signature.return_annotation)
     return Operation(name, method, signature, isinstance(member, property), marks, kinds, switches, parameter, result)
 
 

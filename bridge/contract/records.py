@@ -23,29 +23,29 @@ _SHOWN = 32
 """Characters of a wrong text that a message quotes."""
 
 
-class Unreadable(ValueError):
+class InvalidValue(ValueError):
     """A value is not what it stands for; its text is a sentence."""
 
 
-def named(attributes: Iterable[tuple[Attribute, Value]]) -> dict[str, object]:
+def attributes_to_wire(attributes: Iterable[tuple[Attribute, Value]]) -> dict[str, object]:
     """Return attributes, or a template, as a map of names."""
-    return {name.name: named(value) if isinstance(value, tuple) else value for name, value in attributes}
+    return {name.name: attributes_to_wire(value) if isinstance(value, tuple) else value for name, value in attributes}
 
 
-def packed(value: Any) -> object:
+def to_wire(value: Any) -> object:
     """Return a value of the engine as MessagePack can hold it."""
     if isinstance(value, Enum):
         return value.value
     if dataclasses.is_dataclass(value) or hasattr(value, "_fields"):
-        return {name: packed(getattr(value, name)) for name in _fields(value.__class__)}
+        return {name: to_wire(getattr(value, name)) for name in _fields(value.__class__)}
     if isinstance(value, Mapping) and any(isinstance(name, Attribute) for name in value):
-        return named(value.items())
+        return attributes_to_wire(value.items())
     if isinstance(value, Mapping):
-        return {str(packed(name)): packed(item) for name, item in value.items()}
+        return {str(to_wire(name)): to_wire(item) for name, item in value.items()}
     if isinstance(value, frozenset):
         return sorted(value)
     if isinstance(value, tuple | list):
-        return [packed(item) for item in value]
+        return [to_wire(item) for item in value]
     return value
 
 
@@ -58,8 +58,8 @@ def _fields(kind: Any) -> Mapping[str, tuple[Any, bool]]:
     return {name: (hints[name], field.default is not field.empty) for name, field in fields.items()}
 
 
-def unpacked(kind: type[_Record], value: object) -> _Record:
-    """Return the record or enumeration that :func:`packed` was given, from what MessagePack brought.
+def from_wire(kind: type[_Record], value: object) -> _Record:
+    """Return the record or enumeration that :func:`to_wire` was given, from what MessagePack brought.
 
     Fields that this version does not know are passed over. Arrays come as tuples. Raises Unreadable for a value of
     another kind, and as :func:`bridge.engine.attributes.parse`.
@@ -84,18 +84,18 @@ def _read(kind: Any, value: object, where: str) -> Any:
     if issubclass(kind, StrEnum):
         text = _exactly(str, value, where)
         if text not in list(kind):
-            raise Unreadable(f"{text[:_SHOWN]!r} is none of {', '.join(kind)}.")
+            raise InvalidValue(f"{text[:_SHOWN]!r} is none of {', '.join(kind)}.")
         return kind(text)
     sent, read = _exactly(dict, value, where), {}
     for name, (field, is_optional) in _fields(kind).items():
         if name in sent:
             read[name] = _read(field, sent[name], f"{where}.{name}")
         elif not is_optional:
-            raise Unreadable(f"A {where} has a field {name}, which is missing.")
+            raise InvalidValue(f"A {where} has a field {name}, which is missing.")
     return kind(**read)
 
 
 def _exactly(kind: type, value: object, where: str) -> Any:
     if type(value) is not kind:
-        raise Unreadable(f"A value is no {where}: it is of another type.")
+        raise InvalidValue(f"A value is no {where}: it is of another type.")
     return value

@@ -20,7 +20,7 @@ MAX_FRAME_BEFORE_LOGIN = 16 * 1024
 _LENGTH = struct.Struct(">I")
 LENGTH_BYTES = _LENGTH.size
 
-MOST_ENTRIES = 256
+MAX_ENTRIES = 256
 """Of an array or a map in a request."""
 
 _LONGEST_MESSAGE = 4096
@@ -36,7 +36,7 @@ Request = tuple[int, str, tuple[object, ...]]
 """The number, the method and its arguments."""
 
 
-class Malformed(Exception):
+class MalformedFrame(Exception):
     """The bytes are no message; nothing after them can be understood either."""
 
 
@@ -47,11 +47,11 @@ def length_of(header: bytes | bytearray | memoryview, limit: int) -> int:
     """
     length: int = _LENGTH.unpack_from(header)[0]
     if not 1 <= length <= limit:
-        raise Malformed(f"A frame has 1 to {limit} bytes here, not {length}.")
+        raise MalformedFrame(f"A frame has 1 to {limit} bytes here, not {length}.")
     return length
 
 
-def framed(body: bytes) -> bytes:
+def encode_frame(body: bytes) -> bytes:
     """Return a message with its length before it."""
     return _LENGTH.pack(len(body)) + body
 
@@ -60,15 +60,15 @@ def decode_request(frame: bytes | bytearray | memoryview) -> Request:
     """Read a request from a frame without its length; raises Malformed if it is none."""
     try:
         message = msgpack.unpackb(
-            frame, use_list=False, ext_hook=_refuse_extension, max_array_len=MOST_ENTRIES, max_map_len=MOST_ENTRIES
+            frame, use_list=False, ext_hook=_refuse_extension, max_array_len=MAX_ENTRIES, max_map_len=MAX_ENTRIES
         )
     except _UNREADABLE:
-        raise Malformed(_NO_VALUE) from None
+        raise MalformedFrame(_NO_VALUE) from None
     if type(message) is not tuple or len(message) < 2:
-        raise Malformed("A request is an array: its number, a method, arguments.")
+        raise MalformedFrame("A request is an array: its number, a method, arguments.")
     number, method = message[:2]
     if type(number) is not int or not 1 <= number <= _LARGEST_NUMBER or type(method) is not str:
-        raise Malformed(f"A request begins with a number from 1 to {_LARGEST_NUMBER} and the name of a method.")
+        raise MalformedFrame(f"A request begins with a number from 1 to {_LARGEST_NUMBER} and the name of a method.")
     return number, method, message[2:]
 
 
@@ -77,7 +77,7 @@ def unpack(frame: bytes | bytearray | memoryview) -> Any:
     try:
         return msgpack.unpackb(frame, use_list=False, ext_hook=_refuse_extension)
     except _UNREADABLE:
-        raise Malformed(_NO_VALUE) from None
+        raise MalformedFrame(_NO_VALUE) from None
 
 
 def _refuse_extension(_code: int, _data: bytes) -> NoReturn:
@@ -99,4 +99,4 @@ def encode_refusal(number: int, code: ReturnCode, message: str) -> bytes:
     """Return the frame of a refusal; number 0 if it is about no request."""
     # With a small buffer, since the refusal may be for a lack of memory.
     packer = msgpack.Packer(buf_size=1024, unicode_errors="replace")
-    return framed(packer.pack((number, int(code), message[:_LONGEST_MESSAGE])))
+    return encode_frame(packer.pack((number, int(code), message[:_LONGEST_MESSAGE])))

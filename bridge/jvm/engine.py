@@ -18,7 +18,7 @@ import jpype
 from jpype import JImplements
 
 from bridge.cluster import Clusters
-from bridge.contract.requests import RULES, Served, carry_out, refusal, session_rules
+from bridge.contract.requests import RULES, RequestContext, execute, refusal, session_rules
 from bridge.contract.wire import LENGTH_BYTES, decode_request
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.mechanisms import MECHANISMS, parameter_of
@@ -46,10 +46,10 @@ def translated(method: Callable[_Parameters, _Result]) -> Callable[_Parameters, 
     return overriding
 
 
-class Sessions(dict[int, Served]):
+class Sessions(dict[int, RequestContext]):
     """The sessions by their numbers in Java."""
 
-    def __missing__(self, number: int) -> Served:
+    def __missing__(self, number: int) -> RequestContext:
         raise HsmError(ReturnCode.SESSION_CLOSED, "This session is closed; open a new one.")
 
 
@@ -128,7 +128,7 @@ class JPypeHost:
         own["as_aws"] = str(jpype.JClass("java.lang.System").getProperty("hsmbridge.as.aws") or strictness_from_env())
         rules = session_rules({**own, **self._rules}, repeats="repeats" not in asked or bool(asked["repeats"]))
         number = next(self._numbers)
-        self._sessions[number] = Served(found.open_session(rules), os.fspath(found.home))
+        self._sessions[number] = RequestContext(found.open_session(rules), os.fspath(found.home))
         return number
 
     @translated
@@ -137,7 +137,7 @@ class JPypeHost:
         served = self._sessions[int(session)]
         # A copy, because Java overwrites the frame.
         number, method, arguments = decode_request(bytes(memoryview(request)[LENGTH_BYTES : request.limit()]))
-        answer, failed = carry_out(number, method, served, arguments)
+        answer, failed = execute(number, method, served, arguments)
         if method == "close" and not failed:
             del self._sessions[int(session)]
         return answer

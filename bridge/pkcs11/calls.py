@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from weakref import WeakKeyDictionary
 
-from bridge.contract.requests import Served
+from bridge.contract.requests import RequestContext
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
 from bridge.engine.additions import ADDITIONS
 from bridge.engine.attributes import Attributes
@@ -78,7 +78,7 @@ class State:
 class Calls:
     """The session with the HSM, which all connections of the program share, and the state of this one."""
 
-    def __init__(self, served: Served, options: Mapping[str, object]) -> None:
+    def __init__(self, served: RequestContext, options: Mapping[str, object]) -> None:
         """Begin for one connection, whose options ``behavior`` and ``configuration`` have words.
 
         The first has ``standard`` for what PKCS#11 has and CloudHSM's library refuses, ``certificates`` for

@@ -5,7 +5,7 @@ from __future__ import annotations
 import time
 from collections.abc import Mapping
 
-from bridge.cluster.fault_injection import take_load
+from bridge.cluster.fault_injection import try_add_load
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.attributes import KEY_TYPES, Attributes, Template, Value, number
 from bridge.engine.attributes import template as prescribed_by
@@ -136,7 +136,7 @@ class KeyCalls(Calls):
         """Record that certificates are read or written, and whether more often than the real HSMs allow."""
         self._session.use_addition("certificates")
         rate = _CERTIFICATE_RATES[use] * len(self._session.hsms())
-        if not take_load(self._home / f"rate-certificates-{use}", time.time(), rate):
+        if not try_add_load(self._home / f"rate-certificates-{use}", time.time(), rate):
             self._use("certificate-rate", use, code)
 
     def _certificate(self, handle: int) -> Certificate | None:

@@ -15,9 +15,9 @@ from bridge.engine.additions import ADDITIONS, DEPRECATED, FORBIDDEN, Effect, Ev
 from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.settings import HsmType
 from bridge.quoting import printable
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.home import SERVICE, clusters_in
-from bridge.store.uses import Use, read_uses
+from bridge.store.use_counts import Use, read_uses
 
 __all__ = ["VERDICTS", "Report", "Use", "collect", "folders_of", "lines", "report_of"]
 
@@ -56,7 +56,7 @@ def folders_of(home: Path) -> list[Path]:
 
 def collect(home: Path) -> Counter[Use]:
     """Return what was used in the :func:`folders_of` a home."""
-    with translating(home):
+    with translate_errors(home):
         return sum(map(read_uses, folders_of(home)), Counter[Use]())
 
 

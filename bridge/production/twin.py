@@ -19,7 +19,7 @@ from bridge.engine.users import Actor, PasswordHasher, new_user, require_name
 from bridge.production.twin_files import Node, answers
 from bridge.production.twin_keys import Listed, Note, generated, listed, users_of
 from bridge.quoting import message_line
-from bridge.store.creating import completing, create_home
+from bridge.store.creating import create_home, staged_home
 
 _log = logging.getLogger(__name__)
 
@@ -74,8 +74,8 @@ def plan_of(
     with cluster.checking() if cluster else nullcontext():
         kind = _one_of(HsmType, hsm_type or said[0] or HsmType.HSM2M_MEDIUM)
         chosen = policy.mode_of(kind, _one_of(Mode, mode or said[1]) if mode or said[1] else None)
-        if hsms is not None and not 1 <= hsms <= members.MOST_HSMS:
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A cluster has 1 to {members.MOST_HSMS} HSMs, not {hsms}.")
+        if hsms is not None and not 1 <= hsms <= members.MAX_HSMS:
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A cluster has 1 to {members.MAX_HSMS} HSMs, not {hsms}.")
     keys = listed([answer for answer in found if "matched_keys" in answer], chosen, PROFILES[kind], note)
     users = _users([user for answer in found for user in answer.field("users", list)], keys, note)
     _require_labels(keys, "")
@@ -149,7 +149,7 @@ def create(home: Path, plan: Plan, *, progress: Progress | None = None, **login:
             :func:`create_home`, whose refusals it has too. The user is added if the plan has none of that name.
     """
     plain = not (plan.users or plan.keys or plan.notes or (plan.hsms or 1) > 1)
-    with nullcontext(home) if plain else completing(home) as new:
+    with nullcontext(home) if plain else staged_home(home) as new:
         create_home(new, mode=plan.mode, hsm_type=plan.hsm_type, **login)
         if not plain:
             with closing(Cluster(new, lambda: login.get("passphrase"))) as cluster:

@@ -13,7 +13,7 @@ from typing import BinaryIO
 from bridge.engine import HsmError, ReturnCode
 from bridge.server.home_lock import LOG
 from bridge.server.logs import open_for_appending, start_log
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.mounts import warn_unless_local
 
 _log = logging.getLogger(__name__)
@@ -38,7 +38,7 @@ def run_in_background(folder: Path, run: Callable[[Callable[[], None], BinaryIO]
             status = os.EX_SOFTWARE
             try:
                 from_server.close()
-                with translating(folder):
+                with translate_errors(folder):
                     _detach(folder.resolve())
                     run(lambda: _tell_once(to_caller, _READY), to_caller)
                 status = os.EX_OK

@@ -8,7 +8,7 @@ from typing import Any
 
 from bridge import __version__
 from bridge.contract.operations import OPERATIONS, Operation
-from bridge.contract.records import Unreadable
+from bridge.contract.records import InvalidValue
 from bridge.contract.wire import VERSION
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.forwarding import ForwardingSession
@@ -92,7 +92,7 @@ class RemoteSession(ForwardingSession):
             raise
         try:
             return operation.result.value(response)
-        except (Unreadable, HsmError):
+        except (InvalidValue, HsmError):
             raise self._link.invalid_answer(operation.method) from None
 
 

@@ -34,7 +34,7 @@ from bridge.server.timeouts import Timeouts
 from bridge.server.tls import Anchors, cluster_context, server_context
 from bridge.store import Passphrase, passphrase_from_environment, require_home
 from bridge.store.certificate_files import IDENTITY
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.home import CERTIFICATES
 from bridge.store.sqlite import DATABASE, is_read_only
 
@@ -66,7 +66,7 @@ def serve(home: Path, service: Service, passphrase: Passphrase) -> None:
     ``TOKEN_NOT_PRESENT`` if certificates are missing, and as :func:`bridge.store.open_home`.
     """
     start_log()
-    with translating(home):
+    with translate_errors(home):
         _require_writable(home)
         daemon = _Daemon(home.resolve(), service, passphrase)
     daemon.run(lambda: None)
@@ -74,7 +74,7 @@ def serve(home: Path, service: Service, passphrase: Passphrase) -> None:
 
 def serve_in_background(home: Path, service: Service, passphrase: Passphrase) -> None:
     """Start a daemon that outlives this process, and return when it serves; raises as :func:`serve`."""
-    with translating(home):
+    with translate_errors(home):
         _require_writable(home)
         # If the log cannot be written, say so while somebody can read it.
         os.close(open_log(home))

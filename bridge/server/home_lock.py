@@ -15,7 +15,7 @@ from pathlib import Path
 from bridge.engine import HsmError, ReturnCode
 from bridge.server.listeners import SOCKET
 from bridge.store.files import open_shared, replace_file
-from bridge.store.home import hsm_words
+from bridge.store.home import options_for_hsm
 from bridge.store.sqlite import DATABASE
 
 LOCK, RECORD, LOG = "serve.lock", "serve.json", "serve.log"
@@ -33,8 +33,8 @@ class AlreadyServed(HsmError):
     def __init__(self, home: Path) -> None:
         super().__init__(
             ReturnCode.ACTION_PROHIBITED,
-            f"A daemon serves {home} already: `hsmbridge status{hsm_words(home)}` shows it, "
-            f"`hsmbridge serve --stop{hsm_words(home)}` ends it.",
+            f"A daemon serves {home} already: `hsmbridge status{options_for_hsm(home)}` shows it, "
+            f"`hsmbridge serve --stop{options_for_hsm(home)}` ends it.",
         )
 
 
@@ -140,7 +140,7 @@ def wait_until_answering(home: Path) -> bool:
     raise HsmError(
         ReturnCode.FUNCTION_FAILED,
         f"The daemon of {home} does not answer; {home / LOG} may say why, and "
-        f"`hsmbridge serve --stop{hsm_words(home)}` ends it.",
+        f"`hsmbridge serve --stop{options_for_hsm(home)}` ends it.",
     )
 
 

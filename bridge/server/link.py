@@ -9,7 +9,15 @@ import time
 
 import msgpack
 
-from bridge.contract.wire import LENGTH_BYTES, MAX_FRAME, MAX_FRAME_BEFORE_LOGIN, Malformed, framed, length_of, unpack
+from bridge.contract.wire import (
+    LENGTH_BYTES,
+    MAX_FRAME,
+    MAX_FRAME_BEFORE_LOGIN,
+    MalformedFrame,
+    encode_frame,
+    length_of,
+    unpack,
+)
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.server.endpoint import UNIX, reason
 
@@ -53,7 +61,7 @@ class Link:
                 answered, code, content = exchange(self._socket, request, time.monotonic() + self._timeout)
             except OSError as error:
                 raise self._broken(method, error) from None
-            except Malformed:
+            except MalformedFrame:
                 raise self.invalid_answer(method) from None
             finally:
                 if answered != number:
@@ -100,7 +108,7 @@ class Link:
                 f"A request has at most {limit} bytes{'' if self.logged_in else ' before login'}, and this one has "
                 f"{len(body)}: give it in pieces.",
             )
-        return framed(body)
+        return encode_frame(body)
 
     def _broken(self, method: str, error: OSError) -> HsmError:
         why = reason(error)
@@ -133,7 +141,7 @@ def exchange(connection: socket.socket, request: bytes, end: float) -> tuple[int
     length = length_of(_read(connection, LENGTH_BYTES, end), MAX_FRAME)
     answer = unpack(_read(connection, length, end))
     if type(answer) is not tuple or len(answer) != 3 or type(answer[0]) is not int or type(answer[1]) is not int:
-        raise Malformed
+        raise MalformedFrame
     return answer
 
 

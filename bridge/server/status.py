@@ -16,7 +16,7 @@ from typing import Any
 
 import msgpack
 
-from bridge.contract.wire import VERSION, Malformed, framed
+from bridge.contract.wire import VERSION, MalformedFrame, encode_frame
 from bridge.engine.errors import HsmError
 from bridge.server.home_lock import RECORD, is_served
 from bridge.server.link import HELLO, exchange
@@ -87,8 +87,8 @@ class Status:
             "HsmKeysSessionOccupied": counted.get(Scalar.SESSION_KEYS),
             "HsmKeysTokenOccupied": held and held.keys,
             "HsmSessionCount": counted.get(Scalar.SESSIONS),
-            "HsmUsersAvailable": held and max(held.most_users - held.users, 0),
-            "HsmUsersMax": held and held.most_users,
+            "HsmUsersAvailable": held and max(held.max_users - held.users, 0),
+            "HsmUsersMax": held and held.max_users,
             # CloudWatch has the following ones for hsm1 only.
             "HsmSslCtxsOccupied": counted.get(Scalar.TLS_CONNECTIONS),
             "InterfaceEth2OctetsInput": counted.get(Scalar.BYTES_IN),
@@ -149,10 +149,10 @@ def ask_info(path: Path, timeout: float) -> dict[str, str]:
             connection.settimeout(timeout)
             connection.connect(os.fspath(path))
             for request in ([1, HELLO, [VERSION], {"client": "hsmbridge status"}], [2, "info"]):
-                number, code, info = exchange(connection, framed(msgpack.packb(request)), end)
+                number, code, info = exchange(connection, encode_frame(msgpack.packb(request)), end)
                 if code or number != request[0]:
                     raise NoAnswer(f"It refuses: {info}")
-    except Malformed:
+    except MalformedFrame:
         raise NoAnswer(_STRANGE) from None
     except (ConnectionResetError, BrokenPipeError):
         raise NoAnswer("It ended the connection instead of answering.") from None

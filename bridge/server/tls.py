@@ -19,7 +19,7 @@ from typing import Any
 from cryptography import x509
 from cryptography.exceptions import InvalidSignature
 
-from bridge.contract.wire import Malformed
+from bridge.contract.wire import MalformedFrame
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.settings import TrustAnchor
 from bridge.server.peer_identity import STRANGER, identity_of_certificate
@@ -84,12 +84,12 @@ def shake_hands(connection: ssl.SSLSocket) -> bytes:
     except ssl.SSLError as error:
         # Errors about a certificate have a field of their own.
         why = getattr(error, "verify_message", None) or error.reason or "the peer ended it"
-        raise Malformed(f"TLS failed: {why}.") from None
+        raise MalformedFrame(f"TLS failed: {why}.") from None
     context, shown = connection.context, connection.getpeercert(binary_form=True)
     if not shown:
         return STRANGER
     if isinstance(context, _Context) and context.revokes(x509.load_der_x509_certificate(shown)):
-        raise Malformed("TLS failed: certificate revoked.")
+        raise MalformedFrame("TLS failed: certificate revoked.")
     return identity_of_certificate(hashlib.sha256(shown).digest())
 
 

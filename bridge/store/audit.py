@@ -21,7 +21,7 @@ from typing import Any, NamedTuple
 from bridge.engine.audit import Event, Opcode, Record
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.users import Actor, Role
-from bridge.store.errors import damaged
+from bridge.store.errors import tampering_error
 from bridge.store.seal import SealBroken, Sealer
 
 AUDIT_NAME = b"audit log"
@@ -101,7 +101,7 @@ class AuditLog:
             head = Head(length, reboots, generation, b"")
             return head._replace(link=self._sealer.open(AUDIT_NAME, length, _bound(head), sealed))
         except (SealBroken, TypeError, AttributeError, OverflowError, ValueError):
-            raise damaged(self._home, "the head of its audit log fails its integrity check") from None
+            raise tampering_error(self._home, "the head of its audit log fails its integrity check") from None
 
     def _put(self, connection: Connection, head: Head) -> None:
         row = self._row(head)

@@ -13,12 +13,12 @@ from typing import Any
 from bridge.engine.audit import Record
 from bridge.engine.errors import HsmError
 from bridge.store.audit import FIRST_LINK, AuditLog, decode_record, wrong_record
-from bridge.store.errors import damaged, translating
+from bridge.store.errors import tampering_error, translate_errors
 from bridge.store.files import draft_of, make_folder, write_new
 from bridge.store.home import Passphrase, require_home
-from bridge.store.hsms import hsm_folders
+from bridge.store.hsm_folders import hsm_folders
 from bridge.store.opening import open_read_only, read_master_key
-from bridge.store.read_only import readable, undisturbed
+from bridge.store.read_only import open_for_reading, retry_if_modified
 from bridge.store.schema import migrate
 from bridge.store.seal import Sealer
 from bridge.store.sqlite import DATABASE
@@ -44,7 +44,7 @@ def read_audit(
     be read, and as :func:`bridge.store.open_home`.
     """
     require_home(home)
-    with closing(AuditParts(folder or home)) as parts:
+    with closing(AuditReader(folder or home)) as parts:
         while True:
             rows = parts.rows(_PART, since, _AT_ONCE)
             for sequence, content in rows:
@@ -59,7 +59,7 @@ def read_audit(
             parts.database.disconnect()
 
 
-class AuditParts:
+class AuditReader:
     """The log of one HSM, read in parts; it needs neither a login nor the passphrase, and nothing is verified.
 
     Each method raises HsmError as :func:`read_audit`.
@@ -68,7 +68,7 @@ class AuditParts:
     def __init__(self, folder: Path) -> None:
         """Take the folder of the HSM, which is the home's or lies in it."""
         self.folder = folder
-        self.database = readable(folder / DATABASE)
+        self.database = open_for_reading(folder / DATABASE)
 
     def length(self) -> int:
         """Return how many records there are."""
@@ -86,8 +86,8 @@ class AuditParts:
             with self.database.reading() as connection:
                 return connection.execute(query, values).fetchall()
 
-        with translating(self.folder):
-            return undisturbed(self.folder / DATABASE, read)
+        with translate_errors(self.folder):
+            return retry_if_modified(self.folder / DATABASE, read)
 
     def close(self) -> None:
         """Close the file."""
@@ -95,13 +95,13 @@ class AuditParts:
 
 
 def copy_audit(folder: Path, target: Path) -> None:
-    """Write the log of an HSM, and nothing else of it, into another folder, for :class:`AuditParts` to read."""
-    with translating(folder):
+    """Write the log of an HSM, and nothing else of it, into another folder, for :class:`AuditReader` to read."""
+    with translate_errors(folder):
         make_folder(target)
         draft = draft_of(target / DATABASE)
         write_new(draft, b"")
         try:
-            with closing(readable(folder / DATABASE)) as database, closing(sqlite3.connect(draft)) as copy:
+            with closing(open_for_reading(folder / DATABASE)) as database, closing(sqlite3.connect(draft)) as copy:
                 migrate(copy, target)
                 with database.reading() as connection:
                     copy.executemany("INSERT INTO audit VALUES (?, ?, ?)", connection.execute(_WHOLE))
@@ -118,14 +118,14 @@ def verify_audit(home: Path, passphrase: Passphrase) -> int:
     ``DEVICE_ERROR`` for the first wrong record, or a head that is wrong or does not fit the rest of the home; and as
     :func:`bridge.store.open_home`.
     """
-    with translating(home):
+    with translate_errors(home):
         require_home(home)
         key = read_master_key(home, passphrase)
-        return sum(undisturbed(folder / DATABASE, partial(_verify, folder, key)) for folder in hsm_folders(home))
+        return sum(retry_if_modified(folder / DATABASE, partial(_verify, folder, key)) for folder in hsm_folders(home))
 
 
 def _verify(home: Path, key: bytes) -> int:
-    with closing(open_read_only(home, key)) as storage, closing(readable(home / DATABASE)) as database:
+    with closing(open_read_only(home, key)) as storage, closing(open_for_reading(home / DATABASE)) as database:
         with database.reading() as connection:
             # Homes that are older than the log have none.
             count = _verify_chain(connection, home, storage.sealer) if connection.execute(_ANY).fetchone() else 0
@@ -164,5 +164,5 @@ def _verify_chain(connection: Connection, home: Path, sealer: Sealer) -> int:
     if length is not None and expected < length:
         raise wrong_record(home, expected, "is missing, as are those after it")
     if link != last:
-        raise damaged(home, "the head of its audit log belongs to other records")
+        raise tampering_error(home, "the head of its audit log belongs to other records")
     return expected

@@ -27,7 +27,7 @@ from bridge.store.masking import MaskingKey
 from bridge.store.passphrase import KEY_BYTES, seal_key, unseal_key
 from bridge.text import json_value
 
-LARGEST = 2**31 - 1
+MAX_BYTES = 2**31 - 1
 """Bytes of a backup."""
 
 _FORMAT = b"hsmbridge backup 1"
@@ -74,7 +74,7 @@ class Backup:
         return sum(name.startswith(USER) for name, _, _ in self.records)
 
 
-def counted(records: Sequence[Encoded], what: str, progress: Progress) -> Iterator[Encoded]:
+def with_progress(records: Sequence[Encoded], what: str, progress: Progress) -> Iterator[Encoded]:
     """Give records, and tell now and then how many of them are done."""
     for done, record in enumerate(records):
         if done % _SHOW_EVERY == 0:
@@ -98,7 +98,7 @@ def seal(backup: Backup, passphrase: str, progress: Progress, *, random: bool = 
 def _parts(backup: Backup, progress: Progress) -> Iterator[Encoded]:
     yield CLUSTER_NAME, backup.masking.lineage, backup.masking.key
     yield encode(backup.membership)
-    yield from counted(backup.records, "Writing", progress)
+    yield from with_progress(backup.records, "Writing", progress)
     for name, content in backup.files.items():
         yield _FILE + name.encode(), b"", content
 

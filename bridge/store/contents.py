@@ -21,10 +21,10 @@ from bridge.store.codec import (
     decode_membership,
     decode_settings,
 )
-from bridge.store.errors import damaged, translating
+from bridge.store.errors import tampering_error, translate_errors
 from bridge.store.home import require_home
-from bridge.store.hsms import hsm_folders
-from bridge.store.read_only import readable
+from bridge.store.hsm_folders import hsm_folders
+from bridge.store.read_only import open_for_reading
 from bridge.store.sqlite import DATABASE
 
 _COUNT = "SELECT count(*) FROM records WHERE sealed IS NOT NULL AND name BETWEEN ? AND ?"
@@ -37,16 +37,16 @@ class Contents(NamedTuple):
 
     keys: int
     users: int
-    most_users: int
+    max_users: int
 
 
 def contents(home: Path) -> Contents:
     """Count what lies in a home: in that of its HSMs which has the most keys."""
     require_home(home)
-    return max(map(held, hsm_folders(home)), key=lambda each: (each.keys, each.users))
+    return max(map(count_contents, hsm_folders(home)), key=lambda each: (each.keys, each.users))
 
 
-def held(folder: Path) -> Contents:
+def count_contents(folder: Path) -> Contents:
     """Count what lies in the HSM in a folder, which is the home's or lies in it."""
     with _reading(folder) as connection:
         (keys,), (users,) = (connection.execute(_COUNT, (kind, kind + b"\xff")).fetchone() for kind in (KEY, USER))
@@ -90,8 +90,12 @@ def device(folder: Path) -> Device:
 @contextmanager
 def _reading(folder: Path) -> Iterator[Connection]:
     """Begin to read records whose seal nobody verifies here."""
-    with translating(folder), closing(readable(folder / DATABASE)) as database, database.reading() as connection:
+    with (
+        translate_errors(folder),
+        closing(open_for_reading(folder / DATABASE)) as database,
+        database.reading() as connection,
+    ):
         try:
             yield connection
         except (ValueError, TypeError, KeyError, AttributeError):
-            raise damaged(folder, "a record is not what was written") from None
+            raise tampering_error(folder, "a record is not what was written") from None

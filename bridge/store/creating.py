@@ -17,9 +17,9 @@ from bridge.engine.storage import Encoded, Masker
 from bridge.store import master_key
 from bridge.store.codec import CLUSTER_NAME, SERIAL_NAME
 from bridge.store.database import Database
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.files import draft_folder, sync, write_new
-from bridge.store.home import MASTER_KEY, is_free, not_empty, require_no_home
+from bridge.store.home import MASTER_KEY, is_free, not_empty_error, require_no_home
 from bridge.store.ledger import Ledger
 from bridge.store.logged_in_users import HomePresence
 from bridge.store.masking import MaskingKey
@@ -112,7 +112,7 @@ def _drafting(
     The new home's master key and identifier come with the folder.
     """
     require_no_home(home)
-    with translating(home):
+    with translate_errors(home):
         home = home.resolve()
         home.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         with draft_folder(home) as draft:
@@ -130,10 +130,10 @@ def _drafting(
 
 
 @contextmanager
-def completing(home: Path) -> Iterator[Path]:
+def staged_home(home: Path) -> Iterator[Path]:
     """Give a path at which a block creates a home and adds to it; that becomes ``home``, unless the block raises."""
     require_no_home(home)
-    with translating(home):
+    with translate_errors(home):
         home = home.resolve()
         home.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         with draft_folder(home) as draft:
@@ -150,7 +150,7 @@ def _put_in_place(draft: Path, home: Path) -> None:
     except OSError as error:
         if error.errno in (errno.ENOTEMPTY, errno.EEXIST):
             if not is_free(home):
-                raise not_empty(home) from None
+                raise not_empty_error(home) from None
         elif error.errno not in (errno.EBUSY, errno.EXDEV):
             raise
         _fill_in(draft, home)
@@ -176,7 +176,7 @@ def _fill_in(draft: Path, home: Path) -> None:
             else:
                 path.unlink(missing_ok=True)
         if taken:
-            raise not_empty(home) from None
+            raise not_empty_error(home) from None
         raise
     sync(home)
     shutil.rmtree(draft)

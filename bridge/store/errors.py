@@ -17,7 +17,7 @@ _BUSY = {"SQLITE_BUSY", "SQLITE_LOCKED"}
 
 
 @contextmanager
-def translating(home: Path) -> Iterator[None]:
+def translate_errors(home: Path) -> Iterator[None]:
     """Turn failures of the database or the file system inside the block into :class:`HsmError`, naming the home."""
     try:
         yield
@@ -26,7 +26,7 @@ def translating(home: Path) -> Iterator[None]:
     except OSError as error:
         raise _from_os(home, error) from None
     except UnicodeDecodeError:
-        raise damaged(home, "its database holds text that is none") from None
+        raise tampering_error(home, "its database holds text that is none") from None
 
 
 def _from_sqlite(home: Path, error: sqlite3.Error) -> HsmError:
@@ -36,7 +36,7 @@ def _from_sqlite(home: Path, error: sqlite3.Error) -> HsmError:
     if name in _FULL:
         return _disk_full(home)
     if family in _CORRUPT:
-        return damaged(home, "its database is damaged")
+        return tampering_error(home, "its database is damaged")
     if name == "SQLITE_CANTOPEN" and not home.exists():
         return HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"The home {home} was removed.")
     if family in _READ_ONLY:
@@ -67,7 +67,7 @@ def _disk_full(home: Path) -> HsmError:
     )
 
 
-def damaged(home: Path, what: str) -> HsmError:
+def tampering_error(home: Path, what: str) -> HsmError:
     """Return the refusal for a home that is not what the HSM wrote; ``what`` is a clause."""
     return HsmError(
         ReturnCode.DEVICE_ERROR,

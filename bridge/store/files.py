@@ -121,7 +121,7 @@ def is_alone(descriptor: int) -> bool:
 
 
 @contextmanager
-def replacing(path: Path, content: bytes, *, private: bool = True) -> Iterator[Callable[[], None]]:
+def staged_replacement(path: Path, content: bytes, *, private: bool = True) -> Iterator[Callable[[], None]]:
     """Bring the new content of a file to disk beside it, to be gone after the block.
 
     Gives a function that puts it in the place of the file, which need not exist. Both steps can raise OSError. Only its
@@ -177,8 +177,8 @@ def _publish(draft: Path, path: Path, content: bytes, *, private: bool) -> None:
 
 
 def replace_file(path: Path, content: bytes, *, private: bool = True) -> None:
-    """Put a new file in the place of an old one, if there is one; see :func:`replacing`."""
-    with replacing(path, content, private=private) as publish:
+    """Put a new file in the place of an old one, if there is one; see :func:`staged_replacement`."""
+    with staged_replacement(path, content, private=private) as publish:
         publish()
 
 

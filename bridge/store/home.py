@@ -12,7 +12,7 @@ import platformdirs
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.strictness import Strictness
 from bridge.quoting import for_shell
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.mounts import require_local
 from bridge.store.sqlite import DATABASE
 from bridge.text import path_setting, setting
@@ -61,7 +61,7 @@ def default_home() -> Path:
         ) from None
 
 
-def home_words(home: Path) -> str:
+def option_for_home(home: Path) -> str:
     """Return the option by which a command finds a home from any shell, with a space in front; empty if it needs none.
 
     ``$HSMBRIDGE_HOME`` may be another's there: ``--home`` sets it for one command only.
@@ -73,11 +73,11 @@ def home_words(home: Path) -> str:
     return "" if home == usual and not path_setting("HSMBRIDGE_HOME") else f" --home {for_shell(home)}"
 
 
-def hsm_words(home: Path) -> str:
+def options_for_hsm(home: Path) -> str:
     """Return the same for commands that know clusters."""
     if home.parent.name != CLUSTERS:
-        return home_words(home)
-    return f"{home_words(home.parent.parent)} --cluster-id {for_shell(home.name)}"
+        return option_for_home(home)
+    return f"{option_for_home(home.parent.parent)} --cluster-id {for_shell(home.name)}"
 
 
 def passphrase_from_environment() -> str | None:
@@ -96,7 +96,7 @@ def set_strictness(home: Path, strictness: Strictness) -> None:
 
 def home_strictness(home: Path) -> Strictness:
     """Return how strict a home is with all its clients."""
-    with translating(home):
+    with translate_errors(home):
         try:
             return Strictness.LIMITS if b"limits" in (home / AS_AWS).read_bytes().lower() else Strictness.ON
         except FileNotFoundError:
@@ -109,10 +109,10 @@ def require_no_home(home: Path) -> None:
     Raises ``ACTION_PROHIBITED`` if it is not empty, no folder, or on a network file system, and ``TOKEN_NOT_PRESENT``
     if that cannot be told.
     """
-    with translating(home):
+    with translate_errors(home):
         require_local(home)
         if home.exists() and not (home.is_dir() and is_free(home)):
-            raise not_empty(home)
+            raise not_empty_error(home)
 
 
 def is_free(folder: Path) -> bool:
@@ -138,7 +138,7 @@ def own_parts(home: Path) -> list[Path]:
     return [home] if has_hsm(home) or is_free(home) else [home / name for name in _WITHOUT_HSM]
 
 
-def not_empty(home: Path) -> HsmError:
+def not_empty_error(home: Path) -> HsmError:
     """Return the refusal of a folder that holds something."""
     what = "it may hold an HSM already"
     if (home / LOGIN).is_file():
@@ -157,7 +157,7 @@ def clusters_in(home: Path) -> dict[str, Path]:
 
 def require_home(home: Path) -> None:
     """Refuse a folder that holds no HSM (``TOKEN_NOT_PRESENT``), or is another user's (``ACTION_PROHIBITED``)."""
-    with translating(home):
+    with translate_errors(home):
         if has_hsm(home):
             _require_owner(home)
             return
@@ -172,12 +172,11 @@ def require_home(home: Path) -> None:
         )
     remedy = "set HSMBRIDGE_HOME to the folder of another"
     if clusters:
-        remedy = (
-            f"choose a cluster ({', '.join(clusters)}) with `hsmbridge configure{home_words(home)} --cluster-id ID`"
-        )
+        configure = f"hsmbridge configure{option_for_home(home)} --cluster-id ID"
+        remedy = f"choose a cluster ({', '.join(clusters)}) with `{configure}`"
     raise HsmError(
         ReturnCode.TOKEN_NOT_PRESENT,
-        f"There is no HSM in {home}: create one with `hsmbridge init{home_words(home)}`, or {remedy}.",
+        f"There is no HSM in {home}: create one with `hsmbridge init{option_for_home(home)}`, or {remedy}.",
     )
 
 

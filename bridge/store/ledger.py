@@ -12,7 +12,7 @@ from pathlib import Path
 from sqlite3 import Connection
 from typing import NamedTuple
 
-from bridge.store.errors import damaged
+from bridge.store.errors import tampering_error
 from bridge.store.seal import SealBroken, Sealer
 
 _NAME = b"ledger"
@@ -47,7 +47,7 @@ def read_hsm(connection: Connection, home: Path) -> HsmRow:
             and type(row.home_id) is type(row.ledger) is bytes
         ):
             return row
-    raise damaged(home, "the record of the HSM itself is no such record")
+    raise tampering_error(home, "the record of the HSM itself is no such record")
 
 
 def update_hsm(connection: Connection, row: HsmRow) -> None:
@@ -104,7 +104,7 @@ def resealed(home: Path, sealer: Sealer, hsm: HsmRow, *, handles: int = 0, recor
     try:
         total = _open(sealer, hsm) ^ (sealer.entry(record, hsm.generation) if record else 0)
     except SealBroken:
-        raise damaged(home, "the record of the HSM itself fails its integrity check") from None
+        raise tampering_error(home, "the record of the HSM itself fails its integrity check") from None
     next_handle = hsm.next_handle + handles
     return hsm._replace(next_handle=next_handle, ledger=_seal(sealer, hsm.generation, next_handle, total))
 

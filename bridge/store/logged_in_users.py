@@ -16,7 +16,7 @@ from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.engine.session_state import Presence
 from bridge.engine.users import Actor, Role
 from bridge.overriding import override
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.files import is_alone, open_shared
 from bridge.store.sqlite import DATABASE, is_read_only
 
@@ -43,7 +43,7 @@ class HomePresence(Presence, Locking):
 
     @override
     def enter(self, user: Actor) -> None:
-        with translating(self._home), self._lock:
+        with translate_errors(self._home), self._lock:
             held = self._held.get(user[:2])
             if held is None:
                 held = self._held[user[:2]] = _Held(self._share(user[:2]))
@@ -61,7 +61,7 @@ class HomePresence(Presence, Locking):
 
     @override
     def others(self, user: Actor, asking: Actor | None) -> bool:
-        with translating(self._home), self._lock:
+        with translate_errors(self._home), self._lock:
             held = self._held.get(user[:2])
             if held is None:
                 return self._somebody_shares(user[:2])

@@ -6,7 +6,7 @@ import json
 from pathlib import Path
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.store.errors import damaged
+from bridge.store.errors import tampering_error
 from bridge.store.files import require_private, write_new
 from bridge.store.passphrase import KEY_BYTES, as_bytes, as_text, seal_key, unseal_key
 from bridge.text import json_value
@@ -45,9 +45,9 @@ def read(path: Path, passphrase: str | None) -> bytes:
     try:
         key = _unseal(path, content, passphrase) if "sealed" in content else as_bytes(content["key"])
     except (KeyError, TypeError, ValueError):
-        raise damaged(path.parent, f"{path.name} is not a master key") from None
+        raise tampering_error(path.parent, f"{path.name} is not a master key") from None
     if len(key) != KEY_BYTES:
-        raise damaged(path.parent, f"{path.name} does not hold a key of {KEY_BYTES} bytes")
+        raise tampering_error(path.parent, f"{path.name} does not hold a key of {KEY_BYTES} bytes")
     return key
 
 
@@ -57,7 +57,7 @@ def _load(path: Path) -> dict[str, object]:
     except ValueError:
         content = None
     if not isinstance(content, dict) or content.get("format") != _FORMAT:
-        raise damaged(path.parent, f"{path.name} is not a master key")
+        raise tampering_error(path.parent, f"{path.name} is not a master key")
     return content
 
 

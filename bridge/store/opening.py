@@ -16,24 +16,24 @@ from bridge.engine.settings import PROFILES, HsmType, Profile
 from bridge.store import master_key
 from bridge.store.change_counter import in_use
 from bridge.store.database import Database
-from bridge.store.errors import damaged, translating
+from bridge.store.errors import tampering_error, translate_errors
 from bridge.store.files import make_private
 from bridge.store.home import (
     GENERATION,
     MASTER_KEY,
     Passphrase,
-    hsm_words,
+    options_for_hsm,
     passphrase_from_environment,
     require_home,
 )
 from bridge.store.ledger import read_hsm
 from bridge.store.logged_in_users import HomePresence
 from bridge.store.mounts import warn_unless_local
-from bridge.store.read_only import ReadOnlyStorage, readable, undisturbed
+from bridge.store.read_only import ReadOnlyStorage, open_for_reading, retry_if_modified
 from bridge.store.schema import VERSION, migrate, version_of
 from bridge.store.seal import Sealer
 from bridge.store.sql_storage import SqlStorage
-from bridge.store.sqlite import DATABASE, connect, connect_lightly, is_read_only
+from bridge.store.sqlite import DATABASE, connect, connect_without_sync, is_read_only
 
 
 def open_home(
@@ -50,7 +50,7 @@ def open_home(
     Raises ``TOKEN_NOT_PRESENT`` if there is no home, it cannot be read, or has another schema version;
     ``PIN_INCORRECT`` for the passphrase; ``DEVICE_ERROR`` if what is stored was changed.
     """
-    with translating(home):
+    with translate_errors(home):
         require_home(home)
         warn_unless_local(home)
         return open_hsm(home, read_master_key(home, passphrase), HomePresence(home), clock, profiles)
@@ -70,7 +70,7 @@ def open_hsm(
     profiles: Mapping[HsmType, Profile] = PROFILES,
 ) -> Hsm:
     """Open one HSM of a home with the home's master key; the folder of the first HSM is the home itself."""
-    with translating(folder):
+    with translate_errors(folder):
         make_private(folder / DATABASE)
         storage = open_read_only(folder, key) if is_read_only(folder / DATABASE) else open_storage(folder, key)
         try:
@@ -85,14 +85,14 @@ def open_hsm(
 
 def open_storage(home: Path, key: bytes) -> SqlStorage:
     """Open what an HSM stores; raises as :func:`open_home`."""
-    database, light = (Database(home / DATABASE, way) for way in (connect, connect_lightly))
+    database, light = (Database(home / DATABASE, way) for way in (connect, connect_without_sync))
     try:
         with database.writing() as connection:
             if 0 < version_of(connection, home) < VERSION and in_use(home / GENERATION):
                 raise HsmError(
                     ReturnCode.FUNCTION_FAILED,
                     f"The home {home} was written by an older hsmbridge, which has it open: stop its daemon with "
-                    f"`hsmbridge serve --stop{hsm_words(home)}`, or end the program that uses it, and try again.",
+                    f"`hsmbridge serve --stop{options_for_hsm(home)}`, or end the program that uses it, and try again.",
                 )
             migrate(connection, home)
             home_id = _home_id(connection, home)
@@ -113,15 +113,15 @@ def open_read_only(home: Path, key: bytes) -> ReadOnlyStorage:
     """Open what a home stores, and change nothing; raises as :func:`open_home`."""
 
     def read_home_id() -> bytes:
-        with closing(readable(home / DATABASE)) as database, database.reading() as connection:
+        with closing(open_for_reading(home / DATABASE)) as database, database.reading() as connection:
             return _home_id(connection, home)
 
-    return ReadOnlyStorage(home, Sealer(key, undisturbed(home / DATABASE, read_home_id)))
+    return ReadOnlyStorage(home, Sealer(key, retry_if_modified(home / DATABASE, read_home_id)))
 
 
 def _home_id(connection: Connection, folder: Path) -> bytes:
     home_id = read_hsm(connection, folder).home_id
     file = folder / MASTER_KEY
     if file.exists() and home_id.hex() != master_key.home_of(file):
-        raise damaged(folder, f"{MASTER_KEY} belongs to another home than {DATABASE}")
+        raise tampering_error(folder, f"{MASTER_KEY} belongs to another home than {DATABASE}")
     return home_id

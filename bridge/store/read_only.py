@@ -14,11 +14,11 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.storage import Changes, Encoded, Storage, Transaction
 from bridge.overriding import override
 from bridge.store.database import Database
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.records import Records
 from bridge.store.schema import VERSION, migrate, version_of
 from bridge.store.seal import Sealer
-from bridge.store.sqlite import DATABASE, connect, log_of, preparing
+from bridge.store.sqlite import DATABASE, close_on_error, connect, log_of
 
 _Stamp = tuple[tuple[int, int, int], ...]
 """Of each file its number, its size and when it was written."""
@@ -29,7 +29,7 @@ _TICK_NS = 20_000_000
 _Read = TypeVar("_Read")
 
 
-def undisturbed(file: Path, read: Callable[[], _Read], tries: int = 5) -> _Read:
+def retry_if_modified(file: Path, read: Callable[[], _Read], tries: int = 5) -> _Read:
     """Read from a database, and again if that fails while others write it.
 
     Where SQLite can write nothing, it may have no lock that keeps them away: https://sqlite.org/wal.html#readonly
@@ -41,7 +41,7 @@ def undisturbed(file: Path, read: Callable[[], _Read], tries: int = 5) -> _Read:
     except (HsmError, OSError, sqlite3.Error):
         if tries == 1 or _stamp(files) == before:
             raise
-    return undisturbed(file, read, tries - 1)
+    return retry_if_modified(file, read, tries - 1)
 
 
 def _stamp(files: Sequence[Path]) -> _Stamp:
@@ -53,16 +53,16 @@ def _stamp(files: Sequence[Path]) -> _Stamp:
     return tuple(found)
 
 
-def readable(file: Path) -> Database:
+def open_for_reading(file: Path) -> Database:
     """Return a database to read from; what an older hsmbridge wrote is read in a copy in memory, of this schema."""
     return Database(file, _connect)
 
 
 def _connect(file: Path) -> sqlite3.Connection:
-    with preparing(connect(file)) as connection:
+    with close_on_error(connect(file)) as connection:
         if version_of(connection, file.parent) in (0, VERSION):
             return connection
-        with preparing(sqlite3.connect(":memory:", isolation_level=None, check_same_thread=False)) as copy:
+        with close_on_error(sqlite3.connect(":memory:", isolation_level=None, check_same_thread=False)) as copy:
             connection.backup(copy)
             migrate(copy, file.parent)
     connection.close()
@@ -81,7 +81,7 @@ class ReadOnlyStorage(Storage):
         self.sealer = sealer
         self._home = home
         self._file = home / DATABASE
-        self._database = readable(self._file)
+        self._database = open_for_reading(self._file)
         self._records = Records(home, sealer)
         self._files = self._file, log_of(self._file)
         self._seen: _Stamp = ()
@@ -92,12 +92,12 @@ class ReadOnlyStorage(Storage):
 
     @override
     def changes_since(self, generation: int) -> Changes:
-        return undisturbed(self._file, lambda: self._changes_since(generation))
+        return retry_if_modified(self._file, lambda: self._changes_since(generation))
 
     def _changes_since(self, generation: int) -> Changes:
         stamp = _stamp(self._files)
         try:
-            with translating(self._home), self._database.reading() as connection:
+            with translate_errors(self._home), self._database.reading() as connection:
                 changes = self._records.changes(connection, generation)
         finally:
             # How a connection reads depends on the files that there were when it was opened, and those of the same
@@ -113,7 +113,7 @@ class ReadOnlyStorage(Storage):
 
     @override
     def encoded(self) -> list[Encoded]:
-        with translating(self._home), self._database.reading() as connection:
+        with translate_errors(self._home), self._database.reading() as connection:
             return self._records.encoded(connection)
 
     @override

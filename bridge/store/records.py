@@ -30,7 +30,7 @@ from bridge.store.codec import (
     label_and_class,
     version_of,
 )
-from bridge.store.errors import damaged
+from bridge.store.errors import tampering_error
 from bridge.store.ledger import HsmRow, Ledger, Versions, read_hsm
 from bridge.store.masking import MaskingKey
 from bridge.store.seal import SealBroken, Sealer
@@ -126,7 +126,7 @@ class Records:
             intact = False
         if not intact:
             self._seen = 0
-            raise damaged(self._home, f"a record was removed, or replaced by an older one{_broken(changes)}")
+            raise tampering_error(self._home, f"a record was removed, or replaced by an older one{_broken(changes)}")
         self._seen = hsm.generation
         return changes
 
@@ -186,7 +186,7 @@ class Records:
         try:
             return self._sealer.open(*row)
         except _BROKEN:
-            raise damaged(self._home, f"{what} fails its integrity check") from None
+            raise tampering_error(self._home, f"{what} fails its integrity check") from None
 
 
 def _broken(changes: Changes) -> str:

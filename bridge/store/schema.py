@@ -13,7 +13,7 @@ from sqlite3 import Connection
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.store.codec import SETTINGS_NAME, object_name, token_name, user_name
-from bridge.store.errors import damaged
+from bridge.store.errors import tampering_error
 
 VERSION = 6
 """Schema 6 has the tables of 5, and records that an hsmbridge which knows no clusters would not heed."""
@@ -47,7 +47,7 @@ def migrate(connection: Connection, home: Path) -> None:
         try:
             connection.executemany(INSERT, _old_records(connection, there))
         except (TypeError, AttributeError, OverflowError, ValueError):
-            raise damaged(home, "a record has a name that is none") from None
+            raise tampering_error(home, "a record has a name that is none") from None
     for table in there.intersection(_OLD_TABLES):
         connection.execute(f"DROP TABLE {table}")
     connection.execute("DELETE FROM schema_version")
@@ -77,11 +77,11 @@ def version_of(connection: Connection, home: Path) -> int:
     if not names:
         return 0
     if "schema_version" not in names:
-        raise damaged(home, "its database has no schema version")
+        raise tampering_error(home, "its database has no schema version")
     row = connection.execute("SELECT version FROM schema_version").fetchone()
     version = row and row[0]
     if not isinstance(version, int) or version < 1:
-        raise damaged(home, "its schema version is none")
+        raise tampering_error(home, "its schema version is none")
     if version > VERSION:
         raise HsmError(
             ReturnCode.TOKEN_NOT_PRESENT,

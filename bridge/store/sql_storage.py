@@ -18,7 +18,7 @@ from bridge.store.audit import AUDIT_NAME, AuditLog
 from bridge.store.change_counter import LOOK_SECONDS, ChangeCounter
 from bridge.store.codec import SETTINGS_NAME, encode
 from bridge.store.database import Database
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.home import GENERATION
 from bridge.store.ledger import read_hsm, resealed, update_hsm
 from bridge.store.records import Records
@@ -81,7 +81,7 @@ class SqlStorage(Storage, Locking):
         self._sealer = sealer
         self._records = Records(home, sealer)
         self._left_behind: list[ChangeCounter] = []
-        with translating(home):
+        with translate_errors(home):
             self._announced = ChangeCounter(home / GENERATION)
         with self._writing() as connection:
             # After a power loss the announced number may be behind; here nobody else is committing.
@@ -187,12 +187,12 @@ class SqlStorage(Storage, Locking):
     @contextmanager
     def _reading(self) -> Iterator[Connection]:
         self._require_open()
-        with translating(self._home), self._database.reading() as connection:
+        with translate_errors(self._home), self._database.reading() as connection:
             yield connection
 
     @contextmanager
     def _writing(self, database: Database | None = None) -> Iterator[Connection]:
-        with translating(self._home), self.turn:
+        with translate_errors(self._home), self.turn:
             self._require_open()
             with (database or self._database).writing() as connection:
                 yield connection

@@ -43,20 +43,20 @@ def connect(path: Path) -> sqlite3.Connection:
     """
     if is_read_only(path):
         return _connect(f"{path.absolute().as_uri()}?{_reading_mode(path)}")
-    with preparing(_connect(f"{path.absolute().as_uri()}?mode=rw")) as connection:
+    with close_on_error(_connect(f"{path.absolute().as_uri()}?mode=rw")) as connection:
         for pragma in _PRAGMAS:
             connection.execute(pragma)
     return connection
 
 
-def connect_lightly(path: Path) -> sqlite3.Connection:
+def connect_without_sync(path: Path) -> sqlite3.Connection:
     """Open a connection whose commits do not wait for the disk, for what is written often; raises as :func:`connect`.
 
     A commit goes to the operating system, and stays if this process is killed in the next moment. If the machine itself
     fails, the last commits may be lost, but nothing else, and not in part: a commit that follows and does wait for the
     disk, as every change of keys and users does, brings all before it there too.
     """
-    with preparing(connect(path)) as connection:
+    with close_on_error(connect(path)) as connection:
         (level,) = connection.execute("PRAGMA synchronous").fetchone()
         if level == _FULL:
             connection.execute("PRAGMA synchronous = NORMAL")
@@ -64,7 +64,7 @@ def connect_lightly(path: Path) -> sqlite3.Connection:
 
 
 @contextmanager
-def preparing(connection: sqlite3.Connection) -> Iterator[sqlite3.Connection]:
+def close_on_error(connection: sqlite3.Connection) -> Iterator[sqlite3.Connection]:
     """Close a new connection if the block fails."""
     try:
         yield connection

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from threading import Timer
 
 from bridge.cluster import Cluster, members
-from bridge.cluster.faults import Order, counted, order
+from bridge.cluster.faults import Order, count_operations, order
 from bridge.engine import HsmError, ReturnCode
 
 DRILLS = {
@@ -72,7 +72,7 @@ def drill(cluster: Cluster, name: str, program: Callable[[], object], patience: 
     outcome, fault, used, logs_in = Outcome(name), ExitStack(), list[int](), name == "refuse-login"
 
     def mend(lost: str) -> None:
-        used.append(counted(cluster))
+        used.append(count_operations(cluster))
         if lost:
             members.start(cluster, lost)
         if name == "replace-hsm":
@@ -84,9 +84,11 @@ def drill(cluster: Cluster, name: str, program: Callable[[], object], patience: 
         # A program that has logged in does not do so again.
         if not logs_in:
             program()
-        used_before = counted(cluster)
+        used_before = count_operations(cluster)
         # Each in turn, because nobody can choose the HSM on which a session key lives.
-        for lost in [""] if name in _FAULTS else [members.named(each).identifier for each in cluster.refreshed_hsms()]:
+        for lost in (
+            [""] if name in _FAULTS else [members.membership_of(each).identifier for each in cluster.refreshed_hsms()]
+        ):
             order(cluster, **_FAULTS.get(name, _WATCHED))
             if lost:
                 members.stop(cluster, lost)
@@ -96,7 +98,7 @@ def drill(cluster: Cluster, name: str, program: Callable[[], object], patience: 
                 outcome.calls += _CALLS
         outcome.recovered = any(_call(program, outcome, Timer(patience, fault.close)) for _ in range(_CALLS))
         # An HSM that is lost counts nothing.
-        met = any(used) or (name not in _FAULTS and (counted(cluster) or (used_before and outcome.errors)))
+        met = any(used) or (name not in _FAULTS and (count_operations(cluster) or (used_before and outcome.errors)))
     finally:
         order(cluster)
     if not met:

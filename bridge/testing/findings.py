@@ -12,7 +12,7 @@ from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.additions import ADDITIONS
 from bridge.production.report import collect, lines, report_of
 from bridge.store.files import replace_file
-from bridge.store.uses import Use
+from bridge.store.use_counts import Use
 from bridge.text import absolute_path, setting
 
 Rows = list[Sequence[Any]]

@@ -10,7 +10,7 @@ from aws.kms import refused
 from bridge.aws.additions import Additions
 from bridge.engine.additions import ADDITIONS
 from bridge.engine.strictness import Strictness
-from bridge.store.uses import Uses, clear_uses, read_uses
+from bridge.store.use_counts import Uses, clear_uses, read_uses
 
 
 @contextmanager

@@ -33,7 +33,7 @@ from bridge.engine.strictness import Strictness
 from bridge.production.report import collect, report_of
 from bridge.production.twin import plan_of
 from bridge.store.home import home_strictness
-from bridge.store.uses import Use, read_uses
+from bridge.store.use_counts import Use, read_uses
 
 USERS = {"users": [{"username": "payments", "role": "crypto-user"}]}
 KEYS = {

@@ -17,7 +17,7 @@ from aws.served import Served
 from aws.strict import recording
 from aws.test_kms_access import NOTHING, OWNERS, policy
 from bridge.engine.strictness import Strictness
-from bridge.store.uses import read_uses
+from bridge.store.use_counts import read_uses
 from bridge.testing.aws import AwsEndpoint
 
 IAM, STS = "arn:aws:iam::111122223333", "arn:aws:sts::111122223333"

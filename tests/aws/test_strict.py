@@ -22,7 +22,7 @@ from bridge.aws.records import Place
 from bridge.aws.service_interface import Call, Caller
 from bridge.aws.service_models import service_model
 from bridge.engine.strictness import Strictness
-from bridge.store.uses import Use, Uses, clear_uses, read_uses
+from bridge.store.use_counts import Use, Uses, clear_uses, read_uses
 
 OFF, ON, LIMITS = Strictness
 NOTHING = {"Version": "2012-10-17", "Statement": []}

@@ -14,7 +14,7 @@ from server.daemon import running
 from bridge.engine.additions import DOORS
 from bridge.engine.strictness import Strictness
 from bridge.store.home import set_strictness
-from bridge.store.uses import FOLDER, clear_uses, read_uses
+from bridge.store.use_counts import FOLDER, clear_uses, read_uses
 from cli.command import ADMIN, ALICE, answer, process, refusal, run
 
 PIN = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"alice:{PASSWORDS['alice'].decode()}"}

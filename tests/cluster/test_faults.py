@@ -12,7 +12,7 @@ from conftest import PASSWORDS
 from engine.keys import new_pair, refused
 
 from bridge.cluster import Cluster, members
-from bridge.cluster.faults import KINDS, Order, order, ordered
+from bridge.cluster.faults import KINDS, Order, current_faults, order
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
 from bridge.engine.parameters import Gcm
 from bridge.engine.settings import HsmType
@@ -213,7 +213,7 @@ def test_another_hsm_does_what_one_cannot(cluster: Cluster, start: Callable[...,
     second = members.add(cluster)
     for faults in (Order(busy=True), Order(unreachable=True), Order(fail="sign")):
         order(cluster, second.identifier, **faults)
-        assert list(ordered(cluster)) == [second.identifier]
+        assert list(current_faults(cluster)) == [second.identifier]
         assert program.outcomes(4) == "...."
     order(cluster, busy=True)
     assert program.outcomes(2) == "BB"
@@ -253,7 +253,7 @@ def test_refused_orders(cluster: Cluster, faults: Order, message: str) -> None:
         order(cluster, **faults)
     with refused(ReturnCode.ARGUMENTS_BAD, "no HSM '127.9.9.9'"):
         order(cluster, "127.9.9.9", busy=True)
-    assert ordered(cluster) == {}
+    assert current_faults(cluster) == {}
 
 
 def test_each_kind_has_operations() -> None:

@@ -16,7 +16,7 @@ from engine.keys import new_aes, refused
 
 from bridge.cluster import Cluster, faults, hsm_group, members
 from bridge.cluster.interprocess_lock import InterProcessLock
-from bridge.cluster.key_sync import adopt, synchronise
+from bridge.cluster.key_sync import apply_changes, synchronise
 from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
 from bridge.engine.curves import curve_named
 from bridge.engine.objects import Certificate
@@ -45,10 +45,10 @@ class Programs:
         def copy(hsm: Hsm, put: Sequence[Record], deleted: Sequence[Record]) -> None:
             if next(made) == copies:
                 raise Killed
-            adopt(hsm, put, deleted)
+            apply_changes(hsm, put, deleted)
 
         with self.patch.context() as patch:
-            patch.setattr(hsm_group, "adopt", copy)
+            patch.setattr(hsm_group, "apply_changes", copy)
             with pytest.raises(Killed):
                 yield
 

@@ -23,7 +23,7 @@ from bridge.engine.quorum import Service
 from bridge.engine.session_state import SessionState
 from bridge.store import HomePresence
 from bridge.store.database import _DATABASES
-from bridge.store.hsms import hsm_folders
+from bridge.store.hsm_folders import hsm_folders
 from bridge.store.sql_storage import SqlStorage
 
 Switch = Callable[[Cluster, str], object]
@@ -48,7 +48,7 @@ def add(cluster: Cluster) -> str:
 
 
 def first(cluster: Cluster) -> str:
-    return members.named(cluster.first()).identifier
+    return members.membership_of(cluster.first()).identifier
 
 
 def label(session: Session, key: int) -> set[object]:
@@ -282,7 +282,7 @@ def test_who_uses_an_hsm_that_is_removed_goes_on_with_the_others(
         for database in _DATABASES:
             database.disconnect()
     # It has not looked at the cluster since.
-    monkeypatch.setattr(other, "follow", lambda: other.running)
+    monkeypatch.setattr(other, "reachable_hsms", lambda: other.running)
     members.remove(cluster, two)
     assert [new_aes(alice, TOKEN=True) for _ in range(4)]
 

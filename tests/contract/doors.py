@@ -104,7 +104,7 @@ class Doors:
 
     def hsms(self) -> list[str]:
         """Return the identifiers of the HSMs."""
-        return [members.named(hsm).identifier for hsm in members.present(self.cluster)]
+        return [members.membership_of(hsm).identifier for hsm in members.existing_hsms(self.cluster)]
 
 
 @contextmanager

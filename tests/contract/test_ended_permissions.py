@@ -23,7 +23,7 @@ from bridge.engine.parameters import Iv
 from bridge.engine.quorum import KeyQuorum, Service
 from bridge.engine.settings import Mode, MtlsEnforcement
 from bridge.store import create_home
-from bridge.store.audit_reading import AuditParts
+from bridge.store.audit_reading import AuditReader
 from contract.doors import C_DOORS, OVER_SOCKET, Doors, open_doors
 
 M, R = MechanismType, ReturnCode
@@ -309,7 +309,7 @@ def test_each_use_has_one_record_while_the_switch_is_on(doors: Doors, name: str)
     def records() -> int:
         total = 0
         for hsm in doors.cluster.reachable_hsms():
-            with closing(AuditParts(doors.cluster.folder(hsm))) as log:
+            with closing(AuditReader(doors.cluster.folder(hsm))) as log:
                 total += log.length()
         return total
 

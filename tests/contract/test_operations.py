@@ -11,8 +11,8 @@ import pytest
 from engine.keys import new_aes, refused
 
 from bridge.cluster.session import ClusterSession
-from bridge.contract.operations import kind_of, operations_of
-from bridge.contract.requests import Served, asked, carry_out
+from bridge.contract.operations import codec_of, operations_of
+from bridge.contract.requests import RequestContext, execute, method_of
 from bridge.engine import Attribute, HsmError, ReturnCode, Session
 from bridge.engine.attributes import Attributes
 from bridge.engine.forwarding import ForwardingSession, forward
@@ -36,12 +36,14 @@ class Line:
 
     def __init__(self, session: Session) -> None:
         self.requests: list[tuple[object, ...]] = []
-        self._served = Served(session, "/hsm", methods={each.method: asked(each) for each in operations_of(Extended)})
+        self._served = RequestContext(
+            session, "/hsm", methods={each.method: method_of(each) for each in operations_of(Extended)}
+        )
 
     def call(self, method: str, *arguments: object) -> Any:
         self.requests.append((method, *arguments))
         given = msgpack.unpackb(msgpack.packb(arguments), use_list=False)
-        answer, failed = carry_out(1, method, self._served, given)
+        answer, failed = execute(1, method, self._served, given)
         _, code, result = msgpack.unpackb(answer[4:], use_list=False)
         if failed:
             raise HsmError(ReturnCode(code), result)
@@ -65,7 +67,7 @@ def test_a_new_method_works_through_every_door(session: Session, monkeypatch: py
 
 def test_a_type_that_does_not_travel_is_found_at_once() -> None:
     with pytest.raises(KeyError):
-        kind_of("Path")
+        codec_of("Path")
 
 
 def test_every_operation_is_forwarded_with_its_signature_and_docstring() -> None:

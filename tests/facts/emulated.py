@@ -17,7 +17,7 @@ from click.testing import CliRunner
 from bridge.cli import cli
 from bridge.cluster.config_file import ConfigFile
 from bridge.engine.additions import DOORS, Effect
-from bridge.store.uses import read_uses
+from bridge.store.use_counts import read_uses
 from bridge.testing.hsm import TemporaryHsm
 
 _COMMAND = Path(sys.executable).with_name("hsmbridge")

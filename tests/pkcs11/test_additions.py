@@ -22,7 +22,7 @@ from bridge.engine.additions import ADDITIONS, DOORS
 from bridge.engine.strictness import Strictness
 from bridge.pkcs11 import build, vendor_numbers
 from bridge.store.home import set_strictness
-from bridge.store.uses import clear_uses, read_uses
+from bridge.store.use_counts import clear_uses, read_uses
 from pkcs11.conftest import PIN, Module
 from pkcs11.cryptoki import Program
 

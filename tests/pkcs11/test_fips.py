@@ -8,7 +8,7 @@ import pytest
 from conftest import PASSWORDS, log_in
 from engine.keys import refused
 
-from bridge.contract.requests import Served
+from bridge.contract.requests import RequestContext
 from bridge.engine import ReturnCode
 from bridge.engine.curves import ED25519_PARAMS, curve_named
 from bridge.engine.settings import Mode
@@ -28,7 +28,7 @@ def calls(tmp_path_factory: pytest.TempPathFactory, quick_passwords: None) -> It
     home = tmp_path_factory.mktemp("fips") / "home"
     create_home(home, admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"], mode=Mode.FIPS)
     hsm = open_home(home)
-    yield Application(Served(log_in(hsm, "alice"), str(home)), {})
+    yield Application(RequestContext(log_in(hsm, "alice"), str(home)), {})
     hsm.close()
 
 

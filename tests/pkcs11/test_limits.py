@@ -7,7 +7,7 @@ import time
 import pytest
 from engine.keys import new_aes, refused
 
-from bridge.contract.requests import Served
+from bridge.contract.requests import RequestContext
 from bridge.engine import ReturnCode, Session
 from bridge.engine.limits import MAX_DATA_BYTES
 from bridge.pkcs11.application import Application
@@ -20,7 +20,7 @@ SHA256, AES_GCM = 0x250, 0x1087
 @pytest.fixture
 def calls(session: Session) -> Application:
     """The calls of a program whose user is logged in."""
-    return Application(Served(session, "/nonexistent"), {})
+    return Application(RequestContext(session, "/nonexistent"), {})
 
 
 def private_key(size: int) -> tuple[object, ...]:

@@ -20,7 +20,7 @@ from server.daemon import Daemon, changed_settings, serving, short_home, until
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.parameters import Gcm, Iv, Parameter
 from bridge.overriding import override
-from bridge.store.audit_reading import AuditParts
+from bridge.store.audit_reading import AuditReader
 from pkcs11.conftest import PIN, Module
 from pkcs11.cryptoki import Program
 
@@ -159,14 +159,14 @@ EDGES: dict[str, tuple[Callable[[Calls], list[Answer]], list[Answer]]] = {
 
 
 @pytest.fixture
-def log(module: Module) -> Iterator[AuditParts]:
+def log(module: Module) -> Iterator[AuditReader]:
     """The audit log, which has a record of each use."""
-    with changed_settings(module.daemon, audit_crypto=True), closing(AuditParts(module.daemon.home)) as log:
+    with changed_settings(module.daemon, audit_crypto=True), closing(AuditReader(module.daemon.home)) as log:
         yield log
 
 
 @pytest.mark.parametrize("edge", EDGES)
-def test_a_repeated_operation_answers_as_the_first(program: Program, log: AuditParts, edge: str) -> None:
+def test_a_repeated_operation_answers_as_the_first(program: Program, log: AuditReader, edge: str) -> None:
     calls, name, (make, expected) = Calls(program), edge.split()[0], EDGES[edge]
     data, result = USUAL[name]
     records = []

@@ -25,7 +25,7 @@ from bridge.engine.strictness import Strictness
 from bridge.production.report import Use, collect, lines, report_of
 from bridge.store import create_home
 from bridge.store.home import set_strictness
-from bridge.store.uses import Uses, clear_uses, read_uses
+from bridge.store.use_counts import Uses, clear_uses, read_uses
 
 ROOT = Path(__file__).parents[2]
 P256, RSA = Use("sign", "EC secp256r1"), Use("sign", "RSA 2048")
@@ -63,7 +63,7 @@ def test_operations_are_counted_exactly_and_add_up_over_runs(home):
 def test_a_killed_program_and_its_fork_lose_no_count(tmp_path):
     program = (
         "import os, pathlib, sys\n"
-        "from bridge.store.uses import Uses\n"
+        "from bridge.store.use_counts import Uses\n"
         "uses = Uses(pathlib.Path(sys.argv[1]))\n"
         "uses.counter('before')[0] += 1\n"
         "child = os.fork()\n"

@@ -13,7 +13,7 @@ from bridge.engine.settings import HsmType, Mode
 from bridge.engine.strictness import Strictness
 from bridge.production.twin import create, plan_of
 from bridge.store.home import home_strictness
-from bridge.store.uses import Use, read_uses
+from bridge.store.use_counts import Use, read_uses
 
 LOGIN: Any = {"admin_password": b"admin-password", "user": "alice", "password": b"alice-password"}
 

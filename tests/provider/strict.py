@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from bridge.engine.additions import ADDITIONS, Effect
-from bridge.store.uses import Use, read_uses
+from bridge.store.use_counts import Use, read_uses
 from provider.conftest import PASSWORD, Jvm
 from provider.jca import java, pin
 from provider.maps import PROVIDER

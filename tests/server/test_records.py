@@ -7,7 +7,7 @@ import dataclasses
 import msgpack
 import pytest
 
-from bridge.contract.records import Unreadable, packed, unpacked
+from bridge.contract.records import InvalidValue, from_wire, to_wire
 from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, ReturnCode, Role
 from bridge.engine.quorum import Approval, KeyQuorum, Service, Signature, Timeouts, TokenInfo
 from bridge.engine.settings import HsmType, Mode, MtlsEnforcement, QuorumValues, Settings, TrustAnchor
@@ -50,35 +50,35 @@ VALUES = [
 
 @pytest.mark.parametrize("value", VALUES, ids=lambda value: type(value).__name__)
 def test_every_record_crosses_as_it_is(value: object) -> None:
-    crossed = msgpack.unpackb(msgpack.packb(packed(value), strict_types=False), use_list=False)
-    read = unpacked(type(value), crossed)
+    crossed = msgpack.unpackb(msgpack.packb(to_wire(value), strict_types=False), use_list=False)
+    read = from_wire(type(value), crossed)
     assert read == value
     assert type(read) is type(value)
 
 
 def test_fields_with_defaults_may_be_missing_and_others_may_not() -> None:
-    assert unpacked(Settings, {}) == Settings()
-    assert unpacked(KeyQuorum, {"use": 2}) == KeyQuorum(0, 2)
+    assert from_wire(Settings, {}) == Settings()
+    assert from_wire(KeyQuorum, {"use": 2}) == KeyQuorum(0, 2)
     for field in dataclasses.fields(Settings):
-        with pytest.raises(Unreadable, match=field.name):
-            unpacked(Settings, {field.name: 1.5})
-    whole = packed(UserInfo(Role.ADMIN, "admin", 1, True, 5, False, True))
+        with pytest.raises(InvalidValue, match=field.name):
+            from_wire(Settings, {field.name: 1.5})
+    whole = to_wire(UserInfo(Role.ADMIN, "admin", 1, True, 5, False, True))
     assert isinstance(whole, dict)
     for name in whole:
-        with pytest.raises(Unreadable, match=name):
-            unpacked(UserInfo, {each: value for each, value in whole.items() if each != name})
-        with pytest.raises(Unreadable, match=f"{name}|none of"):
-            unpacked(UserInfo, {**whole, name: None})
+        with pytest.raises(InvalidValue, match=name):
+            from_wire(UserInfo, {each: value for each, value in whole.items() if each != name})
+        with pytest.raises(InvalidValue, match=f"{name}|none of"):
+            from_wire(UserInfo, {**whole, name: None})
 
 
 def test_an_attribute_that_does_not_exist() -> None:
-    whole = packed(VALUES[-1])
+    whole = to_wire(VALUES[-1])
     assert isinstance(whole, dict)
     with pytest.raises(HsmError) as caught:
-        unpacked(KeyInfo, {**whole, "shared_with": (), "attributes": {"NOTHING": 1}})
+        from_wire(KeyInfo, {**whole, "shared_with": (), "attributes": {"NOTHING": 1}})
     assert caught.value.code is ReturnCode.ATTRIBUTE_TYPE_INVALID
 
 
 def test_a_number_is_no_boolean() -> None:
-    with pytest.raises(Unreadable):
-        unpacked(KeyQuorum, {"use": True})
+    with pytest.raises(InvalidValue):
+        from_wire(KeyQuorum, {"use": True})

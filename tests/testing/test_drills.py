@@ -9,7 +9,7 @@ import pytest
 from engine.keys import refused
 
 from bridge.cluster import Cluster, members
-from bridge.cluster.faults import ordered
+from bridge.cluster.faults import current_faults
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role
 from bridge.testing.drills import DRILLS
 from bridge.testing.hsm import TemporaryHsm
@@ -38,9 +38,9 @@ def signer(hsm: TemporaryHsm, *, token: bool = True) -> Callable[[], bytes]:
 def addresses(hsm: TemporaryHsm) -> set[str]:
     """Return the addresses of a cluster that must be whole."""
     with closing(Cluster(hsm.home)) as cluster:
-        assert ordered(cluster) == {}
-        assert list(cluster.running) == members.present(cluster)
-        return {members.named(each).address for each in cluster.running}
+        assert current_faults(cluster) == {}
+        assert list(cluster.running) == members.existing_hsms(cluster)
+        return {members.membership_of(each).address for each in cluster.running}
 
 
 @pytest.mark.parametrize("name", LOSSES)

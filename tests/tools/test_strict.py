@@ -8,7 +8,7 @@ from cli import command
 
 from bridge.engine.additions import ADDITIONS, Effect
 from bridge.jvm import find_jdk
-from bridge.store.uses import read_uses
+from bridge.store.use_counts import read_uses
 from tools.authority import Authority
 from tools.conftest import STORE, Tools
 from tools.stock import stock_tools

@@ -23,7 +23,7 @@ from bridge.ca.certificates import private_pem
 from bridge.engine.private_key_parsing import load_key_file
 from bridge.engine.settings import Mode
 from bridge.store.certificate_files import HARDWARE, HSM, MAKER
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.files import make_folder, replace_file
 
 AWS_ROOT, MAKER_ROOT = "AWS_CloudHSM_Root-G1.crt", "liquid_security_certificate.crt"
@@ -99,12 +99,12 @@ def signed(request: str) -> tuple[str, str]:
 def _root(path: Path) -> _Authority:
     if not path.exists():
         root = _Authority.new(f"emulation of {path.stem}")
-        with translating(path.parent):
+        with translate_errors(path.parent):
             make_folder(path.parent)
             # The certificate comes last: without it the key counts for nothing.
             replace_file(path.with_suffix(".key"), private_pem(root.key))
             replace_file(path, root.issue(root.name, root.key.public_key(), ca=True).encode(), private=False)
-    with translating(path.parent):
+    with translate_errors(path.parent):
         name = x509.load_pem_x509_certificate(path.read_bytes()).subject
         return _Authority(name, _loaded(path.with_suffix(".key").read_bytes()))
 

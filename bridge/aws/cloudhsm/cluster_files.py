@@ -23,7 +23,7 @@ from bridge.store.backup import Backup, seal, unseal
 from bridge.store.certificate_files import CERTIFICATE, IDENTITY, KEY
 from bridge.store.codec import SETTINGS_NAME, encode
 from bridge.store.contents import Device
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.files import draft_of, make_folder, replace_file, sync
 from bridge.store.home import CLUSTERS, MASTER_KEY, SERVICE
 from bridge.store.opening import read_master_key
@@ -85,13 +85,13 @@ class Homes:
     def identity(self, cluster: str, name: str) -> bytes:
         """Return a file of a cluster's identity."""
         folder = self.folder(cluster)
-        with translating(folder):
+        with translate_errors(folder):
             return (folder / IDENTITY / name).read_bytes()
 
     def identify(self, cluster: str, files: Mapping[str, bytes]) -> None:
         """Write files of a cluster's identity."""
         folder = self.folder(cluster)
-        with translating(folder):
+        with translate_errors(folder):
             for name, content in files.items():
                 replace_file(folder / IDENTITY / name, content)
 
@@ -118,7 +118,7 @@ class Homes:
         folder = self.folder(cluster)
         if folder == self.home:
             raise HsmError(ReturnCode.ACTION_PROHIBITED, f"{folder} holds other clusters too: remove it yourself.")
-        with translating(folder):
+        with translate_errors(folder):
             if folder.exists():
                 gone = draft_of(folder)
                 folder.rename(gone)
@@ -128,7 +128,7 @@ class Homes:
     def limit_writes(self, cluster: str) -> None:
         """Keep users, policies and token keys of a cluster as they are, until its type has changed."""
         with closing(self.open(cluster)) as opened, opened.lock:
-            members.tell(members.present(opened), limited_write=True)
+            members.update_membership(members.existing_hsms(opened), limited_write=True)
 
     def change_type(self, cluster: str, hsm_type: HsmType) -> None:
         """Make the HSMs of a cluster those of another type."""
@@ -136,13 +136,13 @@ class Homes:
             for hsm in opened.all():
                 with hsm.changing(local=True) as transaction:
                     transaction.put(replace(hsm.settings, hsm_type=hsm_type))
-            members.tell(members.present(opened), limited_write=False)
+            members.update_membership(members.existing_hsms(opened), limited_write=False)
 
     def back_up(self, cluster: str, name: str) -> None:
         """Write a backup of a cluster."""
         with closing(self.open(cluster)) as opened:
             taken = backup.take(opened)
-        with translating(self._backups):
+        with translate_errors(self._backups):
             secret = self.secret(self._backups).hex()
             replace_file(self._backups / name, seal(taken, secret, _quiet, random=True))
 
@@ -164,7 +164,7 @@ class Homes:
 
     def _unsealed(self, name: str) -> Backup:
         file = self._backups / name
-        with translating(self._backups):
+        with translate_errors(self._backups):
             return unseal(file, file.read_bytes(), self.secret(self._backups).hex())
 
     def certificates(self, name: str) -> dict[str, str]:
@@ -178,12 +178,12 @@ class Homes:
 
     def copy_backup(self, name: str, copy: str) -> None:
         """Copy a backup."""
-        with translating(self._backups):
+        with translate_errors(self._backups):
             replace_file(self._backups / copy, (self._backups / name).read_bytes())
 
     def forget_backup(self, name: str) -> None:
         """Delete a backup."""
-        with translating(self._backups):
+        with translate_errors(self._backups):
             (self._backups / name).unlink(missing_ok=True)
 
     def forget_others(self, known: Collection[str]) -> None:
@@ -200,7 +200,7 @@ class Homes:
 
     def secret(self, folder: Path) -> bytes:
         """Return a secret that a folder keeps (32 bytes), as homes keep their master keys; the first call makes it."""
-        with translating(folder):
+        with translate_errors(folder):
             if not (folder / MASTER_KEY).exists():
                 make_folder(folder)
                 key, identifier = secrets.token_bytes(KEY_BYTES), secrets.token_bytes(16)

@@ -31,7 +31,7 @@ from bridge.aws.records import Place, Record, public_fields
 from bridge.aws.service_interface import HEADERS, Call
 from bridge.aws.subnets import block_of
 from bridge.cluster.identifiers import new_identifier
-from bridge.cluster.members import MOST_HSMS
+from bridge.cluster.members import MAX_HSMS
 from bridge.engine.settings import HsmType
 from bridge.store.certificate_files import CUSTOMER_CA
 
@@ -218,7 +218,7 @@ class Clusters(Resources):
             if given["AvailabilityZone"] not in cluster["SubnetMapping"]:
                 zones = ", ".join(sorted(cluster["SubnetMapping"]))
                 raise invalid(f"Cluster '{identifier}' has no subnet in {given['AvailabilityZone']}, only in {zones}.")
-            if len(there) >= MOST_HSMS or len(self.records.all(HSM, place)) >= self.most_hsms:
+            if len(there) >= MAX_HSMS or len(self.records.all(HSM, place)) >= self.most_hsms:
                 raise invalid("The cluster, or the account in this region, has as many HSMs as it can have.")
             hsm = self.new_hsm(place, cluster, given["AvailabilityZone"], given.get("IpAddress"))
             hsm |= {"State": "CREATE_IN_PROGRESS", "_due": call.now + self.delays.create_hsm}

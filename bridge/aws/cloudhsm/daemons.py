@@ -13,7 +13,7 @@ from pathlib import Path
 from bridge.engine.strictness import Strictness
 from bridge.server.home_lock import is_served, stop_if_on_demand, wait_until_answering
 from bridge.server.listeners import Address
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.home import home_strictness, set_strictness
 
 _log = logging.getLogger(__name__)
@@ -51,7 +51,7 @@ class Daemons:
             if home_strictness(home) is not self._as_aws:
                 if self._as_aws is Strictness.OFF:
                     _log.warning("a cluster is no longer strict, since this server is not", extra={"home": str(home)})
-                with translating(home):
+                with translate_errors(home):
                     set_strictness(home, self._as_aws)
 
     def _start(self, home: Path, address: Address | None) -> None:

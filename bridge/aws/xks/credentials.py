@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from bridge.engine import HsmError, ReturnCode
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.files import require_private, write_new
 
 _KEY = re.compile(r"[A-Z2-7]{20,30}")
@@ -26,12 +26,12 @@ class Credentials:
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
-        with translating(folder):
+        with translate_errors(folder):
             folder.mkdir(mode=0o700, exist_ok=True)
 
     def files(self) -> Mapping[str, Path]:
         """Return the files by their access keys, the oldest first."""
-        with translating(self.folder):
+        with translate_errors(self.folder):
             found = [file for file in self.folder.glob("*.json") if _KEY.fullmatch(file.stem)]
             return {file.stem: file for file in sorted(found, key=lambda file: file.stat().st_mtime_ns)}
 
@@ -41,7 +41,7 @@ class Credentials:
         secret = base64.b64encode(secrets.token_bytes(32)).decode()
         file = self.folder / f"{key}.json"
         content = {"XksProxyUriPath": PATH, _CREDENTIAL: {_KEY_FIELD: key, _SECRET_FIELD: secret}}
-        with translating(self.folder):
+        with translate_errors(self.folder):
             write_new(file, json.dumps(content, indent=2).encode() + b"\n")
         return file
 
@@ -50,7 +50,7 @@ class Credentials:
         file = self.files().get(key)
         if file is None:
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no access key {key!r} in {self.folder}.")
-        with translating(self.folder):
+        with translate_errors(self.folder):
             file.unlink()
 
     def secret(self, key: str) -> str | None:
@@ -58,7 +58,7 @@ class Credentials:
         if not _KEY.fullmatch(key):
             return None
         file = self.folder / f"{key}.json"
-        with translating(self.folder):
+        with translate_errors(self.folder):
             try:
                 require_private(file)
                 content = file.read_bytes()

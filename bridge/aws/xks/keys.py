@@ -12,7 +12,7 @@ from bridge import __version__
 from bridge.aws.xks.errors import CIPHERTEXT, KEY_USAGE, NO_KEY, UNSUPPORTED, VALIDATION, XksError
 from bridge.aws.xks.fields import Fields
 from bridge.cluster import Cluster
-from bridge.cluster.members import named, present
+from bridge.cluster.members import existing_hsms, membership_of
 from bridge.engine import HsmError, ReturnCode, Session
 from bridge.engine.attributes import Attribute, KeyType, ObjectClass, number
 from bridge.engine.key_search import KeyInfo
@@ -151,11 +151,11 @@ def health(cluster: Cluster, session: Session) -> dict[str, Any]:
     model = f"{cluster.settings.hsm_type} (hsmbridge {__version__})"
     fleet = [
         {
-            "id": named(hsm).identifier,
+            "id": membership_of(hsm).identifier,
             "model": model,
             "healthStatus": "ACTIVE" if hsm.membership.reachable else "UNAVAILABLE",
         }
-        for hsm in present(cluster)
+        for hsm in existing_hsms(cluster)
     ]
     return {
         "xksProxyFleetSize": 1,

@@ -30,7 +30,7 @@ from bridge.server.listeners import Address, tcp_listener
 from bridge.server.tls import https_context
 from bridge.store import Passphrase, require_home
 from bridge.store.certificate_files import CA, SERVER, SERVER_KEY
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.home import CERTIFICATES
 from bridge.store.sqlite import DATABASE
 
@@ -81,7 +81,7 @@ def folder_of(home: Path) -> Path:
     """Return the proxy's folder in a home, and make it if it is not there."""
     require_home(home)
     folder = home.resolve() / _FOLDER
-    with translating(home):
+    with translate_errors(home):
         folder.mkdir(mode=0o700, exist_ok=True)
     return folder
 

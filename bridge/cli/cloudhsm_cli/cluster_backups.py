@@ -24,7 +24,7 @@ from bridge.cluster import backup as backups
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.settings import HsmType, Mode
 from bridge.store import require_no_home
-from bridge.store.backup import LARGEST, Backup, seal, unseal
+from bridge.store.backup import MAX_BYTES, Backup, seal, unseal
 from bridge.store.files import require_private
 from bridge.store.home import MASTER_KEY
 from bridge.store.master_key import needs_passphrase
@@ -85,7 +85,7 @@ def restore(
     """
     home = new_home()
     require_no_home(home)
-    data = read(file, LARGEST)
+    data = read(file, MAX_BYTES)
     passphrase = (
         ask_secret("HSMBRIDGE_BACKUP_PASSPHRASE", f"Passphrase of {file}") if key_file is None else _text(key_file)
     )

@@ -20,11 +20,11 @@ from bridge.cli.prompts import ask_passphrase
 from bridge.cli.sessions import home_here, kept
 from bridge.cli.used_hsms import telling_of_another_hsm
 from bridge.cluster import Cluster, members
-from bridge.cluster.faults import told
+from bridge.cluster.faults import describe_faults
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.membership import Membership
 from bridge.store import default_home
-from bridge.store.contents import Device, held
+from bridge.store.contents import Device, count_contents
 from bridge.store.home import CLUSTERS, SERVICE
 
 if TYPE_CHECKING:
@@ -120,7 +120,7 @@ def remove(hsm: str) -> dict[str, object]:
     only copy of a key. In a cluster of AWS's interfaces this makes a backup, as DeleteHsm does.
     """
     with opened_cluster() as cluster, _aws(cluster) as aws:
-        found = members.named(members.find(cluster, hsm)).identifier
+        found = members.membership_of(members.find(cluster, hsm)).identifier
         with aws.removing(found) if aws else nullcontext():
             gone = members.remove(cluster, found)
     return {"message": f"HSM {gone.identifier} removed successfully"}
@@ -171,7 +171,7 @@ def _changed(cluster: Cluster, membership: Membership) -> dict[str, object]:
 
 
 def _shown(member: Device) -> dict[str, object]:
-    inside = held(member.folder)
+    inside = count_contents(member.folder)
     shown: dict[str, object] = {
         "hsm-id": member.membership.identifier,
         "address": member.membership.address,
@@ -180,5 +180,5 @@ def _shown(member: Device) -> dict[str, object]:
         "keys": inside.keys,
         "users": inside.users,
     }
-    faults = told(member.membership.faults)
+    faults = describe_faults(member.membership.faults)
     return {**shown, "faults": faults} if faults else shown

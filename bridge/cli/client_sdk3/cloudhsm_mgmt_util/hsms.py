@@ -13,7 +13,7 @@ from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import Management, reason
 from bridge.cli.client_sdk3.hsm_info import certificate, described, user_of
 from bridge.cli.client_sdk3.syntax import Command, End, Given, end
 from bridge.cli.file_io import write
-from bridge.cluster.members import named
+from bridge.cluster.members import membership_of
 from bridge.engine import HsmError
 from bridge.engine.quorum import Service
 
@@ -39,7 +39,7 @@ def _encrypt(tool: Management, given: Given) -> None:
 def _info(tool: Management, given: Given) -> None:
     server = tool.server(given.number(_SERVER))
     login = f"Logged in as '{server.login}'" if server.login else "Not logged in"
-    known = named(server.hsm)
+    known = membership_of(server.hsm)
     click.echo(
         "Id      Name                    Hostname         Port   State           Partition               LoginState\n"
         f"{server.number:<8}{known.address:<24}{known.address:<16} {PORT:<7}{'Connected':<16}"

@@ -18,7 +18,7 @@ from bridge.cli.file_io import read
 from bridge.cli.prompts import ask_passphrase
 from bridge.cluster import Cluster
 from bridge.cluster.clones import home_at
-from bridge.cluster.members import find, named, present
+from bridge.cluster.members import existing_hsms, find, membership_of
 from bridge.engine import Hsm, HsmError, ReturnCode, Session, SessionRules
 from bridge.engine.session_state import SessionState
 from bridge.engine.users import Actor, PasswordHasher, Role
@@ -53,7 +53,7 @@ class Server:
 
     def __str__(self) -> str:
         """Name it as AWS's tool does."""
-        return f"{self.number}({named(self.hsm).address})"
+        return f"{self.number}({membership_of(self.hsm).address})"
 
 
 def entries(path: Path | None) -> Sequence[Entry]:
@@ -93,8 +93,8 @@ def connected(wanted: Sequence[Entry], hasher: PasswordHasher) -> Iterator[Seque
 
         for wanted_address, home in wanted:
             cluster, logins = opened(home_at(wanted_address, home, partial(ask, home)) if wanted_address else home)
-            for hsm in [find(cluster, wanted_address)] if wanted_address else present(cluster):
-                address = named(hsm).address
+            for hsm in [find(cluster, wanted_address)] if wanted_address else existing_hsms(cluster):
+                address = membership_of(hsm).address
                 name = f"server '{address}': hostname '{address}', port {PORT}"
                 click.echo(f"\nConnecting to {name}...")
                 try:

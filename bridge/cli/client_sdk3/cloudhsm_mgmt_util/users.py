@@ -16,7 +16,7 @@ from bridge.cli.file_io import base64_text, read, write
 from bridge.cli.home_files import renew_login
 from bridge.cli.prompts import encode_password
 from bridge.cluster.login_checks import require_initialized
-from bridge.cluster.members import named
+from bridge.cluster.members import membership_of
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.quorum import Service
 from bridge.engine.users import FIRST_ADMIN
@@ -38,7 +38,7 @@ def _ask_second_factor(tool: Management, given: Given) -> tuple[bytes, Mapping[i
     path = given[_FACTOR]
     servers = tool.targets()
     data = [
-        {"HsmId": named(each.hsm).identifier, "Digest": base64_text(each.session.mfa_token()), "Signature": ""}
+        {"HsmId": membership_of(each.hsm).identifier, "Digest": base64_text(each.session.mfa_token()), "Signature": ""}
         for each in servers
     ]
     content = json.dumps({"Version": "1.0", "PublicKey": "", "Data": data}, indent=4)

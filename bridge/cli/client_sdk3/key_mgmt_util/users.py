@@ -12,7 +12,7 @@ from bridge.cli.client_sdk3.key_mgmt_util.tool import SUCCESS, KeyTool, answer, 
 from bridge.cli.client_sdk3.syntax import Command, Given, Misused, end
 from bridge.cli.file_io import write
 from bridge.cli.prompts import encode_password
-from bridge.cluster.members import named
+from bridge.cluster.members import membership_of
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.limits import MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH
 from bridge.engine.quorum import Service
@@ -53,7 +53,7 @@ def _describe_partition(tool: KeyTool, given: Given) -> None:
     hsm, values = tool.cluster.first(), tool.session.quorum_values()
     users = len(hsm.users())
     rows = {
-        "name": named(hsm).identifier,
+        "name": membership_of(hsm).identifier,
         "status": "occupied",
         "FIPS state": tool.session.hsm_info()["fips-state"],
         "MaxUsers": hsm.profile.users,

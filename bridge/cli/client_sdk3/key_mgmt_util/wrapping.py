@@ -74,7 +74,7 @@ def _wrap(tool: KeyTool, given: Given) -> str:
         content = wrapped[wrapping.iv_bytes :]
     else:
         known = tool.session.attributes(handle)
-        header = records.named((name, known[name]) for name in _KEPT if name in known)
+        header = records.attributes_to_wire((name, known[name]) for name in _KEPT if name in known)
         content = _MARK + msgpack.packb((header, wrapped))
     write(Path(given["-out"]), content, private=True)
     return f'\n\tKey Wrapped.\n\n\tWrapped Key written to file "{given["-out"]}" length {len(content)}\n'

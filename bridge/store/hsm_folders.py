@@ -10,7 +10,7 @@ from pathlib import Path
 from bridge.engine.membership import Membership
 from bridge.engine.storage import Encoded, Masker
 from bridge.store.creating import write_copy
-from bridge.store.errors import translating
+from bridge.store.errors import translate_errors
 from bridge.store.files import draft_folder, sync
 from bridge.store.sqlite import DATABASE
 
@@ -19,7 +19,7 @@ HSMS = "hsms"
 
 def hsm_folders(home: Path) -> Sequence[Path]:
     """Return the folders of a home's HSMs, the home itself first."""
-    with translating(home):
+    with translate_errors(home):
         others = home / HSMS
         return [home, *sorted(path.parent for path in others.glob(f"[!.]*/{DATABASE}"))]
 
@@ -29,7 +29,7 @@ def add_hsm(home: Path, key: bytes, masking: Masker, records: Iterable[Encoded],
 
     ``key`` is the home's master key, and ``masking`` the cluster's. The HSM's folder has its identifier as name.
     """
-    with translating(home):
+    with translate_errors(home):
         (home / HSMS).mkdir(mode=0o700, exist_ok=True)
         with draft_folder(home / HSMS / membership.identifier) as draft:
             write_copy(draft, key, secrets.token_bytes(16), masking, records, membership)
