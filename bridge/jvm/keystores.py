@@ -82,15 +82,17 @@ class CertificateFile:
 
     def is_empty(self) -> bool:
         """Tell whether Java finds no certificate."""
-        return bool(self._file.aliases().isEmpty())
+        return bool(self._file.chains().aliases().isEmpty())
 
     def chain(self, alias: str) -> list[bytes]:
         """Return the certificates of an alias; none if the file does not have it."""
-        return [bytes(found.getEncoded()) for found in self._file.chain(alias)]
+        return [bytes(found.getEncoded()) for found in self._file.chains().chain(alias)]
 
     def put(self, alias: str, chain: Iterable[bytes], *, of_key: bool) -> None:
         """Set the chain of a key, or a trusted certificate; an empty chain removes the entry."""
-        self._file.put(alias, of_key, jpype.JClass("java.util.ArrayList")([_certificate(der) for der in chain]))
+        self._file.chains().put(
+            alias, of_key, jpype.JClass("java.util.ArrayList")([_certificate(der) for der in chain])
+        )
 
     def content(self) -> bytes:
         """Return the file's content."""

@@ -153,7 +153,7 @@ def test_a_specification_with_another_format_is_refused_as_by_the_jdk(jvm: Jvm, 
 
 
 def test_why_the_jdk_makes_no_key_is_told_without_the_name_of_its_exception(jvm: Jvm) -> None:
-    with refused(SPEC, "These parts make no key for RSA: RSA keys must be"):
+    with refused(SPEC, "These parts are not a valid key for RSA: RSA keys must be"):
         factory("RSA").generatePublic(spec("RSAPublicKeySpec", integer(3), integer(3)))
 
 

@@ -60,7 +60,7 @@ def test_every_truncated_file_is_refused(account: Account, content: bytes) -> No
     for length in range(0, len(content), 97):
         with pytest.raises(java(IO)):
             account.store(content[:length], PASSWORD)
-    with refused(IO, "truncated, damaged or no PKCS#12 file", "the keys are in the HSM"):
+    with refused(IO, "truncated, damaged or not PKCS#12", "the keys are in the HSM"):
         account.store(content[: len(content) // 2], PASSWORD)
 
 

@@ -264,7 +264,7 @@ def test_a_file_that_is_no_tokens_is_left_alone(desk: Desk) -> None:
     files = [str(desk.folder / name) for name in (*contents, "link", "nowhere/token")]
     said = forking.run(["-c", SIGN, *files], desk.stock.tools.environment).stdout.splitlines()
     for file, line in zip(files[:3], said, strict=False):
-        assert f"The file {file} is there already and is no token's" in line
+        assert f"The file {file} already exists and is not a token file" in line
     assert f"The token cannot be written to the folder {desk.folder}/nowhere" in said[3]
     assert {name: (desk.folder / name).read_text() for name in contents} == contents
     assert (desk.folder / "link").is_symlink()

@@ -33,18 +33,18 @@ public final class Approvals {
     this.connection = connection;
   }
 
-  /** Sets who is asked for approvals; null for the file that the system property names, if it is set. */
+  /** Sets the handler. With null, the file in the system property is used, if that is set. */
   public void setHandler(ApprovalHandler newHandler) {
     handler = newHandler;
   }
 
-  /** Signs again, with approvals, after the HSM refused for want of them. */
+  /** Signs again, with approvals, after the HSM refused because they were missing. */
   byte[] sign(HsmException refusal, long key, long mechanism, byte[] parameter, byte[] data) {
-    ApprovalHandler asked = handlerFor(refusal);
+    ApprovalHandler approver = handlerFor(refusal);
     connection.useAddition("approvals-in-java", "", refused -> refused);
     lock.lock();
     try {
-      return connection.engine().signApproved(key, mechanism, parameter, data, ask(asked, key));
+      return connection.engine().signApproved(key, mechanism, parameter, data, requestApproval(approver, key));
     } finally {
       lock.unlock();
     }
@@ -55,23 +55,23 @@ public final class Approvals {
     if (lock.isHeldByCurrentThread()) {
       throw refusal;
     }
-    ApprovalHandler set = handler;
+    ApprovalHandler configured = handler;
     Path file;
     try {
-      file = set == null ? Settings.APPROVAL_FILE.path() : null;
+      file = configured == null ? Settings.APPROVAL_FILE.path() : null;
     } catch (IOException e) {
-      throw failed(e.getMessage(), e);
+      throw quorumFailure(e.getMessage(), e);
     }
-    if (set == null && file == null) {
+    if (configured == null && file == null) {
       throw new HsmException(
           refusal.code(),
           refusal.getMessage() + " From Java, that is done by a handler (io.hsmbridge.quorum.QuorumApprovals), and with"
               + " tools such as jarsigner by a file: -J-Dhsmbridge.approval.file=FILE, or HSMBRIDGE_APPROVAL_FILE.");
     }
-    return set == null ? new TokenFileHandler(file) : set;
+    return configured == null ? new TokenFileHandler(file) : configured;
   }
 
-  private Approval ask(ApprovalHandler asked, long key) {
+  private Approval requestApproval(ApprovalHandler approver, long key) {
     Engine engine = connection.engine();
     String label = Values.text(engine.attributes(key), Attributes.LABEL);
     byte[] approvalData = engine.generateToken(KEY_USAGE, key);
@@ -86,17 +86,17 @@ public final class Approvals {
             Duration.ofSeconds(Values.number(token, "EXPIRES_IN")));
     Approval approval;
     try {
-      approval = asked.approve(request);
+      approval = approver.approve(request);
     } catch (Exception e) {
-      throw failed(request + " are needed, and the handler failed: " + e.getMessage(), e);
+      throw quorumFailure(request + " are needed, and the handler failed: " + e.getMessage(), e);
     }
     if (approval == null) {
-      throw failed(request + " are needed, and the handler returned none.", null);
+      throw quorumFailure(request + " are needed, and the handler returned none.", null);
     }
     return approval;
   }
 
-  private static HsmException failed(String reason, Exception cause) {
+  private static HsmException quorumFailure(String reason, Exception cause) {
     return Errors.withCause(new HsmException(ReturnCodes.QUORUM_FAILED, "Quorum Failed: " + reason), cause);
   }
 }

@@ -34,33 +34,33 @@ public final class Connection {
   private static final AtomicReference<Connection> LENT = new AtomicReference<>();
 
   /**
-   * The login with the system's credentials that was refused last. The JDK makes a provider that {@code java.security}
-   * names at least twice, and again and again if that fails, so that one wrong password would soon lock the account.
+   * The last refused login with system credentials. The JDK creates a provider from {@code java.security} at least
+   * twice, and more often if that fails, so one wrong password would soon lock the account.
    */
-  private static final AtomicReference<RefusedLogin> REFUSED = new AtomicReference<>();
+  private static final AtomicReference<RefusedLogin> LAST_REFUSED = new AtomicReference<>();
 
-  /** Frames of the JDK, by their module, and of the bridge. */
-  private static final Pattern NO_PROGRAM =
+  /** Matches the stack frames of the JDK, by their module, and those of hsmbridge. */
+  private static final Pattern LIBRARY_FRAME =
       Pattern.compile("(java|jdk)\\..*|[^/]*/(io\\.hsmbridge|com\\.amazonaws\\.cloudhsm\\.jce|org\\.jpype)\\..*");
 
   private final Approvals approvals = new Approvals(this);
-  private final Set<List<String>> additions = ConcurrentHashMap.newKeySet();
-  private final JvmEnvironment surroundings;
+  private final Set<List<String>> reportedAdditions = ConcurrentHashMap.newKeySet();
+  private final JvmEnvironment environment;
   private final boolean hasLimits;
 
   /** Whether this is the default HSM, whose providers can share a session. */
-  private final boolean shares;
+  private final boolean isDefaultHsm;
 
   private volatile SharedSession session;
   private String systemUser;
-  private boolean explicit;
+  private boolean explicitLogin;
   private volatile boolean ownLogin;
-  private volatile boolean fresh;
+  private volatile boolean justLoggedIn;
 
-  private Connection(Locator.Found found, boolean shares) {
+  private Connection(Locator.Found found, boolean isDefaultHsm) {
     this.session = new SharedSession(found);
-    this.shares = shares;
-    this.surroundings = new JvmEnvironment(found.addition());
+    this.isDefaultHsm = isDefaultHsm;
+    this.environment = new JvmEnvironment(found.addition());
     this.hasLimits = appliesLimits(found.engine());
   }
 
@@ -69,88 +69,75 @@ public final class Connection {
     return new Connection(Locator.find(null, null), true);
   }
 
-  /**
-   * Opens a session with the HSM of a cluster, and logs in with the system's credentials if there are any.
-   *
-   * @param logging null for what the configuration file says
-   */
+  /** Opens a session with a cluster and logs in with system credentials, if any. Null logging means the file's. */
   public static Connection forCluster(ClusterConfig cluster, LogConfig logging)
       throws IOException, ProviderInitializationException, LoginException {
-    Connection own = new Connection(Locator.find(cluster, logging), false);
-    try {
-      own.loginWithSystemCredentials();
-      return own;
-    } catch (LoginException e) {
-      own.end();
-      throw e;
-    }
+    Connection connection = new Connection(Locator.find(cluster, logging), false);
+    connection.useSystemLogin();
+    return connection;
   }
 
-  /** Lends the connection of a registered provider to the next one that is made, so that both share one login. */
+  /** Lends the connection of a registered provider to the next new provider, so that both share one login. */
   public static void lendToNextProvider(Connection connection) {
     LENT.set(connection);
   }
 
   /**
-   * Returns the connection for a provider that is being made, and logs in with the system's credentials if there are
-   * any. It is the lent one if that has the same user or none yet, else a new one, which shares the session of other
-   * default providers with the same user.
+   * Returns the connection for a new provider, logged in with the system credentials, if any. It is the lent connection
+   * if that has the same user or no user yet. Otherwise it is a new one, which shares the session of other default
+   * providers with the same user. A lent connection stays lent if the login fails.
    *
-   * @param byProgram whether the program makes the provider; if JCA does, a lent connection stays lent
-   * @throws LoginException if the credentials are wrong or the account is locked; a lent connection stays lent
+   * @param byProgram whether the program creates the provider; if JCA does, a lent connection stays lent
    */
   public static Connection forNewProvider(boolean byProgram)
       throws IOException, ProviderInitializationException, LoginException {
     Connection lent = byProgram ? LENT.getAndSet(null) : null;
-    if (lent != null && (lent.ownLogin || lent.fresh)) {
-      lent.fresh = false;
+    if (lent != null && (lent.ownLogin || lent.justLoggedIn)) {
+      lent.justLoggedIn = false;
       return lent;
     }
-    Connection own = open();
+    Connection connection = open();
     try {
       // This also checks the password if another provider is logged in already.
-      own.loginWithSystemCredentials();
-      if (lent == null || !lent.takesOver(own)) {
-        return own;
+      connection.loginWithSystemCredentials();
+      if (lent == null || !lent.loginAsSameUser(connection)) {
+        return connection;
       }
     } catch (LoginException e) {
-      own.end();
+      connection.release();
       LENT.compareAndSet(null, lent);
       throw e;
     }
-    own.end();
+    connection.release();
     return lent;
   }
 
   /** Ends the session unless other providers share it. */
-  private void end() {
-    if (!session.isLeftToOthers()) {
+  private void release() {
+    if (!session.leave()) {
       engine().close();
     }
   }
 
-  private synchronized boolean takesOver(Connection other) throws LoginException {
-    if (systemUser == null && !explicit) {
+  private synchronized boolean loginAsSameUser(Connection other) throws LoginException {
+    if (systemUser == null && !explicitLogin) {
       loginWithSystemCredentials();
     }
     return Objects.equals(systemUser, other.systemUser);
   }
 
-  /**
-   * Logs in with the system's credentials, if there are any, for the provider that is made next, which then need not
-   * try them again. If they are wrong or the account is locked, it closes the session and throws.
-   */
+  /** Logs in with the system credentials, if any, for the next provider. Closes the session if the login fails. */
   public void useSystemLogin() throws LoginException {
     try {
       loginWithSystemCredentials();
     } catch (LoginException e) {
-      end();
+      release();
       throw e;
     }
-    fresh = true;
+    justLoggedIn = true;
   }
 
-  /** Ignores the system's credentials: the host logs in itself. */
+  /** Ignores the system credentials, because the host logs in itself. */
   public void useOwnLogin() {
     ownLogin = true;
   }
@@ -167,14 +154,14 @@ public final class Connection {
     return approvals;
   }
 
-  /** Tells the engine of the additions in a provider's surroundings, when it is first used. */
-  public void noticeUseOf(Provider provider) {
-    surroundings.notice(provider, (name, detail) -> useAddition(name, detail, () -> "", Errors::unchecked));
+  /** Reports the additions in a provider's environment to the engine, on the provider's first use. */
+  public void reportEnvironment(Provider provider) {
+    environment.report(provider, (name, detail) -> useAddition(name, detail, () -> "", Errors::unchecked));
   }
 
-  /** Tells whether the engine has yet to hear of a use, and this thread can tell it. */
+  /** Returns whether a use is not reported yet, and this thread may call the engine. */
   public boolean isNewAddition(String name, String detail) {
-    return !additions.contains(List.of(name, detail)) && !SoftwareOnlyThreads.isMarked();
+    return !reportedAdditions.contains(List.of(name, detail)) && !SoftwareOnlyThreads.isMarked();
   }
 
   public boolean hasLimits() {
@@ -189,21 +176,21 @@ public final class Connection {
     }
   }
 
-  /** Tells of an addition for which no checked exception of AWS is known. */
+  /** Reports an addition for which no checked exception of AWS is known. */
   public void useAddition(String name, String detail) {
     useAddition(name, detail, Errors::unchecked);
   }
 
   /**
-   * Tells the engine that the program uses what AWS lacks, and where; once, unless the engine refuses it.
+   * Reports that the program uses a feature that AWS lacks, and where. A use is sent once, unless it is refused.
    *
-   * @param name of a row in the engine's table, docs/additions.md
+   * @param name a row of the engine's table, docs/additions.md
    * @param detail such as the name of an algorithm; never a secret
-   * @param exception makes AWS's exception of a refusal
+   * @param exception converts a refusal into AWS's exception
    */
   public <E extends Exception> void useAddition(String name, String detail, Function<HsmException, E> exception)
       throws E {
-    useAddition(name, detail, Connection::place, exception);
+    useAddition(name, detail, Connection::callSite, exception);
   }
 
   private <E extends Exception> void useAddition(
@@ -222,15 +209,15 @@ public final class Connection {
         return;
       }
     }
-    additions.add(List.of(name, detail));
+    reportedAdditions.add(List.of(name, detail));
   }
 
-  /** Returns the program's nearest frame, and the test that led there from another file: frameworks use reflection. */
-  private static String place() {
+  /** Returns the program's nearest frame, and the test that called it from another file (frameworks use reflection). */
+  private static String callSite() {
     StackTraceElement nearest = null;
     StackTraceElement last = null;
     for (StackTraceElement at : new Throwable().getStackTrace()) {
-      if (!NO_PROGRAM.matcher(at.getModuleName() + "/" + at.getClassName()).matches()) {
+      if (!LIBRARY_FRAME.matcher(at.getModuleName() + "/" + at.getClassName()).matches()) {
         nearest = nearest == null ? at : nearest;
         last = at;
       } else if (last != null && at.getClassName().equals("java.lang.reflect.Method")) {
@@ -243,7 +230,7 @@ public final class Connection {
         : place + " from " + last.getMethodName() + "(" + last.getFileName() + ":" + last.getLineNumber() + ")";
   }
 
-  /** Signs as {@link Engine#sign} does, with approvals if the HSM wants them. */
+  /** Signs as {@link Engine#sign} does, with approvals if the HSM requires them. */
   public byte[] sign(long key, long mechanism, byte[] parameter, byte[] data) {
     try {
       return engine().sign(key, mechanism, parameter, data);
@@ -255,16 +242,14 @@ public final class Connection {
     }
   }
 
-  /**
-   * Asks the engine about a size, curve or parameter set before a key is generated, and throws its refusal. It answers
-   * nobody who is not logged in, which is no error yet: a program may log in until then.
-   */
-  public void checkGeneration(long mechanism, Map<String, Object> template) {
+  /** Checks a size, curve or parameter set early. Does nothing without a login: the program may log in later. */
+  public <E extends Exception> void checkGeneration(
+      long mechanism, Map<String, Object> template, Function<HsmException, E> exception) throws E {
     try {
       engine().checkGeneration(mechanism, template);
     } catch (HsmException e) {
       if (e.code() != ReturnCodes.USER_NOT_LOGGED_IN) {
-        throw e;
+        throw exception.apply(e);
       }
     } finally {
       Reference.reachabilityFence(this);
@@ -276,12 +261,12 @@ public final class Connection {
     if (found.isEmpty()) {
       return;
     }
-    // A program that makes its provider itself gets the HSM's answer each time.
-    boolean remembers = SilentLoader.isAtWork();
+    // If the program creates the provider itself, each attempt goes to the HSM.
+    boolean reuseRefusal = JdkProviderLoader.isLoading();
     try (Credentials credentials = found.get()) {
-      credentials.present((user, password) -> loginWith(user, password, remembers));
+      credentials.passTo((user, password) -> loginWith(user, password, reuseRefusal));
       systemUser = credentials.user();
-      engine().readLoginFrom(Connection::presentSystemCredentials);
+      engine().readLoginFrom(Connection::passSystemCredentials);
       join(systemUser);
     } catch (HsmException e) {
       boolean isWrong = e.code() == ReturnCodes.PIN_INCORRECT;
@@ -290,29 +275,28 @@ public final class Connection {
     }
   }
 
-  private void loginWith(String user, byte[] password, boolean remembers) {
+  private void loginWith(String user, byte[] password, boolean reuseRefusal) {
     StoredLogin login = new StoredLogin(user, password);
-    RefusedLogin last = REFUSED.get();
-    if (remembers && last != null && !last.allows(login)) {
+    RefusedLogin last = LAST_REFUSED.get();
+    if (reuseRefusal && last != null && !last.allows(login)) {
       throw new HsmException(last.refusal().code(), last.refusal().getMessage());
     }
     try {
       engine().login(user, password);
     } catch (HsmException e) {
       if (RefusedLogin.isAboutCredentials(e)) {
-        REFUSED.set(new RefusedLogin(login, e, null));
+        LAST_REFUSED.set(new RefusedLogin(login, e, null));
       }
       throw e;
     }
   }
 
-  private static void presentSystemCredentials(BiConsumer<String, byte[]> receiver) {
-    Optional<Credentials> found = Credentials.ofSystem();
-    if (found.isPresent()) {
-      try (Credentials credentials = found.get()) {
-        credentials.present(receiver);
+  private static void passSystemCredentials(BiConsumer<String, byte[]> receiver) {
+    Credentials.ofSystem().ifPresent(credentials -> {
+      try (credentials) {
+        credentials.passTo(receiver);
       }
-    }
+    });
   }
 
   /** Refuses an explicit login or logout while system credentials are in use. */
@@ -324,8 +308,8 @@ public final class Connection {
 
   public synchronized void login(Credentials credentials) throws LoginException {
     try {
-      credentials.present(engine()::login);
-      explicit = true;
+      credentials.passTo(engine()::login);
+      explicitLogin = true;
       join(credentials.user());
     } catch (HsmException e) {
       throw Errors.login(e);
@@ -333,15 +317,15 @@ public final class Connection {
   }
 
   private void join(String user) {
-    if (shares) {
-      session = session.joined(user.toLowerCase(Locale.ROOT));
+    if (isDefaultHsm) {
+      session = session.join(user.toLowerCase(Locale.ROOT));
     }
   }
 
-  /** Ends the login; that of other providers, which may be for the same user, stays. */
+  /** Logs out. Other providers stay logged in, even with the same user. */
   public synchronized void logout() throws LoginException {
     try {
-      if (session.isLeftToOthers()) {
+      if (session.leave()) {
         session = new SharedSession(Locator.find(null, null));
       } else {
         engine().logout();
@@ -352,6 +336,6 @@ public final class Connection {
       throw Errors.login(e);
     }
     systemUser = null;
-    explicit = false;
+    explicitLogin = false;
   }
 }

@@ -30,12 +30,12 @@ public final class Credentials implements AutoCloseable {
   }
 
   Credentials(String user, char[] password) {
-    this(user, encoded(password));
+    this(user, encode(password));
   }
 
   /** Looks for {@code HSM_USER} and {@code HSM_PASSWORD}, both in the system properties or both in the environment. */
   static Optional<Credentials> ofSystem() {
-    return of(System::getProperty).or(() -> of(System::getenv).map(Credentials::orAsStarted));
+    return of(System::getProperty).or(() -> of(System::getenv).map(Credentials::orFromRawEnvironment));
   }
 
   private static Optional<Credentials> of(UnaryOperator<String> source) {
@@ -47,7 +47,7 @@ public final class Credentials implements AutoCloseable {
     return Optional.of(new Credentials(Text.asTyped(user), password.toCharArray()));
   }
 
-  private Credentials orAsStarted() {
+  private Credentials orFromRawEnvironment() {
     return password != null ? this : new Credentials(user, SystemText.bytes(PASSWORD, System.getenv(PASSWORD)));
   }
 
@@ -66,7 +66,7 @@ public final class Credentials implements AutoCloseable {
     return Optional.empty();
   }
 
-  private static byte[] encoded(char[] password) {
+  private static byte[] encode(char[] password) {
     CharBuffer characters = CharBuffer.wrap(password);
     if (SystemText.isLossy(characters)) {
       return null;
@@ -85,8 +85,8 @@ public final class Credentials implements AutoCloseable {
     return user;
   }
 
-  /** Hands over name and password; refuses if characters were lost, since the rest would be a wrong password. */
-  void present(BiConsumer<String, byte[]> receiver) {
+  /** Passes name and password on. Throws if characters were lost, since the rest would be a wrong password. */
+  void passTo(BiConsumer<String, byte[]> receiver) {
     if (password == null) {
       throw new HsmException(ReturnCodes.ARGUMENTS_BAD, SystemText.remedy("The password of " + user));
     }

@@ -9,7 +9,7 @@ import java.security.Security;
 import java.util.Set;
 import java.util.function.BiConsumer;
 
-/** The additions in how and where a provider runs. They count from its first use: JCA makes providers just to look. */
+/** Finds additions in a provider's environment. They count from its first use: JCA also creates unused providers. */
 public final class JvmEnvironment {
 
   /** {@code keytool} or {@code jarsigner} if the JVM was started for one of them, else empty. */
@@ -17,23 +17,23 @@ public final class JvmEnvironment {
       System.getProperty("sun.java.command", "")
           .replaceFirst("(?s)^(\\S*sun\\.security\\.tools\\.(\\w+)\\.Main)?.*", "$2");
 
-  /** Whether {@code hsmbridge keytool}, and not the user, made the provider the first, so that it generates the key. */
+  /** Whether {@code hsmbridge keytool}, and not the user, put the provider first, so that it generates the key. */
   public static volatile boolean generatesForKeytool;
 
-  private final boolean asService = ReplaceableProvider.isMadeAsService();
+  private final boolean asService = ReplaceableProvider.isCreatedAsService();
   private final String configuration;
-  private volatile boolean noticed;
+  private volatile boolean reported;
 
   JvmEnvironment(String configuration) {
     this.configuration = configuration;
   }
 
-  void notice(Provider provider, BiConsumer<String, String> use) {
-    // Asking for the list of providers while the JDK makes one would drop that from the list.
-    if (noticed || SilentLoader.isAtWork()) {
+  void report(Provider provider, BiConsumer<String, String> use) {
+    // Asking for the list of providers while the JDK loads one would drop that one from the list.
+    if (reported || JdkProviderLoader.isLoading()) {
       return;
     }
-    noticed = true;
+    reported = true;
     if (configuration != null) {
       use.accept(configuration, "");
     }

@@ -20,10 +20,7 @@ public final class LoginCallbacks {
 
   private LoginCallbacks() {}
 
-  /**
-   * Offers a {@code PasswordCallback} and an {@code AuthenticationStrategyCallback}; one answer is enough. Throws if
-   * the handler is null, or gives no usable answer.
-   */
+  /** Offers a {@code PasswordCallback} and an {@code AuthenticationStrategyCallback}; one answer is enough. */
   public static Credentials ask(CallbackHandler handler) throws LoginException {
     if (handler == null) {
       throw new LoginException(
@@ -34,9 +31,8 @@ public final class LoginCallbacks {
     AuthenticationStrategyCallback strategy = new AuthenticationStrategyCallback();
     try {
       handle(handler, pin, strategy);
-      return strategy.getAuthenticationStrategy() != null
-          ? of(strategy.getAuthenticationStrategy())
-          : of(pin.getPassword());
+      AuthenticationStrategy answer = strategy.getAuthenticationStrategy();
+      return answer != null ? of(answer) : of(pin.getPassword());
     } finally {
       pin.clearPassword();
     }

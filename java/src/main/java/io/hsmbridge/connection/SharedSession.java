@@ -12,7 +12,7 @@ import java.util.WeakHashMap;
 
 /**
  * A session with the HSM, which ends when nothing refers to it any more. Default providers with the same user share
- * one, and so share their session keys, which the HSM knows only in the session that made them.
+ * one, and so share their session keys: the HSM shows these only to the session that created them.
  */
 final class SharedSession {
 
@@ -31,15 +31,15 @@ final class SharedSession {
   }
 
   /**
-   * Records a login, and returns the session to use from now on. If another provider has one with the same user and
-   * terms, it is that, and this one is closed.
+   * Records a login, and returns the session to use from now on. If another provider has a session with the same user
+   * and terms, returns that one and closes this one.
    */
-  SharedSession joined(String name) {
+  SharedSession join(String name) {
     Set<SharedSession> ended = new HashSet<>();
     while (true) {
       SharedSession other;
       synchronized (LOGGED_IN) {
-        other = user == null ? another(name, ended) : null;
+        other = user == null ? findOther(name, ended) : null;
         if (other == null) {
           // If there was a user, the HSM had ended that login, and this is a new one.
           logins = user == null ? 1 : logins;
@@ -54,11 +54,11 @@ final class SharedSession {
         return other;
       }
       ended.add(other);
-      other.isLeftToOthers();
+      other.leave();
     }
   }
 
-  private SharedSession another(String name, Set<SharedSession> ended) {
+  private SharedSession findOther(String name, Set<SharedSession> ended) {
     return LOGGED_IN.stream()
         .filter(other -> name.equals(other.user) && terms.equals(other.terms) && !ended.contains(other))
         .findFirst()
@@ -75,8 +75,8 @@ final class SharedSession {
     }
   }
 
-  /** Records that a provider stops using this session; tells whether others still do, so that the login stays. */
-  boolean isLeftToOthers() {
+  /** Records that a provider stops using this session. Returns whether others still use it, so the login must stay. */
+  boolean leave() {
     synchronized (LOGGED_IN) {
       if (logins > 1) {
         logins--;

@@ -8,18 +8,14 @@ import java.util.Objects;
 import java.util.function.LongFunction;
 import javax.crypto.SecretKey;
 
-/** Tells a {@code SecretKeyFactory} how to derive a key; the public API has a subclass for each KDF. */
+/** The parameters for a {@code SecretKeyFactory} to derive a key; the public API has a subclass for each KDF. */
 public abstract class DerivationSpec implements KeySpec {
 
   private final long mechanism;
   private final KeyAttributesMap keyAttributes;
   private final SecretKey baseKey;
 
-  /**
-   * Describes what all derivations have.
-   *
-   * @param mechanism the KDF's number, one of {@link Mechanisms}
-   */
+  /** Sets the values that all KDFs have; the mechanism is one of {@link Mechanisms}. */
   protected DerivationSpec(long mechanism, KeyAttributesMap derivedKeyAttributes, SecretKey baseKey) {
     this.mechanism = mechanism;
     this.keyAttributes = new KeyAttributesMap(derivedKeyAttributes);
@@ -36,16 +32,10 @@ public abstract class DerivationSpec implements KeySpec {
     return baseKey;
   }
 
-  /** Returns the KDF's parameter, which {@link Parameters} makes. */
+  /** Returns the KDF's parameter, encoded by {@link Parameters}. */
   protected abstract byte[] parameter() throws InvalidAlgorithmParameterException;
 
-  /**
-   * Prepares the derivation.
-   *
-   * @param template the attributes of the derived key, complete
-   * @return derives from a handle, and returns the new key's
-   * @throws InvalidAlgorithmParameterException if the HSM has no such hash
-   */
+  /** Returns a function from the base key's handle to the derived key's. Throws if the HSM lacks the hash. */
   public final LongFunction<Long> derivation(Engine engine, Map<String, Object> template)
       throws InvalidAlgorithmParameterException {
     byte[] parameter = parameter();

@@ -16,6 +16,7 @@ import java.security.InvalidParameterException;
 import java.security.KeyStoreException;
 import java.security.SignatureException;
 import java.security.spec.InvalidKeySpecException;
+import java.util.function.BiFunction;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.BadPaddingException;
 import javax.crypto.IllegalBlockSizeException;
@@ -41,29 +42,20 @@ public final class Errors {
     if (e.code() == ReturnCodes.USER_ALREADY_LOGGED_IN) {
       return new AccountAlreadyLoggedInException(e.getMessage(), e);
     }
-    return withCause(new LoginException(described(e)), e);
+    return withCause(new LoginException(withAwsPrefix(e)), e);
   }
 
   /** Maps a refusal while a key is given to an operation. */
   public static InvalidKeyException invalidKey(HsmException e) {
-    RuntimeException cause = unlessUnauthenticated(e);
-    return new InvalidKeyException(cause.getMessage(), cause);
+    return convert(unlessUnauthenticated(e), InvalidKeyException::new);
   }
 
   /** Maps a refusal to sign or verify. */
   public static SignatureException signature(HsmException e) {
-    RuntimeException cause = unlessUnauthenticated(e);
-    return new SignatureException(cause.getMessage(), cause);
+    return convert(unlessUnauthenticated(e), SignatureException::new);
   }
 
-  /**
-   * Maps a refusal to encrypt or decrypt the last data.
-   *
-   * @return the exception to throw if no checked one fits
-   * @throws IllegalBlockSizeException if the data has no length that the mechanism takes
-   * @throws BadPaddingException if the data cannot be decrypted, or is a number above the modulus; of the subclass
-   *     {@link AEADBadTagException} if a tag is wrong
-   */
+  /** Maps a refusal in {@code doFinal}: throws the checked exception that fits, or else returns an unchecked one. */
   public static RuntimeException cipher(HsmException e) throws IllegalBlockSizeException, BadPaddingException {
     long code = e.code();
     if (code == ReturnCodes.DATA_LEN_RANGE || code == ReturnCodes.ENCRYPTED_DATA_LEN_RANGE) {
@@ -78,7 +70,7 @@ public final class Errors {
     return unchecked(e);
   }
 
-  /** Maps a refusal to wrap a key; throws if the key has no length that the mechanism takes. */
+  /** Maps a refusal to wrap a key; throws if the key has a length that the mechanism does not support. */
   public static InvalidKeyException wrap(HsmException e) throws IllegalBlockSizeException {
     if (e.code() == ReturnCodes.DATA_LEN_RANGE || e.code() == ReturnCodes.KEY_SIZE_RANGE) {
       throw withCause(new IllegalBlockSizeException(e.getMessage()), e);
@@ -92,21 +84,20 @@ public final class Errors {
     return limit ? new ProviderException(e.getMessage(), e) : unchecked(e);
   }
 
-  /** Maps a refusal to make a key from a specification. */
+  /** Maps a refusal to create a key from a specification. */
   public static InvalidKeySpecException keySpec(HsmException e) {
-    RuntimeException cause = unlessUnauthenticated(e);
-    return new InvalidKeySpecException(cause.getMessage(), cause);
+    return convert(unlessUnauthenticated(e), InvalidKeySpecException::new);
   }
 
-  /** Refuses to describe a private or secret key whose encoding is null. */
-  public static InvalidKeySpecException notReturned() {
+  /** Returns the exception for {@code getKeySpec} of a key that stays in the HSM. */
+  public static InvalidKeySpecException notExtractable() {
     return new InvalidKeySpecException(
         "The HSM does not return this key in clear. It does so only while clear extraction is on (`hsmbridge"
             + " configure --enable-clear-key-extraction-in-software`), and for keys with EXTRACTABLE true and"
             + " WRAP_WITH_TRUSTED false.");
   }
 
-  /** Maps a refusal to give the raw secret of a key agreement. */
+  /** Maps a refusal to return the raw secret of a key agreement. */
   public static IllegalStateException agreement(HsmException e) {
     RuntimeException cause = unlessUnauthenticated(e);
     return new IllegalStateException(
@@ -124,20 +115,17 @@ public final class Errors {
 
   /** Maps a refusal of the parameters of a generator. */
   public static InvalidAlgorithmParameterException parameters(HsmException e) {
-    RuntimeException cause = generation(e);
-    return new InvalidAlgorithmParameterException(cause.getMessage(), cause);
+    return convert(generation(e), InvalidAlgorithmParameterException::new);
   }
 
   /** Maps a refusal while a keystore is changed. */
   public static KeyStoreException keyStore(HsmException e) {
-    RuntimeException cause = unchecked(e);
-    return new KeyStoreException(cause.getMessage(), cause);
+    return convert(unchecked(e), KeyStoreException::new);
   }
 
   /** Maps a refusal while a keystore is written. */
   public static IOException store(HsmException e) {
-    RuntimeException cause = unchecked(e);
-    return new IOException(cause.getMessage(), cause);
+    return convert(unchecked(e), IOException::new);
   }
 
   /** Maps a refusal to destroy a key. */
@@ -170,14 +158,13 @@ public final class Errors {
       return new KeyUsageException(message, e);
     }
     if (code == ReturnCodes.TEMPLATE_INCOMPLETE) {
-      return new AttributeException(
-          "Attributes being specified are incomplete: Incomplete template. " + message, e);
+      return new AttributeException("Attributes being specified are incomplete: Incomplete template. " + message, e);
     }
     if (code == ReturnCodes.TEMPLATE_INCONSISTENT
         || code >= ReturnCodes.ATTRIBUTE_READ_ONLY && code <= ReturnCodes.ATTRIBUTE_VALUE_INVALID) {
       return new AttributeException(message, e);
     }
-    if (code == ReturnCodes.OBJECT_HANDLE_INVALID || code == ReturnCodes.KEY_HANDLE_INVALID) {
+    if (e.isMissingKey()) {
       // The key was destroyed after the operation was initialised, by another thread or program.
       return new IllegalStateException(message, e);
     }
@@ -191,7 +178,7 @@ public final class Errors {
           e);
     }
     if (code == ReturnCodes.DEVICE_REMOVED) {
-      return new ProviderException(described(e), e);
+      return new ProviderException(withAwsPrefix(e), e);
     }
     if (code == ReturnCodes.SESSION_CLOSED
         || code == ReturnCodes.DEVICE_ERROR
@@ -200,11 +187,11 @@ public final class Errors {
         || code == ReturnCodes.MECHANISM_INVALID) {
       return new ProviderException(message, e);
     }
-    return new InternalException(described(e), e);
+    return new InternalException(withAwsPrefix(e), e);
   }
 
   /** Puts AWS's words before a message about the connection with the HSM. */
-  private static String described(HsmException e) {
+  private static String withAwsPrefix(HsmException e) {
     if (e.code() == ReturnCodes.DEVICE_REMOVED) {
       return "The underlying Provider connection was lost: Communication with the device was lost during the execution"
           + " of the function. " + e.getMessage();
@@ -219,6 +206,10 @@ public final class Errors {
     return e.getMessage();
   }
 
+  private static <T> T convert(RuntimeException cause, BiFunction<String, Throwable, T> constructor) {
+    return constructor.apply(cause.getMessage(), cause);
+  }
+
   private static RuntimeException unlessUnauthenticated(HsmException e) {
     RuntimeException cause = unchecked(e);
     if (cause instanceof AuthenticationException) {
@@ -227,7 +218,7 @@ public final class Errors {
     return cause;
   }
 
-  /** Gives a cause to an exception whose constructor takes none. */
+  /** Sets the cause of an exception whose constructor has no such parameter. */
   public static <T extends Exception> T withCause(T exception, Throwable cause) {
     exception.initCause(cause);
     return exception;

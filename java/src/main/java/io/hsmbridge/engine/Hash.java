@@ -4,7 +4,6 @@ import io.hsmbridge.software.Software;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.MessageDigest;
 import java.security.spec.MGF1ParameterSpec;
-import java.util.Arrays;
 import java.util.HexFormat;
 
 /** Hash functions, which are computed in software, and their numbers in the HSM's mechanisms. */
@@ -42,13 +41,13 @@ public enum Hash {
 
   /** Finds a hash by its name in parameters, with or without the hyphen, in any case; throws if the HSM lacks it. */
   public static Hash required(String name) throws InvalidAlgorithmParameterException {
-    return Arrays.stream(values())
-        .filter(hash -> hash.standardName.equalsIgnoreCase(name) || hash.name().equalsIgnoreCase(name))
-        .findFirst()
-        .orElseThrow(
-            () ->
-                new InvalidAlgorithmParameterException(
-                    "The HSM has no hash " + name + ". It has SHA-1, SHA-224, SHA-256, SHA-384 and SHA-512."));
+    for (Hash hash : values()) {
+      if (hash.standardName.equalsIgnoreCase(name) || hash.name().equalsIgnoreCase(name)) {
+        return hash;
+      }
+    }
+    throw new InvalidAlgorithmParameterException(
+        "The HSM has no hash " + name + ". It has SHA-1, SHA-224, SHA-256, SHA-384 and SHA-512.");
   }
 
   /** Returns another provider's digest, never one of this provider. */

@@ -1,13 +1,13 @@
 package io.hsmbridge.engine;
 
-/** The engine refuses an operation: a PKCS#11 return code, and a message that says why and what to do. */
+/** A refusal by the engine: a PKCS#11 return code, and a message with the reason and the remedy. */
 public final class HsmException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
   private final long code;
 
-  /** Takes a {@code CKR_} number of {@link ReturnCodes}, and a message that never has a secret. */
+  /** The code is one of {@link ReturnCodes}. The message must not contain a secret. */
   public HsmException(long code, String message) {
     super(message);
     this.code = code;
@@ -15,5 +15,10 @@ public final class HsmException extends RuntimeException {
 
   public long code() {
     return code;
+  }
+
+  /** Returns whether the key of the operation does not exist, or no longer. */
+  public boolean isMissingKey() {
+    return code == ReturnCodes.OBJECT_HANDLE_INVALID || code == ReturnCodes.KEY_HANDLE_INVALID;
   }
 }

@@ -8,7 +8,7 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 public final class Janitor {
 
   private static final Cleaner CLEANER = Cleaner.create();
-  private static final ReadWriteLock AT_WORK = new ReentrantReadWriteLock();
+  private static final ReadWriteLock RUNNING = new ReentrantReadWriteLock();
   private static boolean closed;
 
   private Janitor() {}
@@ -19,24 +19,20 @@ public final class Janitor {
   }
 
   private static void runUnlessClosed(Runnable action) {
-    AT_WORK.readLock().lock();
+    RUNNING.readLock().lock();
     try {
       if (!closed) {
         action.run();
       }
     } finally {
-      AT_WORK.readLock().unlock();
+      RUNNING.readLock().unlock();
     }
   }
 
-  /**
-   * Stops cleaning: waits for running actions and starts no more.
-   *
-   * <p>A host calls this before its engine ends. Only session keys are left then, which end with the process.
-   */
+  /** Waits for running actions and starts no more. A host calls this before its engine and the session keys end. */
   public static void close() {
-    AT_WORK.writeLock().lock();
+    RUNNING.writeLock().lock();
     closed = true;
-    AT_WORK.writeLock().unlock();
+    RUNNING.writeLock().unlock();
   }
 }

@@ -50,7 +50,7 @@ public final class Mechanisms {
   public static final long CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD = 0x8000_210AL;
   public static final long CLOUDHSM_AES_KEY_WRAP_ZERO_PAD = 0x8000_216FL;
 
-  /** Vendor-defined: what JCA has and PKCS#11 does not. */
+  /** Vendor-defined: mechanisms that JCA has and PKCS#11 lacks. */
   public static final long AES_ECB_PAD = 0x8000_1081L;
 
   public static final long DES3_ECB_PAD = 0x8000_0132L;

@@ -8,10 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 
-/**
- * Reads MessagePack from a buffer, and trusts nothing in it: no length makes it allocate more memory than there are
- * bytes, and values are not nested more deeply than in the protocol.
- */
+/** Reads untrusted MessagePack. It never allocates more than the buffer's size, and limits the depth of nesting. */
 public final class MessageReader {
 
   /** Reads the result out of an answer. */
@@ -20,14 +17,13 @@ public final class MessageReader {
     T read(MessageReader answer) throws IOException;
   }
 
-  private static final int MOST_PRESIZED = 64;
+  private static final int MAX_PRESIZED = 64;
 
   /** Levels of nested arrays and maps, including the answer's own array. */
-  private static final int MOST_DEPTH = 4;
+  private static final int MAX_DEPTH = 4;
 
   private final ByteBuffer buffer;
 
-  /** Reads what remains in a buffer. */
   public MessageReader(ByteBuffer buffer) {
     this.buffer = buffer;
   }
@@ -43,16 +39,16 @@ public final class MessageReader {
   public int array() throws IOException {
     int type = unsignedByte();
     if ((type & 0xF0) == 0x90) {
-      return within(type & 0x0F, 1);
+      return checkedCount(type & 0x0F, 1);
     }
     if (type != 0xDC && type != 0xDD) {
       throw unexpected(type, "an array");
     }
-    return within(unsigned(2 << type - 0xDC), 1);
+    return checkedCount(unsigned(2 << type - 0xDC), 1);
   }
 
-  /** Returns a number of elements, if the buffer has the fewest bytes that they can take. */
-  private int within(long count, int bytesOfEach) throws IOException {
+  /** Returns a count of elements, after checking that the buffer is long enough for them. */
+  private int checkedCount(long count, int bytesOfEach) throws IOException {
     if (count * bytesOfEach > buffer.remaining()) {
       throw malformed("is truncated");
     }
@@ -79,7 +75,6 @@ public final class MessageReader {
     return numbers;
   }
 
-  /** Reads an array of two numbers. */
   public long[] pair() throws IOException {
     long[] pair = numbers();
     if (pair.length != 2) {
@@ -104,7 +99,6 @@ public final class MessageReader {
     return texts;
   }
 
-  /** Reads attributes by their names. */
   @SuppressWarnings("unchecked")
   public Map<String, Object> template() throws IOException {
     return value(Map.class, "a map", 2);
@@ -134,10 +128,10 @@ public final class MessageReader {
       case 0xC2, 0xC3 -> type == 0xC3;
       case 0xC4, 0xC5, 0xC6 -> bytes(unsigned(1 << type - 0xC4));
       case 0xCC, 0xCD, 0xCE, 0xCF -> unsigned(1 << type - 0xCC);
-      case 0xD0 -> (long) need(1).get();
-      case 0xD1 -> (long) need(2).getShort();
-      case 0xD2 -> (long) need(4).getInt();
-      case 0xD3 -> need(8).getLong();
+      case 0xD0 -> (long) requireBytes(1).get();
+      case 0xD1 -> (long) requireBytes(2).getShort();
+      case 0xD2 -> (long) requireBytes(4).getInt();
+      case 0xD3 -> requireBytes(8).getLong();
       case 0xD9, 0xDA, 0xDB -> text(unsigned(1 << type - 0xD9));
       case 0xDE, 0xDF -> map(unsigned(2 << type - 0xDE), depth);
       default -> throw unexpected(type, expected);
@@ -145,13 +139,13 @@ public final class MessageReader {
   }
 
   private byte[] bytes(long length) throws IOException {
-    byte[] bytes = new byte[within(length, 1)];
+    byte[] bytes = new byte[checkedCount(length, 1)];
     buffer.get(bytes);
     return bytes;
   }
 
   private String text(long length) throws IOException {
-    ByteBuffer encoded = buffer.slice(buffer.position(), within(length, 1));
+    ByteBuffer encoded = buffer.slice(buffer.position(), checkedCount(length, 1));
     buffer.position(buffer.position() + encoded.remaining());
     try {
       return StandardCharsets.UTF_8.newDecoder().decode(encoded).toString();
@@ -161,11 +155,11 @@ public final class MessageReader {
   }
 
   private Map<String, Object> map(long count, int depth) throws IOException {
-    if (depth > MOST_DEPTH) {
+    if (depth > MAX_DEPTH) {
       throw malformed("is nested too deeply");
     }
-    int size = within(count, 2);
-    Map<String, Object> entries = new HashMap<>(Math.min(size, MOST_PRESIZED) * 2);
+    int size = checkedCount(count, 2);
+    Map<String, Object> entries = new HashMap<>(Math.min(size, MAX_PRESIZED) * 2);
     for (int i = 0; i < size; i++) {
       String name = value(String.class, "a text", depth + 1);
       if (entries.put(name, value("a number", depth + 1)) != null) {
@@ -176,11 +170,11 @@ public final class MessageReader {
   }
 
   private int unsignedByte() throws IOException {
-    return Byte.toUnsignedInt(need(1).get());
+    return Byte.toUnsignedInt(requireBytes(1).get());
   }
 
   private long unsigned(int bytes) throws IOException {
-    need(bytes);
+    requireBytes(bytes);
     long value = 0;
     for (int i = 0; i < bytes; i++) {
       value = value << Byte.SIZE | buffer.get() & 0xff;
@@ -191,7 +185,7 @@ public final class MessageReader {
     return value;
   }
 
-  private ByteBuffer need(int bytes) throws IOException {
+  private ByteBuffer requireBytes(int bytes) throws IOException {
     if (buffer.remaining() < bytes) {
       throw malformed("is truncated");
     }
@@ -202,7 +196,7 @@ public final class MessageReader {
     return malformed(String.format("has a value of type 0x%02x instead of %s", type, expected));
   }
 
-  private static IOException malformed(String what) {
-    return new ProtocolException("the daemon's answer " + what);
+  private static IOException malformed(String problem) {
+    return new ProtocolException("the daemon's answer " + problem);
   }
 }

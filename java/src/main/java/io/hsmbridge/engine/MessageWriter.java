@@ -10,43 +10,39 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Writes frames of MessagePack into a buffer outside the heap, which is used again for the answer and the next frame.
- */
+/** Writes MessagePack frames into a direct buffer, which is reused for the response and the next frame. */
 public final class MessageWriter {
 
   /** Bytes of a frame's length. */
   public static final int HEADER = Integer.BYTES;
 
-  /** The most bytes of a frame, without its length. */
+  /** The maximum size of a frame, without its header. */
   public static final int MAX_FRAME = 1 << 20;
 
-  private static final int SMALLEST_BUFFER = 1 << 14;
+  private static final int MIN_BUFFER = 1 << 14;
 
-  private static final byte[] ZEROS = new byte[SMALLEST_BUFFER];
+  private static final byte[] ZEROS = new byte[MIN_BUFFER];
 
-  private ByteBuffer buffer = ByteBuffer.allocateDirect(SMALLEST_BUFFER);
+  private ByteBuffer buffer = ByteBuffer.allocateDirect(MIN_BUFFER);
 
   /** The length of the request in the buffer. */
-  private int requested;
+  private int requestLength;
 
   /** Writes a frame with a list, and returns the buffer ready to be sent. */
   public ByteBuffer frame(List<?> elements) {
     buffer.clear().position(HEADER);
     write(elements);
-    requested = buffer.position();
-    buffer.putInt(0, requested - HEADER);
+    requestLength = buffer.position();
+    buffer.putInt(0, requestLength - HEADER);
     return buffer.flip();
   }
 
-  /** Writes a request. */
   public ByteBuffer request(int number, Method method, Object... arguments) {
     List<Object> elements = new ArrayList<>(List.of(number, method.toString()));
     Collections.addAll(elements, arguments);
     return frame(elements);
   }
 
-  /** Returns the buffer as it is. */
   public ByteBuffer buffer() {
     return buffer;
   }
@@ -56,9 +52,9 @@ public final class MessageWriter {
     if (buffer.capacity() < HEADER + frame) {
       int size = Math.min(Integer.highestOneBit(HEADER + frame) << 1, HEADER + MAX_FRAME);
       ByteBuffer larger = ByteBuffer.allocateDirect(size);
-      int held = Math.max(requested, buffer.position());
+      int used = Math.max(requestLength, buffer.position());
       larger.put(buffer.flip());
-      wipe(buffer.clear(), 0, held);
+      wipe(buffer.clear(), 0, used);
       buffer = larger;
     }
     return buffer;
@@ -67,9 +63,9 @@ public final class MessageWriter {
   /** Overwrites the last request and its answer. */
   public void wipeUsed() {
     boolean whole = buffer.limit() < buffer.capacity();
-    int used = Math.max(requested, whole ? buffer.limit() : buffer.position());
+    int used = Math.max(requestLength, whole ? buffer.limit() : buffer.position());
     wipe(buffer.clear(), 0, used);
-    requested = 0;
+    requestLength = 0;
   }
 
   /** Overwrites a part of a buffer. */
@@ -81,7 +77,7 @@ public final class MessageWriter {
 
   /** Writes a value; a length always has four bytes, which the daemon reads as well as the shortest form. */
   private void write(Object value) {
-    room(1 + Long.BYTES);
+    reserve(1 + Long.BYTES);
     if (value == null) {
       buffer.put((byte) 0xC0);
     } else if (value instanceof Boolean flag) {
@@ -113,7 +109,7 @@ public final class MessageWriter {
   }
 
   private void bytes(int type, ByteBuffer value) {
-    room(1 + Integer.BYTES + value.remaining());
+    reserve(1 + Integer.BYTES + value.remaining());
     buffer.put((byte) type).putInt(value.remaining()).put(value);
   }
 
@@ -126,7 +122,7 @@ public final class MessageWriter {
     }
   }
 
-  private void room(int bytes) {
+  private void reserve(int bytes) {
     if (buffer.remaining() >= bytes) {
       return;
     }

@@ -37,14 +37,14 @@ public enum Method {
   /** Whether it may be sent again if the first answer is lost. */
   public final boolean repeatable;
 
-  private final String shown;
+  private final String protocolName;
 
-  Method(String shown, boolean repeatable) {
-    this.shown = shown;
+  Method(String protocolName, boolean repeatable) {
+    this.protocolName = protocolName;
     this.repeatable = repeatable;
   }
 
-  /** Whether it changes who is logged in. */
+  /** Returns whether it logs a user in or out. */
   public boolean changesLogin() {
     return this == LOGIN || this == LOGOUT;
   }
@@ -52,6 +52,6 @@ public enum Method {
   /** Returns the name in the protocol. */
   @Override
   public String toString() {
-    return shown;
+    return protocolName;
   }
 }

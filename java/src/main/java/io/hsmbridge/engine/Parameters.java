@@ -3,14 +3,12 @@ package io.hsmbridge.engine;
 import java.nio.ByteBuffer;
 
 /**
- * The parameters of mechanisms as they cross the border: the fields in the order of the factory's arguments, numbers as
- * four bytes big-endian, byte strings with their length in four bytes before them.
- *
- * <p>Hashes are {@code CKM_} numbers such as {@link Mechanisms#SHA256}.
+ * Encodes the parameters of mechanisms for the engine. Fields are in the order of the arguments. A number has four
+ * bytes, big-endian; a byte string is preceded by its length as such a number. Hashes are {@code CKM_} numbers.
  */
 public final class Parameters {
 
-  /** Says that the length field of {@link #labelledKdf} counts the bits of all derived keys together. */
+  /** Means that the length field of {@link #labelledKdf} counts the bits of all derived keys together. */
   private static final int SUM_OF_KEYS = 1;
 
   private Parameters() {}
@@ -20,7 +18,7 @@ public final class Parameters {
     return encode(iv);
   }
 
-  /** For {@code AES_GCM} and {@code CLOUDHSM_AES_GCM}; to encrypt, the IV is empty, because the HSM makes it. */
+  /** For {@code AES_GCM} and {@code CLOUDHSM_AES_GCM}; to encrypt, the IV is empty, because the HSM generates it. */
   public static byte[] gcm(byte[] iv, byte[] aad, int tagBits) {
     return encode(iv, aad, tagBits);
   }
@@ -30,7 +28,7 @@ public final class Parameters {
     return encode(hash, mgfHash, label);
   }
 
-  /** For {@code RSA_AES_KEY_WRAP}; the temporary AES key has so many bits. */
+  /** For {@code RSA_AES_KEY_WRAP}; {@code aesBits} is the size of the temporary AES key. */
   public static byte[] rsaAesKeyWrap(int aesBits, long hash, long mgfHash, byte[] label) {
     return encode(aesBits, hash, mgfHash, label);
   }
@@ -45,29 +43,19 @@ public final class Parameters {
     return encode(prehashed ? 1 : 0);
   }
 
-  /**
-   * For {@code ECDH1_DERIVE}. The shared info of ANSI X9.63 may be empty; the other side's public key is
-   * SubjectPublicKeyInfo DER.
-   */
+  /** For {@code ECDH1_DERIVE}; the ANSI X9.63 shared info may be empty, and the peer's key is SubjectPublicKeyInfo. */
   public static byte[] ecdh(long kdf, byte[] sharedInfo, byte[] publicKeyInfo) {
     return encode(kdf, sharedInfo, publicKeyInfo);
   }
 
-  /**
-   * For {@code SP800_108_COUNTER_KDF} with AES-CMAC (NIST SP 800-108): the bytes before and after the counter, which
-   * has 8, 16, 24 or 32 bits.
-   */
+  /** For {@code SP800_108_COUNTER_KDF} with AES-CMAC (NIST SP 800-108); the counter has 8, 16, 24 or 32 bits. */
   public static byte[] counterKdf(int counterBits, byte[] prefix, byte[] suffix) {
     return encode(counterBits, prefix, suffix);
   }
 
   /**
-   * For {@code CLOUDHSM_SP800_108_COUNTER_KDF} (NIST SP 800-108). The input of each block is counter, label, a zero
-   * byte, context, and the length of the derived key in bits.
-   *
-   * @param prf the mechanism that makes the blocks, such as {@link Mechanisms#SHA256_HMAC}
-   * @param counterBits width of the counter: 16 or 32
-   * @param lengthBits width of the length: 8, 16, 32 or 64
+   * For {@code CLOUDHSM_SP800_108_COUNTER_KDF} (NIST SP 800-108), with a PRF such as {@link Mechanisms#SHA256_HMAC}.
+   * The counter has 16 or 32 bits, and the length field 8, 16, 32 or 64.
    */
   public static byte[] labelledKdf(long prf, int counterBits, int lengthBits, byte[] label, byte[] context) {
     return encode(prf, counterBits, SUM_OF_KEYS, lengthBits, label, context);
@@ -81,12 +69,12 @@ public final class Parameters {
   private static byte[] encode(Object... fields) {
     int size = 0;
     for (Object field : fields) {
-      size += Integer.BYTES + (field instanceof byte[] ? ((byte[]) field).length : 0);
+      size += Integer.BYTES + (field instanceof byte[] bytes ? bytes.length : 0);
     }
     ByteBuffer encoded = ByteBuffer.allocate(size);
     for (Object field : fields) {
-      if (field instanceof byte[]) {
-        encoded.putInt(((byte[]) field).length).put((byte[]) field);
+      if (field instanceof byte[] bytes) {
+        encoded.putInt(bytes.length).put(bytes);
       } else {
         encoded.putInt((int) ((Number) field).longValue());
       }

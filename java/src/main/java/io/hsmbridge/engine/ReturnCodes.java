@@ -27,7 +27,7 @@ public final class ReturnCodes {
   public static final long KEY_NOT_WRAPPABLE = 0x69;
   /** EXTRACTABLE is false, or clear extraction is off. */
   public static final long KEY_UNEXTRACTABLE = 0x6A;
-  /** Also what FIPS mode forbids. */
+  /** Also for mechanisms that FIPS mode forbids. */
   public static final long MECHANISM_INVALID = 0x70;
   public static final long OBJECT_HANDLE_INVALID = 0x82;
   public static final long PIN_INCORRECT = 0xA0;

@@ -44,7 +44,7 @@ public enum Curve {
     return first(c -> c.standardName.equalsIgnoreCase(name) || c.aliases.stream().anyMatch(name::equalsIgnoreCase));
   }
 
-  /** Finds the NIST curve whose field has so many bits. */
+  /** Finds the NIST curve with this field size. */
   public static Optional<Curve> ofSize(int bits) {
     return first(c -> c.bits == bits);
   }
@@ -59,8 +59,10 @@ public enum Curve {
                 && c.parameters().getCofactor() == spec.getCofactor());
   }
 
-  public static String names() {
-    return Arrays.stream(values()).map(c -> c.standardName).collect(Collectors.joining(", "));
+  /** Returns the message for a curve that the HSM lacks; the description follows the word "curve". */
+  public static String unknown(String description) {
+    String names = Arrays.stream(values()).map(c -> c.standardName).collect(Collectors.joining(", "));
+    return "The HSM has no curve " + description + ". It has " + names + ".";
   }
 
   /** Finds a curve by its object identifier in DER, as in {@code EC_PARAMS}. */
@@ -98,10 +100,8 @@ public enum Curve {
   }
 
   /**
-   * Encodes a public key, without another provider: its factory may write the curve's parameters instead of its name.
-   *
-   * @return a SubjectPublicKeyInfo (RFC 5480) with the uncompressed point, which need not be on the curve
-   * @throws InvalidKeySpecException if a coordinate does not fit the field
+   * Encodes a point as a SubjectPublicKeyInfo (RFC 5480), uncompressed and without checking that it is on the curve.
+   * The factories of other providers may write the curve's parameters instead of its name.
    */
   public byte[] publicKey(ECPoint point) throws InvalidKeySpecException {
     if (!fits(point.getAffineX()) || !fits(point.getAffineY())) {
@@ -113,7 +113,7 @@ public enum Curve {
     return HexFormat.of().parseHex(element("30", element("30", algorithm) + element("03", key)));
   }
 
-  /** Encodes less than 256 bytes in DER; all is hexadecimal. */
+  /** Encodes less than 256 bytes in DER; arguments and result are hexadecimal. */
   private static String element(String tag, String content) {
     int length = content.length() / 2;
     return tag + (length < 0x80 ? "" : "81") + HexFormat.of().toHexDigits((byte) length) + content;

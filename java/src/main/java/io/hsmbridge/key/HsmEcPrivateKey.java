@@ -20,15 +20,15 @@ public final class HsmEcPrivateKey extends HsmKey implements ECPrivateKey {
     curve = Curve.ofDer(Values.bytes(attributes, Attributes.EC_PARAMS));
   }
 
-  /** Throws an exception for other providers while JCA chooses one, see {@link ChoiceGuard}. */
+  /** Throws an exception for other providers while JCA chooses one, see {@link ProviderSelectionGuard}. */
   @Override
   public ECParameterSpec getParams() {
-    ChoiceGuard.check(this);
+    ProviderSelectionGuard.check(this);
     return curve.parameters();
   }
 
   @Override
   public BigInteger getS() {
-    return ClearKey.part(this, "EC", ECPrivateKey.class, ECPrivateKey::getS);
+    return secretPart("EC", ECPrivateKey.class, ECPrivateKey::getS);
   }
 }

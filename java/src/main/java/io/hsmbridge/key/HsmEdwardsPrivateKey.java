@@ -9,7 +9,7 @@ import java.util.Optional;
 /**
  * An Ed25519 private key in the HSM; its bytes are absent unless the HSM returns the key in clear.
  *
- * <p>Its algorithm is {@code EdDSA}, as for the JDK's keys and the public keys in certificates, because {@code
+ * <p>Its algorithm is {@code EdDSA}, like that of the public keys in certificates, because {@code
  * KeyStore.PrivateKeyEntry} and JSSE compare the two.
  */
 public final class HsmEdwardsPrivateKey extends HsmKey implements EdECPrivateKey {
@@ -27,8 +27,7 @@ public final class HsmEdwardsPrivateKey extends HsmKey implements EdECPrivateKey
 
   @Override
   public Optional<byte[]> getBytes() {
-    ChoiceGuard.check(this);
-    return Optional.ofNullable(
-        ClearKey.part(this, "Ed25519", EdECPrivateKey.class, software -> software.getBytes().orElse(null)));
+    ProviderSelectionGuard.check(this);
+    return Optional.ofNullable(secretPart("Ed25519", EdECPrivateKey.class, key -> key.getBytes().orElse(null)));
   }
 }

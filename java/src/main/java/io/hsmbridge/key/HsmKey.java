@@ -1,21 +1,27 @@
 package io.hsmbridge.key;
 
+import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Errors;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.engine.Values;
+import io.hsmbridge.software.Software;
 import io.hsmbridge.text.Quoting;
 import java.io.NotSerializableException;
 import java.io.ObjectStreamException;
 import java.lang.ref.Reference;
+import java.security.GeneralSecurityException;
 import java.security.Key;
+import java.security.PrivateKey;
 import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.NamedParameterSpec;
+import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import javax.crypto.SecretKey;
 import javax.security.auth.DestroyFailedException;
 import javax.security.auth.Destroyable;
@@ -25,15 +31,13 @@ public abstract class HsmKey implements Key, Destroyable {
 
   private static final long serialVersionUID = 1L;
 
-  /** Refusals that mean that the key cannot be had in clear; any other is an error. */
-  private static final Set<Long> STAYS =
+  /** The return codes for a key that may not be exported. */
+  private static final Set<Long> NOT_EXPORTABLE =
       Set.of(
           ReturnCodes.ACTION_PROHIBITED,
           ReturnCodes.ATTRIBUTE_SENSITIVE,
           ReturnCodes.KEY_UNEXTRACTABLE,
           ReturnCodes.KEY_NOT_WRAPPABLE,
-          ReturnCodes.KEY_HANDLE_INVALID,
-          ReturnCodes.OBJECT_HANDLE_INVALID,
           ReturnCodes.SESSION_CLOSED,
           ReturnCodes.USER_NOT_LOGGED_IN);
 
@@ -52,7 +56,7 @@ public abstract class HsmKey implements Key, Destroyable {
     this.label = Values.text(attributes, Attributes.LABEL);
   }
 
-  /** Tells whether the key was made or found through a connection, or one that has the same session. */
+  /** Returns whether the key was created or found through a connection, or one that has the same session. */
   public final boolean belongsTo(Connection other) {
     return connection.sharesKeysWith(other);
   }
@@ -87,20 +91,18 @@ public abstract class HsmKey implements Key, Destroyable {
   }
 
   /**
-   * Returns the key in clear, if clear extraction is on in the HSM and the key's attributes allow it.
-   *
-   * @return a copy, which the caller wipes; null if the key stays in the HSM, as it does by default. Other providers
-   *     get null while JCA looks for one that can use the key, unless the HSM lacks the algorithm.
+   * Returns a copy of the key in clear, or null unless clear extraction is on and the key's attributes allow it. Other
+   * providers get null while JCA looks for one that can use the key, unless the HSM lacks the algorithm.
    */
   @Override
   public byte[] getEncoded() {
-    if (destroyed || ChoiceGuard.isOthersChoice(this)) {
+    if (destroyed || ProviderSelectionGuard.blocksCaller(this)) {
       return null;
     }
     try {
       return connection.engine().export(handle);
     } catch (HsmException e) {
-      if (STAYS.contains(e.code())) {
+      if (e.isMissingKey() || NOT_EXPORTABLE.contains(e.code())) {
         return null;
       }
       throw Errors.unchecked(e);
@@ -110,11 +112,22 @@ public abstract class HsmKey implements Key, Destroyable {
     }
   }
 
-  /**
-   * Destroys the key in the HSM.
-   *
-   * @throws DestroyFailedException if the engine refuses, or the key is destroyed already
-   */
+  /** Reads a secret part of a private key through the interface of software keys; null if the key stays inside. */
+  final <K extends PrivateKey, T> T secretPart(String factory, Class<K> type, Function<K, T> getter) {
+    byte[] encoded = getEncoded();
+    if (encoded == null) {
+      return null;
+    }
+    try {
+      return getter.apply(type.cast(Software.keyFactory(factory).generatePrivate(new PKCS8EncodedKeySpec(encoded))));
+    } catch (GeneralSecurityException e) {
+      throw new InternalException("The engine returned the " + this + " in a form that this JDK cannot read.", e);
+    } finally {
+      Arrays.fill(encoded, (byte) 0);
+    }
+  }
+
+  /** Destroys the key in the HSM; throws if the engine refuses, or the key is already destroyed. */
   @Override
   public final synchronized void destroy() throws DestroyFailedException {
     if (destroyed) {
@@ -124,7 +137,7 @@ public abstract class HsmKey implements Key, Destroyable {
       connection.engine().destroy(handle);
       destroyed = true;
     } catch (HsmException e) {
-      destroyed = e.code() == ReturnCodes.OBJECT_HANDLE_INVALID || e.code() == ReturnCodes.KEY_HANDLE_INVALID;
+      destroyed = e.isMissingKey();
       throw Errors.destroy(e);
     }
   }
@@ -144,7 +157,7 @@ public abstract class HsmKey implements Key, Destroyable {
     return Long.hashCode(handle);
   }
 
-  /** Refuses to serialise the key; public keys have another way. */
+  /** Refuses to serialise the key; public keys override this. */
   Object writeReplace() throws ObjectStreamException {
     throw new NotSerializableException("The " + this + " stays in the HSM.");
   }

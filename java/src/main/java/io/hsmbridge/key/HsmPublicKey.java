@@ -20,10 +20,8 @@ public class HsmPublicKey extends HsmKey implements PublicKey {
 
   private static final long serialVersionUID = 1L;
 
-  /**
-   * Whether keys of this JDK, which can equal ours, sum up the bytes of their encoding for a hash code, as in JDK 17.
-   */
-  private static final boolean SUMMED = isSummed();
+  /** Whether this JDK's keys, which can equal ours, compute their hash code as a sum of bytes, as in JDK 17. */
+  private static final boolean HASH_IS_SUM = jdkHashIsSum();
 
   private final transient byte[] encoded;
 
@@ -49,7 +47,7 @@ public class HsmPublicKey extends HsmKey implements PublicKey {
 
   @Override
   public final int hashCode() {
-    if (!SUMMED) {
+    if (!HASH_IS_SUM) {
       return Arrays.hashCode(encoded);
     }
     int sum = encoded.length;
@@ -59,7 +57,7 @@ public class HsmPublicKey extends HsmKey implements PublicKey {
     return sum;
   }
 
-  private static boolean isSummed() {
+  private static boolean jdkHashIsSum() {
     try {
       EdECPoint any = new EdECPoint(false, BigInteger.ONE);
       PublicKey key =

@@ -22,10 +22,10 @@ public final class HsmRsaPrivateKey extends HsmKey implements RSAPrivateCrtKey {
     publicExponent = Values.integer(attributes, Attributes.PUBLIC_EXPONENT);
   }
 
-  /** Throws an exception for other providers while JCA chooses one, see {@link ChoiceGuard}. */
+  /** Throws an exception for other providers while JCA chooses one, see {@link ProviderSelectionGuard}. */
   @Override
   public BigInteger getModulus() {
-    ChoiceGuard.check(this);
+    ProviderSelectionGuard.check(this);
     return modulus;
   }
 
@@ -65,6 +65,6 @@ public final class HsmRsaPrivateKey extends HsmKey implements RSAPrivateCrtKey {
   }
 
   private BigInteger secret(Function<RSAPrivateCrtKey, BigInteger> part) {
-    return ClearKey.part(this, "RSA", RSAPrivateCrtKey.class, part);
+    return secretPart("RSA", RSAPrivateCrtKey.class, part);
   }
 }

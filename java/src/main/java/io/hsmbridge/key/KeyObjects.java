@@ -6,7 +6,7 @@ import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Values;
 import java.util.Map;
 
-/** Makes the Java object for a key in the HSM. */
+/** Creates the Java object for a key in the HSM. */
 public final class KeyObjects {
 
   private static final Map<Long, String> SECRET_ALGORITHMS =
@@ -15,17 +15,17 @@ public final class KeyObjects {
 
   private KeyObjects() {}
 
-  /** Makes the object for a handle; asks the engine for the key's attributes. */
+  /** Creates the object for a handle; asks the engine for the key's attributes. */
   public static HsmKey of(Connection connection, long handle) {
     return of(connection, handle, connection.engine().attributes(handle));
   }
 
-  /** Makes the object for a secret key that gets another algorithm's name, such as {@code HmacSHA1}. */
+  /** Creates the object for a secret key with a specific algorithm name, such as {@code HmacSHA1}. */
   public static HsmSecretKey ofSecret(Connection connection, long handle, String algorithm) {
     return new HsmSecretKey(algorithm, connection, handle, connection.engine().attributes(handle));
   }
 
-  /** Makes the object for a key whose attributes were read already. */
+  /** Creates the object for a key whose attributes are already known. */
   public static HsmKey of(Connection connection, long handle, Map<String, Object> attributes) {
     long type = Values.number(attributes, Attributes.KEY_TYPE);
     if (SECRET_ALGORITHMS.containsKey(type)) {

@@ -2,7 +2,6 @@ package io.hsmbridge.key;
 
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
-import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.software.Software;
 import java.security.GeneralSecurityException;
 import java.security.InvalidKeyException;
@@ -42,26 +41,17 @@ public final class SoftwareKeys {
 
   private SoftwareKeys() {}
 
-  /**
-   * Imports a key as a session key, with attributes.
-   *
-   * @param key a public key with an X.509, a private key with a PKCS#8 or a secret key with a RAW encoding
-   * @param attributes those of the new key; a {@code KEY_TYPE} among them counts more than the key's algorithm
-   * @throws InvalidKeyException if the HSM has no keys of this algorithm, or the key has no such encoding
-   */
+  /** Imports a key as a session key. A {@code KEY_TYPE} in the attributes overrides the key's algorithm. */
   public static long importKey(Engine engine, Key key, Map<String, Object> attributes) throws InvalidKeyException {
     return importKey(engine::importKey, key, attributes);
   }
 
-  /**
-   * Imports a key as {@link #importKey(Engine, Key, Map)} does, for an operation that was given it. The engine also
-   * refuses if implicit import is switched off.
-   */
+  /** Like {@link #importKey(Engine, Key, Map)}, for one operation; refused if implicit import is switched off. */
   public static long importForUse(Engine engine, Key key, Map<String, Object> attributes) throws InvalidKeyException {
     return importKey(engine::importForUse, key, attributes);
   }
 
-  private static long importKey(ToLongFunction<Map<String, Object>> door, Key key, Map<String, Object> attributes)
+  private static long importKey(ToLongFunction<Map<String, Object>> importer, Key key, Map<String, Object> attributes)
       throws InvalidKeyException {
     Map<String, Object> template = new HashMap<>(attributes);
     template.put(Attributes.TOKEN, false);
@@ -71,30 +61,30 @@ public final class SoftwareKeys {
     if (key instanceof PublicKey) {
       template.put(Attributes.CLASS, Attributes.CLASS_PUBLIC_KEY);
       template.put(Attributes.PUBLIC_KEY_INFO, publicInfo(key, template.get(Attributes.KEY_TYPE)));
-      return door.applyAsLong(template);
+      return importer.applyAsLong(template);
     }
     if (key instanceof PrivateKey) {
       template.put(Attributes.CLASS, Attributes.CLASS_PRIVATE_KEY);
-      return importSecret(door, template, Attributes.PRIVATE_KEY_INFO, encoding(key, "PKCS#8"));
+      return importSecret(importer, template, Attributes.PRIVATE_KEY_INFO, encoding(key, "PKCS#8"));
     }
     if (key instanceof SecretKey) {
       template.put(Attributes.CLASS, Attributes.CLASS_SECRET_KEY);
-      return importSecret(door, template, Attributes.VALUE, encoding(key, "RAW"));
+      return importSecret(importer, template, Attributes.VALUE, encoding(key, "RAW"));
     }
-    throw new InvalidKeyException("A key must be public, private or secret; this one is none of them.");
+    throw new InvalidKeyException("A key must be public, private or secret.");
   }
 
   private static long importSecret(
-      ToLongFunction<Map<String, Object>> door, Map<String, Object> template, String name, byte[] value) {
+      ToLongFunction<Map<String, Object>> importer, Map<String, Object> template, String name, byte[] value) {
     template.put(name, value);
     try {
-      return door.applyAsLong(template);
+      return importer.applyAsLong(template);
     } finally {
       Arrays.fill(value, (byte) 0);
     }
   }
 
-  /** Says what kind of key this is, such as "a private RSA key", at the end of a message; null gets a sentence too. */
+  /** Describes a key for the end of a message, such as "a private RSA key"; for null, adds a hint. */
   public static String describe(Key key) {
     return key == null ? "null. " + NO_KEY : "a " + kind(key);
   }
@@ -104,7 +94,7 @@ public final class SoftwareKeys {
     return half + key.getAlgorithm() + " key";
   }
 
-  /** Tells whether a key's algorithm is the object identifier of an AES mode, as in BouncyCastle's CMS. */
+  /** Returns whether a key's algorithm is the object identifier of an AES mode, as in BouncyCastle's CMS. */
   public static boolean isAesNumber(String algorithm) {
     return algorithm != null && algorithm.startsWith("2.16.840.1.101.3.4.1.");
   }
@@ -138,7 +128,7 @@ public final class SoftwareKeys {
   private static byte[] encoding(Key key, String format) throws InvalidKeyException {
     byte[] encoded = format.equalsIgnoreCase(key.getFormat()) ? key.getEncoded() : null;
     if (encoded == null && !(key instanceof SecretKey) && !(key instanceof HsmKey)) {
-      encoded = translated(key);
+      encoded = encodeWithJdk(key);
     }
     if (encoded == null) {
       throw new InvalidKeyException("The " + kind(key) + " cannot be imported: it has no " + format + " encoding.");
@@ -147,7 +137,7 @@ public final class SoftwareKeys {
   }
 
   /** Returns the JDK's encoding of an asymmetric key, or null if the JDK cannot convert the key. */
-  private static byte[] translated(Key key) {
+  private static byte[] encodeWithJdk(Key key) {
     try {
       return Software.keyFactory(key.getAlgorithm()).translateKey(key).getEncoded();
     } catch (GeneralSecurityException | RuntimeException e) {

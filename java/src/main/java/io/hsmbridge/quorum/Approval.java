@@ -23,30 +23,21 @@ public final class Approval {
     this.signatures = List.copyOf(signatures);
   }
 
-  /**
-   * Makes an approval without signatures.
-   *
-   * @param approvalData as {@link ApprovalRequest#approvalData} returns it
-   */
+  /** Creates an approval without signatures from {@link ApprovalRequest#approvalData}. */
   public static Approval of(byte[] approvalData) {
     return new Approval(approvalData, List.of());
   }
 
   /**
-   * Reads a signed token file.
+   * Parses a token file, as {@link ApprovalRequest#tokenFile} returns it, with the approvers' signatures added.
    *
-   * @param json the text of the file: what {@link ApprovalRequest#tokenFile} returned, with the approvers' signatures
-   * @throws IOException if it is no token file, or has an invalid signature entry
+   * @throws IOException if it is not a token file, or has an invalid signature entry
    */
   public static Approval ofTokenFile(String json) throws IOException {
     return TokenFile.approval(Json.parse(Path.of("token"), json));
   }
 
-  /**
-   * Adds a signature of a user with the role that the service asks for.
-   *
-   * @param signature RSA PKCS#1 v1.5 over the token, which is a SHA-256 digest
-   */
+  /** Returns a copy with one more signature: RSA PKCS#1 v1.5 over the token, by a user with the service's role. */
   public Approval signedBy(String username, byte[] signature) {
     List<ApprovalSignature> more = new ArrayList<>(signatures);
     more.add(new ApprovalSignature(username, null, signature));

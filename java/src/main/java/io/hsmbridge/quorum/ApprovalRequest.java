@@ -5,19 +5,19 @@ import io.hsmbridge.text.Quoting;
 import java.time.Duration;
 
 /**
- * An operation that waits for approvals; only the provider makes one.
+ * An operation that waits for approvals; only the provider creates one.
  *
- * @param service what the token is for: {@code key-usage} to sign
+ * @param service the purpose of the token: {@code key-usage} to sign
  * @param key the key's handle
  * @param label the key's label, may be empty
- * @param approvalData the token, as the HSM made it
- * @param requiredApprovals how many approvals the operation needs
- * @param timeout how long the token is valid
+ * @param approvalData the token, as the HSM created it
+ * @param requiredApprovals the number of approvals that the operation needs
+ * @param timeout the time until the token expires
  */
 public record ApprovalRequest(
     String service, long key, String label, byte[] approvalData, int requiredApprovals, Duration timeout) {
 
-  /** Takes a copy of the token. */
+  /** Copies the token. */
   public ApprovalRequest {
     approvalData = approvalData.clone();
   }
@@ -27,17 +27,15 @@ public record ApprovalRequest(
     return String.format("0x%016x", key);
   }
 
-  /** Returns the token as the HSM made it. */
+  /** Returns the token as the HSM created it. */
   @Override
   public byte[] approvalData() {
     return approvalData.clone();
   }
 
   /**
-   * Returns what approvers sign.
-   *
-   * @return the SHA-256 digest of {@link #approvalData}. {@code NONEwithRSA} signs it with a DigestInfo around it;
-   *     {@code SHA256withRSA} over the approval data gives the same signature.
+   * Returns the digest that approvers sign: SHA-256 of {@link #approvalData}. {@code NONEwithRSA} signs it inside a
+   * DigestInfo; {@code SHA256withRSA} over the approval data gives the same signature.
    */
   public byte[] token() {
     return Software.digest("SHA-256").digest(approvalData);

@@ -19,16 +19,14 @@ public final class QuorumApprovals {
   private QuorumApprovals() {}
 
   /**
-   * Sets who is asked for approvals. When an operation needs them, the provider makes a token, asks the handler, and
-   * tries again with the approvals. Providers that share a login share the handler.
+   * Sets a provider's handler, or removes it with null. When an operation needs approvals, the provider creates a
+   * token, calls the handler, and retries with the approvals. Providers that share a login share the handler.
    *
-   * @param provider a {@code CloudHsmProvider}
-   * @param handler the handler; null for none
-   * @throws IllegalArgumentException if it is another provider
+   * @throws IllegalArgumentException if the provider is not a {@code CloudHsmProvider}
    */
   public static void setHandler(Provider provider, ApprovalHandler handler) {
     if (!(provider.getService("KeyStore", "CloudHSM") instanceof AsksForApprovals service)) {
-      throw new IllegalArgumentException(provider + " is no CloudHsmProvider.");
+      throw new IllegalArgumentException(provider + " is not a CloudHsmProvider.");
     }
     service.setApprovalHandler(handler);
   }

@@ -32,7 +32,7 @@ final class TokenFile {
   /** Reads a signed token file. */
   static Approval approval(JsonNode file) throws IOException {
     if (!VERSION.equals(file.text("version"))) {
-      throw file.wrong("this is no token file: its \"version\" is not \"" + VERSION + "\".");
+      throw file.wrong("this is not a token file: its \"version\" is not \"" + VERSION + "\".");
     }
     byte[] approvalData = bytes(file, "approval_data");
     List<ApprovalSignature> signatures = new ArrayList<>();

@@ -18,8 +18,8 @@ import java.util.Base64;
 import java.util.UUID;
 
 /**
- * Writes a token to a file, tells approvers on standard error what to do with it, and waits until enough of them have
- * signed there. A provider uses this handler by default if the system property {@code hsmbridge.approval.file}, or the
+ * Writes a token to a file, prints instructions for the approvers on standard error, and waits until enough of them
+ * have signed. A provider uses this handler by default if the system property {@code hsmbridge.approval.file}, or the
  * environment variable {@code HSMBRIDGE_APPROVAL_FILE}, names the file: so {@code jarsigner} and {@code keytool} can
  * use keys that need approvals.
  *
@@ -30,24 +30,23 @@ public final class TokenFileHandler implements ApprovalHandler {
 
   private static final Duration PAUSE = Duration.ofMillis(200);
 
-  /** Failed attempts to read the file before standard error says why: an approver may be saving it at the moment. */
+  /** The number of failed reads before the reason is printed: an approver may be saving the file at the moment. */
   private static final int SILENT_TRIES = 5;
 
   /** With eight signatures, a token file has some kilobytes. */
-  private static final long LONGEST = 1 << 20;
+  private static final long MAX_SIZE = 1 << 20;
 
   private final Path file;
 
-  /** Makes a handler. */
+  /** Creates a handler. */
   public TokenFileHandler(Path file) {
     this.file = file.toAbsolutePath();
   }
 
   /**
-   * Waits for the approvals. If the file cannot be read, standard error says why, and approvers can correct it.
+   * Waits for the approvals. If the file cannot be read, prints the reason, so that approvers can correct it.
    *
-   * @throws IOException if the file is not a token's or cannot be written; if another token is written to it; if the
-   *     token expires before enough have signed
+   * @throws IOException if the file is not a token file, cannot be written or gets another token, or the token expires
    * @throws InterruptedIOException if the thread is interrupted meanwhile
    */
   @Override
@@ -55,34 +54,36 @@ public final class TokenFileHandler implements ApprovalHandler {
     long deadline = System.nanoTime() + request.timeout().toNanos();
     write(request.tokenFile());
     System.err.println(Quoting.printable(instructions(request)));
-    String missing = "";
-    int seen = 0;
+    String problem = "";
+    int failures = 0;
     while (System.nanoTime() - deadline < 0) {
-      String before = missing;
+      String before = problem;
       try {
         Approval approval = read();
-        requireSameToken(approval, request);
+        if (!Arrays.equals(approval.approvalData(), request.approvalData())) {
+          throw new AnotherToken(
+              "The file " + file + " holds another token now: give each program that waits a file of its own.");
+        }
         long approvers = approval.signatures().stream().map(ApprovalSignature::username).distinct().count();
         if (approvers >= request.requiredApprovals()) {
           return approval;
         }
-        missing =
-            approvers + " have signed, and " + request.requiredApprovals() + " are needed in " + file + ".";
-        seen = 0;
+        problem = approvers + " have signed, and " + request.requiredApprovals() + " are needed in " + file + ".";
+        failures = 0;
       } catch (AnotherToken e) {
         throw e;
       } catch (IOException e) {
-        missing = e.getMessage();
-        seen = missing.equals(before) ? seen + 1 : 1;
-        if (seen == SILENT_TRIES) {
-          System.err.println("hsmbridge: still waiting for approvals. " + Quoting.printable(missing));
+        problem = e.getMessage();
+        failures = problem.equals(before) ? failures + 1 : 1;
+        if (failures == SILENT_TRIES) {
+          System.err.println("hsmbridge: still waiting for approvals. " + Quoting.printable(problem));
         }
       }
       pause();
     }
     throw new IOException(
         "Too few signatures came within the " + request.timeout().toSeconds() + " s that the token is valid for: "
-            + missing);
+            + problem);
   }
 
   private String instructions(ApprovalRequest request) {
@@ -97,30 +98,30 @@ public final class TokenFileHandler implements ApprovalHandler {
 
   private void write(String json) throws IOException {
     Path folder = file.getParent();
-    Path whole = file.resolveSibling(".approval-" + UUID.randomUUID() + ".tmp");
+    Path temporary = file.resolveSibling(".approval-" + UUID.randomUUID() + ".tmp");
     try {
-      PrivateFile.make(whole);
+      PrivateFile.make(temporary);
     } catch (IOException e) {
       throw new IOException("The token cannot be written to the folder " + folder + ": " + Quoting.reason(e) + ".", e);
     }
     try {
-      Files.writeString(whole, json);
+      Files.writeString(temporary, json);
       if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
         requireToken();
-        replace(whole, json);
+        replace(temporary, json);
       } else {
-        place(whole);
+        moveIntoPlace(temporary);
       }
     } catch (FileAlreadyExistsException e) {
-      throw foreign(e);
+      throw notATokenFile(e);
     } finally {
-      Files.deleteIfExists(whole);
+      Files.deleteIfExists(temporary);
     }
   }
 
-  private void replace(Path whole, String json) throws IOException {
+  private void replace(Path temporary, String json) throws IOException {
     try {
-      Files.move(whole, file, StandardCopyOption.ATOMIC_MOVE);
+      Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
     } catch (FileSystemException e) {
       // Windows replaces no file that is open, as the last token may be in an approver's editor.
       PrivateFile.make(file);
@@ -128,15 +129,15 @@ public final class TokenFileHandler implements ApprovalHandler {
     }
   }
 
-  /** Gives the file its name, unless another file has it by now. */
-  private void place(Path whole) throws IOException {
+  /** Moves the temporary file into place, unless another file has the name by now. */
+  private void moveIntoPlace(Path temporary) throws IOException {
     try {
-      Files.createLink(file, whole);
+      Files.createLink(file, temporary);
     } catch (FileAlreadyExistsException e) {
       throw e;
     } catch (FileSystemException | UnsupportedOperationException e) {
       // The file system has no links.
-      Files.move(whole, file);
+      Files.move(temporary, file);
     }
   }
 
@@ -144,30 +145,23 @@ public final class TokenFileHandler implements ApprovalHandler {
     try {
       read();
     } catch (IOException e) {
-      throw foreign(e);
+      throw notATokenFile(e);
     }
   }
 
-  private IOException foreign(IOException cause) {
+  private IOException notATokenFile(IOException cause) {
     return new IOException(
-        "The file " + file + " is there already and is no token's: name another for the approvals.", cause);
+        "The file " + file + " already exists and is not a token file: name another for the approvals.", cause);
   }
 
   private Approval read() throws IOException {
     if (!Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
       throw new IOException("The file " + file + " is gone.");
     }
-    if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS) || Files.size(file) > LONGEST) {
-      throw new IOException("The file " + file + " is no token's.");
+    if (!Files.isRegularFile(file, LinkOption.NOFOLLOW_LINKS) || Files.size(file) > MAX_SIZE) {
+      throw new IOException("The file " + file + " is not a token file.");
     }
     return TokenFile.approval(Json.parse(file, Files.readAllBytes(file)));
-  }
-
-  private void requireSameToken(Approval approval, ApprovalRequest request) throws AnotherToken {
-    if (!Arrays.equals(approval.approvalData(), request.approvalData())) {
-      throw new AnotherToken(
-          "The file " + file + " holds another token now: give each program that waits a file of its own.");
-    }
   }
 
   private static void pause() throws InterruptedIOException {

@@ -20,7 +20,7 @@ public final class Software {
 
   private Software() {}
 
-  /** Returns a digest; this can also be called while the JDK makes its list of providers. */
+  /** Returns a digest; this can also be called while the JDK builds its list of providers. */
   public static MessageDigest digest(String algorithm) {
     return SoftwareOnlyThreads.runMarked(
         () -> {
@@ -42,12 +42,12 @@ public final class Software {
     return KeyPairGenerator.getInstance(algorithm, provider("KeyPairGenerator", algorithm));
   }
 
-  /** Returns what reads and writes the parameters of an algorithm. */
+  /** Returns another provider's parameters for an algorithm. */
   public static AlgorithmParameters parameters(String algorithm) throws NoSuchAlgorithmException {
     return AlgorithmParameters.getInstance(algorithm, provider("AlgorithmParameters", algorithm));
   }
 
-  /** Tells whether another provider has an algorithm, or a cipher the whole transformation. */
+  /** Returns whether another provider has an algorithm, or for a cipher the whole transformation. */
   public static boolean has(String type, String algorithm) {
     return service(type, algorithm).isPresent();
   }
@@ -100,12 +100,8 @@ public final class Software {
   }
 
   private static Provider provider(String type, String algorithm) throws NoSuchAlgorithmException {
-    return service(type, algorithm)
-        .map(Provider.Service::getProvider)
-        .orElseThrow(
-            () ->
-                new NoSuchAlgorithmException(
-                    "No provider of this JVM has the " + type + " " + algorithm + " in software."));
+    String missing = "No provider of this JVM has the " + type + " " + algorithm + " in software.";
+    return service(type, algorithm).orElseThrow(() -> new NoSuchAlgorithmException(missing)).getProvider();
   }
 
   private static Stream<Provider> others() {

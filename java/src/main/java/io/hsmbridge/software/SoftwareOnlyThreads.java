@@ -2,7 +2,7 @@ package io.hsmbridge.software;
 
 /**
  * Marks threads that use TLS to reach a daemon. They need algorithms of other providers: those of this one would need
- * the connection that is just being made or used.
+ * the very connection that is being opened or used. JSSE has no argument for this, so it is a thread-local.
  */
 public final class SoftwareOnlyThreads {
 
@@ -30,7 +30,7 @@ public final class SoftwareOnlyThreads {
     }
   }
 
-  /** Tells whether the calling thread must not use this provider. */
+  /** Returns whether the calling thread must not use this provider. */
   public static boolean isMarked() {
     return MARK.get() != null;
   }

@@ -11,7 +11,7 @@ final class AesWrapCipher extends HsmCipher {
     super(connection, transformation);
   }
 
-  /** Returns the longest form that a key of so many bytes has when it is wrapped. */
+  /** Returns the maximum size of a wrapped key with this many bytes. */
   static int size(int length) {
     return Math.max(3 * SEMIBLOCK, length - length % SEMIBLOCK + 2 * SEMIBLOCK);
   }

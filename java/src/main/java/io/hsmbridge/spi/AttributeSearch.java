@@ -24,14 +24,11 @@ public final class AttributeSearch {
     this.connection = connection;
   }
 
-  /**
-   * Finds one key; null if there is none. Throws UnrecoverableKeyException if there are several, and
-   * InvalidKeySpecException if keys cannot be searched by the specification.
-   */
+  /** Returns the only key that matches, or null; see {@code KeyStoreWithAttributes.getKey}. */
   public Key getKey(KeySpec spec) throws InvalidKeySpecException, UnrecoverableKeyException {
     if (spec instanceof KeyReferenceSpec reference) {
       try {
-        return existing(reference.getKeyReference()).stream().findFirst().orElse(null);
+        return keysOf(reference.getKeyReference()).stream().findFirst().orElse(null);
       } catch (HsmException e) {
         throw Errors.unchecked(e);
       }
@@ -55,7 +52,7 @@ public final class AttributeSearch {
       connection.useAddition("extra-members", "KeyType.EC_EDWARDS");
     }
     try {
-      return existing(connection.engine().find(Templates.forSearch(attributes)));
+      return keysOf(connection.engine().find(Templates.forSearch(attributes)));
     } catch (HsmException e) {
       RuntimeException refusal = Errors.unchecked(e);
       if (refusal instanceof AttributeException) {
@@ -65,7 +62,8 @@ public final class AttributeSearch {
     }
   }
 
-  private List<Key> existing(long... handles) {
-    return KeyEntry.existing(connection.engine(), handles).stream().map(entry -> (Key) entry.key(connection)).toList();
+  private List<Key> keysOf(long... handles) {
+    List<KeyEntry> entries = KeyEntry.readExisting(connection.engine(), handles);
+    return entries.stream().map(entry -> (Key) entry.key(connection)).toList();
   }
 }

@@ -8,7 +8,7 @@ import java.security.InvalidAlgorithmParameterException;
 import java.security.spec.AlgorithmParameterSpec;
 import javax.crypto.spec.IvParameterSpec;
 
-/** AES and DESede in ECB, CBC and CTR mode. If the caller encrypts and gives no IV, the HSM makes one. */
+/** AES and DESede in ECB, CBC and CTR mode. If the caller encrypts and gives no IV, the HSM generates one. */
 final class BlockCipher extends HsmCipher {
 
   final BlockMode mode;
@@ -27,7 +27,7 @@ final class BlockCipher extends HsmCipher {
     if (mode == BlockMode.ECB) {
       super.start(spec);
     } else {
-      iv = spec == null ? randomIv() : givenIv(spec);
+      iv = spec == null ? randomIv() : checkIv(spec);
     }
   }
 
@@ -43,19 +43,19 @@ final class BlockCipher extends HsmCipher {
     }
   }
 
-  private byte[] givenIv(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
+  private byte[] checkIv(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
     if (!(spec instanceof IvParameterSpec)) {
       throw new InvalidAlgorithmParameterException(
           "Wrong parameter type: " + transformation.name() + " takes an IvParameterSpec, not " + Quoting.type(spec)
               + ".");
     }
     int blockSize = transformation.blockSize();
-    byte[] given = ((IvParameterSpec) spec).getIV();
-    if (given.length != blockSize) {
+    byte[] bytes = ((IvParameterSpec) spec).getIV();
+    if (bytes.length != blockSize) {
       throw new InvalidAlgorithmParameterException(
-          "Wrong IV length: must be " + blockSize + " bytes long, not " + given.length + ".");
+          "Wrong IV length: must be " + blockSize + " bytes long, not " + bytes.length + ".");
     }
-    return given;
+    return bytes;
   }
 
   @Override

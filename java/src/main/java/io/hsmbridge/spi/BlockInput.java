@@ -4,18 +4,15 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * Data for a block mode. Whole blocks, and in CTR mode all bytes, go to the engine at once; the rest waits. If padding
- * must be removed, the last block waits too, as in SunJCE.
+ * The input of a block mode. Whole blocks, and in CTR mode all bytes, go to the engine at once; the rest is buffered.
+ * If padding must be removed, the last block is buffered too, as in SunJCE.
  */
 final class BlockInput implements CipherInput {
 
-  /**
-   * The most bytes of one call, so that neither the engine nor the connection has to hold everything at once; a
-   * multiple of the block size.
-   */
-  private static final int PIECE = 1 << 18;
+  /** The maximum size of one call, which limits the memory of engine and connection; a multiple of the block size. */
+  private static final int MAX_PIECE = 1 << 18;
 
-  private static final int MOST_OF_PKCS11 = 16_272;
+  private static final int MAX_PKCS11_DATA = 16_272;
   private static final byte[] NOTHING = new byte[0];
 
   private final BlockCipher cipher;
@@ -25,10 +22,10 @@ final class BlockInput implements CipherInput {
   private final byte[] firstIv;
   private byte[] iv;
 
-  /** Bytes that wait for a whole block; in CTR mode zeros, one for each byte of the current block that is done. */
-  private byte[] waiting = NOTHING;
+  /** The bytes of an incomplete block; in CTR mode, a zero for each byte of the current block that is done. */
+  private byte[] pending = NOTHING;
 
-  private boolean asked;
+  private boolean engineCalled;
 
   BlockInput(BlockCipher cipher, byte[] iv) {
     this.cipher = cipher;
@@ -44,7 +41,7 @@ final class BlockInput implements CipherInput {
     if (mode == BlockMode.CTR) {
       return length;
     }
-    int ready = Math.addExact(waiting.length, length) - (pads() && !encrypting ? blockSize : 0);
+    int ready = Math.addExact(pending.length, length) - (pads() && !encrypting ? blockSize : 0);
     return ready <= 0 ? 0 : ready - ready % blockSize;
   }
 
@@ -53,29 +50,29 @@ final class BlockInput implements CipherInput {
     if (mode == BlockMode.CTR) {
       return length;
     }
-    int all = Math.addExact(waiting.length, length);
+    int all = Math.addExact(pending.length, length);
     return pads() && encrypting ? Math.addExact(all, blockSize - all % blockSize) : all;
   }
 
   @Override
   public void update(byte[] data, int offset, int length, ByteBuffer output) {
-    notice(length);
+    reportIfLarge(length);
     int size = updateSize(length);
-    if (waiting.length == 0 && size == length && length <= PIECE) {
-      // Nothing waits before or after, as when a program writes large whole blocks.
+    if (pending.length == 0 && size == length && length <= MAX_PIECE) {
+      // Nothing is buffered before or after, as when a program writes large whole blocks.
       if (length > 0) {
         runPiece(ByteBuffer.wrap(data, offset, length), output, cipher.mechanism());
-        waiting = mode == BlockMode.CTR ? new byte[length % blockSize] : NOTHING;
+        pending = mode == BlockMode.CTR ? new byte[length % blockSize] : NOTHING;
       }
       return;
     }
-    byte[] all = joined(data, offset, length);
+    byte[] all = afterPending(data, offset, length);
     try {
       if (mode == BlockMode.CTR) {
         byte[] result = run(all, all.length, cipher.mechanism());
-        output.put(result, waiting.length, length);
+        output.put(result, pending.length, length);
         wipeIfPlain(result);
-        waiting = new byte[all.length % blockSize];
+        pending = new byte[all.length % blockSize];
         return;
       }
       if (size > 0) {
@@ -83,8 +80,8 @@ final class BlockInput implements CipherInput {
         output.put(result);
         wipeIfPlain(result);
       }
-      Arrays.fill(waiting, (byte) 0);
-      waiting = Arrays.copyOfRange(all, size, all.length);
+      Arrays.fill(pending, (byte) 0);
+      pending = Arrays.copyOfRange(all, size, all.length);
     } finally {
       Arrays.fill(all, (byte) 0);
     }
@@ -92,10 +89,10 @@ final class BlockInput implements CipherInput {
 
   @Override
   public byte[] finish(byte[] data, int offset, int length) {
-    notice(length);
+    reportIfLarge(length);
     byte[] ivBefore = iv;
-    byte[] all = joined(data, offset, length);
-    int sent = mode == BlockMode.CTR ? waiting.length : 0;
+    byte[] all = afterPending(data, offset, length);
+    int sent = mode == BlockMode.CTR ? pending.length : 0;
     try {
       // With padding, even empty data has a last block, which the engine adds or requires.
       if (all.length > sent || pads()) {
@@ -103,7 +100,7 @@ final class BlockInput implements CipherInput {
         return sent == 0 ? result : Arrays.copyOfRange(result, sent, result.length);
       }
       // Empty data gives an empty result, but the engine must check once that the key is allowed to do this.
-      return asked ? NOTHING : run(NOTHING, 0, cipher.mechanism());
+      return engineCalled ? NOTHING : run(NOTHING, 0, cipher.mechanism());
     } finally {
       iv = ivBefore;
       Arrays.fill(all, (byte) 0);
@@ -112,14 +109,14 @@ final class BlockInput implements CipherInput {
 
   @Override
   public void reset() {
-    Arrays.fill(waiting, (byte) 0);
-    waiting = NOTHING;
+    Arrays.fill(pending, (byte) 0);
+    pending = NOTHING;
     iv = firstIv;
-    asked = false;
+    engineCalled = false;
   }
 
-  private void notice(int length) {
-    if (length > MOST_OF_PKCS11) {
+  private void reportIfLarge(int length) {
+    if (length > MAX_PKCS11_DATA) {
       cipher.connection.useAddition("large-cipher", cipher.transformation.name());
     }
   }
@@ -128,10 +125,10 @@ final class BlockInput implements CipherInput {
     return cipher.finalMechanism != cipher.mechanism();
   }
 
-  private byte[] joined(byte[] data, int offset, int length) {
-    byte[] all = Arrays.copyOf(waiting, Math.addExact(waiting.length, length));
+  private byte[] afterPending(byte[] data, int offset, int length) {
+    byte[] all = Arrays.copyOf(pending, Math.addExact(pending.length, length));
     if (length > 0) {
-      System.arraycopy(data, offset, all, waiting.length, length);
+      System.arraycopy(data, offset, all, pending.length, length);
     }
     return all;
   }
@@ -141,7 +138,7 @@ final class BlockInput implements CipherInput {
     ByteBuffer result = ByteBuffer.allocate(Math.addExact(length, blockSize));
     int start = 0;
     do {
-      int size = Math.min(PIECE, length - start);
+      int size = Math.min(MAX_PIECE, length - start);
       boolean last = start + size == length;
       runPiece(ByteBuffer.wrap(data, start, size), result, last ? lastMechanism : cipher.mechanism());
       start += size;
@@ -156,7 +153,7 @@ final class BlockInput implements CipherInput {
   }
 
   private void runPiece(ByteBuffer piece, ByteBuffer output, long number) {
-    asked = true;
+    engineCalled = true;
     int start = output.position();
     // Computed first, because the output may overwrite the input.
     byte[] next = encrypting || mode == BlockMode.CTR ? null : mode.next(iv, piece);

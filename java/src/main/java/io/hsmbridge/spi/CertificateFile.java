@@ -18,7 +18,6 @@ import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -31,11 +30,11 @@ import java.util.regex.Pattern;
 import javax.crypto.EncryptedPrivateKeyInfo;
 
 /**
- * The certificates of a keystore, in a PKCS#12 file. {@code hsmbridge import} writes with this class too.
+ * Reads and writes {@link CertificateChains} as a PKCS#12 file. {@code hsmbridge import} writes with this class too.
  *
  * <p>An entry's name is its alias in hexadecimal UTF-8, which keeps the letter case. As with AWS, the chain of a key is
- * in a key entry, whose key only stands in for that of the HSM. Where the JDK cannot keep a chain so, and in older
- * files, it is trusted certificates: the second has {@code .1} behind the name, and so on.
+ * in a key entry, whose key only stands in for that of the HSM. If the JDK cannot store a chain that way, and in older
+ * files, it is stored as trusted certificates named {@code NAME}, {@code NAME.1} and so on.
  */
 public final class CertificateFile {
 
@@ -45,82 +44,83 @@ public final class CertificateFile {
   /** DER of the PKCS#12 type keyBag, 1.2.840.113549.1.12.10.1.1: a key in clear, which the JDK ignores. */
   private static final String KEY_BAG = "\u0006\u000b\u002a\u0086\u0048\u0086\u00f7\r\u0001\u000c\n\u0001\u0001";
 
-  /** The X.520 attribute "description", which marks our stand-ins. It is in clear, so it is found without a password. */
+  /** The X.520 attribute "description", which marks our stand-ins. It can be read without a password. */
   private static final String DESCRIPTION = "2.5.4.13";
   private static final String MARK = "hsmbridge: stands in for the key %s in the HSM";
   private static final Pattern MARKED = Pattern.compile(MARK.formatted("([0-9a-f]+)"));
 
-  /** Random keys by algorithm: others that open the file want one of the certificate's. */
+  /** Random keys by algorithm: other programs expect a key of the certificate's algorithm. */
   private static final Map<String, PrivateKey> STAND_INS = new ConcurrentHashMap<>();
 
-  private final Map<String, List<Certificate>> chains = new LinkedHashMap<>();
+  /** The entries of the file; also the lock for reading and writing it. */
+  private final CertificateChains chains = new CertificateChains();
 
-  /** The aliases whose chains are those of keys, and those that were set or removed since {@link #last}. */
-  private final Set<String> ofKeys = new HashSet<>();
-  private final Set<String> changed = new HashSet<>();
+  /** The aliases of key entries that other programs wrote. Their keys may be important, so they are kept. */
+  private final Set<String> foreignKeys = new HashSet<>();
 
-  /** The aliases of key entries that others wrote. Nobody knows what their keys are good for, so they are kept. */
-  private final Set<String> ofOthers = new HashSet<>();
-
-  /** What was last read or written, or null, and whether PBES2 worked then. */
+  /** The keystore that was last read or written, or null, and whether PBES2 worked then. */
   private KeyStore last;
   private boolean lastHadPbes2;
+  private boolean loadedWithoutPassword;
 
-  /** The chains by the keys that they are for; null after a change, until it is needed. */
-  private Map<ByteBuffer, List<Certificate>> byKey;
-
-  private boolean unread;
-
-  /** Begins without certificates. */
-  public CertificateFile() {}
-
-  synchronized void clear() {
-    chains.clear();
-    ofKeys.clear();
-    changed.clear();
-    ofOthers.clear();
-    last = null;
-    byKey = null;
-    unread = false;
+  public CertificateChains chains() {
+    return chains;
   }
 
-  /** Takes the certificates of a file in place of those before. */
-  public synchronized void read(byte[] content, char[] password) throws IOException {
-    clear();
+  /** Replaces the chains with those of a file; null content means an empty keystore. */
+  public void read(byte[] content, char[] password) throws IOException {
+    synchronized (chains) {
+      chains.reset(Map.of(), Set.of());
+      foreignKeys.clear();
+      last = null;
+      loadedWithoutPassword = false;
+      if (content != null) {
+        parse(content, password);
+      }
+    }
+  }
+
+  private void parse(byte[] content, char[] password) throws IOException {
     KeyStore file = Pkcs12.open(content, password);
     String raw = new String(content, StandardCharsets.ISO_8859_1);
     if (raw.contains(KEY_BAG)) {
       throw holdsKeys("ALIAS");
     }
+    Map<String, List<Certificate>> found = new LinkedHashMap<>();
+    Set<String> keyAliases = new HashSet<>();
     try {
       for (String name : new TreeSet<>(Collections.list(file.aliases()))) {
-        String alias = decoded(name);
+        String alias = decode(name);
         if (file.isKeyEntry(name)) {
           if (alias.equals(name) || !isText(alias)) {
             throw holdsKeys(Quoting.forShell(name));
           }
-          ofKeys.add(alias);
+          keyAliases.add(alias);
         }
         List<Certificate> chain = chain(file, name);
-        if (!chain.isEmpty() && !isBehindAnother(file, name)) {
-          chains.put(alias, chain);
+        if (!chain.isEmpty() && !isInAnotherChain(file, name)) {
+          found.put(alias, chain);
         }
       }
     } catch (KeyStoreException e) {
       throw new IOException("The certificates cannot be read: " + e.getMessage(), e);
     }
     if (file.getProvider() != Pkcs12.jdk()) {
-      chains.keySet().removeIf(this::isIssuer);
+      // The JDK names the issuers in a key's chain by their subjects, and BouncyCastle reads those as aliases.
+      keyAliases.stream()
+          .flatMap(alias -> found.getOrDefault(alias, List.of()).stream().skip(1))
+          .forEach(issuer -> found.remove(((X509Certificate) issuer).getSubjectX500Principal().getName()));
     }
-    ofOthers.addAll(ofKeys);
-    MARKED.matcher(raw).results().forEach(found -> ofOthers.remove(decoded(found.group(1))));
+    chains.reset(found, keyAliases);
+    foreignKeys.addAll(keyAliases);
+    MARKED.matcher(raw).results().forEach(mark -> foreignKeys.remove(decode(mark.group(1))));
     last = file;
     lastHadPbes2 = Pkcs12.hasPbes2();
-    unread = password == null && raw.contains(ENCRYPTED_DATA);
+    loadedWithoutPassword = password == null && raw.contains(ENCRYPTED_DATA);
   }
 
   /** Returns the alias for a name in the file; a name that another program wrote is the alias itself. */
-  private static String decoded(String name) {
+  private static String decode(String name) {
     try {
       return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(HexFormat.of().parseHex(name))).toString();
     } catch (IllegalArgumentException | CharacterCodingException e) {
@@ -128,12 +128,12 @@ public final class CertificateFile {
     }
   }
 
-  /** Tells an alias from what only looks like hexadecimal, such as the name {@code 2025} of somebody's real key. */
+  /** Distinguishes an alias from a name that only looks like hexadecimal, such as {@code 2025} for a real key. */
   private static boolean isText(String alias) {
     return alias.matches("[^ \\p{Cc}]\\P{Cc}*");
   }
 
-  /** Refuses the file for the private key of an alias, which is quoted for a shell. */
+  /** Returns the exception for a file with a real private key; the alias is quoted for a shell. */
   private static IOException holdsKeys(String alias) {
     return new IOException(
         "This PKCS#12 file holds private keys, but those of a CloudHSM keystore are in the HSM. Move the keys into the"
@@ -156,81 +156,81 @@ public final class CertificateFile {
     return chain;
   }
 
-  /** Tells whether a certificate is in the chain of an alias; another program may call one {@code 2024.1}. */
-  private static boolean isBehindAnother(KeyStore file, String name) throws KeyStoreException {
+  /** Returns whether a certificate is in the chain of an alias; another program may call one {@code 2024.1}. */
+  private static boolean isInAnotherChain(KeyStore file, String name) throws KeyStoreException {
     return name.matches("[0-9a-f]+[.][0-9]+")
         && chain(file, name.substring(0, name.indexOf('.'))).contains(file.getCertificate(name));
   }
 
-  /** The JDK names the issuers in a key's chain by their subjects, and BouncyCastle takes those for aliases. */
-  private boolean isIssuer(String alias) {
-    return ofKeys.stream()
-        .flatMap(key -> chain(key).stream().skip(1))
-        .anyMatch(issuer -> alias.equals(((X509Certificate) issuer).getSubjectX500Principal().getName()));
-  }
-
   /** Returns the file's content; without a password it has no key entries, and no protection. */
-  public synchronized byte[] write(char[] password) throws IOException {
-    if (unread) {
-      throw new IOException(
-          "The keystore was loaded without its password, so its certificates were not read and storing it would lose"
-              + " them. Load it again with the password.");
-    }
-    try {
-      KeyStore file = keptKeyEntries(password);
-      List<String> own = new ArrayList<>();
-      for (String alias : chains.keySet()) {
-        if ((file.isKeyEntry(name(alias)) || add(file, alias, password)) && !ofOthers.contains(alias)) {
-          own.add(alias);
-        }
+  public byte[] write(char[] password) throws IOException {
+    synchronized (chains) {
+      if (loadedWithoutPassword) {
+        throw new IOException(
+            "The keystore was loaded without its password, so its certificates were not read and storing it would lose"
+                + " them. Load it again with the password.");
       }
-      ByteArrayOutputStream content = new ByteArrayOutputStream();
-      file.store(content, password);
-      last = file;
-      lastHadPbes2 = Pkcs12.hasPbes2();
-      changed.clear();
-      // Readers put a key's chain together from all certificates of the file, by their names.
-      KeyStore again = own.isEmpty() ? null : Pkcs12.open(content.toByteArray(), password);
-      for (String alias : own) {
-        if (!chain(again, name(alias)).equals(chain(alias))) {
-          put(alias, false, chain(alias));
-        }
+      try {
+        return encode(password);
+      } catch (GeneralSecurityException e) {
+        throw new IOException("The certificates cannot be written: " + e.getMessage(), e);
       }
-      return changed.isEmpty() ? content.toByteArray() : write(password);
-    } catch (GeneralSecurityException e) {
-      throw new IOException("The certificates cannot be written: " + e.getMessage(), e);
     }
   }
 
-  /** Returns a keystore with the key entries of others and, because encrypting is slow, ours that are still right. */
-  private KeyStore keptKeyEntries(char[] password) throws GeneralSecurityException, IOException {
+  private byte[] encode(char[] password) throws GeneralSecurityException, IOException {
+    foreignKeys.removeAll(chains.changed);
+    KeyStore file = reusableKeyEntries(password);
+    List<String> ownKeys = new ArrayList<>();
+    for (String alias : chains.aliases()) {
+      if ((file.isKeyEntry(name(alias)) || add(file, alias, password)) && !foreignKeys.contains(alias)) {
+        ownKeys.add(alias);
+      }
+    }
+    ByteArrayOutputStream content = new ByteArrayOutputStream();
+    file.store(content, password);
+    last = file;
+    lastHadPbes2 = Pkcs12.hasPbes2();
+    chains.changed.clear();
+    // Readers rebuild a key's chain from all certificates, by name. If that changes it, store trusted certificates.
+    KeyStore reread = ownKeys.isEmpty() ? null : Pkcs12.open(content.toByteArray(), password);
+    for (String alias : ownKeys) {
+      if (!chain(reread, name(alias)).equals(chains.chain(alias))) {
+        chains.put(alias, false, chains.chain(alias));
+      }
+    }
+    return chains.changed.isEmpty() ? content.toByteArray() : encode(password);
+  }
+
+  /** Returns a keystore with the key entries of others and, because encrypting is slow, our unchanged ones. */
+  private KeyStore reusableKeyEntries(char[] password) throws GeneralSecurityException, IOException {
     if (last == null || last.getProvider() != Pkcs12.jdk() || lastHadPbes2 && !Pkcs12.hasPbes2()) {
       KeyStore file = Pkcs12.empty();
-      for (String alias : ofOthers) {
-        if (!(last.getKey(name(alias), password) instanceof PrivateKey key) || chain(alias).isEmpty()) {
+      for (String alias : foreignKeys) {
+        if (!(last.getKey(name(alias), password) instanceof PrivateKey key) || chains.chain(alias).isEmpty()) {
           throw new KeyStoreException("the entry " + name(alias) + " would be lost; register BouncyCastle last");
         }
-        KeyStore.Entry entry = new KeyStore.PrivateKeyEntry(key, chain(alias).toArray(new Certificate[0]));
+        KeyStore.Entry entry = new KeyStore.PrivateKeyEntry(key, chains.chain(alias).toArray(new Certificate[0]));
         file.setEntry(name(alias), entry, Pkcs12.protection(password));
       }
       return file;
     }
     Set<String> kept = new HashSet<>();
-    for (String alias : ofKeys) {
-      if (!changed.contains(alias) && !ofOthers.contains(alias) && last.isKeyEntry(name(alias))) {
+    for (String alias : chains.aliases()) {
+      if (!chains.changed.contains(alias) && !foreignKeys.contains(alias) && last.isKeyEntry(name(alias))) {
         kept.add(alias);
       }
     }
-    if (kept.stream().limit(1).noneMatch(alias -> opens(alias, password))) {
+    if (kept.stream().limit(1).noneMatch(alias -> canDecrypt(alias, password))) {
       kept.clear();
     }
-    kept.addAll(ofOthers);
+    kept.addAll(foreignKeys);
     if (kept.isEmpty()) {
       return Pkcs12.empty();
     }
     for (String name : Collections.list(last.aliases())) {
-      if (!last.isKeyEntry(name) || !kept.contains(decoded(name))) {
-        // Emptied first: the JDK counts a shared issuer once, takes it off for each chain, and at zero stores none.
+      if (!last.isKeyEntry(name) || !kept.contains(decode(name))) {
+        // Emptied first: the JDK counts a shared issuer once, subtracts it for each chain, and at zero stores none.
         last.setKeyEntry(name, new EncryptedPrivateKeyInfo("DES", new byte[1]).getEncoded(), null);
         last.deleteEntry(name);
       }
@@ -238,10 +238,10 @@ public final class CertificateFile {
     return last;
   }
 
-  /** Adds the chain of an alias to a file; tells whether it became a key entry. */
+  /** Adds the chain of an alias to a file; returns whether it became a key entry. */
   private boolean add(KeyStore file, String alias, char[] password) throws GeneralSecurityException {
-    Certificate[] chain = chain(alias).toArray(new Certificate[0]);
-    if (ofKeys.contains(alias) && isText(alias) && password != null) {
+    Certificate[] chain = chains.chain(alias).toArray(new Certificate[0]);
+    if (chains.isKeyAlias(alias) && isText(alias) && password != null) {
       try {
         Set<KeyStore.Entry.Attribute> mark = Set.of(new PKCS12Attribute(DESCRIPTION, MARK.formatted(name(alias))));
         KeyStore.Entry entry = new KeyStore.PrivateKeyEntry(standIn(chain[0]), chain, mark);
@@ -257,7 +257,7 @@ public final class CertificateFile {
     return false;
   }
 
-  private boolean opens(String alias, char[] password) {
+  private boolean canDecrypt(String alias, char[] password) {
     try {
       return password != null && last.getKey(name(alias), password) != null;
     } catch (GeneralSecurityException e) {
@@ -279,44 +279,5 @@ public final class CertificateFile {
 
   private static String name(String alias) {
     return HexFormat.of().formatHex(alias.getBytes(StandardCharsets.UTF_8));
-  }
-
-  /** Returns the aliases that have certificates. */
-  public synchronized Set<String> aliases() {
-    return Set.copyOf(chains.keySet());
-  }
-
-  /** Returns the chain of an alias; empty if there is none. */
-  public synchronized List<Certificate> chain(String alias) {
-    return chains.getOrDefault(alias, List.of());
-  }
-
-  /** Returns the first chain for a private key, under any alias; empty if there is none. */
-  synchronized List<Certificate> chainOf(KeyEntry key) {
-    if (!key.isPrivateKey()) {
-      return List.of();
-    }
-    if (byKey == null) {
-      byKey = new HashMap<>();
-      chains.values().forEach(chain -> byKey.putIfAbsent(KeyEntry.publicKeyOf(chain), chain));
-    }
-    return byKey.getOrDefault(key.publicKey(), List.of());
-  }
-
-  /** Sets the chain of a key, or a trusted certificate; an empty chain removes the entry. */
-  public synchronized void put(String alias, boolean ofKey, List<Certificate> chain) {
-    chains.compute(alias, (same, before) -> chain.isEmpty() ? null : List.copyOf(chain));
-    ofOthers.remove(alias);
-    ofKeys.remove(alias);
-    if (ofKey) {
-      ofKeys.add(alias);
-    }
-    changed.add(alias);
-    byKey = null;
-  }
-
-  /** Returns the first alias whose first certificate is this one, or null. */
-  synchronized String aliasOf(Certificate certificate) {
-    return chains.keySet().stream().filter(alias -> chain(alias).get(0).equals(certificate)).findFirst().orElse(null);
   }
 }

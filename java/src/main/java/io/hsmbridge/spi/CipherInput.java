@@ -1,30 +1,23 @@
 package io.hsmbridge.spi;
 
-import io.hsmbridge.engine.HsmException;
 import java.nio.ByteBuffer;
 import javax.crypto.IllegalBlockSizeException;
 
 /** Collects the data of a cipher and sends it to the engine. */
 interface CipherInput {
 
-  /** Returns how many bytes {@link #update} writes for this many. */
+  /** Returns the output size of {@link #update} for an input size. */
   int updateSize(int length);
 
-  /** Returns how many bytes {@link #finish} returns for this many, at most. */
+  /** Returns the maximum output size of {@link #finish} for an input size. */
   int finalSize(int length);
 
-  /**
-   * Takes data, and writes to a buffer what is ready: as many bytes as {@link #updateSize} says. If the engine refuses
-   * with an HsmException, call {@link #reset}.
-   */
+  /** Adds data and writes {@link #updateSize} bytes of output. After an HsmException, call {@link #reset}. */
   void update(byte[] data, int offset, int length, ByteBuffer output);
 
-  /**
-   * Returns the rest of the result, and throws if there is more data than one call can take. Changes nothing, so that a
-   * caller can try again with a larger buffer.
-   */
+  /** Returns the rest of the result without changing any state, so that a caller can retry with a larger buffer. */
   byte[] finish(byte[] data, int offset, int length) throws IllegalBlockSizeException;
 
-  /** Wipes the data and begins again. */
+  /** Wipes the data and starts again. */
   void reset();
 }

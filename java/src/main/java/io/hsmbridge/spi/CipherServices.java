@@ -26,8 +26,8 @@ import javax.crypto.spec.PSource;
 
 /**
  * The ciphers. Every transformation is a service of its own, because {@code AES} alone would promise modes that the HSM
- * does not have. Source: the AWS CloudHSM user guide, page "java-lib-supported_5". A name without a mode means what it
- * does in the JDK's providers.
+ * does not have. Source: the AWS CloudHSM user guide, page "java-lib-supported_5". A name without a mode has the same
+ * meaning as in the JDK.
  */
 final class CipherServices {
 
@@ -76,7 +76,7 @@ final class CipherServices {
           rsa("RSAAESWrap/ECB/OAEPWithSHA-384ANDMGF1Padding", Hash.SHA384),
           rsa("RSAAESWrap/ECB/OAEPWithSHA-512ANDMGF1Padding", Hash.SHA512));
 
-  /** Makes a cipher for one transformation. */
+  /** Creates a cipher for one transformation. */
   private interface Factory {
     HsmCipher create(Connection connection, Transformation transformation);
   }

@@ -1,15 +1,15 @@
 package io.hsmbridge.spi;
 
-import io.hsmbridge.key.ChoiceGuard;
 import io.hsmbridge.key.HsmKey;
+import io.hsmbridge.key.ProviderSelectionGuard;
 import io.hsmbridge.software.Software;
 import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
 import java.util.Set;
 
 /**
- * Another provider's service for an algorithm that the HSM lacks, offered to JCA once more. Only on this try does the
- * provider get a key that may leave the HSM: on its own, nothing tells {@link ChoiceGuard} which algorithm is wanted.
+ * Another provider's service for an algorithm that the HSM lacks, offered to JCA once more. That provider gets an
+ * extractable key only on this attempt: {@link ProviderSelectionGuard} cannot see the algorithm otherwise.
  */
 final class ClearKeyService extends Provider.Service {
 
@@ -22,7 +22,7 @@ final class ClearKeyService extends Provider.Service {
     this.other = other;
   }
 
-  /** Returns null if no other provider has the algorithm, or if it is not JCA that asks all providers for it. */
+  /** Returns null if no other provider has the algorithm, or if the caller is not JCA's search of all providers. */
   static Provider.Service of(String type, String algorithm) {
     // JCA also asks for parts of a transformation, such as AES//NoPadding, when the HSM has the whole.
     boolean offered = WITH_KEY.contains(type) && !algorithm.contains("//") && StackWalker.getInstance()
@@ -37,6 +37,7 @@ final class ClearKeyService extends Provider.Service {
 
   @Override
   public boolean supportsParameter(Object parameter) {
-    return parameter instanceof HsmKey key && other.supportsParameter(key) && ChoiceGuard.allowNextTry(getType(), key);
+    return parameter instanceof HsmKey key && other.supportsParameter(key)
+        && ProviderSelectionGuard.allowNextTry(getType(), key);
   }
 }

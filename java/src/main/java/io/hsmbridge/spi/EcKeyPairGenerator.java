@@ -25,7 +25,7 @@ final class EcKeyPairGenerator extends HsmKeyPairGenerator {
 
   @Override
   public void initialize(int bits, SecureRandom random) {
-    use(Curve.ofSize(bits).orElseThrow(() -> new InvalidParameterException(unknown("of " + bits + " bits"))));
+    use(Curve.ofSize(bits).orElseThrow(() -> new InvalidParameterException(Curve.unknown("of " + bits + " bits"))));
   }
 
   @Override
@@ -46,26 +46,22 @@ final class EcKeyPairGenerator extends HsmKeyPairGenerator {
       throws InvalidAlgorithmParameterException {
     byte[] curve = (byte[]) ofPublic.get(Attributes.EC_PARAMS);
     if (curve == null) {
-      throw lacks("EC", "EC_PARAMS, its curve, such as EcParams.EC_CURVE_PRIME256");
+      throw missingAttribute("EC", "EC_PARAMS, its curve, such as EcParams.EC_CURVE_PRIME256");
     }
     boolean edwards = Arrays.equals(curve, EcParams.EC_CURVE_ED25519);
     if (edwards) {
-      Templates.takeEcAsEdwards(ofPublic);
-      Templates.takeEcAsEdwards(ofPrivate);
+      Templates.replaceEcWithEdwards(ofPublic);
+      Templates.replaceEcWithEdwards(ofPrivate);
     }
-    generateBy(edwards ? Mechanisms.EC_EDWARDS_KEY_PAIR_GEN : Mechanisms.EC_KEY_PAIR_GEN);
+    setMechanism(edwards ? Mechanisms.EC_EDWARDS_KEY_PAIR_GEN : Mechanisms.EC_KEY_PAIR_GEN);
   }
 
-  private void use(Optional<Curve> curve, String asked) throws InvalidAlgorithmParameterException {
-    use(curve.orElseThrow(() -> new InvalidAlgorithmParameterException(unknown(asked))));
+  private void use(Optional<Curve> curve, String description) throws InvalidAlgorithmParameterException {
+    use(curve.orElseThrow(() -> new InvalidAlgorithmParameterException(Curve.unknown(description))));
   }
 
   private void use(Curve curve) {
-    generateBy(Mechanisms.EC_KEY_PAIR_GEN);
-    generateWith(Map.of(Attributes.EC_PARAMS, curve.der()), Map.of());
-  }
-
-  private static String unknown(String asked) {
-    return "The HSM has no curve " + asked + ". It has " + Curve.names() + ".";
+    setMechanism(Mechanisms.EC_KEY_PAIR_GEN);
+    setTemplates(Map.of(Attributes.EC_PARAMS, curve.der()), Map.of());
   }
 }

@@ -4,24 +4,24 @@ import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** The DER form of an ECDSA signature, a SEQUENCE of the two INTEGERs r and s (RFC 3279, 2.2.3), as the engine has it. */
+/** Converts ECDSA signatures between the engine's DER (RFC 3279, 2.2.3) and r and s of fixed length (IEEE P1363). */
 final class EcdsaEncoding {
 
   private static final byte INTEGER = 0x02;
   private static final byte SEQUENCE = 0x30;
 
-  /** Says that the length is in the next byte. */
+  /** Means that the length is in the next byte. */
   private static final byte LONG = (byte) 0x81;
 
   private EcdsaEncoding() {}
 
-  /** Returns r and s of the engine's signature, each of a number of bytes (IEEE P1363). */
+  /** Converts from DER; r and s each get this many bytes. */
   static byte[] toFixedLength(byte[] signature, int bytes) {
     ByteBuffer fixed = ByteBuffer.allocate(2 * bytes);
     int length = signature[1] == LONG ? 4 : 3;
     for (int i = 0; i < 2; i++) {
       int end = length + 1 + signature[length];
-      // A zero may stand before the number, or the number may be shorter.
+      // The number may have a leading zero, or be shorter.
       int count = Math.min(bytes, signature[length]);
       fixed.position(fixed.position() + bytes - count).put(signature, end - count, count);
       length = end + 1;
@@ -29,7 +29,7 @@ final class EcdsaEncoding {
     return fixed.array();
   }
 
-  /** Reads two numbers of equal length. */
+  /** Converts to DER. */
   static byte[] fromFixedLength(byte[] signature) {
     int half = signature.length / 2;
     byte[] r = new BigInteger(1, Arrays.copyOf(signature, half)).toByteArray();

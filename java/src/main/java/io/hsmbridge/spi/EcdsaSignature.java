@@ -54,7 +54,7 @@ final class EcdsaSignature extends HsmSignature {
     }
   }
 
-  /** Read only when needed, because a key of the HSM checks who asks, which takes time. */
+  /** Read only when needed, because a key in the HSM checks its caller, which takes time. */
   private ECParameterSpec curve() {
     return key == null ? null : key.getParams();
   }

@@ -19,7 +19,7 @@ final class Ed25519KeyPairGenerator extends HsmKeyPairGenerator {
 
   Ed25519KeyPairGenerator(Connection connection) {
     super("Ed25519", connection, Mechanisms.EC_EDWARDS_KEY_PAIR_GEN);
-    generateWith(CURVE, Map.of());
+    setTemplates(CURVE, Map.of());
   }
 
   @Override
@@ -27,7 +27,7 @@ final class Ed25519KeyPairGenerator extends HsmKeyPairGenerator {
     if (bits != BITS) {
       throw new InvalidParameterException("An Ed25519 key has 255 bits, not " + bits + ".");
     }
-    generateWith(CURVE, Map.of());
+    setTemplates(CURVE, Map.of());
   }
 
   @Override
@@ -38,13 +38,13 @@ final class Ed25519KeyPairGenerator extends HsmKeyPairGenerator {
           "An Ed25519 key pair needs NamedParameterSpec.ED25519 or a KeyPairAttributesMap, not "
               + (name == null ? "other parameters" : name) + ".");
     }
-    generateWith(CURVE, Map.of());
+    setTemplates(CURVE, Map.of());
   }
 
   @Override
   void complete(Map<String, Object> ofPublic, Map<String, Object> ofPrivate) {
     ofPublic.putIfAbsent(Attributes.EC_PARAMS, EcParams.EC_CURVE_ED25519);
-    Templates.takeEcAsEdwards(ofPublic);
-    Templates.takeEcAsEdwards(ofPrivate);
+    Templates.replaceEcWithEdwards(ofPublic);
+    Templates.replaceEcWithEdwards(ofPrivate);
   }
 }

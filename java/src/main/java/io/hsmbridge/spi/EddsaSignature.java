@@ -14,12 +14,8 @@ final class EddsaSignature extends HsmSignature {
   private final boolean prehashed;
 
   EddsaSignature(Connection connection, boolean prehashed) {
-    super(
-        connection,
-        Mechanisms.EDDSA,
-        prehashed ? SignatureInput.digest(Hash.SHA512) : SignatureInput.message(),
-        "Ed25519",
-        "EdDSA");
+    super(connection, Mechanisms.EDDSA, prehashed ? SignatureInput.digest(Hash.SHA512) : SignatureInput.message(),
+        "Ed25519", "EdDSA");
     this.prehashed = prehashed;
   }
 
@@ -28,14 +24,12 @@ final class EddsaSignature extends HsmSignature {
     return Parameters.eddsa(prehashed);
   }
 
-  /** Accepts parameters that repeat what the algorithm's name says. */
+  /** Accepts parameters that match the algorithm's name. */
   @Override
   void setParameters(AlgorithmParameterSpec parameters) throws InvalidAlgorithmParameterException {
     if (!(parameters instanceof EdDSAParameterSpec eddsa)) {
       super.setParameters(parameters);
-      return;
-    }
-    if (eddsa.isPrehash() != prehashed || eddsa.getContext().isPresent()) {
+    } else if (eddsa.isPrehash() != prehashed || eddsa.getContext().isPresent()) {
       throw new InvalidAlgorithmParameterException(
           "The HSM has Ed25519 and Ed25519ph without a context; choose between them by the algorithm's name.");
     }

@@ -17,7 +17,7 @@ import java.util.Arrays;
 import javax.crypto.spec.GCMParameterSpec;
 
 /**
- * AES in GCM mode (NIST SP 800-38D). The HSM makes a new IV whenever it encrypts or wraps, and ignores one that the
+ * AES in GCM mode (NIST SP 800-38D). The HSM generates a new IV whenever it encrypts or wraps, and ignores one that the
  * caller gives; {@code getIV} returns it after the operation. All tags have the same length.
  */
 final class GcmCipher extends HsmCipher {
@@ -25,11 +25,11 @@ final class GcmCipher extends HsmCipher {
   private static final int TAG_BITS = 128;
   private static final int TAG_SIZE = TAG_BITS / Byte.SIZE;
 
-  /** The length of the IVs that the HSM makes and puts before the ciphertext. */
+  /** The length of the IVs that the HSM generates and puts before the ciphertext. */
   private static final int IV_SIZE = 12;
 
   private final ByteArrayOutputStream aad = new ByteArrayOutputStream();
-  private WholeInput data;
+  private SinglePartInput data;
 
   GcmCipher(Connection connection, Transformation transformation) {
     super(connection, transformation);
@@ -45,16 +45,16 @@ final class GcmCipher extends HsmCipher {
       }
       return;
     }
-    if (!(spec instanceof GCMParameterSpec given)) {
+    if (!(spec instanceof GCMParameterSpec gcm)) {
       throw new InvalidAlgorithmParameterException(
           "Wrong parameter type: GCM takes a GCMParameterSpec, not " + Quoting.type(spec) + ".");
     }
-    if (given.getTLen() != TAG_BITS) {
+    if (gcm.getTLen() != TAG_BITS) {
       throw new InvalidAlgorithmParameterException(
-          "The HSM's GCM tags have " + TAG_BITS + " bits, not " + given.getTLen() + ".");
+          "The HSM's GCM tags have " + TAG_BITS + " bits, not " + gcm.getTLen() + ".");
     }
     if (!isEncrypting()) {
-      iv = given.getIV();
+      iv = gcm.getIV();
       if (iv.length == 0) {
         throw new InvalidAlgorithmParameterException(
             "The IV is empty; give the one that getIV() returned after the encryption.");
@@ -66,13 +66,13 @@ final class GcmCipher extends HsmCipher {
   CipherInput newInput() {
     data =
         isEncrypting()
-            ? new WholeInput(plain -> received(apply(plain)), size -> size + TAG_SIZE)
-            : new WholeInput(this::open, size -> Math.max(0, size - TAG_SIZE));
+            ? new SinglePartInput(plain -> stripIv(apply(plain)), size -> size + TAG_SIZE)
+            : new SinglePartInput(this::decrypt, size -> Math.max(0, size - TAG_SIZE));
     return data;
   }
 
   /** Reports data that is too short for a tag as a wrong tag, as SunJCE does. */
-  private byte[] open(byte[] sealed) {
+  private byte[] decrypt(byte[] sealed) {
     try {
       return apply(sealed);
     } catch (HsmException e) {
@@ -94,7 +94,7 @@ final class GcmCipher extends HsmCipher {
   }
 
   @Override
-  byte[] received(byte[] sealed) {
+  byte[] stripIv(byte[] sealed) {
     iv = Arrays.copyOf(sealed, IV_SIZE);
     return Arrays.copyOfRange(sealed, IV_SIZE, sealed.length);
   }

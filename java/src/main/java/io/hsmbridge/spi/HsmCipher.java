@@ -14,6 +14,7 @@ import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.KeyObjects;
 import io.hsmbridge.key.SoftwareKeys;
 import io.hsmbridge.software.Software;
+import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.security.AlgorithmParameters;
 import java.security.InvalidAlgorithmParameterException;
@@ -41,30 +42,30 @@ abstract class HsmCipher extends DataCipher {
   final Connection connection;
   final Transformation transformation;
 
-  /** Null if the cipher has none, or the HSM has not made it yet. */
+  /** Null if the cipher has none, or the HSM has not generated it yet. */
   byte[] iv;
 
   /** Runs after each initialisation. */
   Runnable onInit = () -> {};
 
   private int mode;
-  private Key given;
+  private Key callersKey;
   private KeyInUse key;
-  private Map<String, Object> unwrapped;
+  private Map<String, Object> unwrapTemplate;
 
   HsmCipher(Connection connection, Transformation transformation) {
     this.connection = connection;
     this.transformation = transformation;
   }
 
-  /** Takes the parameters of an initialisation, null if there are none; the mode is set already. */
+  /** Applies the parameters of {@code init}, which may be null; the mode is already set. */
   void start(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
     if (spec != null) {
       throw new InvalidAlgorithmParameterException(transformation.name() + " has no parameters.");
     }
   }
 
-  /** Makes what collects data to encrypt or decrypt; null if the cipher is for keys only. */
+  /** Creates the collector for the data to encrypt or decrypt; null if the cipher is for keys only. */
   CipherInput newInput() throws InvalidKeyException {
     return null;
   }
@@ -88,13 +89,13 @@ abstract class HsmCipher extends DataCipher {
     return null;
   }
 
-  /** Returns how long a wrapped key of so many bytes is, at most. */
+  /** Returns the maximum size of a wrapped key with this many bytes. */
   int wrappedSize(int length) {
     return length;
   }
 
-  /** Removes the cipher's own part, such as an IV, from the engine's result. */
-  byte[] received(byte[] wrapped) {
+  /** Removes the IV from the engine's result, if the mechanism puts one there. */
+  byte[] stripIv(byte[] wrapped) {
     return wrapped;
   }
 
@@ -102,12 +103,11 @@ abstract class HsmCipher extends DataCipher {
     return mode == Cipher.ENCRYPT_MODE || mode == Cipher.WRAP_MODE;
   }
 
-  final KeyInUse key() {
-    return key;
-  }
-
-  final Key givenKey() {
-    return given;
+  /** Returns the modulus of an RSA key, from the HSM if the caller's key object lacks it. */
+  final BigInteger modulus() {
+    return callersKey instanceof RSAKey rsa
+        ? rsa.getModulus()
+        : Values.integer(key.use(connection.engine()::attributes), Attributes.MODULUS);
   }
 
   /** Encrypts or decrypts in one call of the engine. */
@@ -166,7 +166,9 @@ abstract class HsmCipher extends DataCipher {
 
   private void init(int opmode, Key newKey, AlgorithmParameterSpec spec)
       throws InvalidKeyException, InvalidAlgorithmParameterException {
-    end();
+    restart();
+    input = null;
+    key = KeyInUse.release(key);
     transformation.requireMode(opmode);
     mode = opmode;
     requireKind(newKey);
@@ -182,9 +184,9 @@ abstract class HsmCipher extends DataCipher {
     if (attributes != null && mode != Cipher.UNWRAP_MODE) {
       throw new InvalidAlgorithmParameterException("Attributes of a key can be given in UNWRAP_MODE only.");
     }
-    unwrapped = Templates.of(attributes);
+    unwrapTemplate = Templates.of(attributes);
     start(own);
-    given = newKey;
+    callersKey = newKey;
     key = new KeyInUse(connection, newKey, Map.of());
     boolean forData = mode == Cipher.ENCRYPT_MODE || mode == Cipher.DECRYPT_MODE;
     input = forData ? newInput() : null;
@@ -198,7 +200,7 @@ abstract class HsmCipher extends DataCipher {
   void restart() {
     super.restart();
     if (key != null) {
-      key.finished();
+      key.markFinished();
     }
   }
 
@@ -213,12 +215,6 @@ abstract class HsmCipher extends DataCipher {
     }
   }
 
-  private void end() {
-    restart();
-    input = null;
-    key = KeyInUse.release(key);
-  }
-
   @Override
   protected final byte[] engineWrap(Key payload) throws IllegalBlockSizeException, InvalidKeyException {
     if (!(payload instanceof HsmKey wrapped)) {
@@ -228,7 +224,7 @@ abstract class HsmCipher extends DataCipher {
       throw new InvalidKeyException("The " + payload + " was made through another provider instance; use that one.");
     }
     try {
-      return received(
+      return stripIv(
           key.finish(handle -> connection.engine().wrap(handle, mechanism(), parameter(), wrapped.handle())));
     } catch (HsmException e) {
       throw Errors.wrap(e);
@@ -238,7 +234,7 @@ abstract class HsmCipher extends DataCipher {
   @Override
   protected final Key engineUnwrap(byte[] wrapped, String algorithm, int kind)
       throws InvalidKeyException, NoSuchAlgorithmException {
-    Map<String, Object> template = Templates.forUnwrapping(unwrapped, algorithm, kind);
+    Map<String, Object> template = Templates.forUnwrapping(unwrapTemplate, algorithm, kind);
     if (wrapped == null) {
       throw new InvalidKeyException("The wrapped key is null.");
     }

@@ -35,10 +35,7 @@ import javax.crypto.SecretKey;
 import javax.crypto.ShortBufferException;
 import javax.crypto.spec.SecretKeySpec;
 
-/**
- * ECDH in the HSM, with or without a KDF of ANSI X9.63. The result is a key of the HSM; its bytes are returned only if
- * the HSM allows it.
- */
+/** ECDH, with or without a KDF of ANSI X9.63. The result is a key in the HSM, or bytes if the HSM allows that. */
 final class HsmKeyAgreement extends KeyAgreementSpi {
 
   /** The name of a shared secret in TLS; JSSE needs its bytes. */
@@ -93,7 +90,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
     if (!lastPhase) {
       throw new IllegalStateException("Only two party agreement supported, lastPhase must be true.");
     }
-    peer = checked(otherKey);
+    peer = encodePeer(otherKey);
     return null;
   }
 
@@ -120,9 +117,8 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
   @Override
   protected SecretKey engineGenerateSecret(String algorithm) throws NoSuchAlgorithmException, InvalidKeyException {
     Matcher aes = AES_IDENTIFIER.matcher(algorithm);
-    boolean identified = aes.matches();
-    Optional<SecretAlgorithm> known =
-        identified ? Optional.of(SecretAlgorithm.AES) : SecretAlgorithm.ofName(algorithm);
+    boolean isAesOid = aes.matches();
+    Optional<SecretAlgorithm> known = isAesOid ? Optional.of(SecretAlgorithm.AES) : SecretAlgorithm.ofName(algorithm);
     if (known.isEmpty() && !PREMASTER.equalsIgnoreCase(algorithm)) {
       throw new NoSuchAlgorithmException(
           "The HSM derives keys for AES, DESede, GenericSecret, HmacSHA1 to HmacSHA512 and " + PREMASTER + ", not for "
@@ -137,10 +133,13 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
         Arrays.fill(value, (byte) 0);
       } else {
         Map<String, Object> template = Templates.of(attributes);
-        if (identified) {
-          Templates.putSame(template, Attributes.VALUE_LEN, 16L + 4 * Integer.parseInt("0" + aes.group(1)));
+        if (isAesOid) {
+          Templates.putExpected(template, Attributes.VALUE_LEN, 16L + 4 * Integer.parseInt("0" + aes.group(1)));
         }
-        secret = KeyObjects.ofSecret(connection, derive(completed(template, known.get())), known.get().standardName);
+        complete(template, known.get());
+        Engine engine = connection.engine();
+        long derived = key.finish(base -> engine.derive(base, Mechanisms.ECDH1_DERIVE, parameter(), template));
+        secret = KeyObjects.ofSecret(connection, derived, known.get().standardName);
       }
       peer = null;
       return secret;
@@ -163,8 +162,8 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
     attributes = newAttributes == null ? null : new KeyAttributesMap(newAttributes);
   }
 
-  /** Returns the other side's public key; refuses one on another curve, and has the engine check a software key. */
-  private byte[] checked(Key otherKey) throws InvalidKeyException {
+  /** Returns the peer's encoded key. Refuses one on another curve, and lets the engine check a software key. */
+  private byte[] encodePeer(Key otherKey) throws InvalidKeyException {
     if (!(otherKey instanceof PublicKey) || !isEc(otherKey) || !"X.509".equals(otherKey.getFormat())) {
       throw new InvalidKeyException("ECDH needs a public EC key, not " + SoftwareKeys.describe(otherKey) + ".");
     }
@@ -179,11 +178,11 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
   }
 
   /** Completes a template. Without a KDF and a length, the key gets the whole shared secret. */
-  private Map<String, Object> completed(Map<String, Object> template, SecretAlgorithm algorithm)
+  private Map<String, Object> complete(Map<String, Object> template, SecretAlgorithm algorithm)
       throws InvalidAlgorithmParameterException {
     boolean whole = kdf == Mechanisms.KDF_NULL && algorithm != SecretAlgorithm.DESEDE;
     if (whole && !template.containsKey(Attributes.VALUE_LEN)) {
-      Templates.putSame(template, Attributes.KEY_TYPE, algorithm.keyType);
+      Templates.putExpected(template, Attributes.KEY_TYPE, algorithm.keyType);
     } else {
       algorithm.complete(template);
     }
@@ -202,13 +201,9 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
   }
 
   private byte[] deriveValue() throws InvalidAlgorithmParameterException {
-    Map<String, Object> template = completed(Templates.of(attributes), SecretAlgorithm.GENERIC_SECRET);
+    Map<String, Object> template = complete(Templates.of(attributes), SecretAlgorithm.GENERIC_SECRET);
     Engine engine = connection.engine();
     return key.finish(handle -> engine.deriveValue(handle, Mechanisms.ECDH1_DERIVE, parameter(), template));
-  }
-
-  private long derive(Map<String, Object> template) {
-    return key.finish(handle -> connection.engine().derive(handle, Mechanisms.ECDH1_DERIVE, parameter(), template));
   }
 
   private byte[] parameter() {
@@ -221,10 +216,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
     }
   }
 
-  /**
-   * Returns the shared info in BouncyCastle's {@code UserKeyingMaterialSpec}, which CMS uses. It is read by reflection,
-   * because the provider has no dependencies.
-   */
+  /** Reads BouncyCastle's {@code UserKeyingMaterialSpec}, as used by CMS, by reflection: we have no dependencies. */
   private static Optional<byte[]> keyingMaterial(AlgorithmParameterSpec parameters) {
     try {
       return Optional.of((byte[]) parameters.getClass().getMethod("getUserKeyingMaterial").invoke(parameters));

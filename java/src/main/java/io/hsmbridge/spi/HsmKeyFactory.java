@@ -23,32 +23,29 @@ import java.security.spec.X509EncodedKeySpec;
 import java.util.Arrays;
 import java.util.Map;
 
-/**
- * Imports private and public keys into the HSM, from encodings, the JDK's specifications or attributes. Without
- * attributes, they become session keys without a label.
- */
+/** Imports private and public keys into the HSM. Without attributes, they become session keys without a label. */
 final class HsmKeyFactory extends KeyFactorySpi {
 
   private final Connection connection;
-  private final KeyParts parts;
+  private final KeyEncoder encoder;
 
-  HsmKeyFactory(Connection connection, KeyParts parts) {
+  HsmKeyFactory(Connection connection, KeyEncoder encoder) {
     this.connection = connection;
-    this.parts = parts;
+    this.encoder = encoder;
   }
 
   @Override
   protected PublicKey engineGeneratePublic(KeySpec spec) throws InvalidKeySpecException {
-    KeyParts reader = reader(spec);
+    KeyEncoder keyEncoder = encoderFor(spec);
     byte[] encoded;
     if (spec instanceof KeyAttributesMap map) {
-      encoded = reader.publicKey(map);
+      encoded = keyEncoder.publicKey(map);
     } else if (spec instanceof X509EncodedKeySpec x509) {
       encoded = x509.getEncoded();
     } else {
-      encoded = reader.publicKey(required(spec, PKCS8EncodedKeySpec.class));
+      encoded = keyEncoder.publicKey(requireNot(spec, PKCS8EncodedKeySpec.class));
     }
-    Key key = imported(spec, Attributes.CLASS_PUBLIC_KEY, reader.keyType, Attributes.PUBLIC_KEY_INFO, encoded);
+    Key key = importKey(spec, Attributes.CLASS_PUBLIC_KEY, keyEncoder.keyType, Attributes.PUBLIC_KEY_INFO, encoded);
     if (key instanceof ECPublicKey && encoded.length < key.getEncoded().length) {
       connection.useAddition("more-key-specs", "compressed point");
     }
@@ -57,21 +54,21 @@ final class HsmKeyFactory extends KeyFactorySpi {
 
   @Override
   protected PrivateKey engineGeneratePrivate(KeySpec spec) throws InvalidKeySpecException {
-    KeyParts reader = reader(spec);
+    KeyEncoder keyEncoder = encoderFor(spec);
     byte[] encoded;
     if (spec instanceof KeyAttributesMap map) {
-      encoded = reader.privateKey(map);
+      encoded = keyEncoder.privateKey(map);
     } else if (spec instanceof PKCS8EncodedKeySpec pkcs8) {
       encoded = pkcs8.getEncoded();
     } else {
-      encoded = reader.privateKey(required(spec, X509EncodedKeySpec.class));
+      encoded = keyEncoder.privateKey(requireNot(spec, X509EncodedKeySpec.class));
     }
     return (PrivateKey)
-        imported(spec, Attributes.CLASS_PRIVATE_KEY, reader.keyType, Attributes.PRIVATE_KEY_INFO, encoded);
+        importKey(spec, Attributes.CLASS_PRIVATE_KEY, keyEncoder.keyType, Attributes.PRIVATE_KEY_INFO, encoded);
   }
 
-  private KeyParts reader(KeySpec spec) {
-    return spec instanceof KeyAttributesMap map ? parts.reading(map) : parts;
+  private KeyEncoder encoderFor(KeySpec spec) {
+    return spec instanceof KeyAttributesMap map ? encoder.forAttributes(map) : encoder;
   }
 
   @Override
@@ -79,17 +76,17 @@ final class HsmKeyFactory extends KeyFactorySpi {
     if (kind == null) {
       throw new InvalidKeySpecException("The class of the specification is null.");
     }
-    if (key == null || !parts.isOf(key.getAlgorithm())) {
+    if (key == null || !encoder.accepts(key.getAlgorithm())) {
       throw new InvalidKeySpecException(
-          "This factory describes keys for " + parts.algorithm + ", not " + SoftwareKeys.describe(key) + ".");
+          "This factory describes keys for " + encoder.algorithm + ", not " + SoftwareKeys.describe(key) + ".");
     }
     byte[] encoded = key.getEncoded();
     if (encoded == null) {
-      throw Errors.notReturned();
+      throw Errors.notExtractable();
     }
     connection.useAddition("more-key-specs", "getKeySpec");
     try {
-      return described(key, encoded, kind);
+      return toSpec(key, encoded, kind);
     } finally {
       Arrays.fill(encoded, (byte) 0);
     }
@@ -97,9 +94,9 @@ final class HsmKeyFactory extends KeyFactorySpi {
 
   @Override
   protected Key engineTranslateKey(Key key) throws InvalidKeyException {
-    if (key == null || !parts.isOf(key.getAlgorithm())) {
+    if (key == null || !encoder.accepts(key.getAlgorithm())) {
       throw new InvalidKeyException(
-          "This factory takes keys for " + parts.algorithm + ", not " + SoftwareKeys.describe(key) + ".");
+          "This factory takes keys for " + encoder.algorithm + ", not " + SoftwareKeys.describe(key) + ".");
     }
     if (key instanceof HsmKey own && own.belongsTo(connection)) {
       return key;
@@ -111,28 +108,28 @@ final class HsmKeyFactory extends KeyFactorySpi {
     }
   }
 
-  private <T extends KeySpec> T described(Key key, byte[] encoded, Class<T> kind) throws InvalidKeySpecException {
+  private <T extends KeySpec> T toSpec(Key key, byte[] encoded, Class<T> kind) throws InvalidKeySpecException {
     boolean isPublic = key instanceof PublicKey;
     KeySpec spec = isPublic ? new X509EncodedKeySpec(encoded) : new PKCS8EncodedKeySpec(encoded);
     if (kind.isInstance(spec)) {
       return kind.cast(spec);
     }
-    KeyFactory software = parts.software();
+    KeyFactory software = encoder.software();
     return software.getKeySpec(isPublic ? software.generatePublic(spec) : software.generatePrivate(spec), kind);
   }
 
   /** Refuses the encoding of the pair's other half, which newer factories of the JDK accept. */
-  private KeySpec required(KeySpec spec, Class<? extends KeySpec> refused) throws InvalidKeySpecException {
+  private KeySpec requireNot(KeySpec spec, Class<? extends KeySpec> refused) throws InvalidKeySpecException {
     if (spec == null || refused.isInstance(spec)) {
       throw new InvalidKeySpecException(
-          "A key for " + parts.algorithm + " is not made from " + Quoting.type(spec)
+          "A key for " + encoder.algorithm + " is not made from " + Quoting.type(spec)
               + ": a public one needs an X509EncodedKeySpec, a private one a PKCS8EncodedKeySpec, or parts of the"
               + " key.");
     }
     return spec;
   }
 
-  private HsmKey imported(KeySpec spec, long keyClass, long keyType, String name, byte[] encoded)
+  private HsmKey importKey(KeySpec spec, long keyClass, long keyType, String name, byte[] encoded)
       throws InvalidKeySpecException {
     try {
       KeyAttributesMap attributes = spec instanceof KeyAttributesMap map ? map : null;

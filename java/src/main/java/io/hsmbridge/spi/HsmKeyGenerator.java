@@ -34,21 +34,16 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
   }
 
   @Override
-  protected void engineInit(int asked, SecureRandom random) {
-    long bits = algorithm.bits(asked);
+  protected void engineInit(int requested, SecureRandom random) {
+    long bits = algorithm.bits(requested);
     if (bits <= 0 || bits % Byte.SIZE != 0) {
-      throw new InvalidParameterException("A key size is a number of bits and a multiple of 8, not " + asked + ".");
+      throw new InvalidParameterException("A key size is a number of bits and a multiple of 8, not " + requested + ".");
     }
     if (algorithm == SecretAlgorithm.DESEDE && bits != algorithm.defaultBits) {
-      throw new InvalidParameterException("A DESede key has 192 bits, 168 without parity, not " + asked + ".");
+      throw new InvalidParameterException("A DESede key has 192 bits, 168 without parity, not " + requested + ".");
     }
-    Map<String, Object> next = ofSize(bits);
-    try {
-      connection.checkGeneration(algorithm.generation, next);
-    } catch (HsmException e) {
-      throw Errors.generation(e);
-    }
-    template = next;
+    connection.checkGeneration(algorithm.generation, ofSize(bits), Errors::generation);
+    template = ofSize(bits);
   }
 
   private Map<String, Object> ofSize(long bits) {
@@ -64,11 +59,7 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
     }
     Map<String, Object> next = Templates.forGeneration((KeyAttributesMap) parameters);
     algorithm.complete(next);
-    try {
-      connection.checkGeneration(algorithm.generation, next);
-    } catch (HsmException e) {
-      throw Errors.parameters(e);
-    }
+    connection.checkGeneration(algorithm.generation, next, Errors::parameters);
     template = next;
   }
 

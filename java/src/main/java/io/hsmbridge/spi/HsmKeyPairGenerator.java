@@ -13,6 +13,7 @@ import java.security.PublicKey;
 import java.security.SecureRandom;
 import java.security.spec.AlgorithmParameterSpec;
 import java.util.Map;
+import java.util.function.Function;
 
 /**
  * Generates key pairs in the HSM, which checks their size and attributes.
@@ -37,20 +38,19 @@ abstract class HsmKeyPairGenerator extends KeyPairGenerator {
   public final void initialize(AlgorithmParameterSpec parameters, SecureRandom random)
       throws InvalidAlgorithmParameterException {
     if (parameters instanceof KeyPairAttributesMap pair) {
-      use(Templates.forGeneration(pair.getPublic()), Templates.forGeneration(pair.getPrivate()));
+      Map<String, Object> ofPublic = Templates.forGeneration(pair.getPublic());
+      Map<String, Object> ofPrivate = Templates.forGeneration(pair.getPrivate());
+      complete(ofPublic, ofPrivate);
+      setTemplates(ofPublic, ofPrivate);
     } else {
       use(parameters);
     }
-    try {
-      check();
-    } catch (HsmException e) {
-      throw Errors.parameters(e);
-    }
+    check(Errors::parameters);
   }
 
-  /** Asks the engine whether it makes such keys. */
-  final void check() {
-    connection.checkGeneration(mechanism, publicTemplate);
+  /** Checks with the engine that it generates such keys. */
+  final <E extends Exception> void check(Function<HsmException, E> refusal) throws E {
+    connection.checkGeneration(mechanism, publicTemplate, refusal);
   }
 
   /** Accepts parameters that the JDK defines. */
@@ -60,18 +60,12 @@ abstract class HsmKeyPairGenerator extends KeyPairGenerator {
   abstract void complete(Map<String, Object> ofPublic, Map<String, Object> ofPrivate)
       throws InvalidAlgorithmParameterException;
 
-  private void use(Map<String, Object> ofPublic, Map<String, Object> ofPrivate)
-      throws InvalidAlgorithmParameterException {
-    complete(ofPublic, ofPrivate);
-    generateWith(ofPublic, ofPrivate);
-  }
-
-  final void generateWith(Map<String, Object> ofPublic, Map<String, Object> ofPrivate) {
+  final void setTemplates(Map<String, Object> ofPublic, Map<String, Object> ofPrivate) {
     publicTemplate = ofPublic;
     privateTemplate = ofPrivate;
   }
 
-  final void generateBy(long otherMechanism) {
+  final void setMechanism(long otherMechanism) {
     mechanism = otherMechanism;
   }
 
@@ -86,7 +80,7 @@ abstract class HsmKeyPairGenerator extends KeyPairGenerator {
     }
   }
 
-  static InvalidAlgorithmParameterException lacks(String algorithm, String attribute) {
+  static InvalidAlgorithmParameterException missingAttribute(String algorithm, String attribute) {
     return new InvalidAlgorithmParameterException(
         "The public attributes of a new " + algorithm + " key pair lack " + attribute + ".");
   }

@@ -34,34 +34,31 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
   private final Connection connection;
   private final LabelledKeys keys;
   private final CertificateFile file = new CertificateFile();
+  private final CertificateChains certificates = file.chains();
   private final KeyEntrySetter setter;
 
   HsmKeyStoreSpi(Connection connection) {
     this.connection = connection;
     this.keys = new LabelledKeys(connection);
-    this.setter = new KeyEntrySetter(connection, keys, file);
+    this.setter = new KeyEntrySetter(connection, keys, certificates);
   }
 
-  /** Returns what finds keys by their attributes, for {@code KeyStoreWithAttributes}. */
+  /** Returns the search by attributes, for {@code KeyStoreWithAttributes}. */
   public AttributeSearch search() {
     return new AttributeSearch(connection);
   }
 
   @Override
   public void engineLoad(InputStream stream, char[] password) throws IOException {
-    setter.forget();
-    if (stream == null) {
-      file.clear();
-    } else {
-      file.read(stream.readAllBytes(), password);
-    }
+    setter.clearPending();
+    file.read(stream == null ? null : stream.readAllBytes(), password);
   }
 
-  /** Makes the keys persistent that were added since the keystore was loaded, then writes the file. */
+  /** Creates the keys persistent that were added since the keystore was loaded, then writes the file. */
   @Override
   public void engineStore(OutputStream stream, char[] password) throws IOException {
     byte[] content = file.write(password);
-    if (stream == null && !file.aliases().isEmpty()) {
+    if (stream == null && !certificates.aliases().isEmpty()) {
       throw new IOException("There is no file to store the certificates in.");
     }
     try {
@@ -77,25 +74,20 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public Enumeration<String> engineAliases() {
-    return Collections.enumeration(aliases());
+    Set<String> aliases = new TreeSet<>(unchecked(keys::labels));
+    aliases.addAll(certificates.aliases());
+    return Collections.enumeration(aliases);
   }
 
   @Override
   public int engineSize() {
-    Set<String> labels = asking(keys::labels);
-    return labels.size() + (int) file.aliases().stream().filter(alias -> !labels.contains(alias)).count();
-  }
-
-  /** Returns labels of keys and names of certificates, in order. */
-  private Set<String> aliases() {
-    Set<String> all = new TreeSet<>(asking(keys::labels));
-    all.addAll(file.aliases());
-    return all;
+    Set<String> labels = unchecked(keys::labels);
+    return labels.size() + (int) certificates.aliases().stream().filter(alias -> !labels.contains(alias)).count();
   }
 
   @Override
   public boolean engineContainsAlias(String alias) {
-    return !file.chain(alias).isEmpty() || !find(alias).isEmpty();
+    return !certificates.chain(alias).isEmpty() || !find(alias).isEmpty();
   }
 
   @Override
@@ -105,7 +97,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public boolean engineIsCertificateEntry(String alias) {
-    return !file.chain(alias).isEmpty() && find(alias).isEmpty();
+    return !certificates.chain(alias).isEmpty() && find(alias).isEmpty();
   }
 
   @Override
@@ -121,9 +113,9 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public Key engineGetKey(String alias, char[] password) throws UnrecoverableKeyException {
-    List<KeyEntry> all = asking(() -> keys.keys(alias));
+    List<KeyEntry> all = unchecked(() -> keys.keys(alias));
     List<KeyEntry> entries = all.stream().filter(each -> !each.isPublicKey()).toList();
-    // A label may belong to a public key only, which is no entry, but can be asked for.
+    // A label may belong to a public key only, which is not an entry, but getKey returns it.
     List<KeyEntry> found = entries.isEmpty() ? all : entries;
     if (found.size() > 1) {
       throw new UnrecoverableKeyException(
@@ -134,9 +126,9 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
     if (all.size() > 1) {
       connection.useAddition("one-label-for-a-pair", "");
     }
-    Key key = found.isEmpty() ? null : asking(() -> found.get(0).key(connection));
-    // Unchecked, because the tools take an UnrecoverableKeyException for a wrong password.
-    setter.noticeEcInTool(key, Errors::unchecked);
+    Key key = found.isEmpty() ? null : unchecked(() -> found.get(0).key(connection));
+    // Unchecked, because the tools report an UnrecoverableKeyException as a wrong password.
+    setter.reportEcInTool(key, Errors::unchecked);
     return key;
   }
 
@@ -176,22 +168,20 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public Certificate[] engineGetCertificateChain(String alias) {
-    List<KeyEntry> found = find(alias);
-    List<Certificate> chain = found.isEmpty() ? List.of() : chainOf(alias, found);
+    List<Certificate> chain = chainOf(alias, find(alias));
     return chain.isEmpty() ? null : chain.toArray(new Certificate[0]);
   }
 
   @Override
   public Certificate engineGetCertificate(String alias) {
-    List<Certificate> filed = file.chain(alias);
     List<KeyEntry> found = find(alias);
-    List<Certificate> chain = found.isEmpty() ? filed : chainOf(alias, found);
+    List<Certificate> chain = found.isEmpty() ? certificates.chain(alias) : chainOf(alias, found);
     return chain.isEmpty() ? null : chain.get(0);
   }
 
   @Override
   public String engineGetCertificateAlias(Certificate certificate) {
-    return file.aliasOf(certificate);
+    return certificates.aliasOf(certificate);
   }
 
   @Override
@@ -221,10 +211,10 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
       throws KeyStoreException {
     if (entry instanceof KeyStore.PrivateKeyEntry pair) {
       setter.set(alias, pair.getPrivateKey(), pair.getCertificateChain());
-    } else if (entry instanceof KeyStore.SecretKeyEntry) {
-      setter.set(alias, ((KeyStore.SecretKeyEntry) entry).getSecretKey(), null);
-    } else if (entry instanceof KeyStore.TrustedCertificateEntry) {
-      engineSetCertificateEntry(alias, ((KeyStore.TrustedCertificateEntry) entry).getTrustedCertificate());
+    } else if (entry instanceof KeyStore.SecretKeyEntry secret) {
+      setter.set(alias, secret.getSecretKey(), null);
+    } else if (entry instanceof KeyStore.TrustedCertificateEntry trusted) {
+      engineSetCertificateEntry(alias, trusted.getTrustedCertificate());
     } else {
       throw new KeyStoreException("A CloudHSM keystore has no entries of " + Quoting.type(entry) + ".");
     }
@@ -233,41 +223,40 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
   @Override
   public void engineSetCertificateEntry(String alias, Certificate certificate) throws KeyStoreException {
     setter.requireFree(alias);
-    file.put(alias, false, List.of(certificate));
+    certificates.put(alias, false, List.of(certificate));
   }
 
   @Override
   public void engineDeleteEntry(String alias) throws KeyStoreException {
     List<KeyEntry> found = find(alias);
-    List<Certificate> filed = file.chain(alias);
-    boolean certificateOfNoKey = !filed.isEmpty() && found.stream().noneMatch(key -> key.isCertifiedBy(filed));
+    List<Certificate> inFile = certificates.chain(alias);
+    boolean certificateOfNoKey = !inFile.isEmpty() && found.stream().noneMatch(key -> key.isCertifiedBy(inFile));
     if (!found.isEmpty() && !certificateOfNoKey) {
       throw new KeyStoreException(
           "The keystore never destroys HSM keys. Remove \"" + Quoting.printable(alias) + "\" with `hsmbridge key delete"
               + " --filter attr.label=" + Quoting.forShell(alias)
               + "`, or with Destroyable.destroy() of the key object.");
     }
-    file.put(alias, false, List.of());
+    certificates.put(alias, false, List.of());
   }
 
   private List<KeyEntry> find(String alias) {
-    return asking(() -> keys.find(alias));
+    return unchecked(() -> keys.find(alias));
   }
 
   /** Finds a key's chain under its label or, since keys can be renamed, under any other alias. */
   private List<Certificate> chainOf(String alias, List<KeyEntry> found) {
-    for (KeyEntry key : found) {
-      List<Certificate> chain = key.isCertifiedBy(file.chain(alias)) ? file.chain(alias) : file.chainOf(key);
-      if (!chain.isEmpty()) {
-        return chain;
-      }
-    }
-    return List.of();
+    List<Certificate> own = certificates.chain(alias);
+    return found.stream()
+        .map(key -> key.isCertifiedBy(own) ? own : certificates.chainOf(key))
+        .filter(chain -> !chain.isEmpty())
+        .findFirst()
+        .orElse(List.of());
   }
 
-  private static <T> T asking(Supplier<T> question) {
+  private static <T> T unchecked(Supplier<T> call) {
     try {
-      return question.get();
+      return call.get();
     } catch (HsmException e) {
       throw Errors.unchecked(e);
     }

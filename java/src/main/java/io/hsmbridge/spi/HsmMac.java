@@ -19,10 +19,7 @@ import java.util.Map;
 import javax.crypto.MacSpi;
 import javax.crypto.SecretKey;
 
-/**
- * HMAC (FIPS 198-1) and AES-CMAC (NIST SP 800-38B) with keys of the HSM, which takes a message in one piece: it is kept
- * here until {@code doFinal}.
- */
+/** HMAC (FIPS 198-1) and AES-CMAC (NIST SP 800-38B). The HSM needs the whole message, so it is buffered here. */
 final class HsmMac extends MacSpi {
 
   private final Connection connection;
@@ -71,12 +68,12 @@ final class HsmMac extends MacSpi {
 
   @Override
   protected void engineUpdate(byte[] input, int offset, int count) {
-    int room = Engine.MOST_DATA - data.size();
+    int room = Engine.MAX_DATA - data.size();
     data.write(input, offset, Math.min(count, room));
     if (count > room) {
-      // The engine refuses what there is already if the algorithm has a lower limit.
+      // The engine refuses the buffered data if the algorithm has a lower limit.
       engineDoFinal();
-      throw new ProviderException("The HSM authenticates at most " + Engine.MOST_DATA + " bytes in one piece.", null);
+      throw new ProviderException("The HSM authenticates at most " + Engine.MAX_DATA + " bytes in one piece.", null);
     }
   }
 

@@ -40,21 +40,25 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
   @Override
   protected SecretKey engineGenerateSecret(KeySpec spec) throws InvalidKeySpecException {
     if (spec instanceof KeyAttributesMap map) {
-      return imported(map, KeyParts.bytes(map, KeyAttribute.VALUE));
+      return importKey(map, KeyEncoder.bytes(map, KeyAttribute.VALUE));
     }
     if (spec instanceof SecretKeySpec key) {
-      requireAlgorithm(key.getAlgorithm());
-      return imported(null, key.getEncoded());
+      if (!accepts(key.getAlgorithm())) {
+        throw new InvalidKeySpecException(
+            "This factory makes keys for " + algorithm.standardName + "; the specification is of a key for "
+                + key.getAlgorithm() + ".");
+      }
+      return importKey(null, key.getEncoded());
     }
     if (spec instanceof DESedeKeySpec && algorithm == SecretAlgorithm.DESEDE) {
       connection.useAddition("more-key-specs", "DESedeKeySpec");
-      return imported(null, ((DESedeKeySpec) spec).getKey());
+      return importKey(null, ((DESedeKeySpec) spec).getKey());
     }
     if (spec instanceof DerivationSpec derivation) {
       if (spec instanceof HkdfParameterSpec || spec instanceof HmacKdfParameterSpec) {
         connection.useAddition(spec instanceof HkdfParameterSpec ? "hkdf" : "hmac-kdf", "");
       }
-      return derived(derivation);
+      return deriveKey(derivation);
     }
     throw new InvalidKeySpecException(
         "A key for " + algorithm.standardName + " is made from a KeyAttributesMap with VALUE, a SecretKeySpec"
@@ -66,7 +70,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
   protected KeySpec engineGetKeySpec(SecretKey key, Class<?> kind) throws InvalidKeySpecException {
     byte[] encoded = key == null ? null : key.getEncoded();
     if (encoded == null) {
-      throw Errors.notReturned();
+      throw Errors.notExtractable();
     }
     connection.useAddition("more-key-specs", "getKeySpec");
     try {
@@ -89,7 +93,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
   @Override
   protected SecretKey engineTranslateKey(SecretKey key) throws InvalidKeyException {
     boolean own = key instanceof HsmKey inside && inside.belongsTo(connection);
-    if (key == null || !isOf(key.getAlgorithm()) || own && !isStoredAs(key.getAlgorithm())) {
+    if (key == null || !accepts(key.getAlgorithm()) || own && !isStoredAs(key.getAlgorithm())) {
       throw new InvalidKeyException(
           "This factory takes keys for " + algorithm.standardName + ", not " + SoftwareKeys.describe(key) + ".");
     }
@@ -106,10 +110,9 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
     }
   }
 
-  private SecretKey imported(KeyAttributesMap map, byte[] value) throws InvalidKeySpecException {
+  private SecretKey importKey(KeyAttributesMap map, byte[] value) throws InvalidKeySpecException {
     try {
-      Map<String, Object> template =
-          Templates.forImport(map, Attributes.CLASS_SECRET_KEY, algorithm.keyType);
+      Map<String, Object> template = Templates.forImport(map, Attributes.CLASS_SECRET_KEY, algorithm.keyType);
       template.put(Attributes.VALUE, value);
       return KeyObjects.ofSecret(connection, connection.engine().importKey(template), algorithm.standardName);
     } catch (HsmException e) {
@@ -119,7 +122,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
     }
   }
 
-  private SecretKey derived(DerivationSpec spec) throws InvalidKeySpecException {
+  private SecretKey deriveKey(DerivationSpec spec) throws InvalidKeySpecException {
     KeyInUse base = null;
     try {
       Map<String, Object> template = Templates.of(spec.getKeyAttributes());
@@ -136,16 +139,8 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
     }
   }
 
-  private void requireAlgorithm(String name) throws InvalidKeySpecException {
-    if (!isOf(name)) {
-      throw new InvalidKeySpecException(
-          "This factory makes keys for " + algorithm.standardName + "; the specification is of a key for " + name
-              + ".");
-    }
-  }
-
-  /** Tells whether a key of this name can become one of this factory; names that the HSM does not know always can. */
-  private boolean isOf(String name) {
+  /** Returns whether this factory accepts keys with an algorithm name; it accepts all names unknown to the HSM. */
+  private boolean accepts(String name) {
     Optional<SecretAlgorithm> known = SecretAlgorithm.ofName(name);
     return algorithm == SecretAlgorithm.GENERIC_SECRET
         || known.isEmpty()
@@ -153,7 +148,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
         || known.get() == algorithm;
   }
 
-  /** Tells whether the HSM has keys of this name under this factory's type, which cannot change. */
+  /** Returns whether the HSM stores keys with this name under this factory's key type, which cannot change. */
   private boolean isStoredAs(String name) {
     long type = SecretAlgorithm.ofName(name).orElse(SecretAlgorithm.GENERIC_SECRET).keyType;
     return type == algorithm.keyType;

@@ -7,17 +7,19 @@ import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.software.Software;
 import io.hsmbridge.software.SoftwareOnlyThreads;
 import java.io.NotSerializableException;
+import java.lang.StackWalker.StackFrame;
 import java.security.SecureRandom;
 import java.security.SecureRandomSpi;
+import java.util.function.Predicate;
 
 /**
  * Random bytes of the HSM. Another provider generates them for TLS connections with the HSM itself, and for {@code new
- * SecureRandom()} while nobody is logged in, because the whole JVM needs that if this provider is the first.
+ * SecureRandom()} while nobody is logged in, because the whole JVM depends on it if this provider comes first.
  */
 final class HsmSecureRandom extends SecureRandomSpi {
 
   private static final long serialVersionUID = 1L;
-  private static final int MOST_AT_ONCE = 1 << 16;
+  private static final int MAX_REQUEST = 1 << 16;
 
   private final transient Connection connection;
   private final transient boolean anySource = isForConstructor();
@@ -26,15 +28,11 @@ final class HsmSecureRandom extends SecureRandomSpi {
     this.connection = connection;
   }
 
-  /** Tells whether the program called {@code new SecureRandom()}, and not {@code getInstance} with this algorithm. */
+  /** Returns whether the program called {@code new SecureRandom()}, and not {@code getInstance} with this algorithm. */
   private static boolean isForConstructor() {
-    return StackWalker.getInstance()
-        .walk(
-            frames ->
-                frames.anyMatch(
-                    frame ->
-                        frame.getMethodName().equals("<init>")
-                            && frame.getClassName().equals(SecureRandom.class.getName())));
+    Predicate<StackFrame> isConstructor =
+        frame -> frame.getMethodName().equals("<init>") && frame.getClassName().equals(SecureRandom.class.getName());
+    return StackWalker.getInstance().walk(frames -> frames.anyMatch(isConstructor));
   }
 
   /** Does nothing: the HSM seeds its generator itself. */
@@ -49,7 +47,7 @@ final class HsmSecureRandom extends SecureRandomSpi {
     }
     try {
       for (int filled = 0; filled < bytes.length; ) {
-        byte[] some = connection.engine().random(Math.min(MOST_AT_ONCE, bytes.length - filled));
+        byte[] some = connection.engine().random(Math.min(MAX_REQUEST, bytes.length - filled));
         System.arraycopy(some, 0, bytes, filled, some.length);
         filled += some.length;
       }

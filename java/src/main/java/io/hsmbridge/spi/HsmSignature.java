@@ -30,10 +30,7 @@ class HsmSignature extends SignatureSpi {
   private KeyInUse key;
   private boolean started;
 
-  /**
-   * Takes the algorithms that keys may have, of which messages name the first. The input is null if the algorithm needs
-   * parameters first.
-   */
+  /** Messages name the first of the key algorithms. The input is null if the algorithm needs parameters first. */
   HsmSignature(Connection connection, long mechanism, SignatureInput input, String... keyAlgorithms) {
     this.connection = connection;
     this.mechanism = mechanism;
@@ -49,7 +46,7 @@ class HsmSignature extends SignatureSpi {
     }
   }
 
-  /** Refuses a key for its attributes in the HSM. */
+  /** Checks a key's attributes in the HSM. */
   void requireAttributes(KeyInUse candidate) throws InvalidKeyException {}
 
   /** Returns the mechanism's parameter, or null if it has none. */
@@ -67,7 +64,7 @@ class HsmSignature extends SignatureSpi {
     return signature;
   }
 
-  final void collectIn(SignatureInput next) {
+  final void setInput(SignatureInput next) {
     input = next;
   }
 

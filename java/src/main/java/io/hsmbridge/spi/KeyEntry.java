@@ -4,7 +4,6 @@ import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
-import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.engine.Values;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.KeyObjects;
@@ -25,13 +24,13 @@ import java.util.Map;
 record KeyEntry(long handle, Map<String, Object> attributes) {
 
   /** Reads the attributes of keys that a search found; another process may have destroyed some of them since. */
-  static List<KeyEntry> existing(Engine engine, long... handles) {
+  static List<KeyEntry> readExisting(Engine engine, long... handles) {
     List<KeyEntry> keys = new ArrayList<>();
     for (long handle : handles) {
       try {
         keys.add(new KeyEntry(handle, engine.attributes(handle)));
       } catch (HsmException e) {
-        if (e.code() != ReturnCodes.OBJECT_HANDLE_INVALID && e.code() != ReturnCodes.KEY_HANDLE_INVALID) {
+        if (!e.isMissingKey()) {
           throw e;
         }
       }
@@ -59,24 +58,24 @@ record KeyEntry(long handle, Map<String, Object> attributes) {
     return new Date(Values.number(attributes, Attributes.CREATED));
   }
 
-  /** Tells whether the first certificate of a chain is for this key. */
+  /** Returns whether the first certificate of a chain is for this key. */
   boolean isCertifiedBy(List<? extends Certificate> chain) {
     return isPrivateKey() && !chain.isEmpty() && publicKey().equals(publicKeyOf(chain));
   }
 
   /** Returns the public half, to compare with {@link #publicKeyOf}. */
   ByteBuffer publicKey() {
-    return comparable(Values.bytes(attributes, Attributes.PUBLIC_KEY_INFO));
+    return normalise(Values.bytes(attributes, Attributes.PUBLIC_KEY_INFO));
   }
 
   /** Returns the public key in the first certificate of a chain. */
   static ByteBuffer publicKeyOf(List<? extends Certificate> chain) {
     PublicKey key = chain.get(0).getPublicKey();
-    return comparable((key instanceof RSAPublicKey ? plain((RSAPublicKey) key) : key).getEncoded());
+    return normalise((key instanceof RSAPublicKey rsa ? asPlainRsa(rsa) : key).getEncoded());
   }
 
   /** Returns an RSA key as the HSM has it, also for a certificate that allows RSASSA-PSS only. */
-  private static PublicKey plain(RSAPublicKey key) {
+  private static PublicKey asPlainRsa(RSAPublicKey key) {
     if (key.getAlgorithm().equals("RSA")) {
       return key;
     }
@@ -88,7 +87,7 @@ record KeyEntry(long handle, Map<String, Object> attributes) {
   }
 
   /** Removes a NULL that only some JDKs put into ML-DSA keys. */
-  private static ByteBuffer comparable(byte[] info) {
+  private static ByteBuffer normalise(byte[] info) {
     return ByteBuffer.wrap(MldsaEncoding.withoutNull(info));
   }
 

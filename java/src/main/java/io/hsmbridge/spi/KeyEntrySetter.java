@@ -29,13 +29,13 @@ final class KeyEntrySetter {
 
   private final Connection connection;
   private final LabelledKeys keys;
-  private final CertificateFile file;
+  private final CertificateChains certificates;
   private final Set<Long> toPersist = new LinkedHashSet<>();
 
-  KeyEntrySetter(Connection connection, LabelledKeys keys, CertificateFile file) {
+  KeyEntrySetter(Connection connection, LabelledKeys keys, CertificateChains certificates) {
     this.connection = connection;
     this.keys = keys;
-    this.file = file;
+    this.certificates = certificates;
   }
 
   synchronized void set(String alias, Key key, Certificate[] chain) throws KeyStoreException {
@@ -45,36 +45,36 @@ final class KeyEntrySetter {
     if (alias.isEmpty()) {
       throw new KeyStoreException("A key needs an alias, which becomes its label in the HSM.");
     }
-    noticeEcInTool(key, KeyEntrySetter::refused);
+    reportEcInTool(key, KeyEntrySetter::toKeyStoreException);
     try {
-      if (!(key instanceof HsmKey)) {
+      if (!(key instanceof HsmKey own)) {
         importKey(alias, key, chain);
       } else if (key instanceof HsmPublicKey) {
         throw new KeyStoreException("A keystore holds private and secret keys, not the " + key + ".");
-      } else if (!((HsmKey) key).belongsTo(connection)) {
+      } else if (!own.belongsTo(connection)) {
         throw new KeyStoreException("The " + key + " was made through another provider instance.");
       } else {
-        setOwn(alias, (HsmKey) key, chain);
+        setOwn(alias, own, chain);
       }
     } catch (HsmException e) {
       throw Errors.keyStore(e);
     }
     if (chain != null && chain.length > 0) {
-      file.put(alias, key instanceof PrivateKey, List.of(chain));
+      certificates.put(alias, key instanceof PrivateKey, List.of(chain));
     }
   }
 
-  <E extends Exception> void noticeEcInTool(Key key, Function<HsmException, E> exception) throws E {
+  <E extends Exception> void reportEcInTool(Key key, Function<HsmException, E> exception) throws E {
     if (!JvmEnvironment.TOOL.isEmpty() && key instanceof ECPrivateKey) {
       connection.useAddition("keytool-ec", JvmEnvironment.TOOL, exception);
     }
   }
 
-  synchronized void forget() {
+  synchronized void clearPending() {
     toPersist.clear();
   }
 
-  /** Makes the added keys persistent, except those that were destroyed meanwhile. */
+  /** Creates the added keys persistent, except those that were destroyed meanwhile. */
   synchronized void persist() {
     for (Long handle : List.copyOf(toPersist)) {
       try {
@@ -96,7 +96,7 @@ final class KeyEntrySetter {
     } catch (HsmException e) {
       throw Errors.keyStore(e);
     }
-    if (!file.chain(alias).isEmpty()) {
+    if (!certificates.chain(alias).isEmpty()) {
       throw inUse(alias, "a certificate");
     }
   }
@@ -108,7 +108,7 @@ final class KeyEntrySetter {
     if (label.isEmpty()) {
       requireFree(alias);
       String addition = JvmEnvironment.generatesForKeytool ? "keytool-inside" : "key-without-label";
-      connection.useAddition(addition, Quoting.printable(alias), KeyEntrySetter::refused);
+      connection.useAddition(addition, Quoting.printable(alias), KeyEntrySetter::toKeyStoreException);
       key.relabel(alias);
     } else if (!label.equals(alias)) {
       throw new KeyStoreException(
@@ -118,8 +118,9 @@ final class KeyEntrySetter {
     } else {
       requireOnly(alias, entry);
       // With AWS too, keytool replaces the chain when it imports a CA's reply.
-      if ((toPersist.contains(key.handle()) || !file.chain(alias).isEmpty()) && !JvmEnvironment.TOOL.equals("keytool")) {
-        connection.useAddition("entry-twice", Quoting.printable(alias), KeyEntrySetter::refused);
+      boolean wasSet = toPersist.contains(key.handle()) || !certificates.chain(alias).isEmpty();
+      if (wasSet && !JvmEnvironment.TOOL.equals("keytool")) {
+        connection.useAddition("entry-twice", Quoting.printable(alias), KeyEntrySetter::toKeyStoreException);
       }
     }
     if (!entry.isPersistent()) {
@@ -138,7 +139,7 @@ final class KeyEntrySetter {
     if (keys.find(alias).stream().anyMatch(other -> other.handle() != entry.handle())) {
       throw inUse(alias, "another key in the HSM");
     }
-    if (!file.chain(alias).isEmpty() && !entry.isCertifiedBy(file.chain(alias))) {
+    if (!certificates.chain(alias).isEmpty() && !entry.isCertifiedBy(certificates.chain(alias))) {
       throw inUse(alias, "a certificate that does not belong to the key");
     }
   }
@@ -166,7 +167,7 @@ final class KeyEntrySetter {
             + (key instanceof PrivateKey ? ", or with `-providerName CloudHSM`." : "."));
   }
 
-  private static KeyStoreException refused(HsmException refusal) {
+  private static KeyStoreException toKeyStoreException(HsmException refusal) {
     return new KeyStoreException(refusal.getMessage(), refusal);
   }
 

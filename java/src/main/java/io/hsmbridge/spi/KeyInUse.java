@@ -19,25 +19,20 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongFunction;
 
-/** The key that a JCA object works with; a software key is imported into the HSM for that time. */
+/** The key that a JCA object works with; a software key is imported into the HSM while it is in use. */
 final class KeyInUse {
 
-  /** Refusals that mean that an imported key ended with its session. */
-  private static final Set<Long> GONE =
-      Set.of(
-          ReturnCodes.OBJECT_HANDLE_INVALID,
-          ReturnCodes.KEY_HANDLE_INVALID,
-          ReturnCodes.SESSION_CLOSED,
-          ReturnCodes.USER_NOT_LOGGED_IN,
-          ReturnCodes.DEVICE_REMOVED);
+  /** The return codes for an imported key that ended with its session. */
+  private static final Set<Long> SESSION_ENDED =
+      Set.of(ReturnCodes.SESSION_CLOSED, ReturnCodes.USER_NOT_LOGGED_IN, ReturnCodes.DEVICE_REMOVED);
 
-  /** The sessions in the pool of AWS's client. Each operation that was begun and not finished takes one. */
+  /** The size of the session pool of AWS's client. Each unfinished operation occupies one session. */
   private static final int POOL = 1000;
 
   private static final Set<Reference<KeyInUse>> OPEN = ConcurrentHashMap.newKeySet();
 
-  /** Null without the limits: counting would cost every operation time, and the program collections of garbage. */
-  private final Reference<KeyInUse> counted;
+  /** Null unless AWS's limits apply: counting slows every operation down and triggers garbage collections. */
+  private final Reference<KeyInUse> openReference;
 
   private final Connection connection;
 
@@ -47,25 +42,22 @@ final class KeyInUse {
   private final long handle;
 
   /** Destroys an imported key; null for one of the HSM's own. */
-  private final Cleaner.Cleanable imported;
+  private final Cleaner.Cleanable cleanup;
 
-  /**
-   * Starts to use a key, which gets the attributes if it is imported; call {@link #release} afterwards. Throws if the
-   * key is destroyed, belongs to another provider, or cannot be imported.
-   */
+  /** Starts to use a key; call {@link #release} afterwards. A software key is imported with the attributes. */
   KeyInUse(Connection connection, Key key, Map<String, Object> attributes) throws InvalidKeyException {
     this.connection = connection;
-    counted = connection.hasLimits() ? count() : null;
-    if (key instanceof HsmKey given && (given.belongsTo(connection) || !(key instanceof PublicKey))) {
-      if (!given.belongsTo(connection)) {
-        throw new InvalidKeyException("The " + given + " was made through another provider instance; use that one.");
+    openReference = connection.hasLimits() ? countAsOpen() : null;
+    if (key instanceof HsmKey hsmKey && (hsmKey.belongsTo(connection) || !(key instanceof PublicKey))) {
+      if (!hsmKey.belongsTo(connection)) {
+        throw new InvalidKeyException("The " + hsmKey + " was made through another provider instance; use that one.");
       }
-      if (given.isDestroyed()) {
-        throw new InvalidKeyException("The " + given + " is destroyed.");
+      if (hsmKey.isDestroyed()) {
+        throw new InvalidKeyException("The " + hsmKey + " is destroyed.");
       }
-      own = given;
-      handle = given.handle();
-      imported = null;
+      own = hsmKey;
+      handle = hsmKey.handle();
+      cleanup = null;
       return;
     }
     own = null;
@@ -73,16 +65,16 @@ final class KeyInUse {
     try {
       long session = SoftwareKeys.importForUse(engine, key, attributes);
       handle = session;
-      imported = Janitor.whenUnreachable(this, () -> destroy(engine, session));
+      cleanup = Janitor.whenUnreachable(this, () -> destroy(engine, session));
     } catch (HsmException e) {
       throw Errors.invalidKey(e);
     }
   }
 
-  private Reference<KeyInUse> count() {
+  private Reference<KeyInUse> countAsOpen() {
     if (OPEN.size() >= POOL) {
       // AWS's client takes back the sessions of operations that the program has dropped.
-      if (hasCollected()) {
+      if (collectGarbage()) {
         OPEN.removeIf(each -> each.refersTo(null));
       } else {
         OPEN.clear();
@@ -97,16 +89,13 @@ final class KeyInUse {
   }
 
   /** Collects garbage, unless the JVM's options forbid that. */
-  private static boolean hasCollected() {
+  private static boolean collectGarbage() {
     Reference<Object> garbage = new WeakReference<>(new Object());
     System.gc();
     return garbage.refersTo(null);
   }
 
-  /**
-   * Passes the key's handle to an operation of the engine, and keeps key and session alive meanwhile. Throws
-   * IllegalStateException if the program has destroyed the key.
-   */
+  /** Runs an operation with the key's handle, and keeps key and session alive meanwhile. */
   <T> T use(LongFunction<T> operation) {
     if (own != null && own.isDestroyed()) {
       throw new IllegalStateException("The " + own + " was destroyed after the operation was initialised.");
@@ -120,13 +109,13 @@ final class KeyInUse {
 
   /** Uses the key for the call that ends an operation. */
   <T> T finish(LongFunction<T> operation) {
-    finished();
+    markFinished();
     return use(operation);
   }
 
-  void finished() {
-    if (counted != null) {
-      OPEN.remove(counted);
+  void markFinished() {
+    if (openReference != null) {
+      OPEN.remove(openReference);
     }
   }
 
@@ -138,9 +127,9 @@ final class KeyInUse {
   /** Destroys a key, which may be null, if it was imported. Returns null, for the field that held it. */
   static KeyInUse release(KeyInUse key) {
     if (key != null) {
-      key.finished();
-      if (key.imported != null) {
-        key.imported.clean();
+      key.markFinished();
+      if (key.cleanup != null) {
+        key.cleanup.clean();
       }
     }
     return null;
@@ -150,7 +139,7 @@ final class KeyInUse {
     try {
       engine.destroy(handle);
     } catch (HsmException e) {
-      if (!GONE.contains(e.code())) {
+      if (!e.isMissingKey() && !SESSION_ENDED.contains(e.code())) {
         throw Errors.unchecked(e);
       }
     }

@@ -13,29 +13,22 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 
-/**
- * Finds keys of the HSM by label, for a keystore.
- *
- * <p>Caches the last result with the revision of the HSM's keys; as long as that is the same, one short call is enough.
- */
+/** Finds keys by label for a keystore. Caches the last result until the revision of the HSM's keys changes. */
 final class LabelledKeys {
 
   private record Labels(String revision, Set<String> names) {}
 
-  private record Found(String revision, String label, List<KeyEntry> keys) {}
+  private record Search(String revision, String label, List<KeyEntry> keys) {}
 
   private final Connection connection;
   private volatile Labels labels = new Labels("", Set.of());
-  private volatile Found found = new Found("", "", List.of());
+  private volatile Search lastSearch = new Search("", "", List.of());
 
   LabelledKeys(Connection connection) {
     this.connection = connection;
   }
 
-  /**
-   * Returns the private and secret keys with a label; none for the empty label, or for invalid Unicode, which no label
-   * has.
-   */
+  /** Returns the private and secret keys with a label. */
   List<KeyEntry> find(String label) {
     return keys(label).stream().filter(key -> !key.isPublicKey()).toList();
   }
@@ -45,12 +38,12 @@ final class LabelledKeys {
     Engine engine = connection.engine();
     // Read before the labels, so that the next call notices changes that happen meanwhile.
     String revision = revision(engine);
-    Labels known = labels;
-    if (!known.revision.equals(revision)) {
-      known = new Labels(revision, read(engine));
-      labels = known;
+    Labels cached = labels;
+    if (!cached.revision.equals(revision)) {
+      cached = new Labels(revision, read(engine));
+      labels = cached;
     }
-    return known.names;
+    return cached.names;
   }
 
   private static Set<String> read(Engine engine) {
@@ -78,29 +71,29 @@ final class LabelledKeys {
     }
   }
 
-  /** Ignores that an older daemon has neither {@code revision} nor {@code labels}. */
+  /** Rethrows any refusal except that of an older daemon, which has neither {@code revision} nor {@code labels}. */
   private static void requireOlderDaemon(HsmException refusal) {
     if (refusal.code() != ReturnCodes.ARGUMENTS_BAD) {
       throw refusal;
     }
   }
 
-  /** Returns all keys with a label; cached, because tools ask several questions about one entry. */
+  /** Returns all keys with a label; none if it is empty or invalid Unicode. Tools often repeat this query. */
   List<KeyEntry> keys(String label) {
     if (label.isEmpty() || !StandardCharsets.UTF_8.newEncoder().canEncode(label)) {
       return List.of();
     }
     Engine engine = connection.engine();
     String revision = revision(engine);
-    Found known = found;
-    if (!known.revision.equals(revision) || !known.label.equals(label)) {
-      known = new Found(revision, label, search(engine, Map.of(Attributes.LABEL, label)));
-      found = known;
+    Search cached = lastSearch;
+    if (!cached.revision.equals(revision) || !cached.label.equals(label)) {
+      cached = new Search(revision, label, search(engine, Map.of(Attributes.LABEL, label)));
+      lastSearch = cached;
     }
-    return known.keys;
+    return cached.keys;
   }
 
   private static List<KeyEntry> search(Engine engine, Map<String, Object> template) {
-    return KeyEntry.existing(engine, engine.find(template));
+    return KeyEntry.readExisting(engine, engine.find(template));
   }
 }

@@ -1,18 +1,12 @@
 package io.hsmbridge.spi;
 
-import static io.hsmbridge.engine.Mechanisms.KDF_NULL;
-import static io.hsmbridge.engine.Mechanisms.KDF_SHA1;
-import static io.hsmbridge.engine.Mechanisms.KDF_SHA224;
-import static io.hsmbridge.engine.Mechanisms.KDF_SHA256;
-import static io.hsmbridge.engine.Mechanisms.KDF_SHA384;
-import static io.hsmbridge.engine.Mechanisms.KDF_SHA512;
 import static io.hsmbridge.spi.ServiceRow.row;
 
 import io.hsmbridge.engine.Hash;
 import java.util.List;
 import java.util.Map;
 
-/** Authentication codes, key agreements, digests and random bytes. */
+/** Message authentication codes, digests and random bytes. */
 final class MacAndDigestServices {
 
   static final List<ServiceRow> ROWS =
@@ -23,14 +17,6 @@ final class MacAndDigestServices {
           hmac("HmacSHA384", Hash.SHA384, "1.2.840.113549.2.10"),
           hmac("HmacSHA512", Hash.SHA512, "1.2.840.113549.2.11"),
           row("Mac", "AESCMAC", HsmMac::cmac, "AES-CMAC"),
-
-          agreement("ECDH", KDF_NULL),
-          // The second identifier is for the cofactor mode, which is the same, since all curves have the cofactor 1.
-          agreement("ECDHwithX963SHA1KDF", KDF_SHA1, "1.3.133.16.840.63.0.2", "1.3.133.16.840.63.0.3"),
-          agreement("ECDHwithX963SHA224KDF", KDF_SHA224, "1.3.132.1.11.0", "1.3.132.1.14.0"),
-          agreement("ECDHwithX963SHA256KDF", KDF_SHA256, "1.3.132.1.11.1", "1.3.132.1.14.1"),
-          agreement("ECDHwithX963SHA384KDF", KDF_SHA384, "1.3.132.1.11.2", "1.3.132.1.14.2"),
-          agreement("ECDHwithX963SHA512KDF", KDF_SHA512, "1.3.132.1.11.3", "1.3.132.1.14.3"),
 
           digest(Hash.SHA1, "SHA", "SHA1", "1.3.14.3.2.26"),
           digest(Hash.SHA224, "SHA224", "2.16.840.1.101.3.4.2.4"),
@@ -45,10 +31,6 @@ final class MacAndDigestServices {
 
   private static ServiceRow hmac(String algorithm, Hash hash, String oid) {
     return row("Mac", algorithm, connection -> HsmMac.hmac(connection, hash), oid);
-  }
-
-  private static ServiceRow agreement(String algorithm, long kdf, String... aliases) {
-    return row("KeyAgreement", algorithm, connection -> new HsmKeyAgreement(connection, kdf), aliases);
   }
 
   private static ServiceRow digest(Hash hash, String... aliases) {

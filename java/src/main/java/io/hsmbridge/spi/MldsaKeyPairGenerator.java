@@ -14,13 +14,13 @@ import java.util.Map;
 /** Generates ML-DSA key pairs (FIPS 204), by default for ML-DSA-65. */
 final class MldsaKeyPairGenerator extends HsmKeyPairGenerator {
 
-  private final MldsaSet only;
+  private final MldsaSet fixedSet;
 
-  /** Makes a generator for one parameter set; null for any. */
-  MldsaKeyPairGenerator(Connection connection, MldsaSet only) {
-    super(only == null ? "ML-DSA" : only.standardName, connection, Mechanisms.ML_DSA_KEY_PAIR_GEN);
-    this.only = only;
-    use(only == null ? MldsaSet.ML_DSA_65 : only);
+  /** Creates a generator for one parameter set; null for any. */
+  MldsaKeyPairGenerator(Connection connection, MldsaSet fixedSet) {
+    super(fixedSet == null ? "ML-DSA" : fixedSet.standardName, connection, Mechanisms.ML_DSA_KEY_PAIR_GEN);
+    this.fixedSet = fixedSet;
+    use(fixedSet == null ? MldsaSet.ML_DSA_65 : fixedSet);
   }
 
   @Override
@@ -32,15 +32,14 @@ final class MldsaKeyPairGenerator extends HsmKeyPairGenerator {
   @Override
   void use(AlgorithmParameterSpec parameters) throws InvalidAlgorithmParameterException {
     String name = parameters instanceof NamedParameterSpec named ? named.getName() : "";
-    MldsaSet set =
-        MldsaSet.ofName(name)
-            .orElseThrow(
-                () ->
-                    new InvalidAlgorithmParameterException(
-                        "An ML-DSA key pair needs a NamedParameterSpec of ML-DSA-44, ML-DSA-65 or ML-DSA-87, or a"
-                            + " KeyPairAttributesMap."));
-    if (only != null && set != only) {
-      throw otherThanName(set.standardName);
+    MldsaSet set = MldsaSet.ofName(name).orElse(null);
+    if (set == null) {
+      throw new InvalidAlgorithmParameterException(
+          "An ML-DSA key pair needs a NamedParameterSpec of ML-DSA-44, ML-DSA-65 or ML-DSA-87, or a"
+              + " KeyPairAttributesMap.");
+    }
+    if (fixedSet != null && set != fixedSet) {
+      throw wrongSet(set.standardName);
     }
     use(set);
   }
@@ -49,22 +48,22 @@ final class MldsaKeyPairGenerator extends HsmKeyPairGenerator {
   void complete(Map<String, Object> ofPublic, Map<String, Object> ofPrivate)
       throws InvalidAlgorithmParameterException {
     Object set = ofPublic.getOrDefault(Attributes.PARAMETER_SET, ofPrivate.get(Attributes.PARAMETER_SET));
-    if (set == null && only == null) {
-      throw lacks("ML-DSA", "MLDSA_ALGORITHM, its parameter set");
+    if (set == null && fixedSet == null) {
+      throw missingAttribute("ML-DSA", "MLDSA_ALGORITHM, its parameter set");
     }
-    if (set != null && only != null && !set.equals(only.number)) {
-      throw otherThanName("of MLDSA_ALGORITHM");
+    if (set != null && fixedSet != null && !set.equals(fixedSet.number)) {
+      throw wrongSet("of MLDSA_ALGORITHM");
     }
-    ofPublic.put(Attributes.PARAMETER_SET, set == null ? only.number : set);
+    ofPublic.put(Attributes.PARAMETER_SET, set == null ? fixedSet.number : set);
   }
 
   private void use(MldsaSet set) {
-    generateWith(Map.of(Attributes.PARAMETER_SET, set.number), Map.of());
+    setTemplates(Map.of(Attributes.PARAMETER_SET, set.number), Map.of());
   }
 
-  private InvalidAlgorithmParameterException otherThanName(String asked) {
+  private InvalidAlgorithmParameterException wrongSet(String requested) {
     return new InvalidAlgorithmParameterException(
-        "This generator makes " + only.standardName + " keys; the parameter set " + asked
+        "This generator makes " + fixedSet.standardName + " keys; the parameter set " + requested
             + " differs. Use the algorithm ML-DSA for any parameter set.");
   }
 }

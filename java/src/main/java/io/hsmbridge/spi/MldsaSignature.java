@@ -11,11 +11,11 @@ import java.security.InvalidKeyException;
 /** ML-DSA (FIPS 204) with keys of one parameter set. */
 final class MldsaSignature extends HsmSignature {
 
-  private final MldsaSet only;
+  private final MldsaSet fixedSet;
 
-  MldsaSignature(Connection connection, MldsaSet only) {
+  MldsaSignature(Connection connection, MldsaSet fixedSet) {
     super(connection, Mechanisms.ML_DSA, SignatureInput.message(), MldsaSet.keyAlgorithms());
-    this.only = only;
+    this.fixedSet = fixedSet;
   }
 
   @Override
@@ -26,9 +26,9 @@ final class MldsaSignature extends HsmSignature {
     } catch (HsmException e) {
       throw Errors.invalidKey(e);
     }
-    if (!Long.valueOf(only.number).equals(set)) {
+    if (!Long.valueOf(fixedSet.number).equals(set)) {
       throw new InvalidKeyException(
-          "This signature needs a key for " + only.standardName + "; the key has another parameter set of ML-DSA."
+          "This signature needs a key for " + fixedSet.standardName + "; the key has another parameter set of ML-DSA."
               + " Use the algorithm ML-DSA for any parameter set.");
     }
   }

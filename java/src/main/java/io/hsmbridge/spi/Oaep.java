@@ -12,22 +12,19 @@ import javax.crypto.spec.PSource;
 /** The parameters of RSA OAEP (RFC 8017, 7.1): the hashes of the label and of the mask generation function MGF1. */
 record Oaep(Hash hash, Hash mgfHash, PSource.PSpecified label) {
 
-  /**
-   * Returns the parameters that a caller gives, or for null the transformation's own. Throws if the HSM does not have
-   * them, or if they have another hash than the transformation and {@code anyHash} is false.
-   */
-  Oaep with(AlgorithmParameterSpec given, boolean anyHash) throws InvalidAlgorithmParameterException {
-    if (given == null) {
+  /** Checks and returns the caller's parameters, or these for null. {@code anyHash} allows another hash. */
+  Oaep with(AlgorithmParameterSpec spec, boolean anyHash) throws InvalidAlgorithmParameterException {
+    if (spec == null) {
       return this;
     }
-    if (!(given instanceof OAEPParameterSpec other)) {
+    if (!(spec instanceof OAEPParameterSpec other)) {
       throw new InvalidAlgorithmParameterException(
-          "Wrong parameter type: OAEP takes an OAEPParameterSpec, not " + Quoting.type(given) + ".");
+          "Wrong parameter type: OAEP takes an OAEPParameterSpec, not " + Quoting.type(spec) + ".");
     }
-    Hash asked = Hash.required(other.getDigestAlgorithm());
-    if (!anyHash && asked != hash) {
+    Hash requested = Hash.required(other.getDigestAlgorithm());
+    if (!anyHash && requested != hash) {
       throw new InvalidAlgorithmParameterException(
-          "The transformation is for " + hash.standardName + " and the parameters are for " + asked.standardName
+          "The transformation is for " + hash.standardName + " and the parameters are for " + requested.standardName
               + "; name the same hash in both.");
     }
     if (!"MGF1".equalsIgnoreCase(other.getMGFAlgorithm())
@@ -40,11 +37,11 @@ record Oaep(Hash hash, Hash mgfHash, PSource.PSpecified label) {
       throw new InvalidAlgorithmParameterException("The source of OAEP's label is a PSource.PSpecified.");
     }
     Hash mask = Hash.required(mgf.getDigestAlgorithm());
-    return new Oaep(asked, mask, ofCaller);
+    return new Oaep(requested, mask, ofCaller);
   }
 
-  /** Returns how many bytes a modulus has at least, without room for data. */
-  int leastModulus() {
+  /** Returns the size of the shortest possible modulus, which has no room for data. */
+  int minModulusBytes() {
     return 2 * hash.size + 2;
   }
 

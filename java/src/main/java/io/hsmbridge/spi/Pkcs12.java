@@ -23,7 +23,7 @@ import javax.crypto.SecretKeyFactory;
 final class Pkcs12 {
 
   /** The encryption that works behind BouncyCastle too. */
-  private static final String OLDER = "PBEWithSHA1AndDESede";
+  private static final String LEGACY_ENCRYPTION = "PBEWithSHA1AndDESede";
 
   /** An empty file with that encryption and the password "template". The JDK keeps the encryption that it has read. */
   private static final String TEMPLATE =
@@ -35,14 +35,14 @@ final class Pkcs12 {
 
   /** Returns a keystore without entries. */
   static KeyStore empty() throws GeneralSecurityException, IOException {
-    return loaded(jdk(), hasPbes2() ? null : Base64.getDecoder().decode(TEMPLATE), "template".toCharArray());
+    return load(jdk(), hasPbes2() ? null : Base64.getDecoder().decode(TEMPLATE), "template".toCharArray());
   }
 
-  /** Returns how to protect a key entry. */
+  /** Returns the protection for a key entry. */
   static KeyStore.PasswordProtection protection(char[] password) {
     return hasPbes2()
         ? new KeyStore.PasswordProtection(password)
-        : new KeyStore.PasswordProtection(password, OLDER, null);
+        : new KeyStore.PasswordProtection(password, LEGACY_ENCRYPTION, null);
   }
 
   /** Returns the keystore in a file; only one of {@link #jdk} may be stored again. */
@@ -55,23 +55,23 @@ final class Pkcs12 {
               + " the HSM.");
     }
     try {
-      return loaded(jdk(), content, password);
+      return load(jdk(), content, password);
     } catch (GeneralSecurityException | IOException | RuntimeException e) {
       if (!(e.getCause() instanceof UnrecoverableKeyException cause)) {
         throw new IOException(
-            "The keystore file is truncated, damaged or no PKCS#12 file (" + Quoting.reason(e)
+            "The keystore file is truncated, damaged or not PKCS#12 (" + Quoting.reason(e)
                 + "). Take it from a backup, or begin a new one: the keys are in the HSM, only certificates are lost.",
             e);
       }
       // The JDK also blames the password for a certificate that it has decrypted and cannot read.
       if (Quoting.reason(cause).contains("java.security.cert.")) {
-        String why = cause.getMessage().replaceFirst(".*Exception: ", "");
-        throw new IOException("Java cannot read all certificates of the keystore file (" + why + ").");
+        String reason = cause.getMessage().replaceFirst(".*Exception: ", "");
+        throw new IOException("Java cannot read all certificates of the keystore file (" + reason + ").");
       }
       for (Provider other : Security.getProviders("KeyStore.PKCS12")) {
         try {
           if (!other.getName().matches("SUN|SunJSSE")) {
-            return loaded(other, content, password);
+            return load(other, content, password);
           }
         } catch (GeneralSecurityException | IOException | RuntimeException again) {
           if (!hasPbes2() && !Quoting.reason(again).contains("password")) {
@@ -109,7 +109,7 @@ final class Pkcs12 {
     }
   }
 
-  private static KeyStore loaded(Provider provider, byte[] content, char[] password)
+  private static KeyStore load(Provider provider, byte[] content, char[] password)
       throws GeneralSecurityException, IOException {
     KeyStore file = KeyStore.getInstance("PKCS12", provider);
     file.load(content == null ? null : new ByteArrayInputStream(content), password);
@@ -117,22 +117,22 @@ final class Pkcs12 {
   }
 
   private static String foreignFormat(byte[] content) {
-    String begin = new String(content, 0, Math.min(content.length, 64), StandardCharsets.ISO_8859_1);
-    if (begin.isEmpty()) {
+    String start = new String(content, 0, Math.min(content.length, 64), StandardCharsets.ISO_8859_1);
+    if (start.isEmpty()) {
       return "an empty file";
     }
-    if (begin.startsWith("\u00fe\u00ed\u00fe\u00ed")) {
+    if (start.startsWith("\u00fe\u00ed\u00fe\u00ed")) {
       return "a JKS keystore";
     }
-    if (begin.startsWith("\u00ce\u00ce\u00ce\u00ce")) {
+    if (start.startsWith("\u00ce\u00ce\u00ce\u00ce")) {
       return "a JCEKS keystore";
     }
-    if (begin.contains("-----BEGIN")) {
+    if (start.contains("-----BEGIN")) {
       return "a PEM file";
     }
-    if (begin.chars().allMatch(c -> c >= ' ' && c <= '~' || c == '\n' || c == '\r' || c == '\t')) {
+    if (start.chars().allMatch(c -> c >= ' ' && c <= '~' || c == '\n' || c == '\r' || c == '\t')) {
       return "a text file";
     }
-    return begin.charAt(0) == 0x30 ? null : "a file of another format";
+    return start.charAt(0) == 0x30 ? null : "a file of another format";
   }
 }

@@ -1,7 +1,7 @@
 package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
-import io.hsmbridge.connection.SilentLoader;
+import io.hsmbridge.connection.JdkProviderLoader;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.quorum.ApprovalHandler;
 import io.hsmbridge.quorum.AsksForApprovals;
@@ -13,13 +13,10 @@ import java.security.Provider;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/** One service of the provider; makes its SPI without reflection. */
+/** One service of the provider; creates its SPI without reflection. */
 final class ProviderService extends Provider.Service implements AsksForApprovals {
 
-  /**
-   * Services that are asked for before there is a key that would tell whether to use the HSM. For the others, {@link
-   * #supportsParameter} sees the key, or none is needed.
-   */
+  /** The services that the JDK must not get for its own use. The others see the key first, or need none. */
   private static final Set<String> WITHOUT_KEY =
       Set.of("KeyFactory", "KeyGenerator", "KeyPairGenerator", "Mac", "SecretKeyFactory");
 
@@ -41,22 +38,22 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
   private final ServiceRow row;
   private final Connection connection;
 
-  /** The name by which the service was asked for, and the addition that this is, or null. */
-  private final String asked;
+  /** The name that the caller used, and the addition that this name is, or null. */
+  private final String requested;
   private final String addition;
 
-  ProviderService(Provider provider, Connection connection, ServiceRow row, String asked) {
+  ProviderService(Provider provider, Connection connection, ServiceRow row, String requested) {
     // While it chooses a provider, Cipher compares the mode and the padding with the service's name, not its aliases.
-    super(provider, row.type(), row.type().equals("Cipher") && asked.contains("/") ? asked : row.algorithm(),
+    super(provider, row.type(), row.type().equals("Cipher") && requested.contains("/") ? requested : row.algorithm(),
         "io.hsmbridge.spi." + row.type(), row.aliases(), row.attributes());
     this.row = row;
     this.connection = connection;
-    this.asked = asked;
-    this.addition = row.addition(asked);
+    this.requested = requested;
+    this.addition = row.addition(requested);
   }
 
-  ProviderService askedFor(String name) {
-    return name.equalsIgnoreCase(asked) ? this : new ProviderService(getProvider(), connection, row, name);
+  ProviderService withName(String name) {
+    return name.equalsIgnoreCase(requested) ? this : new ProviderService(getProvider(), connection, row, name);
   }
 
   @Override
@@ -65,10 +62,8 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
   }
 
   /**
-   * Makes the SPI.
-   *
-   * @throws NoSuchAlgorithmException if the JDK needs keys for itself, as for certificates, keystore files and TLS,
-   *     because they would remain in the HSM; if the thread is connecting with the HSM; or if there is a parameter
+   * Creates the SPI. Refuses the JDK's own requests for certificates, keystore files and TLS, whose keys would remain
+   * in the HSM, and those of a thread that is connecting to the HSM.
    */
   @Override
   public Object newInstance(Object constructorParameter) throws NoSuchAlgorithmException {
@@ -82,32 +77,33 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
     if (WITHOUT_KEY.contains(row.type()) && isForTheJdk()) {
       throw new NoSuchAlgorithmException("The JDK's own operations do not use the HSM.");
     }
-    connection.noticeUseOf(getProvider());
+    connection.reportEnvironment(getProvider());
     Object spi = row.factory().create(connection);
-    if (addition != null && connection.isNewAddition(addition, asked) && isNeeded()) {
+    if (addition != null && connection.isNewAddition(addition, requested) && isNeeded()) {
       if (spi instanceof HsmCipher cipher) {
         // JCA also tries the cipher AES for every AES/…, which this one then refuses.
-        cipher.onInit = () -> connection.useAddition(addition, asked);
+        cipher.onInit = () -> connection.useAddition(addition, requested);
       } else {
-        connection.useAddition(addition, asked, e -> new NoSuchAlgorithmException(e.getMessage(), e));
+        connection.useAddition(addition, requested, e -> new NoSuchAlgorithmException(e.getMessage(), e));
       }
     }
     return spi;
   }
 
-  /** Tells whether the caller would fail without this service: JCA would not just go on to another provider. */
+  /** Returns whether the caller would fail without this service: JCA would not just go on to another provider. */
   private boolean isNeeded() {
     boolean named = false;
     for (StackFrame frame : WALKER.walk(frames -> frames.limit(16).toList())) {
       if (!isJca(frame.getClassName()) && !frame.getClassName().startsWith("java.security.")) {
         // The JDK's XML signatures ask for the P1363 format, and convert DER if the provider lacks that.
-        boolean copes = frame.getClassName().contains("DOMSignatureMethod") && frame.getMethodName().startsWith("get");
-        return !copes && (named || !SilentLoader.isAtWork() && !Software.has(row.type(), asked));
+        boolean hasFallback =
+            frame.getClassName().contains("DOMSignatureMethod") && frame.getMethodName().startsWith("get");
+        return !hasFallback && (named || !JdkProviderLoader.isLoading() && !Software.has(row.type(), requested));
       }
       named |= frame.getMethodName().equals("chooseProvider")
           || frame.getMethodName().equals("getInstance") && WITH_PROVIDER.matcher(frame.getDescriptor()).matches();
     }
-    return named || !Software.has(row.type(), asked);
+    return named || !Software.has(row.type(), requested);
   }
 
   private static boolean isForTheJdk() {
@@ -117,7 +113,7 @@ final class ProviderService extends Provider.Service implements AsksForApprovals
         .isPresent();
   }
 
-  /** Tells whether a class stands between the caller and the service. */
+  /** Returns whether a class is between the caller and the service. */
   private static boolean isJca(String className) {
     return className.equals(ProviderService.class.getName())
         || className.startsWith("sun.security.jca.")

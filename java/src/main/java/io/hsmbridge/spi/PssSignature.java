@@ -28,10 +28,7 @@ final class PssSignature extends HsmSignature {
   /** The length of the key; 0 if unknown. */
   private int modulusBits;
 
-  /**
-   * Takes the hash in the algorithm's name, which MGF1 uses too; the salt is as long as a digest. It is null for
-   * {@code RSASSA-PSS}, whose parameters the caller must set.
-   */
+  /** The hash comes from the algorithm's name and sets the defaults; null for {@code RSASSA-PSS}, which has none. */
   PssSignature(Connection connection, Hash fixed) {
     super(connection, Mechanisms.RSA_PKCS_PSS, null, "RSA");
     this.fixed = fixed;
@@ -45,20 +42,20 @@ final class PssSignature extends HsmSignature {
     super.requireKey(key);
     modulusBits = key instanceof RSAKey rsa ? rsa.getModulus().bitLength() : 0;
     if (hash != null && !fits(hash, saltLength)) {
-      String needed = room(hash, saltLength);
+      String needed = describeMinimumSize(hash, saltLength);
       modulusBits = 0; // the next parameters are for another key
       throw new InvalidKeyException("The key is too short: " + needed);
     }
   }
 
-  /** Tells whether digest, salt and two more bytes fit into a signature (RFC 8017, 9.1.1). */
-  private boolean fits(Hash asked, int salt) {
-    return modulusBits == 0 || asked.size + salt + 2 <= (modulusBits + 6) / Byte.SIZE;
+  /** Returns whether digest, salt and two more bytes fit into a signature (RFC 8017, 9.1.1). */
+  private boolean fits(Hash requested, int salt) {
+    return modulusBits == 0 || requested.size + salt + 2 <= (modulusBits + 6) / Byte.SIZE;
   }
 
-  private String room(Hash asked, int salt) {
-    return "RSA PSS with " + asked.standardName + " and a salt of " + salt + " bytes needs a key of "
-        + Byte.SIZE * (asked.size + salt + 2) + " bits, and this one has " + modulusBits + ".";
+  private String describeMinimumSize(Hash requested, int salt) {
+    return "RSA PSS with " + requested.standardName + " and a salt of " + salt + " bytes needs a key of "
+        + Byte.SIZE * (requested.size + salt + 2) + " bits, and this one has " + modulusBits + ".";
   }
 
   @Override
@@ -72,8 +69,8 @@ final class PssSignature extends HsmSignature {
       throw new InvalidAlgorithmParameterException(
           "RSA PSS takes a PSSParameterSpec, not " + Quoting.type(parameters) + ".");
     }
-    Hash asked = Hash.required(pss.getDigestAlgorithm());
-    if (fixed != null && asked != fixed) {
+    Hash requested = Hash.required(pss.getDigestAlgorithm());
+    if (fixed != null && requested != fixed) {
       throw new InvalidAlgorithmParameterException(
           "This signature algorithm hashes with " + fixed.standardName + ", not with " + pss.getDigestAlgorithm()
               + "; RSASSA-PSS takes any hash.");
@@ -87,10 +84,11 @@ final class PssSignature extends HsmSignature {
       throw new InvalidAlgorithmParameterException(
           "The trailer field of RSA PSS is 1, not " + pss.getTrailerField() + ".");
     }
-    if (!fits(asked, pss.getSaltLength())) {
-      throw new InvalidAlgorithmParameterException("The salt is too long: " + room(asked, pss.getSaltLength()));
+    if (!fits(requested, pss.getSaltLength())) {
+      throw new InvalidAlgorithmParameterException(
+          "The salt is too long: " + describeMinimumSize(requested, pss.getSaltLength()));
     }
-    use(asked, Hash.required(mgf.getDigestAlgorithm()), pss.getSaltLength());
+    use(requested, Hash.required(mgf.getDigestAlgorithm()), pss.getSaltLength());
   }
 
   @Override
@@ -112,7 +110,7 @@ final class PssSignature extends HsmSignature {
   private void use(Hash newHash, Hash newMgfHash, int newSaltLength) {
     if (hash != newHash) {
       hash = newHash;
-      collectIn(SignatureInput.digest(newHash));
+      setInput(SignatureInput.digest(newHash));
     }
     mgfHash = newMgfHash;
     saltLength = newSaltLength;

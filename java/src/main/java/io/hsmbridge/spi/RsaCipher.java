@@ -3,12 +3,8 @@ package io.hsmbridge.spi;
 import static io.hsmbridge.engine.Mechanisms.RSA_AES_KEY_WRAP;
 
 import io.hsmbridge.connection.Connection;
-import io.hsmbridge.engine.Attributes;
-import io.hsmbridge.engine.Values;
-import java.math.BigInteger;
 import java.security.InvalidAlgorithmParameterException;
 import java.security.InvalidKeyException;
-import java.security.interfaces.RSAKey;
 import java.security.spec.AlgorithmParameterSpec;
 import javax.crypto.spec.OAEPParameterSpec;
 
@@ -17,29 +13,24 @@ final class RsaCipher extends HsmCipher {
 
   private static final int TEMPORARY_AES_BITS = 256;
 
-  /**
-   * JSSE's parameters to unwrap the client's secret, which only the JDK's providers support; if refused, JSSE decrypts.
-   */
+  /** JSSE's parameters to unwrap the client's secret. Only the JDK supports them; if refused, JSSE decrypts. */
   private static final String TLS_SECRET = "TlsRsaPremasterSecretParameterSpec";
 
-  private final Oaep standard;
+  private final Oaep defaults;
   private final boolean anyHash;
   private Oaep oaep;
 
-  /**
-   * {@code standard} are the OAEP parameters if the caller gives none; null for another padding. With {@code anyHash}
-   * the caller may give some with another hash.
-   */
-  RsaCipher(Connection connection, Transformation transformation, Oaep standard, boolean anyHash) {
+  /** {@code defaults} is null for paddings other than OAEP. {@code anyHash} allows parameters with another hash. */
+  RsaCipher(Connection connection, Transformation transformation, Oaep defaults, boolean anyHash) {
     super(connection, transformation);
-    this.standard = standard;
+    this.defaults = defaults;
     this.anyHash = anyHash;
   }
 
   @Override
   void start(AlgorithmParameterSpec spec) throws InvalidAlgorithmParameterException {
-    if (standard != null) {
-      oaep = standard.with(spec, anyHash);
+    if (defaults != null) {
+      oaep = defaults.with(spec, anyHash);
       if (oaep.hash() != oaep.mgfHash()) {
         connection.useAddition("oaep-two-hashes", oaep.hash().standardName + ", " + oaep.mgfHash().standardName);
       }
@@ -56,20 +47,16 @@ final class RsaCipher extends HsmCipher {
   @Override
   CipherInput newInput() throws InvalidKeyException {
     int modulus = modulusBytes();
-    if (oaep != null && modulus < oaep.leastModulus()) {
+    if (oaep != null && modulus < oaep.minModulusBytes()) {
       throw new InvalidKeyException(
           "The key is too short: " + transformation.name() + " with these parameters needs one of "
-              + oaep.leastModulus() * Byte.SIZE + " bits, and this one has " + modulus * Byte.SIZE + ".");
+              + oaep.minModulusBytes() * Byte.SIZE + " bits, and this one has " + modulus * Byte.SIZE + ".");
     }
-    return new WholeInput(this::apply, size -> modulus);
+    return new SinglePartInput(this::apply, size -> modulus);
   }
 
   private int modulusBytes() {
-    BigInteger modulus =
-        givenKey() instanceof RSAKey rsa
-            ? rsa.getModulus()
-            : Values.integer(key().use(connection.engine()::attributes), Attributes.MODULUS);
-    return (modulus.bitLength() + Byte.SIZE - 1) / Byte.SIZE;
+    return (modulus().bitLength() + Byte.SIZE - 1) / Byte.SIZE;
   }
 
   @Override
@@ -87,7 +74,7 @@ final class RsaCipher extends HsmCipher {
 
   @Override
   Class<? extends AlgorithmParameterSpec> parametersClass() {
-    return standard == null ? null : OAEPParameterSpec.class;
+    return defaults == null ? null : OAEPParameterSpec.class;
   }
 
   @Override

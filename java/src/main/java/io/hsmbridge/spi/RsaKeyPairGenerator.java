@@ -3,7 +3,6 @@ package io.hsmbridge.spi;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Errors;
-import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Mechanisms;
 import java.math.BigInteger;
 import java.security.InvalidAlgorithmParameterException;
@@ -23,11 +22,7 @@ final class RsaKeyPairGenerator extends HsmKeyPairGenerator {
   @Override
   public void initialize(int bits, SecureRandom random) {
     use(bits, RSAKeyGenParameterSpec.F4);
-    try {
-      check();
-    } catch (HsmException e) {
-      throw Errors.generation(e);
-    }
+    check(Errors::generation);
   }
 
   @Override
@@ -46,7 +41,7 @@ final class RsaKeyPairGenerator extends HsmKeyPairGenerator {
   void complete(Map<String, Object> ofPublic, Map<String, Object> ofPrivate)
       throws InvalidAlgorithmParameterException {
     if (!ofPublic.containsKey(Attributes.MODULUS_BITS)) {
-      throw lacks("RSA", "MODULUS_BITS, the length of the modulus in bits");
+      throw missingAttribute("RSA", "MODULUS_BITS, the length of the modulus in bits");
     }
     if (ofPublic.putIfAbsent(Attributes.PUBLIC_EXPONENT, RSAKeyGenParameterSpec.F4.toByteArray()) == null) {
       connection.useAddition("rsa-without-exponent", "");
@@ -56,6 +51,6 @@ final class RsaKeyPairGenerator extends HsmKeyPairGenerator {
   private void use(int bits, BigInteger publicExponent) {
     Map<String, Object> ofPublic =
         Map.of(Attributes.MODULUS_BITS, (long) bits, Attributes.PUBLIC_EXPONENT, publicExponent.toByteArray());
-    generateWith(ofPublic, Map.of());
+    setTemplates(ofPublic, Map.of());
   }
 }

@@ -52,16 +52,13 @@ enum SecretAlgorithm {
   }
 
   /** Returns the length of a key in bits with parity, which callers may leave out for DESede. */
-  long bits(long asked) {
-    return this == DESEDE && asked == DESEDE_EFFECTIVE_BITS ? naturalBits : asked;
+  long bits(long requested) {
+    return this == DESEDE && requested == DESEDE_EFFECTIVE_BITS ? naturalBits : requested;
   }
 
-  /**
-   * Adds the key type to a template and, if the algorithm has a natural one, the length. Throws if the template names
-   * another type, or lacks a length that it needs.
-   */
+  /** Adds the key type and the natural length, if any, to a template. Throws for another type or a missing length. */
   void complete(Map<String, Object> template) throws InvalidAlgorithmParameterException {
-    Templates.putSame(template, Attributes.KEY_TYPE, keyType);
+    Templates.putExpected(template, Attributes.KEY_TYPE, keyType);
     Object bytes = template.get(Attributes.VALUE_LEN);
     if (bytes == null && naturalBits == 0) {
       throw new InvalidAlgorithmParameterException(

@@ -10,7 +10,7 @@ import java.util.Map;
 record ServiceRow(
     String type, String algorithm, Factory factory, List<String> aliases, Map<String, String> attributes) {
 
-  /** Makes the SPI of a service. */
+  /** Creates the SPI of a service. */
   interface Factory {
     Object create(Connection connection) throws NoSuchAlgorithmException;
   }
@@ -26,7 +26,7 @@ record ServiceRow(
     return new ServiceRow(type, algorithm, factory, all, Map.of());
   }
 
-  /** Returns the addition that a program uses if it asks for this service by a name; null if AWS has that name. */
+  /** Returns the addition that a program uses when it requests this service by a name; null if AWS has that name. */
   String addition(String name) {
     if (algorithm.endsWith("inP1363Format")) {
       return "ecdsa-p1363";

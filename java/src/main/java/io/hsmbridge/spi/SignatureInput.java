@@ -6,12 +6,12 @@ import java.security.MessageDigest;
 import java.security.SignatureException;
 import java.util.Arrays;
 
-/** Collects the data of a signature in Java, so that only what the mechanism signs crosses the border. */
+/** Collects the data of a signature in Java, so that only the mechanism's input goes to the engine. */
 abstract class SignatureInput {
 
   abstract void update(byte[] data, int offset, int length);
 
-  /** Returns what the mechanism signs, and resets. */
+  /** Returns the mechanism's input, and resets. */
   abstract byte[] finish() throws SignatureException;
 
   abstract void reset();
@@ -28,14 +28,12 @@ abstract class SignatureInput {
 
   /** For mechanisms that sign the data as it is. */
   static SignatureInput message() {
-    return new Kept(Integer.MAX_VALUE);
+    return new Buffered(Integer.MAX_VALUE);
   }
 
-  /**
-   * For mechanisms that sign a digest which the caller computed; longer data is refused when it is signed, as in SunEC.
-   */
-  static SignatureInput givenDigest(int longest) {
-    return new Kept(longest);
+  /** For mechanisms that sign the caller's digest. Longer data is refused when it is signed, as in SunEC. */
+  static SignatureInput precomputedDigest(int maxLength) {
+    return new Buffered(maxLength);
   }
 
   private static final class Hashed extends SignatureInput {
@@ -67,19 +65,19 @@ abstract class SignatureInput {
     }
   }
 
-  private static final class Kept extends SignatureInput {
+  private static final class Buffered extends SignatureInput {
 
-    private final int longest;
+    private final int maxLength;
     private final ByteArrayOutputStream data = new ByteArrayOutputStream();
     private boolean tooLong;
 
-    Kept(int longest) {
-      this.longest = longest;
+    Buffered(int maxLength) {
+      this.maxLength = maxLength;
     }
 
     @Override
     void update(byte[] bytes, int offset, int length) {
-      tooLong |= length > longest - data.size();
+      tooLong |= length > maxLength - data.size();
       if (!tooLong) {
         data.write(bytes, offset, length);
       }
@@ -90,7 +88,7 @@ abstract class SignatureInput {
       try {
         if (tooLong) {
           throw new SignatureException(
-              "The message digest is longer than " + longest + " bytes; this algorithm signs a digest, not the"
+              "The message digest is longer than " + maxLength + " bytes; this algorithm signs a digest, not the"
                   + " message.");
         }
         return data.toByteArray();

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 final class SignatureServices {
 
   /** The longest digest that ECDSA signs as it is. */
-  private static final int LONGEST_DIGEST = 64;
+  private static final int MAX_DIGEST = 64;
 
   /** The length of mu, the hash of a message that ML-DSA signs (FIPS 204, 6.2). */
   private static final int MU_BYTES = 64;
@@ -39,13 +39,13 @@ final class SignatureServices {
           pss("SHA384withRSAandMGF1", Hash.SHA384),
           pss("SHA512withRSAandMGF1", Hash.SHA512),
 
-          ecdsa("NONEwithECDSA", () -> SignatureInput.givenDigest(LONGEST_DIGEST)),
+          ecdsa("NONEwithECDSA", () -> SignatureInput.precomputedDigest(MAX_DIGEST)),
           ecdsa("SHA1withECDSA", () -> SignatureInput.digest(Hash.SHA1), "1.2.840.10045.4.1"),
           ecdsa("SHA224withECDSA", () -> SignatureInput.digest(Hash.SHA224), "1.2.840.10045.4.3.1"),
           ecdsa("SHA256withECDSA", () -> SignatureInput.digest(Hash.SHA256), "1.2.840.10045.4.3.2"),
           ecdsa("SHA384withECDSA", () -> SignatureInput.digest(Hash.SHA384), "1.2.840.10045.4.3.3"),
           ecdsa("SHA512withECDSA", () -> SignatureInput.digest(Hash.SHA512), "1.2.840.10045.4.3.4"),
-          p1363("NONEwithECDSAinP1363Format", () -> SignatureInput.givenDigest(LONGEST_DIGEST)),
+          p1363("NONEwithECDSAinP1363Format", () -> SignatureInput.precomputedDigest(MAX_DIGEST)),
           p1363("SHA1withECDSAinP1363Format", () -> SignatureInput.digest(Hash.SHA1)),
           p1363("SHA224withECDSAinP1363Format", () -> SignatureInput.digest(Hash.SHA224)),
           p1363("SHA256withECDSAinP1363Format", () -> SignatureInput.digest(Hash.SHA256)),
@@ -59,7 +59,7 @@ final class SignatureServices {
           mldsa(MldsaSet.ML_DSA_44),
           mldsa(MldsaSet.ML_DSA_65),
           mldsa(MldsaSet.ML_DSA_87),
-          mldsa("ML-DSA-EXTERNAL-MU", ML_DSA_EXTERNAL_MU, () -> SignatureInput.givenDigest(MU_BYTES)));
+          mldsa("ML-DSA-EXTERNAL-MU", ML_DSA_EXTERNAL_MU, () -> SignatureInput.precomputedDigest(MU_BYTES)));
 
   private SignatureServices() {}
 

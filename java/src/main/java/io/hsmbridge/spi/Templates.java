@@ -18,6 +18,7 @@ import java.security.spec.ECParameterSpec;
 import java.security.spec.ECPoint;
 import java.security.spec.InvalidKeySpecException;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.Map;
@@ -47,45 +48,31 @@ final class Templates {
 
   /** Parts of a private or secret key. */
   private static final Set<KeyAttribute> SECRET =
-      EnumSet.of(
-          KeyAttribute.VALUE,
-          KeyAttribute.PRIVATE_EXPONENT,
-          KeyAttribute.PRIME_P,
-          KeyAttribute.PRIME_Q,
-          KeyAttribute.PRIME_EXPONENT_P,
-          KeyAttribute.PRIME_EXPONENT_Q,
-          KeyAttribute.CRT_COEFFICIENT);
+      EnumSet.of(KeyAttribute.VALUE, KeyAttribute.PRIVATE_EXPONENT, KeyAttribute.PRIME_P, KeyAttribute.PRIME_Q,
+          KeyAttribute.PRIME_EXPONENT_P, KeyAttribute.PRIME_EXPONENT_Q, KeyAttribute.CRT_COEFFICIENT);
 
   /** Attributes that the engine computes when it generates a key. */
-  private static final Set<KeyAttribute> COMPONENTS = EnumSet.copyOf(SECRET);
+  private static final Set<KeyAttribute> COMPONENTS = plus(SECRET, KeyAttribute.MODULUS, KeyAttribute.EC_POINT);
 
   /** Parts of a key to import, which the factories read from the map. */
-  private static final Set<KeyAttribute> IMPORTED;
-
-  static {
-    COMPONENTS.add(KeyAttribute.MODULUS);
-    COMPONENTS.add(KeyAttribute.EC_POINT);
-    IMPORTED = EnumSet.copyOf(COMPONENTS);
-    IMPORTED.add(KeyAttribute.MODULUS_BITS);
-    IMPORTED.add(KeyAttribute.PUBLIC_EXPONENT);
-    IMPORTED.add(KeyAttribute.EC_PARAMS);
-    IMPORTED.add(KeyAttribute.MLDSA_ALGORITHM);
-  }
+  private static final Set<KeyAttribute> IMPORTED =
+      plus(COMPONENTS, KeyAttribute.MODULUS_BITS, KeyAttribute.PUBLIC_EXPONENT, KeyAttribute.EC_PARAMS,
+          KeyAttribute.MLDSA_ALGORITHM);
 
   private Templates() {}
 
-  /**
-   * Makes a template for a key to unwrap or derive; components of keys are left out. Throws, and names the attribute,
-   * if a size is no positive multiple of 8 bits or the HSM does not have the curve.
-   */
+  private static Set<KeyAttribute> plus(Set<KeyAttribute> set, KeyAttribute... more) {
+    Set<KeyAttribute> all = EnumSet.copyOf(set);
+    Collections.addAll(all, more);
+    return all;
+  }
+
+  /** Creates a template for a key to unwrap or derive, without key components. Throws for an invalid size or curve. */
   static Map<String, Object> of(KeyAttributesMap map) throws InvalidAlgorithmParameterException {
     return without(COMPONENTS, map);
   }
 
-  /**
-   * Makes a template for a key to generate. Throws as {@link #of}; also, with an {@link AddAttributeException} as the
-   * cause, if the map has a component of a key, such as {@code EC_POINT} or {@code VALUE}.
-   */
+  /** Like {@link #of}, for a key to generate; refuses key components, such as {@code EC_POINT} or {@code VALUE}. */
   static Map<String, Object> forGeneration(KeyAttributesMap map) throws InvalidAlgorithmParameterException {
     for (KeyAttribute component : COMPONENTS) {
       if (map != null && map.get(component) != null) {
@@ -98,35 +85,23 @@ final class Templates {
     return of(map);
   }
 
-  /**
-   * Makes a new template for a key to import: labels, flags, class, type and {@code VALUE_LEN}. The caller adds the
-   * components. Throws, and names the attribute, if a size is no positive multiple of 8 bits, or the map has another
-   * class or type.
-   */
+  /** Creates a template for a key to import; the caller adds the components. Refuses another class or type. */
   static Map<String, Object> forImport(KeyAttributesMap map, long keyClass, long keyType)
       throws InvalidKeySpecException {
     try {
       Map<String, Object> template = without(IMPORTED, map);
       if (keyType == Attributes.TYPE_EC_EDWARDS) {
-        takeEcAsEdwards(template);
+        replaceEcWithEdwards(template);
       }
-      putSame(template, Attributes.CLASS, keyClass);
-      putSame(template, Attributes.KEY_TYPE, keyType);
+      putExpected(template, Attributes.CLASS, keyClass);
+      putExpected(template, Attributes.KEY_TYPE, keyType);
       return template;
     } catch (InvalidAlgorithmParameterException e) {
       throw new InvalidKeySpecException(e.getMessage(), e);
     }
   }
 
-  /**
-   * Makes a template for a key to unwrap.
-   *
-   * @param attributes those that the caller gave, as {@link #of} returns them
-   * @param algorithm the key's algorithm, in any case
-   * @param kind {@link Cipher#SECRET_KEY} or {@link Cipher#PRIVATE_KEY}
-   * @throws NoSuchAlgorithmException if the HSM has no such keys
-   * @throws InvalidKeyException for a public key, and if the attributes name another class or type of key
-   */
+  /** Adds class and type to a result of {@link #of}, from the arguments of {@link Cipher#unwrap}. */
   static Map<String, Object> forUnwrapping(Map<String, Object> attributes, String algorithm, int kind)
       throws NoSuchAlgorithmException, InvalidKeyException {
     if (kind == Cipher.PUBLIC_KEY) {
@@ -147,8 +122,8 @@ final class Templates {
     }
     Map<String, Object> template = new HashMap<>(attributes);
     try {
-      putSame(template, Attributes.CLASS, secret ? Attributes.CLASS_SECRET_KEY : Attributes.CLASS_PRIVATE_KEY);
-      putSame(template, Attributes.KEY_TYPE, type.get());
+      putExpected(template, Attributes.CLASS, secret ? Attributes.CLASS_SECRET_KEY : Attributes.CLASS_PRIVATE_KEY);
+      putExpected(template, Attributes.KEY_TYPE, type.get());
     } catch (InvalidAlgorithmParameterException e) {
       throw new InvalidKeyException(e.getMessage(), e);
     }
@@ -156,26 +131,22 @@ final class Templates {
   }
 
   /** Sets an attribute whose value is known; throws if the caller has given another value. */
-  static void putSame(Map<String, Object> template, String name, long value)
+  static void putExpected(Map<String, Object> template, String name, long value)
       throws InvalidAlgorithmParameterException {
-    Object given = template.put(name, value);
-    if (given != null && !given.equals(value)) {
+    Object previous = template.put(name, value);
+    if (previous != null && !previous.equals(value)) {
       throw new InvalidAlgorithmParameterException(
           (name.equals(Attributes.CLASS) ? KeyAttribute.OBJECT_CLASS : name)
               + " in the attributes is not that of the key; leave it out.");
     }
   }
 
-  /** Corrects the type of an Ed25519 key: callers may say {@code KeyType.EC}, but the engine has a separate type. */
-  static void takeEcAsEdwards(Map<String, Object> template) {
+  /** Corrects the type of an Ed25519 key: callers may use {@code KeyType.EC}, but the engine has a separate type. */
+  static void replaceEcWithEdwards(Map<String, Object> template) {
     template.replace(Attributes.KEY_TYPE, Attributes.TYPE_EC, Attributes.TYPE_EC_EDWARDS);
   }
 
-  /**
-   * Makes a template for a search, in which {@code MODULUS} and {@code EC_POINT} are allowed. Throws, and names the
-   * attribute, for a part of a private or secret key, a size that no key has, or a curve or point that the HSM does not
-   * have.
-   */
+  /** Creates a template for a search; allows {@code MODULUS} and {@code EC_POINT}, but no secret components. */
   static Map<String, Object> forSearch(KeyAttributesMap map) throws InvalidKeySpecException {
     for (KeyAttribute secret : SECRET) {
       if (map != null && map.get(secret) != null) {
@@ -198,11 +169,11 @@ final class Templates {
     }
   }
 
-  private static Map<String, Object> without(Set<KeyAttribute> left, KeyAttributesMap map)
+  private static Map<String, Object> without(Set<KeyAttribute> excluded, KeyAttributesMap map)
       throws InvalidAlgorithmParameterException {
     Map<String, Object> template = new HashMap<>();
     for (KeyAttribute attribute : KeyAttribute.values()) {
-      Object value = map == null || left.contains(attribute) ? null : map.get(attribute);
+      Object value = map == null || excluded.contains(attribute) ? null : map.get(attribute);
       if (value != null) {
         template.put(name(attribute), value(attribute, value));
       }
@@ -251,14 +222,10 @@ final class Templates {
 
   private static Curve curve(ECParameterSpec parameters) throws InvalidAlgorithmParameterException {
     return Curve.ofParameters(parameters)
-        .orElseThrow(
-            () ->
-                new InvalidAlgorithmParameterException(
-                    "EC_PARAMS: the HSM has no curve with these parameters. It has " + Curve.names() + "."));
+        .orElseThrow(() -> new InvalidAlgorithmParameterException(Curve.unknown("with these EC_PARAMS")));
   }
 
-  private static void addPoint(Map<String, Object> template, KeyAttributesMap map)
-      throws InvalidKeySpecException {
+  private static void addPoint(Map<String, Object> template, KeyAttributesMap map) throws InvalidKeySpecException {
     Object point = map.get(KeyAttribute.EC_POINT);
     if (point instanceof byte[]) {
       template.put(Attributes.PUBLIC_KEY_INFO, point);
@@ -270,9 +237,7 @@ final class Templates {
     }
     Curve curve =
         Curve.ofEncoding((byte[]) parameters)
-            .orElseThrow(
-                () ->
-                    new InvalidKeySpecException("EC_PARAMS: the HSM has no such curve. It has " + Curve.names() + "."));
+            .orElseThrow(() -> new InvalidKeySpecException(Curve.unknown("with these EC_PARAMS")));
     template.put(Attributes.PUBLIC_KEY_INFO, curve.publicKey((ECPoint) point));
   }
 

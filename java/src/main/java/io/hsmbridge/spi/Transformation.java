@@ -4,10 +4,7 @@ import io.hsmbridge.key.SoftwareKeys;
 import java.util.Set;
 import javax.crypto.Cipher;
 
-/**
- * The facts about a cipher that do not depend on its kind: a name such as {@code AES/CBC/NoPadding}, the algorithm of
- * its keys, the engine's number, and its {@link Cipher} modes.
- */
+/** A cipher's name, such as {@code AES/CBC/NoPadding}, its key algorithm, mechanism and {@link Cipher} modes. */
 record Transformation(String name, String keyAlgorithm, long mechanism, Set<Integer> modes) {
 
   static final Set<Integer> DATA = Set.of(Cipher.ENCRYPT_MODE, Cipher.DECRYPT_MODE);
@@ -25,9 +22,7 @@ record Transformation(String name, String keyAlgorithm, long mechanism, Set<Inte
     };
   }
 
-  /**
-   * Tells whether the cipher takes keys of an algorithm; DESede has two names, and CMS uses object identifiers for AES.
-   */
+  /** Returns whether the cipher accepts a key algorithm. DESede has two names; CMS uses object identifiers for AES. */
   boolean hasKeysFor(String algorithm) {
     return keyAlgorithm.equalsIgnoreCase(algorithm)
         || keyAlgorithm.equals("AES") && SoftwareKeys.isAesNumber(algorithm)

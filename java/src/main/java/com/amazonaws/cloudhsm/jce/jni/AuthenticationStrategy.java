@@ -2,7 +2,7 @@ package com.amazonaws.cloudhsm.jce.jni;
 
 import java.util.Objects;
 
-/** How a user logs in: with a name and a password. */
+/** The name and password for a login. */
 public final class AuthenticationStrategy {
 
   private final UserType userType;
@@ -15,11 +15,7 @@ public final class AuthenticationStrategy {
     this.password = password.clone();
   }
 
-  /**
-   * Logs in with a name and a password.
-   *
-   * @param password the password; copied, so the caller may wipe its array
-   */
+  /** Creates a strategy that logs in with a name and a password. It copies the password, so you can wipe yours. */
   public static AuthenticationStrategy createUsernamePasswordStrategy(
       UserType userType, String userName, char[] password) {
     return new AuthenticationStrategy(userType, userName, password);
@@ -35,7 +31,7 @@ public final class AuthenticationStrategy {
     return userName;
   }
 
-  /** Returns the password; the caller wipes the copy. */
+  /** Returns a copy of the password. Wipe it after use. */
   public char[] getPassword() {
     return password.clone();
   }

@@ -11,12 +11,11 @@ public class AesCmacKdfFixedInputData {
   private final byte[] suffix;
 
   /**
-   * Describes the input.
+   * Creates the input data.
    *
-   * @param counterWidth length of the counter in bits; the HSM takes 8, 16, 24 and 32, and refuses others when it
-   *     derives
-   * @param prefix the bytes before the counter; null or empty for none
-   * @param suffix the bytes after the counter; null or empty for none
+   * @param counterWidth length of the counter in bits: 8, 16, 24 or 32; the HSM checks it when it derives the key
+   * @param prefix the bytes before the counter; may be null
+   * @param suffix the bytes after the counter; may be null
    */
   public AesCmacKdfFixedInputData(int counterWidth, byte[] prefix, byte[] suffix) {
     this.counterWidth = counterWidth;

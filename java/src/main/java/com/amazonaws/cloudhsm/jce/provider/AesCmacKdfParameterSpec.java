@@ -7,18 +7,16 @@ import io.hsmbridge.engine.Parameters;
 import java.util.Objects;
 import javax.crypto.SecretKey;
 
-/** Has a {@code SecretKeyFactory} derive a key from an AES key, with the counter KDF (NIST SP 800-108) and AES-CMAC. */
+/** Parameters for a {@code SecretKeyFactory} to derive a key with the counter KDF (NIST SP 800-108) and AES-CMAC. */
 public class AesCmacKdfParameterSpec extends DerivationSpec {
 
   private final AesCmacKdfFixedInputData fixedInputData;
 
   /**
-   * Describes the derivation.
+   * Creates the parameters. The input data and the base key must not be null.
    *
-   * @param derivedKeyAttributes the derived key's attributes, with {@code SIZE} in bits; null for none
-   * @param fixedInputData the KDF's input besides the counter
-   * @param baseKey an AES key of the HSM with {@code DERIVE} true
-   * @throws NullPointerException if the input or the base key is null
+   * @param derivedKeyAttributes the derived key's attributes, with {@code SIZE} in bits; may be null
+   * @param baseKey an AES key in the HSM with {@code DERIVE} true
    */
   public AesCmacKdfParameterSpec(
       KeyAttributesMap derivedKeyAttributes, AesCmacKdfFixedInputData fixedInputData, SecretKey baseKey) {

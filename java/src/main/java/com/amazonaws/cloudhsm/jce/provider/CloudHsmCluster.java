@@ -22,7 +22,7 @@ public class CloudHsmCluster {
     this.servers = List.copyOf(servers);
   }
 
-  /** Makes a builder. */
+  /** Creates a builder. */
   public static CloudHsmClusterBuilder builder() {
     return new CloudHsmClusterBuilder();
   }

@@ -7,7 +7,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/** Builds a {@link CloudHsmCluster}; null arguments count as not given. */
+/** Builds a {@link CloudHsmCluster}; a null argument means "not set". */
 public class CloudHsmClusterBuilder {
 
   private String uniqueIdentifier;
@@ -18,34 +18,21 @@ public class CloudHsmClusterBuilder {
   CloudHsmClusterBuilder() {}
 
   /**
-   * Names the cluster; the provider that connects to it has this name. Without it the provider gets a random one.
-   *
-   * <p>The provider finds the HSM, and the cluster's entry in the configuration file, by this name.
-   *
-   * @param identifier any name that no other provider has
+   * Sets the cluster's identifier, by which the provider finds the HSM and the entry in the configuration file. It is
+   * also the provider's name, so no other provider may have it. Without it, the provider gets a random name.
    */
   public CloudHsmClusterBuilder withClusterUniqueIdentifier(String identifier) {
     uniqueIdentifier = ConfigValues.notBlank("withClusterUniqueIdentifier", identifier);
     return this;
   }
 
-  /**
-   * Names the type of the cluster, as {@code type} does in the configuration file. It has no effect: an emulated HSM
-   * has the type that it was made with.
-   *
-   * @param type such as {@code hsm1}
-   */
+  /** Accepts a cluster type, such as {@code hsm1}, and ignores it: an emulated HSM keeps the type that it has. */
   public CloudHsmClusterBuilder withClusterType(String type) {
     ConfigValues.notBlank("withClusterType", type);
     return this;
   }
 
-  /**
-   * Sets the file with the certificate of the servers' CA. It is read if the cluster has servers and no process hosts
-   * this JVM.
-   *
-   * @param path an absolute path
-   */
+  /** Sets the absolute path of the servers' CA certificate; not used without servers, or if Python hosts the JVM. */
   public CloudHsmClusterBuilder withHsmCAFilePath(String path) {
     if (path != null && !isAbsolute(path)) {
       throw new IllegalArgumentException("withHsmCAFilePath: the path must be absolute, but is \"" + path + "\".");
@@ -58,7 +45,7 @@ public class CloudHsmClusterBuilder {
     try {
       return Path.of(path).isAbsolute();
     } catch (InvalidPathException e) {
-      throw new IllegalArgumentException("withHsmCAFilePath: \"" + path + "\" is no path.", e);
+      throw new IllegalArgumentException("withHsmCAFilePath: \"" + path + "\" is not a valid path.", e);
     }
   }
 
@@ -86,7 +73,7 @@ public class CloudHsmClusterBuilder {
     return this;
   }
 
-  /** Makes the description. */
+  /** Builds the cluster. */
   public CloudHsmCluster build() {
     return new CloudHsmCluster(uniqueIdentifier, hsmCaFilePath, options, servers);
   }

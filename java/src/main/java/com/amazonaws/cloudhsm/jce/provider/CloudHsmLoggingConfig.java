@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
-/** Where and how a provider logs connections and retries. In a JVM that Python hosts, there is nothing to log. */
+/** The settings for the log of connections and retries. If Python hosts the JVM, there is nothing to log. */
 public class CloudHsmLoggingConfig {
 
   private final String logFile;
@@ -15,7 +15,7 @@ public class CloudHsmLoggingConfig {
     this.logLevel = logLevel;
   }
 
-  /** Makes a builder. */
+  /** Creates a builder. */
   public static CloudHsmLoggingConfigBuilder builder() {
     return new CloudHsmLoggingConfigBuilder();
   }
@@ -25,17 +25,17 @@ public class CloudHsmLoggingConfig {
     return logFile;
   }
 
-  /** Returns how often a new file is started; null if it is not set. */
+  /** Returns the interval after which a new file is started; null if it is not set. */
   public String getLogInterval() {
     return logInterval;
   }
 
-  /** Returns where the log goes; null if it is not set. */
+  /** Returns the log's destination; null if it is not set. */
   public String getLogType() {
     return logType;
   }
 
-  /** Returns the least level that is logged; null if it is not set. */
+  /** Returns the lowest level that is logged; null if it is not set. */
   public String getLogLevel() {
     return logLevel;
   }

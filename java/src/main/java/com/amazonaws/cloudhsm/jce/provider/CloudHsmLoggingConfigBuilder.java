@@ -2,7 +2,7 @@ package com.amazonaws.cloudhsm.jce.provider;
 
 import io.hsmbridge.locate.LogConfig;
 
-/** Builds a {@link CloudHsmLoggingConfig}; null arguments count as not given. */
+/** Builds a {@link CloudHsmLoggingConfig}; a null argument means "not set". */
 public class CloudHsmLoggingConfigBuilder {
 
   private String logFile;
@@ -18,37 +18,25 @@ public class CloudHsmLoggingConfigBuilder {
     return this;
   }
 
-  /**
-   * Sets how often a new file is started.
-   *
-   * @param interval never, hourly, daily or weekly
-   */
+  /** Sets the interval after which a new file is started: never, hourly, daily or weekly. */
   public CloudHsmLoggingConfigBuilder withLogInterval(String interval) {
     logInterval = ConfigValues.oneOf("withLogInterval", interval, LogConfig.INTERVALS);
     return this;
   }
 
-  /**
-   * Sets where the log goes.
-   *
-   * @param type file or term
-   */
+  /** Sets the log's destination: file or term. */
   public CloudHsmLoggingConfigBuilder withLogType(String type) {
     logType = ConfigValues.oneOf("withLogType", type, LogConfig.TYPES);
     return this;
   }
 
-  /**
-   * Sets the least level that is logged.
-   *
-   * @param level error, warn, info, debug or trace
-   */
+  /** Sets the lowest level that is logged: error, warn, info, debug or trace. */
   public CloudHsmLoggingConfigBuilder withLogLevel(String level) {
     logLevel = ConfigValues.oneOf("withLogLevel", level, LogConfig.LEVELS);
     return this;
   }
 
-  /** Makes the description. */
+  /** Builds the configuration. */
   public CloudHsmLoggingConfig build() {
     return new CloudHsmLoggingConfig(logFile, logInterval, logType, logLevel);
   }

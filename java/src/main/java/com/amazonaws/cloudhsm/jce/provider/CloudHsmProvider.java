@@ -3,9 +3,9 @@ package com.amazonaws.cloudhsm.jce.provider;
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.connection.Credentials;
+import io.hsmbridge.connection.JdkProviderLoader;
 import io.hsmbridge.connection.LoginCallbacks;
 import io.hsmbridge.connection.ReplaceableProvider;
-import io.hsmbridge.connection.SilentLoader;
 import io.hsmbridge.software.OwnProvider;
 import io.hsmbridge.spi.Services;
 import java.io.IOException;
@@ -48,44 +48,39 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
   private transient volatile CallbackHandler callbackHandler;
 
   /**
-   * Connects to the HSM and logs in if there are system credentials. The HSM is that of the process that hosts this
-   * JVM, or that of the first cluster in the configuration file {@code cloudhsm-jce.cfg}, or that of the home of
-   * hsmbridge.
+   * Connects to the HSM and logs in if there are system credentials. It uses the first HSM that it finds: in the Python
+   * process that hosts this JVM, in the first cluster of {@code cloudhsm-jce.cfg}, or in the hsmbridge home.
    *
    * @throws IOException if the configuration file, or a file that it names, cannot be read
-   * @throws ProviderInitializationException if no HSM can be reached, or it cannot be opened; the message says what was
-   *     tried, and what to do
+   * @throws ProviderInitializationException if no HSM can be reached or opened; the message lists what was tried
    * @throws LoginException if the system credentials are wrong or the account is locked
    */
   public CloudHsmProvider() throws IOException, ProviderInitializationException, LoginException {
     super(PROVIDER_NAME, VERSION, INFO);
-    boolean byProgram = ReplaceableProvider.programIsMakingOne();
+    boolean byProgram = ReplaceableProvider.isCreatedByProgram();
     try {
       connection = Connection.forNewProvider(byProgram);
     } catch (IOException | ProviderInitializationException | LoginException e) {
-      SilentLoader.explain(e);
+      JdkProviderLoader.logFailure(e);
       throw e;
     }
     Services.of(this, connection).forEach(this::putService);
     if (byProgram) {
-      ReplaceableProvider.makeWay();
+      ReplaceableProvider.removeOffered();
     }
   }
 
   /**
    * Connects to the HSM of a cluster and logs in if there are system credentials; the provider has the cluster's name.
    *
-   * <p>Several such providers may be registered at once, each with its own login; keys of one are refused by the
-   * others.
+   * <p>Several such providers may be registered at once, each with its own login; each refuses the keys of the others.
    *
-   * <p>If the configuration names servers, the provider connects to them with TLS; what it leaves out is taken from the
+   * <p>If the configuration names servers, the provider connects to them with TLS; missing settings come from the
    * cluster with the same identifier in the configuration file. Without servers, the HSM of the home is used. In a JVM
    * that Python hosts, the host always finds the cluster.
    *
-   * @param config names the cluster
-   * @throws IOException if a file of the configuration cannot be read, or a log file not be written
-   * @throws ProviderInitializationException if no HSM can be reached, it does not know the cluster, or the cluster's
-   *     HSM cannot be opened
+   * @throws IOException if a file of the configuration cannot be read, or the log file cannot be written
+   * @throws ProviderInitializationException if the cluster is unknown, or its HSM cannot be reached or opened
    * @throws LoginException if the system credentials are wrong or the account is locked
    * @throws NullPointerException if the configuration is null
    */
@@ -121,7 +116,7 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
   }
 
   /**
-   * Ends the login; keys that are not persistent are gone afterwards.
+   * Logs out. This destroys the session keys.
    *
    * @throws IllegalStateException if the provider uses system credentials
    * @throws LoginException if nobody is logged in
@@ -134,7 +129,7 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
 
   @Override
   public Service getService(String type, String algorithm) {
-    return Services.askedFor(super.getService(type, algorithm), type, algorithm);
+    return Services.withName(super.getService(type, algorithm), type, algorithm);
   }
 
   /** Returns the provider's name and version as AWS's provider does. */
@@ -152,7 +147,7 @@ public final class CloudHsmProvider extends AuthProvider implements OwnProvider 
   /**
    * Serialises only the provider's name, as SunPKCS11 does, because a session with the HSM stays in its process.
    *
-   * @throws NotSerializableException if no registered provider, or another one, has the name
+   * @throws NotSerializableException if this provider is not registered under its name
    */
   private Object writeReplace() throws NotSerializableException {
     if (Security.getProvider(getName()) != this) {

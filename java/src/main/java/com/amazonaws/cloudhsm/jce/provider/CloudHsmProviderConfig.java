@@ -21,7 +21,7 @@ public class CloudHsmProviderConfig {
     this.logging = logging;
   }
 
-  /** Makes a builder. */
+  /** Creates a builder. */
   public static CloudHsmProviderConfigBuilder builder() {
     return new CloudHsmProviderConfigBuilder();
   }

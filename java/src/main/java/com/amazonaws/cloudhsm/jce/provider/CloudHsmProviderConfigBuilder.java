@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
-/** Builds a {@link CloudHsmProviderConfig}; null arguments count as not given. */
+/** Builds a {@link CloudHsmProviderConfig}; a null argument means "not set". */
 public class CloudHsmProviderConfigBuilder {
 
   private CloudHsmCluster cluster;
@@ -14,12 +14,7 @@ public class CloudHsmProviderConfigBuilder {
     return this;
   }
 
-  /**
-   * Names the type of the cluster, as {@code type} does in the configuration file. It has no effect: an emulated HSM
-   * has the type that it was made with.
-   *
-   * @param type such as {@code hsm1}
-   */
+  /** Accepts a cluster type, such as {@code hsm1}, and ignores it: an emulated HSM keeps the type that it has. */
   public CloudHsmProviderConfigBuilder withClusterType(String type) {
     ConfigValues.notBlank("withClusterType", type);
     return this;
@@ -31,11 +26,7 @@ public class CloudHsmProviderConfigBuilder {
     return this;
   }
 
-  /**
-   * Makes the configuration.
-   *
-   * @throws IllegalArgumentException if there is no cluster
-   */
+  /** Builds the configuration; throws {@link IllegalArgumentException} if no cluster is set. */
   public CloudHsmProviderConfig build() {
     if (cluster == null) {
       throw new IllegalArgumentException("A CloudHsmProviderConfig needs a cluster: call withCluster.");

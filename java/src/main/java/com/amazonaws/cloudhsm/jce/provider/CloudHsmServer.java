@@ -1,9 +1,6 @@
 package com.amazonaws.cloudhsm.jce.provider;
 
-/**
- * The address of one HSM of a cluster, where {@code hsmbridge serve --listen} listens. In a JVM that Python hosts, the
- * address is checked but not used.
- */
+/** The address of one HSM, where {@code hsmbridge serve --listen} listens. It is not used if Python hosts the JVM. */
 public class CloudHsmServer {
 
   private final String hostIp;
@@ -14,7 +11,7 @@ public class CloudHsmServer {
     this.port = port;
   }
 
-  /** Makes a builder. */
+  /** Creates a builder. */
   public static CloudHsmServerBuilder builder() {
     return new CloudHsmServerBuilder();
   }

@@ -16,11 +16,7 @@ public class CloudHsmServerBuilder {
     return this;
   }
 
-  /**
-   * Sets the port; 2223 by default.
-   *
-   * @param port from 1 to 65535
-   */
+  /** Sets the port, from 1 to 65535; 2223 by default. */
   public CloudHsmServerBuilder withPort(int port) {
     if (port < 1 || port > Server.LAST_PORT) {
       throw new IllegalArgumentException("withPort: a port is a number from 1 to 65535, not " + port + ".");
@@ -29,11 +25,7 @@ public class CloudHsmServerBuilder {
     return this;
   }
 
-  /**
-   * Makes the description.
-   *
-   * @throws IllegalArgumentException if there is no address
-   */
+  /** Builds the server; throws {@link IllegalArgumentException} if no address is set. */
   public CloudHsmServer build() {
     if (hostIp == null) {
       throw new IllegalArgumentException("A CloudHsmServer needs an address: call withHostIP.");

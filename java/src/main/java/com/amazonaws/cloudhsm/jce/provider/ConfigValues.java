@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 
-/** Checks and converts the values of a program's configuration; null means that nothing is given. */
+/** Checks and converts the values of a program's configuration; null means "not set". */
 final class ConfigValues {
 
   private ConfigValues() {}
@@ -21,12 +21,13 @@ final class ConfigValues {
 
   static String oneOf(String method, String value, List<String> allowed) {
     if (value != null && !allowed.contains(value.toLowerCase(Locale.ROOT))) {
-      throw new IllegalArgumentException(method + ": \"" + value + "\" is none of " + String.join(", ", allowed) + ".");
+      throw new IllegalArgumentException(
+          method + ": \"" + value + "\" is not one of " + String.join(", ", allowed) + ".");
     }
     return value;
   }
 
-  /** Returns a cluster in the form that {@link io.hsmbridge.locate.Locator} takes. */
+  /** Converts a cluster for {@link io.hsmbridge.locate.Locator}. */
   static ClusterConfig cluster(CloudHsmCluster cluster) {
     List<Server> servers =
         cluster.getServers().stream().map(server -> new Server(server.getHostIP(), server.getPort())).toList();

@@ -37,11 +37,10 @@ public class KeyStoreWithAttributes extends KeyStore {
   }
 
   /**
-   * Makes a keystore of the first provider that has one of this kind.
+   * Returns a keystore of the first registered {@link CloudHsmProvider}.
    *
-   * @param type {@link CloudHsmProvider#CLOUDHSM_KEYSTORE_TYPE}, in any case
-   * @throws KeyStoreException if no registered provider has one
-   * @throws NullPointerException if the type is null
+   * @param type {@link CloudHsmProvider#CLOUDHSM_KEYSTORE_TYPE}, in any letter case; not null
+   * @throws KeyStoreException if no such provider is registered, or the type is wrong
    */
   public static KeyStoreWithAttributes getInstance(String type) throws KeyStoreException {
     for (Provider provider : Security.getProviders()) {
@@ -55,11 +54,9 @@ public class KeyStoreWithAttributes extends KeyStore {
   }
 
   /**
-   * Makes a keystore of a provider.
+   * Like {@link #getInstance(String)}, for a given {@link CloudHsmProvider}, registered or not.
    *
-   * @param type {@link CloudHsmProvider#CLOUDHSM_KEYSTORE_TYPE}, in any case
-   * @param provider a {@link CloudHsmProvider}, registered or not
-   * @throws KeyStoreException if the provider has none of this kind
+   * @throws KeyStoreException if it is another kind of provider, or the type is wrong
    * @throws IllegalArgumentException if the provider is null
    */
   public static KeyStoreWithAttributes getInstance(String type, Provider provider) throws KeyStoreException {
@@ -80,10 +77,8 @@ public class KeyStoreWithAttributes extends KeyStore {
   }
 
   /**
-   * Makes a keystore of a registered provider.
+   * Like {@link #getInstance(String, Provider)}, for the registered provider with this name.
    *
-   * @param type {@link CloudHsmProvider#CLOUDHSM_KEYSTORE_TYPE}, in any case
-   * @throws KeyStoreException if the provider has none of this kind
    * @throws NoSuchProviderException if no registered provider has the name
    * @throws IllegalArgumentException if the name is null or empty
    */
@@ -100,15 +95,13 @@ public class KeyStoreWithAttributes extends KeyStore {
   }
 
   /**
-   * Finds the one key that a specification names.
+   * Returns the only key that matches, or null if there is none.
    *
    * @param spec a {@link KeyAttributesMap}, whose attributes the key must all have, or a {@link KeyReferenceSpec}
-   * @return the key, or null if there is none
    * @throws UnrecoverableKeyException if several keys have the attributes
-   * @throws InvalidKeySpecException if the specification is of another kind, or has attributes that are no public part
-   *     of a key
+   * @throws InvalidKeySpecException if the specification is of another kind, or has secret attributes
    * @throws KeyStoreException if the keystore is not loaded
-   * @throws NoSuchAlgorithmException never here; part of the signature, as for {@link KeyStore#getKey}
+   * @throws NoSuchAlgorithmException never; declared like {@link KeyStore#getKey}
    * @throws com.amazonaws.cloudhsm.jce.jni.exception.AuthenticationException if nobody is logged in
    */
   public Key getKey(KeySpec spec)
@@ -117,18 +110,17 @@ public class KeyStoreWithAttributes extends KeyStore {
     return search.getKey(spec);
   }
 
-  /** As {@link #getKey(KeySpec)}; programs that were compiled with older releases of AWS's provider call this one. */
+  /** Like {@link #getKey(KeySpec)}, for programs that were compiled with older releases of AWS's provider. */
   public Key getKey(KeyAttributesMap attributes)
       throws InvalidKeySpecException, KeyStoreException, NoSuchAlgorithmException, UnrecoverableKeyException {
     return getKey((KeySpec) attributes);
   }
 
   /**
-   * Finds all keys that have some attributes.
+   * Returns all keys with these attributes, as new objects in the order of their key references.
    *
-   * @param attributes the attributes; none, or null, for all keys that the user may use
-   * @return the keys in the order of their references, each a new object; empty if there is none
-   * @throws InvalidKeySpecException if there are attributes that are no public part of a key
+   * @param attributes empty or null for all keys that the user may use
+   * @throws InvalidKeySpecException if an attribute is secret
    * @throws KeyStoreException if the keystore is not loaded
    * @throws com.amazonaws.cloudhsm.jce.jni.exception.AuthenticationException if nobody is logged in
    */
@@ -137,7 +129,7 @@ public class KeyStoreWithAttributes extends KeyStore {
     return search.getKeys(attributes);
   }
 
-  /** Has the superclass check that the keystore is loaded; no key has the empty label. */
+  /** Uses the superclass's check that the keystore is loaded; no key has the empty label. */
   private void requireLoaded() throws KeyStoreException {
     isKeyEntry("");
   }

@@ -2,10 +2,7 @@ package com.amazonaws.cloudhsm.jce.provider;
 
 /** Options of a cluster, each true or false. */
 public enum OptionalParameters {
-  /**
-   * Whether a key's permissions are checked when an operation is initialised. It has no effect here: they are always
-   * checked when the key is used.
-   */
+  /** Checks a key's permissions when an operation is initialised. Ignored: they are checked at every use. */
   VALIDATE_KEY_AT_INIT,
   /**
    * Whether to skip the check that a token key is on two HSMs: true switches the check off, as with AWS,

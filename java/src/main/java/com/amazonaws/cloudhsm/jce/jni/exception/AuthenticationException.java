@@ -12,7 +12,7 @@ public final class AuthenticationException extends RuntimeException {
     this.reason = reason;
   }
 
-  /** Tells what is wrong with the login. */
+  /** Returns the reason why the login is not valid. */
   public AuthenticationExceptionCause getCloudHsmExceptionCause() {
     return reason;
   }

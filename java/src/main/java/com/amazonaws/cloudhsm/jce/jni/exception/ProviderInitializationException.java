@@ -1,6 +1,6 @@
 package com.amazonaws.cloudhsm.jce.jni.exception;
 
-/** The provider cannot be made: there is no HSM to talk to, or it cannot be opened. */
+/** The provider cannot be created, because no HSM can be reached or opened. */
 public final class ProviderInitializationException extends Exception {
 
   private static final long serialVersionUID = 1L;

@@ -2,10 +2,7 @@ package com.amazonaws.cloudhsm.jce.provider.attributes;
 
 import java.util.List;
 
-/**
- * The curves of the HSM as values of {@link KeyAttribute#EC_PARAMS}: DER object identifiers (RFC 5480, section 2.1.1.1;
- * RFC 8410, section 3).
- */
+/** The values of {@link KeyAttribute#EC_PARAMS}: DER object identifiers (RFC 5480, 2.1.1.1; RFC 8410, 3). */
 public final class EcParams {
 
   /** P-224, also known as secp224r1. */
@@ -22,16 +19,16 @@ public final class EcParams {
   /** P-521, also known as secp521r1. */
   public static final byte[] EC_CURVE_PRIME521 = {0x06, 0x05, 0x2B, (byte) 0x81, 0x04, 0x00, 0x23};
 
-  /** Another name of {@link #EC_CURVE_PRIME224}. */
+  /** An alias of {@link #EC_CURVE_PRIME224}. */
   public static final byte[] EC_CURVE_SECP224 = EC_CURVE_PRIME224;
 
   /** secp256k1, the curve of Bitcoin; not P-256. */
   public static final byte[] EC_CURVE_SECP256 = {0x06, 0x05, 0x2B, (byte) 0x81, 0x04, 0x00, 0x0A};
 
-  /** Another name of {@link #EC_CURVE_PRIME384}. */
+  /** An alias of {@link #EC_CURVE_PRIME384}. */
   public static final byte[] EC_CURVE_SECP384 = EC_CURVE_PRIME384;
 
-  /** Another name of {@link #EC_CURVE_PRIME521}. */
+  /** An alias of {@link #EC_CURVE_PRIME521}. */
   public static final byte[] EC_CURVE_SECP521 = EC_CURVE_PRIME521;
 
   /** Ed25519. */
@@ -42,7 +39,7 @@ public final class EcParams {
 
   private EcParams() {}
 
-  /** Tells whether an object is one of the arrays here, not merely equal to one. */
+  /** Returns whether an object is one of the arrays here, not merely equal to one. */
   static boolean isConstant(Object value) {
     return ALL.contains(value);
   }

@@ -19,7 +19,7 @@ public enum KeyAttribute {
   OBJECT_CLASS(ObjectClassType.class),
   /** Boolean: whether the key outlives its session; false by default. */
   TOKEN(Boolean.class),
-  /** Boolean: whether only its owner and those it is shared with see the key; true by default. */
+  /** Boolean: whether only the owner and the users it is shared with see the key; true by default. */
   PRIVATE(Boolean.class),
   /** Boolean: whether the key may be wrapped; true by default. */
   EXTRACTABLE(Boolean.class),
@@ -80,12 +80,12 @@ public enum KeyAttribute {
     this.types = List.of(types);
   }
 
-  /** Tells whether values are part of a private or secret key. */
+  /** Returns whether values are part of a private or secret key. */
   boolean isSecret() {
     return secret;
   }
 
-  boolean takes(Object value) {
+  boolean accepts(Object value) {
     return types.stream().anyMatch(type -> type.isInstance(value));
   }
 

@@ -13,47 +13,36 @@ import java.util.stream.Collectors;
 /**
  * Attributes of one key: a template for a new key, the components of a key to import, or the conditions of a search.
  *
- * <p>{@link #put} checks the Java type of a value; the HSM checks the value when the map is used. Arrays are copied on
- * their way in and out, except the constants of {@link EcParams}. Several threads must not use a map while one of them
- * changes it.
+ * <p>{@link #put} checks the Java type of a value; the HSM checks the value when the map is used. Arrays are copied
+ * when you put or get them, except the constants of {@link EcParams}. A map is not thread-safe.
  */
 public class KeyAttributesMap implements AlgorithmParameterSpec, KeySpec {
 
   private final Map<KeyAttribute, Object> values = new EnumMap<>(KeyAttribute.class);
 
-  /** Makes an empty map. */
+  /** Creates an empty map. */
   public KeyAttributesMap() {}
 
-  /**
-   * Copies a map.
-   *
-   * @param other the map to copy; null for none
-   */
+  /** Copies a map; null counts as an empty map. */
   public KeyAttributesMap(KeyAttributesMap other) {
     merge(other);
   }
 
-  /**
-   * Returns the value of an attribute.
-   *
-   * @return its value, or null if the map has none
-   */
+  /** Returns the value of an attribute, or null if it is not set. */
   public Object get(KeyAttribute attribute) {
     return copy(values.get(attribute));
   }
 
   /**
-   * Sets the value of an attribute.
+   * Sets the value of an attribute, and returns the previous value or null.
    *
-   * @param value its value, of a type that {@link KeyAttribute} names
-   * @return the value that it had before, or null
-   * @throws AddAttributeException if the attribute or the value is null, or the value has another type
+   * @throws AddAttributeException if an argument is null, or {@link KeyAttribute} lists other types for the value
    */
   public Object put(KeyAttribute attribute, Object value) throws AddAttributeException {
     if (attribute == null) {
       throw new AddAttributeException("The attribute is null: use a constant of KeyAttribute.");
     }
-    if (!attribute.takes(value)) {
+    if (!attribute.accepts(value)) {
       throw new AddAttributeException(
           "The attribute " + attribute + " takes a value of type " + attribute.typeNames() + ", not "
               + Quoting.type(value) + ".");
@@ -61,21 +50,12 @@ public class KeyAttributesMap implements AlgorithmParameterSpec, KeySpec {
     return values.put(attribute, copy(value));
   }
 
-  /**
-   * Sets the values of all attributes of another map, in place of those that this one has.
-   *
-   * @param other the other map; null for none
-   * @throws AddAttributeException never here; part of the signature, as for {@link #put}
-   */
+  /** Copies all attributes of another map, which may be null, over these. The exception is never thrown. */
   public void putAll(KeyAttributesMap other) throws AddAttributeException {
     merge(other);
   }
 
-  /**
-   * Removes an attribute.
-   *
-   * @return the value that it had, or null
-   */
+  /** Removes an attribute, and returns its value or null. */
   public Object remove(KeyAttribute attribute) {
     return values.remove(attribute);
   }
@@ -83,12 +63,12 @@ public class KeyAttributesMap implements AlgorithmParameterSpec, KeySpec {
   /** Two maps are equal if they have the same attributes with equal values; arrays are compared by content. */
   @Override
   public boolean equals(Object other) {
-    return other instanceof KeyAttributesMap map && Arrays.deepEquals(inOrder(), map.inOrder());
+    return other instanceof KeyAttributesMap map && Arrays.deepEquals(valuesInOrder(), map.valuesInOrder());
   }
 
   @Override
   public int hashCode() {
-    return Arrays.deepHashCode(inOrder());
+    return Arrays.deepHashCode(valuesInOrder());
   }
 
   /** Returns the attributes with their values; for parts of private and secret keys, only their names. */
@@ -99,15 +79,14 @@ public class KeyAttributesMap implements AlgorithmParameterSpec, KeySpec {
         .collect(Collectors.joining(", ", "{", "}"));
   }
 
-  /** As {@link #putAll}, without its exception. */
+  /** Like {@link #putAll}, without its exception. */
   final void merge(KeyAttributesMap other) {
     if (other != null) {
       other.values.forEach((attribute, value) -> values.put(attribute, copy(value)));
     }
   }
 
-  /** Returns a value, or null, for each attribute that exists. */
-  private Object[] inOrder() {
+  private Object[] valuesInOrder() {
     return Arrays.stream(KeyAttribute.values()).map(values::get).toArray();
   }
 

@@ -14,7 +14,7 @@ public class KeyAttributesMapBuilder {
 
   private final KeyAttributesMap map = new KeyAttributesMap();
 
-  /** Begins with an empty map. */
+  /** Starts with an empty map. */
   public KeyAttributesMapBuilder() {}
 
   /** Sets the value of an attribute. */
@@ -23,21 +23,13 @@ public class KeyAttributesMapBuilder {
     return this;
   }
 
-  /**
-   * Sets the values of all attributes of a map.
-   *
-   * @param other the map; null for none
-   */
+  /** Copies all attributes of a map, which may be null. */
   public KeyAttributesMapBuilder putAll(KeyAttributesMap other) throws AddAttributeException {
     map.putAll(other);
     return this;
   }
 
-  /**
-   * Makes the map; the builder may be used further.
-   *
-   * @throws AddAttributeException never here; part of the signature, as for {@link #put}
-   */
+  /** Builds the map; you can go on using the builder. The exception is never thrown. */
   public KeyAttributesMap build() throws AddAttributeException {
     return new KeyAttributesMap(map);
   }

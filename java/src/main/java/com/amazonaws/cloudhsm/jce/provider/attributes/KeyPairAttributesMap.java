@@ -3,63 +3,54 @@ package com.amazonaws.cloudhsm.jce.provider.attributes;
 import com.amazonaws.cloudhsm.jce.jni.exception.AddAttributeException;
 import java.security.spec.AlgorithmParameterSpec;
 
-/** Attributes of the two halves of a key pair that is to be generated. */
+/** The attributes of the public and the private key of a new key pair. */
 public class KeyPairAttributesMap implements AlgorithmParameterSpec {
 
   private final KeyAttributesMap publicMap;
   private final KeyAttributesMap privateMap;
 
-  /** Makes two empty maps. */
+  /** Creates two empty maps. */
   public KeyPairAttributesMap() {
     this(null, null);
   }
 
-  /**
-   * Copies two maps.
-   *
-   * @param publicMap attributes of the public half; null for none
-   * @param privateMap attributes of the private half; null for none
-   */
+  /** Copies the attributes of the public and the private key; null counts as an empty map. */
   public KeyPairAttributesMap(KeyAttributesMap publicMap, KeyAttributesMap privateMap) {
     this.publicMap = new KeyAttributesMap(publicMap);
     this.privateMap = new KeyAttributesMap(privateMap);
   }
 
-  /** Returns the attributes of the public half; the map itself, which may be changed. */
+  /** Returns the attributes of the public key. This is not a copy: changes take effect. */
   public KeyAttributesMap getPublic() {
     return publicMap;
   }
 
-  /** Returns the attributes of the private half; the map itself, which may be changed. */
+  /** Returns the attributes of the private key. This is not a copy: changes take effect. */
   public KeyAttributesMap getPrivate() {
     return privateMap;
   }
 
-  /** As {@link KeyAttributesMap#get}, for the public half. */
+  /** Like {@link KeyAttributesMap#get}, for the public key. */
   public Object getPublic(KeyAttribute attribute) {
     return publicMap.get(attribute);
   }
 
-  /** As {@link KeyAttributesMap#get}, for the private half. */
+  /** Like {@link KeyAttributesMap#get}, for the private key. */
   public Object getPrivate(KeyAttribute attribute) {
     return privateMap.get(attribute);
   }
 
-  /** As {@link KeyAttributesMap#put}, for the public half. */
+  /** Like {@link KeyAttributesMap#put}, for the public key. */
   public Object putPublic(KeyAttribute attribute, Object value) throws AddAttributeException {
     return publicMap.put(attribute, value);
   }
 
-  /** As {@link KeyAttributesMap#put}, for the private half. */
+  /** Like {@link KeyAttributesMap#put}, for the private key. */
   public Object putPrivate(KeyAttribute attribute, Object value) throws AddAttributeException {
     return privateMap.put(attribute, value);
   }
 
-  /**
-   * Sets the values of all attributes of another pair of maps, in place of those that this one has.
-   *
-   * @param other the other pair; null for none
-   */
+  /** Copies all attributes of another pair of maps, which may be null, over these. */
   public void putAll(KeyPairAttributesMap other) {
     if (other != null) {
       publicMap.merge(other.publicMap);
@@ -79,7 +70,7 @@ public class KeyPairAttributesMap implements AlgorithmParameterSpec {
     return 31 * publicMap.hashCode() + privateMap.hashCode();
   }
 
-  /** As {@link KeyAttributesMap#toString}, for both halves. */
+  /** Like {@link KeyAttributesMap#toString}, for both keys. */
   @Override
   public String toString() {
     return "{public=" + publicMap + ", private=" + privateMap + "}";

@@ -7,42 +7,34 @@ public class KeyPairAttributesMapBuilder {
 
   private final KeyPairAttributesMap pair = new KeyPairAttributesMap();
 
-  /** Begins with two empty maps. */
+  /** Starts with two empty maps. */
   public KeyPairAttributesMapBuilder() {}
 
-  /**
-   * Sets attributes of the public half.
-   *
-   * @param map the attributes; null for none
-   */
+  /** Sets attributes of the public key; the map may be null. */
   public KeyPairAttributesMapBuilder withPublic(KeyAttributesMap map) {
     pair.putAll(new KeyPairAttributesMap(map, null));
     return this;
   }
 
-  /**
-   * Sets attributes of the private half.
-   *
-   * @param map the attributes; null for none
-   */
+  /** Sets attributes of the private key; the map may be null. */
   public KeyPairAttributesMapBuilder withPrivate(KeyAttributesMap map) {
     pair.putAll(new KeyPairAttributesMap(null, map));
     return this;
   }
 
-  /** Sets one attribute of the public half. */
+  /** Sets one attribute of the public key. */
   public KeyPairAttributesMapBuilder withPublic(KeyAttribute attribute, Object value) throws AddAttributeException {
     pair.getPublic().put(attribute, value);
     return this;
   }
 
-  /** Sets one attribute of the private half. */
+  /** Sets one attribute of the private key. */
   public KeyPairAttributesMapBuilder withPrivate(KeyAttribute attribute, Object value) throws AddAttributeException {
     pair.getPrivate().put(attribute, value);
     return this;
   }
 
-  /** Makes the pair of maps; the builder may be used further. */
+  /** Builds the pair of maps; you can go on using the builder. */
   public KeyPairAttributesMap build() {
     return new KeyPairAttributesMap(pair.getPublic(), pair.getPrivate());
   }

@@ -11,11 +11,7 @@ public final class KeyReferenceSpec implements KeySpec {
     this.reference = reference;
   }
 
-  /**
-   * Makes a specification.
-   *
-   * @param reference the key reference, as {@code hsmbridge keys} and {@code toString} of a key show it in hexadecimal
-   */
+  /** Creates a specification. {@code hsmbridge keys} and a key's {@code toString} show references in hexadecimal. */
   public static KeyReferenceSpec getInstance(long reference) {
     return new KeyReferenceSpec(reference);
   }
@@ -25,7 +21,7 @@ public final class KeyReferenceSpec implements KeySpec {
     return reference;
   }
 
-  /** Returns the key reference; another name of {@link #getKeyReference}. */
+  /** Returns the key reference; an alias of {@link #getKeyReference}. */
   public long getHandle() {
     return reference;
   }

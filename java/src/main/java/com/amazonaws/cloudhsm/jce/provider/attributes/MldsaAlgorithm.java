@@ -1,11 +1,6 @@
 package com.amazonaws.cloudhsm.jce.provider.attributes;
 
-/**
- * The parameter sets of ML-DSA (FIPS 204), for programs that expect them in the package of {@link KeyType}.
- *
- * <p>The same as {@link com.amazonaws.cloudhsm.jce.jni.MldsaAlgorithm}; {@link KeyAttribute#MLDSA_ALGORITHM} takes
- * both.
- */
+/** A copy of {@link com.amazonaws.cloudhsm.jce.jni.MldsaAlgorithm} for programs that expect it in this package. */
 public enum MldsaAlgorithm {
   /** Security category 2. */
   MlDsa44,

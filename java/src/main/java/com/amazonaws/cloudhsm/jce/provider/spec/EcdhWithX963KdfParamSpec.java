@@ -9,12 +9,7 @@ public class EcdhWithX963KdfParamSpec implements AlgorithmParameterSpec {
   private final byte[] sharedInfo;
   private final KeyAttributesMap keyAttributes;
 
-  /**
-   * Describes the key to derive.
-   *
-   * @param sharedInfo the KDF's SharedInfo; null or empty for none
-   * @param derivedKeyAttributes the derived key's attributes, with {@code SIZE} in bits; null for none
-   */
+  /** Sets the KDF's SharedInfo and the derived key's attributes, with {@code SIZE} in bits. Both may be null. */
   public EcdhWithX963KdfParamSpec(byte[] sharedInfo, KeyAttributesMap derivedKeyAttributes) {
     this.sharedInfo = sharedInfo == null ? new byte[0] : sharedInfo.clone();
     this.keyAttributes = new KeyAttributesMap(derivedKeyAttributes);

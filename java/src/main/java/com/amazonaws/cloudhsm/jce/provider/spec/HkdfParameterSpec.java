@@ -9,10 +9,7 @@ import java.security.InvalidAlgorithmParameterException;
 import java.util.Objects;
 import javax.crypto.SecretKey;
 
-/**
- * Has a {@code SecretKeyFactory} derive a key with HKDF (RFC 5869), extract and expand, from a key of the HSM. The real
- * service has no such class.
- */
+/** Parameters for a {@code SecretKeyFactory} to derive a key with HKDF (RFC 5869), extract and expand. Not in AWS. */
 public class HkdfParameterSpec extends DerivationSpec {
 
   private final String hash;
@@ -20,14 +17,12 @@ public class HkdfParameterSpec extends DerivationSpec {
   private final byte[] info;
 
   /**
-   * Describes the derivation.
+   * Creates the parameters. The hash and the base key must not be null; the other arguments may be.
    *
    * @param hash {@code SHA-1}, {@code SHA-224}, {@code SHA-256}, {@code SHA-384} or {@code SHA-512}
-   * @param salt null or empty for as many zeros as the hash is long
-   * @param info null or empty for none
-   * @param derivedKeyAttributes the derived key's attributes, with {@code SIZE} in bits; null for none
-   * @param baseKey the input keying material, a key of the HSM with {@code DERIVE} true
-   * @throws NullPointerException if the hash or the base key is null
+   * @param salt null or empty means zeros of the hash's length
+   * @param derivedKeyAttributes the derived key's attributes, with {@code SIZE} in bits
+   * @param baseKey the input keying material, a key in the HSM with {@code DERIVE} true
    */
   public HkdfParameterSpec(
       String hash, byte[] salt, byte[] info, KeyAttributesMap derivedKeyAttributes, SecretKey baseKey) {

@@ -11,23 +11,16 @@ public class HmacKdfFixedInputData {
   private final byte[] label;
   private final byte[] context;
 
-  /**
-   * Describes the input with a counter and a length of 32 bits, as most other implementations have them.
-   *
-   * @param label what the derived key is for; null or empty for nothing
-   * @param context who it is for; null or empty for nothing
-   */
+  /** Creates the input data with a counter and a length field of 32 bits, like most other implementations. */
   public HmacKdfFixedInputData(byte[] label, byte[] context) {
     this(Integer.SIZE, label, context, Integer.SIZE);
   }
 
   /**
-   * Describes the input.
+   * Creates the input data. Label and context may be null. The HSM checks the widths when it derives the key.
    *
-   * @param counterWidth length of the counter in bits; the HSM takes 16 and 32, and refuses others when it derives
-   * @param label what the derived key is for; null or empty for nothing
-   * @param context who it is for; null or empty for nothing
-   * @param lengthWidth length of the field with the derived key's length, in bits; the HSM takes 8, 16, 32 and 64
+   * @param counterWidth length of the counter in bits: 16 or 32
+   * @param lengthWidth length of the field with the derived key's length, in bits: 8, 16, 32 or 64
    */
   public HmacKdfFixedInputData(int counterWidth, byte[] label, byte[] context, int lengthWidth) {
     this.counterWidth = counterWidth;
@@ -41,12 +34,12 @@ public class HmacKdfFixedInputData {
     return counterWidth;
   }
 
-  /** Returns what the derived key is for. */
+  /** Returns the label, which names the purpose of the derived key. */
   public byte[] getLabel() {
     return label.clone();
   }
 
-  /** Returns who the derived key is for. */
+  /** Returns the context, which names the parties that use the derived key. */
   public byte[] getContext() {
     return context.clone();
   }

@@ -10,8 +10,8 @@ import java.util.Objects;
 import javax.crypto.SecretKey;
 
 /**
- * Has a {@code SecretKeyFactory} derive a key with the counter KDF (NIST SP 800-108) and HMAC.
- * AWS has the KDF only in its PKCS#11 library.
+ * Parameters for a {@code SecretKeyFactory} to derive a key with the counter KDF (NIST SP 800-108) and HMAC. AWS has
+ * the KDF only in its PKCS#11 library.
  */
 public class HmacKdfParameterSpec extends DerivationSpec {
 
@@ -19,13 +19,11 @@ public class HmacKdfParameterSpec extends DerivationSpec {
   private final HmacKdfFixedInputData fixedInputData;
 
   /**
-   * Describes the derivation.
+   * Creates the parameters. Only the attributes may be null.
    *
-   * @param derivedKeyAttributes the derived key's attributes, with {@code SIZE} in bits; null for none
+   * @param derivedKeyAttributes the derived key's attributes, with {@code SIZE} in bits
    * @param hash of the HMAC: {@code SHA-1}, {@code SHA-224}, {@code SHA-256}, {@code SHA-384} or {@code SHA-512}
-   * @param fixedInputData the KDF's input after the counter
-   * @param baseKey an AES key, a generic secret or an HMAC key of the HSM with {@code DERIVE} true
-   * @throws NullPointerException if the hash, the input or the base key is null
+   * @param baseKey an AES key, a generic secret or an HMAC key in the HSM with {@code DERIVE} true
    */
   public HmacKdfParameterSpec(
       KeyAttributesMap derivedKeyAttributes, String hash, HmacKdfFixedInputData fixedInputData, SecretKey baseKey) {

@@ -6,7 +6,7 @@ import javax.crypto.spec.OAEPParameterSpec;
 /** The parameters of OAEP and the attributes of the unwrapped key, for {@code Cipher.init(UNWRAP_MODE, …)}. */
 public class OAEPUnwrapKeySpec extends UnwrapParameterSpec {
 
-  /** Combines the two; null stands for the cipher's defaults, or for no attributes. */
+  /** Creates the specification; null means the cipher's default parameters, or no attributes. */
   public OAEPUnwrapKeySpec(OAEPParameterSpec parameters, KeyAttributesMap unwrappedKeyAttributes) {
     super(parameters, unwrappedKeyAttributes);
   }

@@ -5,21 +5,14 @@ import java.security.spec.AlgorithmParameterSpec;
 
 /**
  * Combines a cipher's own parameters, such as an IV, with the attributes of the unwrapped key, for {@code
- * Cipher.init(UNWRAP_MODE, …)}. For a cipher without parameters, a {@link KeyAttributesMap} is enough.
- *
- * <p>This class is an addition of the emulator.
+ * Cipher.init(UNWRAP_MODE, …)}. For a cipher without parameters, a {@link KeyAttributesMap} is enough. Not in AWS.
  */
 public class UnwrapParameterSpec implements AlgorithmParameterSpec {
 
   private final AlgorithmParameterSpec cipherParameters;
   private final KeyAttributesMap keyAttributes;
 
-  /**
-   * Combines the two.
-   *
-   * @param cipherParameters for example a {@code GCMParameterSpec} or an {@code IvParameterSpec}; null for none
-   * @param unwrappedKeyAttributes the attributes of the unwrapped key; null for none
-   */
+  /** Combines parameters, such as a {@code GCMParameterSpec}, with the key's attributes. Both may be null. */
   public UnwrapParameterSpec(AlgorithmParameterSpec cipherParameters, KeyAttributesMap unwrappedKeyAttributes) {
     this.cipherParameters = cipherParameters;
     this.keyAttributes = new KeyAttributesMap(unwrappedKeyAttributes);

@@ -13,34 +13,29 @@ import java.security.spec.InvalidKeySpecException;
 import java.security.spec.KeySpec;
 import java.util.List;
 
-/**
- * Assembles private and public keys of one algorithm from their parts, and encodes them as PKCS#8 or
- * SubjectPublicKeyInfo, as the engine needs them. The JDK does the encoding.
- */
-class KeyParts {
+/** Encodes keys of one algorithm from their components, as the PKCS#8 or SubjectPublicKeyInfo that the engine needs. */
+class KeyEncoder {
 
-  static final KeyParts EDWARDS =
-      new KeyParts("Ed25519", Attributes.TYPE_EC_EDWARDS, List.of("Ed25519", "EdDSA"));
-  static final KeyParts MLDSA =
-      new KeyParts("ML-DSA", Attributes.TYPE_ML_DSA, List.of(MldsaSet.keyAlgorithms()));
+  static final KeyEncoder EDWARDS = new KeyEncoder("Ed25519", Attributes.TYPE_EC_EDWARDS, List.of("Ed25519", "EdDSA"));
+  static final KeyEncoder MLDSA = new KeyEncoder("ML-DSA", Attributes.TYPE_ML_DSA, List.of(MldsaSet.keyAlgorithms()));
 
   final String algorithm;
   final long keyType;
   private final List<String> keyAlgorithms;
 
-  /** Takes the name of the JDK's factory, the engine's number, and what {@code getAlgorithm} of a key may return. */
-  KeyParts(String algorithm, long keyType, List<String> keyAlgorithms) {
+  /** The algorithm is the name of the JDK's factory; key algorithms are possible results of {@code getAlgorithm}. */
+  KeyEncoder(String algorithm, long keyType, List<String> keyAlgorithms) {
     this.algorithm = algorithm;
     this.keyType = keyType;
     this.keyAlgorithms = keyAlgorithms;
   }
 
-  final boolean isOf(String keyAlgorithm) {
+  final boolean accepts(String keyAlgorithm) {
     return keyAlgorithms.stream().anyMatch(name -> name.equalsIgnoreCase(keyAlgorithm));
   }
 
-  /** Returns what reads the parts in a map; another object if the map says that the key has another type. */
-  KeyParts reading(KeyAttributesMap map) {
+  /** Returns the encoder for a map: another one if the map names another key type. */
+  KeyEncoder forAttributes(KeyAttributesMap map) {
     return this;
   }
 
@@ -57,7 +52,7 @@ class KeyParts {
     try {
       return factory.generatePublic(spec).getEncoded();
     } catch (InvalidKeySpecException | RuntimeException e) {
-      throw unfit(e);
+      throw invalidSpec(e);
     }
   }
 
@@ -66,14 +61,14 @@ class KeyParts {
     try {
       return factory.generatePrivate(spec).getEncoded();
     } catch (InvalidKeySpecException | RuntimeException e) {
-      throw unfit(e);
+      throw invalidSpec(e);
     }
   }
 
-  /** Converts what the JDK throws; where it has a cause, the JDK's message begins with the name of its class. */
-  private InvalidKeySpecException unfit(Exception e) {
-    String why = (e.getCause() == null ? e : e.getCause()).getMessage();
-    return new InvalidKeySpecException("These parts make no key for " + algorithm + ": " + why + ".", e);
+  /** Converts the JDK's exception. Uses the cause's message, because the outer one starts with a class name. */
+  private InvalidKeySpecException invalidSpec(Exception e) {
+    String reason = (e.getCause() == null ? e : e.getCause()).getMessage();
+    return new InvalidKeySpecException("These parts are not a valid key for " + algorithm + ": " + reason + ".", e);
   }
 
   final KeyFactory software() throws InvalidKeySpecException {

@@ -6,12 +6,10 @@ import java.util.function.IntUnaryOperator;
 import java.util.function.UnaryOperator;
 import javax.crypto.IllegalBlockSizeException;
 
-/** Data for a cipher that needs all of it in one call. */
-final class WholeInput implements CipherInput {
+/** The input of a cipher that needs all data in one call. */
+final class SinglePartInput implements CipherInput {
 
-  /**
-   * Keeps an endless stream from filling the memory; much more than the engine accepts, so that users get its message.
-   */
+  /** Limits the memory of an endless stream. It is far above the engine's limit, so that users get that message. */
   private static final int CAPACITY = 1 << 19;
 
   private static final byte[] NOTHING = new byte[0];
@@ -22,8 +20,8 @@ final class WholeInput implements CipherInput {
   private int count;
   private boolean overflowed;
 
-  /** Takes what processes all data, and what returns the longest result for a length of the data. */
-  WholeInput(UnaryOperator<byte[]> operation, IntUnaryOperator resultSize) {
+  /** {@code operation} processes all data; {@code resultSize} returns the maximum output size for an input size. */
+  SinglePartInput(UnaryOperator<byte[]> operation, IntUnaryOperator resultSize) {
     this.operation = operation;
     this.resultSize = resultSize;
   }

@@ -13,31 +13,31 @@ import java.util.regex.Pattern;
  * <p>If a program names no provider, as JSSE and jarsigner do, JCA tries one after the other until one accepts the key.
  * SunEC, SunRsaSign and others accept any {@code ECPrivateKey} or {@code RSAPrivateKey}, and fail only when they sign,
  * because they get no secret number; then JCA no longer tries this provider. So other providers may not read a private
- * key's public numbers while JCA chooses. Nor do they get a key in clear then, with which they could do what its
- * attributes forbid, except on a try that {@link #allowNextTry} has allowed.
+ * key's public numbers while JCA chooses. They do not get the key in clear either, except after {@link #allowNextTry}:
+ * they could ignore its attributes.
  */
-public final class ChoiceGuard {
+public final class ProviderSelectionGuard {
 
-  /** Stack frames to search: JCA's loop is not far above another provider's initialisation. */
+  /** The number of stack frames to search: JCA's loop is not far above another provider's initialisation. */
   private static final int DEPTH = 16;
 
   private static final StackWalker WALKER = StackWalker.getInstance(StackWalker.Option.RETAIN_CLASS_REFERENCE);
-  private static final String OURS = "io.hsmbridge.spi.";
+  private static final String SPI = "io.hsmbridge.spi.";
   private static final Pattern JCA = Pattern.compile("java(x.crypto.(Cipher|Mac|KeyAgreement)|.security.Signature.*)");
 
   /**
-   * The allowed try: the type of service and the key's handle, and where it has read the key. A read is the provider's
-   * method that JCA called, then the frames.
+   * The allowed attempt: service type plus key handle, and its reads so far. A read is the provider's method that JCA
+   * called, followed by the frames. It is thread-local because JCA passes nothing else between providers.
    */
   private static final ThreadLocal<Map.Entry<String, List<List<String>>>> ALLOWED = new ThreadLocal<>();
 
-  private ChoiceGuard() {}
+  private ProviderSelectionGuard() {}
 
-  /** Lets the provider that JCA tries next on this thread read a key; false if the key stays in the HSM. */
+  /** Allows the provider that JCA tries next on this thread to read a key; false if the key stays in the HSM. */
   public static boolean allowNextTry(String type, HsmKey key) {
-    boolean leaves = !(key instanceof HsmPublicKey) && key.getFormat() != null;
-    ALLOWED.set(leaves ? Map.entry(type + key.handle(), new ArrayList<>()) : null);
-    return leaves;
+    boolean extractable = !(key instanceof HsmPublicKey) && key.getFormat() != null;
+    ALLOWED.set(extractable ? Map.entry(type + key.handle(), new ArrayList<>()) : null);
+    return extractable;
   }
 
   /**
@@ -47,13 +47,13 @@ public final class ChoiceGuard {
    * InvalidKeyException}. Getters cannot declare that, so it is thrown undeclared; JCA's loop always catches it.
    */
   static void check(HsmKey key) {
-    if (!isOthersChoice(key)) {
+    if (!blocksCaller(key)) {
       return;
     }
     if (key instanceof HsmEcPrivateKey) {
       key.connection.useAddition("provider-by-key-ec", "");
     }
-    ChoiceGuard.<RuntimeException>throwUndeclared(
+    ProviderSelectionGuard.<RuntimeException>throwUndeclared(
         new InvalidKeyException(
             "The " + key + (key.isDestroyed()
                 ? " is destroyed."
@@ -61,17 +61,16 @@ public final class ChoiceGuard {
                     + " getInstance, as in getInstance(algorithm, \"CloudHSM\"), to see why.")));
   }
 
-  /** Tells whether another provider asks while JCA looks for one that can use a key, and is not allowed to. */
-  static boolean isOthersChoice(HsmKey key) {
+  /** Returns whether the caller is another provider that JCA is trying, and that may not read the key. */
+  static boolean blocksCaller(HsmKey key) {
     List<StackFrame> stack = WALKER.walk(frames -> frames.limit(DEPTH).toList());
-    StackFrame decisive = stack.stream().filter(ChoiceGuard::isDecisive).findFirst().orElse(null);
-    return decisive != null && !decisive.getClassName().startsWith(OURS) && !isAllowed(key, stack);
+    StackFrame decisive = stack.stream().filter(ProviderSelectionGuard::isDecisive).findFirst().orElse(null);
+    return decisive != null && !decisive.getClassName().startsWith(SPI) && !isAllowed(key, stack);
   }
 
   /**
-   * Tells whether a read belongs to the allowed try. JCA does not say when that ends. A later try shows itself: it is for
-   * another service or key, JCA checks the key's format for it, it begins in another method, or it reads at the same
-   * place again.
+   * Returns whether a read belongs to the allowed attempt. JCA does not report when that ends. A later attempt is for
+   * another service or key, starts with JCA's check of the key's format, starts in another method, or repeats a read.
    */
   private static boolean isAllowed(HsmKey key, List<StackFrame> stack) {
     if (ALLOWED.get() == null) {
@@ -99,6 +98,6 @@ public final class ChoiceGuard {
 
   private static boolean isDecisive(StackFrame frame) {
     String name = frame.getClassName();
-    return name.startsWith(OURS) || frame.getMethodName().equals("chooseProvider") && JCA.matcher(name).matches();
+    return name.startsWith(SPI) || frame.getMethodName().equals("chooseProvider") && JCA.matcher(name).matches();
   }
 }

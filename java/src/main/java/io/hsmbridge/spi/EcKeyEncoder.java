@@ -18,29 +18,27 @@ import java.util.List;
 import java.util.Optional;
 
 /** Curve, point and scalar of EC keys (SEC 1, 3.2). */
-final class EcParts extends KeyParts {
+final class EcKeyEncoder extends KeyEncoder {
 
-  EcParts() {
+  EcKeyEncoder() {
     super("EC", Attributes.TYPE_EC, List.of("EC", "ECDSA", "ECDH"));
   }
 
   /** Accepts Ed25519 too, if {@code EC_PARAMS} or {@code KEY_TYPE} says so. */
   @Override
-  KeyParts reading(KeyAttributesMap map) {
-    Object curve = map.get(KeyAttribute.EC_PARAMS);
+  KeyEncoder forAttributes(KeyAttributesMap map) {
     boolean edwards =
         map.get(KeyAttribute.KEY_TYPE) == KeyType.EC_EDWARDS
-            || curve instanceof byte[] && Arrays.equals((byte[]) curve, EcParams.EC_CURVE_ED25519);
-    return edwards ? KeyParts.EDWARDS : this;
+            || map.get(KeyAttribute.EC_PARAMS) instanceof byte[] der && Arrays.equals(der, EcParams.EC_CURVE_ED25519);
+    return edwards ? KeyEncoder.EDWARDS : this;
   }
 
   @Override
   byte[] publicKey(KeyAttributesMap map) throws InvalidKeySpecException {
-    Object point = part(map, KeyAttribute.EC_POINT);
-    if (!(point instanceof ECPoint)) {
+    if (!(part(map, KeyAttribute.EC_POINT) instanceof ECPoint point)) {
       throw new InvalidKeySpecException("EC_POINT of an EC key is an ECPoint, not a byte[].");
     }
-    return curve(map).publicKey((ECPoint) point);
+    return curve(map).publicKey(point);
   }
 
   @Override
@@ -69,13 +67,10 @@ final class EcParts extends KeyParts {
 
   private static Curve curve(KeyAttributesMap map) throws InvalidKeySpecException {
     Object given = part(map, KeyAttribute.EC_PARAMS);
-    Optional<Curve> curve =
-        given instanceof byte[] ? Curve.ofEncoding((byte[]) given) : Curve.ofParameters((ECParameterSpec) given);
-    return known(curve);
+    return known(given instanceof byte[] der ? Curve.ofEncoding(der) : Curve.ofParameters((ECParameterSpec) given));
   }
 
   private static Curve known(Optional<Curve> curve) throws InvalidKeySpecException {
-    return curve.orElseThrow(
-        () -> new InvalidKeySpecException("The HSM has no curve with these parameters. It has " + Curve.names() + "."));
+    return curve.orElseThrow(() -> new InvalidKeySpecException(Curve.unknown("with these parameters")));
   }
 }

@@ -12,9 +12,9 @@ import java.security.spec.RSAPublicKeySpec;
 import java.util.List;
 
 /** RSA keys, from their numbers (RFC 8017, 3). */
-final class RsaParts extends KeyParts {
+final class RsaKeyEncoder extends KeyEncoder {
 
-  RsaParts() {
+  RsaKeyEncoder() {
     super("RSA", Attributes.TYPE_RSA, List.of("RSA"));
   }
 
