@@ -10,7 +10,7 @@ MAX_FAILED_LOGINS = 5  # this many in a row lock the account
 
 # Sessions.
 MAX_CLIENTS = 900  # sessions of a daemon: AWS's client connections per cluster ("limits")
-MAX_PKCS11_SESSIONS = 1024  # per program; pkcs11/native/client.h has the same number
+MAX_PKCS11_SESSIONS = 1024  # per program; pkcs11/native/library.h has the same number
 MAX_UNUSED_IVS = 4096  # made in advance for AES-GCM; the oldest is dropped
 
 # Number of token keys ("limits"). Each half of a key pair counts as one key.

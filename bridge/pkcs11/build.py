@@ -1,7 +1,4 @@
-"""Compiles the module that C programs load, when the package is built or later; needs a C compiler and nothing else.
-
-The build hook loads this file by its path, before the package's dependencies are there.
-"""
+"""Compile the native module. The build hook loads this file before any dependency is installed."""
 
 from __future__ import annotations
 
@@ -25,42 +22,38 @@ _OPTIONS = (
 
 
 class BuildError(Exception):
-    """The module cannot be made; the message says why and what to do."""
+    """The module cannot be built."""
 
 
 def compiler() -> list[str] | None:
-    """Return the command of the C compiler: that of ``$CC``, or ``cc``; None if there is none."""
+    """Return the C compiler's command, from ``$CC`` or else ``cc``; None if it is not installed."""
     command = shlex.split(os.environ.get("CC", "")) or ["cc"]
     return command if shutil.which(command[0]) else None
 
 
 def is_current() -> bool:
-    """Tell whether the module is there, and as new as its sources."""
+    """Return whether the module exists and is as new as its sources."""
     files = [*_SOURCES.iterdir(), *HEADERS.iterdir(), Path(__file__)]
     return MODULE.exists() and MODULE.stat().st_mtime >= max(file.stat().st_mtime for file in files)
 
 
 def build(*, strict: bool = False) -> Path:
-    """Compile the module, unless it is up to date, and return its path.
+    """Compile the module unless it is up to date, and return its path; raises BuildError.
 
-    ``strict`` makes errors of warnings; it is not for users, because a newer compiler may warn of more. Raises
-    BuildError if there is no compiler, or it fails.
+    ``strict`` turns warnings into errors. It is not for users, whose newer compiler may warn about more.
     """
     if is_current() and not strict:
         return MODULE
-    command = compiler()
-    if command is None:
+    if (command := compiler()) is None:
         raise BuildError("There is no C compiler: install one (gcc or clang), or name it with CC.")
     sources = sorted(map(str, _SOURCES.glob("*.c")))
     with tempfile.TemporaryDirectory(dir=_HERE, prefix=".build-") as folder:
-        made = Path(folder) / MODULE.name
-        options = [*_OPTIONS, *(["-Werror"] if strict else []), f"-I{HEADERS}", "-shared", "-pthread"]
-        run = subprocess.run(
-            [*command, *options, *sources, "-o", str(made)], capture_output=True, text=True, check=False
-        )
+        output = Path(folder) / MODULE.name
+        command += [*_OPTIONS, *(["-Werror"] if strict else []), f"-I{HEADERS}", "-shared", "-pthread", *sources]
+        run = subprocess.run([*command, "-o", str(output)], capture_output=True, text=True, check=False)
         if run.returncode != 0:
             raise BuildError(f"The C compiler failed:\n{run.stderr}".rstrip())
-        made.replace(MODULE)
+        output.replace(MODULE)
     return MODULE
 
 

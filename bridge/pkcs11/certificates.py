@@ -8,18 +8,16 @@ from hashlib import sha1
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.objects import Certificate
-from bridge.pkcs11.values import long_bytes, long_of
+from bridge.pkcs11.attributes import long_bytes, parse_long
 
-CLASS = 1
-"""``CKO_CERTIFICATE``."""
-
+CLASS = 1  # CKO_CERTIFICATE
 _CLASS, _LABEL, _TYPE, _CHECK_VALUE = 0x00, 0x03, 0x80, 0x90
+# The attributes that are bytes, by number.
 _FIELDS = {
     **{0x11: "value", 0x101: "subject", 0x102: "id", 0x81: "issuer", 0x82: "serial_number"},
     **{0x129: "public_key_info", 0x110: "start_date", 0x111: "end_date"},
 }
-"""Attributes that are bytes, by their numbers."""
-
+# The attributes that are the same for all certificates.
 _FIXED = {
     _CLASS: long_bytes(CLASS),
     _TYPE: long_bytes(0),  # X.509
@@ -27,34 +25,24 @@ _FIXED = {
     **{0x01: b"\1", 0x170: b"\1", 0x172: b"\1"},  # TOKEN, MODIFIABLE, DESTROYABLE
     **{0x02: b"\0", 0x171: b"\0", 0x86: b"\0"},  # PRIVATE, COPYABLE, TRUSTED
 }
-"""Attributes that are the same for all certificates."""
 
 
 def is_certificate(template: Mapping[int, object]) -> bool:
-    """Tell whether a template is that of a certificate."""
+    """Return whether a template is that of a certificate."""
     object_class = template.get(_CLASS)
-    return isinstance(object_class, bytes) and long_of(object_class) == CLASS
+    return isinstance(object_class, bytes) and parse_long(object_class) == CLASS
 
 
 def with_attributes(certificate: Certificate, template: Mapping[int, object]) -> Certificate:
-    """Return a certificate with the attributes of a template.
-
-    Raises ``ATTRIBUTE_TYPE_INVALID``, ``ATTRIBUTE_VALUE_INVALID``, or ``ATTRIBUTE_READ_ONLY`` for the check value.
-    """
+    """Return a certificate with a template's attributes; raises for unknown, invalid and read-only ones."""
     changes: dict[str, object] = {}
     for number, value in template.items():
         if number == _CHECK_VALUE:
-            raise HsmError(
-                ReturnCode.ATTRIBUTE_READ_ONLY, "The HSM computes CHECK_VALUE of a certificate: leave it out."
-            )
+            raise HsmError(ReturnCode.ATTRIBUTE_READ_ONLY, "The HSM computes a certificate's CHECK_VALUE: omit it.")
         if number not in _FIXED and number not in _FIELDS and number != _LABEL:
-            raise HsmError(
-                ReturnCode.ATTRIBUTE_TYPE_INVALID, f"Certificates have no attribute 0x{number:x}: leave it out."
-            )
+            raise HsmError(ReturnCode.ATTRIBUTE_TYPE_INVALID, f"Certificates have no attribute 0x{number:x}: omit it.")
         if not isinstance(value, bytes) or value != _FIXED.get(number, value):
-            raise HsmError(
-                ReturnCode.ATTRIBUTE_VALUE_INVALID, f"The attribute 0x{number:x} has another value on all certificates."
-            )
+            raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"Certificates have another value for 0x{number:x}.")
         if number == _LABEL:
             changes["label"] = value.decode(errors="surrogateescape")
         elif number in _FIELDS:
@@ -62,15 +50,15 @@ def with_attributes(certificate: Certificate, template: Mapping[int, object]) ->
     return replace(certificate, **changes)  # type: ignore[arg-type] # each is of its field's type
 
 
-def created(template: Mapping[int, object]) -> Certificate:
-    """Return a new certificate of a template; raises as :func:`with_attributes`, and ``TEMPLATE_INCOMPLETE``."""
+def from_template(template: Mapping[int, object]) -> Certificate:
+    """Create a certificate; raises like :func:`with_attributes`, and ``TEMPLATE_INCOMPLETE``."""
     if _TYPE not in template:
         raise HsmError(ReturnCode.TEMPLATE_INCOMPLETE, "A certificate needs its CERTIFICATE_TYPE, which is X.509.")
     return with_attributes(Certificate(0, b"", b""), template)
 
 
-def attribute(certificate: Certificate, number: int) -> bytes | int:
-    """Return the value of an attribute, or the ``CKR_`` number that says why there is none."""
+def read_attribute(certificate: Certificate, number: int) -> bytes | int:
+    """Return an attribute's value, or a ``CKR_`` number if there is none."""
     if number in _FIXED:
         return _FIXED[number]
     if number == _LABEL:
@@ -84,5 +72,5 @@ def attribute(certificate: Certificate, number: int) -> bytes | int:
 
 
 def matches(certificate: Certificate, template: Mapping[int, object]) -> bool:
-    """Tell whether a certificate has all attributes of a template."""
-    return all(attribute(certificate, number) == value for number, value in template.items())
+    """Return whether a certificate has all attributes of a template."""
+    return all(read_attribute(certificate, number) == value for number, value in template.items())

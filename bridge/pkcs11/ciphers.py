@@ -1,4 +1,4 @@
-"""Encryption and decryption, of data that come at once or in parts."""
+"""Single-part and multi-part encryption and decryption."""
 
 from __future__ import annotations
 
@@ -13,24 +13,19 @@ from bridge.pkcs11.mechanisms import Row
 
 M = MechanismType
 
+# Block sizes of the mechanisms that process data as it arrives; the others wait for all of it.
 _BLOCKS = {
     **dict.fromkeys((M.AES_ECB, M.AES_CBC, M.AES_CBC_PAD, M.AES_CTR), 16),
     **dict.fromkeys((M.DES3_ECB, M.DES3_CBC, M.DES3_CBC_PAD), 8),
 }
-"""Mechanisms whose data are worked on block by block, as they come; others wait for all."""
-_PADDED = {M.AES_CBC_PAD: M.AES_CBC, M.DES3_CBC_PAD: M.DES3_CBC}
-"""Mechanisms with padding, and those that do the blocks before the last one."""
+_PADDED = {M.AES_CBC_PAD: M.AES_CBC, M.DES3_CBC_PAD: M.DES3_CBC}  # for all blocks but the last
 _CHAINED = {M.AES_CBC, M.DES3_CBC}
-_ADDED = {M.AES_GCM: 16, M.CLOUDHSM_AES_GCM: 28}
-"""Bytes by which the ciphertext is longer: the tag, and the IV if it is part of it."""
+_OVERHEAD = {M.AES_GCM: 16, M.CLOUDHSM_AES_GCM: 28}  # the tag, and the IV if the ciphertext includes it
 _RSA = {M.RSA_PKCS, M.RSA_X_509, M.RSA_PKCS_OAEP}
 
 
 class Ciphering:
-    """One encryption or decryption under way.
-
-    Asking for a part of the result again gives the same: only :meth:`take` goes on.
-    """
+    """An active encryption or decryption. Computing a result changes nothing; only :meth:`commit_part` advances."""
 
     has_parts = False
 
@@ -47,74 +42,70 @@ class Ciphering:
         self._refuse_as_aws = refuse_as_aws
         if isinstance(parameter, Gcm) and parameter.tag_bits not in GCM_TAG_BITS:
             raise HsmError(ReturnCode.MECHANISM_PARAM_INVALID, f"The tag has {max(GCM_TAG_BITS)} bits.")
-        self._work = session.encrypt if encrypts else session.decrypt
-        # The size of a ciphertext is exact, and the IV that the HSM made is good for one encryption.
+        self._transform = session.encrypt if encrypts else session.decrypt
+        # A ciphertext's size is known exactly, so a short buffer is detected without using up the HSM's IV.
         self.encrypts = self.exact = encrypts
+        self._range_code = ReturnCode.DATA_LEN_RANGE if encrypts else ReturnCode.ENCRYPTED_DATA_LEN_RANGE
         self._key = key
-        self._mechanism = row.of_data
+        self._mechanism = row.data_mechanism
+        self._unpadded = _PADDED.get(self._mechanism, self._mechanism)
         self._parameter = parameter
         self._block = _BLOCKS.get(self._mechanism, 0)
-        self._rest = b""
-        self._limit = row.most and row.most + (0 if encrypts else _ADDED.get(self._mechanism, 0))
+        self._buffer = b""
+        self._limit = row.max_bytes and row.max_bytes + (0 if encrypts else _OVERHEAD.get(self._mechanism, 0))
         self.in_parts = row.in_parts
+        # The maximum result size; 0 if it depends on the data.
         self.size = number(attributes, Attribute.MODULUS_BITS) // 8 if self._mechanism in _RSA else 0
-        """Bytes that a result has at most; 0 if that depends on the data."""
 
-    def most(self, length: int) -> int:
-        """Return how long the result for all data is at most, if so many more bytes come."""
-        length += len(self._rest)
+    def max_result_size(self, length: int) -> int:
+        """Return the maximum size of the final result, given ``length`` more bytes."""
+        length += len(self._buffer)
         if self.size:
             return self.size
         if not self.encrypts:
             return length
         if self._mechanism in _PADDED:
             return length + self._block - length % self._block
-        return length + _ADDED.get(self._mechanism, 0)
+        return length + _OVERHEAD.get(self._mechanism, 0)
 
-    def whole(self, data: bytes) -> bytes:
-        """Return the result for the rest of the data; CloudHSM's library takes fewer at once than in parts."""
+    def compute(self, data: bytes) -> bytes:
+        """Return the final result with the remaining data; CloudHSM's library accepts less at once than in parts."""
         if self._limit and len(data) > self._limit:
-            code = ReturnCode.DATA_LEN_RANGE if self.encrypts else ReturnCode.ENCRYPTED_DATA_LEN_RANGE
-            why = f"CloudHSM's library takes at most {self._limit} bytes at once, not {len(data)}: give them in parts."
-            if self._mechanism in _ADDED:  # the HSM itself takes no more with AES-GCM
-                raise HsmError(code, why)
-            self._refuse_as_aws("standard-size", self._mechanism.name, code, why)
-        rest = self._rest + data
+            why = (
+                f"CloudHSM's library accepts at most {self._limit} bytes at once, not {len(data)}: send them in parts."
+            )
+            if self._mechanism in _OVERHEAD:  # the HSM itself accepts no more with AES-GCM
+                raise HsmError(self._range_code, why)
+            self._refuse_as_aws("standard-size", self._mechanism.name, self._range_code, why)
+        rest = self._buffer + data
         if not rest and self._block and self._mechanism not in _PADDED:
             return b""
-        return bytes(self._work(self._key, self._mechanism, rest, self._parameter))
+        return bytes(self._transform(self._key, self._mechanism, rest, self._parameter))
 
-    def ready(self, length: int) -> int:
-        """Return how many bytes of the data can be worked on when so many more have come."""
+    def ready_bytes(self, length: int) -> int:
+        """Return the number of bytes that can be processed, given ``length`` more."""
         if not self._block:
             return 0
-        whole = len(self._rest) + length
-        # The last block of padded data is known only when no more come.
+        whole = len(self._buffer) + length
+        # Hold back the last block of padded data: it may be the final one.
         return (whole - (self._mechanism in _PADDED and not self.encrypts and whole > 0)) // self._block * self._block
 
-    def next(self, data: bytes) -> bytes:
-        """Return the result for what can be worked on with the next part."""
-        if not self._block and len(self._rest) + len(data) > MAX_DATA_BYTES:
-            raise HsmError(
-                ReturnCode.DATA_LEN_RANGE if self.encrypts else ReturnCode.ENCRYPTED_DATA_LEN_RANGE,
-                f"The mechanism takes at most {MAX_DATA_BYTES} bytes, since it works on all of them at once.",
-            )
-        blocks = (self._rest + data)[: self.ready(len(data))]
-        return (
-            bytes(self._work(self._key, _PADDED.get(self._mechanism, self._mechanism), blocks, self._parameter))
-            if blocks
-            else b""
-        )
+    def compute_part(self, data: bytes) -> bytes:
+        """Return the result for the blocks that the next part completes."""
+        if not self._block and len(self._buffer) + len(data) > MAX_DATA_BYTES:
+            raise HsmError(self._range_code, f"The mechanism accepts at most {MAX_DATA_BYTES} bytes in all.")
+        blocks = (self._buffer + data)[: self.ready_bytes(len(data))]
+        return bytes(self._transform(self._key, self._unpadded, blocks, self._parameter)) if blocks else b""
 
-    def take(self, data: bytes, result: bytes) -> None:
-        """Go on behind a part whose result was given."""
-        whole, done = self._rest + data, self.ready(len(data))
-        self._rest = whole[done:]
+    def commit_part(self, data: bytes, result: bytes) -> None:
+        """Advance past a part whose result was delivered."""
+        whole, done = self._buffer + data, self.ready_bytes(len(data))
+        self._buffer = whole[done:]
         if done and isinstance(self._parameter, Iv):
             self._parameter = replace(self._parameter, iv=self._next_iv(whole[:done], result))
 
     def _next_iv(self, data: bytes, result: bytes) -> bytes:
-        if _PADDED.get(self._mechanism, self._mechanism) in _CHAINED:
+        if self._unpadded in _CHAINED:
             return (result if self.encrypts else data)[-self._block :]
         counter = int.from_bytes(self._parameter.iv, "big") + len(data) // self._block  # type: ignore[union-attr]
         return (counter % (1 << 8 * self._block)).to_bytes(self._block, "big")

@@ -1,6 +1,6 @@
-"""Vendor-defined numbers of attributes, parameter sets and KDFs, which no public text has.
+"""Vendor-defined numbers of attributes, parameter sets and KDFs, which AWS does not publish.
 
-They are hsmbridge's own, or those of AWS's header if the user puts that into the HSM's folder.
+They are hsmbridge's own, or those of AWS's header if the user puts that into the home.
 """
 
 from __future__ import annotations
@@ -23,21 +23,17 @@ _VENDOR_DEFINED = 0x8000_0000
 
 
 class Numbers(NamedTuple):
-    """Our numbers, by those that programs use; ``are_ours`` if they use those that hsmbridge chose.
+    """Maps from the numbers that programs use to ours."""
 
-    They are those of attributes (``CKA_``), ML-DSA's parameter sets (``CKP_``), KDFs (``CKD_``) and what goes into a
-    KDF (``CK_SP800_108_``).
-    """
-
-    attributes: Mapping[int, int]
-    sets: Mapping[int, int]
-    kdfs: Mapping[int, int]
-    inputs: Mapping[int, int]
-    are_ours: bool
+    attributes: Mapping[int, int]  # CKA_
+    sets: Mapping[int, int]  # CKP_, ML-DSA's parameter sets
+    kdfs: Mapping[int, int]  # CKD_
+    inputs: Mapping[int, int]  # CK_SP800_108_, the inputs of a KDF
+    are_ours: bool  # the home has no header of its own
 
 
 def numbers_in(home: Path) -> Numbers:
-    """Return the numbers for programs that use the HSM of a folder."""
+    """Return the numbers for the programs of a home."""
     file = home / FILE
     try:
         return _numbers(file, file.stat().st_mtime_ns)
@@ -46,8 +42,8 @@ def numbers_in(home: Path) -> Numbers:
 
 
 @lru_cache(maxsize=16)
-def _numbers(file: Path, _changed: int) -> Numbers:
-    ours, theirs = _read(_OURS), _read(file)
+def _numbers(file: Path, _mtime: int) -> Numbers:
+    ours, theirs = _parse_header(_OURS), _parse_header(file)
     attributes, sets, kdfs, inputs = (
         {theirs.get(name, number): number for name, number in ours.items() if name.startswith(kind)}
         for kind in ("CKA_", "CKP_", "CKD_", "CK_")
@@ -55,8 +51,8 @@ def _numbers(file: Path, _changed: int) -> Numbers:
     return Numbers(attributes, sets, kdfs, inputs, file == _OURS)
 
 
-def _read(file: Path) -> dict[str, int]:
-    """Return what a header defines; its terms are numbers and names, joined with ``|`` or ``+``."""
+def _parse_header(file: Path) -> dict[str, int]:
+    """Return a header's definitions; their terms are numbers and names, joined with ``|`` or ``+``."""
     found: dict[str, int] = {}
     with file.open("rb") as header:
         text = "\n".join(lines(header))

@@ -1,1 +1,1 @@
-"""A daemon that serves HSMs to JVMs that Python did not start; docs/protocol.md describes what it speaks."""
+"""The daemon, which serves HSMs to other processes; docs/protocol.md describes its protocol."""

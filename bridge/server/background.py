@@ -1,4 +1,4 @@
-"""Servers that go on when the command that started them has ended."""
+"""Run a server in the background, so that it outlives the command that started it."""
 
 from __future__ import annotations
 
@@ -27,10 +27,10 @@ def open_log(folder: Path) -> int:
 
 
 def run_in_background(folder: Path, run: Callable[[Callable[[], None], BinaryIO], None]) -> None:
-    """Run a server in a process that outlives this one, and return when it serves.
+    """Run a server in a process that outlives this one, and return once it is ready.
 
-    ``run`` serves. It takes a function to call as soon as it does, and a pipe that its child processes must close.
-    Raises ``FUNCTION_FAILED`` if it ends before it serves.
+    ``run`` gets a function to call when it is ready, and a pipe that its child processes must close. Raises
+    ``FUNCTION_FAILED`` if it exits before that.
     """
     reader, writer = os.pipe()
     with open(reader, "rb") as from_server, open(writer, "wb", buffering=0) as to_caller:
@@ -40,40 +40,38 @@ def run_in_background(folder: Path, run: Callable[[Callable[[], None], BinaryIO]
                 from_server.close()
                 with translate_errors(folder):
                     _detach(folder.resolve())
-                    run(lambda: _tell_once(to_caller, _READY), to_caller)
+                    run(lambda: _report_once(to_caller, _READY), to_caller)
                 status = os.EX_OK
             except BaseException as error:
                 _log.exception("the daemon failed")
-                # The log may be what cannot be written.
-                _tell_once(to_caller, error.message.encode() if isinstance(error, HsmError) else b"")
+                # The log may be message cannot be written.
+                _report_once(to_caller, error.message.encode() if isinstance(error, HsmError) else b"")
             finally:
                 os._exit(status)
         to_caller.close()
-        said = from_server.read(1)
-        if said != _READY:
-            why = (said + from_server.read()).decode() or f"The daemon ended at its start; {folder / LOG} says why."
+        if (first := from_server.read(1)) != _READY:
+            why = (first + from_server.read()).decode() or f"The daemon exited at its start; see {folder / LOG}."
             raise HsmError(ReturnCode.FUNCTION_FAILED, why)
 
 
-def _tell_once(pipe: BinaryIO, what: bytes) -> None:
+def _report_once(pipe: BinaryIO, message: bytes) -> None:
     if not pipe.closed:
         with pipe:
-            pipe.write(what)
+            pipe.write(message)
 
 
 def _detach(folder: Path) -> None:
-    """Leave the terminal, and whatever else the caller's shell had open; errors go to the log."""
+    """Leave the terminal, close the descriptors inherited from the shell, and send errors to the log."""
     os.setsid()
     os.chdir("/")
     os.environ.pop("NOTIFY_SOCKET", None)
-    # Those that Python opened are not inheritable.
+    # Descriptors that Python opened are not inheritable.
     for name in os.listdir("/dev/fd"):
         with suppress(OSError):
             if int(name) > sys.stderr.fileno() and os.get_inheritable(int(name)):
                 os.close(int(name))
-    nothing = os.open(os.devnull, os.O_RDWR)
-    written = open_log(folder)
-    for descriptor, target in ((nothing, 0), (nothing, 1), (written, 2)):
+    null = os.open(os.devnull, os.O_RDWR)
+    for descriptor, target in ((null, 0), (null, 1), (open_log(folder), 2)):
         os.dup2(descriptor, target)
     start_log(folder / LOG)
     warn_unless_local(folder)

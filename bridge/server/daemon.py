@@ -23,10 +23,10 @@ from bridge.engine.strictness import Strictness, strictness_from_env
 from bridge.privacy import forget_secrets
 from bridge.server import metrics
 from bridge.server.background import open_log, run_in_background
-from bridge.server.connection import HELLO
 from bridge.server.home_lock import AlreadyServed, HomeLock, is_served
 from bridge.server.hsm_listeners import HsmListeners
-from bridge.server.listeners import Address, activated, notify, tcp_listener, unix_listener
+from bridge.server.link import HELLO
+from bridge.server.listeners import Address, notify_systemd, systemd_listeners, tcp_listener, unix_listener
 from bridge.server.logs import start_log
 from bridge.server.server import Server
 from bridge.server.supervisor import Supervisor
@@ -40,30 +40,26 @@ from bridge.store.sqlite import DATABASE, is_read_only
 
 _log = logging.getLogger(__name__)
 
-_DESCRIPTORS = 4096
-_CLOSE_SECONDS, _LOOK_SECONDS = 2.0, 0.05
+_MAX_OPEN_FILES = 4096
+_CLOSE_SECONDS, _POLL_SECONDS = 2.0, 0.05
 
 
 @dataclass(frozen=True)
 class Service:
-    """The options of a daemon, which serves TLS at the addresses of ``listen``.
+    """The options of a daemon."""
 
-    It ends after ``idle_seconds`` without a connection, unless that is None. It runs ``on_demand`` if a program asked
-    for it, and no user. Connections may choose one of the ``interfaces`` by its name, instead of the usual one.
-    """
-
-    listen: Sequence[Address] = ()
-    idle_seconds: float | None = None
-    on_demand: bool = False
+    listen: Sequence[Address] = ()  # for TLS
+    idle_seconds: float | None = None  # exit after this long without a connection
+    on_demand: bool = False  # a program started it, not a user
     timeouts: Timeouts = field(default_factory=Timeouts)
-    interfaces: Mapping[str, Interface] = field(default_factory=dict)
+    interfaces: Mapping[str, Interface] = field(default_factory=dict)  # that hello may choose instead of the default
 
 
 def serve(home: Path, service: Service, passphrase: Passphrase) -> None:
-    """Serve a home in this process until told to stop; log to standard error.
+    """Serve a home in this process until stopped; log to standard error.
 
-    Raises AlreadyServed if another daemon does, ``ARGUMENTS_BAD`` if an address cannot be listened on,
-    ``TOKEN_NOT_PRESENT`` if certificates are missing, and as :func:`bridge.store.open_home`.
+    Raises AlreadyServed, ``ARGUMENTS_BAD`` if an address cannot be listened on, ``TOKEN_NOT_PRESENT`` if certificates
+    are missing, and the errors of :func:`bridge.store.open_home`.
     """
     start_log()
     with translate_errors(home):
@@ -73,10 +69,10 @@ def serve(home: Path, service: Service, passphrase: Passphrase) -> None:
 
 
 def serve_in_background(home: Path, service: Service, passphrase: Passphrase) -> None:
-    """Start a daemon that outlives this process, and return when it serves; raises as :func:`serve`."""
+    """Start a daemon that outlives this process, and return once it is ready; raises like :func:`serve`."""
     with translate_errors(home):
         _require_writable(home)
-        # If the log cannot be written, say so while somebody can read it.
+        # Fail now if the log is not writable, while the user can still see the error.
         os.close(open_log(home))
         daemon = _Daemon(home.resolve(), service, passphrase)
     run_in_background(home, daemon.run)
@@ -92,8 +88,8 @@ def _require_writable(home: Path) -> None:
         )
 
 
-def _opened(home: Path, passphrase: Passphrase) -> Cluster:
-    """Open a home, also if a daemon of an older version, which keeps it from being opened, has ended just now."""
+def _open_cluster(home: Path, passphrase: Passphrase) -> Cluster:
+    """Open a home; retry briefly, because a daemon of an older version keeps it locked while it exits."""
     end = time.monotonic() + _CLOSE_SECONDS
     while True:
         try:
@@ -103,36 +99,35 @@ def _opened(home: Path, passphrase: Passphrase) -> Cluster:
                 raise AlreadyServed(home) from None
             if error.code is not ReturnCode.FUNCTION_FAILED or time.monotonic() > end:
                 raise
-        time.sleep(_LOOK_SECONDS)
+        time.sleep(_POLL_SECONDS)
 
 
 class _Daemon:
-    """A daemon that holds its home's lock and listens, and does not run yet."""
+    """A daemon that holds its home's lock and listens, but does not run yet."""
 
     def __init__(self, home: Path, service: Service, passphrase: Passphrase) -> None:
-        # A program's variable is for the program, and not for all who use the daemon that it happened to start.
+        # A program's HSMBRIDGE_AS_AWS must not apply to other clients of the daemon that it happened to start.
         as_aws = Strictness.OFF if service.on_demand else strictness_from_env()
-        # Ask once, now: later, when a worker opens the home of another cluster, nobody is there to answer.
-        known = functools.cache(passphrase)
-        cluster = _opened(home, known)
+        # Prompt once, now: there is no terminal later, when a worker opens another cluster.
+        cached = functools.cache(passphrase)
+        cluster = _open_cluster(home, cached)
         self._lock = HomeLock(home)
         try:
-            clusters = Clusters(cluster, clusters_from_environment(), _later(known))
-            listeners = [*activated(), *map(tcp_listener, service.listen)]
-            # This home's certificates decide about clients, whichever cluster they ask for.
-            tls = _tls(home, lambda: cluster.settings.trust_anchors, needed=bool(_addresses(listeners)))
-            # A socket that systemd made stays: connecting to it starts the daemon again.
-            owns_socket = len(_addresses(listeners)) == len(listeners)
+            clusters = Clusters(cluster, clusters_from_environment(), _without_prompt(cached))
+            listeners = [*systemd_listeners(), *map(tcp_listener, service.listen)]
+            # This home's certificates authenticate all clients, whichever cluster they ask for.
+            tls = _tls_context(home, lambda: cluster.settings.trust_anchors, needed=bool(_tls_addresses(listeners)))
+            # Keep a socket that systemd created: connecting to it restarts the daemon.
+            owns_socket = len(_tls_addresses(listeners)) == len(listeners)
             if owns_socket:
                 listeners.append(unix_listener(home))
-            # AWS's interfaces start it at an address of its own where other machines reach it. They would reach another
-            # cluster at the port that all HSMs have.
-            hsms = HsmListeners(home, listeners, elsewhere=service.on_demand and bool(service.listen))
+            # AWS's API gives the daemon an address for other machines; the HSMs' port may lead to another cluster.
+            hsms = HsmListeners(home, listeners, disabled=service.on_demand and bool(service.listen))
         except BaseException:
             self._lock.release()
             raise
         path = next(one.getsockname() for one in listeners if one.family == socket.AF_UNIX)
-        self._listening = os.stat(path) if owns_socket else None
+        self._socket_stat = os.stat(path) if owns_socket else None
         self._facts: dict[str, object] = {
             "version": __version__,
             "socket": path,
@@ -141,8 +136,8 @@ class _Daemon:
             **({} if as_aws is Strictness.OFF else {"daemon-as-aws": as_aws.value}),
         }
         forget_secrets()
-        _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
-        resource.setrlimit(resource.RLIMIT_NOFILE, (min(most, _DESCRIPTORS) if most > 0 else _DESCRIPTORS, most))
+        _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (min(hard, _MAX_OPEN_FILES) if hard > 0 else _MAX_OPEN_FILES, hard))
         others = [name for interface in service.interfaces.values() for name in interface.methods]
         self._server = functools.partial(
             Server,
@@ -160,55 +155,53 @@ class _Daemon:
         self._home, self._listeners = home, listeners
 
     def run(self, ready: Callable[[], None], pipe: BinaryIO | None = None) -> None:
-        """Serve until told to stop, and clean up; the arguments are those that :func:`run_in_background` gives."""
+        """Serve until stopped, then clean up; :func:`run_in_background` explains the arguments."""
         self._lock.write_pid()
         self._facts["pid"] = os.getpid()
 
-        def started() -> None:
-            _log.info("serving", extra={"home": str(self._home), "listen": _addresses(self._listeners)})
-            notify("READY=1")
+        def on_ready() -> None:
+            _log.info("serving", extra={"home": str(self._home), "listen": _tls_addresses(self._listeners)})
+            notify_systemd("READY=1")
             ready()
 
         def serve(pulse: socket.socket, restarts: int) -> None:
-            # A new daemon can take the lock as soon as the first process has ended.
+            # Only the supervisor holds the lock, so a new daemon can take it as soon as that exits.
             self._lock.release()
             if pipe is not None:
                 pipe.close()
-            self._server(record=lambda: self._record(restarts)).run(pulse)
+            self._server(write_record=lambda: self._write_record(restarts)).run(pulse)
 
         try:
-            Supervisor(self._listeners, serve, self._lock.has_home).run(started)
+            Supervisor(self._listeners, serve, self._lock.has_home).run(on_ready)
             _log.info("stopped")
         finally:
-            notify("STOPPING=1")
-            # Last: whoever waits for the end may remove the folder then.
-            self._lock.clean_up(self._listening)
+            notify_systemd("STOPPING=1")
+            # Do this last: a caller that waits for the lock may then remove the folder.
+            self._lock.clean_up(self._socket_stat)
 
-    def _record(self, restarts: int) -> None:
-        """Write down what the daemon is; the serving process does so."""
-        listen = _addresses(self._listeners)
+    def _write_record(self, restarts: int) -> None:
+        """Write the daemon's status file; called in the serving process."""
+        listen = _tls_addresses(self._listeners)
         try:
             self._lock.write_record({**self._facts, "listen": listen, "workers": [os.getpid()], "restarts": restarts})
         except OSError as error:
-            # The daemon goes on; `hsmbridge status` shows what was before.
+            # Keep running; `hsmbridge status` shows the previous record.
             _log.error("the daemon's record cannot be written", extra={"reason": error.strerror})
 
 
-def _addresses(listeners: Sequence[socket.socket]) -> Sequence[str]:
-    """Return where TLS is served."""
+def _tls_addresses(listeners: Sequence[socket.socket]) -> Sequence[str]:
     return [str(Address(*each.getsockname()[:2])) for each in listeners if each.family != socket.AF_UNIX]
 
 
-def _tls(home: Path, anchors: Anchors, *, needed: bool) -> ssl.SSLContext | None:
-    """Return the context for clients over TCP; raises as :func:`server_context`."""
+def _tls_context(home: Path, anchors: Anchors, *, needed: bool) -> ssl.SSLContext | None:
     if (home / IDENTITY).is_dir():
         return cluster_context(home / IDENTITY, anchors)
     return server_context(home / CERTIFICATES, anchors) if needed else None
 
 
-def _later(known: functools._lru_cache_wrapper[str | None]) -> Passphrase:
-    """Return the passphrase of the environment, or what was asked for; it needs neither that nor a terminal."""
-    given = passphrase_from_environment()
-    if given is None and known.cache_info().currsize:
-        given = known()
-    return lambda: given
+def _without_prompt(cached: functools._lru_cache_wrapper[str | None]) -> Passphrase:
+    """Capture the passphrase now, so that later calls need neither the environment nor a terminal."""
+    passphrase = passphrase_from_environment()
+    if passphrase is None and cached.cache_info().currsize:
+        passphrase = cached()
+    return lambda: passphrase

@@ -1,4 +1,4 @@
-"""The lock that the daemon of a home holds; others see by it that the daemon runs, and can wait for it or end it."""
+"""The lock that a daemon holds on its home, and functions to detect, await and stop the daemon."""
 
 from __future__ import annotations
 
@@ -18,13 +18,9 @@ from bridge.store.files import open_shared, replace_file
 from bridge.store.home import options_for_hsm
 from bridge.store.sqlite import DATABASE
 
-LOCK, RECORD, LOG = "serve.lock", "serve.json", "serve.log"
-"""Files of a daemon in its home; the first holds its process id."""
-
-_START_SECONDS = 30.0
-_END_SECONDS = 20.0
+LOCK, RECORD, LOG = "serve.lock", "serve.json", "serve.log"  # the lock file holds the process id
+_START_SECONDS, _STOP_SECONDS, _POLL_SECONDS = 30.0, 20.0, 0.02
 _LOCK_TRIES = 5
-_LOOK_SECONDS = 0.02
 
 
 class AlreadyServed(HsmError):
@@ -60,41 +56,41 @@ class HomeLock:
                 os.ftruncate(self._descriptor, 0)
                 return
             # is_served holds the lock for a moment too.
-            time.sleep(_LOOK_SECONDS)
+            time.sleep(_POLL_SECONDS)
         raise AlreadyServed(self._home)
 
     def write_pid(self) -> None:
-        """Write this process's id into the file."""
+        """Write this process's id into the lock file."""
         os.pwrite(self._descriptor, b"%d" % os.getpid(), 0)
 
     def write_record(self, facts: Mapping[str, object]) -> None:
-        """Write down for others what the daemon is."""
+        """Write the status file, for other processes to read."""
         replace_file(self._home / RECORD, json.dumps(facts).encode())
 
     def has_home(self) -> bool:
-        """Tell whether the home still has its name, and the database that is in use."""
-        return self._has_folder() and _is_at(self._file, self._database)
+        """Return whether the home and the open database are still at their paths."""
+        return self._has_folder() and _is_same_file(self._file, self._database)
 
     def _has_folder(self) -> bool:
-        return _is_at(self._home / LOCK, os.fstat(self._descriptor))
+        return _is_same_file(self._home / LOCK, os.fstat(self._descriptor))
 
-    def clean_up(self, listening: os.stat_result | None) -> None:
-        """Remove the daemon's files from the home, and the socket if it is still ``listening``; let go."""
+    def clean_up(self, socket_stat: os.stat_result | None) -> None:
+        """Remove the status file and the daemon's own socket, and release the lock."""
         if self._has_folder():
-            if listening is not None and _is_at(self._home / SOCKET, listening):
+            if socket_stat is not None and _is_same_file(self._home / SOCKET, socket_stat):
                 (self._home / SOCKET).unlink()
             (self._home / RECORD).unlink(missing_ok=True)
         self.release()
 
     def release(self) -> None:
-        """Close the file; in a fork of the daemon, the lock stays with the parent."""
+        """Close the lock file; in a forked child, the parent keeps the lock."""
         os.close(self._descriptor)
 
 
-def _is_at(path: Path, known: os.stat_result) -> bool:
-    """Tell whether a path still names a file that was there before; a file that cannot be looked at may be there."""
+def _is_same_file(path: Path, before: os.stat_result) -> bool:
+    """Return whether a path still names the same file; assume so if it cannot be checked."""
     try:
-        return os.path.samestat(path.stat(), known)
+        return os.path.samestat(path.stat(), before)
     except (FileNotFoundError, NotADirectoryError):
         return False
     except OSError:
@@ -102,13 +98,13 @@ def _is_at(path: Path, known: os.stat_result) -> bool:
 
 
 def is_served(home: Path) -> bool:
-    """Tell whether a daemon holds a home's lock; raises OSError if the lock cannot be read."""
+    """Return whether a daemon holds a home's lock; raises OSError if the lock cannot be read."""
     try:
         descriptor = os.open(home / LOCK, os.O_RDONLY | os.O_CLOEXEC | os.O_NOFOLLOW)
     except FileNotFoundError:
         return False
     try:
-        # Shared, so that two who look do not take each other for a daemon.
+        # Shared, so that two callers do not mistake each other for a daemon.
         fcntl.flock(descriptor, fcntl.LOCK_SH | fcntl.LOCK_NB)
     except BlockingIOError:
         return True
@@ -117,21 +113,18 @@ def is_served(home: Path) -> bool:
     return False
 
 
-def _polling(seconds: float) -> Iterator[None]:
+def _poll(seconds: float) -> Iterator[None]:
     """Yield at once, and again after each short pause, until the time is up."""
     end = time.monotonic() + seconds
     yield
     while time.monotonic() < end:
-        time.sleep(_LOOK_SECONDS)
+        time.sleep(_POLL_SECONDS)
         yield
 
 
 def wait_until_answering(home: Path) -> bool:
-    """Wait for a daemon that another process is starting or ending; return whether one serves now.
-
-    Raises ``FUNCTION_FAILED`` if it neither answers nor ends within 30 s.
-    """
-    for _ in _polling(_START_SECONDS):
+    """Wait for a starting or stopping daemon; return whether it serves, or raise ``FUNCTION_FAILED`` after 30 s."""
+    for _ in _poll(_START_SECONDS):
         with suppress(OSError), socket.socket(socket.AF_UNIX) as probe:
             probe.connect(str(home.resolve() / SOCKET))
             return True
@@ -139,16 +132,16 @@ def wait_until_answering(home: Path) -> bool:
             return False
     raise HsmError(
         ReturnCode.FUNCTION_FAILED,
-        f"The daemon of {home} does not answer; {home / LOG} may say why, and "
+        f"The daemon of {home} does not answer; {home / LOG} may have the reason, and "
         f"`hsmbridge serve --stop{options_for_hsm(home)}` ends it.",
     )
 
 
 def stop_if_on_demand(home: Path) -> bool:
-    """End a home's daemon if a program started it; return whether the user can start another now."""
+    """Stop a home's daemon if a program started it; return whether another one can be started now."""
     if not wait_until_answering(home):
         return True
-    for _ in _polling(_START_SECONDS):
+    for _ in _poll(_START_SECONDS):
         record = {}
         with suppress(FileNotFoundError):
             record = json.loads((home / RECORD).read_text())
@@ -164,24 +157,21 @@ def stop_if_on_demand(home: Path) -> bool:
 
 
 def stop(home: Path) -> bool:
-    """End the daemon of a home and wait for it; return whether there was one.
-
-    Raises ``FUNCTION_FAILED`` if it does not end.
-    """
+    """Stop a home's daemon and wait; return whether there was one, or raise ``FUNCTION_FAILED`` if it keeps running."""
     if not is_served(home):
         return False
-    told = ""
-    for _ in _polling(_END_SECONDS):
+    signalled = ""
+    for _ in _poll(_STOP_SECONDS):
         if not is_served(home):
             return True
         # The file is empty while a daemon starts.
         holder = (home / LOCK).read_text()
-        if told and holder not in (told, ""):
-            return True  # it has ended, and somebody has started another
-        if holder and not told:
+        if signalled and holder not in (signalled, ""):
+            return True  # it has exited, and another daemon has started
+        if holder and not signalled:
             with suppress(ProcessLookupError):
                 os.kill(int(holder), signal.SIGTERM)
                 # A suspended process would not see the signal.
                 os.kill(int(holder), signal.SIGCONT)
-            told = holder
+            signalled = holder
     raise HsmError(ReturnCode.FUNCTION_FAILED, f"The daemon of {home} does not end; see {home / LOG}.")

@@ -1,4 +1,4 @@
-"""The addresses of a cluster's HSMs, at each of which its daemon serves TLS."""
+"""TLS listeners at the IP addresses of a cluster's HSMs."""
 
 from __future__ import annotations
 
@@ -21,22 +21,21 @@ _log = logging.getLogger(__name__)
 class HsmListeners:
     """Keeps a listener at the address of each running HSM, if their cluster has a certificate."""
 
-    def __init__(self, home: Path, listeners: list[socket.socket], elsewhere: bool = False) -> None:
-        """Add the HSMs' listeners to the daemon's; add none if clients are sent ``elsewhere``, to another address."""
+    def __init__(self, home: Path, listeners: list[socket.socket], disabled: bool) -> None:
+        """Add the HSMs' listeners to the daemon's list, unless ``disabled``."""
         self._home = home
-        self._elsewhere = elsewhere
+        self._disabled = disabled
         self._listeners = listeners
         self._open: dict[str, socket.socket] = {}
-        self._missing: set[str] = set()
-        """Addresses at which nobody listens, although somebody should."""
-        self.follow()
+        self._missing: set[str] = set()  # addresses that should have a listener and do not
+        self.update()
 
-    def follow(self) -> bool:
-        """Listen at the addresses that there are now; tell whether other listeners are open than before."""
+    def update(self) -> bool:
+        """Listen at the HSMs' current addresses; return whether the listeners changed."""
         before = list(self._listeners)
-        wanted = self._wanted()
+        wanted = self._addresses()
         for address, listener in list(self._open.items()):
-            # A process before this one may have ended it, as this one does: for all that have it.
+            # An earlier serving process may have shut it down, which affects every process that shares it.
             if address not in wanted or not listener.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN):
                 self._listeners.remove(self._open.pop(address))
                 self._missing.add(address)
@@ -48,14 +47,14 @@ class HsmListeners:
                 listener = self._open[address] = tcp_listener(Address(address, PORT))
                 self._listeners.append(listener)
             except HsmError as error:
-                # Whoever had the address before may not have ended yet.
+                # Log once: the previous owner of the address may still be running.
                 if address not in self._missing:
                     _log.error("an HSM cannot be reached at its address", extra={"reason": error.message})
         self._missing = wanted - self._open.keys()
         return before != self._listeners
 
-    def _wanted(self) -> set[str]:
-        if self._elsewhere or not (self._home / IDENTITY / CERTIFICATE).exists():
+    def _addresses(self) -> set[str]:
+        if self._disabled or not (self._home / IDENTITY / CERTIFICATE).exists():
             return set()
         try:
             found = devices(self._home)

@@ -1,4 +1,4 @@
-"""A client's connection with a daemon: requests out, answers in, one at a time."""
+"""A Python client's connection to a daemon: send a request, read its answer."""
 
 from __future__ import annotations
 
@@ -22,19 +22,15 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.server.endpoint import UNIX, reason
 
 HELLO = "hello"
-_READ = 64 * 1024
+_READ_BYTES = 64 * 1024
 
 
 class Link:
-    """One connection; safe for use by many threads.
-
-    Nothing is sent twice: whether a request whose answer did not come was carried out, only its caller can judge. While
-    a user is ``logged_in``, the daemon takes long requests.
-    """
+    """A thread-safe connection. It never resends a request: only the caller can judge whether that is safe."""
 
     def __init__(self, connection: socket.socket, where: str, timeout: float) -> None:
-        """Take a connected socket; ``where`` names the daemon in messages."""
-        self.logged_in = False
+        """Wrap a connected socket; ``where`` names the daemon in messages."""
+        self.logged_in = False  # the daemon accepts long requests only after login
         self._socket = connection
         self._where = where
         self._timeout = timeout
@@ -43,10 +39,10 @@ class Link:
         self._lost = False
 
     def call(self, method: str, *arguments: object) -> object:
-        """Send a request, and return its result, arrays as tuples.
+        """Send a request and return its result, with arrays as tuples.
 
-        Raises as the daemon refuses; ``DEVICE_REMOVED`` if the connection is lost, ``DEVICE_ERROR`` if what comes is no
-        answer, and ``ARGUMENTS_BAD`` or ``DATA_LEN_RANGE`` for what cannot be sent.
+        Raises the daemon's refusal, ``DEVICE_REMOVED`` if the connection is lost, ``DEVICE_ERROR`` for an invalid
+        answer, and ``ARGUMENTS_BAD`` or ``DATA_LEN_RANGE`` if the request cannot be sent.
         """
         with self._lock:
             if self._lost:
@@ -55,18 +51,18 @@ class Link:
                     f"There is no connection with the daemon at {self._where} any more: connect, and log in, again.",
                 )
             number = next(self._numbers)
-            request = self._request(number, method, arguments)
+            request = self._encode(number, method, arguments)
             answered = 0
             try:
                 answered, code, content = exchange(self._socket, request, time.monotonic() + self._timeout)
             except OSError as error:
-                raise self._broken(method, error) from None
+                raise self._connection_error(method, error) from None
             except MalformedFrame:
                 raise self.invalid_answer(method) from None
             finally:
                 if answered != number:
-                    # A late answer would be taken for that of the next request.
-                    self._end()
+                    # A late answer would be mistaken for that of the next request.
+                    self._disconnect()
             if answered != number and (answered or not code):
                 raise self.invalid_answer(method)
             if code:
@@ -76,67 +72,63 @@ class Link:
             return content
 
     def close(self) -> None:
-        """End the connection; ending twice does nothing."""
+        """Close the connection; closing twice does nothing."""
         with self._lock:
-            self._end()
+            self._disconnect()
 
     def invalid_answer(self, method: str) -> HsmError:
-        """Return the refusal of an answer that does not keep to the protocol."""
+        """Return the error for an answer that violates the protocol."""
         return HsmError(
             ReturnCode.DEVICE_ERROR,
             f"The daemon at {self._where} gave an answer to {method} that cannot be understood: use one of the same "
             "release.",
         )
 
-    def _end(self) -> None:
+    def _disconnect(self) -> None:
         self._lost = True
         self.logged_in = False
         self._socket.close()
 
-    def _request(self, number: int, method: str, arguments: tuple[object, ...]) -> bytes:
+    def _encode(self, number: int, method: str, arguments: tuple[object, ...]) -> bytes:
         try:
             body: bytes = msgpack.packb([number, method, *arguments])
         except (OverflowError, ValueError):
             raise HsmError(
                 ReturnCode.ARGUMENTS_BAD,
-                f"An argument of {method} cannot be sent: a number has more than 64 bits, or a text is none.",
+                f"An argument of {method} cannot be sent: a number has more than 64 bits, or a text is not Unicode.",
             ) from None
         limit = MAX_FRAME if self.logged_in else MAX_FRAME_BEFORE_LOGIN
         if len(body) > limit:
             raise HsmError(
                 ReturnCode.DATA_LEN_RANGE,
                 f"A request has at most {limit} bytes{'' if self.logged_in else ' before login'}, and this one has "
-                f"{len(body)}: give it in pieces.",
+                f"{len(body)}: send it in pieces.",
             )
         return encode_frame(body)
 
-    def _broken(self, method: str, error: OSError) -> HsmError:
+    def _connection_error(self, method: str, error: OSError) -> HsmError:
         why = reason(error)
-        if method == HELLO and (self._where.startswith(UNIX) or isinstance(error, TimeoutError)):
-            return HsmError(
-                ReturnCode.DEVICE_REMOVED,
+        if method != HELLO:
+            message = (
+                f"The connection with the daemon at {self._where} was lost before it answered {method} ({why}): the "
+                "outcome is not known. Connect again and check; `hsmbridge status` reports a daemon on this machine."
+            )
+        elif self._where.startswith(UNIX) or isinstance(error, TimeoutError):
+            message = (
                 f"The daemon at {self._where} did not answer ({why}): try again. On its machine `hsmbridge status` "
-                "tells whether it runs, and serve.log in its home what happened.",
+                "shows whether it runs, and serve.log in its home what happened."
             )
-        if method == HELLO:
-            return HsmError(
-                ReturnCode.DEVICE_REMOVED,
-                f"The daemon at {self._where} ended the connection at its beginning ({why}): over TLS it takes only "
-                "client certificates of its own CA that are not revoked, and those of the HSM's trust anchors.",
+        else:
+            message = (
+                f"The daemon at {self._where} ended the connection at its beginning ({why}): over TLS it accepts only "
+                "client certificates of its own CA that are not revoked, and those of the HSM's trust anchors."
             )
-        return HsmError(
-            ReturnCode.DEVICE_REMOVED,
-            f"The connection with the daemon at {self._where} was lost before it answered {method} ({why}): whether "
-            "that was done is not known. Connect again and look; `hsmbridge status` tells of a daemon on this machine.",
-        )
+        return HsmError(ReturnCode.DEVICE_REMOVED, message)
 
 
 def exchange(connection: socket.socket, request: bytes, end: float) -> tuple[int, int, object]:
-    """Send a request; return the answer's number, code and content, which must come by ``end`` (``time.monotonic``).
-
-    Raises Malformed if what comes is no answer.
-    """
-    connection.settimeout(_left(end))
+    """Send a request; return the number, code and content of its answer by ``end``, or raise MalformedFrame."""
+    connection.settimeout(_seconds_until(end))
     connection.sendall(request)
     length = length_of(_read(connection, LENGTH_BYTES, end), MAX_FRAME)
     answer = unpack(_read(connection, length, end))
@@ -148,16 +140,15 @@ def exchange(connection: socket.socket, request: bytes, end: float) -> tuple[int
 def _read(connection: socket.socket, count: int, end: float) -> bytes:
     data = bytearray()
     while len(data) < count:
-        connection.settimeout(_left(end))
-        piece = connection.recv(min(count - len(data), _READ))
+        connection.settimeout(_seconds_until(end))
+        piece = connection.recv(min(count - len(data), _READ_BYTES))
         if not piece:
             raise ConnectionResetError(None, "the daemon ended it")
         data += piece
     return bytes(data)
 
 
-def _left(end: float) -> float:
-    left = end - time.monotonic()
-    if left <= 0:
+def _seconds_until(end: float) -> float:
+    if (left := end - time.monotonic()) <= 0:
         raise TimeoutError
     return left

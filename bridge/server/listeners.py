@@ -1,4 +1,4 @@
-"""The sockets that a daemon listens on."""
+"""Listening sockets of a daemon: Unix, TCP, and those from systemd."""
 
 from __future__ import annotations
 
@@ -13,14 +13,10 @@ from bridge.engine import HsmError, ReturnCode
 
 _log = logging.getLogger(__name__)
 
-SOCKET = "engine.sock"
-"""The name of the Unix domain socket in a home."""
-
-_LONGEST_PATH = 106
-"""Bytes of a Unix domain socket's path that Java can name; the system's structure has 108."""
-
+SOCKET = "engine.sock"  # in the home
+_MAX_PATH_BYTES = 106  # Java's limit for a Unix domain socket; the system's is 108
 _BACKLOG = 512
-_FIRST_ACTIVATED = 3
+_FIRST_SYSTEMD_FD = 3
 
 
 class Address(NamedTuple):
@@ -30,12 +26,12 @@ class Address(NamedTuple):
     port: int
 
     def __str__(self) -> str:
-        """Return the address as it is written, IPv6 in brackets."""
+        """Return ``HOST:PORT``, with IPv6 in brackets."""
         return f"[{self.host}]:{self.port}" if ":" in self.host else f"{self.host}:{self.port}"
 
 
 def parse_address(text: str) -> Address:
-    """Read ``HOST:PORT``, ``[IPv6]:PORT`` or ``PORT``, which is at 127.0.0.1; raises ``ARGUMENTS_BAD``."""
+    """Parse ``HOST:PORT``, ``[IPv6]:PORT``, or ``PORT`` for 127.0.0.1; raises ``ARGUMENTS_BAD``."""
     host, _, port = text.rpartition(":")
     if not (port.isascii() and port.isdigit() and int(port) < 65536):
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{text!r} is no address: write HOST:PORT, or PORT for 127.0.0.1.")
@@ -43,31 +39,21 @@ def parse_address(text: str) -> Address:
 
 
 def unix_listener(home: Path) -> socket.socket:
-    """Listen on the home's socket, in the place of an old one; the caller must hold the home's lock.
-
-    Raises ``ARGUMENTS_BAD`` if the path is too long, and OSError if the socket cannot be made.
-    """
+    """Listen on the socket of a home that the caller has locked; raises ``ARGUMENTS_BAD`` if its path is too long."""
     path = home / SOCKET
     length = len(os.fsencode(path))
-    if length > _LONGEST_PATH:
+    if length > _MAX_PATH_BYTES:
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
-            f"The path of the socket, {path}, has {length} bytes; Java takes {_LONGEST_PATH}. "
+            f"The path of the socket, {path}, has {length} bytes; Java accepts {_MAX_PATH_BYTES}. "
             "Choose a home with a shorter path with HSMBRIDGE_HOME, or make a symbolic link to it and name that.",
         )
     path.unlink(missing_ok=True)
-    listener = socket.socket(socket.AF_UNIX)
-    # A chmod afterwards would be too late.
-    before = os.umask(0o177)
+    before = os.umask(0o177)  # a chmod afterwards would be too late
     try:
-        listener.bind(str(path))
-    except BaseException:
-        listener.close()
-        raise
+        return _listen(socket.socket(socket.AF_UNIX), str(path))
     finally:
         os.umask(before)
-    listener.listen(_BACKLOG)
-    return listener
 
 
 def tcp_listener(address: Address) -> socket.socket:
@@ -75,39 +61,40 @@ def tcp_listener(address: Address) -> socket.socket:
     try:
         family, kind, protocol, _, target = socket.getaddrinfo(*address, type=socket.SOCK_STREAM)[0]
         listener = socket.socket(family, kind, protocol)
-        try:
-            listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            listener.bind(target)
-            listener.listen(_BACKLOG)
-        except BaseException:
-            listener.close()
-            raise
+        listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        return _listen(listener, target)
     except OSError as error:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"Cannot listen on {address}: {error.strerror}.") from None
+
+
+def _listen(listener: socket.socket, target: str | tuple[object, ...]) -> socket.socket:
+    try:
+        listener.bind(target)
+        listener.listen(_BACKLOG)
+    except BaseException:
+        listener.close()
+        raise
     return listener
 
 
-def activated() -> list[socket.socket]:
-    """Return the listening sockets that systemd made (sd_listen_fds(3)), and forget that it did.
-
-    Raises ``ARGUMENTS_BAD`` if one of them does not listen for streams.
-    """
+def systemd_listeners() -> list[socket.socket]:
+    """Return the sockets that systemd passed (sd_listen_fds(3)), and unset its variables; raises ``ARGUMENTS_BAD``."""
     if os.environ.get("LISTEN_PID") != str(os.getpid()):
         return []
     count = int(os.environ.get("LISTEN_FDS", "0"))
     for variable in ("LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES"):
         os.environ.pop(variable, None)
-    return [_inherited(descriptor) for descriptor in range(_FIRST_ACTIVATED, _FIRST_ACTIVATED + count)]
+    return [_systemd_listener(descriptor) for descriptor in range(_FIRST_SYSTEMD_FD, _FIRST_SYSTEMD_FD + count)]
 
 
-def _inherited(descriptor: int) -> socket.socket:
+def _systemd_listener(descriptor: int) -> socket.socket:
     what = f"Descriptor {descriptor}, passed by systemd,"
     if not stat.S_ISSOCK(os.fstat(descriptor).st_mode):
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{what} is no socket.")
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{what} is not a socket.")
     listener = socket.socket(fileno=descriptor)
     listener.set_inheritable(False)
     if listener.type != socket.SOCK_STREAM or not listener.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN):
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{what} listens for no streams.")
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{what} is not a listening stream socket.")
     if listener.family == socket.AF_UNIX and not isinstance(listener.getsockname(), str):
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
@@ -116,10 +103,9 @@ def _inherited(descriptor: int) -> socket.socket:
     return listener
 
 
-def notify(state: str) -> None:
-    """Tell systemd the daemon's state, such as ``READY=1``, if it started the daemon (sd_notify(3))."""
-    path = os.environ.get("NOTIFY_SOCKET")
-    if not path:
+def notify_systemd(state: str) -> None:
+    """Send a state such as ``READY=1`` to systemd, if it started the daemon (sd_notify(3))."""
+    if not (path := os.environ.get("NOTIFY_SOCKET")):
         return
     try:
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as messenger:
@@ -127,4 +113,4 @@ def notify(state: str) -> None:
             messenger.connect("\0" + path[1:] if path.startswith("@") else path)
             messenger.send(state.encode())
     except OSError as error:
-        _log.warning("nobody takes the notification", extra={"socket": path, "reason": error.strerror})
+        _log.warning("systemd cannot be notified", extra={"socket": path, "reason": error.strerror})

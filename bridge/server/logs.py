@@ -22,14 +22,14 @@ from pathlib import Path
 from bridge.quoting import printable
 from bridge.store.files import OWNER_ONLY
 
-_OF_LOGGING = {*vars(logging.makeLogRecord({})), "message", "asctime", "taskName"}
+_STANDARD_FIELDS = {*vars(logging.makeLogRecord({})), "message", "asctime", "taskName"}
 
 
 class JsonLines(logging.Formatter):
-    """Makes a record one line of JSON: ``ts`` (UTC, milliseconds), ``level``, ``message``, ``pid``, then its extras."""
+    """Formats a record as JSON: ``ts`` (UTC, milliseconds), ``level``, ``message``, ``pid``, then its extras."""
 
     def format(self, record: logging.LogRecord) -> str:
-        """Return one line, without its end, whatever the message holds."""
+        """Return a single line without a line break, whatever the message contains."""
         fields: dict[str, object] = {
             "ts": datetime.fromtimestamp(record.created, UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z"),
             "level": record.levelname,
@@ -37,7 +37,7 @@ class JsonLines(logging.Formatter):
             "pid": record.process,
         }
         for name, value in vars(record).items():
-            if name not in _OF_LOGGING:
+            if name not in _STANDARD_FIELDS:
                 # An extra field must not hide one of ours.
                 fields[f"{name}_" if name in fields else name] = value
         if record.exc_info:
@@ -46,23 +46,19 @@ class JsonLines(logging.Formatter):
 
 
 def open_for_appending(path: Path) -> int:
-    """Open or create a private log file, following no link; return its descriptor."""
+    """Open or create a private log file without following links; return its descriptor."""
     return os.open(path, os.O_WRONLY | os.O_APPEND | os.O_CREAT | os.O_NOFOLLOW, OWNER_ONLY)
 
 
 class SharedFile(logging.Handler):
-    """Appends to a file of mode 0600, which several processes may write at once.
+    """Appends to a private file that several processes may write at once.
 
-    Each line is one write, so that those of two processes do not mix. The process that finds the file too long renames
-    it to ``NAME.1``, the one that was ``NAME.1`` to ``NAME.2``, and so on; the others notice and open the new file.
+    Each line is one write, so lines do not mix. The process that finds the file too long rotates it to ``NAME.1``,
+    ``NAME.2`` and so on; the others notice and open the new file.
     """
 
-    largest = 10 * 1024 * 1024
-    """Bytes after which it is rotated."""
-
-    kept = 3
-    """How many rotated files are kept."""
-
+    max_bytes = 10 * 1024 * 1024
+    backups = 3
     lock: threading.RLock  # the handler's own, which is never None here
 
     def __init__(self, path: Path) -> None:
@@ -72,18 +68,18 @@ class SharedFile(logging.Handler):
         self._descriptor = open_for_appending(path)
 
     def emit(self, record: logging.LogRecord) -> None:
-        """Write a record; if the disk is full, the daemon goes on without it."""
+        """Write a record; if the disk is full, skip it."""
         try:
             self.append(self.format(record).encode("utf-8", "backslashreplace"))
         except (OSError, ValueError, TypeError):
             self.handleError(record)
 
     def append(self, text: bytes) -> None:
-        """Write a line, whole or not at all; raise OSError if that cannot be."""
+        """Write a line completely or not at all; raises OSError on failure."""
         line = text + b"\n"
         with self.lock:
-            self._follow()
-            if 0 < os.fstat(self._descriptor).st_size > self.largest - len(line):
+            self._reopen_if_replaced()
+            if 0 < os.fstat(self._descriptor).st_size > self.max_bytes - len(line):
                 self._rotate()
             if (written := os.write(self._descriptor, line)) < len(line):
                 # The next line would be joined to this part of one.
@@ -98,11 +94,8 @@ class SharedFile(logging.Handler):
                 self._descriptor = -1
         super().close()
 
-    def _follow(self) -> None:
-        """Open the new file, if another process rotated the one that is open, or somebody removed it.
-
-        If the whole folder was moved, keep the file that moved with it.
-        """
+    def _reopen_if_replaced(self) -> None:
+        """Reopen the path if the file was rotated or removed; if the whole folder moved, keep the open file."""
         if not self._is_current() and self._path.parent.exists():
             new = open_for_appending(self._path)
             os.close(self._descriptor)
@@ -115,43 +108,42 @@ class SharedFile(logging.Handler):
             return False
 
     def _rotate(self) -> None:
-        # One process does this, and only to the file that still has the name. Processes that were forked with the file
-        # open would share a lock by flock.
+        # Only one process may rotate the file. Use lockf, because forked processes would share a flock.
         fcntl.lockf(self._descriptor, fcntl.LOCK_EX)
         try:
             if self._is_current():
-                names = [self._path, *(Path(f"{self._path}.{number}") for number in range(1, self.kept + 1))]
+                names = [self._path, *(Path(f"{self._path}.{number}") for number in range(1, self.backups + 1))]
                 for older, newer in pairwise(reversed(names)):
                     if newer.exists():
                         newer.replace(older)
         finally:
             fcntl.lockf(self._descriptor, fcntl.LOCK_UN)
-        self._follow()
+        self._reopen_if_replaced()
 
 
-class Sparing(logging.Filter):
-    """Limits how often a warning is repeated: clients that are not logged in can cause some as often as they like.
+class RateLimit(logging.Filter):
+    """Limits repeated warnings, which clients can trigger at will without logging in.
 
-    The first one after a pause says in ``left_out`` how many are missing.
+    The first warning after a pause reports the number of dropped ones in ``left_out``.
     """
 
-    def __init__(self, most: int = 50, seconds: float = 10.0) -> None:
+    def __init__(self, max_count: int = 50, seconds: float = 10.0) -> None:
         super().__init__()
-        self._most, self._seconds = most, seconds
-        self._seen: dict[str, tuple[float, int]] = {}
+        self._max_count, self._seconds = max_count, seconds
+        self._windows: dict[str, tuple[float, int]] = {}
 
     def filter(self, record: logging.LogRecord) -> bool:
-        """Tell whether a record is written."""
+        """Return whether to write a record."""
         if record.levelno < logging.WARNING:
             return True
         text = str(record.msg)
-        began, count = self._seen.get(text, (record.created, 0))
+        began, count = self._windows.get(text, (record.created, 0))
         if record.created - began >= self._seconds:
-            if count > self._most:
-                record.left_out = count - self._most
+            if count > self._max_count:
+                record.left_out = count - self._max_count
             began, count = record.created, 0
-        self._seen[text] = began, count + 1
-        return count < self._most
+        self._windows[text] = began, count + 1
+        return count < self._max_count
 
 
 class StandardError(logging.Handler):
@@ -160,7 +152,7 @@ class StandardError(logging.Handler):
     _dropped = 0
 
     def emit(self, record: logging.LogRecord) -> None:
-        """Write a record, if standard error takes it now."""
+        """Write a record, if that does not block."""
         try:
             # Shorter lines are written whole or not at all (POSIX, write to a pipe).
             line = self.format(record).encode("utf-8", "backslashreplace")[: select.PIPE_BUF - 1] + b"\n"
@@ -179,7 +171,6 @@ def start_log(path: Path | None = None, level: int = logging.INFO) -> None:
     """Send this process's log to a file or to standard error; raises OSError if the file cannot be written."""
     handler = SharedFile(path) if path else StandardError()
     handler.setFormatter(JsonLines())
-    handler.addFilter(Sparing())
+    handler.addFilter(RateLimit())
     logging.basicConfig(level=level, handlers=[handler], force=True)
-    # Python's own warnings belong there too.
     logging.captureWarnings(True)

@@ -1,4 +1,4 @@
-"""Give free memory back to the system; the allocators of musl and macOS do so by themselves."""
+"""Return free memory to the system with glibc; the allocators of musl and macOS do so by themselves."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ _M_ARENA_MAX = -8
 
 
 def use_one_heap() -> None:
-    """Let new threads share one heap. Each other heap takes 64 MB of addresses, and malloc_trim(3) leaves its top."""
+    """Make all threads share one heap: each extra heap takes 64 MB of addresses, and malloc_trim(3) skips its top."""
     if _IS_GLIBC:
         _LIBC.mallopt(_M_ARENA_MAX, 1)
 
 
-def give_back() -> None:
-    """Give back the pages that are free now."""
+def trim_heap() -> None:
+    """Return the free pages to the system."""
     if _IS_GLIBC:
         _LIBC.malloc_trim(ctypes.c_size_t(0))

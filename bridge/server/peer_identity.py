@@ -10,18 +10,16 @@ from bridge.engine.door_permissions import Door
 
 _CERTIFICATE = b"certificate "
 _USER = b"uid "
-
-STRANGER = b"no certificate"
-"""The identity of a peer over TLS that showed no certificate."""
+ANONYMOUS = b"no certificate"  # a TLS peer without a certificate
 
 
 def uid_of(connection: socket.socket) -> int:
-    """Return the user id of the process at the other end of a Unix domain socket, as the kernel knows it."""
+    """Return the user id of the process at the other end of a Unix domain socket."""
     if hasattr(socket, "SO_PEERCRED"):
         credentials = connection.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, struct.calcsize("3i"))
         uid: int = struct.unpack("3i", credentials)[1]
         return uid
-    # Elsewhere the mode of the socket's file lets only its owner in.
+    # On other systems, the socket's file mode admits only its owner.
     return os.getuid()
 
 
@@ -43,7 +41,7 @@ def door_of(identity: bytes) -> Door:
 
 
 def peer_name(identity: bytes) -> str:
-    """Name a peer in the log by its identity, without anything that it chose."""
+    """Return a peer's name for the log; it contains no text that the peer chose."""
     if identity.startswith(_CERTIFICATE):
         return f"certificate sha256 {identity.removeprefix(_CERTIFICATE).hex()}"
     return identity.decode() or "unknown"

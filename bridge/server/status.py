@@ -1,9 +1,8 @@
-"""The state of a home's daemon: by the files that it keeps, and by asking it."""
+"""Read the status of a home's daemon, from its files and by asking it."""
 
 from __future__ import annotations
 
 import json
-import os
 import socket
 import time
 from collections.abc import Mapping
@@ -24,12 +23,10 @@ from bridge.server.listeners import SOCKET
 from bridge.server.metrics import FILE, Scalar, Snapshot, read
 from bridge.store import Contents, contents
 
-TIMEOUT = 5.0
-"""Seconds that a daemon has to answer."""
-_LONGEST = 86400.0
-"""Sockets refuse timeouts of centuries."""
-
-_KINDS: Mapping[str, type] = {
+TIMEOUT = 5.0  # seconds
+_MAX_TIMEOUT = 86400.0  # sockets refuse timeouts of centuries
+# The fields of the status file; a daemon of another version may omit some.
+_RECORD_TYPES: Mapping[str, type] = {
     "pid": int,
     "version": str,
     "socket": str,
@@ -40,9 +37,7 @@ _KINDS: Mapping[str, type] = {
     "on-demand": bool,
     "daemon-as-aws": str,
 }
-"""What a daemon writes of itself; of a daemon of another version some may be missing."""
-
-_STRANGE = "What answers on its socket is no daemon of hsmbridge."
+_NOT_A_DAEMON = "The program on its socket is not a daemon of hsmbridge."
 
 
 class State(Enum):
@@ -55,58 +50,46 @@ class State(Enum):
 
 @dataclass(frozen=True)
 class Status:
-    """A daemon at one moment.
-
-    Attributes:
-        problem: why it does not answer, or what of its files cannot be read; None if all is well.
-        facts: what it wrote of itself; empty if it is stopped.
-        info: what it answered: its version, home and mode; empty if it did not.
-        seconds: how long that took, from connecting on.
-        counters: what it has counted; None if it is stopped.
-        contents: what lies in the home; None if that cannot be told.
-    """
+    """A daemon's status at one moment."""
 
     home: Path
     state: State
-    problem: str | None = None
-    facts: Mapping[str, Any] = field(default_factory=dict)
-    info: Mapping[str, str] = field(default_factory=dict)
-    seconds: float = 0.0
-    counters: Snapshot | None = None
-    contents: Contents | None = None
+    problem: str | None = None  # why it does not answer, or which of its files cannot be read
+    facts: Mapping[str, Any] = field(default_factory=dict)  # from its status file; empty if it is stopped
+    info: Mapping[str, str] = field(default_factory=dict)  # its version, home and mode; empty without an answer
+    seconds: float = 0.0  # from connecting to the answer
+    counters: Snapshot | None = None  # None if it is stopped
+    contents: Contents | None = None  # of the home; None if it cannot be read
 
     @property
     def hsm_metrics(self) -> dict[str, int]:
-        """What is known of the HSM, under the names that CloudWatch has for it (user guide, "hsm-metrics-cw").
-
-        Of a home without a daemon, that is what lies in it.
-        """
-        held, counted = self.contents, {} if self.counters is None else self.counters.scalars
+        """The HSM's metrics by CloudWatch's names (user guide, "hsm-metrics-cw"); without a daemon, the stored ones."""
+        stored, scalars = self.contents, {} if self.counters is None else self.counters.scalars
         metrics = {
             "HsmUnhealthy": None if self.state is State.STOPPED else int(self.state is not State.RUNNING),
-            "HsmKeysSessionOccupied": counted.get(Scalar.SESSION_KEYS),
-            "HsmKeysTokenOccupied": held and held.keys,
-            "HsmSessionCount": counted.get(Scalar.SESSIONS),
-            "HsmUsersAvailable": held and max(held.max_users - held.users, 0),
-            "HsmUsersMax": held and held.max_users,
+            "HsmKeysSessionOccupied": scalars.get(Scalar.SESSION_KEYS),
+            "HsmKeysTokenOccupied": stored and stored.keys,
+            "HsmSessionCount": scalars.get(Scalar.SESSIONS),
+            "HsmUsersAvailable": stored and max(stored.max_users - stored.users, 0),
+            "HsmUsersMax": stored and stored.max_users,
             # CloudWatch has the following ones for hsm1 only.
-            "HsmSslCtxsOccupied": counted.get(Scalar.TLS_CONNECTIONS),
-            "InterfaceEth2OctetsInput": counted.get(Scalar.BYTES_IN),
-            "InterfaceEth2OctetsOutput": counted.get(Scalar.BYTES_OUT),
+            "HsmSslCtxsOccupied": scalars.get(Scalar.TLS_CONNECTIONS),
+            "InterfaceEth2OctetsInput": scalars.get(Scalar.BYTES_IN),
+            "InterfaceEth2OctetsOutput": scalars.get(Scalar.BYTES_OUT),
         }
         return {name: value for name, value in metrics.items() if value is not None}
 
     @property
     def started(self) -> datetime | None:
-        """When it was started, or None if it did not say."""
+        """The start time, if the daemon recorded it."""
         try:
             return datetime.fromisoformat(self.facts["started"])
         except (KeyError, TypeError, ValueError):
             return None
 
 
-class NoAnswer(Exception):
-    """The daemon cannot be reached, refuses, or does not keep to the protocol; its text says which."""
+class _NoAnswer(Exception):
+    """The daemon is unreachable, refuses the request, or violates the protocol."""
 
 
 def read_status(home: Path, timeout: float = TIMEOUT) -> Status:
@@ -114,16 +97,14 @@ def read_status(home: Path, timeout: float = TIMEOUT) -> Status:
     # With socket activation, connecting would start the daemon.
     if not is_served(home):
         return Status(home, State.STOPPED, contents=_contents(home))
-    facts, problem = _facts(home / RECORD)
+    facts, problem = _read_record(home / RECORD)
     began = time.monotonic()
     try:
-        info = ask_info(Path(str(facts.get("socket") or home / SOCKET)), timeout)
-        state = State.RUNNING
-    except NoAnswer as error:
+        state, info = State.RUNNING, _request_info(str(facts.get("socket") or home / SOCKET), timeout)
+    except _NoAnswer as error:
         if not is_served(home):  # it has just ended
             return Status(home, State.STOPPED, contents=_contents(home))
-        info, problem = {}, str(error)
-        state = State.NOT_ANSWERING
+        state, info, problem = State.NOT_ANSWERING, {}, str(error)
     seconds = time.monotonic() - began
     counters = None
     try:
@@ -134,42 +115,42 @@ def read_status(home: Path, timeout: float = TIMEOUT) -> Status:
 
 
 def _contents(home: Path) -> Contents | None:
-    # The commands that use the home say what is wrong with it.
+    # The commands that use the home report such errors.
     with suppress(HsmError):
         return contents(home)
     return None
 
 
-def ask_info(path: Path, timeout: float) -> dict[str, str]:
-    """Ask a daemon for its version, home and mode; raises :class:`NoAnswer`."""
-    timeout = min(_LONGEST, timeout)  # in this order, what is no number does not count
+def _request_info(path: str, timeout: float) -> dict[str, str]:
+    """Ask a daemon for its version, home and mode; raises :class:`_NoAnswer`."""
+    timeout = min(_MAX_TIMEOUT, timeout)  # in this order, NaN is ignored
     end, info = time.monotonic() + timeout, None
     try:
         with socket.socket(socket.AF_UNIX) as connection:
             connection.settimeout(timeout)
-            connection.connect(os.fspath(path))
+            connection.connect(path)
             for request in ([1, HELLO, [VERSION], {"client": "hsmbridge status"}], [2, "info"]):
                 number, code, info = exchange(connection, encode_frame(msgpack.packb(request)), end)
                 if code or number != request[0]:
-                    raise NoAnswer(f"It refuses: {info}")
+                    raise _NoAnswer(f"It refuses: {info}")
     except MalformedFrame:
-        raise NoAnswer(_STRANGE) from None
+        raise _NoAnswer(_NOT_A_DAEMON) from None
     except (ConnectionResetError, BrokenPipeError):
-        raise NoAnswer("It ended the connection instead of answering.") from None
+        raise _NoAnswer("It ended the connection instead of answering.") from None
     except TimeoutError:
-        raise NoAnswer(f"It did not answer on {path} within {timeout:g} s.") from None
+        raise _NoAnswer(f"It did not answer on {path} within {timeout:g} s.") from None
     except OSError as error:
-        raise NoAnswer(f"It cannot be reached on {path}: {error.strerror or error}.") from None
+        raise _NoAnswer(f"It cannot be reached on {path}: {error.strerror or error}.") from None
     if not isinstance(info, dict):
-        raise NoAnswer(_STRANGE)
+        raise _NoAnswer(_NOT_A_DAEMON)
     return {str(name): str(value) for name, value in info.items()}
 
 
-def _facts(path: Path) -> tuple[Mapping[str, Any], str | None]:
+def _read_record(path: Path) -> tuple[Mapping[str, Any], str | None]:
     try:
         found = json.loads(path.read_bytes())
-        facts = {name: found[name] for name in _KINDS if name in found}
-        if type(found) is not dict or any(type(value) is not _KINDS[name] for name, value in facts.items()):
+        facts = {name: found[name] for name in _RECORD_TYPES if name in found}
+        if type(found) is not dict or any(type(value) is not _RECORD_TYPES[name] for name, value in facts.items()):
             raise ValueError
         return facts, None
     except FileNotFoundError:

@@ -1,4 +1,4 @@
-"""The first process of a daemon: keeps the listeners, and starts the serving process again if that dies."""
+"""The daemon's first process: it keeps the listeners open, and restarts the serving process if that dies."""
 
 from __future__ import annotations
 
@@ -22,82 +22,78 @@ _log = logging.getLogger(__name__)
 _STOP_SECONDS = 12.0
 _QUICK_DEATHS, _QUICK_SECONDS, _PAUSE_SECONDS = 5, 10.0, 1.0
 
-_LOOK_SECONDS = 1.0
-_MOST_IDLE = 3
-"""Looks in a row at which the process has shown nothing and not been at work, until it is killed."""
-_MOST_MISSED = 60
-"""The same for one that is at work: a call may keep its other threads waiting, but none does for so long."""
-
+_CHECK_SECONDS = 1.0
+_MAX_IDLE_CHECKS = 3  # kill the process after this many checks in a row without a pulse or processor time
+_MAX_MISSED_PULSES = 60  # kill even a busy one then: no call blocks its other threads for so long
+# Runs in the new process, with its pulse socket and the number of restarts.
 Serve = Callable[[socket.socket, int], None]
-"""Serves in a new process, and takes how many came before, and a socket: it writes there each second, and ends when
-something can be read."""
 
 
 class Supervisor:
-    """Runs until it is told to stop; it has no other threads, so that it can fork."""
+    """Runs until it is stopped; it has no other threads, so that it can fork."""
 
     def __init__(self, listeners: Sequence[socket.socket], serve: Serve, has_home: Callable[[], bool]) -> None:
         self._listeners = listeners
         self._serve = serve
         self._has_home = has_home
-        self._stop_by: float | None = None
+        self._stop_deadline: float | None = None
         self._deaths: deque[float] = deque(maxlen=_QUICK_DEATHS)
 
     def run(self, ready: Callable[[], None]) -> None:
-        """Serve, and call a function once that works."""
-        self._bell, self._button = socket.socketpair()
-        for end in (self._bell, self._button):
+        """Keep a serving process running, and call ``ready`` at its first pulse."""
+        self._wakeup_reader, self._wakeup_writer = socket.socketpair()
+        for end in (self._wakeup_reader, self._wakeup_writer):
             end.setblocking(False)
         for number in (signal.SIGTERM, signal.SIGINT):
-            signal.signal(number, self._note)
+            signal.signal(number, self._on_stop_signal)
         signal.signal(signal.SIGHUP, signal.SIG_IGN)
-        signal.set_wakeup_fd(self._button.fileno(), warn_on_full_buffer=False)
+        signal.set_wakeup_fd(self._wakeup_writer.fileno(), warn_on_full_buffer=False)
         self._ready = ready
         restarts = 0
-        while self._stop_by is None and self._keep_one(restarts):
+        while self._stop_deadline is None and self._run_server(restarts):
             restarts += 1
 
-    def _note(self, _number: int, _frame: FrameType | None) -> None:
-        # Asked a second time, it ends at once.
-        self._stop_by = time.monotonic() + _STOP_SECONDS if self._stop_by is None else 0.0
+    def _on_stop_signal(self, _number: int, _frame: FrameType | None) -> None:
+        # A second signal stops it at once.
+        self._stop_deadline = time.monotonic() + _STOP_SECONDS if self._stop_deadline is None else 0.0
 
-    def _keep_one(self, restarts: int) -> bool:
-        """Start the serving process, and wait for its end; tell whether it needs a successor."""
-        pulse, its_pulse = socket.socketpair()
+    def _run_server(self, restarts: int) -> bool:
+        """Start the serving process and wait for it to exit; return whether to restart it."""
+        pulse, child_pulse = socket.socketpair()
         try:
             pid = os.fork()
         except OSError as error:
-            _log.error("a worker cannot be started", extra={"reason": error.strerror})  # the reason is all
+            _log.error("a worker cannot be started", extra={"reason": error.strerror})
             pulse.close()
-            its_pulse.close()
+            child_pulse.close()
             time.sleep(_PAUSE_SECONDS)
             return True
         if pid == 0:
             pulse.close()
-            self._become_server(its_pulse, restarts)
-        its_pulse.close()
+            self._become_server(child_pulse, restarts)
+        child_pulse.close()
         _log.info("worker started", extra={"worker": pid})
-        told, health = False, Health(pid)
+        is_stopping, health = False, Health(pid)
         sockets = select.poll()
         sockets.register(pulse, select.POLLIN)
-        sockets.register(self._bell, select.POLLIN)
+        sockets.register(self._wakeup_reader, select.POLLIN)
         while True:
-            readable = dict(sockets.poll(_LOOK_SECONDS * 1000))
-            if self._bell.fileno() in readable:
-                self._bell.recv(4096)
-            if self._stop_by is None and not self._has_home():
+            readable = dict(sockets.poll(_CHECK_SECONDS * 1000))
+            if self._wakeup_reader.fileno() in readable:
+                self._wakeup_reader.recv(4096)
+            if self._stop_deadline is None and not self._has_home():
                 _log.info("stopping", extra={"reason": "the home was removed or moved, or another one is in its place"})
-                self._stop_by = time.monotonic() + _STOP_SECONDS
-            if self._stop_by is not None:
-                if not told:
-                    told = True
+                self._stop_deadline = time.monotonic() + _STOP_SECONDS
+            if self._stop_deadline is not None:
+                if not is_stopping:
+                    is_stopping = True
                     for listener in self._listeners:
                         listener.close()
                     with suppress(OSError):  # it has just died
                         pulse.send(b".")
-                    # One that somebody has stopped would not see it.
+                    # A suspended process would not see it.
                     os.kill(pid, signal.SIGCONT)
-                if time.monotonic() > self._stop_by:
+                if time.monotonic() > self._stop_deadline:
                     _log.warning("a worker does not end and is killed", extra={"worker": pid})
                     os.kill(pid, signal.SIGKILL)
             if pulse.fileno() in readable:
@@ -106,12 +102,12 @@ class Supervisor:
                 health = Health(pid)
                 self._ready()
                 self._ready = lambda: None
-            elif not readable and not told and health.hangs():
+            elif not readable and not is_stopping and health.hangs():
                 _log.error("a worker hangs and is killed", extra={"worker": pid})
                 os.kill(pid, signal.SIGKILL)
         pulse.close()
         _, status = os.waitpid(pid, 0)
-        if self._stop_by is not None or status == 0:
+        if self._stop_deadline is not None or status == 0:
             return False
         _log.error("a worker died and is replaced", extra={"worker": pid, "code": os.waitstatus_to_exitcode(status)})
         now = time.monotonic()
@@ -124,13 +120,13 @@ class Supervisor:
         status = os.EX_SOFTWARE
         try:
             signal.set_wakeup_fd(-1)
-            # A terminal and systemd signal all processes; this one ends when the first says so.
+            # Terminals and systemd signal all processes; this one stops when the supervisor asks it to.
             for number in (signal.SIGTERM, signal.SIGINT):
                 signal.signal(number, signal.SIG_IGN)
-            self._bell.close()
-            self._button.close()
+            self._wakeup_reader.close()
+            self._wakeup_writer.close()
             pulse.setblocking(False)
-            # What was there before the fork stays, so that collecting it would only unshare its pages.
+            # Objects from before the fork stay alive, so collecting them would only unshare their pages.
             gc.freeze()
             self._serve(pulse, restarts)
             status = os.EX_OK
@@ -141,43 +137,36 @@ class Supervisor:
 
 
 class Health:
-    """The health of the serving process: whether one that shows nothing hangs, or is at work."""
+    """Detects whether a serving process that sends no pulse hangs, or is busy."""
 
     def __init__(self, pid: int) -> None:
-        """Take a process that has shown something just now."""
         self._pid = pid
         self._missed = self._idle = 0
-        self._worked = ""
+        self._cpu_time = ""
 
     def hangs(self) -> bool:
-        """Look again, and tell whether to wait no longer.
-
-        Only looks count, and no time: they stop with this process, if the whole machine stops for a while.
-        """
-        before, self._worked = self._worked, _work_of(self._pid)
+        """Check again, and return whether to give up. It counts checks, not time: the whole machine may be paused."""
+        before, self._cpu_time = self._cpu_time, _cpu_time_of(self._pid)
         self._missed += 1
-        self._idle = self._idle + 1 if self._worked == before else 0
-        return self._idle >= _MOST_IDLE or self._missed >= _MOST_MISSED
+        self._idle = self._idle + 1 if self._cpu_time == before else 0
+        return self._idle >= _MAX_IDLE_CHECKS or self._missed >= _MAX_MISSED_PULSES
 
 
 def read_pulse(pulse: socket.socket) -> bytes:
-    """Return what the other process says; nothing if it has ended."""
+    """Return the bytes from the other process; empty if it has exited."""
     try:
         return pulse.recv(4096)
-    except ConnectionResetError:  # it has died with something unread
+    except ConnectionResetError:  # it died with unread data
         return b""
 
 
-def _work_of(pid: int) -> str:
-    """Return the time that a process has had a processor for, in hundredths of a second or as the system writes it."""
+def _cpu_time_of(pid: int) -> str:
+    """Return a process's processor time as text that changes while it works."""
     if sys.platform == "linux":
         with suppress(OSError):
             state = Path(f"/proc/{pid}/stat").read_text(encoding="utf-8", errors="replace").rpartition(") ")[2]
             if state.startswith("D"):  # it waits for the disk
                 return f"at {time.monotonic_ns()}"
-        # The clock of a process has the number that clock_getcpuclockid(3) gives it. Where /proc hides the processes
-        # that others cannot look into, as systemd's ProtectProc does, it hides the other one.
+        # This is the clock id of clock_getcpuclockid(3). It works even where systemd's ProtectProc hides /proc/PID.
         return str(time.clock_gettime_ns(~pid << 3 | 2) // 10_000_000)
-    return subprocess.run(
-        ["/bin/ps", "-o", "time=", "-p", str(pid)], capture_output=True, check=False, text=True
-    ).stdout
+    return subprocess.run(["/bin/ps", "-o", "time=", "-p", str(pid)], capture_output=True, check=False).stdout.decode()

@@ -1,20 +1,15 @@
-"""Time limits of a daemon: for its clients, and without any."""
+"""A daemon's time-outs."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 
-IDLE_SECONDS = 300.0
-"""How long a daemon or a relay that a program started goes on without a client."""
+IDLE_SECONDS = 300.0  # a daemon or relay that a program started exits after this long without a client
 
 
 @dataclass(frozen=True)
 class Timeouts:
-    """The seconds that a peer has.
+    """A peer's time limits, in seconds."""
 
-    ``frame`` is for a frame to arrive whole, and for answers to be taken. ``hello`` is for the handshake of TLS, and
-    again for ``hello``.
-    """
-
-    frame: float = 30.0
-    hello: float = 10.0
+    frame: float = 30.0  # to send a whole frame, or to read an answer
+    hello: float = 10.0  # for the TLS handshake, and again for hello

@@ -1,7 +1,7 @@
-"""TLS 1.3 of the daemon, for clients that show a certificate.
+"""The daemon's TLS 1.3, with client certificates.
 
-That is one which our own CA gave and did not take back, or one of an authority that the HSM trusts. A cluster that has
-a certificate of its own, signed by its customer's CA, needs none as long as it does not enforce mutual TLS.
+A client needs an unrevoked certificate from our own CA, or one from a trust anchor of the HSM. A cluster with its own
+certificate, signed by the customer's CA, requires none unless it enforces mutual TLS.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from cryptography.exceptions import InvalidSignature
 from bridge.contract.wire import MalformedFrame
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.settings import TrustAnchor
-from bridge.server.peer_identity import STRANGER, identity_of_certificate
+from bridge.server.peer_identity import ANONYMOUS, identity_of_certificate
 from bridge.store.certificate_files import CA, CERTIFICATE, KEY, REVOKED, SERVER, SERVER_KEY
 from bridge.store.files import require_private
 
@@ -32,50 +32,45 @@ Anchors = Callable[[], Sequence[TrustAnchor]]
 
 
 def server_context(certs: Path, anchors: Anchors = lambda: ()) -> ssl.SSLContext:
-    """Make the server's context from the folder of ``hsmbridge certs create``.
+    """Create the server's context from the folder of ``hsmbridge certs create``.
 
-    The context notices when its files or the HSM's trust anchors change. So the next handshake refuses a revoked
-    certificate, or shows a renewed one, without a restart. Raises ``TOKEN_NOT_PRESENT`` if a file is missing,
-    unreadable or unusable.
+    It reloads when its files or the HSM's trust anchors change, so revocations and renewals apply from the next
+    handshake. Raises ``TOKEN_NOT_PRESENT`` if a file is missing, unreadable or unusable.
     """
     paths = [certs / name for name in (CA, SERVER, SERVER_KEY, REVOKED)]
     remedy = "move that folder away and make it anew with `hsmbridge certs create`"
-    return _Files(paths, anchors, _of_authority, remedy).current()
+    return _Files(paths, anchors, _load_authority, remedy).current()
 
 
 def cluster_context(identity: Path, anchors: Anchors) -> ssl.SSLContext:
-    """Make the context of a cluster that has its own certificate; the files in ``identity`` may come later."""
+    """Create the context of a cluster with its own certificate; the files in ``identity`` may not exist yet."""
     context = _Context(ssl.PROTOCOL_TLS_SERVER)
-    paths = [identity / CERTIFICATE, identity / KEY]
-    context.files = _Files(paths, anchors, _of_cluster, "bring it back from a backup")
+    context.files = _Files([identity / CERTIFICATE, identity / KEY], anchors, _load_cluster, "restore it from a backup")
     return context
 
 
 def https_context(certificate: Path, key: Path, clients: Path | None = None) -> ssl.SSLContext:
-    """Make the context of an HTTPS server from PEM files; it reloads them and raises as :func:`server_context` does.
+    """Create an HTTPS server's context from PEM files; it reloads and raises like :func:`server_context`.
 
-    ``certificate`` has the server's, and those between it and its CA. Every client must show a certificate of the CAs
-    in ``clients``, unless that is None.
+    ``certificate`` includes intermediate CAs. With ``clients``, every client needs a certificate from those CAs.
     """
-    paths = [certificate, key, *filter(None, [clients])]
-    return _Files(paths, lambda: (), _of_https, "give others").current()
+    return _Files([certificate, key, *filter(None, [clients])], lambda: (), _load_https, "give others").current()
 
 
-def wrapped(context: ssl.SSLContext, accepted: socket.socket) -> ssl.SSLSocket:
-    """Return the server's side of a connection, before the handshake, with the newest version of the context."""
-    # A connection checks certificates as its first context says. If its files cannot be read, the handshake refuses
-    # the client and logs why.
+def wrap_socket(context: ssl.SSLContext, accepted: socket.socket) -> ssl.SSLSocket:
+    """Wrap an accepted socket with the newest version of the context, without a handshake."""
+    # The first context decides how certificates are verified. If its files are unreadable, the handshake fails.
     if isinstance(context, _Context):
         with suppress(HsmError):
             context = context.files.current()
     return context.wrap_socket(accepted, server_side=True, do_handshake_on_connect=False)
 
 
-def shake_hands(connection: ssl.SSLSocket) -> bytes:
-    """Begin TLS, and return who the peer is.
+def handshake(connection: ssl.SSLSocket) -> bytes:
+    """Do the TLS handshake, and return the peer's identity.
 
-    Raises Malformed if the peer does not speak TLS, or shows no certificate that lets it in. Raises OSError if it has
-    ended the connection, as some do who only look whether there is a server.
+    Raises MalformedFrame if the peer does not speak TLS or has no valid certificate, and OSError if it closes the
+    connection, as health checks do.
     """
     try:
         connection.do_handshake()
@@ -85,26 +80,23 @@ def shake_hands(connection: ssl.SSLSocket) -> bytes:
         # Errors about a certificate have a field of their own.
         why = getattr(error, "verify_message", None) or error.reason or "the peer ended it"
         raise MalformedFrame(f"TLS failed: {why}.") from None
-    context, shown = connection.context, connection.getpeercert(binary_form=True)
-    if not shown:
-        return STRANGER
-    if isinstance(context, _Context) and context.revokes(x509.load_der_x509_certificate(shown)):
+    context, certificate = connection.context, connection.getpeercert(binary_form=True)
+    if not certificate:
+        return ANONYMOUS
+    if isinstance(context, _Context) and context.is_revoked(x509.load_der_x509_certificate(certificate)):
         raise MalformedFrame("TLS failed: certificate revoked.")
-    return identity_of_certificate(hashlib.sha256(shown).digest())
+    return identity_of_certificate(hashlib.sha256(certificate).digest())
 
 
 class _Context(ssl.SSLContext):
-    """A context that knows its files, and which certificates our own CA revoked.
-
-    OpenSSL wants a revocation list for every CA or for none, and we have none for the trust anchors.
-    """
+    """A context with its files and our CA's revocation list; OpenSSL needs such a list for every CA or for none."""
 
     files: _Files
     ca: x509.Certificate
     revoked: x509.CertificateRevocationList | None = None
 
-    def revokes(self, certificate: x509.Certificate) -> bool:
-        """Tell whether our own CA issued a certificate and revoked it."""
+    def is_revoked(self, certificate: x509.Certificate) -> bool:
+        """Return whether our own CA issued a certificate and revoked it."""
         if not self.revoked or self.revoked.get_revoked_certificate_by_serial_number(certificate.serial_number) is None:
             return False
         try:
@@ -116,25 +108,24 @@ class _Context(ssl.SSLContext):
 
 @dataclass
 class _Files:
-    """The files of a context; makes a new context when they or the HSM's trust anchors have changed."""
+    """The files of a context; creates a new context when they or the HSM's trust anchors change."""
 
     paths: Sequence[Path]
     anchors: Anchors
-    read: Callable[..., _Context]
-    """Makes the context; takes the anchors, and then the paths."""
+    read: Callable[..., _Context]  # creates the context from the anchors and the paths
     remedy: str
-    _seen: object = None
+    _version: object = None
     _context: _Context | None = None
 
     def current(self) -> _Context:
         try:
             anchors = self.anchors()
-            seen = [(stat.st_ino, stat.st_mtime_ns, stat.st_size) for stat in map(Path.stat, self.paths)], anchors
-            if self._context is None or seen != self._seen:
+            version = [(stat.st_ino, stat.st_mtime_ns, stat.st_size) for stat in map(Path.stat, self.paths)], anchors
+            if self._context is None or version != self._version:
                 context = self.read(anchors, *self.paths)
                 context.files = self
-                context.sni_callback = self._choose
-                self._context, self._seen = context, seen
+                context.sni_callback = self._select_context
+                self._context, self._version = context, version
             return self._context
         except FileNotFoundError as error:
             message = f"There is no file {error.filename}: make the certificates with `hsmbridge certs create`."
@@ -145,7 +136,7 @@ class _Files:
             message = f"{error.filename or self.paths[0].parent} cannot be read ({error.strerror})."
         raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, message)
 
-    def _choose(self, connection: ssl.SSLObject, _name: str | None, _context: ssl.SSLContext) -> int | None:
+    def _select_context(self, connection: ssl.SSLObject, _name: str | None, _context: ssl.SSLContext) -> int | None:
         # OpenSSL calls this for every handshake, whether the client names a server or not.
         try:
             connection.context = self.current()
@@ -155,8 +146,8 @@ class _Files:
         return None
 
 
-def _of_cluster(anchors: Sequence[TrustAnchor], certificate: Path, key: Path) -> _Context:
-    """Return a context for clients that need no certificate."""
+def _load_cluster(anchors: Sequence[TrustAnchor], certificate: Path, key: Path) -> _Context:
+    """Create a context in which a client certificate is optional."""
     context = _new_context(certificate, key)
     if anchors:
         context.verify_mode = ssl.CERT_OPTIONAL
@@ -164,8 +155,10 @@ def _of_cluster(anchors: Sequence[TrustAnchor], certificate: Path, key: Path) ->
     return context
 
 
-def _of_authority(anchors: Sequence[TrustAnchor], ca: Path, server: Path, server_key: Path, revoked: Path) -> _Context:
-    """Return a context for the clients of our own CA and of the trust anchors."""
+def _load_authority(
+    anchors: Sequence[TrustAnchor], ca: Path, server: Path, server_key: Path, revoked: Path
+) -> _Context:
+    """Create a context for the clients of our own CA and of the trust anchors."""
     context = _new_context(server, server_key)
     context.verify_mode = ssl.CERT_REQUIRED
     context.load_verify_locations(ca)
@@ -182,7 +175,7 @@ def _of_authority(anchors: Sequence[TrustAnchor], ca: Path, server: Path, server
     return context
 
 
-def _of_https(_anchors: Sequence[TrustAnchor], certificate: Path, key: Path, clients: Path | None = None) -> _Context:
+def _load_https(_anchors: Sequence[TrustAnchor], certificate: Path, key: Path, clients: Path | None = None) -> _Context:
     context = _new_context(certificate, key)
     if clients:
         context.verify_mode = ssl.CERT_REQUIRED
@@ -202,14 +195,13 @@ def _trust(context: _Context, anchors: Sequence[TrustAnchor]) -> None:
 
 
 def _new_context(certificate: Path, key: Path) -> _Context:
-    """Return a context with the server's certificate and key; :meth:`_Files.current` explains its errors."""
     require_private(key)
     context = _Context(ssl.PROTOCOL_TLS_SERVER)
     context.minimum_version = ssl.TLSVersion.TLSv1_3
     # A resumed session would skip the check for revoked certificates.
     context.num_tickets = 0
     context.options |= ssl.OP_NO_TICKET | ssl.OP_NO_COMPRESSION | ssl.OP_NO_RENEGOTIATION
-    # When a daemon stops, it reads no more. Clients are to see a clean end then, and no alert.
+    # A stopping daemon reads no more; clients should then see a clean end, not an alert.
     context.options |= ssl.OP_IGNORE_UNEXPECTED_EOF
     context.load_cert_chain(certificate, key)
     return context

@@ -187,7 +187,7 @@ def test_who_shows_no_certificate_or_another_ca_s_is_refused(door: Door, known: 
     assert "over TLS with a client certificate" in without
     assert "--client-cert and --client-key" in without
     for here, why in (
-        (over_tls(door, ca, certificate, own_key), "it takes only client certificates of its own CA"),
+        (over_tls(door, ca, certificate, own_key), "it accepts only client certificates of its own CA"),
         # The client, too, wants to know whom it talks to.
         (over_tls(door, authority[0], *files(known)[1:]), "did not show who it is"),
     ):

@@ -278,9 +278,9 @@ def drip(connection: socket.socket) -> None:
     [
         (lambda connection: None, "It ended the connection instead of answering."),
         (lambda connection: connection.recv(99), "It ended the connection instead of answering."),
-        (lambda connection: connection.recv(99) and connection.sendall(b"HTTP/1.1 400"), "no daemon of hsmbridge"),
-        (lambda connection: connection.recv(99) and connection.sendall(b"\0\0\0\1\xc1"), "no daemon of hsmbridge"),
-        (lambda connection: connection.recv(99) and connection.sendall(b"\0\0\0\1\x05"), "no daemon of hsmbridge"),
+        (lambda connection: connection.recv(99) and connection.sendall(b"HTTP/1.1 400"), "not a daemon of hsmbridge"),
+        (lambda connection: connection.recv(99) and connection.sendall(b"\0\0\0\1\xc1"), "not a daemon of hsmbridge"),
+        (lambda connection: connection.recv(99) and connection.sendall(b"\0\0\0\1\x05"), "not a daemon of hsmbridge"),
         (
             lambda connection: connection.recv(99) and connection.sendall(b"\0\0\0\x09\x93\0\xcc\xb1\xa4full"),
             "It refuses: full",

@@ -241,7 +241,7 @@ def test_a_proxy_of_version_4(server: Server, elsewhere: Path, proxy: SocksServe
     assert f"HOME={server.home}" in proxied("session")
     assert proxy.asked == {("127.0.0.1", server.port)}
     server.configure(elsewhere, "-a", "hsm.invalid")
-    assert "the SOCKS proxy of version 4 takes only addresses of IPv4" in proxied.refuses("session")
+    assert "the SOCKS proxy of version 4 accepts only IPv4 addresses" in proxied.refuses("session")
 
 
 def test_the_program_names_the_server_and_the_file_the_certificate(

@@ -5,7 +5,7 @@ from engine.keys import refused
 from bridge.contract.requests import RequestContext
 from bridge.engine import ReturnCode, Session
 from bridge.pkcs11.application import Application
-from bridge.pkcs11.values import long_bytes
+from bridge.pkcs11.attributes import long_bytes
 
 CLASS, TYPE, SUBJECT, VALUE = 0x00, 0x80, 0x101, 0x11
 

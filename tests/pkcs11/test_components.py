@@ -6,7 +6,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from bridge.engine.curves import curve_named
-from bridge.pkcs11.key_components import point_on
+from bridge.pkcs11.key_components import parse_point
 
 
 def test_a_point_may_look_like_an_octet_string() -> None:
@@ -15,4 +15,4 @@ def test_a_point_may_look_like_an_octet_string() -> None:
     points = ((key, key.public_bytes(Encoding.X962, PublicFormat.UncompressedPoint)) for key in keys)
     key, point = next((key, point) for key, point in points if point[1] == len(point) - 2)
     params = curve_named("secp256r1").params
-    assert point_on(params, point) == point_on(params, b"\4\x41" + point) == key
+    assert parse_point(params, point) == parse_point(params, b"\4\x41" + point) == key

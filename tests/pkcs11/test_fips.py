@@ -13,7 +13,7 @@ from bridge.engine import ReturnCode
 from bridge.engine.curves import ED25519_PARAMS, curve_named
 from bridge.engine.settings import Mode
 from bridge.pkcs11.application import Application
-from bridge.pkcs11.values import long_bytes
+from bridge.pkcs11.attributes import long_bytes
 from bridge.store import create_home, open_home
 
 SESSION = 1
@@ -55,4 +55,4 @@ def test_it_finds_data_invalid_that_it_may_not_decrypt(calls: Application) -> No
     _, private = calls.generate_key_pair(SESSION, (0, None), template, ((DECRYPT, YES),))
     calls.begin(SESSION, "decrypt", (1, None), private)
     with refused(ReturnCode.ENCRYPTED_DATA_INVALID):
-        calls.whole(SESSION, "decrypt", bytes(256), 256)
+        calls.process_whole(SESSION, "decrypt", bytes(256), 256)

@@ -11,7 +11,7 @@ from bridge.contract.requests import RequestContext
 from bridge.engine import ReturnCode, Session
 from bridge.engine.limits import MAX_DATA_BYTES
 from bridge.pkcs11.application import Application
-from bridge.pkcs11.values import long_bytes
+from bridge.pkcs11.attributes import long_bytes
 
 CLASS, KEY_TYPE, MODULUS, PUBLIC_EXPONENT, PRIVATE_EXPONENT = 0x00, 0x100, 0x120, 0x122, 0x123
 SHA256, AES_GCM = 0x250, 0x1087
@@ -41,7 +41,7 @@ def test_a_stranger_has_it_work_with_no_key_at_all(
     calls: Application, session: Session, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     session.logout()
-    monkeypatch.setattr("bridge.pkcs11.keys.imported", lambda _: pytest.fail("it has begun"))
+    monkeypatch.setattr("bridge.pkcs11.objects.import_template", lambda _: pytest.fail("it has begun"))
     with refused(ReturnCode.USER_NOT_LOGGED_IN):
         calls.create_object(1, private_key(256))
 
@@ -57,6 +57,6 @@ def test_it_keeps_only_so_many_sessions(calls: Application) -> None:
 
 def test_it_keeps_only_so_much_data(calls: Application, session: Session) -> None:
     calls.begin(1, "encrypt", (AES_GCM, (bytes(12), 96, b"", 128)), new_aes(session))
-    assert calls.next(1, "encrypt", bytes(MAX_DATA_BYTES), 0) == b""
+    assert calls.process_part(1, "encrypt", bytes(MAX_DATA_BYTES), 0) == b""
     with refused(ReturnCode.DATA_LEN_RANGE):
-        calls.next(1, "encrypt", b"x", 0)
+        calls.process_part(1, "encrypt", b"x", 0)

@@ -17,7 +17,7 @@ from bridge.server.background import run_in_background
     [
         (OSError(errno.ENOSPC, os.strerror(errno.ENOSPC)), "is full: nothing was changed. Make room"),
         (HsmError(ReturnCode.ARGUMENTS_BAD, "Ünlikely."), "^Ünlikely.$"),
-        (RuntimeError("a defect"), "ended at its start; .*serve.log says why"),
+        (RuntimeError("a defect"), "exited at its start; see .*serve.log"),
     ],
     ids=["disk", "refusal", "defect"],
 )

@@ -103,7 +103,7 @@ def test_a_daemon_that_says_nothing_is_not_waited_for_for_ever() -> None:
         ("unix:/socket", True, "did not answer (the daemon ended it)"),
         ("unix:/socket", False, "did not answer (it took too long)"),
         ("host:2223", False, "did not answer (it took too long)"),
-        ("host:2223", True, "over TLS it takes only client certificates"),
+        ("host:2223", True, "over TLS it accepts only client certificates"),
     ],
 )
 def test_only_a_connection_that_tls_may_have_ended_is_said_to_be_one(where: str, ends: bool, why: str) -> None:

@@ -14,7 +14,7 @@ from typing import Any
 
 import pytest
 
-from bridge.server.logs import JsonLines, SharedFile, Sparing
+from bridge.server.logs import JsonLines, RateLimit, SharedFile
 
 
 @pytest.fixture
@@ -86,7 +86,7 @@ def test_whatever_a_message_holds_it_stays_one_line(tmp_path: Path) -> None:
 
 def test_a_file_that_is_too_long_is_put_aside(log: logging.Logger, tmp_path: Path) -> None:
     path = tmp_path / "serve.log"
-    write_to(log, path, largest=1000, kept=2)
+    write_to(log, path, max_bytes=1000, backups=2)
     for number in range(100):
         log.info("message", extra={"number": number})
 
@@ -101,7 +101,7 @@ def test_a_file_that_is_too_long_is_put_aside(log: logging.Logger, tmp_path: Pat
 
 def test_a_line_longer_than_a_file_may_be_is_written_all_the_same(log: logging.Logger, tmp_path: Path) -> None:
     path = tmp_path / "serve.log"
-    write_to(log, path, largest=100, kept=2)
+    write_to(log, path, max_bytes=100, backups=2)
     log.info("x" * 500)
     log.info("y" * 500)
     assert [line["message"][0] for line in lines(tmp_path / "serve.log.1", path)] == ["x", "y"]
@@ -120,7 +120,7 @@ import logging, sys
 from pathlib import Path
 from bridge.server import logs
 handler = logs.SharedFile(Path(sys.argv[1]))
-handler.largest, handler.kept = 20_000, 50
+handler.max_bytes, handler.backups = 20_000, 50
 handler.setFormatter(logs.JsonLines())
 logging.basicConfig(level=logging.INFO, handlers=[handler])
 for number in range(1000):
@@ -157,7 +157,7 @@ def test_a_process_logs_to_standard_error_or_to_a_file(tmp_path: Path) -> None:
 
 def test_a_flood_of_warnings_is_counted_and_not_written(log: logging.Logger, tmp_path: Path) -> None:
     path = tmp_path / "serve.log"
-    write_to(log, path).addFilter(Sparing(most=3, seconds=0.2))
+    write_to(log, path).addFilter(RateLimit(max_count=3, seconds=0.2))
     for number in range(10):
         log.warning("refused", extra={"number": number})
         log.info("served")

@@ -286,13 +286,13 @@ def test_reads_the_files_again_only_when_they_changed(authority: Authority, monk
     from bridge.server import tls
 
     reads = []
-    read = tls._of_authority
+    read = tls._load_authority
 
     def counted(*given: Any) -> ssl.SSLContext:
         reads.append(given)
         return read(*given)
 
-    monkeypatch.setattr(tls, "_of_authority", counted)
+    monkeypatch.setattr(tls, "_load_authority", counted)
     server = server_context(authority.folder)
     _, folder = authority.issue("alice", None, NOW)
     for _ in range(3):

@@ -1,5 +1,4 @@
-/* The functions of Cryptoki, but for those of operations. Each carries its arguments to the daemon, which decides what
- * they mean. */
+/* Cryptoki's functions, except those of operations. Each sends its arguments to the daemon, which does the work. */
 #include "structures.h"
 
 #include "log.h"
@@ -7,25 +6,20 @@
 #include <string.h>
 
 #define MANUFACTURER "CloudHSM"
-#define FIELD_BYTES(field) (field), sizeof(field)
+/* Fills a text field of a structure, which Cryptoki pads with blanks. */
+#define FILL(field, text) memcpy(memset(field, ' ', sizeof(field)), text, strlen(text))
 
 #define POINTER(name, arguments) name,
 static const CK_FUNCTION_LIST FUNCTIONS = {{CRYPTOKI_VERSION_MAJOR, CRYPTOKI_VERSION_MINOR}, CK_EACH_FUNCTION(POINTER)};
 #undef POINTER
 
-/* Fills a field of a structure, which Cryptoki pads with blanks. */
-static void fill(CK_UTF8CHAR *field, size_t size, const void *text, size_t length) {
-    memset(field, ' ', size);
-    memcpy(field, text, length < size ? length : size);
-}
-
 CK_RV C_Initialize(CK_VOID_PTR pInitArgs) {
-    const CK_C_INITIALIZE_ARGS *given = pInitArgs;
-    if (given) {
-        int functions = !!given->CreateMutex + !!given->DestroyMutex + !!given->LockMutex + !!given->UnlockMutex;
-        if (given->pReserved || (functions != 0 && functions != 4)) return CKR_ARGUMENTS_BAD;
-        /* The locks are the system's. */
-        if (functions && !(given->flags & CKF_OS_LOCKING_OK)) return CKR_CANT_LOCK;
+    const CK_C_INITIALIZE_ARGS *args = pInitArgs;
+    if (args) {
+        int functions = !!args->CreateMutex + !!args->DestroyMutex + !!args->LockMutex + !!args->UnlockMutex;
+        if (args->pReserved || (functions != 0 && functions != 4)) return CKR_ARGUMENTS_BAD;
+        /* Only the system's locks are used. */
+        if (functions && !(args->flags & CKF_OS_LOCKING_OK)) return CKR_CANT_LOCK;
     }
     return open_library();
 }
@@ -45,8 +39,8 @@ CK_RV C_GetInfo(CK_INFO_PTR pInfo) {
     if (rv != CKR_OK) return rv;
     if (!pInfo) return CKR_ARGUMENTS_BAD;
     *pInfo = (CK_INFO){.cryptokiVersion = FUNCTIONS.version, .libraryVersion = {5, 18}};
-    fill(FIELD_BYTES(pInfo->manufacturerID), MANUFACTURER, strlen(MANUFACTURER));
-    fill(FIELD_BYTES(pInfo->libraryDescription), "hsmbridge", strlen("hsmbridge"));
+    FILL(pInfo->manufacturerID, MANUFACTURER);
+    FILL(pInfo->libraryDescription, "hsmbridge");
     return CKR_OK;
 }
 
@@ -67,36 +61,36 @@ CK_RV C_GetSlotInfo(CK_SLOT_ID slotID, CK_SLOT_INFO_PTR pInfo) {
     if (rv != CKR_OK) return rv;
     if (!pInfo) return CKR_ARGUMENTS_BAD;
     *pInfo = (CK_SLOT_INFO){.flags = CKF_TOKEN_PRESENT | CKF_HW_SLOT};
-    fill(FIELD_BYTES(pInfo->slotDescription), MANUFACTURER, strlen(MANUFACTURER));
-    fill(FIELD_BYTES(pInfo->manufacturerID), MANUFACTURER, strlen(MANUFACTURER));
+    FILL(pInfo->slotDescription, MANUFACTURER);
+    FILL(pInfo->manufacturerID, MANUFACTURER);
     return CKR_OK;
 }
 
-/* Begins a call of the slot that fills a target. */
-static Call begin_to_fill(CK_SLOT_ID slot, const void *target, const char *method, size_t arguments) {
-    Call call = begin_of_slot(slot, method, arguments);
+/* Begins a call of the slot that needs a place for its result. */
+static Call begin_query(CK_SLOT_ID slot, const void *target, const char *method, size_t arguments) {
+    Call call = begin_slot_call(slot, method, arguments);
     if (call.rv == CKR_OK && !target) call.rv = CKR_ARGUMENTS_BAD;
     return call;
 }
 
 CK_RV C_GetTokenInfo(CK_SLOT_ID slotID, CK_TOKEN_INFO_PTR pInfo) {
-    Call call = begin_to_fill(slotID, pInfo, "describe", 0);
+    Call call = begin_query(slotID, pInfo, "describe", 0);
     if (exchange(&call)) {
         size_t length;
-        const uint8_t *told = read_bytes(&call.result, &length);
+        const uint8_t *bytes = read_bytes(&call.result, &length);
         *pInfo = (CK_TOKEN_INFO){0};
-        if (told && length <= sizeof *pInfo) memcpy(pInfo, told, length);
+        if (bytes && length <= sizeof *pInfo) memcpy(pInfo, bytes, length);
         for (CK_SESSION_HANDLE each = 0; (each = next_session(slotID, each)) != 0; pInfo->ulSessionCount++) {
             CK_SESSION_INFO session = {0};
             find_session(each, &session);
             pInfo->ulRwSessionCount += (session.flags & CKF_RW_SESSION) != 0;
         }
     }
-    return end(&call);
+    return end_call(&call);
 }
 
 CK_RV C_GetMechanismList(CK_SLOT_ID slotID, CK_MECHANISM_TYPE_PTR pMechanismList, CK_ULONG_PTR pulCount) {
-    Call call = begin_to_fill(slotID, pulCount, "mechanisms", 0);
+    Call call = begin_query(slotID, pulCount, "mechanisms", 0);
     if (exchange(&call)) {
         size_t count = read_array(&call.result);
         if (pMechanismList && *pulCount < count) call.rv = CKR_BUFFER_TOO_SMALL;
@@ -105,11 +99,11 @@ CK_RV C_GetMechanismList(CK_SLOT_ID slotID, CK_MECHANISM_TYPE_PTR pMechanismList
         }
         *pulCount = count;
     }
-    return end(&call);
+    return end_call(&call);
 }
 
 CK_RV C_GetMechanismInfo(CK_SLOT_ID slotID, CK_MECHANISM_TYPE type, CK_MECHANISM_INFO_PTR pInfo) {
-    Call call = begin_to_fill(slotID, pInfo, "mechanism", 1);
+    Call call = begin_query(slotID, pInfo, "mechanism", 1);
     write_number(&call.request, type);
     if (exchange(&call)) {
         read_array(&call.result);
@@ -117,7 +111,7 @@ CK_RV C_GetMechanismInfo(CK_SLOT_ID slotID, CK_MECHANISM_TYPE type, CK_MECHANISM
         pInfo->ulMaxKeySize = (CK_ULONG)read_number(&call.result);
         pInfo->flags = (CK_FLAGS)read_number(&call.result);
     }
-    return end(&call);
+    return end_call(&call);
 }
 
 CK_RV C_OpenSession(CK_SLOT_ID slotID, CK_FLAGS flags, CK_VOID_PTR pApplication, CK_NOTIFY Notify,
@@ -130,8 +124,8 @@ CK_RV C_OpenSession(CK_SLOT_ID slotID, CK_FLAGS flags, CK_VOID_PTR pApplication,
                    "Nothing is ever notified: give no callback. HSMBRIDGE_PKCS11=standard allows it.");
         return CKR_ARGUMENTS_BAD;
     }
-    if ((pApplication || Notify) && tell(begin_of_slot(slotID, "callback", 0)) == CKR_ACTION_PROHIBITED)
-        return CKR_ARGUMENTS_BAD; /* the strict mode refuses it all the same */
+    if ((pApplication || Notify) && send_call(begin_slot_call(slotID, "callback", 0)) == CKR_ACTION_PROHIBITED)
+        return CKR_ARGUMENTS_BAD; /* strict mode refuses it anyway */
     if (!(flags & CKF_SERIAL_SESSION)) return CKR_SESSION_PARALLEL_NOT_SUPPORTED;
     return open_session(slotID, flags & (CKF_SERIAL_SESSION | CKF_RW_SESSION), phSession);
 }
@@ -149,25 +143,25 @@ CK_RV C_GetSessionInfo(CK_SESSION_HANDLE hSession, CK_SESSION_INFO_PTR pInfo) {
     if (rv != CKR_OK) return rv;
     if (!pInfo) return CKR_ARGUMENTS_BAD;
     *pInfo = found;
-    Call call = begin(hSession, "state", 0);
+    Call call = begin_call(hSession, "state", 0);
     exchange(&call);
     read_handle(&call, &pInfo->state);
-    return end(&call);
+    return end_call(&call);
 }
 
 CK_RV C_Login(CK_SESSION_HANDLE hSession, CK_USER_TYPE userType, CK_UTF8CHAR_PTR pPin, CK_ULONG ulPinLen) {
-    Call call = begin(hSession, "login", 2);
+    Call call = begin_call(hSession, "login", 2);
     if (call.rv == CKR_OK && !pPin) call.rv = CKR_ARGUMENTS_BAD;
     write_number(&call.request, userType);
     write_data(&call, pPin, ulPinLen);
     if (exchange(&call)) remember_login(FIRST_SLOT + call.slot, pPin, ulPinLen);
-    return end(&call);
+    return end_call(&call);
 }
 
 CK_RV C_Logout(CK_SESSION_HANDLE hSession) {
     CK_SESSION_INFO found;
     CK_RV rv = find_session(hSession, &found);
-    if (rv == CKR_OK) rv = tell(begin(hSession, "logout", 0));
+    if (rv == CKR_OK) rv = send_call(begin_call(hSession, "logout", 0));
     if (rv == CKR_OK) remember_login(found.slotID, NULL, 0);
     return rv;
 }
@@ -177,53 +171,53 @@ static CK_RV end_with_handle(Call *call, CK_OBJECT_HANDLE_PTR target) {
     if (call->rv == CKR_OK && !target) call->rv = CKR_ARGUMENTS_BAD;
     exchange(call);
     read_handle(call, target);
-    return end(call);
+    return end_call(call);
 }
 
 CK_RV C_CreateObject(CK_SESSION_HANDLE hSession, CK_ATTRIBUTE_PTR pTemplate, CK_ULONG ulCount,
                      CK_OBJECT_HANDLE_PTR phObject) {
-    Call call = begin(hSession, "createObject", 1);
+    Call call = begin_call(hSession, "createObject", 1);
     write_template(&call, pTemplate, ulCount);
     return end_with_handle(&call, phObject);
 }
 
 CK_RV C_DestroyObject(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE hObject) {
-    Call call = begin(hSession, "destroyObject", 1);
+    Call call = begin_call(hSession, "destroyObject", 1);
     write_number(&call.request, hObject);
-    return tell(call);
+    return send_call(call);
 }
 
 CK_RV C_GetAttributeValue(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE hObject, CK_ATTRIBUTE_PTR pTemplate,
                           CK_ULONG ulCount) {
-    Call call = begin(hSession, "values", 2);
-    if (call.rv == CKR_OK && (!pTemplate || !ulCount || ulCount > MOST_ATTRIBUTES)) call.rv = CKR_ARGUMENTS_BAD;
+    Call call = begin_call(hSession, "values", 2);
+    if (call.rv == CKR_OK && (!pTemplate || !ulCount || ulCount > MAX_ATTRIBUTES)) call.rv = CKR_ARGUMENTS_BAD;
     write_number(&call.request, hObject);
     write_array(&call.request, ulCount);
     for (CK_ULONG each = 0; call.rv == CKR_OK && each < ulCount; each++)
         write_number(&call.request, pTemplate[each].type);
     exchange(&call);
     read_values(&call, pTemplate, ulCount);
-    return end(&call);
+    return end_call(&call);
 }
 
 CK_RV C_SetAttributeValue(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE hObject, CK_ATTRIBUTE_PTR pTemplate,
                           CK_ULONG ulCount) {
-    Call call = begin(hSession, "setValues", 2);
+    Call call = begin_call(hSession, "setValues", 2);
     write_number(&call.request, hObject);
     write_template(&call, pTemplate, ulCount);
-    return tell(call);
+    return send_call(call);
 }
 
 CK_RV C_FindObjectsInit(CK_SESSION_HANDLE hSession, CK_ATTRIBUTE_PTR pTemplate, CK_ULONG ulCount) {
-    Call call = begin(hSession, "beginSearch", 1);
+    Call call = begin_call(hSession, "beginSearch", 1);
     write_template(&call, pTemplate, ulCount);
-    return tell(call);
+    return send_call(call);
 }
 
 CK_RV C_FindObjects(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE_PTR phObject, CK_ULONG ulMaxObjectCount,
                     CK_ULONG_PTR pulObjectCount) {
-    Call call = begin(hSession, "search", 1);
-    /* Programs for CloudHSM, AWS's samples among them, ask without an array how many there are. */
+    Call call = begin_call(hSession, "search", 1);
+    /* Programs for CloudHSM, including AWS's samples, pass no array to get the number of results. */
     write_room(&call, phObject, pulObjectCount ? &ulMaxObjectCount : NULL);
     exchange(&call);
     if (call.rv == CKR_OK && !phObject) {
@@ -236,16 +230,16 @@ CK_RV C_FindObjects(CK_SESSION_HANDLE hSession, CK_OBJECT_HANDLE_PTR phObject, C
             read_handle(&call, &phObject[*pulObjectCount]);
         }
     }
-    return end(&call);
+    return end_call(&call);
 }
 
 CK_RV C_FindObjectsFinal(CK_SESSION_HANDLE hSession) {
-    return tell(begin(hSession, "endSearch", 0));
+    return send_call(begin_call(hSession, "endSearch", 0));
 }
 
 CK_RV C_GenerateKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_ATTRIBUTE_PTR pTemplate,
                     CK_ULONG ulCount, CK_OBJECT_HANDLE_PTR phKey) {
-    Call call = begin(hSession, "generateKey", 2);
+    Call call = begin_call(hSession, "generateKey", 2);
     write_mechanism(&call, pMechanism);
     write_template(&call, pTemplate, ulCount);
     return end_with_handle(&call, phKey);
@@ -255,7 +249,7 @@ CK_RV C_GenerateKeyPair(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism,
                         CK_ULONG ulPublicKeyAttributeCount, CK_ATTRIBUTE_PTR pPrivateKeyTemplate,
                         CK_ULONG ulPrivateKeyAttributeCount, CK_OBJECT_HANDLE_PTR phPublicKey,
                         CK_OBJECT_HANDLE_PTR phPrivateKey) {
-    Call call = begin(hSession, "generateKeyPair", 3);
+    Call call = begin_call(hSession, "generateKeyPair", 3);
     if (call.rv == CKR_OK && (!phPublicKey || !phPrivateKey)) call.rv = CKR_ARGUMENTS_BAD;
     write_mechanism(&call, pMechanism);
     write_template(&call, pPublicKeyTemplate, ulPublicKeyAttributeCount);
@@ -263,12 +257,12 @@ CK_RV C_GenerateKeyPair(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism,
     if (exchange(&call)) read_array(&call.result);
     read_handle(&call, phPublicKey);
     read_handle(&call, phPrivateKey);
-    return end(&call);
+    return end_call(&call);
 }
 
 CK_RV C_WrapKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_OBJECT_HANDLE hWrappingKey,
                 CK_OBJECT_HANDLE hKey, CK_BYTE_PTR pWrappedKey, CK_ULONG_PTR pulWrappedKeyLen) {
-    Call call = begin(hSession, "wrapKey", 4);
+    Call call = begin_call(hSession, "wrapKey", 4);
     write_mechanism(&call, pMechanism);
     write_number(&call.request, hWrappingKey);
     write_number(&call.request, hKey);
@@ -276,13 +270,13 @@ CK_RV C_WrapKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_OBJE
     if (exchange(&call)) read_array(&call.result);
     return_iv(&call, pMechanism);
     read_output(&call, pWrappedKey, pulWrappedKeyLen);
-    return end(&call);
+    return end_call(&call);
 }
 
 CK_RV C_UnwrapKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_OBJECT_HANDLE hUnwrappingKey,
                   CK_BYTE_PTR pWrappedKey, CK_ULONG ulWrappedKeyLen, CK_ATTRIBUTE_PTR pTemplate,
                   CK_ULONG ulAttributeCount, CK_OBJECT_HANDLE_PTR phKey) {
-    Call call = begin(hSession, "unwrapKey", 4);
+    Call call = begin_call(hSession, "unwrapKey", 4);
     write_mechanism(&call, pMechanism);
     write_number(&call.request, hUnwrappingKey);
     write_data(&call, pWrappedKey, ulWrappedKeyLen);
@@ -292,7 +286,7 @@ CK_RV C_UnwrapKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_OB
 
 CK_RV C_DeriveKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_OBJECT_HANDLE hBaseKey,
                   CK_ATTRIBUTE_PTR pTemplate, CK_ULONG ulAttributeCount, CK_OBJECT_HANDLE_PTR phKey) {
-    Call call = begin(hSession, "deriveKey", 3);
+    Call call = begin_call(hSession, "deriveKey", 3);
     write_mechanism(&call, pMechanism);
     write_number(&call.request, hBaseKey);
     write_template(&call, pTemplate, ulAttributeCount);
@@ -302,13 +296,13 @@ CK_RV C_DeriveKey(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism, CK_OB
 CK_RV C_GenerateRandom(CK_SESSION_HANDLE hSession, CK_BYTE_PTR pRandomData, CK_ULONG ulRandomLen) {
     CK_RV rv;
     do {
-        CK_ULONG room = ulRandomLen < PIECE ? ulRandomLen : PIECE;
-        Call call = begin(hSession, "random", 1);
+        CK_ULONG room = ulRandomLen < MAX_PIECE ? ulRandomLen : MAX_PIECE;
+        Call call = begin_call(hSession, "random", 1);
         if (call.rv == CKR_OK && !pRandomData && room) call.rv = CKR_ARGUMENTS_BAD;
         write_number(&call.request, room);
         exchange(&call);
         if (room) read_output(&call, pRandomData, &room);
-        rv = end(&call);
+        rv = end_call(&call);
         pRandomData += room;
         ulRandomLen -= room;
     } while (rv == CKR_OK && ulRandomLen);

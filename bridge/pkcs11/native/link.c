@@ -11,11 +11,15 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-static const CK_RV DEVICE_BUSY = 0x800000bb; /* the daemon's code, which PKCS#11 has not */
+#ifndef MSG_NOSIGNAL
+#define MSG_NOSIGNAL 0
+#endif
+
+static const CK_RV DEVICE_BUSY = 0x800000bb; /* the daemon's own code, not in PKCS#11 */
 
 void disconnect(Link *link) {
     int socket = link->socket;
-    link->socket = -1; /* first, since a child that is forked between the two would close another's descriptor */
+    link->socket = -1; /* first: a child forked in between could close a reused descriptor */
     if (socket >= 0) close(socket);
 }
 
@@ -34,7 +38,7 @@ void keep_pin(Slot *slot, const CK_UTF8CHAR *pin, size_t length) {
     pthread_mutex_unlock(&slot->joining);
 }
 
-void leave(Slot *slot) {
+void forget_daemon_session(Slot *slot) {
     pthread_mutex_lock(&slot->joining);
     wipe(slot->token, sizeof slot->token);
     slot->joined = false;
@@ -43,13 +47,8 @@ void leave(Slot *slot) {
 }
 
 static bool send_all(int socket, const uint8_t *bytes, size_t length) {
-#ifdef MSG_NOSIGNAL
-    const int flags = MSG_NOSIGNAL;
-#else
-    const int flags = 0;
-#endif
     while (length) {
-        ssize_t sent = send(socket, bytes, length, flags);
+        ssize_t sent = send(socket, bytes, length, MSG_NOSIGNAL);
         if (sent < 0 && errno == EINTR) continue;
         if (sent <= 0) return false;
         bytes += sent;
@@ -69,15 +68,15 @@ static bool receive_all(int socket, uint8_t *bytes, size_t length) {
     return true;
 }
 
-/* Reads an answer; returns its code, or CKR_DEVICE_REMOVED if the connection is of no more use. */
+/* Reads an answer; returns its code, or CKR_DEVICE_REMOVED if the connection is unusable. */
 static CK_RV read_answer(int socket, Call *call) {
     uint8_t head[LENGTH_BYTES];
-    /* Linux wakes a thread in recv also when the daemon reads its request, which takes a tenth of the daemon's time. */
+    /* Wait in poll: Linux also wakes recv when the daemon reads the request, which costs the daemon a tenth. */
     if (poll(&(struct pollfd){.fd = socket, .events = POLLIN}, 1, 1000 * ANSWER_SECONDS) == 0)
         return CKR_DEVICE_REMOVED;
     if (!receive_all(socket, head, sizeof head)) return CKR_DEVICE_REMOVED;
     size_t length = (size_t)head[0] << 24 | (size_t)head[1] << 16 | (size_t)head[2] << 8 | head[3];
-    if (length > MOST_MESSAGE) return CKR_DEVICE_REMOVED;
+    if (length > MAX_MESSAGE) return CKR_DEVICE_REMOVED;
     discard(&call->answer);
     call->answer = (Writer){.bytes = malloc(length ? length : 1), .length = length, .room = length};
     if (!call->answer.bytes || !receive_all(socket, call->answer.bytes, length)) return CKR_DEVICE_REMOVED;
@@ -87,15 +86,15 @@ static CK_RV read_answer(int socket, Call *call) {
     CK_RV code = (CK_RV)read_number(&call->result);
     if (call->result.failed || elements != 3 || number != 1) return CKR_DEVICE_REMOVED;
     if (code != CKR_OK) {
-        size_t said;
-        const uint8_t *reason = read_bytes(&call->result, &said);
-        if (reason) log_refusal(call->method, code, reason, said);
+        size_t reason_length;
+        const uint8_t *reason = read_bytes(&call->result, &reason_length);
+        if (reason) log_refusal(call->method, code, reason, reason_length);
     }
     return code == DEVICE_BUSY ? CKR_FUNCTION_FAILED : code;
 }
 
-/* Sends a request, and what has to be sent before it, and reads the answers; returns as read_answer. */
-static CK_RV ask(int socket, Call *call) {
+/* Sends a request, after the deferred one if there is one, and returns the answer's code. */
+static CK_RV round_trip(int socket, Call *call) {
     size_t length = call->request.length - call->start - LENGTH_BYTES;
     for (int at = 0; at < LENGTH_BYTES; at++) {
         call->request.bytes[call->start + (size_t)at] = (uint8_t)(length >> 8 * (LENGTH_BYTES - 1 - at));
@@ -104,7 +103,7 @@ static CK_RV ask(int socket, Call *call) {
     CK_RV first = call->start ? read_answer(socket, call) : CKR_OK;
     if (first == CKR_DEVICE_REMOVED) return first;
     CK_RV rv = read_answer(socket, call);
-    /* Why the operation was not begun matters only to a request that goes on with it. */
+    /* A failure of the deferred request matters only to a request that continues its operation. */
     return first != CKR_OK && rv == CKR_OPERATION_NOT_INITIALIZED ? first : rv;
 }
 
@@ -121,7 +120,7 @@ static void write_option(Writer *writer, const char *name, const char *value) {
     write_text(writer, value);
 }
 
-static CK_RV say_hello(int socket, Slot *slot, bool join) {
+static CK_RV send_hello(int socket, Slot *slot, bool join) {
     Call call = {0};
     const Place *place = &slot->place;
     char strictness[64];
@@ -141,8 +140,8 @@ static CK_RV say_hello(int socket, Slot *slot, bool join) {
         write_text(&call.request, "session");
         write_bytes(&call.request, slot->token, sizeof slot->token);
     }
-    call.rv = call.request.failed ? CKR_HOST_MEMORY : ask(socket, &call);
-    bool is_known = false; /* a daemon repeats the rules that it knows */
+    call.rv = call.request.failed ? CKR_HOST_MEMORY : round_trip(socket, &call);
+    bool is_known = false; /* a daemon echoes the rules that it supports */
     size_t entries = call.rv == CKR_OK ? read_map(&call.result) : 0;
     while (entries-- && !call.result.failed) {
         size_t length, value_length;
@@ -159,7 +158,7 @@ static CK_RV say_hello(int socket, Slot *slot, bool join) {
         call.rv = CKR_GENERAL_ERROR;
         log_reason("hello", call.rv, "The daemon is of an older release, which ignores HSMBRIDGE_AS_AWS: update it.");
     }
-    return end(&call);
+    return end_call(&call);
 }
 
 /* Logs in again, in a session that the daemon has just opened. */
@@ -169,51 +168,51 @@ static CK_RV log_in_again(int socket, const Slot *slot) {
     write_number(&call.request, 0);
     write_number(&call.request, CKU_USER);
     write_bytes(&call.request, slot->pin, slot->pin_length);
-    call.rv = call.request.failed ? CKR_HOST_MEMORY : ask(socket, &call);
-    return end(&call);
+    call.rv = call.request.failed ? CKR_HOST_MEMORY : round_trip(socket, &call);
+    return end_call(&call);
 }
 
 /* Opens a connection that shares the login of the others. */
 static CK_RV join(const char *home, Slot *slot, Link *link, const char *method) {
-    /* A program that ends starts no daemon for that. */
+    /* Do not start a daemon just to close a session. */
     bool ends = strcmp(method, "closeSession") == 0 || strcmp(method, "leave") == 0;
     int connection = connect_to_daemon(home, slot->place.socket, !ends);
     if (connection < 0) return CKR_DEVICE_REMOVED;
     pthread_mutex_lock(&slot->joining);
-    CK_RV rv = slot->joined ? say_hello(connection, slot, true) : CKR_SESSION_HANDLE_INVALID;
+    CK_RV rv = slot->joined ? send_hello(connection, slot, true) : CKR_SESSION_HANDLE_INVALID;
     if (rv == CKR_SESSION_HANDLE_INVALID) {
-        rv = say_hello(connection, slot, false);
+        rv = send_hello(connection, slot, false);
         slot->joined = rv == CKR_OK;
         if (rv == CKR_OK && slot->pin_length) rv = log_in_again(connection, slot);
         if (rv == CKR_PIN_INCORRECT || rv == CKR_PIN_LOCKED) {
-            /* The password was changed. To try the old one with every call would lock the account. */
+            /* The password was changed. Retrying the old one with every call would lock the account. */
             forget_pin(slot);
             rv = CKR_OK;
         }
     }
     pthread_mutex_unlock(&slot->joining);
-    if (rv != CKR_OK) {
+    if (rv == CKR_OK) {
+        link->socket = connection;
+    } else {
         close(connection);
-        return rv;
     }
-    link->socket = connection;
-    return CKR_OK;
+    return rv;
 }
 
-/* Tells whether the daemon has ended a connection; between two calls it sends nothing else. */
+/* Returns whether the daemon has closed a connection; it sends nothing else between calls. */
 static bool has_ended(int socket) {
     struct pollfd state = {.fd = socket, .events = POLLIN};
     return poll(&state, 1, 0) > 0; /* a signal may interrupt it */
 }
 
-void converse(const char *home, Slot *slot, Link *link, Call *call) {
+void call_daemon(const char *home, Slot *slot, Link *link, Call *call) {
     if (link->socket >= 0 && has_ended(link->socket)) disconnect(link);
     if (link->socket < 0) call->rv = join(home, slot, link, call->method);
-    if (call->rv == CKR_OK) call->rv = ask(link->socket, call);
+    if (call->rv == CKR_OK) call->rv = round_trip(link->socket, call);
     if (call->rv == CKR_DEVICE_REMOVED) disconnect(link);
 }
 
-CK_RV end(Call *call) {
+CK_RV end_call(Call *call) {
     if (call->rv == CKR_OK && call->result.failed) call->rv = CKR_DEVICE_ERROR;
     discard(&call->request);
     discard(&call->answer);

@@ -33,7 +33,7 @@ void log_refusal(const char *method, CK_RV code, const uint8_t *reason, size_t l
                         (long)getpid(), method, code, (int)length, (const char *)reason);
     if (size > 0 && (size_t)size >= sizeof line) size = sizeof line - 1;
     /* One write, so that lines of several programs do not mix. */
-    if (size > 0 && write(log, line, (size_t)size) < 0) { /* a log that cannot be written stops nobody */
+    if (size > 0 && write(log, line, (size_t)size) < 0) { /* a failure to log is ignored */
     }
     close_log(log);
 }

@@ -1,6 +1,5 @@
-/* Tells users why a call was refused, which a return code alone does not. */
-#ifndef HSMBRIDGE_LOG_H
-#define HSMBRIDGE_LOG_H
+/* Logs the reason for a refusal, which a return code cannot carry. */
+#pragma once
 
 #include "pkcs11.h"
 
@@ -11,8 +10,6 @@
 void log_refusal(const char *method, CK_RV code, const uint8_t *reason, size_t length);
 #define log_reason(method, code, text) log_refusal(method, code, (const uint8_t *)(text), strlen(text))
 
-/* Opens that file, for a program that writes there itself; returns -1 if there is none. */
+/* Opens that file, for a child process to write to; returns -1 if there is none. */
 int open_log(void);
 void close_log(int log);
-
-#endif

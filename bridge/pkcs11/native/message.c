@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { DEEPEST = 8 };
+enum { MAX_DEPTH = 8 };
 
 void wipe(void *bytes, size_t length) {
     volatile uint8_t *at = bytes; /* so that the compiler does not leave it out */
@@ -36,7 +36,7 @@ void write_raw(Writer *writer, const void *bytes, size_t length) {
     writer->length += length;
 }
 
-/* Writes a first byte, and behind it the last `size` bytes of a number: always as many, whatever would do. */
+/* Writes a type byte, and a number in exactly `size` bytes, even if fewer would do. */
 static void write_head(Writer *writer, uint8_t first, uint64_t number, int size) {
     uint8_t head[9] = {first};
     for (int at = 0; at < size; at++) head[1 + at] = (uint8_t)(number >> 8 * (size - 1 - at));
@@ -69,14 +69,14 @@ void write_nothing(Writer *writer) {
     write_head(writer, 0xc0, 0, 0);
 }
 
-static bool has(Reader *reader, size_t length) {
+static bool has_bytes(Reader *reader, size_t length) {
     if (reader->failed || (size_t)(reader->end - reader->at) < length) reader->failed = true;
     return !reader->failed;
 }
 
 static uint64_t read_big_endian(Reader *reader, size_t size) {
     uint64_t number = 0;
-    if (!has(reader, size)) return 0;
+    if (!has_bytes(reader, size)) return 0;
     while (size--) number = number << 8 | *reader->at++;
     return number;
 }
@@ -105,10 +105,10 @@ uint64_t read_number(Reader *reader) {
     return read_big_endian(reader, (size_t)1 << (first - 0xcc));
 }
 
-/* Reads how many elements follow; each of them has a byte at least, so that no more are promised than there are. */
+/* Reads a number of elements, and checks that at least as many bytes remain. */
 static size_t read_count(Reader *reader, uint8_t first, uint8_t narrow) {
     size_t count = first < 0xc0 ? first & 0x0fu : read_big_endian(reader, first == narrow ? 2 : 4);
-    return has(reader, count) ? count : 0;
+    return has_bytes(reader, count) ? count : 0;
 }
 
 size_t read_array(Reader *reader) {
@@ -125,13 +125,13 @@ const uint8_t *read_bytes(Reader *reader, size_t *length) {
     uint8_t first = *reader->at++;
     size_t count =
         first < 0xc0 ? first & 0x1fu : read_big_endian(reader, (size_t)1 << (first - (first < 0xd9 ? 0xc4 : 0xd9)));
-    if (!has(reader, count)) return NULL;
+    if (!has_bytes(reader, count)) return NULL;
     *length = count;
     reader->at += count;
     return reader->at - count;
 }
 
-static void skip_within(Reader *reader, int depth) {
+static void skip_nested(Reader *reader, int depth) {
     size_t length;
     switch (next_kind(reader)) {
         case NOTHING: reader->at++; break;
@@ -140,13 +140,13 @@ static void skip_within(Reader *reader, int depth) {
         case ARRAY:
         case MAP:
             length = next_kind(reader) == MAP ? 2 * read_map(reader) : read_array(reader);
-            if (depth == DEEPEST) reader->failed = true;
-            while (length-- && !reader->failed) skip_within(reader, depth + 1);
+            if (depth == MAX_DEPTH) reader->failed = true;
+            while (length-- && !reader->failed) skip_nested(reader, depth + 1);
             break;
         default: reader->failed = true;
     }
 }
 
 void skip(Reader *reader) {
-    skip_within(reader, 0);
+    skip_nested(reader, 0);
 }

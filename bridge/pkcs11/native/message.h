@@ -1,12 +1,11 @@
 /* Messages of the daemon: MessagePack, as far as the protocol uses it. */
-#ifndef HSMBRIDGE_MESSAGE_H
-#define HSMBRIDGE_MESSAGE_H
+#pragma once
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-/* Bytes that grow. When there is no memory for more, everything written is lost, and `failed` tells. */
+/* A growing buffer. If memory runs out, `failed` is set and the content is unusable. */
 typedef struct {
     uint8_t *bytes;
     size_t length;
@@ -22,11 +21,11 @@ void write_text(Writer *writer, const char *text);
 void write_nothing(Writer *writer);
 void write_raw(Writer *writer, const void *bytes, size_t length);
 
-/* Overwrites what was written, since it may hold a password or plaintext, and gives the memory back. */
+/* Wipes the buffer, which may hold a password or plaintext, and frees it. */
 void discard(Writer *writer);
 void wipe(void *bytes, size_t length);
 
-/* Bytes that were received. If they are not what is asked for, `failed` stays set and every answer is 0. */
+/* Received bytes. After a read of the wrong type, `failed` stays set and every read returns 0. */
 typedef struct {
     const uint8_t *at;
     const uint8_t *end;
@@ -35,12 +34,10 @@ typedef struct {
 
 typedef enum { NOTHING, NUMBER, BYTES, ARRAY, MAP, OTHER } Kind;
 
-/* Tells what comes next, without reading it; a flag counts as a number, a text as bytes. */
+/* Returns the kind of the next value without reading it; a flag counts as a number, a text as bytes. */
 Kind next_kind(const Reader *reader);
 size_t read_array(Reader *reader);
 size_t read_map(Reader *reader);
 uint64_t read_number(Reader *reader);
 const uint8_t *read_bytes(Reader *reader, size_t *length);
 void skip(Reader *reader);
-
-#endif

@@ -1,71 +1,70 @@
-/* Functions that encrypt, decrypt, digest, sign and verify: at once, or a beginning, parts and an end. */
+/* Cryptoki's functions to encrypt, decrypt, digest, sign and verify, in one part or several. */
 #include "structures.h"
 
 #include <string.h>
 
-/* Begins an operation with a key, or a digest with none. An IV that the HSM made goes to where the caller's is. */
+/* Begins an operation; a digest has no key. An IV from the HSM is copied into the caller's parameter. */
 static CK_RV begin_operation(CK_SESSION_HANDLE session, const char *operation, CK_MECHANISM_PTR mechanism,
                              CK_OBJECT_HANDLE key) {
-    Call call = begin(session, "begin", 3);
+    Call call = begin_call(session, "begin", 3);
     write_text(&call.request, operation);
     write_mechanism(&call, mechanism);
     write_number(&call.request, key);
-    if (may_wait(&call)) return end(&call);
+    if (try_defer(&call)) return end_call(&call);
     exchange(&call);
     if (next_kind(&call.result) == NOTHING) remember_beginning(&call, operation);
     return_iv(&call, mechanism);
-    return end(&call);
+    return end_call(&call);
 }
 
-/* Ends a call of an operation, and the operation with any error, as the standard has it: the daemon does not know of
- * those that were found here. */
-static CK_RV end_of(Call *call, const char *operation) {
-    CK_RV rv = end(call);
+/* Ends a call. Any error ends the operation, so cancel it in the daemon after errors that were found here. */
+static CK_RV end_operation_call(Call *call, const char *operation) {
+    CK_RV rv = end_call(call);
     if (rv == CKR_ARGUMENTS_BAD || rv == CKR_DATA_LEN_RANGE || rv == CKR_HOST_MEMORY) {
-        Call cancel = begin(call->session, "cancel", 1);
+        Call cancel = begin_call(call->session, "cancel", 1);
         write_text(&cancel.request, operation);
-        tell(cancel);
+        send_call(cancel);
     }
     return rv;
 }
 
 static CK_RV send_data(CK_SESSION_HANDLE session, const char *method, const char *operation, const CK_BYTE *data,
                        CK_ULONG length) {
-    Call call = begin(session, method, 2);
+    Call call = begin_call(session, method, 2);
     write_text(&call.request, operation);
     write_data(&call, data, length);
     exchange(&call);
-    return end_of(&call, operation);
+    return end_operation_call(&call, operation);
 }
 
-/* Sends data that are too long for one message ahead of the rest, which is left to be sent. */
+/* Sends pieces of the data until the rest fits into one message. */
 static CK_RV send_ahead(CK_SESSION_HANDLE session, const char *operation, const CK_BYTE **data, CK_ULONG *length,
                         bool parts) {
     CK_RV rv = CKR_OK;
-    for (; rv == CKR_OK && *data && *length > PIECE; *data += PIECE, *length -= PIECE)
-        rv = send_data(session, parts ? "part" : "ahead", operation, *data, PIECE);
+    for (; rv == CKR_OK && *data && *length > MAX_PIECE; *data += MAX_PIECE, *length -= MAX_PIECE)
+        rv = send_data(session, parts ? "part" : "ahead", operation, *data, MAX_PIECE);
     return rv;
 }
 
-/* Does a whole operation, or with a method for that the next part or the end of one, and gives its result. */
+/* Runs a whole operation, its next part or its end, as `method` says, and copies the result to `target`. */
 static CK_RV transform(CK_SESSION_HANDLE session, const char *method, const char *operation, const void *data,
                        CK_ULONG length, CK_BYTE_PTR target, CK_ULONG_PTR room) {
-    Call call = begin(session, method, 3);
+    Call call = begin_call(session, method, 3);
     write_text(&call.request, operation);
     write_data(&call, data, length);
     write_room(&call, target, room);
     exchange(&call);
     read_output(&call, target, room);
-    if (target && strcmp(method, "whole") == 0) operation_is_over(&call, operation);
-    return end_of(&call, operation);
+    if (target && strcmp(method, "whole") == 0) mark_finished(&call, operation);
+    return end_operation_call(&call, operation);
 }
 
-/* The same for operations that take data of any length, since they hash it. */
+/* Runs a whole operation that hashes its data, and so accepts any length. */
 static CK_RV transform_long(CK_SESSION_HANDLE session, const char *operation, const CK_BYTE *data, CK_ULONG length,
                             CK_BYTE_PTR target, CK_ULONG_PTR room) {
     CK_RV rv = CKR_OK;
-    if (target && room && length > PIECE) {
-        /* The data could not be taken back if there were no room for the result. */
+    if (target && room && length > MAX_PIECE) {
+        /* Check the room first: data that was sent cannot be taken back. */
         CK_ULONG needed = 0;
         rv = transform(session, "whole", operation, NULL, 0, NULL, &needed);
         if (rv == CKR_OK && needed > *room) {
@@ -74,23 +73,23 @@ static CK_RV transform_long(CK_SESSION_HANDLE session, const char *operation, co
         }
         if (rv == CKR_OK) rv = send_ahead(session, operation, &data, &length, false);
     }
-    /* A question for the result's length needs no data. */
+    /* A query for the result's length needs no data. */
     return rv == CKR_OK ? transform(session, "whole", operation, data, target ? length : 0, target, room) : rv;
 }
 
 /* Encrypts or decrypts the next part, in pieces of whole blocks if it is too long for one message. */
 static CK_RV transform_part(CK_SESSION_HANDLE session, const char *operation, const CK_BYTE *data, CK_ULONG length,
                             CK_BYTE_PTR target, CK_ULONG_PTR room) {
-    if (!data || !room || length <= PIECE) return transform(session, "next", operation, data, length, target, room);
-    CK_ULONG ahead = (length - 1) / PIECE * PIECE, needed = 0, done = 0;
+    if (!data || !room || length <= MAX_PIECE) return transform(session, "next", operation, data, length, target, room);
+    CK_ULONG ahead = (length - 1) / MAX_PIECE * MAX_PIECE, needed = 0, done = 0;
     CK_RV rv = transform(session, "next", operation, data + ahead, length - ahead, NULL, &needed);
     if (rv != CKR_OK) return rv;
     needed += ahead;
     if (target && *room >= needed) {
-        for (CK_ULONG at = 0; rv == CKR_OK && at < length; at += PIECE) {
+        for (CK_ULONG at = 0; rv == CKR_OK && at < length; at += MAX_PIECE) {
             CK_ULONG part = *room - done;
-            rv = transform(session, "next", operation, data + at, at < ahead ? PIECE : length - ahead, target + done,
-                           &part);
+            rv = transform(session, "next", operation, data + at, at < ahead ? MAX_PIECE : length - ahead,
+                           target + done, &part);
             done += part;
         }
         needed = done;
@@ -115,13 +114,9 @@ static CK_RV add_part(CK_SESSION_HANDLE session, const char *operation, const CK
     CK_RV name(CK_SESSION_HANDLE session, CK_BYTE_PTR part, CK_ULONG length) { \
         return add_part(session, operation, part, length); \
     }
-#define TRANSFORMS(name, operation) \
+#define TRANSFORMS(name, function, ...) \
     CK_RV name(CK_SESSION_HANDLE session, CK_BYTE_PTR data, CK_ULONG length, CK_BYTE_PTR target, CK_ULONG_PTR room) { \
-        return transform(session, "whole", operation, data, length, target, room); \
-    }
-#define TRANSFORMS_LONG(name, function, operation) \
-    CK_RV name(CK_SESSION_HANDLE session, CK_BYTE_PTR data, CK_ULONG length, CK_BYTE_PTR target, CK_ULONG_PTR room) { \
-        return function(session, operation, data, length, target, room); \
+        return function(session, __VA_ARGS__, data, length, target, room); \
     }
 #define ENDS(name, operation) \
     CK_RV name(CK_SESSION_HANDLE session, CK_BYTE_PTR target, CK_ULONG_PTR room) { \
@@ -129,48 +124,48 @@ static CK_RV add_part(CK_SESSION_HANDLE session, const char *operation, const CK
     }
 
 BEGINS(C_EncryptInit, "encrypt")
-TRANSFORMS(C_Encrypt, "encrypt")
-TRANSFORMS_LONG(C_EncryptUpdate, transform_part, "encrypt")
+TRANSFORMS(C_Encrypt, transform, "whole", "encrypt")
+TRANSFORMS(C_EncryptUpdate, transform_part, "encrypt")
 ENDS(C_EncryptFinal, "encrypt")
 
 BEGINS(C_DecryptInit, "decrypt")
-TRANSFORMS(C_Decrypt, "decrypt")
-TRANSFORMS_LONG(C_DecryptUpdate, transform_part, "decrypt")
+TRANSFORMS(C_Decrypt, transform, "whole", "decrypt")
+TRANSFORMS(C_DecryptUpdate, transform_part, "decrypt")
 ENDS(C_DecryptFinal, "decrypt")
 
 CK_RV C_DigestInit(CK_SESSION_HANDLE hSession, CK_MECHANISM_PTR pMechanism) {
     return begin_operation(hSession, "digest", pMechanism, 0);
 }
 
-TRANSFORMS_LONG(C_Digest, transform_long, "digest")
+TRANSFORMS(C_Digest, transform_long, "digest")
 TAKES_PARTS(C_DigestUpdate, "digest")
 ENDS(C_DigestFinal, "digest")
 
 BEGINS(C_SignInit, "sign")
-TRANSFORMS_LONG(C_Sign, transform_long, "sign")
+TRANSFORMS(C_Sign, transform_long, "sign")
 TAKES_PARTS(C_SignUpdate, "sign")
 ENDS(C_SignFinal, "sign")
 
 BEGINS(C_VerifyInit, "verify")
 TAKES_PARTS(C_VerifyUpdate, "verify")
 
-static CK_RV check(CK_SESSION_HANDLE session, const char *method, const CK_BYTE *data, CK_ULONG length,
-                   const CK_BYTE *signature, CK_ULONG signature_length) {
-    Call call = begin(session, method, 2);
+static CK_RV verify(CK_SESSION_HANDLE session, const char *method, const CK_BYTE *data, CK_ULONG length,
+                    const CK_BYTE *signature, CK_ULONG signature_length) {
+    Call call = begin_call(session, method, 2);
     write_data(&call, data, length);
     write_data(&call, signature, signature_length);
     exchange(&call);
-    if (strcmp(method, "check") == 0) operation_is_over(&call, "verify");
-    return end_of(&call, "verify");
+    if (strcmp(method, "check") == 0) mark_finished(&call, "verify");
+    return end_operation_call(&call, "verify");
 }
 
 CK_RV C_Verify(CK_SESSION_HANDLE hSession, CK_BYTE_PTR pData, CK_ULONG ulDataLen, CK_BYTE_PTR pSignature,
                CK_ULONG ulSignatureLen) {
     const CK_BYTE *data = pData;
     CK_RV rv = send_ahead(hSession, "verify", &data, &ulDataLen, false);
-    return rv == CKR_OK ? check(hSession, "check", data, ulDataLen, pSignature, ulSignatureLen) : rv;
+    return rv == CKR_OK ? verify(hSession, "check", data, ulDataLen, pSignature, ulSignatureLen) : rv;
 }
 
 CK_RV C_VerifyFinal(CK_SESSION_HANDLE hSession, CK_BYTE_PTR pSignature, CK_ULONG ulSignatureLen) {
-    return check(hSession, "checkLast", NULL, 0, pSignature, ulSignatureLen);
+    return verify(hSession, "checkLast", NULL, 0, pSignature, ulSignatureLen);
 }

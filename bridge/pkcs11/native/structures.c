@@ -4,20 +4,20 @@
 
 #include <string.h>
 
-enum { MOST_ELEMENTS = 64 }; /* of one parameter */
+enum { MAX_ELEMENTS = 64 }; /* of one parameter */
 
 static void refuse(Call *call, CK_RV rv) {
     if (call->rv == CKR_OK) call->rv = rv;
 }
 
-/* Tells whether an attribute's value is a template. The flag of such numbers does not: programs make numbers up. */
+/* Returns whether an attribute holds a template. Do not trust CKF_ARRAY_ATTRIBUTE: programs make numbers up. */
 static bool is_template(CK_ATTRIBUTE_TYPE type) {
     return type == CKA_WRAP_TEMPLATE || type == CKA_UNWRAP_TEMPLATE || type == CKA_DERIVE_TEMPLATE;
 }
 
 void write_data(Call *call, const void *data, CK_ULONG length) {
     if (!data && length) refuse(call, CKR_ARGUMENTS_BAD);
-    if (length > MOST_MESSAGE) refuse(call, CKR_DATA_LEN_RANGE);
+    if (length > MAX_MESSAGE) refuse(call, CKR_DATA_LEN_RANGE);
     if (call->rv == CKR_OK) write_bytes(&call->request, data, length);
 }
 
@@ -31,18 +31,18 @@ void write_room(Call *call, const void *target, const CK_ULONG *room) {
     }
 }
 
-static void write_attributes(Call *call, const CK_ATTRIBUTE *attributes, CK_ULONG count, bool within) {
+static void write_attributes(Call *call, const CK_ATTRIBUTE *attributes, CK_ULONG count, bool nested) {
     if (!attributes && count) refuse(call, CKR_ARGUMENTS_BAD);
-    if (count > MOST_ATTRIBUTES) refuse(call, CKR_TEMPLATE_INCONSISTENT);
+    if (count > MAX_ATTRIBUTES) refuse(call, CKR_TEMPLATE_INCONSISTENT);
     if (call->rv != CKR_OK) return;
     write_array(&call->request, count);
     for (const CK_ATTRIBUTE *each = attributes; each != attributes + count && call->rv == CKR_OK; each++) {
         write_array(&call->request, 2);
         write_number(&call->request, each->type);
         if (is_template(each->type)) {
-            if (within || each->ulValueLen % sizeof(CK_ATTRIBUTE)) refuse(call, CKR_ATTRIBUTE_VALUE_INVALID);
+            if (nested || each->ulValueLen % sizeof(CK_ATTRIBUTE)) refuse(call, CKR_ATTRIBUTE_VALUE_INVALID);
             write_attributes(call, each->pValue, each->ulValueLen / sizeof(CK_ATTRIBUTE), true);
-        } else if ((!each->pValue && each->ulValueLen) || each->ulValueLen > PIECE) {
+        } else if ((!each->pValue && each->ulValueLen) || each->ulValueLen > MAX_PIECE) {
             refuse(call, CKR_ATTRIBUTE_VALUE_INVALID);
         } else {
             write_bytes(&call->request, each->pValue, each->ulValueLen);
@@ -54,13 +54,12 @@ void write_template(Call *call, const CK_ATTRIBUTE *attributes, CK_ULONG count) 
     write_attributes(call, attributes, count, false);
 }
 
-/* How the parameters of mechanisms are built, where they hold pointers: a letter for each field, or each two that
- * belong together. All fields are as long as a pointer. */
+/* The layouts of mechanism parameters: a letter for each field or pair of fields. Every field is pointer-sized. */
 enum {
     IS_NUMBER = 'n',
     IS_FLAG = 'f',
     IS_DATA = 'd',         /* a pointer, and a length behind it */
-    IS_DATA_OR_NULL = 'i', /* the same, but that NULL has no length, whatever is said */
+    IS_DATA_OR_NULL = 'i', /* the same, but NULL has length 0 */
     IS_DATA_BEHIND = 'D',  /* a length, and a pointer behind it */
     IS_ELEMENTS = 'E',     /* a count, and a pointer behind it to structures of a number and data */
     IS_OAEP = 'o',         /* a pointer to the parameter of OAEP */
@@ -111,7 +110,7 @@ static void write_structure(Call *call, const void *structure, const char *field
 
 static void write_elements(Call *call, const uint8_t *elements, CK_ULONG count) {
     static const char ELEMENT[] = "nd";
-    if ((!elements && count) || count > MOST_ELEMENTS) refuse(call, CKR_MECHANISM_PARAM_INVALID);
+    if ((!elements && count) || count > MAX_ELEMENTS) refuse(call, CKR_MECHANISM_PARAM_INVALID);
     if (call->rv != CKR_OK) return;
     write_array(&call->request, count);
     for (CK_ULONG each = 0; each < count; each++) write_structure(call, elements + each * size_of(ELEMENT), ELEMENT);
@@ -140,7 +139,7 @@ static void write_structure(Call *call, const void *structure, const char *field
                 const void *data = *fields == IS_DATA_BEHIND ? next.pointer : field.pointer;
                 CK_ULONG length = *fields == IS_DATA_BEHIND ? field.number : next.number;
                 if (!data && *fields == IS_DATA_OR_NULL) length = 0;
-                if ((!data && length) || length > MOST_MESSAGE) refuse(call, CKR_MECHANISM_PARAM_INVALID);
+                if ((!data && length) || length > MAX_MESSAGE) refuse(call, CKR_MECHANISM_PARAM_INVALID);
                 if (call->rv == CKR_OK) write_bytes(&call->request, data, length);
             }
         }
@@ -161,7 +160,7 @@ void write_mechanism(Call *call, const CK_MECHANISM *mechanism) {
     if (!length) {
         write_nothing(&call->request);
     } else if (!fields) {
-        if (length > MOST_MESSAGE) refuse(call, CKR_MECHANISM_PARAM_INVALID);
+        if (length > MAX_MESSAGE) refuse(call, CKR_MECHANISM_PARAM_INVALID);
         if (call->rv == CKR_OK) write_bytes(&call->request, parameter, length);
     } else if (length != size_of(fields)) {
         refuse(call, CKR_MECHANISM_PARAM_INVALID);
@@ -207,10 +206,10 @@ void read_output(Call *call, void *target, CK_ULONG *room) {
     }
 }
 
-/* Reads one value: a number says why there is none. */
-static void read_value(Call *call, CK_ATTRIBUTE *attribute, bool within, CK_RV *worst) {
+/* Reads one value; a number is the code for an unavailable one. */
+static void read_value(Call *call, CK_ATTRIBUTE *attribute, bool nested, CK_RV *worst) {
     Kind kind = next_kind(&call->result);
-    if (kind == ARRAY && (within || !is_template(attribute->type))) {
+    if (kind == ARRAY && (nested || !is_template(attribute->type))) {
         call->result.failed = true; /* the caller has no place for attributes there */
         return;
     }

@@ -3,7 +3,7 @@
  *
  * libFuzzer calls LLVMFuzzerTestOneInput; without it, main does so with as many seeded inputs as it is told.
  */
-#include "client.h"
+#include "library.h"
 #include "structures.h"
 
 #include <stdlib.h>
@@ -19,7 +19,7 @@ static void write_made_up(const uint8_t *data, size_t size) {
     memcpy(&attribute.type, data, size < sizeof attribute.type ? size : sizeof attribute.type);
     write_template(&call, &attribute, 1);
     write_mechanism(&call, &(CK_MECHANISM){CKM_RSA_PKCS_PSS, numbers, size * sizeof *numbers});
-    end(&call);
+    end_call(&call);
     free(numbers);
 }
 

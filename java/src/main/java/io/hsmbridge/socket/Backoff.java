@@ -6,34 +6,31 @@ import java.util.concurrent.TimeUnit;
 /** Limits the tries of one operation; the pause between them doubles each time, with jitter. */
 final class Backoff {
 
-  private static final int MOST_TRIES = 6;
+  private static final int MAX_TRIES = 6;
 
-  /** As with AWS's client, which repeats a throttled operation up to three times. */
-  private static final int MOST_TRIES_IF_BUSY = 4;
+  /** AWS's client retries a throttled operation three times. */
+  private static final int MAX_TRIES_IF_BUSY = 4;
 
-  private static final long FIRST = TimeUnit.MILLISECONDS.toNanos(50);
-  private static final long LONGEST = TimeUnit.SECONDS.toNanos(1);
+  private static final long FIRST_PAUSE = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long MAX_PAUSE = TimeUnit.SECONDS.toNanos(1);
 
   private final long deadline;
-  private final int mostTries;
+  private final int maxTries;
   private int tries = 1;
 
-  /** Begins after the first try, which failed because the HSM was busy, or for another reason. */
+  /** Starts after the first failed try; {@code busy} if the HSM was busy. */
   Backoff(long deadline, boolean busy) {
     this.deadline = deadline;
-    this.mostTries = busy ? MOST_TRIES_IF_BUSY : MOST_TRIES;
+    this.maxTries = busy ? MAX_TRIES_IF_BUSY : MAX_TRIES;
   }
 
-  /**
-   * Waits until the next try; returns false at once if there is none. An interrupt does not end the wait, but sets the
-   * thread's flag.
-   */
-  boolean waitsForNext() {
-    if (tries == mostTries) {
+  /** Waits for the next try, or returns false if there is none. An interrupt only sets the thread's flag. */
+  boolean awaitNextTry() {
+    if (tries == maxTries) {
       return false;
     }
-    long longest = Math.min(FIRST << tries - 1, LONGEST);
-    long end = System.nanoTime() + longest / 2 + ThreadLocalRandom.current().nextLong(longest / 2);
+    long pause = Math.min(FIRST_PAUSE << tries - 1, MAX_PAUSE);
+    long end = System.nanoTime() + pause / 2 + ThreadLocalRandom.current().nextLong(pause / 2);
     if (end - deadline >= 0) {
       return false;
     }

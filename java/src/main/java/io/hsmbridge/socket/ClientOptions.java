@@ -25,7 +25,7 @@ public record ClientOptions(
     rules = Map.copyOf(rules);
   }
 
-  /** Has the time-outs and the number of connections of every program. */
+  /** Uses the default time-outs and number of connections. */
   public ClientOptions(boolean retry, String cluster, Map<String, Object> rules) {
     this(Duration.ofSeconds(10), Duration.ofSeconds(60), retry, 32, cluster, rules);
   }

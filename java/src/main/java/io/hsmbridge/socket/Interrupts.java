@@ -6,11 +6,11 @@ import java.util.concurrent.locks.Condition;
 /** Postpones interrupts to the end of a wait. */
 public final class Interrupts {
 
-  private boolean any;
+  private boolean interrupted;
 
   /** Clears the thread's flag, and remembers whether it was set. */
   void defer() {
-    any |= Thread.interrupted();
+    interrupted |= Thread.interrupted();
   }
 
   /** Sleeps; an interrupt ends it early. */
@@ -18,7 +18,7 @@ public final class Interrupts {
     try {
       TimeUnit.NANOSECONDS.sleep(nanoseconds);
     } catch (InterruptedException e) {
-      any = true;
+      interrupted = true;
     }
   }
 
@@ -27,13 +27,13 @@ public final class Interrupts {
     try {
       condition.awaitNanos(nanoseconds);
     } catch (InterruptedException e) {
-      any = true;
+      interrupted = true;
     }
   }
 
-  /** Sets the thread's flag if there was an interrupt. */
+  /** Sets the thread's flag if it was interrupted. */
   public void restore() {
-    if (any) {
+    if (interrupted) {
       Thread.currentThread().interrupt();
     }
   }

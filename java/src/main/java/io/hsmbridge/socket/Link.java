@@ -14,8 +14,8 @@ import java.nio.ByteBuffer;
 /** A connection with the daemon, used by one thread at a time: a request, then its answer. */
 final class Link {
 
-  /** Bytes of a request, with its length, before login. */
-  private static final int MOST_BEFORE_LOGIN = MessageWriter.HEADER + (1 << 14);
+  /** Bytes of a request before login, including its header. */
+  private static final int MAX_BEFORE_LOGIN = MessageWriter.HEADER + (1 << 14);
 
   /** The number of a message that answers no request. */
   private static final int NO_REQUEST = 0;
@@ -24,10 +24,8 @@ final class Link {
   private final MessageWriter writer = new MessageWriter();
   private int number;
   private boolean sent;
-  private boolean spent;
-
-  /** Null before {@code hello}. */
-  private Session session;
+  private boolean closing;
+  private Session session; // null before hello
 
   Link(Wire wire) {
     this.wire = wire;
@@ -37,8 +35,8 @@ final class Link {
     return session;
   }
 
-  void joined(Session joined) {
-    session = joined;
+  void setSession(Session session) {
+    this.session = session;
   }
 
   /**
@@ -54,51 +52,41 @@ final class Link {
     number = number == Integer.MAX_VALUE ? 1 : number + 1;
     try {
       ByteBuffer request = writer.request(number, method, arguments);
-      if (!loggedIn && request.remaining() > MOST_BEFORE_LOGIN) {
+      if (!loggedIn && request.remaining() > MAX_BEFORE_LOGIN) {
         throw tooLong(method);
       }
-      return read(answerTo(request, deadline), result);
+      return read(roundTrip(request, deadline), result);
     } finally {
       // Passwords, keys, and what is encrypted or has been decrypted.
       writer.wipeUsed();
     }
   }
 
-  /** Returns what the daemon would answer if it accepted such a long request. */
+  /** Returns the refusal that the daemon would send if it read such a long request. */
   private static HsmException tooLong(Method method) {
     return method == Method.LOGIN
         ? new HsmException(ReturnCodes.PIN_INCORRECT, "No user has a name or a password of such a length.")
         : new HsmException(ReturnCodes.USER_NOT_LOGGED_IN, "Nobody is logged in on this session.");
   }
 
-  private ByteBuffer answerTo(ByteBuffer request, long deadline) throws IOException {
-    try {
-      send(request, deadline);
-    } catch (SocketTimeoutException e) {
-      throw e;
-    } catch (IOException e) {
-      // A daemon that closes the connection may have said why.
-      return lastWords(e, deadline);
-    }
-    return receive(deadline);
-  }
-
-  private void send(ByteBuffer request, long deadline) throws IOException {
+  private ByteBuffer roundTrip(ByteBuffer request, long deadline) throws IOException {
     try {
       wire.write(request, deadline);
-    } finally {
-      // Noted here, because the answer replaces the request in the buffer.
+    } catch (IOException failure) {
       sent = !request.hasRemaining();
+      if (failure instanceof SocketTimeoutException) {
+        throw failure;
+      }
+      // A daemon that closes the connection may have sent the reason.
+      try {
+        return receive(deadline);
+      } catch (IOException e) {
+        failure.addSuppressed(e);
+        throw failure;
+      }
     }
-  }
-
-  private ByteBuffer lastWords(IOException failure, long deadline) throws IOException {
-    try {
-      return receive(deadline);
-    } catch (IOException e) {
-      failure.addSuppressed(e);
-      throw failure;
-    }
+    sent = true;
+    return receive(deadline);
   }
 
   /** Reads a frame, usually with one read. */
@@ -109,7 +97,7 @@ final class Link {
     }
     int length = buffer.getInt(0);
     if (length < 1 || length > MessageWriter.MAX_FRAME) {
-      throw new ProtocolException("the daemon's answer is no frame of this protocol");
+      throw new ProtocolException("the daemon's answer is not a frame of this protocol");
     }
     int end = MessageWriter.HEADER + length;
     buffer = writer.ensureRoomFor(length);
@@ -117,7 +105,7 @@ final class Link {
       wire.read(buffer, deadline);
     }
     // More bytes than the answer mean that the daemon closes the connection.
-    spent = buffer.position() > end;
+    closing = buffer.position() > end;
     return buffer.limit(end).position(MessageWriter.HEADER);
   }
 
@@ -126,10 +114,10 @@ final class Link {
     if (answer.array() != 3) {
       throw new ProtocolException("the daemon's answer does not have three elements");
     }
-    long answered = answer.number();
+    long answerNumber = answer.number();
     long code = answer.number();
-    boolean toNoRequest = answered == NO_REQUEST && code != 0;
-    if (answered != number && !toNoRequest) {
+    boolean toNoRequest = answerNumber == NO_REQUEST && code != 0;
+    if (answerNumber != number && !toNoRequest) {
       throw new ProtocolException("the daemon's answer has another request's number");
     }
     if (code != 0) {
@@ -138,7 +126,7 @@ final class Link {
       if (toNoRequest && session != null) {
         throw new IOException("the daemon ended the connection: " + message);
       }
-      // Before hello, a refusal of no request means that the daemon accepts none at all.
+      // Before hello, a refusal of no request means that the daemon accepts no connection.
       throw new HsmException(code, message);
     }
     T value = result.read(answer);
@@ -146,14 +134,14 @@ final class Link {
     return value;
   }
 
-  /** Tells whether the last request may have reached the daemon. */
+  /** Returns whether the last request may have reached the daemon. */
   boolean wasSent() {
     return sent;
   }
 
   /** Checks that both the session and the connection can still be used. */
   boolean isUsable() {
-    return !spent && !session.hasEnded() && wire.isQuiet();
+    return !closing && !session.hasEnded() && wire.isQuiet();
   }
 
   void close() {

@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.Principal;
 
-/** Checks who owns a daemon: only one of this user or root gets a password. */
+/** Checks the owner of a daemon: only this user's or root's gets a password. */
 public final class Owner {
 
   private static final String ROOT = "root";
@@ -15,9 +15,7 @@ public final class Owner {
 
   private Owner() {}
 
-  /**
-   * Refuses a socket, or a folder, that belongs to another user. A missing one is reported when the caller connects.
-   */
+  /** Refuses a socket or folder of another user. A missing one is reported when the caller connects. */
   static void check(Path socket) throws IOException {
     if (!socket.getFileSystem().supportedFileAttributeViews().contains("owner")) {
       throw new IOException("files have no owners here, so no password is sent there. Use a server with --listen");
@@ -38,7 +36,7 @@ public final class Owner {
     }
   }
 
-  /** Returns the user at the other end; null if the system does not tell, or the JVM lacks the module jdk.net. */
+  /** Returns the user at the other end; null if the system hides it, or the JVM lacks the module jdk.net. */
   private static Principal peer(SocketChannel connected) throws IOException {
     try {
       Object option = Class.forName("jdk.net.ExtendedSocketOptions").getField("SO_PEERCRED").get(null);
@@ -59,21 +57,19 @@ public final class Owner {
     }
   }
 
-  /** Tells whether a user is root or runs this program. */
+  /** Returns whether a user is root or runs this program. */
   public static boolean isTrusted(Principal owner) throws IOException {
     if (isRoot(owner)) {
       return true;
     }
     Principal self = self();
-    // There, the process of a program with special rights, such as to use a low port, belongs to root.
+    // /proc/self belongs to root if the program has special rights, such as to use a low port.
     return self == null || isRoot(self)
         ? owner.getName().equals(System.getProperty("user.name"))
         : owner.equals(self);
   }
 
-  /**
-   * Returns the user as the system knows it, since a program can change the property; null if the system does not tell.
-   */
+  /** Returns this process's user, or null if unknown. Not from user.name, which a program can change. */
   private static Principal self() throws IOException {
     return Files.exists(OWN) ? Files.getOwner(OWN) : null;
   }

@@ -5,14 +5,14 @@ import io.hsmbridge.engine.ReturnCodes;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A login that was refused, and would be repeated though nobody asks for it. Each wrong password brings the account
- * closer to being locked, so the same one is sent only once more. While an account is locked, tries do not count.
+ * A refused login that would be retried automatically. Each wrong password brings the account closer to being locked,
+ * so the same one is sent only once more. Tries do not count while the account is locked.
  */
 public final class RefusedLogin {
 
   private static final long PAUSE = TimeUnit.SECONDS.toNanos(30);
   private static final long PAUSE_WHILE_LOCKED = TimeUnit.SECONDS.toNanos(2);
-  private static final int MOST_WRONG = 2;
+  private static final int MAX_WRONG = 2;
 
   private final StoredLogin login;
   private final HsmException refusal;
@@ -27,7 +27,7 @@ public final class RefusedLogin {
     this.wrong = isLocked() ? before : before + 1;
   }
 
-  /** Tells whether a refusal is about the user's name, password or account. */
+  /** Returns whether a refusal is about the user's name, password or account. */
   public static boolean isAboutCredentials(HsmException e) {
     return e.code() == ReturnCodes.PIN_INCORRECT || e.code() == ReturnCodes.PIN_LOCKED;
   }
@@ -36,13 +36,13 @@ public final class RefusedLogin {
     return refusal.code() == ReturnCodes.PIN_LOCKED;
   }
 
-  /** Tells whether a login may be tried now. */
+  /** Returns whether a login may be tried now. */
   public boolean allows(StoredLogin next) {
     if (!login.equals(next)) {
       return true;
     }
     long passed = System.nanoTime() - since;
-    return isLocked() ? passed >= PAUSE_WHILE_LOCKED : wrong < MOST_WRONG && passed >= PAUSE;
+    return isLocked() ? passed >= PAUSE_WHILE_LOCKED : wrong < MAX_WRONG && passed >= PAUSE;
   }
 
   public HsmException refusal() {
@@ -50,7 +50,7 @@ public final class RefusedLogin {
   }
 
   /** Returns the exception for operations that fail without another try. */
-  HsmException again() {
+  HsmException asException() {
     return new HsmException(
         refusal.code(),
         refusal.getMessage() + " After a new connection, HSM_USER and HSM_PASSWORD no longer log in. "

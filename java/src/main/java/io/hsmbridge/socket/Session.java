@@ -26,29 +26,29 @@ final class Session {
 
   /** Opens a session with the first request of a link. */
   static void open(Link link, ClientOptions options, long deadline) throws IOException {
-    Map<String, Object> wanted = new HashMap<>(options.rules());
+    Map<String, Object> request = new HashMap<>(options.rules());
     if (options.cluster() != null) {
-      wanted.put("cluster", options.cluster());
+      request.put("cluster", options.cluster());
     }
-    link.joined(new Session(hello(link, wanted, deadline)));
+    link.setSession(new Session(hello(link, request, deadline)));
   }
 
   /** Joins the session with the first request of another link. */
   void join(Link link, long deadline) throws IOException {
     hello(link, new HashMap<>(Map.of("session", token)), deadline);
-    link.joined(this);
+    link.setSession(this);
   }
 
   /** Sends the request, and returns the session's token. */
-  private static byte[] hello(Link link, Map<String, Object> wanted, long deadline) throws IOException {
+  private static byte[] hello(Link link, Map<String, Object> request, long deadline) throws IOException {
     String version = Session.class.getPackage().getImplementationVersion();
-    wanted.put("client", "hsmbridge-jce " + (version == null ? "?" : version));
+    request.put("client", "hsmbridge-jce " + (version == null ? "?" : version));
     Map<String, Object> answer =
-        link.exchange(Method.HELLO, MessageReader::template, false, deadline, List.of(VERSION), wanted);
+        link.exchange(Method.HELLO, MessageReader::template, false, deadline, List.of(VERSION), request);
     if (!Long.valueOf(VERSION).equals(answer.get("protocol"))) {
       throw new ProtocolException("the daemon speaks version " + answer.get("protocol") + " of the protocol");
     }
-    if (wanted.get("as_aws") instanceof String asked && !asked.matches(NOT_STRICT) && !answer.containsKey("as_aws")) {
+    if (request.get("as_aws") instanceof String mode && !mode.matches(NOT_STRICT) && !answer.containsKey("as_aws")) {
       throw new HsmException(
           ReturnCodes.ACTION_PROHIBITED,
           "The daemon is of an older release, which has no strict mode: update it, or unset HSMBRIDGE_AS_AWS.");
@@ -59,7 +59,7 @@ final class Session {
     return token;
   }
 
-  /** Tells whether the session has ended, so that its links must be closed. */
+  /** Returns whether the session has ended, so that its links must be closed. */
   boolean hasEnded() {
     return ended;
   }

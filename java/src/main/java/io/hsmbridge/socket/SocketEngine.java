@@ -20,7 +20,7 @@ import java.util.function.Consumer;
 import java.util.logging.Level;
 
 /**
- * A session with a daemon, over one socket or several; docs/protocol.md says what they carry. Connections that break
+ * A session with a daemon, over one socket or several; see docs/protocol.md. Connections that break
  * are replaced, and the session is logged in again if the daemon has lost it. An operation that changes nothing in the
  * HSM is repeated if its connection breaks.
  *
@@ -28,35 +28,35 @@ import java.util.logging.Level;
  */
 public final class SocketEngine extends Engine {
 
-  private static final long CLOSING = Duration.ofSeconds(1).toNanos();
+  private static final long CLOSE_TIMEOUT = Duration.ofSeconds(1).toNanos();
 
-  /** How often an operation that changes nothing can be tried within its time if no answer comes. */
+  /** A repeatable operation's time is divided into this many tries. */
   private static final int TRIES = 4;
 
   private final Endpoint endpoint;
   private final long timeout;
   private final boolean retries;
-  private final Sessions sessions;
-  private final Pool pool;
+  private final SessionKeeper sessions;
+  private final LinkPool pool;
 
   private SocketEngine(Endpoint endpoint, ClientOptions options) {
     this.endpoint = endpoint;
     this.timeout = options.requestTimeout().toNanos();
     this.retries = options.retry();
-    this.sessions = new Sessions(endpoint, options);
-    this.pool = new Pool(sessions::open, options.maxConnections());
+    this.sessions = new SessionKeeper(endpoint, options);
+    this.pool = new LinkPool(sessions::open, options.maxConnections());
   }
 
   /**
-   * Opens a session that nobody has logged in to, or throws the daemon's refusal. If none answers there, the code is
-   * {@code DEVICE_REMOVED}, and the cause an {@link IOException}.
+   * Opens a session without a login. If no daemon answers, throws {@code DEVICE_REMOVED} with an {@link IOException} as
+   * its cause.
    */
   public static SocketEngine open(Endpoint endpoint, ClientOptions options) {
     SocketEngine engine = new SocketEngine(endpoint, options);
     // Connecting and hello each have a connect timeout; an endpoint that first starts the daemon takes longer.
     long longest = Math.max(engine.timeout, 2 * options.connectTimeout().toNanos());
     try {
-      engine.pool.give(engine.pool.take(System.nanoTime() + longest));
+      engine.pool.release(engine.pool.take(System.nanoTime() + longest));
       return engine;
     } catch (IOException e) {
       String message = "No daemon answers at " + endpoint + ": " + Quoting.reason(e) + ".";
@@ -72,17 +72,17 @@ public final class SocketEngine extends Engine {
   @Override
   public void login(String user, byte[] password) {
     StoredLogin next = new StoredLogin(user, password);
-    call(Method.LOGIN, answer -> remembered(answer, next), user, next.password());
+    call(Method.LOGIN, answer -> rememberLogin(answer, next), user, next.password());
   }
 
   /** Ends the login. If the connection breaks meanwhile, ends the whole session. */
   @Override
   public void logout() {
-    boolean was = sessions.login.isKnown();
+    boolean wasLoggedIn = sessions.login.isLoggedIn();
     try {
-      call(Method.LOGOUT, answer -> remembered(answer, null));
+      call(Method.LOGOUT, answer -> rememberLogin(answer, null));
     } catch (HsmException e) {
-      if (e.code() != ReturnCodes.DEVICE_REMOVED || !was) {
+      if (e.code() != ReturnCodes.DEVICE_REMOVED || !wasLoggedIn) {
         throw e;
       }
       sessions.forget();
@@ -90,7 +90,7 @@ public final class SocketEngine extends Engine {
     }
   }
 
-  private Void remembered(MessageReader answer, StoredLogin login) throws IOException {
+  private Void rememberLogin(MessageReader answer, StoredLogin login) throws IOException {
     answer.nil();
     sessions.login.remember(login);
     return null;
@@ -99,20 +99,16 @@ public final class SocketEngine extends Engine {
   /** Ends the session, within a second even if the daemon does not answer. */
   @Override
   public void close() {
-    Link last = pool.closing();
-    if (last != null) {
-      endSession(last);
-    }
-    pool.close();
-  }
-
-  private static void endSession(Link link) {
+    Link last = pool.beginClose();
     try {
-      link.exchange(Method.CLOSE, MessageReader::nil, false, System.nanoTime() + CLOSING);
+      if (last != null) {
+        last.exchange(Method.CLOSE, MessageReader::nil, false, System.nanoTime() + CLOSE_TIMEOUT);
+      }
     } catch (IOException | HsmException e) {
       // The session ends anyway, with its last link.
       Log.LOGGER.log(Level.FINE, "The session was not closed in order", e);
     }
+    pool.close();
   }
 
   @Override
@@ -125,24 +121,24 @@ public final class SocketEngine extends Engine {
       try {
         link = pool.take(deadline);
         T value = exchange(link, method, result, deadline, arguments);
-        pool.give(link);
+        pool.release(link);
         return value;
       } catch (HsmException e) {
         boolean temporary = isTemporary(e, link);
         if (link != null) {
-          pool.give(link);
+          pool.release(link);
         }
         if (!temporary) {
           throw e;
         }
         failure = e;
       } catch (IOException e) {
-        boolean undecided = link != null && link.wasSent() && !method.repeatable;
+        boolean outcomeUnknown = link != null && link.wasSent() && !method.repeatable;
         if (link != null) {
           replace(link, method, e instanceof SocketTimeoutException);
         }
-        failure = connectionLost(method, undecided, e);
-        if (undecided) {
+        failure = connectionLost(method, outcomeUnknown, e);
+        if (outcomeUnknown) {
           throw failure;
         }
       } catch (RuntimeException | Error e) {
@@ -153,7 +149,7 @@ public final class SocketEngine extends Engine {
         throw e;
       }
       backoff = backoff == null ? new Backoff(deadline, failure.code() == ReturnCodes.DEVICE_BUSY) : backoff;
-      if (!retries || pool.isClosed() || !backoff.waitsForNext()) {
+      if (!retries || pool.isClosed() || !backoff.awaitNextTry()) {
         throw failure;
       }
       Log.LOGGER.log(Level.INFO, "Trying once more: {0}", failure.getMessage());
@@ -162,7 +158,7 @@ public final class SocketEngine extends Engine {
 
   private <T> T exchange(Link link, Method method, Result<T> result, long deadline, Object... arguments)
       throws IOException {
-    boolean loggedIn = sessions.login.isKnown();
+    boolean loggedIn = sessions.login.isLoggedIn();
     if (!method.changesLogin()) {
       return link.exchange(method, result, loggedIn, deadlineOfTry(method, deadline), arguments);
     }
@@ -184,7 +180,7 @@ public final class SocketEngine extends Engine {
     return method.repeatable && retries && part - deadline < 0 ? part : deadline;
   }
 
-  /** Tells whether a refusal is temporary: nothing was done, and the next try may succeed. */
+  /** Returns whether a refusal is temporary: nothing was done, and the next try may succeed. */
   private static boolean isTemporary(HsmException e, Link link) {
     if (e.code() == ReturnCodes.SESSION_HANDLE_INVALID && link != null) {
       link.session().end();
@@ -193,11 +189,10 @@ public final class SocketEngine extends Engine {
     return e.code() == ReturnCodes.DEVICE_BUSY || e.code() == ReturnCodes.SESSION_COUNT;
   }
 
-  /** Takes a broken link out of use. */
   private void replace(Link link, Method method, boolean timedOut) {
     boolean unknown = method.changesLogin() && link.wasSent();
     if (unknown) {
-      // It is not known who is logged in to this session.
+      // The session's login is unknown now.
       link.session().end();
       link.close();
     }
@@ -207,17 +202,17 @@ public final class SocketEngine extends Engine {
     }
   }
 
-  private HsmException connectionLost(Method method, boolean undecided, IOException e) {
+  private HsmException connectionLost(Method method, boolean outcomeUnknown, IOException e) {
     if (pool.isClosed()) {
-      return Pool.closedSession();
+      return LinkPool.closedError();
     }
-    String outcome = undecided
-        ? " It may have been carried out: look whether it was, before you do it again."
+    String outcome = outcomeUnknown
+        ? " It may have been carried out: check that before you do it again."
         : " It was not carried out, or changed nothing: do it again.";
     return new HsmException(
         ReturnCodes.DEVICE_REMOVED,
         method + " got no answer from " + endpoint + ": " + Quoting.reason(e) + "." + outcome
-            + " The next operation connects again; `hsmbridge status` tells whether the daemon runs.");
+            + " The next operation connects again; `hsmbridge status` shows whether the daemon runs.");
   }
 
   @Override
@@ -230,10 +225,10 @@ public final class SocketEngine extends Engine {
       }
     }
     // An older daemon does not have the method, but can export a derived key.
-    Map<String, Object> ofSession = new HashMap<>(template);
-    ofSession.remove(Attributes.LABEL);
-    ofSession.put(Attributes.TOKEN, false);
-    long secret = derive(baseKey, mechanism, parameter, ofSession);
+    Map<String, Object> sessionTemplate = new HashMap<>(template);
+    sessionTemplate.remove(Attributes.LABEL);
+    sessionTemplate.put(Attributes.TOKEN, false);
+    long secret = derive(baseKey, mechanism, parameter, sessionTemplate);
     try {
       return export(secret);
     } finally {

@@ -13,14 +13,10 @@ import java.nio.channels.SocketChannel;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/**
- * A Unix domain socket, or one of TCP. An interrupt does not end a read or a write, but sets the thread's flag: it would
- * close a channel that blocks, so this one waits in a selector.
- */
+/** A Unix domain or TCP socket. It waits in a selector, because an interrupt would close a blocking channel. */
 final class SocketWire implements Wire {
 
-  /** Nothing to do for a key that is ready: it is the only one. */
-  private static final Consumer<SelectionKey> NO_MORE = key -> {};
+  private static final Consumer<SelectionKey> IGNORE_KEY = key -> {};
 
   private final SocketChannel channel;
   private final Selector selector;
@@ -35,22 +31,17 @@ final class SocketWire implements Wire {
 
   /** Connects a new channel, which is closed if that fails. */
   static SocketWire connect(SocketChannel channel, SocketAddress address, long deadline) throws IOException {
-    SocketWire connected = null;
     Selector selector = null;
     try {
       selector = Selector.open();
       SocketWire wire = new SocketWire(channel, selector);
-      if (!channel.connect(address)) {
-        do {
-          wire.await(SelectionKey.OP_CONNECT, deadline);
-        } while (!channel.finishConnect());
+      for (boolean connected = channel.connect(address); !connected; connected = channel.finishConnect()) {
+        wire.await(SelectionKey.OP_CONNECT, deadline);
       }
-      connected = wire;
       return wire;
-    } finally {
-      if (connected == null) {
-        close(channel, selector);
-      }
+    } catch (IOException | RuntimeException | Error e) {
+      close(channel, selector);
+      throw e;
     }
   }
 
@@ -86,7 +77,7 @@ final class SocketWire implements Wire {
     try {
       key.interestOps(operation);
       long left = deadline - System.nanoTime();
-      while (selector.select(NO_MORE, Math.max(1, TimeUnit.NANOSECONDS.toMillis(left))) == 0) {
+      while (selector.select(IGNORE_KEY, Math.max(1, TimeUnit.NANOSECONDS.toMillis(left))) == 0) {
         left = deadline - System.nanoTime();
         if (left <= 0) {
           throw new SocketTimeoutException("no answer in time");
@@ -119,8 +110,7 @@ final class SocketWire implements Wire {
     try (selector) {
       channel.close();
     } catch (IOException e) {
-      // There is nothing to do about it, and no answer is lost.
-      return;
+      // Nothing can be done about it, and no answer is lost.
     }
   }
 }

@@ -17,15 +17,15 @@ import javax.net.ssl.SSLContext;
  */
 public record TlsEndpoint(String host, int port, SSLContext context) implements Endpoint {
 
-  /** Has the system find out within a minute that a connection is dead: routers forget those that are quiet. */
+  /** Detects a dead connection within a minute: routers forget idle ones. */
   private static final Map<String, Integer> KEEP_ALIVE =
       Map.of("TCP_KEEPIDLE", 30, "TCP_KEEPINTERVAL", 10, "TCP_KEEPCOUNT", 3);
 
   @Override
   public Wire connect(Duration timeout) throws IOException {
     long deadline = System.nanoTime() + timeout.toNanos();
-    InetSocketAddress proxy = SocksProxy.of(authority());
-    if (proxy != null && SocksProxy.resolves(host)) {
+    InetSocketAddress proxy = SocksProxy.addressFor(authority());
+    if (proxy != null && SocksProxy.canResolve(host)) {
       try {
         return connect(InetSocketAddress.createUnresolved(host, port), proxy, deadline);
       } catch (NoRouteToHostException | EOFException e) {
@@ -45,7 +45,6 @@ public record TlsEndpoint(String host, int port, SSLContext context) implements 
     }
     SocketChannel channel = SocketChannel.open();
     SocketWire plain = SocketWire.connect(channel, next, deadline);
-    boolean secured = false;
     try {
       channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
       keepAlive(channel);
@@ -53,13 +52,11 @@ public record TlsEndpoint(String host, int port, SSLContext context) implements 
         new SocksProxy(proxy, plain, deadline).forward(address);
       }
       TlsWire wire = new TlsWire(plain, context.createSSLEngine(host, port));
-      wire.shakeHands(deadline);
-      secured = true;
+      wire.handshake(deadline);
       return wire;
-    } finally {
-      if (!secured) {
-        plain.close();
-      }
+    } catch (IOException | RuntimeException | Error e) {
+      plain.close();
+      throw e;
     }
   }
 

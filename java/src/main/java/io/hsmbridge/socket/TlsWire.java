@@ -12,26 +12,18 @@ import javax.net.ssl.SSLEngineResult.Status;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 
-/**
- * TLS 1.3 over another connection. Threads are marked while they use it, so that TLS does not use this provider's
- * algorithms.
- */
+/** TLS 1.3 over another connection. It marks its threads, so that TLS does not use this provider's algorithms. */
 final class TlsWire implements Wire {
 
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
   private final Wire plain;
   private final SSLEngine engine;
-
-  /** What has come and is not decrypted yet. */
-  private final ByteBuffer received;
-
-  /** What is decrypted and not read yet. */
-  private final ByteBuffer decrypted;
-
+  private final ByteBuffer received; // not decrypted yet
+  private final ByteBuffer decrypted; // not read yet
   private final ByteBuffer sent;
 
-  /** Takes a connection on which nothing was sent yet; {@link #shakeHands} comes next. */
+  /** Wraps an unused connection; call {@link #handshake} next. */
   TlsWire(Wire plain, SSLEngine engine) {
     this.plain = plain;
     this.engine = engine;
@@ -45,23 +37,22 @@ final class TlsWire implements Wire {
     sent = ByteBuffer.allocate(engine.getSession().getPacketBufferSize());
   }
 
-  /** Makes the connection secure; throws SSLException if the server is not trusted, or does not trust the client. */
-  void shakeHands(long deadline) throws IOException {
-    SoftwareOnlyThreads.runMarked(
-        () -> {
-          engine.beginHandshake();
-          try {
-            goOn(deadline);
-          } catch (SSLException e) {
-            tellWhy(e, deadline);
-            throw e;
-          }
-          return null;
-        });
+  /** Does the handshake; throws SSLException if either side does not trust the other. */
+  void handshake(long deadline) throws IOException {
+    SoftwareOnlyThreads.runMarked(() -> {
+      engine.beginHandshake();
+      try {
+        continueHandshake(deadline);
+      } catch (SSLException e) {
+        sendAlert(e, deadline);
+        throw e;
+      }
+      return null;
+    });
   }
 
-  /** Lets the server's log have the reason, unless it came from the server. */
-  private void tellWhy(SSLException failure, long deadline) {
+  /** Sends the reason for a failure to the server, unless it came from there. */
+  private void sendAlert(SSLException failure, long deadline) {
     try {
       encrypt(NOTHING, deadline);
     } catch (IOException e) {
@@ -69,8 +60,7 @@ final class TlsWire implements Wire {
     }
   }
 
-  /** Does what a handshake needs next, until it is over. */
-  private void goOn(long deadline) throws IOException {
+  private void continueHandshake(long deadline) throws IOException {
     HandshakeStatus next = engine.getHandshakeStatus();
     while (next != HandshakeStatus.NOT_HANDSHAKING) {
       if (next == HandshakeStatus.NEED_TASK) {
@@ -86,13 +76,12 @@ final class TlsWire implements Wire {
 
   @Override
   public void write(ByteBuffer bytes, long deadline) throws IOException {
-    SoftwareOnlyThreads.runMarked(
-        () -> {
-          while (bytes.hasRemaining()) {
-            encrypt(bytes, deadline);
-          }
-          return null;
-        });
+    SoftwareOnlyThreads.runMarked(() -> {
+      while (bytes.hasRemaining()) {
+        encrypt(bytes, deadline);
+      }
+      return null;
+    });
   }
 
   /** Sends a record. */
@@ -106,14 +95,13 @@ final class TlsWire implements Wire {
   @Override
   public void read(ByteBuffer buffer, long deadline) throws IOException {
     if (!decrypted.hasRemaining()) {
-      SoftwareOnlyThreads.runMarked(
-          () -> {
-            while (!decrypted.hasRemaining()) {
-              decrypt(deadline);
-              goOn(deadline);
-            }
-            return null;
-          });
+      SoftwareOnlyThreads.runMarked(() -> {
+        while (!decrypted.hasRemaining()) {
+          decrypt(deadline);
+          continueHandshake(deadline);
+        }
+        return null;
+      });
     }
     int end = decrypted.limit();
     decrypted.limit(Math.min(end, decrypted.position() + buffer.remaining()));
@@ -127,7 +115,7 @@ final class TlsWire implements Wire {
   /** Decrypts the next record, or receives more of it. */
   private void decrypt(long deadline) throws IOException {
     SSLEngineResult result = engine.unwrap(received.flip(), decrypted.clear());
-    // The engine decrypts where the data are.
+    // The engine decrypts in place, so wipe the plaintext.
     Arrays.fill(received.array(), 0, received.position(), (byte) 0);
     received.compact();
     decrypted.flip();

@@ -18,17 +18,17 @@ public record UnixEndpoint(Path socket) implements Endpoint {
 
   private static final long PAUSE = TimeUnit.MILLISECONDS.toNanos(20);
 
-  /** Says why no daemon can be reached at this path, or returns null. */
+  /** Returns the reason why this path cannot be used, or null. */
   public String refusal() {
     if (SystemText.isWindows()) {
       return "its daemon does not run on Windows";
     }
-    // The JDK takes two bytes less than sun_path has, in the encoding of file names.
-    int longest = SystemText.isMac() ? 102 : 106;
+    // The JDK accepts two bytes less than sun_path has, in the encoding of file names.
+    int maxLength = SystemText.isMac() ? 102 : 106;
     int length = socket.toString().getBytes(Charset.forName(System.getProperty("sun.jnu.encoding", "UTF-8"))).length;
-    return length <= longest
+    return length <= maxLength
         ? null
-        : "its path has " + length + " bytes, and the JDK takes at most " + longest + " for a socket";
+        : "its path has " + length + " bytes, and the JDK takes at most " + maxLength + " for a socket";
   }
 
   @Override
@@ -43,11 +43,11 @@ public record UnixEndpoint(Path socket) implements Endpoint {
       while (true) {
         SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX);
         try {
-          return connected(channel, deadline);
+          return connectAndCheckOwner(channel, deadline);
         } catch (ConnectException e) {
           throw e;
         } catch (SocketException e) {
-          // So it is while more clients come than the daemon takes at a time; the system does not wait then.
+          // The daemon's backlog may be full; a non-blocking connect then fails at once.
           if (!Files.isWritable(socket) || System.nanoTime() > deadline) {
             throw new ConnectException(e.getMessage());
           }
@@ -59,7 +59,7 @@ public record UnixEndpoint(Path socket) implements Endpoint {
     }
   }
 
-  private Wire connected(SocketChannel channel, long deadline) throws IOException {
+  private Wire connectAndCheckOwner(SocketChannel channel, long deadline) throws IOException {
     Wire wire = SocketWire.connect(channel, UnixDomainSocketAddress.of(socket), deadline);
     try {
       Owner.check(channel);

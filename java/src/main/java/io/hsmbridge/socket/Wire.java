@@ -5,32 +5,18 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A connection. One thread uses it at a time; any thread may close it, which ends a read or a write of another thread.
+ * A connection for one thread at a time; any thread may close it, which ends a blocked read or write. Deadlines are
+ * values of {@link System#nanoTime}, and passing one throws {@link java.net.SocketTimeoutException}.
  */
 public interface Wire extends Closeable {
 
-  /**
-   * Sends all that remains in a buffer.
-   *
-   * @param bytes if the connection breaks, they are gone from the buffer if all of them may have been sent
-   * @param deadline in {@link System#nanoTime}
-   * @throws java.net.SocketTimeoutException if the deadline passes
-   * @throws IOException if the connection breaks
-   */
+  /** Sends the rest of a buffer. After a failure, the buffer is empty if all of it may have been sent. */
   void write(ByteBuffer bytes, long deadline) throws IOException;
 
-  /**
-   * Waits for bytes, and reads those that have arrived, as many as the buffer has room for.
-   *
-   * @param buffer with room for one byte at least
-   * @param deadline in {@link System#nanoTime}
-   * @throws java.io.EOFException if the peer has closed the connection
-   * @throws java.net.SocketTimeoutException if the deadline passes
-   * @throws IOException if the connection breaks
-   */
+  /** Waits for bytes, and reads them into a buffer that has room; throws EOFException if the peer has closed. */
   void read(ByteBuffer buffer, long deadline) throws IOException;
 
-  /** Tells, without waiting, whether the connection is usable: the peer has neither closed it nor sent anything. */
+  /** Returns, without waiting, whether the peer has neither closed the connection nor sent anything. */
   boolean isQuiet();
 
   /** Closes the connection; never fails, and does not wait for the peer. */

@@ -12,7 +12,7 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 
 /** The links of a session. A thread gets the one that was used last, so that as few as possible are in use. */
-final class Pool {
+final class LinkPool {
 
   /** Opens a link that has joined the session. */
   @FunctionalInterface
@@ -20,33 +20,28 @@ final class Pool {
     Link open(long deadline) throws IOException;
   }
 
-  /** Pause before another link is opened after the daemon had no room for one; the others must do. */
-  private static final long CROWDED = TimeUnit.SECONDS.toNanos(1);
+  /** After the daemon had no room for another link, use only the existing ones for this long. */
+  private static final long FULL_PAUSE = TimeUnit.SECONDS.toNanos(1);
 
-  /** Fair, so that nobody waits for ever for a link while others use it again and again. */
+  /** Fair, so that no thread starves while others reuse a link. */
   private final ReentrantLock lock = new ReentrantLock(true);
 
   private final Condition change = lock.newCondition();
   private final Deque<Link> idle = new ArrayDeque<>();
-
-  /** The links that are idle or in use. */
-  private final Set<Link> all = new HashSet<>();
-
+  private final Set<Link> all = new HashSet<>(); // idle or in use
   private final Opener opener;
-  private final int most;
+  private final int maxLinks;
+  private int opening; // links that are being opened
 
-  /** How many links are being opened. */
-  private int opening;
-
-  /** A link that broke is closed when another one has joined, because the session ends with its last link. */
+  /** A broken link is closed only after another one has joined, because the session ends with its last link. */
   private Link broken;
 
-  private long crowdedUntil = System.nanoTime();
+  private long fullUntil = System.nanoTime();
   private volatile boolean closed;
 
-  Pool(Opener opener, int most) {
+  LinkPool(Opener opener, int maxLinks) {
     this.opener = opener;
-    this.most = most;
+    this.maxLinks = maxLinks;
   }
 
   /**
@@ -58,9 +53,9 @@ final class Pool {
    */
   Link take(long deadline) throws IOException {
     while (true) {
-      Link link = idleOrPlace(deadline);
+      Link link = takeIdleOrReserve(deadline);
       if (link == null) {
-        link = opened(deadline);
+        link = open(deadline);
         if (link != null) {
           return link;
         }
@@ -72,12 +67,12 @@ final class Pool {
     }
   }
 
-  /** Returns an idle link; or null, and the caller must open one. */
-  private Link idleOrPlace(long deadline) {
+  /** Returns an idle link, or null if the caller must open one. */
+  private Link takeIdleOrReserve(long deadline) {
     Interrupts interrupts = new Interrupts();
     lock.lock();
     try {
-      while (!closed && idle.isEmpty() && !hasPlace()) {
+      while (!closed && idle.isEmpty() && !mayOpen()) {
         long left = deadline - System.nanoTime();
         if (left <= 0) {
           throw new HsmException(
@@ -86,10 +81,10 @@ final class Pool {
                   + ". None became free in time: use fewer threads.");
         }
         // Nothing signals that the daemon may have room again.
-        interrupts.await(change, Math.min(left, CROWDED));
+        interrupts.await(change, Math.min(left, FULL_PAUSE));
       }
       if (closed) {
-        throw closedSession();
+        throw closedError();
       }
       Link link = idle.pollLast();
       opening += link == null ? 1 : 0;
@@ -100,38 +95,39 @@ final class Pool {
     }
   }
 
-  private boolean hasPlace() {
+  private boolean mayOpen() {
     int open = all.size() + opening;
-    return open == 0 || open < most && System.nanoTime() - crowdedUntil >= 0;
+    return open == 0 || open < maxLinks && System.nanoTime() - fullUntil >= 0;
   }
 
-  /** Opens a link; returns null if the daemon has no room for it, but there are others. */
-  private Link opened(long deadline) throws IOException {
+  /** Opens a link; returns null if the daemon has no room for it, but other links exist. */
+  private Link open(long deadline) throws IOException {
     Link link = null;
     try {
       link = opener.open(deadline);
     } catch (HsmException e) {
-      if (e.code() != ReturnCodes.SESSION_COUNT || !isCrowded()) {
+      if (e.code() != ReturnCodes.SESSION_COUNT || !pauseOpening()) {
         throw e;
       }
     } finally {
-      enter(link);
+      finishOpening(link);
     }
     return link;
   }
 
-  private boolean isCrowded() {
+  /** Opens no more links for a while; returns whether there are any. */
+  private boolean pauseOpening() {
     lock.lock();
     try {
-      crowdedUntil = System.nanoTime() + CROWDED;
+      fullUntil = System.nanoTime() + FULL_PAUSE;
       return !all.isEmpty();
     } finally {
       lock.unlock();
     }
   }
 
-  /** Changes the pool, and wakes a thread that may find a link or a place now. */
-  private void changing(Runnable work) {
+  /** Changes the pool, and wakes a thread that may now find a link or open one. */
+  private void update(Runnable work) {
     lock.lock();
     try {
       work.run();
@@ -141,9 +137,9 @@ final class Pool {
     }
   }
 
-  /** Adds a link that was opened; or null, if it could not be. */
-  private void enter(Link link) {
-    changing(() -> {
+  /** Adds a link that was opened; null if opening failed. */
+  private void finishOpening(Link link) {
+    update(() -> {
       opening--;
       if (link != null) {
         all.add(link);
@@ -162,28 +158,28 @@ final class Pool {
     }
   }
 
-  /** Returns a link that can be used again. */
-  void give(Link link) {
-    changing(() -> idle.addLast(link));
+  /** Puts a usable link back. */
+  void release(Link link) {
+    update(() -> idle.addLast(link));
   }
 
   private void drop(Link link) {
     link.close();
-    changing(() -> all.remove(link));
+    update(() -> all.remove(link));
   }
 
   /** Takes a broken link out of use; the next operation opens another one. */
   void replace(Link link) {
-    changing(() -> {
+    update(() -> {
       closeBroken();
       broken = link;
       all.remove(link);
     });
   }
 
-  /** Closes the idle links, which may be broken without a sign of it. */
+  /** Closes the idle links, which may be broken without showing it. */
   void closeIdle() {
-    changing(() -> {
+    update(() -> {
       idle.forEach(Link::close);
       all.removeAll(idle);
       idle.clear();
@@ -195,12 +191,12 @@ final class Pool {
     return closed;
   }
 
-  static HsmException closedSession() {
+  static HsmException closedError() {
     return new HsmException(ReturnCodes.SESSION_CLOSED, "The session has been closed. Open another one.");
   }
 
   /** Closes the pool to all threads, and returns an idle link, if there is one, for the session's last request. */
-  Link closing() {
+  Link beginClose() {
     lock.lock();
     try {
       closed = true;
@@ -213,7 +209,7 @@ final class Pool {
 
   /** Closes every link, even if it is in use. */
   void close() {
-    changing(() -> {
+    update(() -> {
       closeBroken();
       all.forEach(Link::close);
       idle.clear();

@@ -9,22 +9,19 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.logging.Level;
 
-/** Logs in to a new session as to the last one. Whoever changes the login holds the lock of {@link Sessions}. */
-final class LoginAgain {
+/** Repeats the login in a new session. Changing the login requires the lock of {@link SessionKeeper}. */
+final class Relogin {
 
   private final Endpoint endpoint;
   private volatile StoredLogin login;
   private volatile Consumer<BiConsumer<String, byte[]>> source;
+  private RefusedLogin refused; // null unless repeating the login failed
 
-  /** Why the last login could not be repeated; null if it could. */
-  private RefusedLogin refused;
-
-  LoginAgain(Endpoint endpoint) {
+  Relogin(Endpoint endpoint) {
     this.endpoint = endpoint;
   }
 
-  /** Tells whether somebody is logged in. */
-  boolean isKnown() {
+  boolean isLoggedIn() {
     return login != null;
   }
 
@@ -34,22 +31,21 @@ final class LoginAgain {
     login = next;
   }
 
-  /** Sets where to read the login again if it is refused. */
+  /** Sets the source of a fresh login, for when the stored one is refused. */
   void readFrom(Consumer<BiConsumer<String, byte[]>> next) {
     source = next;
   }
 
-  /** Logs in, if somebody was in the last session; throws if the daemon refuses, or did so a short time ago. */
-  void to(Link link, long deadline) throws IOException {
-    StoredLogin again = refused == null ? login : read();
+  /** Repeats the last session's login, if any; throws if the daemon refuses it, or did so recently. */
+  void repeatOn(Link link, long deadline) throws IOException {
+    StoredLogin again = refused == null ? login : readFreshLogin();
     if (again == null) {
       return;
     }
     try {
       link.exchange(Method.LOGIN, MessageReader::nil, false, deadline, again.user(), again.password());
     } catch (HsmException e) {
-      Log.LOGGER.log(
-          Level.WARNING, "Could not log in again at {0}: {1}", new Object[] {endpoint, e.getMessage()});
+      Log.LOGGER.log(Level.WARNING, "Could not log in again at {0}: {1}", new Object[] {endpoint, e.getMessage()});
       if (RefusedLogin.isAboutCredentials(e)) {
         // The same wrong password must not be sent again and again.
         refused = source == null ? null : new RefusedLogin(again, e, refused);
@@ -63,12 +59,11 @@ final class LoginAgain {
         endpoint);
   }
 
-  /** Returns the login to try after the last one was refused. */
-  private StoredLogin read() {
+  private StoredLogin readFreshLogin() {
     StoredLogin[] read = new StoredLogin[1];
     source.accept((user, password) -> read[0] = new StoredLogin(user, password));
     if (read[0] == null || !refused.allows(read[0])) {
-      throw refused.again();
+      throw refused.asException();
     }
     return read[0];
   }

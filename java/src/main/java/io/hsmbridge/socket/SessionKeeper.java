@@ -9,26 +9,26 @@ import java.net.SocketException;
 import java.time.Duration;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** Opens links of the current session. If that has ended, opens a new one and logs in again. */
-final class Sessions {
+/** Opens links in the current session; if that has ended, opens a new one and logs in again. */
+final class SessionKeeper {
 
   /** Held while a session is opened, and while the login changes. */
   final ReentrantLock lock = new ReentrantLock();
 
-  final LoginAgain login;
+  final Relogin login;
   private final Endpoint endpoint;
   private final ClientOptions options;
-  private final Duration timeout;
+  private final long timeout;
   private volatile Session current;
 
-  Sessions(Endpoint endpoint, ClientOptions options) {
+  SessionKeeper(Endpoint endpoint, ClientOptions options) {
     this.endpoint = endpoint;
     this.options = options;
-    this.timeout = options.connectTimeout();
-    this.login = new LoginAgain(endpoint);
+    this.timeout = options.connectTimeout().toNanos();
+    this.login = new Relogin(endpoint);
   }
 
-  /** Forgets the login, and ends the session, where it may still be valid. */
+  /** Forgets the login, and ends the session in which it may still be valid. */
   void forget() {
     lock.lock();
     try {
@@ -41,10 +41,7 @@ final class Sessions {
     }
   }
 
-  /**
-   * Opens a link of the current session; if that has ended, opens a new session and logs in. Throws HsmException if the
-   * daemon refuses the connection or the login, and IOException if there is no connection, or it breaks.
-   */
+  /** Opens a link; throws HsmException if the daemon refuses it or the login, and IOException without a connection. */
   Link open(long deadline) throws IOException {
     if (SoftwareOnlyThreads.isMarked()) {
       throw new HsmException(
@@ -71,41 +68,38 @@ final class Sessions {
   private Link openAt(Endpoint place, long deadline) throws IOException {
     Link link = connect(place, deadline);
     try {
-      return entered(link, deadline);
+      return attachOrClose(link, deadline);
     } catch (EOFException | SocketException e) {
-      // The daemon stopped just after it had accepted the connection. The next connection finds or starts another one.
-      return entered(connect(place, deadline), deadline);
+      // The daemon stopped right after accepting the connection. The next connection finds or starts another one.
+      return attachOrClose(connect(place, deadline), deadline);
     }
   }
 
   private Link connect(Endpoint place, long deadline) throws IOException {
     long left = Math.max(deadline - System.nanoTime(), 1_000_000);
-    return new Link(place.connect(timeout.toNanos() < left ? timeout : Duration.ofNanos(left)));
+    return new Link(place.connect(Duration.ofNanos(Math.min(timeout, left))));
   }
 
-  private Link entered(Link link, long deadline) throws IOException {
-    long soon = System.nanoTime() + timeout.toNanos();
-    boolean joined = false;
+  private Link attachOrClose(Link link, long deadline) throws IOException {
+    long soon = System.nanoTime() + timeout;
     try {
-      enter(link, soon - deadline < 0 ? soon : deadline);
-      joined = true;
+      attach(link, soon - deadline < 0 ? soon : deadline);
       return link;
-    } finally {
-      if (!joined) {
-        link.close();
-      }
+    } catch (IOException | RuntimeException | Error e) {
+      link.close();
+      throw e;
     }
   }
 
-  private void enter(Link link, long deadline) throws IOException {
+  private void attach(Link link, long deadline) throws IOException {
     Session known = current;
-    if (joins(link, known, deadline)) {
+    if (tryJoin(link, known, deadline)) {
       return;
     }
     lock.lock();
     try {
       // Another thread may have opened a new session meanwhile.
-      if (current == known || !joins(link, current, deadline)) {
+      if (current == known || !tryJoin(link, current, deadline)) {
         renew(link, deadline);
       }
     } finally {
@@ -113,7 +107,7 @@ final class Sessions {
     }
   }
 
-  private boolean joins(Link link, Session session, long deadline) throws IOException {
+  private boolean tryJoin(Link link, Session session, long deadline) throws IOException {
     if (session == null || session.hasEnded()) {
       return false;
     }
@@ -135,11 +129,11 @@ final class Sessions {
     } catch (HsmException e) {
       throw new RefusedHello(e);
     }
-    login.to(link, deadline);
+    login.repeatOn(link, deadline);
     current = link.session();
   }
 
-  /** This server opened no session; another one may. */
+  /** This server refused to open a session; another one may accept. */
   private static final class RefusedHello extends IOException {
 
     private static final long serialVersionUID = 1L;

@@ -1,5 +1,5 @@
-/* What CloudHSM's library does not support: every function of Cryptoki that no other file here has. */
-#include "client.h"
+/* The functions that CloudHSM's library does not support: all that no other file here defines. */
+#include "library.h"
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 #define NOT_SUPPORTED(name, arguments) \

@@ -1,62 +1,76 @@
 #define _GNU_SOURCE /* strcasestr */
-#include "client.h"
+#include "library.h"
 
 #include <stdatomic.h>
 #include <string.h>
 
-enum { MOST_SLOTS = 16 };
+enum { MAX_SLOTS = 16 };
 
-/* Most programs begin the same operation again and again. The daemon has allowed it once, so that it need not be asked
- * before the next request of the session brings it. */
+/* Most programs begin the same operation again and again. Once the daemon has allowed it, the request to begin it is
+ * deferred, and sent together with the session's next request. */
 typedef struct {
     CK_SESSION_HANDLE handle; /* 0 if there is no session */
     CK_FLAGS flags;
     size_t slot, link;
     Writer beginning; /* the last request that began an operation and was allowed */
     const char *operation;
-    unsigned long changes; /* there were so many then */
-    bool over;             /* whether that operation is */
-    bool waits;            /* whether it has to be sent before the next request */
+    unsigned long changes; /* library.changes at that time */
+    bool finished;         /* whether that operation has finished */
+    bool deferred;         /* whether `beginning` must be sent before the next request */
 } Session;
 
 static struct {
-    pthread_mutex_t lock; /* for all but what the slots' own locks are for */
+    pthread_mutex_t lock; /* guards everything that the slots' own locks do not */
     _Atomic bool open;
     _Atomic size_t slot_count;
     char home[4096];
-    Slot slots[MOST_SLOTS];
-    Session sessions[MOST_SESSIONS];
+    Slot slots[MAX_SLOTS];
+    Session sessions[MAX_SESSIONS];
     CK_SESSION_HANDLE opened; /* grows with each session */
-    unsigned long changes;    /* calls that may change what a key may do */
+    unsigned long changes;    /* counts calls that may change a key's permissions */
 } library;
 
 static pthread_once_t once = PTHREAD_ONCE_INIT;
 
-static void forget_session(CK_SESSION_HANDLE session);
+/* Returns a session, or NULL; the caller holds the lock. */
+static Session *look_up(CK_SESSION_HANDLE session) {
+    Session *found = &library.sessions[session % MAX_SESSIONS];
+    return session && found->handle == session ? found : NULL;
+}
 
-/* Ends all connections, sessions and logins of a library that is closed. */
-static void forget_everything(void) {
-    for (CK_SLOT_ID each = 0; each < MOST_SLOTS; each++) {
+static void forget_session(CK_SESSION_HANDLE session) {
+    pthread_mutex_lock(&library.lock);
+    Session *entry = look_up(session);
+    if (entry) {
+        library.slots[entry->slot].links[entry->link].sessions--;
+        discard(&entry->beginning);
+        *entry = (Session){0};
+    }
+    pthread_mutex_unlock(&library.lock);
+}
+
+static void close_everything(void) {
+    for (CK_SLOT_ID each = 0; each < MAX_SLOTS; each++) {
         Slot *slot = &library.slots[each];
-        for (Link *link = slot->links; link != slot->links + MOST_LINKS; link++) {
-            pthread_mutex_lock(&link->turn); /* a call that another thread still makes ends first */
+        for (Link *link = slot->links; link != slot->links + MAX_LINKS; link++) {
+            pthread_mutex_lock(&link->lock); /* waits for another thread's call */
             disconnect(link);
-            pthread_mutex_unlock(&link->turn);
+            pthread_mutex_unlock(&link->lock);
         }
-        leave(slot);
-        for (CK_SESSION_HANDLE of = 0; (of = next_session(FIRST_SLOT + each, of)) != 0;) forget_session(of);
+        forget_daemon_session(slot);
+        for (CK_SESSION_HANDLE at = 0; (at = next_session(FIRST_SLOT + each, at)) != 0;) forget_session(at);
     }
 }
 
 static void make_locks(void) {
-    for (Slot *slot = library.slots; slot != library.slots + MOST_SLOTS; slot++) {
+    for (Slot *slot = library.slots; slot != library.slots + MAX_SLOTS; slot++) {
         pthread_mutex_init(&slot->opening, NULL);
         pthread_mutex_init(&slot->joining, NULL);
-        for (size_t each = 0; each < MOST_LINKS; each++) pthread_mutex_init(&slot->links[each].turn, NULL);
+        for (size_t each = 0; each < MAX_LINKS; each++) pthread_mutex_init(&slot->links[each].lock, NULL);
     }
 }
 
-/* What the library's lock is for is whole when the host program forks. */
+/* Holding the lock keeps the state consistent while the host program forks. */
 static void before_fork(void) {
     pthread_mutex_lock(&library.lock);
 }
@@ -66,28 +80,28 @@ static void after_fork(void) {
 }
 
 /* The child has copies of the sockets, and locks that its parent's threads may have held. */
-static void begin_anew_in_child(void) {
+static void reset_in_child(void) {
     library.open = false;
     after_fork();
     make_locks();
-    forget_everything();
+    close_everything();
 }
 
 static void prepare(void) {
-    for (Slot *slot = library.slots; slot != library.slots + MOST_SLOTS; slot++) {
-        for (size_t each = 0; each < MOST_LINKS; each++) slot->links[each].socket = -1;
+    for (Slot *slot = library.slots; slot != library.slots + MAX_SLOTS; slot++) {
+        for (size_t each = 0; each < MAX_LINKS; each++) slot->links[each].socket = -1;
     }
     pthread_mutex_init(&library.lock, NULL);
     make_locks();
-    pthread_atfork(before_fork, after_fork, begin_anew_in_child);
+    pthread_atfork(before_fork, after_fork, reset_in_child);
 }
 
 CK_RV open_library(void) {
-    Place places[MOST_SLOTS];
+    Place places[MAX_SLOTS];
     char home[sizeof library.home];
     if (require_open() == CKR_OK) return CKR_CRYPTOKI_ALREADY_INITIALIZED;
-    /* This may take long, and others may want to fork. */
-    size_t count = find_home(home, sizeof home) ? find_places(home, places, MOST_SLOTS) : 0;
+    /* No lock here: this may take long, and other threads may fork. */
+    size_t count = find_home(home, sizeof home) ? find_places(home, places, MAX_SLOTS) : 0;
     if (!count) return CKR_GENERAL_ERROR;
     CK_RV rv = CKR_CRYPTOKI_ALREADY_INITIALIZED;
     pthread_mutex_lock(&library.lock);
@@ -100,7 +114,7 @@ CK_RV open_library(void) {
     }
     pthread_mutex_unlock(&library.lock);
     if (rv != CKR_OK) return rv;
-    if (tell(begin_of_slot(FIRST_SLOT, "mechanisms", 0)) == CKR_OK) return CKR_OK; /* the HSM is there */
+    if (send_call(begin_slot_call(FIRST_SLOT, "mechanisms", 0)) == CKR_OK) return CKR_OK; /* the HSM is there */
     close_library();
     return CKR_GENERAL_ERROR;
 }
@@ -108,18 +122,18 @@ CK_RV open_library(void) {
 CK_RV close_library(void) {
     pthread_once(&once, prepare);
     if (!atomic_exchange(&library.open, false)) return CKR_CRYPTOKI_NOT_INITIALIZED;
-    forget_everything();
+    close_everything();
     return CKR_OK;
 }
 
-/* The program unloads the library without closing it, or ends: then other threads may still be in a call. */
+/* Runs at dlclose or exit without C_Finalize; other threads may still be in a call. */
 __attribute__((destructor)) static void unload(void) {
     if (!atomic_exchange(&library.open, false)) return;
-    for (Slot *slot = library.slots; slot != library.slots + MOST_SLOTS; slot++) {
-        for (Link *link = slot->links; link != slot->links + MOST_LINKS; link++) {
-            if (pthread_mutex_trylock(&link->turn) != 0) continue;
+    for (Slot *slot = library.slots; slot != library.slots + MAX_SLOTS; slot++) {
+        for (Link *link = slot->links; link != slot->links + MAX_LINKS; link++) {
+            if (pthread_mutex_trylock(&link->lock) != 0) continue;
             disconnect(link);
-            pthread_mutex_unlock(&link->turn);
+            pthread_mutex_unlock(&link->lock);
         }
     }
 }
@@ -144,57 +158,40 @@ bool is_standard(CK_SLOT_ID slot) {
 
 CK_RV open_session(CK_SLOT_ID slot, CK_FLAGS flags, CK_SESSION_HANDLE *session) {
     size_t place = 0, link = 0;
-    Slot *of = &library.slots[slot - FIRST_SLOT];
-    Link *links = of->links;
-    pthread_mutex_lock(&of->opening);
+    Slot *entry = &library.slots[slot - FIRST_SLOT];
+    Link *links = entry->links;
+    pthread_mutex_lock(&entry->opening);
     pthread_mutex_lock(&library.lock);
-    while (place < MOST_SESSIONS && library.sessions[place].handle) place++;
-    if (place < MOST_SESSIONS) {
-        for (size_t each = 1; each < MOST_LINKS; each++) {
+    while (place < MAX_SESSIONS && library.sessions[place].handle) place++;
+    if (place < MAX_SESSIONS) {
+        for (size_t each = 1; each < MAX_LINKS; each++) {
             if (links[each].sessions < links[link].sessions) link = each;
         }
         links[link].sessions++;
-        library.opened += MOST_SESSIONS; /* so that no handle comes again */
+        library.opened += MAX_SESSIONS; /* so that no handle is reused */
         *session = library.opened + place;
         library.sessions[place] =
             (Session){.handle = *session, .flags = flags, .slot = slot - FIRST_SLOT, .link = link};
     }
     pthread_mutex_unlock(&library.lock);
-    pthread_mutex_unlock(&of->opening);
-    return place < MOST_SESSIONS ? CKR_OK : CKR_SESSION_COUNT;
-}
-
-/* Finds a session, or NULL; for who holds the lock. */
-static Session *look_up(CK_SESSION_HANDLE session) {
-    Session *found = &library.sessions[session % MOST_SESSIONS];
-    return session && found->handle == session ? found : NULL;
+    pthread_mutex_unlock(&entry->opening);
+    return place < MAX_SESSIONS ? CKR_OK : CKR_SESSION_COUNT;
 }
 
 CK_RV find_session(CK_SESSION_HANDLE session, CK_SESSION_INFO *found) {
     CK_RV rv = require_open();
     if (rv != CKR_OK) return rv;
     pthread_mutex_lock(&library.lock);
-    const Session *of = look_up(session);
-    if (of) *found = (CK_SESSION_INFO){.slotID = FIRST_SLOT + of->slot, .flags = of->flags};
+    const Session *entry = look_up(session);
+    if (entry) *found = (CK_SESSION_INFO){.slotID = FIRST_SLOT + entry->slot, .flags = entry->flags};
     pthread_mutex_unlock(&library.lock);
-    return of ? CKR_OK : CKR_SESSION_HANDLE_INVALID;
-}
-
-static void forget_session(CK_SESSION_HANDLE session) {
-    pthread_mutex_lock(&library.lock);
-    Session *of = look_up(session);
-    if (of) {
-        library.slots[of->slot].links[of->link].sessions--;
-        discard(&of->beginning);
-        *of = (Session){0};
-    }
-    pthread_mutex_unlock(&library.lock);
+    return entry ? CKR_OK : CKR_SESSION_HANDLE_INVALID;
 }
 
 CK_SESSION_HANDLE next_session(CK_SLOT_ID slot, CK_SESSION_HANDLE after) {
     CK_SESSION_HANDLE found = 0;
     pthread_mutex_lock(&library.lock);
-    for (size_t place = after ? after % MOST_SESSIONS + 1 : 0; place < MOST_SESSIONS && !found; place++) {
+    for (size_t place = after ? after % MAX_SESSIONS + 1 : 0; place < MAX_SESSIONS && !found; place++) {
         if (library.sessions[place].slot == slot - FIRST_SLOT) found = library.sessions[place].handle;
     }
     pthread_mutex_unlock(&library.lock);
@@ -205,7 +202,7 @@ void remember_login(CK_SLOT_ID slot, const CK_UTF8CHAR *pin, size_t length) {
     keep_pin(&library.slots[slot - FIRST_SLOT], pin, length);
 }
 
-Call begin_of_slot(CK_SLOT_ID slot, const char *method, size_t arguments) {
+Call begin_slot_call(CK_SLOT_ID slot, const char *method, size_t arguments) {
     Call call = {.rv = require_slot(slot), .slot = slot - FIRST_SLOT};
     if (call.rv != CKR_OK) return call;
     write_request(&call, method, 1 + arguments);
@@ -213,49 +210,49 @@ Call begin_of_slot(CK_SLOT_ID slot, const char *method, size_t arguments) {
     return call;
 }
 
-Call begin(CK_SESSION_HANDLE session, const char *method, size_t arguments) {
+Call begin_call(CK_SESSION_HANDLE session, const char *method, size_t arguments) {
     Call call = {.rv = require_open(), .session = session};
     if (call.rv != CKR_OK) return call;
     pthread_mutex_lock(&library.lock);
-    Session *of = look_up(session);
-    if (!of) {
+    Session *entry = look_up(session);
+    if (!entry) {
         pthread_mutex_unlock(&library.lock);
         return (Call){.rv = CKR_SESSION_HANDLE_INVALID};
     }
-    call.slot = of->slot;
-    call.link = of->link;
-    bool may_write = (of->flags & CKF_RW_SESSION) != 0;
-    bool at_once = of->waits && strcmp(method, "whole") == 0;
+    call.slot = entry->slot;
+    call.link = entry->link;
+    bool may_write = (entry->flags & CKF_RW_SESSION) != 0;
+    bool at_once = entry->deferred && strcmp(method, "whole") == 0;
     if (at_once) {
         enum { HEAD = LENGTH_BYTES + 5 + 9 + 5 + 5 }; /* the array, the number and "begin", in front of the arguments */
         write_request(&call, "atOnce", 4 + arguments);
-        write_raw(&call.request, of->beginning.bytes + HEAD, of->beginning.length - HEAD);
-    } else if (of->waits) {
-        write_raw(&call.request, of->beginning.bytes, of->beginning.length);
+        write_raw(&call.request, entry->beginning.bytes + HEAD, entry->beginning.length - HEAD);
+    } else if (entry->deferred) {
+        write_raw(&call.request, entry->beginning.bytes, entry->beginning.length);
         call.start = call.request.length;
     }
-    of->waits = false;
+    entry->deferred = false;
     if (strcmp(method, "begin") != 0 && strcmp(method, "whole") != 0 && strcmp(method, "check") != 0) library.changes++;
     pthread_mutex_unlock(&library.lock);
     if (at_once) return call;
     write_request(&call, method, 1 + arguments);
-    /* With its lowest bit a session tells whether it may write. */
+    /* The lowest bit of a session's number is set if it may write. */
     write_number(&call.request, 2 * session + may_write);
     return call;
 }
 
-bool may_wait(const Call *call) {
+bool try_defer(const Call *call) {
     if (call->rv != CKR_OK || call->request.failed) return false;
     bool waits = false;
     pthread_mutex_lock(&library.lock);
-    Session *of = look_up(call->session);
-    if (of) {
-        const Writer *last = &of->beginning, *now = &call->request;
+    Session *entry = look_up(call->session);
+    if (entry) {
+        const Writer *last = &entry->beginning, *now = &call->request;
         /* The length of the request is written only when it is sent. */
-        waits = of->over && of->changes == library.changes && !call->start && last->length == now->length &&
+        waits = entry->finished && entry->changes == library.changes && !call->start && last->length == now->length &&
                 memcmp(last->bytes + LENGTH_BYTES, now->bytes + LENGTH_BYTES, now->length - LENGTH_BYTES) == 0;
-        of->over = false;
-        of->waits = waits;
+        entry->finished = false;
+        entry->deferred = waits;
     }
     pthread_mutex_unlock(&library.lock);
     return waits;
@@ -264,48 +261,48 @@ bool may_wait(const Call *call) {
 void remember_beginning(const Call *call, const char *operation) {
     if (call->rv != CKR_OK) return;
     pthread_mutex_lock(&library.lock);
-    Session *of = look_up(call->session);
-    if (of) {
-        discard(&of->beginning);
-        write_raw(&of->beginning, call->request.bytes + call->start, call->request.length - call->start);
-        of->operation = operation;
-        of->changes = library.changes;
+    Session *entry = look_up(call->session);
+    if (entry) {
+        discard(&entry->beginning);
+        write_raw(&entry->beginning, call->request.bytes + call->start, call->request.length - call->start);
+        entry->operation = operation;
+        entry->changes = library.changes;
     }
     pthread_mutex_unlock(&library.lock);
 }
 
-void operation_is_over(const Call *call, const char *operation) {
+void mark_finished(const Call *call, const char *operation) {
     if (call->rv != CKR_OK) return;
     pthread_mutex_lock(&library.lock);
-    Session *of = look_up(call->session);
-    if (of) of->over = of->beginning.length && strcmp(of->operation, operation) == 0;
+    Session *entry = look_up(call->session);
+    if (entry) entry->finished = entry->beginning.length && strcmp(entry->operation, operation) == 0;
     pthread_mutex_unlock(&library.lock);
 }
 
 bool exchange(Call *call) {
     if (call->rv == CKR_OK && call->request.failed) call->rv = CKR_HOST_MEMORY;
-    if (call->rv == CKR_OK && call->request.length - call->start - LENGTH_BYTES > MOST_MESSAGE)
+    if (call->rv == CKR_OK && call->request.length - call->start - LENGTH_BYTES > MAX_MESSAGE)
         call->rv = CKR_DATA_LEN_RANGE;
     if (call->rv != CKR_OK) {
-        /* Keep the beginning of an operation that the request would have brought. */
+        /* The deferred request was not sent, so defer it again. */
         pthread_mutex_lock(&library.lock);
-        Session *of = look_up(call->session);
-        if (of && call->start) of->waits = true;
+        Session *entry = look_up(call->session);
+        if (entry && call->start) entry->deferred = true;
         pthread_mutex_unlock(&library.lock);
         return false;
     }
     Slot *slot = &library.slots[call->slot];
     Link *link = &slot->links[call->link];
-    pthread_mutex_lock(&link->turn);
+    pthread_mutex_lock(&link->lock);
     call->rv = require_open(); /* another thread may have closed the library */
-    if (call->rv == CKR_OK) converse(library.home, slot, link, call);
-    pthread_mutex_unlock(&link->turn);
+    if (call->rv == CKR_OK) call_daemon(library.home, slot, link, call);
+    pthread_mutex_unlock(&link->lock);
     return call->rv == CKR_OK;
 }
 
-CK_RV tell(Call call) {
+CK_RV send_call(Call call) {
     exchange(&call);
-    return end(&call);
+    return end_call(&call);
 }
 
 /* Ends a session; the login ends with the last one of the slot. */
@@ -313,14 +310,14 @@ CK_RV C_CloseSession(CK_SESSION_HANDLE session) {
     CK_SESSION_INFO found;
     CK_RV rv = find_session(session, &found);
     if (rv != CKR_OK) return rv;
-    tell(begin(session, "closeSession", 0)); /* without the daemon, its keys are gone anyway */
-    Slot *of = &library.slots[found.slotID - FIRST_SLOT];
-    pthread_mutex_lock(&of->opening);
+    send_call(begin_call(session, "closeSession", 0)); /* without the daemon, its keys are gone anyway */
+    Slot *entry = &library.slots[found.slotID - FIRST_SLOT];
+    pthread_mutex_lock(&entry->opening);
     forget_session(session);
     if (!next_session(found.slotID, 0)) {
         remember_login(found.slotID, NULL, 0);
-        tell(begin_of_slot(found.slotID, "leave", 0));
+        send_call(begin_slot_call(found.slotID, "leave", 0));
     }
-    pthread_mutex_unlock(&of->opening);
+    pthread_mutex_unlock(&entry->opening);
     return CKR_OK;
 }

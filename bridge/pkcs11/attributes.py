@@ -1,0 +1,113 @@
+"""Convert attributes between the engine's values and PKCS#11's: a number, and bytes in native byte order."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Mapping
+from contextlib import suppress
+
+from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
+from bridge.engine.attributes import RULES, Attributes, Value
+from bridge.engine.curves import ED25519_PARAMS
+
+A = Attribute
+
+_LONG_BYTES = 8  # of CK_ULONG on all supported systems
+_VENDOR = 0x8000_0000
+_PARAMETER_SET = _VENDOR | A.PARAMETER_SET  # CKA_CLOUDHSM_PARAMETER_SET in our header
+RSA_SECRETS = range(0x123, 0x129)  # the secret parts of an RSA key; other private and secret keys have VALUE
+# CKA_SIGN_RECOVER and CKA_VERIFY_RECOVER always equal these (user guide, "attributes").
+RECOVER = {0x109: A.SIGN, 0x10B: A.VERIFY}
+_USES = (A.ENCRYPT, A.DECRYPT, A.WRAP, A.UNWRAP, A.DERIVE, A.SIGN, A.VERIFY)
+
+
+def long_bytes(number: int) -> bytes:
+    """Encode a ``CK_ULONG``."""
+    return number.to_bytes(_LONG_BYTES, sys.byteorder)
+
+
+def parse_long(value: bytes) -> int:
+    """Decode a ``CK_ULONG``."""
+    return int.from_bytes(value, sys.byteorder)
+
+
+def parse_template(template: tuple[object, ...]) -> dict[int, object]:
+    """Return a template by the numbers of its attributes; raises ``TEMPLATE_INCONSISTENT`` if one occurs twice."""
+    found: dict[int, object] = dict(template)  # type: ignore[arg-type] # pairs, as the module writes them
+    if len(found) < len(template):
+        raise HsmError(ReturnCode.TEMPLATE_INCONSISTENT, "An attribute occurs twice in the template: give it once.")
+    return found
+
+
+def engine_template(template: Mapping[int, object]) -> dict[Attribute, Value]:
+    """Convert a template for the engine; raises for an unknown attribute, a malformed value or a contradiction."""
+    values = ((_engine_attribute(number), value) for number, value in template.items() if number not in RECOVER)
+    attributes = {attribute: _parse_value(attribute, value) for attribute, value in values}
+    for number, same in RECOVER.items():
+        if number in template and _parse_value(same, template[number]) != attributes.get(same, False):
+            raise HsmError(ReturnCode.TEMPLATE_INCONSISTENT, f"{same.name}_RECOVER must equal {same.name}: omit it.")
+    if attributes.get(A.EC_PARAMS) == ED25519_PARAMS and attributes.get(A.KEY_TYPE) == KeyType.EC:
+        attributes[A.KEY_TYPE] = KeyType.EC_EDWARDS  # CloudHSM's library calls Ed25519 keys EC keys
+    return attributes
+
+
+def with_defaults(given: Attributes, object_class: ObjectClass) -> dict[Attribute, Value]:
+    """Add the defaults of PKCS#11: a key does only what its template says, a secret key also signs and verifies."""
+    secret = object_class is ObjectClass.SECRET_KEY
+    uses = {
+        use: secret and use in (A.SIGN, A.VERIFY)
+        for use in _USES
+        if object_class in RULES[use].classes and not (use is A.DERIVE and object_class is ObjectClass.PUBLIC_KEY)
+    }
+    return {**uses, **given}
+
+
+def _engine_attribute(number: int) -> Attribute:
+    if number == _PARAMETER_SET:
+        return A.PARAMETER_SET
+    # The engine's own vendor numbers mean something else in PKCS#11.
+    if number >= _VENDOR or number not in Attribute.__members__.values():
+        raise HsmError(ReturnCode.ATTRIBUTE_TYPE_INVALID, f"Keys have no attribute 0x{number:x}: leave it out.")
+    return Attribute(number)
+
+
+def _parse_value(attribute: Attribute, value: object) -> Value:
+    kind = RULES[attribute].kind
+    if kind is tuple and isinstance(value, tuple):
+        return tuple(sorted(engine_template(parse_template(value)).items()))
+    if isinstance(value, bytes):
+        if kind is bytes:
+            return value
+        if kind is bool and len(value) == 1:
+            return value != b"\0"
+        if kind is int and len(value) == _LONG_BYTES:
+            return parse_long(value)
+        if kind is str:
+            with suppress(UnicodeDecodeError):
+                return value.decode()
+    raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"The value of {attribute.name} has the wrong form or length.")
+
+
+def read_attribute(number: int, attributes: Attributes, standard: bool) -> object:
+    """Return a key's attribute as bytes, as a list for a template, or as a ``CKR_`` number if it is unavailable."""
+    secrets = RSA_SECRETS if attributes[A.KEY_TYPE] == KeyType.RSA else (A.VALUE,)
+    if number in secrets and attributes[A.CLASS] != ObjectClass.PUBLIC_KEY:
+        return int(ReturnCode.ATTRIBUTE_SENSITIVE)
+    try:
+        name = RECOVER.get(number) or _engine_attribute(number)
+        value = attributes[name]
+    except (HsmError, KeyError):
+        return int(ReturnCode.ATTRIBUTE_TYPE_INVALID)
+    if attributes[A.KEY_TYPE] == KeyType.EC_EDWARDS and not standard and name in (A.KEY_TYPE, A.EC_POINT):
+        value = int(KeyType.EC) if name is A.KEY_TYPE else attributes[A.PUBLIC_KEY_INFO]
+    return _encode_value(value)
+
+
+def _encode_value(value: Value) -> object:
+    if isinstance(value, tuple):
+        return [[int(name), _encode_value(inner)] for name, inner in value]
+    if isinstance(value, bool):
+        return b"\1" if value else b"\0"
+    if isinstance(value, int):
+        return long_bytes(value)
+    return value.encode() if isinstance(value, str) else value

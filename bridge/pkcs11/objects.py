@@ -1,0 +1,169 @@
+"""Create, destroy, change, read and find keys and certificates for C programs."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Mapping
+from contextlib import suppress
+
+from bridge.cluster.fault_injection import try_add_load
+from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
+from bridge.engine.attributes import Attributes, number
+from bridge.engine.objects import Certificate
+from bridge.engine.operation_marks import operation
+from bridge.pkcs11 import certificates
+from bridge.pkcs11.attributes import engine_template, long_bytes, parse_long, read_attribute
+from bridge.pkcs11.key_components import import_template
+from bridge.pkcs11.keys import NEW_KEY_CODES, KeyCalls
+from bridge.pkcs11.state import map_codes, not_initialized_error, operation_active_error
+
+_CERTIFICATE_RATES = {"read": 10, "write": 1}  # per second and HSM (user guide, "pkcs11-certificate-storage-limits")
+_IMPORT_CODES = {ReturnCode.KEY_TYPE_INCONSISTENT: ReturnCode.ATTRIBUTE_VALUE_INVALID, **NEW_KEY_CODES}
+_PRIVATE_KEY_CODES = {ReturnCode.KEY_SIZE_RANGE: ReturnCode.FUNCTION_FAILED}
+
+
+class ObjectCalls(KeyCalls):
+    """The calls of PKCS#11's object management."""
+
+    def create_object(self, session: int, template: tuple[object, ...]) -> int:
+        """Import a key, and return its handle."""
+        self._require_write(session, template)
+        with map_codes(_IMPORT_CODES):
+            found = self._parse_template(template)
+            if certificates.is_certificate(found):
+                return self._create_certificate(found)
+            if not self._session.logged_in:
+                # This raises: without a login, do not start on the key's numbers, which can take long.
+                self._session.import_key({})
+            wanted = import_template(found)
+            object_class = ObjectClass(number(wanted, Attribute.CLASS))
+            with map_codes(_PRIVATE_KEY_CODES if object_class is ObjectClass.PRIVATE_KEY else {}):
+                key = self._session.import_key(self._add_defaults(wanted, object_class))
+        return self._register_key(session, key, template)
+
+    def _create_certificate(self, template: Mapping[int, object]) -> int:
+        if not self._stores_certificates:
+            if self._wants_standard:
+                self._session.use_addition("certificates")  # strict mode requires the setting
+            raise HsmError(
+                ReturnCode.FUNCTION_FAILED,
+                "Certificates are stored only if that is configured: `hsmbridge configure "
+                "--enable-certificate-storage`, or HSMBRIDGE_PKCS11=certificates.",
+            )
+        with map_codes({ReturnCode.DEVICE_MEMORY: ReturnCode.FUNCTION_FAILED}):
+            certificate = certificates.from_template(template)
+            self._use_certificates("write")
+            return self._session.put_certificate(certificate)
+
+    def _use_certificates(self, use: str, code: ReturnCode = ReturnCode.FUNCTION_FAILED) -> None:
+        """Record a read or a write of certificates, and whether it exceeds the rate of real HSMs."""
+        self._session.use_addition("certificates")
+        rate = _CERTIFICATE_RATES[use] * len(self._session.hsms())
+        if not try_add_load(self._home / f"rate-certificates-{use}", time.time(), rate):
+            self._use_addition("certificate-rate", use, code)
+
+    def _certificate(self, handle: int) -> Certificate | None:
+        """Return the certificate with this handle, if there is one."""
+        if not self._stores_certificates:
+            return None
+        return next((each for each in self._session.certificates() if each.handle == handle), None)
+
+    def _prepare_change(self, session: int, handle: int) -> Certificate | None:
+        """Check that a session may change an object; return it if it is a certificate."""
+        certificate = self._certificate(handle)
+        if certificate is not None or self._session.attributes(handle)[Attribute.TOKEN]:
+            self._require_write(session, is_token=True)
+        if certificate is not None:
+            self._use_certificates("write")
+        return certificate
+
+    def destroy_object(self, session: int, handle: int) -> None:
+        """Destroy a key or a certificate."""
+        if self._prepare_change(session, handle) is None:
+            self._session.destroy(handle)
+            self._implicit_uses.pop(handle, None)
+        else:
+            self._session.delete_certificate(handle)
+
+    def set_values(self, session: int, key: int, template: tuple[object, ...]) -> None:
+        """Change attributes of a certificate, or of a key, which CloudHSM's library refuses."""
+        if self._certificate(key) is None:
+            why = "CloudHSM's library changes no attributes: use `hsmbridge key set-attribute`."
+            self._refuse_as_aws("standard-change", "", ReturnCode.FUNCTION_NOT_SUPPORTED, why)
+        if (certificate := self._prepare_change(session, key)) is None:
+            self._session.set_attributes(key, engine_template(self._parse_template(template)))
+        else:
+            self._session.put_certificate(certificates.with_attributes(certificate, self._parse_template(template)))
+
+    @operation(quick=True, name="values")
+    def get_values(self, _session: int, handle: int, numbers: tuple[object, ...]) -> list[object]:
+        """Return an object's attributes; an unavailable one is a ``CKR_`` number."""
+        requested = [number for number in numbers if isinstance(number, int)]
+        if (certificate := self._certificate(handle)) is not None:
+            self._use_certificates("read", ReturnCode.DEVICE_ERROR)
+            return [certificates.read_attribute(certificate, number) for number in requested]
+        attributes = self._session.attributes(handle)
+        return [self._key_attribute(handle, number, attributes) for number in requested]
+
+    def _key_attribute(self, handle: int, number: int, attributes: Attributes) -> object:
+        is_secret = attributes[Attribute.CLASS] == ObjectClass.SECRET_KEY
+        if is_secret and number == Attribute.VALUE and not attributes[Attribute.SENSITIVE]:
+            with suppress(HsmError):  # the HSM, the key or the strict mode does not allow it
+                if self._session.settings.clear_extraction and attributes[Attribute.EXTRACTABLE]:
+                    self._session.use_addition("secret-value")
+                return self._session.export(handle)
+        is_edwards = attributes[Attribute.KEY_TYPE] == KeyType.EC_EDWARDS
+        if self._standard and is_edwards and number in (Attribute.KEY_TYPE, Attribute.EC_POINT):
+            self._session.use_addition("standard-numbers", "CKK_EC_EDWARDS")
+        ours = self._numbers.attributes.get(number)
+        value = read_attribute(number if ours is None else ours, attributes, self._standard)
+        if ours is None or not isinstance(value, bytes):
+            return value
+        return long_bytes(next(theirs for theirs, same in self._numbers.sets.items() if same == parse_long(value)))
+
+    def begin_search(self, session: int, template: tuple[object, ...]) -> None:
+        """Find the objects that match a template; before login, only certificates are visible."""
+        state = self._state(session)
+        if state.found is not None:
+            raise operation_active_error("search")
+        wanted = self._parse_template(template)
+        found = []
+        if self._stores_certificates:
+            found = [each.handle for each in self._session.certificates() if certificates.matches(each, wanted)]
+        if found:
+            self._use_certificates("read")
+        if self._session.logged_in and not certificates.is_certificate(wanted):
+            found += self._find_keys(wanted)
+        state.found = found
+
+    def _find_keys(self, template: Mapping[int, object]) -> list[int]:
+        try:
+            wanted = engine_template(template)
+            found = self._session.find(wanted)
+            if wanted.get(Attribute.KEY_TYPE) == KeyType.EC:  # Ed25519 keys report this type too
+                found = sorted(found + self._session.find({**wanted, Attribute.KEY_TYPE: KeyType.EC_EDWARDS}))
+            return found
+        except HsmError as error:
+            if error.code is ReturnCode.ATTRIBUTE_TYPE_INVALID:
+                return []  # no key has such an attribute
+            raise
+
+    @operation(quick=True)
+    def search(self, session: int, count: int | None) -> object:
+        """Return up to ``count`` more results; for None, return the number of remaining ones."""
+        found = self._results(session)
+        if count is None:
+            return len(found)
+        self._states[session].found = found[count:]
+        return found[:count]
+
+    @operation(quick=True)
+    def end_search(self, session: int) -> None:
+        """End a search."""
+        self._results(session)
+        self._states[session].found = None
+
+    def _results(self, session: int) -> list[int]:
+        if (found := self._state(session).found) is None:
+            raise not_initialized_error("search")
+        return found
