@@ -47,6 +47,9 @@ PROVIDER = Part(Path("bridge/jvm/hsmbridge.jar"), Path("java/src/main"), "hsmbri
 SPEED = Part(Path("bridge/speed/speed.jar"), Path("java/src/speed"), "hsmbridge speed")
 """Measures the provider, against which it is compiled."""
 
+RULES = Path("bridge/locate/which_hsm.properties")
+"""The provider shares this table with Python."""
+
 TARGET_RELEASE = 17
 
 # Gradle stamps its reproducible archives with this date too, the first that no time zone turns into 1979.
@@ -95,6 +98,8 @@ def build(root: Path = ROOT, part: Part = PROVIDER) -> Path:
         entries = {"META-INF/MANIFEST.MF": manifest(root, part)}
         for folder in (Path(classes), root / part.folder / "resources"):
             entries.update((path.relative_to(folder).as_posix(), path.read_bytes()) for path in _files(folder))
+    if part is PROVIDER:
+        entries[f"io/hsmbridge/locate/{RULES.name}"] = (root / RULES).read_bytes()
     _write_jar(jar, entries, fingerprint)
     return jar
 
@@ -167,7 +172,7 @@ def _fingerprint(root: Path, part: Part) -> bytes:
     files = {
         path.relative_to(root).as_posix(): path for each in (PROVIDER, part) for path in _files(root / each.folder)
     }
-    files |= {"build_jar.py": Path(__file__), "version": root / "bridge/__init__.py"}
+    files |= {"build_jar.py": Path(__file__), "version": root / "bridge/__init__.py", "rules": root / RULES}
     digest = hashlib.sha256()
     for name, path in files.items():
         content = path.read_bytes()

@@ -23,7 +23,7 @@ from bridge.cli.aws_variables import FORMATS, WEB_IDENTITY, for_this_machine, lo
 from bridge.cli.connection import home_command, home_option, strict_options
 from bridge.cli.help import CommandGroup, environment
 from bridge.cli.options import Decorator
-from bridge.cli.serve import Seconds, listening
+from bridge.cli.serve import Seconds, listen_address
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.strictness import Strictness, strictness_from_env, use_addition
@@ -85,7 +85,7 @@ def _shape_option(name: str, metavar: str, text: str, **more: Any) -> Decorator:
 @strict_options
 @click.option(
     "--listen",
-    type=listening,
+    type=listen_address,
     metavar="[HOST:]PORT",
     help="Where to serve; by default 127.0.0.1, with the port of the last time.",
 )

@@ -15,9 +15,9 @@ from bridge.aws.identities import FIRST_REGION
 from bridge.aws.published_address import published, published_url
 from bridge.aws.records import Place, Records
 from bridge.aws.server_files import SERVICES, ServerInfo, endpoint_variables
-from bridge.cli.cluster_home import customer_ca, records_here
+from bridge.cli.cluster_addresses import aws_records, customer_ca
 from bridge.cli.file_io import base64_text, read
-from bridge.cli.home_files import first_login
+from bridge.cli.login_file import first_login
 from bridge.pem import blocks
 from bridge.quoting import for_shell
 from bridge.server.endpoint import CA_DATA
@@ -95,7 +95,7 @@ def login_to(known: ServerInfo, records: Records, services: Iterable[str], port:
     variables |= dict.fromkeys(_ACCESS_KEY, "test") if known.get("test_credentials") else _access_key(known)
     variables |= dict.fromkeys(("AWS_REGION", "AWS_DEFAULT_REGION"), _profile(known).get("region", FIRST_REGION))
     cluster = (records.get(*FIRST_CLUSTER) or {}).get("cluster", "")
-    port = port or records_here("cluster").get(cluster, {}).get("_port", PORT)
+    port = port or aws_records("cluster").get(cluster, {}).get("_port", PORT)
     address, authority = Address(published("localhost").host, port), customer_ca(cluster) if cluster else None
     if authority:
         variables |= first_login(authority.parents[1]) | {"HSMBRIDGE_ENDPOINT": str(address)}

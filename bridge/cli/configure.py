@@ -8,25 +8,27 @@ from typing import Any
 
 import click
 
+from bridge.cli.config_editor import ConfigEditor
 from bridge.cli.configure_options import (
-    apply_to,
+    apply_changes,
     cluster_changes,
     cluster_options,
     find_addresses,
-    logging_changes,
     logging_options,
     switch,
 )
-from bridge.cli.connection import HERE, cluster_id, home_option
+from bridge.cli.connection import DEFAULT_HSM, cluster_id, home_option
 from bridge.cli.help import environment
+from bridge.cli.hsm_in_use import warn_if_hsm_changes
 from bridge.cli.json_envelope import JsonGroup
 from bridge.cli.prompts import ask_passphrase
 from bridge.cli.sessions import login_session
-from bridge.cli.used_hsms import telling_of_another_hsm
-from bridge.cluster import Cluster, usual_home
-from bridge.cluster.config_file import ConfigFile, Entry, chosen_path
+from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.settings import Settings
+from bridge.locate.config_check import Entry
+from bridge.locate.default_hsm import config_path, default_hsm
+from bridge.locate.rules import rule_list
 from bridge.store import default_home, require_home
 from bridge.store.home import C_FILE
 
@@ -37,7 +39,7 @@ _SETTINGS = {
     "ecdh-without-kdf": "ecdh_without_kdf",
     "ecdsa-with-weak-hash-function": "weak_hash",
 }
-"""The settings of an HSM as options and answers name them, and as the engine does."""
+"""The engine's name for each setting of the HSM."""
 
 _FILE_VARIABLES = environment("HSMBRIDGE_HOME", "HSMBRIDGE_CONFIG")
 _config_option = click.option(
@@ -48,8 +50,7 @@ _config_option = click.option(
 )
 
 
-def _explain(context: click.Context, parameter: click.Parameter, value: str | None) -> None:
-    """Say what takes the place of an option that the configure of client SDK 3 has."""
+def _warn_of_sdk3_option(context: click.Context, parameter: click.Parameter, value: str | None) -> None:
     if value is not None:
         text = "-m and --cmu change nothing: without a configuration file, cloudhsm_mgmt_util connects to all HSMs."
         click.echo(f"hsmbridge: {text}", err=True)
@@ -66,34 +67,31 @@ def _explain(context: click.Context, parameter: click.Parameter, value: str | No
 @_config_option
 @switch(
     "clear-key-extraction-in-software",
-    "Whether getEncoded() and its like give owners their keys in clear, if EXTRACTABLE is true and WRAP_WITH_TRUSTED "
-    "false; disabled at first.",
+    "Whether getEncoded() and similar calls give owners their keys in clear, if EXTRACTABLE is true and "
+    "WRAP_WITH_TRUSTED false; disabled at first.",
 )
-@switch(
-    "implicit-import",
-    "Whether an operation that is given a software key imports it for this purpose; enabled at first.",
-)
-@switch("audit-crypto", "Whether the audit log has every use of a key, such as a signature; disabled at first.")
+@switch("implicit-import", "Whether an operation imports a software key that it is given; enabled at first.")
+@switch("audit-crypto", "Whether the audit log records every use of a key, such as a signature; disabled at first.")
 @switch(
     "ecdh-without-kdf",
     'Whether KeyAgreement "ECDH" gives the shared secret itself, and exists in FIPS mode, and C programs derive with '
     "CKD_NULL; disabled at first.",
 )
 @switch("ecdsa-with-weak-hash-function", "Whether FIPS mode signs with a hash weaker than the key; disabled at first.")
-@click.option(
-    "--cluster-id", type=cluster_id, metavar="ID", help="The cluster to change; by default the first one in the file."
-)
+@click.option("--cluster-id", type=cluster_id, metavar="ID", help="The cluster; by default the first one in the file.")
 @cluster_options
 @logging_options
-@click.option("-m", "--cmu", is_flag=False, flag_value="", hidden=True, expose_value=False, callback=_explain)
+@click.option(
+    "-m", "--cmu", is_flag=False, flag_value="", hidden=True, expose_value=False, callback=_warn_of_sdk3_option
+)
 @click.option("--enable-sdk3-compatibility-mode/--disable-sdk3-compatibility-mode", "ksp", default=None, hidden=True)
 def configure(
-    context: click.Context, /, config: Path | None, cluster_id: str | None, **given: Any
+    context: click.Context, /, config: Path | None, cluster_id: str | None, **values: Any
 ) -> dict[str, object] | None:
     """Change the settings of an HSM, or how Java programs find their HSM. Without an option, show both.
 
     The first five switches below are the settings of an HSM. They weaken or strengthen the protection of all keys, so
-    you need the admin's password. They hold for every user, and for running programs too. You choose the mode, fips or
+    you need the admin's password. They apply to every user, and for running programs too. You choose the mode, fips or
     non-fips, with `hsmbridge init`; it never changes.
 
     The other options are those of AWS's configure-jce. They need no password. They change a file that Java programs
@@ -105,24 +103,27 @@ def configure(
       hsmbridge configure -a 127.0.0.1:2223 --hsm-ca-cert ca.crt \\
           --server-client-cert-file client.crt --server-client-key-file client.key
     """
-    if given["ksp"] is not None:
-        raise click.UsageError("sdk3-compatibility-mode is for the key storage provider of Windows, which is not here.")
-    settings = {field: given.pop(name.replace("-", "_")) for name, field in _SETTINGS.items()}
-    changes, logging = cluster_changes(given), logging_changes(given)
+    if values["ksp"] is not None:
+        raise click.UsageError("sdk3-compatibility-mode is for the key storage provider of Windows only.")
+    settings = {field: values.pop(name.replace("-", "_")) for name, field in _SETTINGS.items()}
+    changes = cluster_changes(values)
+    logging = {key: values[key] for key in rule_list("key.logging")[1:] if values[key] is not None}
+    if "log_file" in logging:
+        logging["log_file"] = str(logging["log_file"].absolute())
     in_hsm = any(value is not None for value in settings.values())
     in_file = bool(changes or logging or cluster_id)
     if context.invoked_subcommand is not None:
         if in_hsm or in_file:
-            raise click.UsageError(f"Give options behind {context.invoked_subcommand}.")
+            raise click.UsageError(f"Give options after {context.invoked_subcommand}.")
         context.obj = config
         return None
-    if config is None and (given["certificate_storage"] is not None or given["aes_key_wrap_mapping"]):
+    if config is None and (values["certificate_storage"] is not None or values["aes_key_wrap_mapping"]):
         config = default_home() / C_FILE
-    file = ConfigFile.read(chosen_path(config))
+    file = ConfigEditor(_path(config))
     if not in_hsm and not in_file:
-        return _settings_shown(file) | _file_shown(file)
+        return _current_settings(file) | _file_json(file)
     if cluster_id is not None:
-        find_addresses(file, cluster_id, changes, given)
+        find_addresses(file, cluster_id, changes, values)
     if settings["clear_extraction"] is not None and file.exists:
         # Where there is a file, Java programs read this setting from it too.
         extraction = {"enable_clear_key_extraction_in_software": settings["clear_extraction"]}
@@ -130,30 +131,27 @@ def configure(
     files = [file]
     if changes or cluster_id:
         entry = file.cluster(cluster_id)
-        apply_to(entry, changes)
+        apply_changes(entry, changes)
         if cluster_id and config is None:
-            files += _of_c_programs(file, entry)
+            files += _update_c_config(file, entry)
     if logging:
-        file.change_logging(logging)
+        file.content.setdefault("logging", {}).update(logging)
     # The HSM changes last: a file that cannot be written must not leave it less protected.
-    with login_session(Role.ADMIN, HERE) if in_hsm else nullcontext() as login:
+    with login_session(Role.ADMIN, DEFAULT_HSM) if in_hsm else nullcontext() as login:
         if changes or in_file:
-            with telling_of_another_hsm():
+            with warn_if_hsm_changes():
                 for each in files:
                     each.write()
-        shown = _shown(login[0].configure(**settings)) if login else {}
-    return shown | _file_shown(file)
+        shown = _settings_json(login[0].configure(**settings)) if login else {}
+    return shown | _file_json(file)
 
 
-def _of_c_programs(file: ConfigFile, entry: Entry) -> list[ConfigFile]:
-    """Return the changed file of C programs, for them to use the same cluster.
-
-    None if it does not have the cluster yet, and Java's has another one first.
-    """
-    own = ConfigFile.read(default_home() / C_FILE)
+def _update_c_config(file: ConfigEditor, entry: Entry) -> list[ConfigEditor]:
+    """Copy a cluster's entry to the C programs' file, if it is the first entry or that file has the cluster."""
+    own = ConfigEditor(default_home() / C_FILE)
     if file.find(None) is not entry and own.find(entry["cluster_id"]) is None:
         return []
-    apply_to(own.cluster(entry["cluster_id"]), {name: entry[name] for name in entry if name != "options"})
+    apply_changes(own.cluster(entry["cluster_id"]), {name: entry[name] for name in entry if name != "options"})
     return [own]
 
 
@@ -163,35 +161,30 @@ def _of_c_programs(file: ConfigFile, entry: Entry) -> list[ConfigFile]:
 @_config_option
 @click.option("--cluster-id", type=cluster_id, metavar="ID", required=True, help="The identifier that programs name.")
 @cluster_options
-def add_cluster(outer: Path | None, /, config: Path | None, cluster_id: str, **given: Any) -> dict[str, object]:
+def add_cluster(group_config: Path | None, /, config: Path | None, cluster_id: str, **values: Any) -> dict[str, object]:
     """Add a cluster to the configuration file, for programs that use several.
 
-    A program names the cluster in its CloudHsmProviderConfig. What that does not set comes from the file.
+    A program names the cluster in its CloudHsmProviderConfig. The file supplies the missing values.
 
     Example:
       hsmbridge configure add-cluster --cluster-id blue -a 127.0.0.1:2224
     """
-    changes = cluster_changes(given)
-    file = ConfigFile.read(chosen_path(config or outer))
+    changes = cluster_changes(values)
+    file = ConfigEditor(_path(config or group_config))
     entry = file.add_cluster(cluster_id)
-    find_addresses(file, cluster_id, changes, given)
-    apply_to(entry, changes)
-    with telling_of_another_hsm():
+    find_addresses(file, cluster_id, changes, values)
+    apply_changes(entry, changes)
+    with warn_if_hsm_changes():
         file.write()
-    return _file_shown(file)
+    return _file_json(file)
 
 
 @configure.command("remove-cluster", epilog=_FILE_VARIABLES)
 @click.pass_obj
 @home_option
 @_config_option
-@click.option(
-    "--cluster-id",
-    type=cluster_id,
-    metavar="ID",
-    help="The cluster to remove; by default the one without an identifier.",
-)
-def remove_cluster(outer: Path | None, /, config: Path | None, cluster_id: str | None) -> dict[str, object]:
+@click.option("--cluster-id", type=cluster_id, metavar="ID", help="The cluster; by default the one without identifier.")
+def remove_cluster(group_config: Path | None, /, config: Path | None, cluster_id: str | None) -> dict[str, object]:
     """Remove a cluster from the configuration file. Its HSM and its keys stay.
 
     When the file has no cluster left, programs use the HSM of HSMBRIDGE_HOME again. With --cluster-id, C programs do so
@@ -201,19 +194,19 @@ def remove_cluster(outer: Path | None, /, config: Path | None, cluster_id: str |
       hsmbridge configure remove-cluster --cluster-id blue
       hsmbridge configure remove-cluster
     """
-    file, of_c = ConfigFile.read(chosen_path(config or outer)), ConfigFile.read(default_home() / C_FILE)
+    file, c_file = ConfigEditor(_path(config or group_config)), ConfigEditor(default_home() / C_FILE)
     file.remove_cluster(cluster_id)
-    with telling_of_another_hsm():
+    with warn_if_hsm_changes():
         file.write()
-        if cluster_id and not (config or outer) and of_c.find(cluster_id):
-            of_c.remove_cluster(cluster_id)
-            of_c.write()
-    return _file_shown(file)
+        if cluster_id and not (config or group_config) and c_file.find(cluster_id):
+            c_file.remove_cluster(cluster_id)
+            c_file.write()
+    return _file_json(file)
 
 
-def _settings_shown(file: ConfigFile) -> dict[str, object]:
-    """Return the settings of the HSM; none where there is no HSM but a file, because HSMs are elsewhere then."""
-    home = usual_home()
+def _current_settings(file: ConfigEditor) -> dict[str, object]:
+    """Return the settings of the HSM; none if there is only a file, which names remote HSMs."""
+    home = default_hsm().home
     try:
         require_home(home)
     except HsmError as error:
@@ -221,13 +214,18 @@ def _settings_shown(file: ConfigFile) -> dict[str, object]:
             return {}
         raise
     with closing(Cluster(home, ask_passphrase)) as cluster:
-        return _shown(cluster.settings)
+        return _settings_json(cluster.settings)
 
 
-def _shown(settings: Settings) -> dict[str, object]:
+def _settings_json(settings: Settings) -> dict[str, object]:
     switches = {name: getattr(settings, field) for name, field in _SETTINGS.items()}
     return {"mode": settings.mode.value, "hsm-type": settings.hsm_type.value, **switches}
 
 
-def _file_shown(file: ConfigFile) -> dict[str, object]:
-    return {"config-file": str(file.path), "config": file.content}
+def _file_json(file: ConfigEditor) -> dict[str, object]:
+    file.check()
+    return {"config-file": str(file.path), "config": file.content if file.exists else None}
+
+
+def _path(option: Path | None) -> Path:
+    return option.absolute() if option else config_path()

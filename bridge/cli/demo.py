@@ -17,7 +17,7 @@ from pathlib import Path
 import click
 
 from bridge.cli.help import environment
-from bridge.cli.home_files import write_login
+from bridge.cli.login_file import write_login
 from bridge.cli.options import file_option
 from bridge.cli.progress import exit_on_signals
 from bridge.engine import HsmError, ReturnCode

@@ -19,7 +19,7 @@ from bridge.aws.identities import FIRST_ACCOUNT
 from bridge.aws.records import Place, Records
 from bridge.aws.server_files import DATABASE, aws_folder
 from bridge.cli.aws_variables import FIRST_CLUSTER
-from bridge.cli.home_files import ADMIN_PASSWORD, PASSWORD, USER, first_login, write_login
+from bridge.cli.login_file import ADMIN_PASSWORD, PASSWORD, USER, first_login, write_login
 from bridge.cli.prompts import encode_password
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.limits import MIN_KEY_COPIES

@@ -307,7 +307,7 @@ def _unreadable(source: Source) -> Mapping[bytes, str]:
     # Loaded only now, because it takes as long as the engine.
     from bridge.jvm import keystores
 
-    return keystores.unreadable({found.der for chain in source.chains.values() for found in chain})
+    return keystores.find_unreadable({found.der for chain in source.chains.values() for found in chain})
 
 
 def _without(source: Source, unread: Mapping[bytes, str]) -> Source:

@@ -9,11 +9,11 @@ from typing import Any
 
 import click
 
-from bridge.cli.connection import ENDPOINT, HOME, home_option, option_chose_home, strict_options
+from bridge.cli.connection import ENDPOINT, HOME, has_home_option, home_option, strict_options
 from bridge.cli.help import environment
+from bridge.cli.hsm_in_use import warn_if_hsm_changes
+from bridge.cli.jdk_tools import FIRST_KEY
 from bridge.cli.new_home import NEW_HOME, make_home, new_home_options
-from bridge.cli.tools import FIRST_KEY
-from bridge.cli.used_hsms import telling_of_another_hsm
 from bridge.engine.settings import Mode
 from bridge.production.twin import Plan
 from bridge.quoting import for_shell, printable
@@ -45,7 +45,7 @@ def init(**given: Any) -> None:
     and without a prompt:
       HSMBRIDGE_ADMIN_PASSWORD=... HSM_USER=alice HSM_PASSWORD=... hsmbridge init --keep-login
     """
-    with telling_of_another_hsm():
+    with warn_if_hsm_changes():
         made = make_home(default_home(), 1, **given)
     home, sealed = made.home, made.passphrase is not None
     if made.user is None:
@@ -70,7 +70,7 @@ def init(**given: Any) -> None:
 
 def _go_there(home: Path) -> list[str]:
     """Return the command that lets the next ones find the home, if they need it."""
-    return [f"export {HOME}={for_shell(home)}"] if option_chose_home() else []
+    return [f"export {HOME}={for_shell(home)}"] if has_home_option() else []
 
 
 def _show_next(sealed: bool, *commands: str) -> None:

@@ -160,9 +160,9 @@ def _subject(text: str | None, label: str) -> x509.Name:
     # Loaded only now, because it takes as long as the engine.
     import jpype
 
-    from bridge.jvm.host import need_jvm
+    from bridge.jvm.host import ensure_jvm
 
-    need_jvm()
+    ensure_jvm()
     names = jpype.JClass("java.util.HashMap")({name.dotted_string: keyword for keyword, name in _KEYWORDS.items()})
     try:
         found = jpype.JClass("javax.security.auth.x500.X500Principal")(text).getName("RFC2253", names)

@@ -14,7 +14,7 @@ from typing import Any
 import click
 
 from bridge.cli.connection import HOME
-from bridge.cli.home_files import write_command, write_login
+from bridge.cli.login_file import write_command, write_login
 from bridge.cli.options import file_option, options
 from bridge.cli.progress import exit_on_signals, progress_line
 from bridge.cli.prompts import ask, ask_secret, encode_password, password_rule

@@ -14,7 +14,7 @@ from bridge.cli.connection import HOME
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.quoting import printable
 from bridge.store import default_home
-from bridge.text import path_setting, setting
+from bridge.text import setting
 
 _VARIABLE = "CLOUDHSM_CONFIG_FILENAME"
 """Names the configuration file of AWS's libraries for C."""
@@ -125,38 +125,36 @@ def _slots() -> Iterator[str]:
 
     What listens at the socket runs when this has ended.
     """
-    from bridge.cli.relay import relay_for, servers_of
-    from bridge.cluster.config_file import ConfigFile, refused
-    from bridge.cluster.config_rules import key_wrap_mapping
-    from bridge.cluster.default_hsm import clusters_here, usual
+    from bridge.cli.pkcs11_relay import relay_for
+    from bridge.locate.config_check import key_wrap_mapping
+    from bridge.locate.config_file import ConfigFile, enabled_servers
+    from bridge.locate.default_hsm import c_config_path, default_hsm, local_clusters
     from bridge.server.listeners import SOCKET
-    from bridge.store.home import C_FILE
 
-    home, named, here = default_home(), path_setting(_VARIABLE), clusters_here()
-    file = ConfigFile.read(named or home.absolute() / C_FILE)
-    clusters = (file.content or {}).get("clusters") or [{"cluster": {}}]
-    if named and not file.exists:
+    home, here, file = default_home(), local_clusters(), ConfigFile(c_config_path())
+    file.check()
+    if setting(_VARIABLE) and not file.exists:
         raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"{_VARIABLE} names {file.path}, which does not exist.")
-    for cluster in (entry["cluster"] for entry in clusters):
+    for cluster in file.clusters() or [{}]:
         identifier, options = cluster.get("cluster_id", ""), cluster.get("options", {})
         try:
             mapping = key_wrap_mapping(options.get("aes_key_wrap_mapping", "none"))
-            servers = servers_of(cluster)
+            servers = enabled_servers(cluster)
         except ValueError as error:
-            raise refused(file.path, str(error)) from None
+            raise file.error(str(error)) from None
         if servers:
             if identifier in here:
                 _serve(here[identifier])
             home.mkdir(mode=0o700, parents=True, exist_ok=True)
             path = relay_for(home, cluster, file.path.parent)
         else:
-            chosen = usual()
+            chosen = default_hsm()
             if identifier in here:
                 chosen = chosen._replace(home=here[identifier])
             elif not identifier:
                 identifier = chosen.cluster or ""
-            _serve(chosen.served_in)
-            path = chosen.served_in / SOCKET
+            _serve(chosen.daemon_home)
+            path = chosen.daemon_home / SOCKET
         unchecked = options.get("disable_key_availability_check")
         storage = "certificates" if options.get("enable_certificate_storage") else ""
         behavior = [setting(_BEHAVIOR), storage, "availability" if unchecked is False else ""]

@@ -12,7 +12,7 @@ from typing import Any
 import click
 
 from bridge.cli.connection import connection, home_of, hsm_home
-from bridge.cli.home_files import OF_LOGIN
+from bridge.cli.login_file import LOGIN_VARIABLES
 from bridge.engine import HsmError
 from bridge.engine.users import require_password
 from bridge.quoting import for_shell
@@ -54,7 +54,7 @@ def ask_secret(
 
 
 def _typed(variable: str, prompt: str, check: Check, **how: Any) -> str:
-    hint = _kept_login() if variable in OF_LOGIN else ""
+    hint = _kept_login() if variable in LOGIN_VARIABLES else ""
     if not sys.stdin.isatty():
         raise click.UsageError(
             f"{variable} is not set, and standard input is no terminal to ask on.{hint and ' '}{hint}"

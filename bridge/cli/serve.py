@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from bridge.cli.connection import hsm_options, served_home, strict_options
+from bridge.cli.connection import daemon_home, hsm_options, strict_options
 from bridge.cli.help import environment
 from bridge.engine.errors import HsmError
 from bridge.quoting import printable
@@ -21,21 +21,21 @@ _WEEK = 7 * 24 * 3600.0
 
 
 class Seconds(click.FloatRange):
-    """A time; by default of more than nothing and at most a week."""
+    """A duration; by default more than zero and at most a week."""
 
     def __init__(self, least: float | None = None, most: float = _WEEK) -> None:
         super().__init__(least or 0, most, min_open=least is None)
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> Any:
-        """Return the number; what is none, though it is called one, is refused."""
+        """Parse the number, and refuse NaN."""
         seconds = super().convert(value, param, ctx)
         if math.isnan(seconds):
-            self.fail(f"{value!r} is no number.", param, ctx)
+            self.fail(f"{value!r} is not a number.", param, ctx)
         return seconds
 
 
-def listening(text: str) -> Address:
-    """Return the address to listen on that an option gives."""
+def listen_address(text: str) -> Address:
+    """Parse the value of a ``--listen`` option."""
     from bridge.server.listeners import parse_address
 
     try:
@@ -47,33 +47,26 @@ def listening(text: str) -> Address:
 @click.command(epilog=environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_CLUSTERS"))
 @hsm_options
 @strict_options
-@click.option("--foreground", is_flag=True, help="Stay, and log to standard error, as service managers want it.")
+@click.option("--foreground", is_flag=True, help="Run in the foreground and log to standard error.")
 @click.option("--workers", type=click.IntRange(1, 64), metavar="N", help="Has no effect: one process uses all cores.")
 @click.option(
     "--listen",
-    type=listening,
+    type=listen_address,
     multiple=True,
     metavar="[HOST:]PORT",
     help="Serve TLS 1.3 there too, for clients with a certificate; the host is 127.0.0.1 unless named.",
 )
-@click.option(
-    "--idle-exit",
-    type=Seconds(),
-    metavar="SECONDS",
-    help="End after so long without a client.",
-)
+@click.option("--idle-exit", type=Seconds(), metavar="SECONDS", help="Exit after this time without a client.")
 @click.option(
     "--timeout",
     type=Seconds(),
     default=30.0,
     show_default=True,
     metavar="SECONDS",
-    help="How long a client may take over one message; over its first one a third of it.",
+    help="Time limit for a client to send one message; a third of it for the first message.",
 )
-@click.option(
-    "--on-demand", is_flag=True, help="Do nothing if a daemon runs already; end after 300 s without a client."
-)
-@click.option("--stop", is_flag=True, help="End the daemon; what it is doing is answered first.")
+@click.option("--on-demand", is_flag=True, help="Do nothing if a daemon runs; exit after 300 s without a client.")
+@click.option("--stop", is_flag=True, help="Stop the daemon, after it has answered the current requests.")
 def serve(
     foreground: bool,
     workers: int | None,
@@ -87,8 +80,8 @@ def serve(
 
     It listens on the socket engine.sock in the HSM's folder, which only its owner may open, and with --listen
     on TLS, for which `hsmbridge certs` makes the certificates. It returns when the daemon serves; the daemon's log
-    is serve.log in the same folder. Nobody does anything in it without logging in as a crypto user. It takes the
-    place of a daemon that a Java program had started for itself; such programs connect again.
+    is serve.log in the same folder. Clients must log in as a crypto user. It replaces a daemon that a Java program
+    has started for itself; such programs reconnect.
 
     Example:
       hsmbridge serve
@@ -103,7 +96,7 @@ def serve(
     from bridge.server.timeouts import IDLE_SECONDS, Timeouts
     from bridge.store import require_home
 
-    home = served_home()
+    home = daemon_home()
     if stop:
         if not home_lock.stop(home):
             click.echo(f"hsmbridge: No daemon serves {printable(home)}.", err=True)
@@ -111,7 +104,7 @@ def serve(
     if on_demand and not foreground:
         # The program that starts it shows no warnings, such as that others could read the home.
         require_home(home)
-        with suppress(OSError):  # the start says why
+        with suppress(OSError):  # starting the daemon reports the error
             start_log(home / home_lock.LOG)
     service = daemon.Service(
         listen=listen,
@@ -125,10 +118,9 @@ def serve(
     while True:
         try:
             start(home, service, passphrase)
+            return
         except home_lock.AlreadyServed:
             if on_demand and home_lock.wait_until_answering(home):
                 return
             if not on_demand and not home_lock.stop_if_on_demand(home):
                 raise
-        else:
-            return

@@ -13,15 +13,24 @@ from pathlib import Path
 import click
 
 from bridge.cli.additions import note_command, note_login
-from bridge.cli.cluster_home import folder_of
-from bridge.cli.connection import HERE, Connection, connection, home_of
-from bridge.cli.home_files import ADMIN_PASSWORD, PASSWORD, PASSWORD_OF, USER, first_login, read_login, set_aside
+from bridge.cli.cluster_home import find_home
+from bridge.cli.connection import DEFAULT_HSM, Connection, connection, home_of
+from bridge.cli.login_file import (
+    ADMIN_PASSWORD,
+    PASSWORD,
+    PASSWORD_VARIABLES,
+    USER,
+    disable_password,
+    first_login,
+    read_login,
+)
 from bridge.cli.prompts import ask, ask_passphrase, ask_secret, encode_password, password_rule
 from bridge.cluster import Cluster
-from bridge.cluster.config_file import ConfigFile, chosen_path
 from bridge.cluster.login_checks import NotActivated
 from bridge.engine import HsmError, ReturnCode, Role, Session, SessionRules
 from bridge.engine.strictness import strictness_from_env
+from bridge.locate.config_file import ConfigFile
+from bridge.locate.default_hsm import config_path
 from bridge.store.home import CLUSTERS, LOGIN, default_home
 from bridge.text import setting
 
@@ -48,8 +57,8 @@ class Credentials:
             if error.code is not ReturnCode.PIN_INCORRECT or isinstance(error, NotActivated) or source is None:
                 raise
             if self.kept_in:
-                set_aside(self.kept_in, PASSWORD_OF[self.role])
-                source = f"the cluster's first start, and is not tried again: set {PASSWORD_OF[self.role]}"
+                disable_password(self.kept_in, PASSWORD_VARIABLES[self.role])
+                source = f"the cluster's first start, and is not tried again: set {PASSWORD_VARIABLES[self.role]}"
             raise HsmError(error.code, f"{error.message} The password came from {source}.") from None
 
 
@@ -68,7 +77,7 @@ class Kept:
     """
 
     session: Session
-    where: Connection = HERE
+    where: Connection = DEFAULT_HSM
     home: Path | None = None
 
 
@@ -85,7 +94,7 @@ def home_here() -> Path | None:
 
 
 @contextmanager
-def opened(where: Connection = HERE) -> Iterator[Session]:
+def opened(where: Connection = DEFAULT_HSM) -> Iterator[Session]:
     """Open a session for the block; nobody is logged in to it.
 
     Raises as :func:`bridge.store.open_home` and :func:`bridge.server.client.connect`.
@@ -93,7 +102,7 @@ def opened(where: Connection = HERE) -> Iterator[Session]:
     least, repeats = None, True
     # Without a usable configuration file, these stay.
     with suppress(HsmError):
-        file = ConfigFile.read(chosen_path())
+        file = ConfigFile(config_path())
         least, repeats = file.min_hsms(where.cluster), file.repeats(where.cluster)
     if where.endpoint is not None:
         # Imported here, because commands without a daemon do not need it.
@@ -103,7 +112,7 @@ def opened(where: Connection = HERE) -> Iterator[Session]:
             note_command(remote)
             yield remote
         return
-    home = folder_of(where.cluster)
+    home = find_home(where.cluster)
     with closing(Cluster(home, partial(ask_passphrase, home))) as cluster:
         session = cluster.open_session(SessionRules(min_hsms=least, repeats=repeats, as_aws=strictness_from_env()))
         note_command(session)
@@ -162,7 +171,7 @@ def credentials(default: Role, prefix: str = "") -> Credentials:
 
 def _own_credentials(role: Role, where: Connection | None = None) -> Credentials:
     """Return the user admin, or the crypto user of ``HSM_USER``, with the password of the variable or the terminal."""
-    home, variable = home_of(where) if where else home_here(), PASSWORD_OF[role]
+    home, variable = home_of(where) if where else home_here(), PASSWORD_VARIABLES[role]
     # Nobody has typed the passwords of the cluster that `hsmbridge aws --ready` makes.
     known = first_login(home) if home and home.parent == default_home().resolve() / CLUSTERS else {}
     name = "admin" if role is Role.ADMIN else known.get(USER) or ask(USER, "Crypto user")
@@ -195,4 +204,4 @@ def _known_password(role: Role, name: str) -> str | None:
     if user.lower() == name and (setting(_ROLE) or role.value).lower() == role.value:
         return password
     own = "admin" if role is Role.ADMIN else setting(USER).lower()
-    return os.environ.get(PASSWORD_OF.get(role, PASSWORD)) if name == own else None
+    return os.environ.get(PASSWORD_VARIABLES.get(role, PASSWORD)) if name == own else None

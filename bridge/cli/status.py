@@ -1,4 +1,4 @@
-"""``hsmbridge status``: whether the daemon runs, and what it has done."""
+"""``hsmbridge status``: the HSM in use, the state of its daemon, and the daemon's counters."""
 
 from __future__ import annotations
 
@@ -10,14 +10,15 @@ from pathlib import Path
 
 import click
 
-from bridge.cli.cluster_home import has_only_a_socket, tell_of_a_lost_cluster
-from bridge.cli.connection import hsm_options, served_home
+from bridge.cli.cluster_addresses import has_only_a_socket
+from bridge.cli.cluster_home import warn_of_lost_cluster
+from bridge.cli.connection import daemon_home, hsm_options
 from bridge.cli.help import environment
+from bridge.cli.hsm_in_use import hsms_in_use, sentences
 from bridge.cli.json_envelope import print_envelope
-from bridge.cli.used_hsms import lines, used_hsms
-from bridge.cluster.default_hsm import usual
 from bridge.engine import HsmError
 from bridge.engine.strictness import Strictness
+from bridge.locate.default_hsm import default_hsm
 from bridge.production.report import VERDICTS, collect, report_of
 from bridge.quoting import printable
 from bridge.server.metrics import Requests, Scalar, Snapshot
@@ -26,7 +27,7 @@ from bridge.store import require_home
 from bridge.store.errors import translate_errors
 from bridge.store.home import AS_AWS, home_strictness, options_for_hsm
 
-# As systemctl has them.
+# The same as systemctl's.
 _EXIT_CODES = {State.RUNNING: 0, State.NOT_ANSWERING: 1, State.STOPPED: 3}
 
 
@@ -44,43 +45,44 @@ _EXIT_CODES = {State.RUNNING: 0, State.NOT_ANSWERING: 1, State.STOPPED: 3}
 )
 @click.pass_context
 def status(context: click.Context, kind: str | None, timeout: float) -> None:
-    """Show which HSM commands and programs use, whether its daemon runs, and what that has done since its start.
+    """Show which HSM commands and programs use, whether its daemon runs, and the daemon's counters.
 
     The exit code is 0 if the daemon answers, 1 if it runs but does not answer, and 3 if it does not run.
 
     For Prometheus, run the third command below every minute, and let node_exporter's textfile collector read the file.
-    If the daemon does not run, the file says `hsmbridge_up 0`.
+    If the daemon does not run, the file contains `hsmbridge_up 0`.
 
     Example:
       hsmbridge status
       hsmbridge status --json
       cd /var/lib/node_exporter && { hsmbridge status --prometheus > .new || true; } && mv .new hsmbridge.prom
     """
-    home = served_home()
+    home = daemon_home()
     with translate_errors(home):
-        seen = read_status(home, timeout)
-    if seen.state is State.STOPPED:
+        daemon = read_status(home, timeout)
+    if daemon.state is State.STOPPED:
         try:
             require_home(home)
         except HsmError as error:
-            seen = replace(seen, problem=error.message)
+            daemon = replace(daemon, problem=error.message)
     if kind == "json":
-        print_envelope(_data(seen) | {"uses": used_hsms()} | {field: value for field, value, _ in _production(home)})
+        print_envelope(
+            _json(daemon) | {"uses": hsms_in_use()} | {field: value for field, value, _ in _production_notes(home)}
+        )
     elif kind == "prometheus":
-        # Loaded only now: nothing else needs it.
-        from bridge.server.prometheus import exposition
+        from bridge.server.prometheus import exposition  # slow to load
 
-        click.echo(exposition(seen), nl=False)
+        click.echo(exposition(daemon), nl=False)
     else:
-        tell_of_a_lost_cluster()
-        production = [sentence for _, _, sentence in _production(home)]
-        for line in (*lines(used_hsms()), *production, *_whose(home), *_lines(seen)):
+        warn_of_lost_cluster()
+        production = [sentence for _, _, sentence in _production_notes(home)]
+        for line in (*sentences(hsms_in_use()), *production, *_explain_daemon(home), *_text_lines(daemon)):
             click.echo(printable(line))
-    context.exit(_EXIT_CODES[seen.state])
+    context.exit(_EXIT_CODES[daemon.state])
 
 
-def _production(home: Path) -> Iterator[tuple[str, str, str]]:
-    """Give the home's strictness and the report's verdict, where there are any: a field, its value, and a sentence."""
+def _production_notes(home: Path) -> Iterator[tuple[str, str, str]]:
+    """Yield the home's strictness and the report's verdict, if any: a JSON field, its value, and a sentence."""
     with suppress(HsmError):
         if (strictness := home_strictness(home)) is not Strictness.OFF:
             yield "as-aws", strictness.value, f"The HSM is strict with all programs while {home / AS_AWS} exists."
@@ -89,30 +91,30 @@ def _production(home: Path) -> Iterator[tuple[str, str, str]]:
             yield "production", verdict, f"{VERDICTS[verdict]} `hsmbridge report{options_for_hsm(home)}` says more."
 
 
-def _data(seen: Status) -> dict[str, object]:
-    data: dict[str, object] = {"state": seen.state.value, "home": str(seen.home)}
-    if seen.problem:
-        data["problem"] = seen.problem
-    if seen.info:
-        data |= {"mode": seen.info.get("MODE"), "answered-after-seconds": round(seen.seconds, 6)}
-    data |= seen.facts
-    if seen.counters:
-        data |= {scalar.name.lower().replace("_", "-"): value for scalar, value in seen.counters.scalars.items()}
-    if seen.hsm_metrics:
-        data["metrics"] = seen.hsm_metrics
-    if seen.counters:
-        data["requests"] = {method: _numbers(counted) for method, counted in _called(seen.counters)}
+def _json(daemon: Status) -> dict[str, object]:
+    data: dict[str, object] = {"state": daemon.state.value, "home": str(daemon.home)}
+    if daemon.problem:
+        data["problem"] = daemon.problem
+    if daemon.info:
+        data |= {"mode": daemon.info.get("MODE"), "answered-after-seconds": round(daemon.seconds, 6)}
+    data |= daemon.facts
+    if daemon.counters:
+        data |= {scalar.name.lower().replace("_", "-"): value for scalar, value in daemon.counters.scalars.items()}
+    if daemon.hsm_metrics:
+        data["metrics"] = daemon.hsm_metrics
+    if daemon.counters:
+        data["requests"] = {method: _request_json(requests) for method, requests in _used_methods(daemon.counters)}
     return data
 
 
-def _numbers(counted: Requests) -> dict[str, object]:
+def _request_json(requests: Requests) -> dict[str, object]:
     return {
-        "succeeded": counted.succeeded,
-        "failed": counted.failed,
-        "seconds": round(counted.seconds, 6),
+        "succeeded": requests.succeeded,
+        "failed": requests.failed,
+        "seconds": round(requests.seconds, 6),
         # JSON has no infinity.
-        "p50-seconds": _finite(counted.quantile(0.5)),
-        "p99-seconds": _finite(counted.quantile(0.99)),
+        "p50-seconds": _finite(requests.quantile(0.5)),
+        "p99-seconds": _finite(requests.quantile(0.99)),
     }
 
 
@@ -120,64 +122,62 @@ def _finite(seconds: float) -> float | None:
     return None if seconds == float("inf") else seconds
 
 
-def _called(counters: Snapshot) -> list[tuple[str, Requests]]:
-    return [(method, counted) for method, counted in counters.requests.items() if any(counted.buckets)]
+def _used_methods(counters: Snapshot) -> list[tuple[str, Requests]]:
+    return [(method, requests) for method, requests in counters.requests.items() if any(requests.buckets)]
 
 
-def _whose(home: Path) -> Iterator[str]:
-    """Say what a daemon has to do with the cluster that commands use, if that has another folder."""
+def _explain_daemon(home: Path) -> Iterator[str]:
+    """Explain which daemon is shown, if the default HSM is a cluster in another folder."""
     with suppress(HsmError):
-        chosen = usual()
-        if chosen.cluster is None or home != chosen.served_in or home == chosen.home:
+        hsm = default_hsm()
+        if hsm.cluster is None or home != hsm.daemon_home or home == hsm.home:
             return
-        if has_only_a_socket(chosen.cluster):
-            yield f"Programs reach the cluster {chosen.cluster} through the daemon of {home}:"
+        if has_only_a_socket(hsm.cluster):
+            yield f"Programs reach the cluster {hsm.cluster} through the daemon of {home}:"
         else:
             yield (
-                f"The cluster {chosen.cluster} has a daemon of its own, which "
-                f"`hsmbridge status{options_for_hsm(chosen.home)}` shows. This is that of the HSM in {home}:"
+                f"The cluster {hsm.cluster} has a daemon of its own, which "
+                f"`hsmbridge status{options_for_hsm(hsm.home)}` shows. This is that of the HSM in {home}:"
             )
 
 
-def _lines(seen: Status) -> Iterator[str]:
-    if seen.state is State.STOPPED:
-        yield (
-            seen.problem
-            or f"The daemon of {seen.home} does not run: `hsmbridge serve{options_for_hsm(seen.home)}` starts it."
-        )
+def _text_lines(daemon: Status) -> Iterator[str]:
+    if daemon.state is State.STOPPED:
+        command = f"`hsmbridge serve{options_for_hsm(daemon.home)}`"
+        yield daemon.problem or f"The daemon of {daemon.home} does not run: {command} starts it."
         return
-    facts = seen.facts
-    answers = "runs" if seen.state is State.RUNNING else "runs, but does not answer"
-    yield f"The daemon of {seen.home} {answers} (pid {facts.get('pid', 'unknown')})."
-    if seen.problem:
-        yield f"  {seen.problem}"
-    if seen.info:
-        yield _row("version", f"{seen.info.get('VERSION')}, mode {seen.info.get('MODE')}")
-    if seen.started:
-        yield _row("started", f"{seen.started:%Y-%m-%d %H:%M:%S %Z}, {_age(seen.started)} ago")
+    facts = daemon.facts
+    state = "runs" if daemon.state is State.RUNNING else "runs, but does not answer"
+    yield f"The daemon of {daemon.home} {state} (pid {facts.get('pid', 'unknown')})."
+    if daemon.problem:
+        yield f"  {daemon.problem}"
+    if daemon.info:
+        yield _row("version", f"{daemon.info.get('VERSION')}, mode {daemon.info.get('MODE')}")
+    if daemon.started:
+        yield _row("started", f"{daemon.started:%Y-%m-%d %H:%M:%S %Z}, {_age(daemon.started)} ago")
     if "daemon-as-aws" in facts:
         yield _row("strict", f"{facts['daemon-as-aws']}, with the programs that connect to it")
     yield _row("socket", str(facts.get("socket", "")))
     yield _row("TLS", ", ".join(facts.get("listen") or ["not listening"]))
     workers = facts.get("workers", [])
     yield _row("workers", f"{len(workers)} (pids {', '.join(map(str, workers))}), {facts.get('restarts', 0)} replaced")
-    if not seen.counters:
+    if not daemon.counters:
         return
-    scalars = seen.counters.scalars
+    scalars = daemon.counters.scalars
     yield _row("sessions", f"{scalars[Scalar.SESSIONS]} open")
     yield _row(
         "connections",
         f"{scalars[Scalar.CONNECTIONS]} open, {scalars[Scalar.ACCEPTED]} accepted, {scalars[Scalar.REFUSED]} refused, "
         f"{scalars[Scalar.MALFORMED]} malformed",
     )
-    called = _called(seen.counters)
-    if called:
+    methods = _used_methods(daemon.counters)
+    if methods:
         yield ""
         yield f"  {'method':18}{'done':>10}{'refused':>10}{'mean ms':>10}{'p99 ms ≤':>10}"
-    for method, counted in called:
-        number = sum(counted.buckets)
-        mean, p99 = counted.seconds / number * 1e3, counted.quantile(0.99) * 1e3
-        yield f"  {method:18}{counted.succeeded:>10}{counted.failed:>10}{mean:>10.3f}{p99:>10.3f}"
+    for method, requests in methods:
+        number = sum(requests.buckets)
+        mean, p99 = requests.seconds / number * 1e3, requests.quantile(0.99) * 1e3
+        yield f"  {method:18}{requests.succeeded:>10}{requests.failed:>10}{mean:>10.3f}{p99:>10.3f}"
 
 
 def _row(name: str, value: str) -> str:

@@ -1,4 +1,4 @@
-"""``hsmbridge temporary``."""
+"""``hsmbridge temporary``: fresh HSMs for test frameworks."""
 
 from __future__ import annotations
 
@@ -19,6 +19,7 @@ _shape_options = options(
     click.option("--mode", metavar="MODE", help="fips or non-fips."),
     click.option("--hsms", type=int, metavar="N", help="How many HSMs; by default 1, or 2 if it is strict."),
     file_option("--twin", multiple=True, text="File or folder that describes a real cluster; may be repeated."),
+    # Not `strict_options`, which set a variable for the whole process: these apply to one HSM.
     click.option("--as-aws", is_flag=False, flag_value="true", metavar="[true|limits]", help="Refuse as AWS does."),
     click.option("--aws-limits", is_flag=True, default=None, help="The same as --as-aws limits."),
 )
@@ -29,7 +30,7 @@ _shape_options = options(
 )
 @click.option("--aws", is_flag=True, help="Serve AWS's API instead.")
 @_shape_options
-def temporary(aws: bool, **given: Any) -> None:
+def temporary(aws: bool, **values: Any) -> None:
     """Make HSMs for tests, and remove them when the tests end.
 
     This is for test frameworks; `io.hsmbridge.testing.TemporaryHsm` in the provider's jar uses it. Each line on
@@ -39,12 +40,12 @@ def temporary(aws: bool, **given: Any) -> None:
 
     Requests:
       NAME            remove the HSM
-      NAME OPTIONS    order faults, with the options of `hsmbridge fault`
+      NAME OPTIONS    inject faults, with the options of `hsmbridge fault`
       NAME drill KIND while the answer is {"call": true}, call the program,
                       and send "returned", "threw MESSAGE" or "stop"
       NAME report     the "text" of its report
-      used USES       add the "uses" that "reset" has answered to the report
-      report          that of all HSMs so far; writes $HSMBRIDGE_REPORT
+      used USES       add the "uses" from an answer of "reset" to the report
+      report          the report of all HSMs so far; writes $HSMBRIDGE_REPORT
 
     With --aws there is an empty AWS. The line "url" asks for its address and the variables for its clients, and
     "home" for its folder. "reset" empties it again, and "cluster" makes an active cluster with a crypto user; these two
@@ -55,8 +56,8 @@ def temporary(aws: bool, **given: Any) -> None:
     """
     from bridge.testing.hsm import planned
 
-    shape_in = partial(_shape_in, _shape(**given))
-    planned(shape_in([]))
+    parse_shape = partial(_parse_shape, _shape(**values))
+    planned(parse_shape([]))
     with exit_on_signals():
         if aws:
             from bridge.cli.aws import require_extra
@@ -64,25 +65,25 @@ def temporary(aws: bool, **given: Any) -> None:
             require_extra()
             from bridge.testing.aws_server import serve
 
-            serve(lines(sys.stdin.buffer), sys.stdout, shape_in)
+            serve(lines(sys.stdin.buffer), sys.stdout, parse_shape)
         else:
             from bridge.cli.fault import parse_fault_options
             from bridge.testing.supply import supply
 
-            supply(lines(sys.stdin.buffer), sys.stdout, parse_fault_options, shape_in)
+            supply(lines(sys.stdin.buffer), sys.stdout, parse_fault_options, parse_shape)
 
 
 @_shape_options
-def _shape(aws_limits: bool | None, **given: Any) -> dict[str, Any]:
-    shape = {name: value for name, value in given.items() if value not in (None, ())}
+def _shape(aws_limits: bool | None, **values: Any) -> dict[str, Any]:
+    shape = {name: value for name, value in values.items() if value not in (None, ())}
     return shape | {"as_aws": "limits"} if aws_limits else shape
 
 
 _REQUEST = click.command(add_help_option=False)(_shape)
 
 
-def _shape_in(defaults: dict[str, Any], words: Sequence[str]) -> Any:
-    """Return the shape of an HSM that the options of a request ask for; raises ValueError."""
+def _parse_shape(defaults: dict[str, Any], words: Sequence[str]) -> Any:
+    """Parse the options of a request; raises ValueError."""
     try:
         return defaults | _shape(**_REQUEST.make_context("request", list(words)).params)
     except click.UsageError as error:

@@ -13,7 +13,7 @@ from bridge.cli.connection import home_command, hsm_home, hsm_options
 from bridge.cli.help import CommandGroup, environment
 from bridge.cli.options import file_option
 from bridge.cli.prompts import ask_passphrase
-from bridge.cli.serve import listening
+from bridge.cli.serve import listen_address
 from bridge.cli.sessions import credentials
 from bridge.engine import Role
 from bridge.quoting import for_shell, printable
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     epilog=environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "CLOUDHSM_PIN", "HSM_USER", "HSM_PASSWORD"),
 )
 @hsm_options
-@click.option("--listen", type=listening, metavar="[HOST:]PORT", help="Where to serve; by default 127.0.0.1:2226.")
+@click.option("--listen", type=listen_address, metavar="[HOST:]PORT", help="Where to serve; by default 127.0.0.1:2226.")
 @file_option("--certificate", text="Certificate of the server, with those of its CAs.")
 @file_option("--key", text="Private key of that certificate.")
 @file_option("--client-ca", text="CAs of which clients must show a certificate.")

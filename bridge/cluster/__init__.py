@@ -2,6 +2,5 @@
 
 from bridge.cluster.cluster import Cluster
 from bridge.cluster.clusters import VARIABLE, Clusters, clusters_from_environment, home_of
-from bridge.cluster.default_hsm import usual_home
 
-__all__ = ["VARIABLE", "Cluster", "Clusters", "clusters_from_environment", "home_of", "usual_home"]
+__all__ = ["VARIABLE", "Cluster", "Clusters", "clusters_from_environment", "home_of"]

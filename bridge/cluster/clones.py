@@ -12,9 +12,9 @@ from pathlib import Path
 
 from bridge.cluster.cluster import Cluster
 from bridge.cluster.clusters import clusters_from_environment
-from bridge.cluster.default_hsm import clusters_here
 from bridge.cluster.identifiers import address_of, devices
 from bridge.engine import HsmError
+from bridge.locate.default_hsm import local_clusters
 from bridge.store import Passphrase
 from bridge.store.contents import Device
 from bridge.store.sqlite import DATABASE
@@ -32,7 +32,7 @@ def home_at(address: str, home: Path, passphrase: Passphrase) -> Path:
 
     The given home counts first, then its clones and the clusters of the default home. Clones have its passphrase.
     """
-    known = {home.absolute(), *clusters_here().values()}
+    known = {home.absolute(), *local_clusters().values()}
     for folder, hsms in _homes(home):
         with suppress(HsmError):
             if address in {hsm.membership.address for hsm in hsms} and (
@@ -45,7 +45,7 @@ def home_at(address: str, home: Path, passphrase: Passphrase) -> Path:
 def _homes(home: Path) -> Iterator[tuple[Path, Sequence[Device]]]:
     """Return a home and those that may be clones, with their HSMs."""
     beside = {file.parent for file in home.absolute().parent.glob(f"*/{DATABASE}")}
-    named = {*clusters_here().values(), *(clusters_from_environment() or {}).values()}
+    named = {*local_clusters().values(), *(clusters_from_environment() or {}).values()}
     for folder in (home.absolute(), *sorted((beside | named) - {home.absolute()})):
         with suppress(HsmError):
             yield folder, devices(folder)

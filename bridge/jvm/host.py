@@ -11,11 +11,12 @@ from typing import Any, NamedTuple
 
 import jpype
 
-from bridge.cluster import Cluster, Clusters, clusters_from_environment, usual_home
+from bridge.cluster import Cluster, Clusters, clusters_from_environment
 from bridge.engine import HsmError, ReturnCode
+from bridge.jvm.java_options import expand_class_path
 from bridge.jvm.jdk import find_jdk, library, readable_locale, release
-from bridge.jvm.options import expand_class_path
-from bridge.jvm.process import end_in_order, leave_jvm_in_forks, refuse_lost_jvm
+from bridge.jvm.signals import disable_jvm_in_forks, handle_signals, refuse_lost_jvm
+from bridge.locate.default_hsm import default_hsm
 from bridge.store import default_home
 
 _JAR = Path(__file__).with_name("hsmbridge.jar")
@@ -68,13 +69,13 @@ def start(
         NoJdk: if there is no JDK.
     """
     refuse_lost_jvm()
-    folder = Path(home) if home else usual_home()
+    folder = Path(home) if home else default_hsm().home
     if jpype.isJVMStarted() and (registered := _registered()) is not None:
         _require_same(folder, user, clusters)
         return registered
     homes = clusters if clusters is not None else clusters_from_environment()
     hsms = Clusters(Cluster(folder), homes, beside=None if home else default_home())
-    need_jvm(jvm_options, [str(entry) for entry in classpath])
+    ensure_jvm(jvm_options, [str(entry) for entry in classpath])
     provider = register(hsms, {}, first=False, system_login=user is None, home=folder if home else None)
     if user is not None:
         try:
@@ -107,13 +108,13 @@ def _end() -> None:
         jpype.JClass("io.hsmbridge.engine.Janitor").close()
 
 
-def need_jvm(options: Sequence[str] = (), classpath: Sequence[str] = ()) -> None:
+def ensure_jvm(options: Sequence[str] = (), classpath: Sequence[str] = ()) -> None:
     """Start a JVM in this process, if none runs yet; raises as :func:`start_jvm`, and in forks of one that has it."""
     refuse_lost_jvm()
     if not jpype.isJVMStarted():
         start_jvm(options, classpath, interrupt=False)
-        end_in_order()
-    leave_jvm_in_forks()
+        handle_signals()
+    disable_jvm_in_forks()
 
 
 def start_jvm(options: Sequence[str], classpath: Sequence[str], *, interrupt: bool) -> None:
@@ -217,12 +218,12 @@ def register(
     # Imported here, because a module that names Java classes loads only while a JVM runs.
     from bridge.jvm.engine import JPypeHost
 
-    jpype.JClass("io.hsmbridge.locate.Locator").hostsHome = str(home or default_home())
+    jpype.JClass("io.hsmbridge.locate.Locator").hostHome = str(home or default_home())
     try:
         if isinstance(hsms, Clusters):
             jpype.JClass("io.hsmbridge.hosted.InProcess").install(JPypeHost(hsms, rules))
         else:
-            jpype.JClass("io.hsmbridge.locate.HostsDaemon").install(jpype.JClass("java.util.HashMap")(rules), *hsms)
+            jpype.JClass("io.hsmbridge.locate.HostDaemon").install(jpype.JClass("java.util.HashMap")(rules), *hsms)
         return hosted.register(first, system_login, replaceable)
     except jpype.JException as error:
         raise _refused(error) from None

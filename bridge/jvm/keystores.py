@@ -1,4 +1,4 @@
-"""The JDK's own keystores, for commands that read their files or write some for Java."""
+"""Read and write keystores and certificates with the JDK's own classes."""
 
 from __future__ import annotations
 
@@ -8,38 +8,35 @@ from typing import Any
 
 import jpype
 
-from bridge.jvm.host import need_jvm
+from bridge.jvm.host import ensure_jvm
 
 
 class WrongPassword(Exception):
     """The password does not open the file."""
 
 
-def opened(kind: str, content: bytes, password: str) -> Any:
-    """Return a ``java.security.KeyStore`` with the content of a file.
-
-    Raises WrongPassword, as far as the JDK can tell, or ValueError with a clause that says why it cannot read the file.
-    """
-    need_jvm()
+def load_keystore(kind: str, content: bytes, password: str) -> Any:
+    """Load a ``java.security.KeyStore``; raises WrongPassword, or ValueError with the reason as a clause."""
+    ensure_jvm()
     store = jpype.JClass("java.security.KeyStore").getInstance(kind)
-    with _refusing(_reason):
+    with _translate_errors(_reason):
         store.load(jpype.JClass("java.io.ByteArrayInputStream")(content), _characters(password))
     return store
 
 
 @contextmanager
-def _refusing(why: Callable[[Any], str] = lambda error: str(error.getMessage())) -> Iterator[None]:
+def _translate_errors(describe: Callable[[Any], str] = lambda error: str(error.getMessage())) -> Iterator[None]:
     try:
         yield
     except jpype.JException as error:
         if isinstance(error.getCause(), jpype.JClass("java.security.UnrecoverableKeyException")):
             raise WrongPassword from None
-        raise ValueError(why(error)) from None
+        raise ValueError(describe(error)) from None
 
 
-def unreadable(certificates: Iterable[bytes]) -> dict[bytes, str]:
+def find_unreadable(certificates: Iterable[bytes]) -> dict[bytes, str]:
     """Return the certificates that Java cannot read, each with the reason."""
-    need_jvm()
+    ensure_jvm()
     found = {}
     for der in certificates:
         try:
@@ -51,7 +48,7 @@ def unreadable(certificates: Iterable[bytes]) -> dict[bytes, str]:
 
 def canonical_name(der: bytes) -> str:
     """Return the name of a certificate's holder or issuer as Java compares it; raises ValueError if it is damaged."""
-    need_jvm()
+    ensure_jvm()
     try:
         return str(jpype.JClass("javax.security.auth.x500.X500Principal")(jpype.JByte[:](der)).getName("CANONICAL"))
     except jpype.JClass("java.lang.IllegalArgumentException") as error:
@@ -59,8 +56,8 @@ def canonical_name(der: bytes) -> str:
 
 
 def is_signed_by(certificate: bytes, issuer: bytes) -> bool:
-    """Tell whether the key of one certificate signed another; not if Java cannot read one of them."""
-    need_jvm()
+    """Return whether the issuer's key signed the certificate; False if Java cannot read one of them."""
+    ensure_jvm()
     try:
         _certificate(certificate).verify(_certificate(issuer).getPublicKey())
     except (ValueError, jpype.JClass("java.security.GeneralSecurityException")):
@@ -69,19 +66,19 @@ def is_signed_by(certificate: bytes, issuer: bytes) -> bool:
 
 
 class CertificateFile:
-    """A CloudHSM keystore file, as the provider reads and writes it. Raises as :func:`opened`, with sentences."""
+    """A CloudHSM keystore file in the provider's format. Raises WrongPassword, or ValueError with a sentence."""
 
     def __init__(self, content: bytes | None, password: str) -> None:
         """Read a file's content; None begins a new one."""
-        need_jvm()
+        ensure_jvm()
         self._password = password
         self._file = jpype.JClass("io.hsmbridge.spi.CertificateFile")()
         if content is not None:
-            with _refusing():
+            with _translate_errors():
                 self._file.read(content, _characters(password))
 
     def is_empty(self) -> bool:
-        """Tell whether Java finds no certificate."""
+        """Return whether the file has no certificate."""
         return bool(self._file.chains().aliases().isEmpty())
 
     def chain(self, alias: str) -> list[bytes]:
@@ -96,7 +93,7 @@ class CertificateFile:
 
     def content(self) -> bytes:
         """Return the file's content."""
-        with _refusing():
+        with _translate_errors():
             return bytes(self._file.write(_characters(self._password)))
 
 
@@ -108,7 +105,7 @@ def _certificate(der: bytes) -> Any:
         raise ValueError(_reason(error)) from None
 
 
-def key(store: Any, alias: str, password: str) -> Any:
+def entry_key(store: Any, alias: str, password: str) -> Any:
     """Return the ``java.security.Key`` of an entry, or None if the password does not open it."""
     try:
         return store.getKey(alias, _characters(password))
@@ -121,7 +118,7 @@ def _characters(password: str) -> Any:
 
 
 def _reason(error: Any) -> str:
-    """Return what is behind an exception of Java, without the names of classes."""
+    """Return the message of an exception's root cause."""
     while error.getCause() is not None:
         error = error.getCause()
     return str(error.getMessage() or "it is damaged")

@@ -7,8 +7,8 @@ from typing import Any
 
 import jpype
 
-from bridge.jvm.options import Command
-from bridge.jvm.process import private_value
+from bridge.jvm.java_options import Command
+from bridge.jvm.signals import private_value
 
 
 def show(command: Command) -> None:

@@ -17,14 +17,15 @@ from typing import NamedTuple, NoReturn
 
 import jpype
 
-from bridge.cluster import Cluster, Clusters, clusters_from_environment, usual_home
+from bridge.cluster import Cluster, Clusters, clusters_from_environment
 from bridge.engine import HsmError, ReturnCode
 from bridge.jvm.host import Address, jar_path, register, start_jvm
+from bridge.jvm.java_options import Command, Mode, parse, parse_jvm_options
 from bridge.jvm.jdk import NoJdk, find_jdk, release
 from bridge.jvm.keytool_output import KeytoolOutput
 from bridge.jvm.launcher import call_main, load_main, show
-from bridge.jvm.options import Command, Mode, parse, parse_jvm_options
-from bridge.jvm.process import jpypes_hook
+from bridge.jvm.signals import jpype_shutdown_hook
+from bridge.locate.default_hsm import default_hsm
 from bridge.store import Passphrase, default_home, passphrase_from_environment
 from bridge.text import MAX_FILE_BYTES, decode_text, file_bytes
 
@@ -105,7 +106,9 @@ def run(
         hsms = (
             daemon(job.rules)
             if daemon
-            else Clusters(Cluster(home or usual_home(), passphrase), clusters_from_environment(), beside=default_home())
+            else Clusters(
+                Cluster(home or default_hsm().home, passphrase), clusters_from_environment(), beside=default_home()
+            )
         )
         # Asked before the JVM starts, which ends the process on Ctrl-C and would leave the terminal without echo.
         credentials = login() if job.logs_in else None
@@ -214,7 +217,7 @@ def _tool(program: str, jvm_options: Sequence[str], arguments: Sequence[str]) ->
 
 def _remove_jpypes_hook() -> None:
     try:
-        jpype.JClass("java.lang.Runtime").getRuntime().removeShutdownHook(jpypes_hook())
+        jpype.JClass("java.lang.Runtime").getRuntime().removeShutdownHook(jpype_shutdown_hook())
     except (jpype.JException, jpype.JVMNotRunning):
         # After a signal, the JVM is ending the process already.
         time.sleep(5)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import runpy
 import shlex
 import shutil
 import subprocess
@@ -14,6 +15,7 @@ _HERE = Path(__file__).resolve().parent
 MODULE = _HERE / "libhsmbridge_pkcs11.so"
 HEADERS = _HERE / "include"
 _SOURCES = _HERE / "native"
+_LOCATE = _HERE.parent / "locate"
 
 _OPTIONS = (
     *("-std=c11", "-O2", "-fPIC", "-fvisibility=hidden", "-D_DEFAULT_SOURCE"),
@@ -31,9 +33,18 @@ def compiler() -> list[str] | None:
     return command if shutil.which(command[0]) else None
 
 
+def rule_macros() -> list[str]:
+    """Return the compiler options that define the rules for finding the HSM; a list becomes several strings."""
+    rules = runpy.run_path(str(_LOCATE / "rules.py"))["RULES"]
+    strings = {
+        name: '", "'.join(rules[name].split(", ")) for name in rules if name.startswith(("home.", "file.", "daemon."))
+    }
+    return [f'-DRULE_{name.upper().replace(".", "_")}="{value}"' for name, value in strings.items()]
+
+
 def is_current() -> bool:
     """Return whether the module exists and is as new as its sources."""
-    files = [*_SOURCES.iterdir(), *HEADERS.iterdir(), Path(__file__)]
+    files = [*_SOURCES.iterdir(), *HEADERS.iterdir(), _LOCATE / "which_hsm.properties", Path(__file__)]
     return MODULE.exists() and MODULE.stat().st_mtime >= max(file.stat().st_mtime for file in files)
 
 
@@ -49,6 +60,7 @@ def build(*, strict: bool = False) -> Path:
     sources = sorted(map(str, _SOURCES.glob("*.c")))
     with tempfile.TemporaryDirectory(dir=_HERE, prefix=".build-") as folder:
         output = Path(folder) / MODULE.name
+        command += rule_macros()
         command += [*_OPTIONS, *(["-Werror"] if strict else []), f"-I{HEADERS}", "-shared", "-pthread", *sources]
         run = subprocess.run([*command, "-o", str(output)], capture_output=True, text=True, check=False)
         if run.returncode != 0:

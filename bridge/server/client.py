@@ -15,7 +15,7 @@ from bridge.engine.forwarding import ForwardingSession
 from bridge.engine.session_state import session_closed
 from bridge.engine.strictness import Strictness, strictness_from_env
 from bridge.overriding import override
-from bridge.server.endpoint import dial, shows_certificate, without_certificate
+from bridge.server.endpoint import dial, has_client_identity, missing_certificate_error
 from bridge.server.link import HELLO, Link
 
 TIMEOUT = 60.0
@@ -140,7 +140,7 @@ def connect(
     except BaseException as error:
         link.close()
         lost = isinstance(error, HsmError) and error.code is ReturnCode.DEVICE_REMOVED
-        if lost and not shows_certificate(endpoint, certificate):
-            raise without_certificate() from None
+        if lost and not has_client_identity(endpoint, certificate):
+            raise missing_certificate_error() from None
         raise
     return RemoteSession(link)

@@ -15,6 +15,7 @@ from cryptography.x509 import load_der_x509_certificate
 from cryptography.x509.oid import ExtensionOID, NameOID
 
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.locate.rules import RULES
 from bridge.overriding import override
 from bridge.pem import blocks, certificates
 from bridge.server.listeners import Address, parse_address
@@ -26,43 +27,35 @@ from bridge.store.home import CERTIFICATES
 from bridge.text import base64_bytes, file_bytes, path_setting, setting
 
 UNIX = "unix:"
-"""How an endpoint begins that is a Unix domain socket."""
-
 CA_DATA = "HSMBRIDGE_TLS_CA_DATA"
-"""The variable that holds the CA's certificate itself, and counts more than ``HSMBRIDGE_TLS_CA``."""
-
-_ROOT = 0
-
-_HSM = "HSM:"
-"""How the name in the certificate of a cluster begins."""
 
 
 def dial(endpoint: str, ca: Path | None, certificate: Path | None, key: Path | None, timeout: float) -> socket.socket:
     """Connect to a daemon; :func:`bridge.server.client.connect` describes the arguments.
 
-    Raises ``ARGUMENTS_BAD``; ``DEVICE_REMOVED`` if nobody answers there, or nobody who can be trusted;
-    ``TOKEN_NOT_PRESENT`` if a file of TLS is missing or cannot be used.
+    Raises ``DEVICE_REMOVED`` if no trusted daemon answers, and ``TOKEN_NOT_PRESENT`` if a TLS file is unusable.
     """
     try:
         if endpoint.startswith(UNIX):
-            return _unix(Path(endpoint.removeprefix(UNIX)), timeout)
-        return _tls(parse_address(endpoint), client_contexts(ca, certificate, key), timeout)
+            return _connect_unix(Path(endpoint.removeprefix(UNIX)), timeout)
+        return _connect_tls(parse_address(endpoint), client_contexts(ca, certificate, key), timeout)
     except ssl.SSLCertVerificationError as error:
         where = f"in {CA_DATA}" if ca is None and setting(CA_DATA) else "with --hsm-ca-cert"
         raise HsmError(
             ReturnCode.DEVICE_REMOVED,
-            f"The daemon at {endpoint} did not show who it is ({error.verify_message}): name its CA "
+            f"The daemon at {endpoint} could not be authenticated ({error.verify_message}): name its CA "
             f"{where}, and the host as its certificate does.",
         ) from None
     except OSError as error:
         raise HsmError(
             ReturnCode.DEVICE_REMOVED,
-            f"No daemon answers at {endpoint} ({reason(error)}): start it with `hsmbridge serve`, or name another.",
+            f"No daemon answers at {endpoint} ({failure_reason(error)}): start it with `hsmbridge serve`, or "
+            "name another.",
         ) from None
 
 
-def reason(error: OSError) -> str:
-    """Return in a few words what happened to a connection."""
+def failure_reason(error: OSError) -> str:
+    """Describe a connection error in a few words."""
     if isinstance(error, TimeoutError):
         return "it took too long"
     if isinstance(error, ssl.SSLError):
@@ -70,32 +63,31 @@ def reason(error: OSError) -> str:
     return error.strerror or type(error).__name__
 
 
-def _unix(path: Path, timeout: float) -> socket.socket:
+def _connect_unix(path: Path, timeout: float) -> socket.socket:
     for what in (path.absolute().parent, path):
         if what.exists():
-            _require_own(what.stat().st_uid, str(what))
+            _require_trusted_owner(what.stat().st_uid, str(what))
     connection = socket.socket(socket.AF_UNIX)
     try:
         connection.settimeout(timeout)
         connection.connect(os.fspath(path))
-        _require_own(uid_of(connection), f"the daemon at {path}")
+        _require_trusted_owner(uid_of(connection), f"the daemon at {path}")
     except BaseException:
         connection.close()
         raise
     return connection
 
 
-def _require_own(uid: int, what: str) -> None:
-    """Refuse what belongs to others than this user and root: no password is sent there."""
-    if uid not in (os.getuid(), _ROOT):
+def _require_trusted_owner(uid: int, what: str) -> None:
+    if uid not in (os.getuid(), 0):
         raise HsmError(
             ReturnCode.DEVICE_REMOVED,
-            f"{what} belongs to user {uid}, and this program runs as user {os.getuid()}, so that no password is sent "
+            f"{what} belongs to user {uid}, and this program runs as user {os.getuid()}, so no password is sent "
             "there: use a home of your own, or a daemon that listens for TLS.",
         )
 
 
-def _tls(address: Address, contexts: Sequence[ssl.SSLContext], timeout: float) -> socket.socket:
+def _connect_tls(address: Address, contexts: Sequence[ssl.SSLContext], timeout: float) -> socket.socket:
     refusals = {}
     for context in contexts:
         try:
@@ -110,22 +102,18 @@ def _tls(address: Address, contexts: Sequence[ssl.SSLContext], timeout: float) -
 
 
 def client_contexts(ca: Path | None, certificate: Path | None, key: Path | None) -> Sequence[ssl.SSLContext]:
-    """Return the contexts of a client, to be tried in turn.
-
-    One is for servers whose certificate names their host, and one for clusters that were initialised with the CA. The
-    files, and what is wrong with them, are as for :func:`dial`.
-    """
-    named = ca or authority_data() or path_setting("HSMBRIDGE_TLS_CA")
-    shown = certificate or path_setting("HSMBRIDGE_TLS_CERT"), key or path_setting("HSMBRIDGE_TLS_KEY")
-    if named is None and shown == (None, None):
-        raise without_certificate()
-    files = named or default_home() / CERTIFICATES / CA, *shown
-    contexts = _context(*files), _known_by_authority(_context(*files))
-    # Clients of clusters seldom have a certificate, and those of other servers always do.
+    """Return two TLS contexts to try in turn: one checks the host name, the other accepts clusters of the CA."""
+    authority = ca or ca_data() or path_setting("HSMBRIDGE_TLS_CA")
+    identity = certificate or path_setting("HSMBRIDGE_TLS_CERT"), key or path_setting("HSMBRIDGE_TLS_KEY")
+    if authority is None and identity == (None, None):
+        raise missing_certificate_error()
+    files = authority or default_home() / CERTIFICATES / CA, *identity
+    contexts = _context(*files), _trust_clusters(_context(*files))
+    # Clients of clusters seldom have a certificate; clients of other servers always do.
     return contexts if files[1] else contexts[::-1]
 
 
-def authority_data() -> bytes | None:
+def ca_data() -> bytes | None:
     """Return the certificates of :data:`CA_DATA` in DER; None if it is not set. Raises HsmError if it holds none."""
     if not (value := setting(CA_DATA)):
         return None
@@ -134,16 +122,12 @@ def authority_data() -> bytes | None:
         data = b"".join(block.content for block in blocks(certificates(data).encode())) or data
         ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=data)
     except (ssl.SSLError, ValueError):
-        raise HsmError(
-            ReturnCode.ARGUMENTS_BAD,
-            f"{CA_DATA} holds no certificate: set it to the CA's certificate in Base64 or PEM, as `hsmbridge aws "
-            "login` prints it. The path of a file goes into HSMBRIDGE_TLS_CA.",
-        ) from None
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{RULES['error.ca_data'] % CA_DATA}.") from None
     return data
 
 
-def without_certificate() -> HsmError:
-    """Return the refusal of a client that shows no certificate to a daemon that wants one."""
+def missing_certificate_error() -> HsmError:
+    """Return the error for a client without a certificate at a daemon that requires one."""
     return HsmError(
         ReturnCode.ARGUMENTS_BAD,
         "A daemon is reached over TLS with a client certificate and its private key: name their files with "
@@ -152,8 +136,8 @@ def without_certificate() -> HsmError:
     )
 
 
-def shows_certificate(endpoint: str, certificate: Path | None) -> bool:
-    """Tell whether a client shows who it is in a way that every daemon takes; the arguments are as for :func:`dial`."""
+def has_client_identity(endpoint: str, certificate: Path | None) -> bool:
+    """Return whether a client uses the local socket or has a certificate; every daemon accepts both."""
     return endpoint.startswith(UNIX) or bool(certificate or path_setting("HSMBRIDGE_TLS_CERT"))
 
 
@@ -161,10 +145,10 @@ def _context(ca: Path | bytes, certificate: Path | None, key: Path | None) -> ss
     if (certificate is None) != (key is None):
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
-            "A client certificate goes with its private key: name their files with --client-cert and --client-key; "
+            "A client certificate requires its private key: name their files with --client-cert and --client-key; "
             "`hsmbridge certs client` makes them.",
         )
-    path = ca
+    path = ca  # the file that an error names
     try:
         trusted = ca if isinstance(ca, bytes) else certificates(file_bytes(ca))
         if not trusted:
@@ -176,20 +160,19 @@ def _context(ca: Path | bytes, certificate: Path | None, key: Path | None) -> ss
         path = key
         require_private(key)
         path = certificate
-        with _plain(certificate) as plain, _plain(key) as plain_key:
+        with _ascii_path(certificate) as plain, _ascii_path(key) as plain_key:
             # OpenSSL would ask on the terminal for the password of an encrypted key.
-            context.load_cert_chain(plain, plain_key, password=_no_password)
+            context.load_cert_chain(plain, plain_key, password=_refuse_password)
         return context
     except (OSError, ValueError) as error:
-        what = reason(error) if isinstance(error, OSError) else str(error)
-        raise HsmError(
-            ReturnCode.TOKEN_NOT_PRESENT, f"{path!s} cannot be used ({what}): name a readable file in PEM."
-        ) from None
+        what = failure_reason(error) if isinstance(error, OSError) else str(error)
+        message = f"{path!s} cannot be used ({what}): name a readable file in PEM."
+        raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, message) from None
 
 
 @contextmanager
-def _plain(path: Path) -> Iterator[str]:
-    """Give the path of a PEM file to OpenSSL; of one in UTF-16 or with a byte-order mark, that of a copy in ASCII."""
+def _ascii_path(path: Path) -> Iterator[str]:
+    """Yield a PEM file's path for OpenSSL, or that of an ASCII copy if it has UTF-16 or a byte-order mark."""
     data = file_bytes(path)
     if b"\0" not in data and not data.startswith(BOM_UTF8):
         yield str(path)
@@ -201,28 +184,28 @@ def _plain(path: Path) -> Iterator[str]:
         yield f"/dev/fd/{copy.fileno()}"
 
 
-def _no_password() -> str:
+def _refuse_password() -> str:
     raise ValueError("its private key has a password")
 
 
-def _known_by_authority(context: ssl.SSLContext) -> ssl.SSLContext:
-    """Have a client's context recognise a cluster by its customer's CA, and not by the name of a host."""
+def _trust_clusters(context: ssl.SSLContext) -> ssl.SSLContext:
+    """Make a context recognise a cluster by its customer's CA instead of its host name."""
     context.check_hostname = False
     # Such a certificate has no extensions.
     context.verify_flags &= ~ssl.VERIFY_X509_STRICT
-    context.sslsocket_class = _Socket
-    context.sslobject_class = _Object
+    context.sslsocket_class = _ClusterSocket
+    context.sslobject_class = _ClusterObject
     return context
 
 
-class _Socket(ssl.SSLSocket):
+class _ClusterSocket(ssl.SSLSocket):
     @override
     def do_handshake(self, block: bool = False) -> None:
         super().do_handshake(block)
         _require_cluster(self)
 
 
-class _Object(ssl.SSLObject):
+class _ClusterObject(ssl.SSLObject):
     @override
     def do_handshake(self) -> None:
         super().do_handshake()
@@ -233,8 +216,8 @@ def _require_cluster(connection: ssl.SSLSocket | ssl.SSLObject) -> None:
     """Refuse a server that is not a cluster: its certificate may be for another host."""
     certificate = load_der_x509_certificate(connection.getpeercert(binary_form=True) or b"")
     names = [str(name.value) for name in certificate.subject.get_attributes_for_oid(NameOID.COMMON_NAME)]
-    named = any(each.oid == ExtensionOID.SUBJECT_ALTERNATIVE_NAME for each in certificate.extensions)
-    if named or not any(name.startswith(_HSM) for name in names):
+    has_host_names = any(each.oid == ExtensionOID.SUBJECT_ALTERNATIVE_NAME for each in certificate.extensions)
+    if has_host_names or not any(name.startswith(RULES["server.cluster_name_prefix"]) for name in names):
         error = ssl.SSLCertVerificationError("the certificate is not that of a cluster")
-        error.verify_message = "certificate of no cluster"
+        error.verify_message = "not a cluster's certificate"
         raise error

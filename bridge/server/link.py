@@ -19,7 +19,7 @@ from bridge.contract.wire import (
     unpack,
 )
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.server.endpoint import UNIX, reason
+from bridge.server.endpoint import UNIX, failure_reason
 
 HELLO = "hello"
 _READ_BYTES = 64 * 1024
@@ -107,7 +107,7 @@ class Link:
         return encode_frame(body)
 
     def _connection_error(self, method: str, error: OSError) -> HsmError:
-        why = reason(error)
+        why = failure_reason(error)
         if method != HELLO:
             message = (
                 f"The connection with the daemon at {self._where} was lost before it answered {method} ({why}): the "

@@ -10,10 +10,11 @@ from pathlib import Path
 from typing import NamedTuple
 
 from bridge.engine import HsmError, ReturnCode
+from bridge.locate.rules import RULES
 
 _log = logging.getLogger(__name__)
 
-SOCKET = "engine.sock"  # in the home
+SOCKET = RULES["file.socket"]  # in the home
 _MAX_PATH_BYTES = 106  # Java's limit for a Unix domain socket; the system's is 108
 _BACKLOG = 512
 _FIRST_SYSTEMD_FD = 3

@@ -1,6 +1,8 @@
 """File names of the certificates by which clients know a daemon or a cluster."""
 
-CA, SERVER, SERVER_KEY, REVOKED = "ca.crt", "server.crt", "server.key", "crl.pem"
+from bridge.locate.rules import RULES
+
+CA, SERVER, SERVER_KEY, REVOKED = RULES["file.ca"], "server.crt", "server.key", "crl.pem"
 """What a daemon reads in the folder of `hsmbridge certs`."""
 
 IDENTITY = "identity"

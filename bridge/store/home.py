@@ -7,26 +7,28 @@ import pwd
 from collections.abc import Callable
 from pathlib import Path
 
-import platformdirs
-
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.strictness import Strictness
+from bridge.locate.default_hsm import clusters_in as clusters_in
+from bridge.locate.default_hsm import default_home as default_home
+from bridge.locate.default_hsm import platform_home
+from bridge.locate.rules import RULES
 from bridge.quoting import for_shell
 from bridge.store.errors import translate_errors
 from bridge.store.mounts import require_local
 from bridge.store.sqlite import DATABASE
 from bridge.text import path_setting, setting
 
-CONFIG_FILE, C_FILE = "cloudhsm-jce.cfg", "cloudhsm-pkcs11.cfg"
+CONFIG_FILE, C_FILE = RULES["file.java_config"], RULES["file.c_config"]
 """The configuration files of Java and of C programs in a home; ``hsmbridge configure`` writes them."""
 
 MASTER_KEY = "master.key"
 """The file of the master key."""
 
-CERTIFICATES = "certs"
+CERTIFICATES = RULES["file.certificates"]
 """The folder with the certificates of the daemon and its clients, and their CA."""
 
-CLUSTERS = "clusters"
+CLUSTERS = RULES["file.clusters"]
 """The folder in the default home whose folders are the homes of clusters, found whenever a program names one."""
 
 LOGIN = "env.sh"
@@ -47,30 +49,12 @@ Passphrase = Callable[[], str | None]
 """Asks for the passphrase of a home, or returns None if there is nobody to ask."""
 
 
-def default_home() -> Path:
-    """Return ``$HSMBRIDGE_HOME``, or the platform's folder for user data.
-
-    Raises ``TOKEN_NOT_PRESENT`` if it is in the user's home folder, and the user has none.
-    """
-    try:
-        return path_setting("HSMBRIDGE_HOME") or platformdirs.user_data_path("hsmbridge", appauthor=False)
-    except RuntimeError:
-        raise HsmError(
-            ReturnCode.TOKEN_NOT_PRESENT,
-            "Set HSMBRIDGE_HOME to the folder of the HSM, with its whole path: this user has no home folder.",
-        ) from None
-
-
 def option_for_home(home: Path) -> str:
     """Return the option by which a command finds a home from any shell, with a space in front; empty if it needs none.
 
     ``$HSMBRIDGE_HOME`` may be another's there: ``--home`` sets it for one command only.
     """
-    try:
-        usual = platformdirs.user_data_path("hsmbridge", appauthor=False)
-    except RuntimeError:
-        usual = None
-    return "" if home == usual and not path_setting("HSMBRIDGE_HOME") else f" --home {for_shell(home)}"
+    return "" if home == platform_home() and not path_setting("HSMBRIDGE_HOME") else f" --home {for_shell(home)}"
 
 
 def options_for_hsm(home: Path) -> str:
@@ -148,11 +132,6 @@ def not_empty_error(home: Path) -> HsmError:
     return HsmError(
         ReturnCode.ACTION_PROHIBITED, f"{home} is not empty: {what}. For a new HSM choose another folder with --home."
     )
-
-
-def clusters_in(home: Path) -> dict[str, Path]:
-    """Return the folders of the clusters in a home, by their identifiers."""
-    return {file.parent.name: file.parent for file in home.glob(f"{CLUSTERS}/*/{DATABASE}")}
 
 
 def require_home(home: Path) -> None:

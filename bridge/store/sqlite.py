@@ -9,8 +9,9 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.locate.rules import RULES
 
-DATABASE = "hsm.db"
+DATABASE = RULES["file.database"]
 """The database in a home."""
 
 _WAIT_SECONDS = 30

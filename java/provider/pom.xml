@@ -25,6 +25,11 @@
       <resource>
         <directory>../src/main/resources</directory>
       </resource>
+      <resource>
+        <directory>../../bridge/locate</directory>
+        <includes><include>which_hsm.properties</include></includes>
+        <targetPath>io/hsmbridge/locate</targetPath>
+      </resource>
     </resources>
   </build>
 </project>

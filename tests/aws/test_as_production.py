@@ -26,7 +26,7 @@ from bridge.aws.server import Options, services
 from bridge.aws.server_files import DATABASE, aws_folder
 from bridge.cli.aws_variables import FIRST_CLUSTER
 from bridge.cli.first_cluster import make_ready
-from bridge.cli.home_files import read_login
+from bridge.cli.login_file import read_login
 from bridge.cluster import Cluster, members
 from bridge.engine import HsmError, Role
 from bridge.engine.strictness import Strictness

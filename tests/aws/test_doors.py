@@ -53,7 +53,7 @@ def test_a_client_without_a_certificate_does_not_learn_where_the_cluster_lies(pl
 def test_a_client_knows_the_cluster_by_its_authority(place: Place, tmp_path: Path) -> None:
     other = tmp_path / "other.crt"
     other.write_text(Authority().certificate)
-    with refused(ReturnCode.DEVICE_REMOVED, "did not show who it is"):
+    with refused(ReturnCode.DEVICE_REMOVED, "could not be authenticated"):
         connect(f"{place.host}:2223", ca=other)
 
 

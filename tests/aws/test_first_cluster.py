@@ -28,7 +28,7 @@ from bridge.aws.records import Place, Records
 from bridge.aws.server_files import DATABASE, aws_folder
 from bridge.aws.service_interface import Call, Caller, Client
 from bridge.cli.first_cluster import make_ready
-from bridge.cli.home_files import read_login
+from bridge.cli.login_file import read_login
 from bridge.cluster import Cluster
 from bridge.engine import Role, Session
 from bridge.server.listeners import Address

@@ -30,6 +30,7 @@ def built(tmp_path_factory: pytest.TempPathFactory) -> Path:
         path.write_text(text, encoding="utf-8")
     (root / "bridge/jvm").mkdir()
     shutil.copy(build_jar.ROOT / "bridge/jvm/jdk.py", root / "bridge/jvm/jdk.py")
+    shutil.copytree(build_jar.ROOT / "bridge/locate", root / "bridge/locate")
     build_jar.build(root)
     return root
 
@@ -46,6 +47,7 @@ def test_has_manifest_classes_and_resources(tree: Path) -> None:
             "META-INF/MANIFEST.MF",
             "META-INF/services/example.Service",
             "example/Hello.class",
+            "io/hsmbridge/locate/which_hsm.properties",
         ]
         assert jar.read("META-INF/MANIFEST.MF").decode() == (
             "Manifest-Version: 1.0\r\n"

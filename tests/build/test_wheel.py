@@ -17,6 +17,7 @@ def tree(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
         (package / folder).mkdir(parents=True)
     (package / "native/empty.c").write_text("extern int nothing;\n")
     shutil.copy(build_jar.ROOT / "bridge/pkcs11/build.py", package)
+    shutil.copytree(build_jar.ROOT / "bridge/locate", tmp_path / "bridge/locate")
     return tmp_path
 
 

@@ -203,8 +203,8 @@ def refusal(result: Any) -> str:
         (["-a", "host:0"], "a port is a number from 1 to 65535"),
         (["-a", "host:abc"], "a port is a number from 1 to 65535"),
         (["-a", "host:65536"], "a port is a number from 1 to 65535"),
-        (["-a", "<HSM IP>"], "is no address"),
-        (["-a", ""], "is no address"),
+        (["-a", "<HSM IP>"], "is not an address"),
+        (["-a", ""], "is not an address"),
         (["--port", "5"], "--port goes with -a"),
         (["--port", "0", "-a", "h"], "--port"),
         (["--hsm-ca-cert", "/nowhere/ca.crt"], "does not exist"),
@@ -214,7 +214,7 @@ def refusal(result: Any) -> str:
         (["--server-client-cert-file", __file__], "go together"),
         (["--client-key-hsm-tls-file", __file__], "go together"),
         (["add-cluster", "-a", "host"], "--cluster-id"),
-        (["--default-retry-mode", "off", "remove-cluster", "--cluster-id", "x"], "options behind remove-cluster"),
+        (["--default-retry-mode", "off", "remove-cluster", "--cluster-id", "x"], "options after remove-cluster"),
         (["add-clusters"], "No such command"),
     ],
 )
@@ -244,7 +244,7 @@ def test_warns_of_files_that_are_no_certificates_or_keys(empty: Path, desk: Path
     ):
         result = run(empty, {}, "configure", "-a", "h", *options)
         assert result.exit_code == 0
-        assert result.stderr == (f"hsmbridge: {why}, so that programs will refuse it.\n" if why else "")
+        assert result.stderr == (f"hsmbridge: {why}, so programs will refuse it.\n" if why else "")
 
 
 def test_the_file_is_where_the_option_or_the_variable_says(empty: Path, tmp_path: Path) -> None:

@@ -189,7 +189,7 @@ def test_who_shows_no_certificate_or_another_ca_s_is_refused(door: Door, known: 
     for here, why in (
         (over_tls(door, ca, certificate, own_key), "it accepts only client certificates of its own CA"),
         # The client, too, wants to know whom it talks to.
-        (over_tls(door, authority[0], *files(known)[1:]), "did not show who it is"),
+        (over_tls(door, authority[0], *files(known)[1:]), "could not be authenticated"),
     ):
         message = refusal(run(NOWHERE, ALICE, "key", "list", *here))
         assert message.startswith("The daemon at {}:{} ".format(*door.address))

@@ -20,7 +20,7 @@ LOGIN = f"loginHSM -u CU -s alice -p {ALICE['HSM_PASSWORD']}".split()
         (["audit", "show", "--since", HUGE], "is not in the range"),
         (["fault", "--slow", HUGE], "is not in the range"),
         (["aws", "move-clock", "999999d"], "at most 100 years"),
-        (["speed", "--seconds", "nan"], "is no number"),
+        (["speed", "--seconds", "nan"], "is not a number"),
         (["key", "list", "--filter", f"attr.{NESTED}"], "a template cannot hold another template"),
         (
             ["key", "generate-symmetric", "aes", "--label", "a", "--key-length-bytes", "32", "--attributes", NESTED],

@@ -68,7 +68,7 @@ SHA256_PREFIX = bytes.fromhex("3031300d060960864801650304020105000420")
 
 def certificates_in(keystore: Path, password: str = STORE_PASSWORD) -> dict[str, Certificate]:
     """Return what the JDK finds in a file, by name; the issuers of a key have ``.1`` and so on behind it."""
-    file = jdk.opened("PKCS12", keystore.read_bytes(), password)
+    file = jdk.load_keystore("PKCS12", keystore.read_bytes(), password)
     return {
         f"{name}.{number}".removesuffix(".0"): load_der_x509_certificate(bytes(found.getEncoded()))
         for name in file.aliases()

@@ -67,7 +67,7 @@ class Desk:
 
     def keystore(self, kind: str, passwords: Mapping[str, str], mistaken: str = "-", trusted: str = "ca") -> None:
         """Let the JDK write ``source`` with a key for each alias; the ``mistaken`` one gets a CA's certificate."""
-        stock = jdk.opened("PKCS12", (self._keystores / "several.p12").read_bytes(), PASSWORD)
+        stock = jdk.load_keystore("PKCS12", (self._keystores / "several.p12").read_bytes(), PASSWORD)
         jpype.JClass("java.lang.System").setProperty("jdk.jceks.iterationCount", "10000")
         store = jpype.JClass("java.security.KeyStore").getInstance(kind)
         store.load(None, None)
@@ -75,7 +75,9 @@ class Desk:
         for alias, password in passwords.items():
             name = "rsa" if alias == mistaken else "ec"
             chain = [stock.getCertificate("ca" if alias == mistaken else "ec")]
-            store.setKeyEntry(in_java(alias), jdk.key(stock, name, PASSWORD), in_java(password).toCharArray(), chain)
+            store.setKeyEntry(
+                in_java(alias), jdk.entry_key(stock, name, PASSWORD), in_java(password).toCharArray(), chain
+            )
         stream = jpype.JClass("java.io.ByteArrayOutputStream")()
         store.store(stream, in_java(PASSWORD).toCharArray())
         Path("source").write_bytes(bytes(stream.toByteArray()))

@@ -76,7 +76,7 @@ def test_reads_the_keys_and_chains_that_the_jdk_reads(files: Path, keystores: Pa
     found = [*files.glob("*.p12"), *keystores.glob("*.p12")]
     assert len(found) > 10
     for file in found:
-        store = jdk.opened("PKCS12", file.read_bytes(), PASSWORD)
+        store = jdk.load_keystore("PKCS12", file.read_bytes(), PASSWORD)
         theirs = {
             str(alias): [bytes(each.getEncoded()) for each in store.getCertificateChain(alias) or ()]
             for alias in store.aliases()
@@ -137,7 +137,7 @@ def test_keeps_a_certificate_as_old_java_versions_wrote_it(home: Path, tmp_path:
     result = run(home, ENVIRONMENT, "import", tmp_path / "old.pem", "--keystore", tmp_path / "keys.p12")
 
     assert result.exit_code == 0, result.stderr
-    store = jdk.opened("PKCS12", (tmp_path / "keys.p12").read_bytes(), PASSWORD)
+    store = jdk.load_keystore("PKCS12", (tmp_path / "keys.p12").read_bytes(), PASSWORD)
     assert bytes(store.getCertificate(b"old".hex()).getEncoded()) == certificate
 
 

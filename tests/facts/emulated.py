@@ -15,7 +15,7 @@ from pathlib import Path
 from click.testing import CliRunner
 
 from bridge.cli import cli
-from bridge.cluster.config_file import ConfigFile
+from bridge.cli.config_editor import ConfigEditor
 from bridge.engine.additions import DOORS, Effect
 from bridge.store.use_counts import read_uses
 from bridge.testing.hsm import TemporaryHsm
@@ -39,7 +39,7 @@ def emulated_hsm() -> Iterator[dict[str, str]]:
 
 def strictly(environment: Mapping[str, str]) -> dict[str, str]:
     """Return the variables for the strict mode, with the key availability check off, as for a cluster of one HSM."""
-    file = ConfigFile.read(Path(environment["HSMBRIDGE_HOME"]) / "strict.cfg")
+    file = ConfigEditor(Path(environment["HSMBRIDGE_HOME"]) / "strict.cfg")
     file.cluster(None)["options"] = {"disable_key_availability_check": True}
     file.write()
     return {**environment, "HSMBRIDGE_AS_AWS": "true", "HSMBRIDGE_CONFIG": str(file.path)}

@@ -8,8 +8,8 @@ import pytest
 from short_lived import QUICK_START, for_tool
 
 from bridge.jvm import jar_path
+from bridge.jvm.java_options import parse
 from bridge.jvm.jdk import release
-from bridge.jvm.options import parse
 from jvm.conftest import Runner
 from jvm.test_endings import assert_same
 from jvm.test_folders import jar_in

@@ -117,8 +117,8 @@ def signalled(name):
     time.sleep({seconds})
     print(name, flush=True)
 atexit.register(signalled, "after the JVM")
-import bridge.jvm.process
-bridge.jvm.process._PATIENCE = {patience}
+import bridge.jvm.signals
+bridge.jvm.signals._PATIENCE = {patience}
 atexit.register(signalled, "before the JVM")
 bridge.jvm.start()
 atexit.register(signalled, "first")

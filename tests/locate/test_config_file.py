@@ -10,8 +10,8 @@ from typing import Any
 import pytest
 from cli.command import run
 
-from bridge.cluster.config_file import ConfigFile
 from bridge.engine import HsmError
+from bridge.locate.config_file import ConfigFile
 from locate.conftest import IO_EXCEPTION, NewProbe, Probe, Refused
 
 
@@ -72,7 +72,7 @@ def test_reads_the_file_of_the_original(probe: Probe, home: Path) -> None:
         f"ConfigFile[path={path}, clusters=[ClusterConfig[identifier=null, "
         "hsmCa=/opt/cloudhsm/etc/customerCA.crt, clientCertificate=/opt/cloudhsm/etc/client.crt, "
         "clientKey=/opt/cloudhsm/etc/client.key, servers=[10.0.0.1:2223, [::1]:2223], availabilityCheck=false, "
-        "clearExtraction=null, retry=null]], switchedOff=[], logging=LogConfig[type=file, "
+        "clearExtraction=null, retry=null]], disabled=[], logging=LogConfig[type=file, "
         "file=/opt/cloudhsm/run/cloudhsm-jce.log, level=info, interval=daily]]"
     )
 
@@ -161,7 +161,7 @@ def test_is_not_needed(probe: Probe) -> None:
         ('{"clusters": [{"cluster":\n[]}]}', 2, '"cluster" must be an object'),
         ('{"clusters": [{"cluster": {"cluster_id":\n5}}]}', 2, '"cluster_id" must be a text'),
         ('{"clusters": [{"cluster": {"hsm_ca_file":\n""}}]}', 2, '"hsm_ca_file" is empty'),
-        ('{"clusters": [{"cluster": {"hsm_ca_file":\n"a\\u0000"}}]}', 2, '"hsm_ca_file" is no path'),
+        ('{"clusters": [{"cluster": {"hsm_ca_file":\n"a\\u0000"}}]}', 2, '"hsm_ca_file" is not a path'),
         ('{"clusters": [{"cluster":\n{"client_cert_path": "c"}}]}', 2, '"client_key_path" go together'),
         ('{"clusters": [{"cluster":\n{"client_key_hsm_tls_path": "c"}}]}', 2, '"client_key_hsm_tls_path" go together'),
         ('{"clusters": [{"cluster": {"options":\n[]}}]}', 2, '"options" must be an object'),
@@ -252,7 +252,7 @@ def test_configure_refuses_what_programs_refuse_with_the_same_words(probe: Probe
             in_java = refusal.message.removeprefix(f"{path}, line 1: ").removesuffix(".")
             refused += 1
         try:
-            assert ConfigFile.read(path).content is not None
+            ConfigFile(path).check()
         except HsmError as error:
             in_python = error.message
         if (in_java not in in_python) if in_java else in_python:

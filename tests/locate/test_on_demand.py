@@ -83,7 +83,7 @@ def test_without_the_command_says_so(new_probe: NewProbe, short_home: Path, tmp_
     (short_home / "command").write_text("/opt/\xfc/bin/hsmbridge")
     probe = new_probe(short_home, jar, HSMBRIDGE_AUTOSTART="true", PATH=str(tmp_path), LC_ALL="C")
     message = probe.refuses("default")
-    assert message.startswith(f"Run `hsmbridge serve --home {short_home}`: nobody serves the HSM in {short_home}.\n")
+    assert message.startswith(f"Run `hsmbridge serve --home {short_home}`: no daemon serves the HSM in {short_home}.\n")
     assert message.endswith(
         "No such file or directory; to start it, `hsmbridge serve --on-demand` was tried: there is no program "
         "hsmbridge on the PATH or beside this jar; set HSMBRIDGE_COMMAND to where it is"

@@ -49,7 +49,7 @@ def test_says_what_was_tried_and_what_mends_it(probe: Probe, tmp_path: Path) -> 
 
 def test_an_hsm_without_a_daemon_is_to_be_served(new_probe: NewProbe, short_home: Path) -> None:
     probe = new_probe(short_home)
-    todo = f"Run `{TYPED} serve --home {short_home}`: nobody serves the HSM in {short_home}.\n"
+    todo = f"Run `{TYPED} serve --home {short_home}`: no daemon serves the HSM in {short_home}.\n"
     assert probe.refuses("default").startswith(todo)
 
 

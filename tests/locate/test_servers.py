@@ -254,7 +254,7 @@ def test_the_program_names_the_server_and_the_file_the_certificate(
     message = probe.refuses("configured", "red", ca, "", "127.0.0.1", server.port)
     assert f"the server 127.0.0.1:{server.port}: " in message
     assert message.partition("\n")[0].endswith(
-        "Have a certificate made for this client with `hsmbridge certs client NAME` where the server is, and name its "
+        "Create a certificate for this client with `hsmbridge certs client NAME` where the server is, and name its "
         "files in the program's CloudHsmProviderConfig."
     )
 

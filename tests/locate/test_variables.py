@@ -103,9 +103,9 @@ def test_what_is_no_certificate_is_refused(probe: Probe, variables: dict[str, st
 def test_what_is_no_address_is_refused(probe: Probe, variables: dict[str, str], address: str) -> None:
     probe("set", "hsmbridge.endpoint", address)
     assert probe.refuses("default", kind=IO_EXCEPTION) == (
-        f'-Dhsmbridge.endpoint is "{address}", which is no address: write HOST:PORT.'
+        f'-Dhsmbridge.endpoint is "{address}", which is not an address: write HOST:PORT.'
     )
-    assert "is no address" in java_uses(variables | {"HSMBRIDGE_ENDPOINT": address})
+    assert "is not an address" in java_uses(variables | {"HSMBRIDGE_ENDPOINT": address})
 
 
 def test_a_failure_names_the_variable_to_correct(probe: Probe, variables: dict[str, str]) -> None:

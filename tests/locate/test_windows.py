@@ -95,7 +95,7 @@ def test_what_cannot_work_says_what_to_do(probe: Probe) -> None:
 def test_a_path_with_quotes_or_single_backslashes_is_explained(probe: Probe, tmp_path: Path) -> None:
     probe("set", "hsmbridge.config", '"C:\\hsm\\jce.cfg"')
     assert probe.refuses("default", kind=IO_EXCEPTION).startswith(
-        '-Dhsmbridge.config is no path (Illegal char <">): leave quotes out of it'
+        '-Dhsmbridge.config is not a path (Illegal char <">): leave quotes out of it'
     )
     probe("set", "hsmbridge.config", tmp_path / "jce.cfg")
     for path, advice in (("C:\\temp\\new.crt", "each backslash twice"), ("C:\\users\\ca.crt", "a backslash as \\\\")):

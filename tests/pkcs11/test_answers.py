@@ -19,7 +19,14 @@ _SANITIZED = ("-std=c11", "-D_DEFAULT_SOURCE", "-g", "-O1", "-fsanitize=address,
 def test_no_input_makes_it_read_or_write_beside_its_memory(tmp_path: Path, inputs: int) -> None:
     native = build.HEADERS.parent / "native"
     sources = [Path(__file__).parent / "programs/fuzz.c", *native.glob("*.c")]
-    command = [*(build.compiler() or []), *_SANITIZED, "-pthread", f"-I{native}", f"-I{build.HEADERS}"]
+    command = [
+        *(build.compiler() or []),
+        *_SANITIZED,
+        *build.rule_macros(),
+        "-pthread",
+        f"-I{native}",
+        f"-I{build.HEADERS}",
+    ]
     subprocess.run([*command, *sources, "-o", tmp_path / "fuzz"], check=True)
     ran = subprocess.run([tmp_path / "fuzz", str(inputs)], capture_output=True, text=True, env=dict(os.environ))
     assert ran.returncode == 0, ran.stderr

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 from cli import command
 
-from bridge.cli.relay import servers_of
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode
+from bridge.locate.config_file import enabled_servers
 from pkcs11.conftest import PIN, Module
 from pkcs11.cryptoki import Program
 
@@ -99,4 +99,4 @@ def test_the_availability_check_wants_keys_on_two_hsms(
 
 def test_servers_that_are_all_switched_off_are_refused() -> None:
     with pytest.raises(ValueError, match='all have "enable": false'):
-        servers_of({"servers": [{"hostname": "h", "enable": False}]})
+        enabled_servers({"servers": [{"hostname": "h", "enable": False}]})

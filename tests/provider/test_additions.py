@@ -13,7 +13,7 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
-from bridge.cluster.config_file import ConfigFile
+from bridge.cli.config_editor import ConfigEditor
 from bridge.cluster.session import ClusterSession
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.additions import ADDITIONS, DOORS
@@ -352,7 +352,7 @@ def test_the_host_reads_its_variable_and_the_configuration_file_anew(
     jvm: Jvm, providers: Callable[..., Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("HSMBRIDGE_AS_AWS", "true")
-    file = ConfigFile.read(jvm.home / "cloudhsm-jce.cfg")
+    file = ConfigEditor(jvm.home / "cloudhsm-jce.cfg")
     file.cluster("one")["options"] = {"disable_key_availability_check": True}
     file.write()
     try:

@@ -54,7 +54,7 @@ def test_a_client_with_its_files_works_until_it_is_revoked(daemon: Daemon, jdk: 
 
     answer(run(daemon.home, {}, "certs", "revoke", name))
     said = tools.stock("keytool", "-list", *store, *tail, code=1)
-    assert "There is no provider CloudHSM: Have a certificate made for this client with `hsmbridge certs client" in said
+    assert "There is no provider CloudHSM: Create a certificate for this client with `hsmbridge certs client" in said
     assert "No HSM can be reached." in said
     assert address in said
     # What TLS says of it may be lost with the connection.

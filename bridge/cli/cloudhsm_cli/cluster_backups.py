@@ -13,12 +13,12 @@ import click
 from bridge.cli.cloudhsm_cli.cluster_hsms import HomeCommand, chosen_home, new_home
 from bridge.cli.file_io import read, write
 from bridge.cli.help import environment
-from bridge.cli.home_files import write_command
+from bridge.cli.hsm_in_use import warn_if_hsm_changes
+from bridge.cli.login_file import write_command
 from bridge.cli.new_home import new_passphrase, passphrase_option
 from bridge.cli.options import file_option
 from bridge.cli.progress import exit_on_signals, progress_line
 from bridge.cli.prompts import ask_passphrase, ask_secret
-from bridge.cli.used_hsms import telling_of_another_hsm
 from bridge.cluster import Cluster
 from bridge.cluster import backup as backups
 from bridge.engine import HsmError, ReturnCode
@@ -97,7 +97,7 @@ def restore(
             f"The backup {file} is of an {settings.hsm_type.value} in {settings.mode.value} mode, and becomes nothing "
             "else: leave out --mode and --hsm-type.",
         )
-    with telling_of_another_hsm():
+    with warn_if_hsm_changes():
         return _restored(found, home, new_passphrase(sealed))
 
 

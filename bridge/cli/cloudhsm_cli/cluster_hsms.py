@@ -12,13 +12,13 @@ import click
 
 from bridge.cli.additions import note_command
 from bridge.cli.cloudhsm_cli.command_classes import Described
-from bridge.cli.connection import HERE, connection
+from bridge.cli.connection import DEFAULT_HSM, connection
 from bridge.cli.help import environment
+from bridge.cli.hsm_in_use import warn_if_hsm_changes
 from bridge.cli.json_envelope import JsonCommand
 from bridge.cli.new_home import NEW_HOME, make_home, new_home_options
 from bridge.cli.prompts import ask_passphrase
 from bridge.cli.sessions import home_here, kept
-from bridge.cli.used_hsms import telling_of_another_hsm
 from bridge.cluster import Cluster, members
 from bridge.cluster.faults import describe_faults
 from bridge.engine import HsmError, ReturnCode
@@ -53,7 +53,7 @@ def chosen_home() -> Path:
 
 def new_home() -> Path:
     """Return the folder in which a command makes a cluster; raises as :func:`chosen_home`."""
-    return chosen_home() if kept() or connection() != HERE else default_home()
+    return chosen_home() if kept() or connection() != DEFAULT_HSM else default_home()
 
 
 @contextmanager
@@ -90,7 +90,7 @@ def create(**options: Any) -> dict[str, object]:
 
     It is `hsmbridge init` with two HSMs by default: it makes an admin, named admin, and a first crypto user.
     """
-    with telling_of_another_hsm():
+    with warn_if_hsm_changes():
         made = make_home(new_home(), 2, **options)
     with closing(Cluster(made.home, lambda: made.passphrase)) as cluster:
         answer = {"home": str(made.home), "mode": made.plan.mode.value, **_list(cluster)}

@@ -12,8 +12,8 @@ from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import approval_option, password_option, user_options
 from bridge.cli.cloudhsm_cli.login import SIGNED_FILE
 from bridge.cli.file_io import read
-from bridge.cli.home_files import renew_login
 from bridge.cli.key_and_user_json import brief_user, whole_user
+from bridge.cli.login_file import renew_login
 from bridge.cli.options import file_option
 from bridge.cli.prompts import ask_path
 from bridge.cli.sessions import anybody, home_here, logged_in, new_password

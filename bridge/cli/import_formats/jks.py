@@ -39,7 +39,7 @@ def read(data: bytes, passwords: Passwords, progress: Progress) -> Source:
     from bridge.jvm import keystores
 
     try:
-        store = keystores.opened("JKS" if data.startswith(_JKS) else "JCEKS", data, passwords.of_file())
+        store = keystores.load_keystore("JKS" if data.startswith(_JKS) else "JCEKS", data, passwords.of_file())
     except keystores.WrongPassword:
         raise WrongPassword from None
     except ValueError as error:
@@ -51,7 +51,7 @@ def read(data: bytes, passwords: Passwords, progress: Progress) -> Source:
         # JPype makes no text of half a surrogate pair, which Java allows in an alias.
         alias = bytes(name.toCharArray()).decode(f"utf-16-{sys.byteorder[0]}e", "surrogatepass")
         if store.isKeyEntry(name):
-            key = passwords.open_key(alias, partial(keystores.key, store, name))
+            key = passwords.open_key(alias, partial(keystores.entry_key, store, name))
             keys.append(_key(alias, key, store.getCertificateChain(name)))
         else:
             trusted[alias] = certificate(f"of {alias!r}", bytes(store.getCertificate(name).getEncoded()))

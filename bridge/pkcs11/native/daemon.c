@@ -19,41 +19,40 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Another thread of the host program may start a program at any moment, which must not get our descriptors. */
+/* Another thread of the host may start a program at any moment, which must not inherit our descriptors. */
 #ifdef __APPLE__
-#define SOCK_CLOEXEC 0 /* fcntl has to do, a moment later */
+#define SOCK_CLOEXEC 0 /* fcntl sets the flag instead, a moment later */
 #endif
 
-enum { TEXT = 16 * 1024 };
+enum { MAX_OUTPUT = 16 * 1024 };
 
 extern char **environ;
 
-/* The variables that a daemon gets, but for passwords; the provider for Java passes on the same. */
-static const char *const PASSED[] = {
-    "PATH=", "HOME=",   "USER=", "LOGNAME=",     "LANG=",      "LANGUAGE=",  "LC_",
-    "TZ=",   "TMPDIR=", "XDG_",  "VIRTUAL_ENV=", "JAVA_HOME=", "HSMBRIDGE_", "CLOUDHSM_CONFIG_FILENAME=",
-};
+/* build.py defines the RULE_ macros from bridge/locate/which_hsm.properties. */
+static const char *const PASSED_VARIABLES[] = {RULE_DAEMON_VARIABLES, "PATH=", "CLOUDHSM_CONFIG_FILENAME="};
+#ifdef __APPLE__
+#define USER_DATA RULE_HOME_DATA_ON_MAC
+#else
+#define USER_DATA RULE_HOME_DATA
+#endif
 
 bool find_home(char *path, size_t size) {
-    const char *user = variable("HOME");
+    const char *user = variable("HOME"), *data = variable("XDG_DATA_HOME");
     if (path_setting("HSMBRIDGE_HOME", path, size)) return true;
-#ifdef __APPLE__
-    return user && joined(path, size, user, "/Library/Application Support/hsmbridge");
-#else
-    const char *data = variable("XDG_DATA_HOME");
-    if (data && *data == '/') return joined(path, size, data, "/hsmbridge");
-    return user && joined(path, size, user, "/.local/share/hsmbridge");
+#ifndef __APPLE__
+    if (data && *data == '/') return joined(path, size, data, "/" RULE_HOME_NAME);
 #endif
+    return user && joined(path, size, user, "/" USER_DATA "/" RULE_HOME_NAME);
 }
 
 static bool is_trusted(uid_t owner) {
     return owner == geteuid() || owner == 0;
 }
 
-/* Tells whether nobody but this user and root can have made or changed something. */
+/* Returns whether only this user or root can have created or changed a file. */
 static bool belongs_to_us(const char *path) {
-    struct stat facts;
-    return stat(path, &facts) == 0 && is_trusted(facts.st_uid) && !(facts.st_mode & S_IWOTH);
+    struct stat status;
+    return stat(path, &status) == 0 && is_trusted(status.st_uid) && !(status.st_mode & S_IWOTH);
 }
 
 static bool peer_is_trusted(int socket) {
@@ -68,7 +67,7 @@ static bool peer_is_trusted(int socket) {
 #endif
 }
 
-/* Connects to a daemon that runs; sets errno if none does. */
+/* Connects to a running daemon; sets errno on failure. */
 static int connect_to(const char *path) {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     char folder[sizeof address.sun_path];
@@ -81,7 +80,7 @@ static int connect_to(const char *path) {
     int connection = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (connection < 0) return -1;
     fcntl(connection, F_SETFD, FD_CLOEXEC);
-    /* A daemon that was stopped takes no connection either, once enough of them wait. */
+    /* connect() blocks too, once the backlog of a suspended daemon is full. */
     const struct timeval limit = {.tv_sec = ANSWER_SECONDS};
     setsockopt(connection, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
     setsockopt(connection, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
@@ -104,27 +103,27 @@ static bool is_passed_on(const char *variable) {
     const char *password = strstr(variable, "PASSWORD");
     if (!value || (password && password < value) || strncmp(variable, "HSMBRIDGE_HOME=", sizeof "HSMBRIDGE_HOME") == 0)
         return false;
-    for (size_t each = 0; each < sizeof PASSED / sizeof *PASSED; each++) {
-        if (strncmp(variable, PASSED[each], strlen(PASSED[each])) == 0) return true;
+    for (size_t each = 0; each < sizeof PASSED_VARIABLES / sizeof *PASSED_VARIABLES; each++) {
+        if (strncmp(variable, PASSED_VARIABLES[each], strlen(PASSED_VARIABLES[each])) == 0) return true;
     }
     return false;
 }
 
-/* Returns the variables for a daemon, after the one that names its home; the array is the caller's. */
+/* Returns the environment for a daemon, beginning with its home; the caller frees the array. */
 static char **environment_with(char *home) {
     size_t count = 0;
     while (environ && environ[count]) count++;
     char **variables = calloc(count + 2, sizeof *variables);
     if (!variables) return NULL;
     variables[0] = home;
-    size_t kept = 1;
+    size_t used = 1;
     for (size_t each = 0; each < count; each++) {
-        if (is_passed_on(environ[each])) variables[kept++] = environ[each];
+        if (is_passed_on(environ[each])) variables[used++] = environ[each];
     }
     return variables;
 }
 
-/* Runs a program to its end with a home, reads what it writes, and returns whether it succeeded. */
+/* Runs a program for a home, reads its output, and returns whether it succeeded. */
 static bool run(const char *program, const char *home, char *const *arguments, char *text, size_t size) {
     int output[2]; /* not a pipe: that needs another function for the flag */
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, output) != 0) return false;
@@ -187,7 +186,7 @@ static bool find_on_path(const char *name, char *program, size_t size) {
 
 /* Finds the command of the installation, or of the checkout, that has this module. */
 static bool find_near_module(char *program, size_t size) {
-    static const char *const PLACES[] = {"/bin/hsmbridge", "/.venv/bin/hsmbridge", "/venv/bin/hsmbridge"};
+    static const char *const PLACES[] = {RULE_DAEMON_COMMAND_FOLDERS};
     Dl_info module;
     char folder[4096];
     if (!dladdr(PLACES, &module) || *module.dli_fname != '/' || !joined(folder, sizeof folder, module.dli_fname, ""))
@@ -195,17 +194,17 @@ static bool find_near_module(char *program, size_t size) {
     for (char *end = strrchr(folder, '/'); end; end = strrchr(folder, '/')) {
         *end = '\0';
         for (size_t each = 0; each < sizeof PLACES / sizeof *PLACES; each++) {
-            if (joined(program, size, folder, PLACES[each]) && access(program, X_OK) == 0)
-                return belongs_to_us(program);
+            int length = snprintf(program, size, "%s/%s/hsmbridge", folder, PLACES[each]);
+            if (length > 0 && (size_t)length < size && access(program, X_OK) == 0) return belongs_to_us(program);
         }
     }
     return false;
 }
 
-/* Reads the path of the program that made a home. */
+/* Reads the path of the program that created a home. */
 static bool read_command(const char *home, char *program, size_t size) {
     char file[4096];
-    if (!joined(file, sizeof file, home, "/command") || !belongs_to_us(file)) return false;
+    if (!joined(file, sizeof file, home, "/" RULE_FILE_COMMAND) || !belongs_to_us(file)) return false;
     FILE *stream = fopen(file, "re");
     if (!stream) return false;
     bool whole = fgets(program, (int)size, stream) != NULL;
@@ -214,7 +213,6 @@ static bool read_command(const char *home, char *program, size_t size) {
     return *program == '/' && belongs_to_us(program);
 }
 
-/* Runs the command hsmbridge of this computer. */
 static bool run_command(const char *home, char *const *arguments, char *text, size_t size) {
     char named[4096], program[4096];
     bool is_named = setting("HSMBRIDGE_COMMAND", named, sizeof named);
@@ -226,23 +224,24 @@ static bool run_command(const char *home, char *const *arguments, char *text, si
     return found && run(program, home, arguments, text, size);
 }
 
-static bool has(const char *home, const char *name) {
+static bool has_file(const char *home, const char *name) {
     char file[4096];
     return joined(file, sizeof file, home, name) && access(file, F_OK) == 0;
 }
 
-/* Tells whether the command has to say where the HSM is, which takes it a while: a file or a cluster may be chosen. */
+/* Returns whether a file or a cluster may select the HSM. Only then is the command asked, because that is slow. */
 static bool is_configured(const char *home) {
-    return variable("CLOUDHSM_CONFIG_FILENAME") || has(home, "/cloudhsm-pkcs11.cfg") ||
-           (has(home, "/clusters") &&
-            (variable("HSMBRIDGE_CONFIG") || has(home, "/cloudhsm-jce.cfg") || !has(home, "/hsm.db")));
+    return variable("CLOUDHSM_CONFIG_FILENAME") || has_file(home, "/" RULE_FILE_C_CONFIG) ||
+           (has_file(home, "/" RULE_FILE_CLUSTERS) &&
+            (variable("HSMBRIDGE_CONFIG") || has_file(home, "/" RULE_FILE_JAVA_CONFIG) ||
+             !has_file(home, "/" RULE_FILE_DATABASE)));
 }
 
-/* Reads what `hsmbridge pkcs11 --slots` says: for each slot the fields of a Place, with tabs between them. */
-static size_t read_slots(char *text, Place *places, size_t most) {
+/* Parses the output of `hsmbridge pkcs11 --slots`: for each slot the fields of a Place, separated by tabs. */
+static size_t read_slots(char *text, Place *places, size_t capacity) {
     size_t count = 0;
     char *rest = text;
-    for (char *line; count < most && (line = strsep(&rest, "\n")) && *line; count++) {
+    for (char *line; count < capacity && (line = strsep(&rest, "\n")) && *line; count++) {
         char *socket = strsep(&line, "\t"), *cluster = strsep(&line, "\t"), *options = strsep(&line, "\t");
         Place *place = &places[count];
         if (!options || !joined(place->socket, sizeof place->socket, socket, "") ||
@@ -255,33 +254,33 @@ static size_t read_slots(char *text, Place *places, size_t most) {
     return count;
 }
 
-size_t find_places(const char *home, Place *places, size_t most) {
-    char text[TEXT];
+size_t find_places(const char *home, Place *places, size_t capacity) {
+    char text[MAX_OUTPUT];
     if (is_configured(home)) {
         return run_command(home, (char *[]){"hsmbridge", "pkcs11", "--slots", NULL}, text, sizeof text)
-                   ? read_slots(text, places, most)
+                   ? read_slots(text, places, capacity)
                    : 0;
     }
     *places = (Place){.more = "no-address"};
     setting("HSMBRIDGE_PKCS11", places->options, sizeof places->options);
-    return joined(places->socket, sizeof places->socket, home, "/engine.sock");
+    return joined(places->socket, sizeof places->socket, home, "/" RULE_FILE_SOCKET);
 }
 
 static bool start_daemon(const char *home) {
-    char text[TEXT], wanted[8];
+    char text[MAX_OUTPUT], wanted[8];
     if (!belongs_to_us(home) ||
         (setting("HSMBRIDGE_AUTOSTART", wanted, sizeof wanted) && strcasecmp(wanted, "false") == 0))
         return false;
-    /* Where there is a configuration, it says what has to run. */
+    /* With a configuration, `pkcs11 --slots` starts the daemons and relays that it requires. */
     char *const arguments[] = {"hsmbridge", is_configured(home) ? "pkcs11" : "serve",
                                is_configured(home) ? "--slots" : "--on-demand", NULL};
     return run_command(home, arguments, text, sizeof text);
 }
 
-/* Logs what to do if no daemon can be reached. */
-static void explain(const char *home, const char *socket) {
+/* Logs the remedy for a daemon that cannot be reached. */
+static void log_remedy(const char *home, const char *socket) {
     char reason[8192];
-    bool is_empty = !has(home, "/hsm.db") && errno == ENOENT && !is_configured(home);
+    bool is_empty = !has_file(home, "/" RULE_FILE_DATABASE) && errno == ENOENT && !is_configured(home);
     int length =
         is_empty ? snprintf(reason, sizeof reason, "Run `hsmbridge init`: there is no HSM in %s yet.", home)
                  : snprintf(reason, sizeof reason, "No daemon answers at %s: `hsmbridge serve` starts one.", socket);
@@ -292,6 +291,6 @@ int connect_to_daemon(const char *home, const char *socket, bool may_start) {
     int connection = connect_to(socket);
     if (connection < 0 && may_start && (errno == ENOENT || errno == ECONNREFUSED) && start_daemon(home))
         connection = connect_to(socket);
-    if (connection < 0) explain(home, socket);
+    if (connection < 0) log_remedy(home, socket);
     return connection;
 }

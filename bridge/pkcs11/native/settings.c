@@ -5,8 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Tells whether whoever started the program has other rights than it. Not secure_getenv: that also means web servers
- * that may only use port 443. */
+/* Not secure_getenv: that also affects web servers whose only privilege is to use port 443. */
 #ifdef __APPLE__
 #define is_setuid issetugid
 #else

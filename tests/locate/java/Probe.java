@@ -97,11 +97,11 @@ public final class Probe {
       case "mode" -> Files.getPosixFilePermissions(Path.of(words.get(0))).toString();
       case "windows" -> windows();
       case "json" -> dump(Json.parse(Path.of("test.json"), words.get(0)));
-      case "decoded" -> Text.decoded(HexFormat.of().parseHex(words.get(0)));
+      case "decoded" -> Text.decode(HexFormat.of().parseHex(words.get(0)));
       case "base64" -> HexFormat.of().formatHex(Text.base64(words.get(0)));
       case "printable" -> Quoting.printable(words.get(0));
       case "forShell" -> Quoting.forShell(words.get(0));
-      case "asTyped" -> Text.asTyped(words.get(0));
+      case "asTyped" -> Text.clean(words.get(0));
       case "file" -> ConfigFile.find(Home.find()) + "";
       case "merged" -> merged(words.get(0));
       case "home" -> Home.find().folder().toString();
@@ -255,7 +255,7 @@ public final class Probe {
 
   /** Logs to a file, once with the thread's flag set. */
   private static String interrupted(List<String> words) throws IOException {
-    Logs.configure(new LogConfig("file", Path.of(words.get(0)), "info", "never"), Home.find());
+    LogSetup.configure(new LogConfig("file", Path.of(words.get(0)), "info", "never"), Home.find());
     Log.LOGGER.info("one");
     Thread.currentThread().interrupt();
     Log.LOGGER.info("two");
@@ -383,7 +383,7 @@ public final class Probe {
         };
     now[0] = Instant.parse(words.get(2));
     LogFile file = new LogFile(Path.of(words.get(0)), words.get(1), clock);
-    file.setFormatter(new LogLine());
+    file.setFormatter(new LogSetup.LineFormat());
     for (String time : words.subList(2, words.size())) {
       now[0] = Instant.parse(time);
       LogRecord record = new LogRecord(Level.WARNING, "at {0}\nand on");
@@ -400,7 +400,7 @@ public final class Probe {
   private static String logs(List<String> words) throws IOException {
     String file = words.get(1);
     if (!words.get(0).isEmpty()) {
-      Logs.configure(new LogConfig(words.get(0), Path.of(file), words.get(2), "never"), Home.find());
+      LogSetup.configure(new LogConfig(words.get(0), Path.of(file), words.get(2), "never"), Home.find());
     }
     for (Level level : List.of(Level.SEVERE, Level.WARNING, Level.INFO, Level.FINE, Level.FINEST)) {
       Log.LOGGER.log(level, "a line of level {0}", level);

@@ -11,7 +11,7 @@ from bridge.cli.client_sdk3.cloudhsm_mgmt_util import approvals, hsms, keys, use
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import connected, entries
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import Management
 from bridge.cli.client_sdk3.syntax import Table, Terminal, converse
-from bridge.cli.connection import hsm_options, require_here, strict_options
+from bridge.cli.connection import hsm_options, require_local_hsm, strict_options
 from bridge.cli.help import environment
 from bridge.engine.users import PasswordHasher
 
@@ -41,7 +41,7 @@ def cloudhsm_mgmt_util(config: Path | None) -> None:
       hsmbridge cloudhsm_mgmt_util
       hsmbridge cloudhsm_mgmt_util cloudhsm_mgmt_util.cfg < commands.txt
     """
-    require_here()
+    require_local_hsm()
     hasher = PasswordHasher()
     with connected(entries(config), hasher) as servers:
         note_sdk3(servers[0].cluster)

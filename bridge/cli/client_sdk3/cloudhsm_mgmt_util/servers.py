@@ -12,7 +12,7 @@ from pathlib import Path
 
 import click
 
-from bridge.cli.cluster_home import on_this_machine
+from bridge.cli.cluster_addresses import real_address
 from bridge.cli.connection import hsm_home
 from bridge.cli.file_io import read
 from bridge.cli.prompts import ask_passphrase
@@ -73,7 +73,7 @@ def entries(path: Path | None) -> Sequence[Entry]:
     except ValueError as error:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{path}: {error}.") from None
     return [
-        (on_this_machine(str(each.get("hostname", ""))), absolute_path(str(each["home"])) if "home" in each else home)
+        (real_address(str(each.get("hostname", ""))), absolute_path(str(each["home"])) if "home" in each else home)
         for each in servers
     ]
 

@@ -13,7 +13,7 @@ from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import Management
 from bridge.cli.client_sdk3.hsm_info import numbered, role_of, type_of, yes
 from bridge.cli.client_sdk3.syntax import Command, Given, Misused
 from bridge.cli.file_io import base64_text, read, write
-from bridge.cli.home_files import renew_login
+from bridge.cli.login_file import renew_login
 from bridge.cli.prompts import encode_password
 from bridge.cluster.login_checks import require_initialized
 from bridge.cluster.members import membership_of

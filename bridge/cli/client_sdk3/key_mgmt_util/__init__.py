@@ -12,7 +12,7 @@ from bridge.cli.additions import note_sdk3
 from bridge.cli.client_sdk3.key_mgmt_util import generating, import_export, keys, signing, users, wrapping
 from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool
 from bridge.cli.client_sdk3.syntax import End, Misused, Table, Terminal, converse
-from bridge.cli.connection import hsm_home, hsm_options, require_here, strict_options
+from bridge.cli.connection import hsm_home, hsm_options, require_local_hsm, strict_options
 from bridge.cli.help import environment
 from bridge.cli.prompts import ask_passphrase
 from bridge.cluster import Cluster
@@ -62,7 +62,7 @@ def key_mgmt_util(context: click.Context, words: tuple[str, ...]) -> None:
       hsmbridge key_mgmt_util
       hsmbridge key_mgmt_util singlecmd loginHSM -u CU -s alice -hpswd genSymKey -t 31 -s 32 -l data
     """
-    require_here()
+    require_local_hsm()
     # AWS's guide has an example with the name of another program in front.
     words = words[words[:1] == ("Cfm3Util",) :]
     if words and words[0] != _ONE_LINE:

@@ -57,7 +57,7 @@ public final class Connection {
   private volatile boolean ownLogin;
   private volatile boolean justLoggedIn;
 
-  private Connection(Locator.Found found, boolean isDefaultHsm) {
+  private Connection(Locator.Result found, boolean isDefaultHsm) {
     this.session = new SharedSession(found);
     this.isDefaultHsm = isDefaultHsm;
     this.environment = new JvmEnvironment(found.addition());

@@ -44,7 +44,7 @@ public final class Credentials implements AutoCloseable {
     if (user == null || user.isEmpty() || password == null || password.isEmpty()) {
       return Optional.empty();
     }
-    return Optional.of(new Credentials(Text.asTyped(user), password.toCharArray()));
+    return Optional.of(new Credentials(Text.clean(user), password.toCharArray()));
   }
 
   private Credentials orFromRawEnvironment() {

@@ -24,7 +24,7 @@ final class SharedSession {
   private String user;
   private int logins;
 
-  SharedSession(Locator.Found found) {
+  SharedSession(Locator.Result found) {
     engine = found.engine();
     terms = found.terms();
     Janitor.whenUnreachable(this, engine::close);

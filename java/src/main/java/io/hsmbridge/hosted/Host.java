@@ -8,7 +8,7 @@ import java.util.Map;
 public interface Host {
 
   /**
-   * Opens a new session that nobody has logged in to.
+   * Opens a new session that is not logged in.
    *
    * @param cluster the identifier of the HSM's cluster; null for the default HSM
    * @param rules restrictions of this session: {@code clear_extraction}, Boolean, false to get no keys in clear even if
@@ -21,15 +21,9 @@ public interface Host {
   /** Answers a frame in a direct buffer as a daemon does (docs/protocol.md); the caller wipes the answer's frame. */
   byte[] ask(long session, ByteBuffer request);
 
-  /**
-   * Lets calls cross the border in a direct buffer that both sides see; {@link InProcess} says how. The result carries
-   * out the call that stands in it, and throws {@link HsmException} if the engine refuses.
-   */
+  /** Returns a task that runs the call in a shared direct buffer, whose format {@link InProcess} describes. */
   Runnable channel(ByteBuffer memory);
 
-  /**
-   * Lets the host keep its state of the current thread, which it otherwise creates again for each call. This is for
-   * threads that call often; the host limits their number.
-   */
+  /** Asks the host to keep its state for the current thread instead of creating it for each call. */
   void keepThread();
 }

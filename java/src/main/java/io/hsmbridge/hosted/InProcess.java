@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicReference;
  * this side and converted on the other.
  *
  * <p>The memory begins with a header of fixed width in little-endian order: three fields of 8 bytes, the session's
- * number, the key's handle and the mechanism; then five of 4 bytes, the place of the method in {@link #METHODS}, the
+ * number, the key's handle and the mechanism; then five of 4 bytes, the index of the method in {@link #METHODS}, the
  * lengths of parameter (-1 for none), data and signature, and the length of the result, which the host writes. After
  * the header come data, parameter and signature; the result replaces them.
  *
@@ -34,23 +34,23 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 public final class InProcess {
 
-  /** What a call can ask for; the host knows them by their places here. */
+  /** The host identifies a method by its index here. */
   private static final List<Method> METHODS = List.of(Method.SIGN, Method.VERIFY, Method.ENCRYPT, Method.DECRYPT);
 
   /** All messages have the same number, because each waits for its answer. */
-  private static final int NUMBER = 1;
+  private static final int REQUEST_NUMBER = 1;
 
   private static final int RESULT_LENGTH = 40;
   private static final int HEADER = 44;
-  private static final int SMALLEST = 1 << 16;
+  private static final int MIN_BYTES = 1 << 16;
 
-  /** Bytes by which a result may be longer than the arguments: a signature, or an IV, a tag and padding. */
-  private static final int LONGER = 1 << 13;
+  /** A result may be longer than the arguments: by a signature, or by an IV, a tag and padding. */
+  private static final int EXTRA_BYTES = 1 << 13;
 
-  /** Calls after which a thread counts as one that calls often. */
-  private static final int OFTEN = 32;
+  /** The number of calls after which the host keeps its state for a thread. */
+  private static final int FREQUENT_CALLS = 32;
 
-  private static final byte[] NOTHING = new byte[0];
+  private static final byte[] EMPTY = new byte[0];
 
   private static volatile InProcess instance;
 
@@ -61,11 +61,11 @@ public final class InProcess {
 
   private InProcess(Host host) {
     this.host = host;
-    int most = Math.max(2, Runtime.getRuntime().availableProcessors());
-    for (int i = 0; i < most; i++) {
+    int count = Math.max(2, Runtime.getRuntime().availableProcessors());
+    for (int i = 0; i < count; i++) {
       idle.addFirst(new Channel());
     }
-    free = new Semaphore(most);
+    free = new Semaphore(count);
   }
 
   /** Registers the host in place of the one before; the host calls this. */
@@ -73,7 +73,7 @@ public final class InProcess {
     instance = new InProcess(host);
   }
 
-  /** Returns what reaches the host's engine; null if no host started this JVM. */
+  /** Returns the instance; null if no host started this JVM. */
   public static InProcess find() {
     return instance;
   }
@@ -83,9 +83,9 @@ public final class InProcess {
     return new HostedEngine(host.open(cluster, rules));
   }
 
-  private void keepThreadThatCallsOften() {
-    int[] counted = calls.get();
-    if (counted[0] < OFTEN && ++counted[0] == OFTEN) {
+  private void countCall() {
+    int[] count = calls.get();
+    if (count[0] < FREQUENT_CALLS && ++count[0] == FREQUENT_CALLS) {
       host.keepThread();
     }
   }
@@ -98,7 +98,7 @@ public final class InProcess {
     private int used;
 
     Channel() {
-      allocate(SMALLEST);
+      allocate(MIN_BYTES);
     }
 
     private void allocate(int size) {
@@ -106,25 +106,25 @@ public final class InProcess {
       work = host.channel(memory);
     }
 
-    void write(ByteBuffer data, byte[] options, byte[] proof) {
+    void write(ByteBuffer data, byte[] options, byte[] signatureBytes) {
       int length = data.remaining();
-      int given = length + options.length + proof.length;
-      if (given > memory.capacity() - HEADER - LONGER) {
-        allocate(given + HEADER + LONGER);
+      int total = length + options.length + signatureBytes.length;
+      if (total > memory.capacity() - HEADER - EXTRA_BYTES) {
+        allocate(total + HEADER + EXTRA_BYTES);
       }
-      used = given;
+      used = total;
       memory.put(HEADER, data, data.position(), length).put(HEADER + length, options);
-      memory.put(HEADER + length + options.length, proof);
+      memory.put(HEADER + length + options.length, signatureBytes);
     }
 
-    ByteBuffer read(ByteBuffer place) {
+    ByteBuffer read(ByteBuffer output) {
       int length = memory.getInt(RESULT_LENGTH);
       used = Math.max(used, length);
-      ByteBuffer result = place == null ? ByteBuffer.allocate(length) : place;
+      ByteBuffer result = output == null ? ByteBuffer.allocate(length) : output;
       return result.put(result.position(), memory, HEADER, length).position(result.position() + length);
     }
 
-    /** Overwrites what the program encrypted or decrypted. */
+    /** Overwrites the plaintext and ciphertext. */
     void wipe() {
       MessageWriter.wipe(memory, HEADER, used);
       used = 0;
@@ -147,10 +147,9 @@ public final class InProcess {
       MessageWriter last = writers.getAndSet(null);
       MessageWriter writer = last == null ? new MessageWriter() : last;
       try {
-        return read(host.ask(session, writer.request(NUMBER, method, arguments)), result);
+        return read(host.ask(session, writer.request(REQUEST_NUMBER, method, arguments)), result);
       } finally {
-        // Passwords and keys.
-        writer.wipeUsed();
+        writer.wipeUsed(); // passwords and keys
         writers.set(writer);
       }
     }
@@ -181,29 +180,23 @@ public final class InProcess {
     }
 
     @Override
-    public ByteBuffer process(
-        Method method,
-        long key,
-        long mechanism,
-        byte[] parameter,
-        ByteBuffer data,
-        byte[] signature,
-        ByteBuffer place) {
-      byte[] options = parameter == null ? NOTHING : parameter;
-      byte[] proof = signature == null ? NOTHING : signature;
+    public ByteBuffer process(Method method, long key, long mechanism, byte[] parameter, ByteBuffer data,
+        byte[] signature, ByteBuffer output) {
+      byte[] options = parameter == null ? EMPTY : parameter;
+      byte[] signatureBytes = signature == null ? EMPTY : signature;
       Engine.requireLength(options.length);
       Engine.requireLength(data.remaining());
-      Engine.requireLength(proof.length);
-      keepThreadThatCallsOften();
+      Engine.requireLength(signatureBytes.length);
+      countCall();
       free.acquireUninterruptibly();
       Channel channel = idle.removeFirst();
       try {
-        channel.write(data, options, proof);
+        channel.write(data, options, signatureBytes);
         channel.memory.putLong(0, session).putLong(8, key).putLong(16, mechanism);
         channel.memory.putInt(24, METHODS.indexOf(method)).putInt(28, parameter == null ? -1 : options.length);
-        channel.memory.putInt(32, data.remaining()).putInt(36, proof.length);
+        channel.memory.putInt(32, data.remaining()).putInt(36, signatureBytes.length);
         channel.work.run();
-        return channel.read(place);
+        return channel.read(output);
       } finally {
         channel.wipe();
         idle.addFirst(channel);

@@ -12,7 +12,7 @@ import java.util.Map;
 /** Reads JSON (RFC 8259) with line numbers; the JDK has no JSON reader. */
 public final class Json {
 
-  private static final int DEEPEST = 100;
+  private static final int MAX_DEPTH = 100;
 
   private final Path source;
   private final String text;
@@ -24,67 +24,61 @@ public final class Json {
     this.text = text;
   }
 
-  /**
-   * Reads a file with one value, in any encoding that {@link Text#decoded} knows. If it is no text or not JSON, the
-   * exception says where, and why.
-   */
+  /** Parses a file in any encoding that {@link Text#decode} supports; an error names the line and the cause. */
   public static JsonNode parse(Path source, byte[] content) throws IOException {
     String text;
     try {
-      text = Text.decoded(content);
+      text = Text.decode(content);
     } catch (IOException e) {
       throw new IOException(source + " cannot be read: " + e.getMessage() + ".", e);
     }
     return parse(source, text);
   }
 
-  /** Reads a text with one value; if it is not JSON, the exception says where in the source, and why. */
+  /** Parses a text; an error names the source, the line and the cause. */
   public static JsonNode parse(Path source, String text) throws IOException {
     Json json = new Json(source, Text.withoutMark(text));
     JsonNode value = json.value(0);
     json.skipBlanks();
     if (json.at < json.text.length()) {
-      throw json.wrong("there is more behind the end of the value");
+      throw json.error("there is more text after the end of the value");
     }
     return value;
   }
 
   private JsonNode value(int depth) throws IOException {
     skipBlanks();
-    if (depth == DEEPEST && "{[".indexOf(peek()) >= 0) {
-      throw wrong("more than " + DEEPEST + " objects and lists are nested");
+    if (depth == MAX_DEPTH && "{[".indexOf(peek()) >= 0) {
+      throw error("more than " + MAX_DEPTH + " objects and lists are nested");
     }
-    int begin = line;
-    Object value =
-        switch (peek()) {
-          case '{' -> object(depth);
-          case '[' -> list(depth);
-          case '"' -> string();
-          case 't' -> word("true", Boolean.TRUE);
-          case 'f' -> word("false", Boolean.FALSE);
-          case 'n' -> word("null", null);
-          default -> number();
-        };
-    return new JsonNode(source, begin, value);
+    return new JsonNode(source, line, switch (peek()) {
+      case '{' -> object(depth);
+      case '[' -> list(depth);
+      case '"' -> string();
+      case 't' -> word("true", Boolean.TRUE);
+      case 'f' -> word("false", Boolean.FALSE);
+      case 'n' -> word("null", null);
+      default -> number();
+    });
   }
 
   private Map<String, JsonNode> object(int depth) throws IOException {
     Map<String, JsonNode> members = new LinkedHashMap<>();
     at++;
-    if (take('}')) {
+    if (accept('}')) {
       return members;
     }
     do {
       skipBlanks();
       if (peek() != '"') {
-        throw wrong("a name in double quotes is missing");
+        throw error("a name in double quotes is missing");
       }
       String name = string();
       expect(':');
       if (members.putIfAbsent(name, value(depth + 1)) != null) {
-        throw wrong("\"" + name + "\" stands twice in one object");
+        throw error("\"" + name + "\" appears twice in one object");
       }
-    } while (take(','));
+    } while (accept(','));
     expect('}');
     return members;
   }
@@ -92,12 +86,12 @@ public final class Json {
   private List<JsonNode> list(int depth) throws IOException {
     List<JsonNode> elements = new ArrayList<>();
     at++;
-    if (take(']')) {
+    if (accept(']')) {
       return elements;
     }
     do {
       elements.add(value(depth + 1));
-    } while (take(','));
+    } while (accept(','));
     expect(']');
     return elements;
   }
@@ -113,29 +107,24 @@ public final class Json {
       if (next == '"') {
         return result.toString();
       }
-      result.append(next == '\\' ? escaped() : next);
+      result.append(next == '\\' ? escape() : next);
     }
   }
 
-  private char escaped() throws IOException {
+  private char escape() throws IOException {
     char next = peek();
     at++;
-    return switch (next) {
-      case '"', '\\', '/' -> next;
-      case 'b' -> '\b';
-      case 'f' -> '\f';
-      case 'n' -> '\n';
-      case 'r' -> '\r';
-      case 't' -> '\t';
-      case 'u' -> unicode();
-      default -> throw wrong("\\" + next + " is no escape of JSON; write a backslash as \\\\");
-    };
+    int index = "\"\\/bfnrt".indexOf(next);
+    if (index < 0 && next != 'u') {
+      throw error("\\" + next + " is not an escape of JSON; write a backslash as \\\\");
+    }
+    return index < 0 ? unicode() : "\"\\/\b\f\n\r\t".charAt(index);
   }
 
   private char unicode() throws IOException {
     for (int end = at + 4; at < end; at++) {
       if (!HexFormat.isHexDigit(peek())) {
-        throw wrong("\\u needs four hexadecimal digits; write a backslash as \\\\");
+        throw error("\\u needs four hexadecimal digits; write a backslash as \\\\");
       }
     }
     return (char) HexFormat.fromHexDigits(text, at - 4, at);
@@ -148,7 +137,7 @@ public final class Json {
     }
     String number = text.substring(begin, at);
     if (!number.matches("-?(0|[1-9][0-9]{0,99})(\\.[0-9]{1,99})?([eE][+-]?[0-9]{1,3})?")) {
-      throw wrong("here must be an object, a list, a text in double quotes, a number, true, false or null");
+      throw error("expected an object, a list, a text in double quotes, a number, true, false or null");
     }
     try {
       return Long.valueOf(number);
@@ -159,7 +148,7 @@ public final class Json {
 
   private Object word(String word, Object meaning) throws IOException {
     if (!text.startsWith(word, at)) {
-      throw wrong("a text needs double quotes");
+      throw error("a text needs double quotes");
     }
     at += word.length();
     return meaning;
@@ -167,21 +156,18 @@ public final class Json {
 
   private void skipBlanks() {
     while (at < text.length() && " \t\r\n".indexOf(text.charAt(at)) >= 0) {
-      if (text.charAt(at) == '\n') {
-        line++;
-      }
-      at++;
+      line += text.charAt(at++) == '\n' ? 1 : 0;
     }
   }
 
   private char peek() throws IOException {
     if (at == text.length()) {
-      throw wrong("the file ends in the middle of a value");
+      throw error("the file ends in the middle of a value");
     }
     return text.charAt(at);
   }
 
-  private boolean take(char expected) {
+  private boolean accept(char expected) {
     skipBlanks();
     if (at < text.length() && text.charAt(at) == expected) {
       at++;
@@ -191,14 +177,13 @@ public final class Json {
   }
 
   private void expect(char expected) throws IOException {
-    if (!take(expected)) {
-      throw wrong(
-          "'" + expected + "' is missing" + (expected == ':' ? "" : ", or a comma between two values")
-              + (at == text.length() ? "; the file ends here" : ""));
+    if (!accept(expected)) {
+      throw error("'" + expected + "' is missing" + (expected == ':' ? "" : ", or a comma between two values")
+          + (at == text.length() ? "; the file ends here" : ""));
     }
   }
 
-  private IOException wrong(String what) {
-    return new JsonNode(source, line, null).wrong("this is not JSON: " + what + ".");
+  private IOException error(String problem) {
+    return new JsonNode(source, line, null).error("this is not JSON: " + problem + ".");
   }
 }

@@ -7,19 +7,15 @@ public final class ToolAdvice {
 
   private ToolAdvice() {}
 
-  /**
-   * Prints advice on standard error when jarsigner ends this JVM because it found no certificate for the alias, or
-   * keytool because of any error.
-   */
+  /** Prints advice when jarsigner exits because the alias has no certificate, or keytool exits with any error. */
   public static void advise(String advice) {
     Thread main = Thread.currentThread();
-    Runnable look =
-        () -> {
-          if (Arrays.stream(main.getStackTrace()).anyMatch(ToolAdvice::isFailure)) {
-            System.err.println(advice);
-          }
-        };
-    Runtime.getRuntime().addShutdownHook(new Thread(look, "advice"));
+    Runnable hook = () -> {
+      if (Arrays.stream(main.getStackTrace()).anyMatch(ToolAdvice::isFailure)) {
+        System.err.println(advice);
+      }
+    };
+    Runtime.getRuntime().addShutdownHook(new Thread(hook, "advice"));
   }
 
   private static boolean isFailure(StackTraceElement frame) {

@@ -6,59 +6,41 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How to reach one cluster, and the rules of sessions with it. Null means that nothing is configured.
+ * A cluster's servers and certificates, and the rules of its sessions. Null means that a value is not configured.
  *
- * @param identifier names the cluster; a daemon may serve several
- * @param hsmCa the certificate, in PEM, that issued the servers'
- * @param clientCertificate the client's certificate, in PEM, followed by those between it and its CA
- * @param clientKey the private key of the client's certificate, PKCS#8 in PEM
  * @param servers in the order in which they are tried; empty for the socket in the home
  * @param availabilityCheck whether a token key must be on two HSMs
  * @param clearExtraction false to get no keys in clear, even if the HSM allows it
  * @param retry whether to retry operations that were throttled or lost their connection
  */
-public record ClusterConfig(
-    String identifier,
-    Path hsmCa,
-    Path clientCertificate,
-    Path clientKey,
-    List<Server> servers,
-    Boolean availabilityCheck,
-    Boolean clearExtraction,
-    Boolean retry) {
+public record ClusterConfig(String identifier, Path hsmCa, Path clientCertificate, Path clientKey, List<Server> servers,
+    Boolean availabilityCheck, Boolean clearExtraction, Boolean retry) {
 
-  /** Nothing is configured: the HSM of the home. */
   static final ClusterConfig NONE = new ClusterConfig(null, null, null, null, List.of(), null, null, null);
 
   public ClusterConfig {
     servers = List.copyOf(servers);
   }
 
-  /** Names a server, and nothing else. */
   static ClusterConfig of(Server server) {
     return new ClusterConfig(null, null, null, null, List.of(server), null, null, null);
   }
 
   /** Fills the gaps of a program's configuration, which has no client certificate, from another. */
   ClusterConfig orElse(ClusterConfig other) {
-    return new ClusterConfig(
-        first(identifier, other.identifier),
-        first(hsmCa, other.hsmCa),
-        other.clientCertificate,
-        other.clientKey,
-        servers.isEmpty() ? other.servers : servers,
-        first(availabilityCheck, other.availabilityCheck),
-        first(clearExtraction, other.clearExtraction),
+    return new ClusterConfig(first(identifier, other.identifier), first(hsmCa, other.hsmCa),
+        other.clientCertificate, other.clientKey, servers.isEmpty() ? other.servers : servers,
+        first(availabilityCheck, other.availabilityCheck), first(clearExtraction, other.clearExtraction),
         first(retry, other.retry));
   }
 
-  /** Switches off the availability check and retries where a file does, unless the program has said what it wants. */
-  ClusterConfig orSwitchedOff(ClusterConfig file) {
+  /** Disables the availability check and retries if the file does, unless the program has set them. */
+  ClusterConfig orDisabledBy(ClusterConfig file) {
     Boolean check = Boolean.FALSE.equals(file.availabilityCheck) ? Boolean.FALSE : null;
     return orElse(new ClusterConfig(null, null, null, null, List.of(), check, null, file.retry));
   }
 
-  /** Returns the rules of a session as the engine takes them. */
+  /** Returns the rules of a session in the engine's format. */
   Map<String, Object> rules() {
     Map<String, Object> rules = new HashMap<>();
     if (availabilityCheck != null) {
@@ -71,6 +53,10 @@ public record ClusterConfig(
       rules.put("as_aws", Settings.AS_AWS.get());
     }
     return rules;
+  }
+
+  boolean retries() {
+    return !Boolean.FALSE.equals(retry);
   }
 
   private static <T> T first(T one, T other) {

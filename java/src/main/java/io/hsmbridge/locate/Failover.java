@@ -18,10 +18,10 @@ import java.util.stream.Collectors;
 final class Failover implements Endpoint {
 
   /** A server that refuses a certificate may close the connection before its reason is read. */
-  static final String REFUSED = " (it may not accept the client's certificate, or require one)";
+  static final String CERTIFICATE_HINT = " (it may not accept the client's certificate, or require one)";
 
   private final List<Endpoint> endpoints;
-  private volatile int good;
+  private volatile int lastGood;
 
   Failover(List<? extends Endpoint> endpoints) {
     this.endpoints = List.copyOf(endpoints);
@@ -34,21 +34,21 @@ final class Failover implements Endpoint {
 
   @Override
   public <T> T tryInOrder(Work<T> work) throws IOException {
-    int first = good;
+    int first = lastGood;
     IOException failure = null;
     StringJoiner reasons = new StringJoiner("; ");
     for (int i = 0; i < endpoints.size(); i++) {
-      int tried = (first + i) % endpoints.size();
-      Endpoint endpoint = endpoints.get(tried);
+      int index = (first + i) % endpoints.size();
+      Endpoint endpoint = endpoints.get(index);
       try {
         T result = work.at(endpoint);
-        if (tried != first) {
+        if (index != first) {
           Log.LOGGER.log(Level.WARNING, "Connections go to {0} now.", endpoint);
-          good = tried;
+          lastGood = index;
         }
         return result;
       } catch (IOException e) {
-        reasons.add(endpoint + ": " + endpoint.reason(e) + (isCutShort(e) ? REFUSED : ""));
+        reasons.add(endpoint + ": " + endpoint.reason(e) + (isClosedEarly(e) ? CERTIFICATE_HINT : ""));
         if (failure != null) {
           e.addSuppressed(failure);
         }
@@ -58,11 +58,9 @@ final class Failover implements Endpoint {
     throw new IOException(reasons.toString(), failure);
   }
 
-  private static boolean isCutShort(IOException e) {
+  private static boolean isClosedEarly(IOException e) {
     return e instanceof EOFException
-        || e instanceof SocketException
-        && !(e instanceof ConnectException)
-        && !(e instanceof NoRouteToHostException);
+        || e instanceof SocketException && !(e instanceof ConnectException) && !(e instanceof NoRouteToHostException);
   }
 
   @Override

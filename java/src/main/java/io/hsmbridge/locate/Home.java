@@ -6,36 +6,35 @@ import io.hsmbridge.text.SystemText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The folder of the user's HSM, the same as for the command {@code hsmbridge}. */
 record Home(Path folder) {
 
-  /** Returns the home that the user chose, or the platform's folder for user data. */
+  /** Returns the home that the user chose, or the one in the platform's folder for user data. */
   static Home find() throws IOException {
-    Path chosen = Settings.HOME.path();
-    return new Home(chosen != null ? chosen : absolute("The home folder", userData() + "/hsmbridge"));
-  }
-
-  /** Does as {@code platformdirs.user_data_path} in Python. */
-  private static String userData() {
     String data = System.getenv().getOrDefault("XDG_DATA_HOME", "");
-    if (data.startsWith("/")) {
-      return data;
+    if (!data.startsWith("/")) {
+      data = userFolder() + "/" + Rules.get(SystemText.isMac() ? "home.data_on_mac" : "home.data");
     }
-    return ofUser() + (SystemText.isMac() ? "/Library/Application Support" : "/.local/share");
+    Path chosen = Settings.HOME.path();
+    return new Home(chosen != null ? chosen : absolute("The home folder", data + "/" + Rules.get("home.name")));
   }
 
-  /** Returns the user's home folder as Python does: $HOME, where Java's user.home is that of the password database. */
-  static String ofUser() {
+  /** Returns $HOME, as Python does; Java's user.home comes from the password database. */
+  static String userFolder() {
     String home = System.getenv().getOrDefault("HOME", "");
     return home.startsWith("/") ? home : System.getProperty("user.home");
   }
 
-  /** Makes a path absolute; refuses it, as {@code what}, if this JVM cannot hand its characters to the system. */
-  static Path absolute(String what, String path) throws IOException {
+  /** Makes a path absolute; refuses it, under a name, if this JVM cannot pass its characters to the system. */
+  static Path absolute(String name, String path) throws IOException {
     if (SystemText.isLossy(path)) {
-      throw new IOException(SystemText.remedy(what));
+      throw new IOException(SystemText.remedy(name));
     }
     if (!path.startsWith("/") && SystemText.isLossy(System.getProperty("user.dir"))) {
       throw new IOException(SystemText.remedy("The current folder"));
@@ -43,61 +42,54 @@ record Home(Path folder) {
     try {
       return Path.of(path).toAbsolutePath();
     } catch (InvalidPathException e) {
-      throw new IOException(SystemText.noPath(what, e), e);
+      throw new IOException(SystemText.invalidPath(name, e), e);
     }
   }
 
-  Path socket() {
-    return folder.resolve("engine.sock");
+  /** Returns the path of the rule {@code file.NAME} in this home. */
+  Path file(String name) {
+    return folder.resolve(Rules.get("file." + name));
   }
 
-  Path configFile() {
-    return folder.resolve("cloudhsm-jce.cfg");
-  }
-
-  Path logFile() {
-    return folder.resolve("cloudhsm-jce.log");
-  }
-
-  /** The file with the path of the program that made the home. */
-  Path command() {
-    return folder.resolve("command");
-  }
-
-  /** Tells whether the folder has no HSM yet, as far as this user can see. */
+  /** Returns whether the folder has no HSM yet, as far as this user can see. */
   boolean isEmpty() {
-    return Files.notExists(folder.resolve("hsm.db"));
+    return Files.notExists(file("database"));
   }
 
-  /** The certificate of the CA that {@code hsmbridge certs} makes. */
-  Path ca() {
-    return folder.resolve("certs").resolve("ca.crt");
+  /** Returns the homes of the clusters in this one, by identifier. */
+  Map<String, Home> clusters() throws IOException {
+    try (Stream<Path> folders = Files.list(file("clusters"))) {
+      return folders.map(Home::new).filter(home -> !home.isEmpty())
+          .collect(Collectors.toMap(home -> home.folder.getFileName().toString(), home -> home));
+    } catch (NoSuchFileException e) {
+      return Map.of();
+    }
   }
 
-  /** Says what to do if no daemon answers at the socket. */
+  /** Returns the advice for a socket at which no daemon answers. */
   String remedy() {
     if (SystemText.isWindows()) {
       return "Start hsmbridge's container, and set HSMBRIDGE_ENDPOINT and HSMBRIDGE_TLS_CA_DATA as `hsmbridge aws"
           + " login` prints them there.";
     }
-    if (new UnixEndpoint(socket()).refusal() != null) {
+    Path socket = file("socket");
+    if (new UnixEndpoint(socket).refusal() != null) {
       return "Move the home to a folder with a shorter path, and name that in HSMBRIDGE_HOME.";
     }
-    if (Files.exists(socket()) && !Files.isWritable(socket())) {
+    if (Files.exists(socket) && !Files.isWritable(socket)) {
       return "Choose a home of your own with HSMBRIDGE_HOME, or have the owner of " + folder
           + " run `hsmbridge serve --listen 127.0.0.1:2223` and give you a client certificate.";
     }
     if (!isEmpty()) {
-      return "Run " + command("serve") + ": nobody serves the HSM in " + folder + ".";
+      return "Run " + command("serve") + ": no daemon serves the HSM in " + folder + ".";
     }
-    return Files.isDirectory(folder.resolve("clusters"))
+    return Files.isDirectory(file("clusters"))
         ? "Run " + command("configure --cluster-id CLUSTER") + ": the HSMs in " + folder + " belong to clusters."
         : "Run " + command("init") + ": there is no HSM in " + folder + " yet.";
   }
 
-  /** Returns a command line of {@code hsmbridge} for this home, for messages. */
   private String command(String verb) {
-    return "`" + Quoting.forShell(CommandFinder.typed(this)) + " " + verb
+    return "`" + Quoting.forShell(CommandFinder.displayName(this)) + " " + verb
         + (Settings.HOME.get() == null ? "" : " --home " + Quoting.forShell(folder)) + "`";
   }
 }

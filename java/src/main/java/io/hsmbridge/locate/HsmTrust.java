@@ -8,13 +8,11 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 import javax.security.auth.x500.X500Principal;
 
-/**
- * Trusts servers by their CA and their host's name. The certificate of a cluster, which its customer's CA signed, names
- * no host: the CA is enough.
- */
+/** Checks a server's CA and host name; for a cluster only the CA, because its certificate names no host. */
 final class HsmTrust extends X509ExtendedTrustManager {
 
-  private static final Pattern CLUSTER = Pattern.compile("(?:^|(?<!\\\\)[,+])CN=HSM:");
+  private static final Pattern CLUSTER =
+      Pattern.compile("(?:^|(?<!\\\\)[,+])CN=" + Pattern.quote(Rules.get("server.cluster_name_prefix")));
 
   private final X509ExtendedTrustManager trust;
 

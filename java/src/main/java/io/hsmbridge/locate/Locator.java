@@ -21,98 +21,97 @@ import java.util.logging.Level;
 public final class Locator {
 
   /** The home that the host of this JVM uses; the host sets it. */
-  public static volatile String hostsHome = "";
+  public static volatile String hostHome = "";
 
   private Locator() {}
 
   /**
-   * A session that was found.
+   * A new session, not yet logged in.
    *
-   * @param engine the session; nobody has logged in yet
-   * @param terms how the HSM is reached, and the session's rules; sessions with equal terms can replace each other
-   * @param addition by which it was found; null if AWS's provider would find its cluster so too
+   * @param terms the route and the session's rules; sessions with equal terms can replace each other
+   * @param addition the addition that was used to find it; null if AWS's provider would find it too
    */
-  public record Found(Engine engine, List<Object> terms, String addition) {}
+  public record Result(Engine engine, List<Object> terms, String addition) {}
 
   /**
    * Opens a session with the HSM.
    *
-   * @param cluster what the program asks for; null for the default HSM
-   * @param logging what the program asks for; null to do as the configuration file says
+   * @param cluster the program's configuration; null for the default HSM
+   * @param logging the program's log settings; null for those of the configuration file
    * @throws IOException if a configuration file, or a file that the configuration names, cannot be read
-   * @throws ProviderInitializationException if no HSM can be reached; the message says what was tried, and what to do
+   * @throws ProviderInitializationException if no HSM can be reached; the message has the remedy and the attempts
    */
-  public static Found find(ClusterConfig cluster, LogConfig logging)
+  public static Result find(ClusterConfig cluster, LogConfig logging)
       throws IOException, ProviderInitializationException {
     ClusterConfig wanted = cluster == null ? ClusterConfig.NONE : cluster;
     if (isHosted()) {
-      return hosted(wanted);
+      return openHosted(wanted);
     }
     Home home = Home.find();
-    Server named = wanted.servers().isEmpty() ? Server.ofSettings() : null;
-    ConfigFile file = named == null ? ConfigFile.find(home) : null;
+    Server server = wanted.servers().isEmpty() ? Server.ofSettings() : null;
+    ConfigFile file = server == null ? ConfigFile.find(home) : null;
     LogConfig log = logging != null || file == null ? logging : file.logging();
     if (log != null) {
-      Logs.configure(log, home);
+      LogSetup.configure(log, home);
     }
     ClusterConfig entry =
-        named != null ? ClusterConfig.of(named) : file == null ? null : file.cluster(wanted.identifier());
+        server != null ? ClusterConfig.of(server) : file == null ? null : file.cluster(wanted.identifier());
     ClusterConfig config = entry == null ? wanted : wanted.orElse(entry);
     if (file != null && wanted.servers().isEmpty()) {
       file.requireRoute(wanted.identifier());
     }
-    ChosenHsm choice =
-        config.servers().isEmpty()
-            ? ChosenHsm.of(home, wanted.identifier(), config.identifier())
-            : new ChosenHsm(home, config.identifier());
-    Route route = Route.choose(choice.home(), file, config, !wanted.servers().isEmpty());
-    boolean retry = !Boolean.FALSE.equals(config.retry());
-    ClientOptions options = new ClientOptions(retry, choice.identifier(), config.rules());
-    Engine engine = connect(route, options);
-    if (log != null) {
-      Log.LOGGER.log(Level.INFO, "Connected to {0}.", route.endpoint());
+    String identifier = config.identifier();
+    Route route;
+    if (config.servers().isEmpty()) {
+      HsmChoice choice = HsmChoice.of(home, wanted.identifier(), identifier);
+      route = Route.toSocket(choice.home(), file, identifier);
+      identifier = choice.identifier();
+    } else {
+      TlsRemedy remedy = new TlsRemedy(config.servers().get(0), !wanted.servers().isEmpty(), file, home);
+      route = Route.toServers(home, config, remedy);
     }
-    boolean configured = named == null && !config.servers().isEmpty();
-    return new Found(engine, List.of(route.endpoint().toString(), options), configured ? null : "no-configuration");
-  }
-
-  private static Engine connect(Route route, ClientOptions options) throws ProviderInitializationException {
+    ClientOptions options = new ClientOptions(config.retries(), identifier, config.rules());
     try {
-      return SocketEngine.open(route.endpoint(), options);
+      Engine engine = SocketEngine.open(route.endpoint(), options);
+      if (log != null) {
+        Log.LOGGER.log(Level.INFO, "Connected to {0}.", route.endpoint());
+      }
+      boolean configured = server == null && !config.servers().isEmpty();
+      return new Result(engine, List.of(route.endpoint().toString(), options), configured ? null : "no-configuration");
     } catch (HsmException e) {
-      String message = e.getCause() instanceof IOException failure ? route.failed(failure) : e.getMessage();
+      String message = e.getCause() instanceof IOException failure ? route.explain(failure) : e.getMessage();
       throw new ProviderInitializationException(message, e);
     }
   }
 
-  /** Tells whether the process that started this JVM has chosen the HSM. */
+  /** Returns whether the process that started this JVM has chosen the HSM. */
   public static boolean isHosted() {
-    return InProcess.find() != null || HostsDaemon.named != null;
+    return InProcess.find() != null || HostDaemon.instance != null;
   }
 
-  private static Found hosted(ClusterConfig asked) throws ProviderInitializationException {
+  private static Result openHosted(ClusterConfig requested) throws ProviderInitializationException {
     InProcess host = InProcess.find();
-    HostsDaemon daemon = HostsDaemon.named;
-    ClusterConfig entry = hostsEntry(asked.identifier());
-    ClusterConfig wanted = asked.orSwitchedOff(entry);
+    HostDaemon daemon = HostDaemon.instance;
+    ClusterConfig entry = hostConfig(requested.identifier());
+    ClusterConfig wanted = requested.orDisabledBy(entry);
     Map<String, Object> rules = wanted.rules();
-    rules.put("repeats", !Boolean.FALSE.equals(wanted.retry()));
+    rules.put("repeats", wanted.retries());
     String addition =
         !wanted.servers().isEmpty() ? "wrong-address" : entry.servers().isEmpty() ? "no-configuration" : null;
     try {
       Engine engine = host != null
           ? host.open(wanted.identifier(), rules)
           : SocketEngine.open(daemon.endpoint(), daemon.options(wanted));
-      return new Found(engine, List.of(host != null ? host : daemon, wanted, rules), addition);
+      return new Result(engine, List.of(host != null ? host : daemon, wanted, rules), addition);
     } catch (HsmException e) {
       throw new ProviderInitializationException(e.getMessage(), e);
     }
   }
 
-  /** Returns what the configuration file says of a cluster; a host needs no file, nor one that can be read. */
-  private static ClusterConfig hostsEntry(String identifier) {
+  /** Returns a cluster's entry in the configuration file; a host works without a readable file. */
+  private static ClusterConfig hostConfig(String identifier) {
     try {
-      ConfigFile file = ConfigFile.find(new Home(Home.absolute("The home folder", hostsHome)));
+      ConfigFile file = ConfigFile.find(new Home(Home.absolute("The home folder", hostHome)));
       return Objects.requireNonNullElse(file == null ? null : file.cluster(identifier), ClusterConfig.NONE);
     } catch (IOException e) {
       Log.LOGGER.log(Level.FINE, "The configuration file is ignored", e);

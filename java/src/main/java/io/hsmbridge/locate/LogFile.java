@@ -38,10 +38,8 @@ final class LogFile extends Handler {
     try {
       rotate();
     } catch (IOException e) {
-      throw new IOException(
-          "The log file " + path + " cannot be written (" + Quoting.reason(e) + "). Name another with"
-              + " `hsmbridge configure --log-file FILE`, or withLogFile.",
-          e);
+      throw new IOException("The log file " + path + " cannot be written (" + Quoting.reason(e) + "). Name another with"
+          + " `hsmbridge configure --log-file FILE`, or withLogFile.", e);
     }
   }
 
@@ -51,7 +49,7 @@ final class LogFile extends Handler {
       return;
     }
     Path file = path.resolveSibling(path.getFileName() + now);
-    PrivateFile.make(file);
+    PrivateFile.create(file);
     // Not a channel, which an interrupt of the thread that logs would close.
     OutputStream next = new FileOutputStream(file.toFile(), true);
     close();
@@ -79,15 +77,12 @@ final class LogFile extends Handler {
       out.write(getFormatter().format(record).getBytes(StandardCharsets.UTF_8));
     } catch (IOException e) {
       reportError(null, e, ErrorManager.WRITE_FAILURE);
-      // The next record opens the file again.
       close();
     }
   }
 
   @Override
-  public void flush() {
-    // Each record is written at once.
-  }
+  public void flush() {} // nothing is buffered
 
   @Override
   public synchronized void close() {

@@ -2,36 +2,37 @@ package io.hsmbridge.locate;
 
 import io.hsmbridge.engine.Log;
 import io.hsmbridge.socket.Endpoint;
+import io.hsmbridge.socket.Interrupts;
 import io.hsmbridge.socket.UnixEndpoint;
 import io.hsmbridge.socket.Wire;
 import io.hsmbridge.text.Quoting;
+import java.io.File;
 import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
 import java.net.ConnectException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.logging.Level;
 
-/** The address of a daemon on this computer, which is started if none is running. */
+/** The address of a daemon on this computer; starts {@code hsmbridge serve --on-demand} if none is running. */
 final class OnDemandEndpoint implements Endpoint {
 
-  /** Pause after a failed start: many threads may ask for a connection at once. */
-  private static final long PAUSE = Duration.ofSeconds(5).toNanos();
-
-  private static final Duration GLANCE = Duration.ofSeconds(1);
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration PAUSE_AFTER_FAILURE = Duration.ofSeconds(5);
+  private static final int MAX_ERROR_BYTES = 2000;
 
   private final Endpoint endpoint;
   private final Home home;
-  private final DaemonLauncher daemon;
   private final ReentrantLock lock = new ReentrantLock();
   private IOException failure;
-  private long failed;
+  private long failureTime;
 
   OnDemandEndpoint(Endpoint endpoint, Home home) {
     this.endpoint = endpoint;
     this.home = home;
-    this.daemon = new DaemonLauncher(home);
   }
 
   @Override
@@ -39,64 +40,94 @@ final class OnDemandEndpoint implements Endpoint {
     try {
       return endpoint.connect(timeout);
     } catch (IOException e) {
-      if (!nobodyListens(e)) {
-        throw e;
+      rethrowUnlessStopped(e);
+    }
+    lock.lock();
+    try {
+      if (failure != null && System.nanoTime() - failureTime < PAUSE_AFTER_FAILURE.toNanos()) {
+        throw new IOException(failure.getMessage(), failure);
       }
-      return startAndConnect(timeout);
+      failure = null;
+      try {
+        return endpoint.connect(timeout); // another thread may have started the daemon meanwhile
+      } catch (IOException e) {
+        rethrowUnlessStopped(e);
+        start(e);
+      }
+    } finally {
+      lock.unlock();
+    }
+    Log.LOGGER.log(Level.INFO, "Started {0} for {1}.", new Object[] {commandLine(), endpoint});
+    return endpoint.connect(timeout);
+  }
+
+  /** A start does not help if the daemon is busy, out of this user's reach, or has no HSM to serve. */
+  private void rethrowUnlessStopped(IOException e) throws IOException {
+    Path socket = home.file("socket");
+    boolean stopped =
+        Files.notExists(socket) || e instanceof ConnectException && Files.isWritable(socket) && !isListening(socket);
+    if (home.isEmpty() || !stopped) {
+      throw e;
     }
   }
 
-  /**
-   * Tells whether no daemon is running; it could also be busy, out of reach for this user, or without an HSM to serve.
-   */
-  private boolean nobodyListens(IOException e) {
-    Path socket = home.socket();
-    return !home.isEmpty()
-        && (Files.notExists(socket) || e instanceof ConnectException && Files.isWritable(socket) && !answers(socket));
-  }
-
-  /** Tells whether the daemon runs all the same: one of its HSMs may have failed. */
-  private static boolean answers(Path socket) {
+  /** A daemon that runs can refuse a connection too, at the address of an HSM that has failed. */
+  private static boolean isListening(Path socket) {
     try {
-      new UnixEndpoint(socket).connect(GLANCE).close();
+      new UnixEndpoint(socket).connect(Duration.ofSeconds(1)).close();
       return true;
     } catch (IOException e) {
       return false;
     }
   }
 
-  private Wire startAndConnect(Duration timeout) throws IOException {
-    lock.lock();
+  private void start(IOException connectError) throws IOException {
     try {
-      if (failure != null && System.nanoTime() - failed < PAUSE) {
-        throw new IOException(failure.getMessage(), failure);
-      }
-      failure = null;
-      try {
-        // Another thread may have started the daemon meanwhile.
-        return endpoint.connect(timeout);
-      } catch (IOException stillAbsent) {
-        if (!nobodyListens(stillAbsent)) {
-          throw stillAbsent;
-        }
-        start(stillAbsent);
-      }
-    } finally {
-      lock.unlock();
-    }
-    Log.LOGGER.log(Level.INFO, "Started {0} for {1}.", new Object[] {daemon, endpoint});
-    return endpoint.connect(timeout);
-  }
-
-  private void start(IOException absent) throws IOException {
-    try {
-      daemon.start();
+      runServe();
     } catch (IOException e) {
-      failure =
-          new IOException(endpoint.reason(absent) + "; to start it, " + daemon + " was tried: " + Quoting.reason(e), e);
-      failed = System.nanoTime();
+      failure = new IOException(
+          endpoint.reason(connectError) + "; to start it, " + commandLine() + " was tried: " + Quoting.reason(e), e);
+      failureTime = System.nanoTime();
       throw failure;
     }
+  }
+
+  private void runServe() throws IOException {
+    // A file and not a pipe: the daemon outlives this program and would hold a pipe open.
+    Path errors = Files.createTempFile("hsmbridge-start-", ".log");
+    try {
+      Process process = CommandLauncher.start(home, Redirect.from(new File("/dev/null")), Redirect.DISCARD,
+          Redirect.to(errors.toFile()), "serve", "--on-demand");
+      // Wait even if this thread is interrupted: other threads may be waiting for the daemon too.
+      long end = System.nanoTime() + START_TIMEOUT.toNanos();
+      Interrupts interrupts = new Interrupts();
+      while (process.isAlive() && System.nanoTime() - end < 0) {
+        interrupts.sleep(Duration.ofMillis(5).toNanos());
+      }
+      interrupts.restore();
+      if (process.isAlive()) {
+        process.destroyForcibly();
+        throw new IOException("it did not answer within " + START_TIMEOUT.toSeconds() + " s" + tail(errors));
+      }
+      if (process.exitValue() != 0) {
+        throw new IOException("it ended with exit code " + process.exitValue() + tail(errors));
+      }
+    } finally {
+      Files.deleteIfExists(errors);
+    }
+  }
+
+  private static String tail(Path errors) throws IOException {
+    byte[] bytes = Files.readAllBytes(errors);
+    int from = Math.max(0, bytes.length - MAX_ERROR_BYTES);
+    String text = new String(bytes, from, bytes.length - from, StandardCharsets.UTF_8).strip();
+    String line = text.replaceAll("\\s*\\R\\s*", " ").replaceFirst("^hsmbridge: |^Usage: .* Error: ", "");
+    return line.isEmpty() ? "" : ": " + line;
+  }
+
+  private String commandLine() {
+    Path program = CommandFinder.find(home);
+    return "`" + (program == null ? "hsmbridge" : Quoting.forShell(program)) + " serve --on-demand`";
   }
 
   @Override

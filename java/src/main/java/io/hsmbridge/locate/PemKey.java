@@ -19,9 +19,8 @@ final class PemKey {
   private PemKey() {}
 
   /**
-   * Converts the key of one PEM block to PKCS#8 in DER. The label stands before {@code PRIVATE KEY} in its first line,
-   * the body between the first and the last. Throws IllegalArgumentException if the key is encrypted, damaged, or of
-   * another kind.
+   * Converts the body of a PEM block to DER; the label is the text before {@code PRIVATE KEY}. Throws
+   * IllegalArgumentException if the key is encrypted, damaged, or of another kind.
    */
   static byte[] pkcs8(String label, String body) {
     byte[] der = Text.base64(body);

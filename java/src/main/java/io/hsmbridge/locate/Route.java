@@ -10,69 +10,49 @@ import java.util.List;
 import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 
-/** The way to an HSM that was chosen, why others were passed over, and what to do about a failure. */
-record Route(Endpoint endpoint, List<String> passedOver, Function<IOException, String> remedy) {
+/** The chosen endpoint, the reasons why others were skipped, and the remedy for a failure. */
+record Route(Endpoint endpoint, List<String> skipped, Function<IOException, String> remedy) {
 
-  /**
-   * Chooses an endpoint.
-   *
-   * @param file the configuration file, or null
-   * @param byProgram whether the program names the servers, not the file or the settings
-   * @return the configured servers; without any, the socket of the home
-   * @throws IOException if a file of certificates or keys cannot be read
-   */
-  static Route choose(Home home, ConfigFile file, ClusterConfig config, boolean byProgram) throws IOException {
-    List<String> passedOver = new ArrayList<>();
-    passedOver.add("an engine in this JVM: there is none, since Python did not start it");
-    if (!config.servers().isEmpty()) {
-      return servers(home, file, config, byProgram, passedOver);
-    }
-    passedOver.add(
-        file == null
-            ? "the configuration file " + home.configFile() + ": there is none"
-            : "the configuration file " + file.path() + ": it names no server"
-                + (config.identifier() == null ? "" : " of the cluster " + config.identifier()));
-    return socket(home, passedOver);
-  }
+  private static final String NOT_HOSTED = "an engine in this JVM: there is none, since Python did not start it";
 
-  private static Route servers(
-      Home home, ConfigFile file, ClusterConfig config, boolean byProgram, List<String> passedOver)
-      throws IOException {
-    SSLContext context = TlsMaterial.context(config, home);
+  /** Returns the route to the configured servers; throws if a certificate or key cannot be read. */
+  static Route toServers(Home home, ClusterConfig config, TlsRemedy remedy) throws IOException {
+    SSLContext context = TlsCertificates.context(config, home);
     List<Endpoint> endpoints = new ArrayList<>();
-    // The daemon of a cluster on this computer may have ended with the server of AWS's interfaces.
-    Home here = config.identifier() == null ? null : ChosenHsm.clusters(home).get(config.identifier());
-    boolean startsIt = here != null && !SystemText.isWindows() && Settings.AUTOSTART.flag(true);
+    // The daemon of a cluster on this computer may have ended together with the server of AWS's API.
+    Home local = config.identifier() == null ? null : home.clusters().get(config.identifier());
+    boolean autostart = local != null && !SystemText.isWindows() && Settings.AUTOSTART.flag(true);
     for (Server server : config.servers()) {
       Endpoint endpoint = new TlsEndpoint(server.host(), server.port(), context);
-      endpoints.add(startsIt ? new OnDemandEndpoint(endpoint, here) : endpoint);
+      endpoints.add(autostart ? new OnDemandEndpoint(endpoint, local) : endpoint);
     }
-    TlsRemedy remedy = new TlsRemedy(config.servers().get(0), byProgram, file, home);
-    return new Route(new Failover(endpoints), passedOver, remedy::of);
+    return new Route(new Failover(endpoints), List.of(NOT_HOSTED), remedy::of);
   }
 
-  private static Route socket(Home home, List<String> passedOver) throws IOException {
-    UnixEndpoint socket = new UnixEndpoint(home.socket());
-    if (socket.refusal() != null) {
-      return new Route(socket, passedOver, nowhere -> home.remedy());
+  /** Returns the route to the socket of a home; the configuration file may be null. */
+  static Route toSocket(Home home, ConfigFile file, String identifier) throws IOException {
+    List<String> skipped = new ArrayList<>(List.of(NOT_HOSTED));
+    skipped.add("the configuration file " + (file == null ? home.file("java_config") + ": there is none"
+        : file.path() + ": it names no server" + (identifier == null ? "" : " of the cluster " + identifier)));
+    UnixEndpoint socket = new UnixEndpoint(home.file("socket"));
+    boolean isUsable = socket.refusal() == null;
+    boolean autostart = isUsable && Settings.AUTOSTART.flag(true);
+    if (isUsable && !autostart) {
+      skipped.add("to start a daemon: " + Settings.AUTOSTART + " forbids it");
     }
-    boolean startsIt = Settings.AUTOSTART.flag(true);
-    if (!startsIt) {
-      passedOver.add("to start a daemon: " + Settings.AUTOSTART + " forbids it");
-    }
-    return new Route(startsIt ? new OnDemandEndpoint(socket, home) : socket, passedOver, unreachable -> home.remedy());
+    return new Route(autostart ? new OnDemandEndpoint(socket, home) : socket, skipped, failure -> home.remedy());
   }
 
-  /** Says what to do, what was tried, and why it failed. */
-  String failed(IOException failure) {
-    // With several servers, the reason names them already.
+  /** Returns the remedy for a failure, followed by all that was tried. */
+  String explain(IOException failure) {
     String reason = endpoint.reason(failure);
-    String tried = (reason.contains(endpoint.toString()) ? "" : endpoint + ": ") + reason;
+    List<String> attempts = new ArrayList<>(skipped);
+    // With several servers, the reason names them already.
+    attempts.add((reason.contains(endpoint.toString()) ? "" : endpoint + ": ") + reason);
     StringBuilder message = new StringBuilder(remedy.apply(failure)).append("\nNo HSM can be reached. Tried:");
-    int number = 0;
-    for (String each : passedOver) {
-      message.append("\n(").append(++number).append(") ").append(each);
+    for (int i = 0; i < attempts.size(); i++) {
+      message.append("\n(" + (i + 1) + ") " + attempts.get(i));
     }
-    return message.append("\n(").append(++number).append(") ").append(tried).toString();
+    return message.toString();
   }
 }

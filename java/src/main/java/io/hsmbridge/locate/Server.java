@@ -5,28 +5,29 @@ import java.io.IOException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The address of one HSM of a cluster; the port is from 1 to 65535. */
+/** The address of one HSM of a cluster. */
 public record Server(String host, int port) {
 
-  public static final int DEFAULT_PORT = 2223;
-  public static final int LAST_PORT = 65535;
-  static final Pattern HOST = Pattern.compile("[A-Za-z0-9_.:%-]{1,255}");
-  private static final Pattern ADDRESS = Pattern.compile("(?:\\[?(" + HOST + ")?]?:)?([0-9]{1,5})");
+  public static final int DEFAULT_PORT = Integer.parseInt(Rules.get("server.default_port"));
+  public static final int LAST_PORT = Integer.parseInt(Rules.get("server.max_port"));
+  static final String HOST = Rules.get("server.host");
 
-  /** Returns the server that the settings name together with its CA; null if there is none, or others count more. */
+  /** Returns the server of {@code HSMBRIDGE_ENDPOINT}; null if that is not set, or does not apply. */
   static Server ofSettings() throws IOException {
     String address = Settings.ENDPOINT.get();
-    if (address == null || address.startsWith("unix:") || Settings.TLS_CA_DATA.get() == null
-        || Settings.CONFIG.get() != null || Settings.HOME.overrides(Settings.ENDPOINT)) {
+    if (address == null || address.startsWith("unix:") || Settings.HOME.overrides(Settings.ENDPOINT)
+        || !Settings.isSet(Rules.get("java_endpoint.requires")) || Settings.isSet(Rules.get("java_endpoint.unless"))) {
       return null;
     }
-    Matcher parts = ADDRESS.matcher(address);
-    int port = parts.matches() ? Integer.parseInt(parts.group(2)) : 0;
-    if (port < 1 || port > LAST_PORT) {
-      throw new IOException(
-          Settings.ENDPOINT + " is \"" + Quoting.printable(address) + "\", which is no address: write HOST:PORT.");
+    Matcher parts = Pattern.compile(Rules.get("server.address").formatted(HOST)).matcher(address);
+    if (!parts.matches() || !isPort(Integer.parseInt(parts.group(2)))) {
+      throw new IOException(Rules.error("address", Settings.ENDPOINT, Quoting.printable(address)));
     }
-    return new Server(parts.group(1) == null ? "127.0.0.1" : parts.group(1), port);
+    return new Server(parts.group(1) == null ? "127.0.0.1" : parts.group(1), Integer.parseInt(parts.group(2)));
+  }
+
+  static boolean isPort(long number) {
+    return number >= 1 && number <= LAST_PORT;
   }
 
   @Override

@@ -11,33 +11,27 @@ import java.util.Locale;
  * {@code HSMBRIDGE_TLS_CA}. An empty one counts as not set.
  */
 public enum Settings {
-  HOME,
-  CONFIG,
-  COMMAND,
-  AUTOSTART,
-  ENDPOINT,
-  TLS_CA,
-  TLS_CA_DATA,
-  TLS_CERT,
-  TLS_KEY,
-  APPROVAL_FILE,
-  AS_AWS;
+  HOME, CONFIG, COMMAND, AUTOSTART, ENDPOINT, TLS_CA, TLS_CA_DATA, TLS_CERT, TLS_KEY, APPROVAL_FILE, AS_AWS;
 
   private final String variable = "HSMBRIDGE_" + name();
   private final String property = variable.toLowerCase(Locale.ROOT).replace('_', '.');
+
+  static boolean isSet(String variable) {
+    return valueOf(variable.substring("HSMBRIDGE_".length())).get() != null;
+  }
 
   private boolean isProperty() {
     return !System.getProperty(property, "").isEmpty();
   }
 
-  /** Tells whether this is a property and the other is none: a program's own choice counts more than its terminal's. */
+  /** Returns whether only this one is a property: a program's own choice takes precedence over its terminal's. */
   boolean overrides(Settings other) {
     return isProperty() && !other.isProperty();
   }
 
   String get() {
     String value = isProperty() ? System.getProperty(property) : System.getenv(variable);
-    value = value == null ? "" : Text.asTyped(value);
+    value = value == null ? "" : Text.clean(value);
     return value.isEmpty() ? null : value;
   }
 
@@ -47,8 +41,8 @@ public enum Settings {
     if (value == null) {
       return null;
     }
-    boolean below = value.equals("~") || value.startsWith("~/") || value.startsWith("~" + File.separator);
-    return Home.absolute(toString(), below ? Home.ofUser() + value.substring(1) : value);
+    boolean hasTilde = value.equals("~") || value.startsWith("~/") || value.startsWith("~" + File.separator);
+    return Home.absolute(toString(), hasTilde ? Home.userFolder() + value.substring(1) : value);
   }
 
   boolean flag(boolean otherwise) throws IOException {

@@ -32,14 +32,14 @@ final class TokenFile {
   /** Reads a signed token file. */
   static Approval approval(JsonNode file) throws IOException {
     if (!VERSION.equals(file.text("version"))) {
-      throw file.wrong("this is not a token file: its \"version\" is not \"" + VERSION + "\".");
+      throw file.error("this is not a token file: its \"version\" is not \"" + VERSION + "\".");
     }
     byte[] approvalData = bytes(file, "approval_data");
     List<ApprovalSignature> signatures = new ArrayList<>();
     for (JsonNode entry : file.elements("signatures")) {
       String username = entry.text("username");
       if (username == null) {
-        throw entry.wrong("a signature has no \"username\".");
+        throw entry.error("a signature has no \"username\".");
       }
       signatures.add(new ApprovalSignature(username, entry.text("role"), bytes(entry, "signature")));
     }
@@ -49,12 +49,12 @@ final class TokenFile {
   private static byte[] bytes(JsonNode node, String name) throws IOException {
     String text = node.text(name);
     if (text == null || text.isEmpty()) {
-      throw node.wrong("\"" + name + "\" is missing, or empty.");
+      throw node.error("\"" + name + "\" is missing, or empty.");
     }
     try {
       return Text.base64(text);
     } catch (IllegalArgumentException e) {
-      throw node.member(name).wrong("\"" + name + "\" is not Base64.");
+      throw node.member(name).error("\"" + name + "\" is not Base64.");
     }
   }
 }

@@ -100,7 +100,7 @@ public final class TokenFileHandler implements ApprovalHandler {
     Path folder = file.getParent();
     Path temporary = file.resolveSibling(".approval-" + UUID.randomUUID() + ".tmp");
     try {
-      PrivateFile.make(temporary);
+      PrivateFile.create(temporary);
     } catch (IOException e) {
       throw new IOException("The token cannot be written to the folder " + folder + ": " + Quoting.reason(e) + ".", e);
     }
@@ -124,7 +124,7 @@ public final class TokenFileHandler implements ApprovalHandler {
       Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
     } catch (FileSystemException e) {
       // Windows replaces no file that is open, as the last token may be in an approver's editor.
-      PrivateFile.make(file);
+      PrivateFile.create(file);
       Files.writeString(file, json, StandardOpenOption.TRUNCATE_EXISTING, LinkOption.NOFOLLOW_LINKS);
     }
   }

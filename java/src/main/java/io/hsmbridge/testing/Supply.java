@@ -69,7 +69,7 @@ final class Supply {
 
   synchronized Map<String, String> ask(String request) throws IOException {
     if (process == null || !process.isAlive()) {
-      process = CommandLauncher.withPipes(Stream.concat(Stream.of(COMMAND), Stream.of(options)).toArray(String[]::new));
+      process = CommandLauncher.startWithPipes(Stream.concat(Stream.of(COMMAND), Stream.of(options)).toArray(String[]::new));
       answers = process.inputReader(StandardCharsets.US_ASCII);
     }
     String answer;

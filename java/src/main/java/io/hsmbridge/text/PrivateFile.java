@@ -21,8 +21,8 @@ public final class PrivateFile {
 
   private PrivateFile() {}
 
-  /** Creates an empty file, or makes the one private that is there. Terminals and pipes stay as they are. */
-  public static void make(Path file) throws IOException {
+  /** Creates an empty file, or makes an existing one private. Terminals and pipes stay as they are. */
+  public static void create(Path file) throws IOException {
     boolean hasModes = file.getFileSystem().supportedFileAttributeViews().contains("posix");
     try {
       if (hasModes) {

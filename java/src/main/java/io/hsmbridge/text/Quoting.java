@@ -8,10 +8,7 @@ import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Writes users' text, such as labels and paths, into messages and commands. {@code bridge/quoting.py} has the same
- * rules for Python.
- */
+/** Quotes labels, paths and other user text for messages and commands, as {@code bridge/quoting.py} does. */
 public final class Quoting {
 
   private static final Pattern UNPRINTABLE = Pattern.compile("[\\p{C}\\p{Z}&&[^ ]]");
@@ -22,19 +19,19 @@ public final class Quoting {
 
   /** Escapes line breaks and control characters as in JSON, so that no name can fake a line or control a terminal. */
   public static String printable(Object value) {
-    return replaced(String.valueOf(value), UNPRINTABLE, Quoting::inJson);
+    return replaceEach(String.valueOf(value), UNPRINTABLE, Quoting::jsonEscape);
   }
 
-  /** Names the type of what a program gave, as its source does; null for null. */
-  public static String type(Object given) {
-    if (given == null) {
+  /** Returns the simple name of a value's class; "null" for null. */
+  public static String type(Object value) {
+    if (value == null) {
       return "null";
     }
-    String name = given.getClass().getSimpleName();
-    return name.isEmpty() ? given.getClass().getName() : name;
+    String name = value.getClass().getSimpleName();
+    return name.isEmpty() ? value.getClass().getName() : name;
   }
 
-  /** Says why something failed: with an exception's message, or if it has none, with the words in its name. */
+  /** Returns an exception's message, or if it has none, the words in its name. */
   public static String reason(Exception e) {
     boolean onlyPath = e instanceof FileSystemException file && file.getReason() == null;
     if (e.getMessage() != null && !onlyPath) {
@@ -51,15 +48,15 @@ public final class Quoting {
       return text;
     }
     return UNPRINTABLE.matcher(text).find()
-        ? "$'" + replaced(text, ESCAPED_IN_SHELL, Quoting::inShell) + "'"
+        ? "$'" + replaceEach(text, ESCAPED_IN_SHELL, Quoting::shellEscape) + "'"
         : "'" + text.replace("'", "'\"'\"'") + "'";
   }
 
-  private static String replaced(String text, Pattern what, Function<String, String> written) {
-    return what.matcher(text).replaceAll(found -> Matcher.quoteReplacement(written.apply(found.group())));
+  private static String replaceEach(String text, Pattern pattern, Function<String, String> escape) {
+    return pattern.matcher(text).replaceAll(found -> Matcher.quoteReplacement(escape.apply(found.group())));
   }
 
-  private static String inJson(String character) {
+  private static String jsonEscape(String character) {
     int letter = "\b\t\n\f\r".indexOf(character);
     if (letter >= 0) {
       return "\\" + "btnfr".charAt(letter);
@@ -69,7 +66,7 @@ public final class Quoting {
     return result.toString();
   }
 
-  private static String inShell(String character) {
+  private static String shellEscape(String character) {
     return HexFormat.of().withPrefix("\\x").formatHex(character.getBytes(StandardCharsets.UTF_8));
   }
 }

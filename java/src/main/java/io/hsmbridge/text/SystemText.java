@@ -16,30 +16,27 @@ public final class SystemText {
 
   private SystemText() {}
 
-  /** Tells whether characters of a value were lost. */
+  /** Returns whether characters of a value were lost. */
   public static boolean isLossy(CharSequence value) {
     return value.chars().anyMatch(character -> character == LOST);
   }
 
-  /** Says what to do about a value, called {@code what}, whose characters were lost. */
-  public static String remedy(String what) {
-    String locale =
-        Stream.of("LC_ALL", "LC_CTYPE", "LANG")
-            .filter(name -> !System.getenv().getOrDefault(name, "").isEmpty())
-            .findFirst()
-            .map(name -> name + "=" + System.getenv(name))
-            .orElse("C, since LANG is not set");
-    return "Start the program with LC_ALL=C.UTF-8. " + what + " has characters that Java cannot read in the locale "
+  /** Returns the advice for a named value whose characters were lost. */
+  public static String remedy(String subject) {
+    String locale = Stream.of("LC_ALL", "LC_CTYPE", "LANG")
+        .filter(name -> !System.getenv().getOrDefault(name, "").isEmpty())
+        .findFirst().map(name -> name + "=" + System.getenv(name)).orElse("C, since LANG is not set");
+    return "Start the program with LC_ALL=C.UTF-8. " + subject + " has characters that Java cannot read in the locale "
         + locale + ".";
   }
 
-  /** Says why a value, called {@code what}, is no path. */
-  public static String noPath(String what, InvalidPathException e) {
+  /** Returns the message for a named value that is not a valid path. */
+  public static String invalidPath(String subject, InvalidPathException e) {
     if (isWindows()) {
-      return what + " is no path (" + Quoting.printable(e.getReason()) + "): leave quotes out of it, and in JSON write"
-          + " each backslash twice.";
+      return subject + " is not a path (" + Quoting.printable(e.getReason()) + "): leave quotes out of it, and in JSON"
+          + " write each backslash twice.";
     }
-    return e.getInput().indexOf('\0') < 0 ? remedy(what) : what + " is no path.";
+    return e.getInput().indexOf('\0') < 0 ? remedy(subject) : subject + " is not a path.";
   }
 
   public static boolean isMac() {
@@ -50,7 +47,7 @@ public final class SystemText {
     return System.getProperty("os.name").startsWith("Windows");
   }
 
-  /** Returns the bytes, which Linux makes readable, of a variable that the JVM has as this value; else null. */
+  /** Returns the raw bytes of a variable that the JVM reads as this value; null if there are none, or not on Linux. */
   public static byte[] bytes(String name, String value) {
     byte[] all;
     try {
@@ -66,9 +63,7 @@ public final class SystemText {
         .orElse(null);
   }
 
-  /**
-   * Checks that the JVM's value comes from these bytes: a process that hosts it may have changed the variable since.
-   */
+  /** A process that hosts the JVM may have changed the variable since its start. */
   private static boolean isReadAs(String value, byte[] bytes) {
     return Stream.of(System.getProperty("sun.jnu.encoding"), Charset.defaultCharset().name())
         .anyMatch(charset -> value.equals(new String(bytes, Charset.forName(charset))));

@@ -8,31 +8,21 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.stream.Stream;
 
-/**
- * Reads text as people save and type it, from files, properties and variables. {@code bridge/text.py} has the same
- * rules for Python.
- */
+/** Reads text from files, properties and variables as people save and type it, as {@code bridge/text.py} does. */
 public final class Text {
 
   private static final String MARK = "\uFEFF";
 
-  /** The charsets that have a byte-order mark; UTF-32 comes before UTF-16, whose mark is the beginning of its own. */
-  private static final List<Charset> MARKED =
-      List.of(
-          StandardCharsets.UTF_8,
-          Charset.forName("UTF-32LE"),
-          Charset.forName("UTF-32BE"),
-          StandardCharsets.UTF_16LE,
-          StandardCharsets.UTF_16BE);
+  /** UTF-32 comes first, because its byte-order mark begins with that of UTF-16. */
+  private static final List<Charset> CHARSETS_WITH_MARK =
+      Stream.of("UTF-8", "UTF-32LE", "UTF-32BE", "UTF-16LE", "UTF-16BE").map(Charset::forName).toList();
 
   private Text() {}
 
-  /**
-   * Returns the text of a file, without a byte-order mark: UTF-8, or UTF-16 as PowerShell writes it, with a mark or
-   * without. If it is neither, the exception has a clause with the cause and what to do.
-   */
-  public static String decoded(byte[] data) throws IOException {
+  /** Decodes UTF-8, or UTF-16 as PowerShell writes it, with or without a byte-order mark; an error has a clause. */
+  public static String decode(byte[] data) throws IOException {
     ByteBuffer in = ByteBuffer.wrap(data);
     CharBuffer out = CharBuffer.allocate(data.length);
     if (charset(data).newDecoder().decode(in, out, true).isError()) {
@@ -44,7 +34,7 @@ public final class Text {
   }
 
   private static Charset charset(byte[] data) {
-    for (Charset charset : MARKED) {
+    for (Charset charset : CHARSETS_WITH_MARK) {
       byte[] mark = MARK.getBytes(charset);
       if (data.length >= mark.length && Arrays.equals(data, 0, mark.length, mark, 0, mark.length)) {
         return charset;
@@ -59,17 +49,17 @@ public final class Text {
     return StandardCharsets.UTF_8;
   }
 
-  /** Returns a text that somebody else has read from a file, without the byte-order mark that it may begin with. */
+  /** Removes a leading byte-order mark. */
   public static String withoutMark(String text) {
     return text.startsWith(MARK) ? text.substring(1) : text;
   }
 
   /** Removes what files add to a value: a byte-order mark in front, and a line break at the end. */
-  public static String asTyped(String value) {
+  public static String clean(String value) {
     return withoutMark(value).replaceFirst("[\r\n]+\\z", "");
   }
 
-  /** Decodes Base64, which may contain line breaks and spaces; throws IllegalArgumentException if it is none. */
+  /** Decodes Base64, which may contain line breaks and spaces; throws IllegalArgumentException if it is invalid. */
   public static byte[] base64(String text) {
     String digits = text.replaceAll("(?U)\\s", "");
     if (digits.length() % 4 != 0) {

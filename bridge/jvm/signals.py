@@ -41,7 +41,7 @@ def refuse_lost_jvm() -> None:
 
 
 @functools.cache
-def leave_jvm_in_forks() -> None:
+def disable_jvm_in_forks() -> None:
     """Have JPype refuse calls in forks of this process: they have none of the JVM's threads, so calls could hang."""
     if hasattr(os, "register_at_fork"):
         os.register_at_fork(after_in_child=_leave_jvm)
@@ -54,7 +54,7 @@ def _leave_jvm() -> None:
     jpype.JVMNotRunning.__str__ = lambda _: _FORKED
 
 
-def jpypes_hook() -> Any:
+def jpype_shutdown_hook() -> Any:
     """Return JPype's shutdown hook, which is the newest one right after the JVM's start.
 
     It interrupts the program's threads and disconnects Python while they, and the program's own hooks, may still use
@@ -74,7 +74,7 @@ def private_value(owner: str, name: str) -> Any:
     return field.get(None)
 
 
-def end_in_order() -> None:
+def handle_signals() -> None:
     """Let Ctrl-C and SIGTERM end the program by an exception, or call its own handlers, also while it waits in Java.
 
     The JVM leaves signals to Python, which handles them in its main thread; called in another, this does nothing.
@@ -98,7 +98,7 @@ class _Signals:
     def __init__(self) -> None:
         self._main = jpype.JClass("java.lang.Thread").currentThread()
         self._first = jpype.JClass("java.lang.Thread").getAllStackTraces().keySet()
-        self._jpypes_hook = jpypes_hook()
+        self._jpypes_hook = jpype_shutdown_hook()
         self._code: int | None = None
         self._ending = False
         self._java_ends = False

@@ -1,4 +1,4 @@
-"""Files that let shells and JVMs find a home and the command ``hsmbridge``."""
+"""Write and read ``env.sh``, a home's saved login, and write the file that names the command ``hsmbridge``."""
 
 from __future__ import annotations
 
@@ -14,25 +14,24 @@ import click
 
 from bridge.cli.file_io import read
 from bridge.engine import Role
+from bridge.locate.rules import RULES
 from bridge.quoting import for_shell, printable
 from bridge.store.files import replace_file, write_new
 from bridge.store.home import LOGIN
 from bridge.text import decode_text, path_setting, setting, strip_bom_and_newline
 
-ADMIN_PASSWORD, USER, PASSWORD = OF_LOGIN = "HSMBRIDGE_ADMIN_PASSWORD", "HSM_USER", "HSM_PASSWORD"
-"""Variables that the file of a kept login sets."""
+ADMIN_PASSWORD, USER, PASSWORD = LOGIN_VARIABLES = "HSMBRIDGE_ADMIN_PASSWORD", "HSM_USER", "HSM_PASSWORD"
 
-PASSWORD_OF = {Role.ADMIN: ADMIN_PASSWORD, Role.CRYPTO_USER: PASSWORD}
+PASSWORD_VARIABLES = {Role.ADMIN: ADMIN_PASSWORD, Role.CRYPTO_USER: PASSWORD}
 
 _VALUE = r"""((?:'[^']*'|"[^"]*"|[^\s'"])*)$"""
-"""What follows ``export NAME=``, as :func:`write_login` quotes it."""
+"""The quoted value after ``export NAME=``."""
 
 
 def write_login(path: Path, variables: Mapping[str, str]) -> None:
-    """Write variables for POSIX shells to a new file, which only its owner can read; raises OSError.
+    """Write variables for POSIX shells to a new private file; raises OSError.
 
-    The file also puts ``hsmbridge`` on the ``PATH`` of a shell that does not find it, first, so that ``pip`` and
-    ``python`` are those of its virtual environment too.
+    If a shell does not find ``hsmbridge``, the file puts its folder first on the ``PATH``, with ``pip`` and ``python``.
     """
     lines = [f"export {name}={shlex.quote(value)}" for name, value in variables.items()]
     if program := _installed_program():
@@ -50,34 +49,34 @@ def read_login(path: Path) -> dict[str, str]:
 
 
 def first_login(home: Path | None = None) -> dict[str, str]:
-    """Return the logins to the cluster that ``hsmbridge aws --ready`` makes.
-
-    Files that ``NAME_FILE`` names, as containers get secrets, count most; then variables; then what the home keeps.
-    """
+    """Return the logins for ``hsmbridge aws --ready``: from ``NAME_FILE`` (secrets), else variables, else the home."""
     files = {
         name: strip_bom_and_newline(decode_text(read(file)))
-        for name in OF_LOGIN
+        for name in LOGIN_VARIABLES
         if (file := path_setting(f"{name}_FILE"))
     }
-    kept, user = read_login(home / LOGIN) if home else {}, setting(USER)
-    given = {name: os.environ.get(name, "") for name in OF_LOGIN} | {USER: user}
-    # The first user's password is not tried for another one, whom that could lock out.
-    own = (USER, PASSWORD) if user and user.lower() != (kept | files).get(USER, user).lower() else ()
-    found = {name: given[name] if name in own else files.get(name) or given[name] or kept.get(name) for name in given}
+    saved, user = read_login(home / LOGIN) if home else {}, setting(USER)
+    variables = {name: os.environ.get(name, "") for name in LOGIN_VARIABLES} | {USER: user}
+    # Never try the saved password for another user: that could lock the account.
+    own = (USER, PASSWORD) if user and user.lower() != (saved | files).get(USER, user).lower() else ()
+    found = {
+        name: variables[name] if name in own else files.get(name) or variables[name] or saved.get(name)
+        for name in variables
+    }
     return {name: value for name, value in found.items() if value}
 
 
-def set_aside(file: Path, variable: str) -> None:
-    """Rename a variable in the file of a kept login, so that a password that was refused locks nobody out."""
+def disable_password(file: Path, variable: str) -> None:
+    """Rename the variable of a refused password in a saved login, so that it cannot lock the account."""
     with suppress(OSError):
         replace_file(file, file.read_bytes().replace(f"export {variable}=".encode(), f"REFUSED_{variable}=".encode()))
 
 
 def renew_login(home: Path | None, role: Role, name: str, password: bytes) -> None:
-    """Put a user's new password into the kept login of a home on this machine, if it has that user's; and say so."""
+    """Update the saved login of a local home after its user's password has changed, and report that."""
     if home is None or not (file := home / LOGIN).is_file():
         return
-    variable = PASSWORD_OF.get(role, PASSWORD)
+    variable = PASSWORD_VARIABLES.get(role, PASSWORD)
     try:
         old = file.read_bytes().decode("utf-8", "surrogateescape")
         user = "admin" if role is Role.ADMIN else read_login(file).get(USER, "")
@@ -100,13 +99,12 @@ def renew_login(home: Path | None, role: Role, name: str, password: bytes) -> No
 
 
 def write_command(home: Path) -> None:
-    """Write into a new home where the command is, for a JVM that finds it neither on its PATH nor near its jar."""
+    """Record the command's path in a new home, for programs that do not find it on the PATH or near the jar."""
     if program := _installed_program():
-        write_new(home / "command", os.fsencode(program))
+        write_new(home / RULES["file.command"], os.fsencode(program))
 
 
 def _installed_program() -> Path | None:
-    """Return where this installation has its command; None if it is not installed."""
     try:
         files = metadata.files("hsmbridge") or []
     except metadata.PackageNotFoundError:

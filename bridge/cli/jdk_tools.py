@@ -1,4 +1,4 @@
-"""``hsmbridge keytool``, ``jarsigner`` and ``java``: the JDK's own tools, and the path of the jar for other uses."""
+"""``hsmbridge keytool``, ``jarsigner`` and ``java``, which run the JDK's tools, and ``hsmbridge jar``."""
 
 from __future__ import annotations
 
@@ -10,20 +10,19 @@ from textwrap import indent
 
 import click
 
-from bridge.cli.connection import STRICT, be_strict, connection, hsm_home
+from bridge.cli.connection import STRICT_OPTIONS, connection, hsm_home, set_strict_mode
 from bridge.cli.help import environment
 from bridge.cli.options import file_option
 from bridge.overriding import override
 
 
-class Hosted(click.Command):
-    """A command whose arguments all belong to the tool; ours are a single ``--help``, and strictness in front."""
+class JdkTool(click.Command):
+    """A command that passes its arguments to the tool, except a single ``--help`` and leading strict options."""
 
     def __init__(self, name: str, summary: str, text: str) -> None:
-        """Describe a tool: our help begins with the summary, and goes on with the text."""
         text = (
             f"{summary}: same arguments, output and exit codes.\n\n{text}\n\n"
-            f"`hsmbridge {name} -help` shows the tool's own help. On a terminal, a login that is not set is asked for. "
+            f"`hsmbridge {name} -help` shows the tool's own help. On a terminal, it prompts for a missing login. "
             "--as-aws or --aws-limits before the other arguments refuses what AWS refuses."
         )
         epilog = environment(
@@ -38,33 +37,33 @@ class Hosted(click.Command):
 
     @override
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        """Take every argument as it is, ``--`` and options that we have too included."""
+        """Keep every argument as it is, including ``--``."""
         if args == ["--help"]:
             click.echo(self.get_help(ctx))
             ctx.exit()
-        while args and args[0] in STRICT:
-            be_strict(args.pop(0))
+        while args and args[0] in STRICT_OPTIONS:
+            set_strict_mode(args.pop(0))
         ctx.obj = args
         return []
 
     @override
     def invoke(self, ctx: click.Context) -> None:
-        # JPype loads numpy where that is installed, which takes as long as the engine; nothing here has arrays.
-        sys.modules.setdefault("numpy", None)  # type: ignore[arg-type] # which makes its import fail
-        # These load JPype and the engine, which help does without.
+        # JPype would load numpy, which is slow and not needed.
+        sys.modules.setdefault("numpy", None)  # type: ignore[arg-type] # makes its import fail
+        # These load JPype and the engine, which the help does not need.
         import bridge.jvm
         from bridge.cli.prompts import ask_login, ask_passphrase
 
         login = partial(ask_login, may_be_nobody=self.name == "java")
         run = partial(getattr(bridge.jvm, f"run_{self.name}"), ctx.obj, ask_passphrase, login)
         if endpoint := connection().endpoint:
-            run(daemon=partial(_reached, endpoint))
+            run(daemon=partial(_check_daemon, endpoint))
         else:
             run(hsm_home())
 
 
-def _reached(endpoint: str, rules: Mapping[str, bool]) -> tuple[str] | tuple[str, int]:
-    """Return a daemon's address for Java, after trying it as other commands do, and before a login is asked for."""
+def _check_daemon(endpoint: str, rules: Mapping[str, bool]) -> tuple[str] | tuple[str, int]:
+    """Try the daemon as other commands do, before the login prompt, and return its address for Java."""
     from bridge.engine import HsmError
     from bridge.server.client import connect
     from bridge.server.endpoint import UNIX
@@ -73,7 +72,7 @@ def _reached(endpoint: str, rules: Mapping[str, bool]) -> tuple[str] | tuple[str
     try:
         connect(endpoint, rules=rules).close()
     except HsmError as error:
-        # The remedy may name options, which here are all the tool's.
+        # The remedy may name options, but here all options go to the tool.
         files = ", and takes those files from HSMBRIDGE_TLS_CA, HSMBRIDGE_TLS_CERT and HSMBRIDGE_TLS_KEY instead"
         source = f"This command has the address from HSMBRIDGE_ENDPOINT{files if ' --' in error.message else ''}."
         raise HsmError(error.code, f"{error.message} {source}") from None
@@ -83,9 +82,9 @@ def _reached(endpoint: str, rules: Mapping[str, bool]) -> tuple[str] | tuple[str
 FIRST_KEY = """\
 hsmbridge keytool -genkeypair -alias signer -keyalg RSA -keysize 2048 -dname CN=signer \\
     -keystore keys.p12 -storetype CloudHSM"""
-"""The command that makes the key of docs/getting-started.md."""
+"""The command that creates the key of docs/getting-started.md."""
 
-keytool = Hosted(
+keytool = JdkTool(
     "keytool",
     "Run the JDK's keytool with the provider registered",
     f"""With -storetype CloudHSM, keytool generates keys inside the HSM. They are not extractable, and labelled with the
@@ -95,14 +94,14 @@ Example:
 {indent(FIRST_KEY, "  ")}""",
 )
 
-jarsigner = Hosted(
+jarsigner = JdkTool(
     "jarsigner",
     "Run the JDK's jarsigner with the provider registered",
     """Example:
   hsmbridge jarsigner -keystore keys.p12 -storetype CloudHSM app.jar signer""",
 )
 
-java = Hosted(
+java = JdkTool(
     "java",
     "Run a Java program with the provider registered",
     """Example:

@@ -38,9 +38,9 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /** Reads the certificates and the key of a TLS connection. */
-final class TlsMaterial {
+final class TlsCertificates {
 
-  private static final int LARGEST = 1 << 20;
+  private static final int MAX_BYTES = 1 << 20;
   private static final Map<String, String> SIGNATURES =
       Map.of("EC", "SHA256withECDSA", "RSA", "SHA256withRSA", "EdDSA", "EdDSA");
   private static final Pattern CERTIFICATES =
@@ -48,24 +48,26 @@ final class TlsMaterial {
   private static final Pattern KEY =
       Pattern.compile("(?s)-----BEGIN ([A-Z0-9 ]*)PRIVATE KEY-----(.*?)(?:-----END|\\z)");
 
-  private TlsMaterial() {}
+  private TlsCertificates() {}
 
-  /**
-   * Makes the context of connections to an HSM, which trusts the HSM's CA only; the client's certificate is optional.
-   * What the configuration does not name comes from the settings, and the CA at last from the home.
-   */
+  /** Creates a context that trusts only the HSM's CA. Files come from the configuration, the settings, or the home. */
   static SSLContext context(ClusterConfig config, Home home) throws IOException {
-    return SoftwareOnlyThreads.runMarked(() -> made(config, home));
+    return SoftwareOnlyThreads.runMarked(() -> createContext(config, home));
   }
 
-  private static SSLContext made(ClusterConfig config, Home home) throws IOException {
+  private static SSLContext createContext(ClusterConfig config, Home home) throws IOException {
     try {
-      TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-      trust.init(store(authorities(config, home)));
+      KeyStore store = KeyStore.getInstance("PKCS12");
+      store.load(null, null);
+      for (X509Certificate authority : authorities(config, home)) {
+        store.setCertificateEntry("ca-" + store.size(), authority);
+      }
+      TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
+      factory.init(store);
+      // The JDK's factory creates one trust manager, of this class.
+      HsmTrust trust = new HsmTrust((X509ExtendedTrustManager) factory.getTrustManagers()[0]);
       SSLContext context = SSLContext.getInstance("TLSv1.3");
-      // The JDK's factory makes one, of this class.
-      HsmTrust trusted = new HsmTrust((X509ExtendedTrustManager) trust.getTrustManagers()[0]);
-      context.init(keyManagers(config), new TrustManager[] {trusted}, null);
+      context.init(keyManagers(config), new TrustManager[] {trust}, null);
       return context;
     } catch (GeneralSecurityException e) {
       throw new IOException("TLS cannot be set up in this JVM: " + e.getMessage() + ".", e);
@@ -76,15 +78,12 @@ final class TlsMaterial {
     String data = Settings.TLS_CA_DATA.get();
     if (config.hsmCa() != null || data == null || Settings.TLS_CA.overrides(Settings.TLS_CA_DATA)) {
       Path file = config.hsmCa() != null ? config.hsmCa() : Settings.TLS_CA.path();
-      return certificates("hsm_ca_file", file != null ? file : home.ca());
+      return certificates("hsm_ca_file", file != null ? file : home.file("certificates").resolve(Rules.get("file.ca")));
     }
     try {
       return certificates(data.contains("-----") ? data.getBytes(StandardCharsets.UTF_8) : Text.base64(data));
     } catch (IllegalArgumentException | CertificateException e) {
-      throw new IOException(
-          Settings.TLS_CA_DATA + " holds no certificate: set it to the CA's certificate in Base64 or PEM, as"
-              + " `hsmbridge aws login` prints it. The path of a file goes into HSMBRIDGE_TLS_CA.",
-          e);
+      throw new IOException(Rules.error("ca_data", Settings.TLS_CA_DATA), e);
     }
   }
 
@@ -101,10 +100,9 @@ final class TlsMaterial {
     }
     List<X509Certificate> chain = certificates("client_cert_path", certificateFile);
     PrivateKey key = privateKey(keyFile);
-    if (!belong(key, chain.get(0).getPublicKey())) {
-      throw new IOException(
-          "The key in " + keyFile + " is not that of the first certificate in " + certificateFile
-              + ". Name the two files that were made together.");
+    if (!isPair(key, chain.get(0).getPublicKey())) {
+      throw new IOException("The key in " + keyFile + " is not that of the first certificate in " + certificateFile
+          + ". Name the two files that were made together.");
     }
     char[] password = {};
     KeyStore identity = KeyStore.getInstance("JKS");
@@ -115,30 +113,20 @@ final class TlsMaterial {
     return keys.getKeyManagers();
   }
 
-  private static KeyStore store(List<X509Certificate> certificates) throws IOException, GeneralSecurityException {
-    KeyStore store = KeyStore.getInstance("PKCS12");
-    store.load(null, null);
-    for (int i = 0; i < certificates.size(); i++) {
-      store.setCertificateEntry("ca-" + i, certificates.get(i));
-    }
-    return store;
-  }
-
   private static List<X509Certificate> certificates(String key, Path file) throws IOException {
     try {
       return certificates(read(key, file));
     } catch (CertificateException e) {
-      throw wrong(key, file, "it holds no certificate in PEM or DER (" + e.getMessage() + ")", e);
+      throw error(key, file, "it holds no certificate in PEM or DER (" + e.getMessage() + ")", e);
     }
   }
 
-  /** Reads PEM, beside which keys and comments may stand, or else DER. */
+  /** Reads PEM, which may be mixed with keys and comments, or else DER. */
   private static List<X509Certificate> certificates(byte[] content) throws CertificateException {
     // In variables, lines are joined, or end in \n as two characters.
-    String pem =
-        CERTIFICATES.matcher(text(content).replaceAll("\\\\[rn]", "\n")).results()
-            .map(block -> "-----BEGIN %1$s-----\n%2$s\n-----END %1$s-----\n".formatted(block.group(1), block.group(2)))
-            .collect(Collectors.joining());
+    String pem = CERTIFICATES.matcher(text(content).replaceAll("\\\\[rn]", "\n")).results()
+        .map(block -> "-----BEGIN %1$s-----\n%2$s\n-----END %1$s-----\n".formatted(block.group(1), block.group(2)))
+        .collect(Collectors.joining());
     InputStream in = new ByteArrayInputStream(pem.isEmpty() ? content : pem.getBytes(StandardCharsets.US_ASCII));
     Collection<? extends Certificate> found = CertificateFactory.getInstance("X.509").generateCertificates(in);
     if (found.isEmpty()) {
@@ -150,7 +138,7 @@ final class TlsMaterial {
   /** Returns the text of a PEM file, whose comments may be in an old encoding. */
   private static String text(byte[] content) {
     try {
-      return Text.decoded(content);
+      return Text.decode(content);
     } catch (IOException e) {
       return new String(content, StandardCharsets.ISO_8859_1);
     }
@@ -161,42 +149,31 @@ final class TlsMaterial {
     Matcher found = KEY.matcher(text(content));
     Arrays.fill(content, (byte) 0);
     if (!found.find()) {
-      throw wrong("client_key_path", file, "it holds no PRIVATE KEY in PEM", null);
+      throw error("client_key_path", file, "it holds no PRIVATE KEY in PEM", null);
     }
     byte[] der;
     try {
       der = PemKey.pkcs8(found.group(1), found.group(2));
     } catch (IllegalArgumentException e) {
-      throw wrong(
-          "client_key_path",
-          file,
-          "its " + found.group(1) + "PRIVATE KEY is encrypted or damaged, not a PRIVATE KEY (PKCS#8) without a"
-              + " password; convert it with `openssl pkcs8 -topk8 -nocrypt -in " + Quoting.forShell(file) + "`",
-          e);
+      throw error("client_key_path", file, "its " + found.group(1) + "PRIVATE KEY is encrypted or damaged, not a"
+          + " PRIVATE KEY (PKCS#8) without a password; convert it with `openssl pkcs8 -topk8 -nocrypt -in "
+          + Quoting.forShell(file) + "`", e);
     }
-    try {
-      for (String algorithm : SIGNATURES.keySet()) {
-        PrivateKey key = parsed(algorithm, der);
-        if (key != null) {
-          return key;
-        }
+    PKCS8EncodedKeySpec spec = new PKCS8EncodedKeySpec(der);
+    Arrays.fill(der, (byte) 0);
+    GeneralSecurityException failure = null;
+    for (String algorithm : SIGNATURES.keySet()) {
+      try {
+        return KeyFactory.getInstance(algorithm).generatePrivate(spec);
+      } catch (GeneralSecurityException e) {
+        failure = e;
       }
-    } finally {
-      Arrays.fill(der, (byte) 0);
     }
-    throw wrong("client_key_path", file, "its key is neither EC, RSA, Ed25519 nor Ed448", null);
-  }
-
-  private static PrivateKey parsed(String algorithm, byte[] der) {
-    try {
-      return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(der));
-    } catch (GeneralSecurityException e) {
-      return null;
-    }
+    throw error("client_key_path", file, "its key is neither EC, RSA, Ed25519 nor Ed448", failure);
   }
 
   /** Signs and verifies: no other way to compare the two halves works for all kinds of keys. */
-  private static boolean belong(PrivateKey key, PublicKey publicKey) throws GeneralSecurityException {
+  private static boolean isPair(PrivateKey key, PublicKey publicKey) throws GeneralSecurityException {
     if (!key.getAlgorithm().equals(publicKey.getAlgorithm())) {
       return false;
     }
@@ -217,19 +194,19 @@ final class TlsMaterial {
 
   private static byte[] read(String key, Path file) throws IOException {
     try {
-      if (Files.size(file) > LARGEST) {
-        throw wrong(key, file, "it is longer than " + LARGEST + " bytes", null);
+      if (Files.size(file) > MAX_BYTES) {
+        throw error(key, file, "it is longer than " + MAX_BYTES + " bytes", null);
       }
       return Files.readAllBytes(file);
     } catch (NoSuchFileException e) {
-      throw wrong(key, file, "there is no such file", e);
+      throw error(key, file, "there is no such file", e);
     } catch (FileSystemException e) {
-      throw wrong(key, file, e.getReason() == null ? "it is no file that can be read" : e.getReason(), e);
+      throw error(key, file, e.getReason() == null ? "it is not a readable file" : e.getReason(), e);
     }
   }
 
-  private static IOException wrong(String key, Path file, String why, Throwable cause) {
+  private static IOException error(String key, Path file, String reason, Throwable cause) {
     return new IOException(
-        "Could not read configuration-referenced file " + key + " at location " + file + ": " + why + ".", cause);
+        "Could not read configuration-referenced file " + key + " at location " + file + ": " + reason + ".", cause);
   }
 }

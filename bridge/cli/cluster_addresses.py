@@ -1,0 +1,92 @@
+"""Look up the addresses of a cluster's HSMs, and its CA: on this machine, or with DescribeClusters."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterable, Mapping
+from contextlib import closing, suppress
+from pathlib import Path
+from typing import Any
+
+from bridge.cluster.identifiers import cluster_identifier, devices
+from bridge.engine import HsmError, ReturnCode
+from bridge.installation import command_to_add
+from bridge.server.listeners import Address
+from bridge.store.certificate_files import CUSTOMER_CA, IDENTITY
+from bridge.store.home import CLUSTERS, SERVICE, default_home
+
+
+def describe_addresses(cluster: str, endpoint: str | None, region: str | None) -> list[str]:
+    """Ask DescribeClusters at the endpoint, by default that of the environment; empty if there is no endpoint.
+
+    Raises ``TOKEN_NOT_PRESENT`` if the cluster is unknown or has no HSM, and ``FUNCTION_FAILED`` if the request fails.
+    """
+    endpoint = endpoint or os.environ.get("AWS_ENDPOINT_URL_CLOUDHSM_V2") or os.environ.get("AWS_ENDPOINT_URL")
+    if not endpoint:
+        return []
+    try:
+        import botocore.session
+        from botocore.exceptions import BotoCoreError, ClientError
+    except ImportError:
+        raise HsmError(
+            ReturnCode.FUNCTION_FAILED,
+            f"Looking up a cluster's addresses requires botocore. Install it with `{command_to_add('aws')}`, or give "
+            "the addresses with -a.",
+        ) from None
+    try:
+        # AWS's SDK for Java reads this variable; botocore reads another one, and the profile.
+        region = region or os.environ.get("AWS_REGION") or None
+        client = botocore.session.get_session().create_client("cloudhsmv2", region, endpoint_url=endpoint)
+        answer = client.describe_clusters(Filters={"clusterIds": [cluster]})
+    except (BotoCoreError, ClientError, ValueError) as error:
+        raise HsmError(ReturnCode.FUNCTION_FAILED, f"{endpoint} does not describe {cluster}: {error}") from None
+    # Several HSMs of a cluster can share the address that other machines reach.
+    found = dict.fromkeys(hsm["EniIp"] for each in answer["Clusters"] for hsm in each["Hsms"] if hsm.get("EniIp"))
+    if not found:
+        message = f"{endpoint} knows no HSM of the cluster {cluster}: name its --region, or create an HSM."
+        raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, message)
+    return _with_port(found, answer["ResponseMetadata"]["HTTPHeaders"].get("x-hsmbridge-ports"))
+
+
+def local_addresses(cluster: str) -> list[str]:
+    """Return the addresses of a cluster on this machine; empty for any other cluster."""
+    home = _local_home(cluster)
+    port = aws_records("cluster").get(cluster, {}).get("_port")
+    return _with_port((hsm.membership.address for hsm in devices(home)), port) if home else []
+
+
+def aws_records(kind: str) -> Mapping[str, Mapping[str, Any]]:
+    """Return the local AWS API's records of a kind, ``cluster`` or ``hsm``, by identifier."""
+    if (file := default_home() / SERVICE / "state.db").exists():
+        from bridge.aws.records import Records  # few commands need it
+
+        # A read-only home cannot be opened.
+        with suppress(HsmError), closing(Records(file)) as records:
+            return {name: found for _, name, found in records.scan(kind)}
+    return {}
+
+
+def real_address(address: str) -> str:
+    """Translate the address that was requested for an HSM into the one that it has on this machine."""
+    return next((str(hsm["_address"]) for hsm in aws_records("hsm").values() if hsm.get("EniIp") == address), address)
+
+
+def customer_ca(cluster: str) -> Path | None:
+    """Return the file of the CA that a cluster on this machine was initialised with."""
+    home = _local_home(cluster)
+    return file if home and (file := home / IDENTITY / CUSTOMER_CA).exists() else None
+
+
+def has_only_a_socket(cluster: str) -> bool:
+    """Return whether a cluster is on this machine and has no customer CA, which TLS requires."""
+    return _local_home(cluster) is not None and customer_ca(cluster) is None
+
+
+def _with_port(addresses: Iterable[str], port: object) -> list[str]:
+    return [str(Address(address, int(str(port)))) if port else address for address in addresses]
+
+
+def _local_home(cluster: str) -> Path | None:
+    home = default_home()
+    folder = home / CLUSTERS / cluster
+    return folder if os.path.exists(folder) else home if cluster_identifier(home) == cluster else None

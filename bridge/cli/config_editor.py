@@ -1,0 +1,72 @@
+"""Change and save a configuration file of Java or C programs."""
+
+from __future__ import annotations
+
+import json
+
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.locate.config_check import Entry
+from bridge.locate.config_file import ConfigFile
+from bridge.quoting import for_shell
+from bridge.store.files import replace_file
+
+
+class ConfigEditor(ConfigFile):
+    """A configuration file whose entries can be changed in place; :meth:`write` saves it."""
+
+    def cluster(self, identifier: str | None) -> Entry:
+        """Return the entry of a cluster, or for None the first entry.
+
+        A file without clusters gets one, and a cluster without an identifier gets this identifier.
+        """
+        if (found := self.find(identifier)) is not None:
+            return found
+        if not self.clusters():
+            return self.add_cluster(identifier)
+        for entry in self.clusters():
+            if "cluster_id" not in entry:
+                entry["cluster_id"] = identifier
+                return entry
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD,
+            f"{self.path} has no cluster {identifier}, but {self._names()}. Add one with "
+            f"`hsmbridge configure add-cluster --cluster-id {for_shell(identifier)}`, or remove the others with "
+            "`hsmbridge configure remove-cluster`.",
+        )
+
+    def add_cluster(self, identifier: str | None) -> Entry:
+        """Add a new cluster and return its entry."""
+        if self.find(identifier) is not None:
+            raise HsmError(
+                ReturnCode.ACTION_PROHIBITED,
+                f"{self.path} has the cluster {identifier} already. Change it with "
+                f"`hsmbridge configure --cluster-id {for_shell(identifier)} -a ADDRESS`.",
+            )
+        entry: Entry = {} if identifier is None else {"cluster_id": identifier}
+        # configure-jce writes this type for every type of HSM.
+        self.content.setdefault("clusters", []).append({"type": "hsm1", "cluster": entry})
+        return entry
+
+    def remove_cluster(self, identifier: str | None) -> None:
+        """Remove a cluster; None means the one without an identifier."""
+        others = [each for each in self.content.get("clusters", []) if each["cluster"].get("cluster_id") != identifier]
+        if len(others) == len(self.clusters()):
+            wanted = "cluster without an identifier" if identifier is None else f"cluster {identifier}"
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{self.path} has no {wanted}, but {self._names() or 'none'}.")
+        self.content["clusters"] = others
+
+    def write(self) -> None:
+        """Check the content and save it, readable only by its owner."""
+        self.check()
+        path = self.path.resolve()
+        try:
+            path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+            replace_file(path, json.dumps(self.content, indent=2, ensure_ascii=False).encode() + b"\n")
+        except OSError as error:
+            raise self.error(f"cannot be written ({error.strerror})") from None
+        except UnicodeEncodeError:
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, "All names in a configuration file must be valid UTF-8.") from None
+        self.exists = True
+
+    def _names(self) -> str:
+        return ", ".join(str(entry.get("cluster_id", "one without identifier")) for entry in self.clusters())

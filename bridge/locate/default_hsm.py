@@ -1,0 +1,94 @@
+"""The default home, its configuration files, and the HSM for commands and programs that name none."""
+
+from __future__ import annotations
+
+import os
+import pwd
+import sys
+from contextlib import suppress
+from pathlib import Path
+from typing import NamedTuple
+
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.locate.config_file import ConfigFile
+from bridge.locate.rules import RULES, rule_list
+from bridge.text import path_setting
+
+
+def platform_home() -> Path | None:
+    """Return the home in the platform's folder for user data; None if the user has no such folder."""
+    data, user = os.environ.get("XDG_DATA_HOME", ""), os.environ.get("HOME", "")
+    if not user.startswith("/"):
+        with suppress(KeyError):
+            user = pwd.getpwuid(os.getuid()).pw_dir
+    if not data.startswith("/"):
+        data = os.path.join(user, RULES["home.data_on_mac" if sys.platform == "darwin" else "home.data"])
+    return Path(data, RULES["home.name"]) if data.startswith("/") else None
+
+
+def default_home() -> Path:
+    """Return ``$HSMBRIDGE_HOME``, or else :func:`platform_home`; raises ``TOKEN_NOT_PRESENT`` if there is neither."""
+    if home := path_setting("HSMBRIDGE_HOME") or platform_home():
+        return home
+    raise HsmError(
+        ReturnCode.TOKEN_NOT_PRESENT,
+        "Set HSMBRIDGE_HOME to the folder of the HSM, with its whole path: this user has no home folder.",
+    )
+
+
+def config_path() -> Path:
+    """Return the path of the configuration file for commands and Java programs."""
+    return path_setting("HSMBRIDGE_CONFIG") or default_home() / RULES["file.java_config"]
+
+
+def c_config_path() -> Path:
+    """Return the path of the configuration file for C programs."""
+    return path_setting("CLOUDHSM_CONFIG_FILENAME") or default_home() / RULES["file.c_config"]
+
+
+def clusters_in(home: Path) -> dict[str, Path]:
+    """Return the folders of the clusters in a home, by identifier."""
+    return {file.parent.name: file.parent for file in home.glob(f"{RULES['file.clusters']}/*/{RULES['file.database']}")}
+
+
+def local_clusters() -> dict[str, Path]:
+    """Return the folders of the clusters in the default home, by identifier."""
+    return clusters_in(default_home())
+
+
+class HsmChoice(NamedTuple):
+    """An HSM's folder, its identifier if it is one of :func:`local_clusters`, and the reason why it was chosen."""
+
+    home: Path
+    cluster: str | None = None
+    reason: str = ""
+
+    @property
+    def exists(self) -> bool:
+        """Whether the folder has an HSM."""
+        return (self.home / RULES["file.database"]).exists()
+
+    @property
+    def daemon_home(self) -> Path:
+        """The folder of its daemon: the daemon of the default home serves all clusters in that home too."""
+        return default_home() if HsmChoice(default_home()).exists else self.home
+
+
+def default_hsm() -> HsmChoice:
+    """Choose the HSM for programs that name none; if there is none, the default home.
+
+    Raises as :func:`default_home`, and ``FUNCTION_FAILED`` if there are clusters and the configuration is unreadable.
+    """
+    home, clusters = default_home(), local_clusters()
+    candidates = {}
+    if clusters and (first := str(ConfigFile(config_path()).first_identifier())) in clusters:
+        candidates["configured_cluster"] = HsmChoice(
+            clusters[first], first, f"{config_path()} names this cluster first"
+        )
+    if HsmChoice(home).exists:
+        candidates["own_hsm"] = HsmChoice(home, None, "no configuration file names another")
+    if len(clusters) == 1:
+        (only,) = clusters
+        candidates["only_cluster"] = HsmChoice(clusters[only], only, f"it is the only cluster in {home}")
+    none = HsmChoice(home, None, f"{home} has {len(clusters) or 'no'} clusters, and no configuration file names one")
+    return next((candidates[name] for name in rule_list("default_hsm") if name in candidates), none)

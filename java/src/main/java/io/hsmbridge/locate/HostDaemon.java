@@ -1,0 +1,33 @@
+package io.hsmbridge.locate;
+
+import io.hsmbridge.socket.ClientOptions;
+import io.hsmbridge.socket.Endpoint;
+import io.hsmbridge.socket.TlsEndpoint;
+import io.hsmbridge.socket.UnixEndpoint;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+
+/** The daemon that all providers of a hosted JVM use instead of the host's engine; no program can lift its rules. */
+public record HostDaemon(Endpoint endpoint, Map<String, Object> rules) {
+
+  static volatile HostDaemon instance;
+
+  /** Selects a daemon on a Unix domain socket; the host calls this. */
+  public static void install(Map<String, Object> rules, String socket) {
+    instance = new HostDaemon(new UnixEndpoint(Path.of(socket)), rules);
+  }
+
+  /** Selects a daemon over TLS, with the certificates of {@link Settings}; the host calls this. */
+  public static void install(Map<String, Object> rules, String host, int port) throws IOException {
+    Endpoint endpoint = new TlsEndpoint(host, port, TlsCertificates.context(ClusterConfig.NONE, Home.find()));
+    instance = new HostDaemon(endpoint, rules);
+  }
+
+  ClientOptions options(ClusterConfig config) {
+    Map<String, Object> all = new HashMap<>(config.rules());
+    all.putAll(rules);
+    return new ClientOptions(config.retries(), config.identifier(), all);
+  }
+}
