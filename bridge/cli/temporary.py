@@ -54,10 +54,10 @@ def temporary(aws: bool, **values: Any) -> None:
     Example:
       echo --mode fips | hsmbridge temporary
     """
-    from bridge.testing.hsm import planned
+    from bridge.testing.hsm import parse_shape
 
     parse_shape = partial(_parse_shape, _shape(**values))
-    planned(parse_shape([]))
+    parse_shape(parse_shape([]))
     with exit_on_signals():
         if aws:
             from bridge.cli.aws import require_extra
@@ -68,9 +68,9 @@ def temporary(aws: bool, **values: Any) -> None:
             serve(lines(sys.stdin.buffer), sys.stdout, parse_shape)
         else:
             from bridge.cli.fault import parse_fault_options
-            from bridge.testing.supply import supply
+            from bridge.testing.hsm_server import serve_hsms
 
-            supply(lines(sys.stdin.buffer), sys.stdout, parse_fault_options, parse_shape)
+            serve_hsms(lines(sys.stdin.buffer), sys.stdout, parse_fault_options, parse_shape)
 
 
 @_shape_options

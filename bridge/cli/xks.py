@@ -1,4 +1,4 @@
-"""``hsmbridge xks``: the external key store proxy, and the access keys of those who may ask it."""
+"""``hsmbridge xks``: the external key store proxy and its access keys."""
 
 from __future__ import annotations
 
@@ -33,10 +33,10 @@ if TYPE_CHECKING:
 @click.option("--listen", type=listen_address, metavar="[HOST:]PORT", help="Where to serve; by default 127.0.0.1:2226.")
 @file_option("--certificate", text="Certificate of the server, with those of its CAs.")
 @file_option("--key", text="Private key of that certificate.")
-@file_option("--client-ca", text="CAs of which clients must show a certificate.")
+@file_option("--client-ca", text="Require a client certificate from one of these CAs.")
 @click.option("--client-name", metavar="NAME", help="Common name in the clients' certificate.")
-@click.option("--foreground", is_flag=True, help="Stay, and log to standard error, as service managers want it.")
-@click.option("--stop", is_flag=True, help="End the server.")
+@click.option("--foreground", is_flag=True, help="Run in the foreground and log to standard error.")
+@click.option("--stop", is_flag=True, help="Stop the server.")
 @click.option("--status", is_flag=True, help="Show whether the server runs; the exit code is 3 if it does not.")
 @click.pass_context
 def xks(
@@ -52,7 +52,7 @@ def xks(
 ) -> None:
     """Let AWS KMS encrypt with AES keys of the HSM.
 
-    It starts an external key store proxy in the background, unless one runs, and prints variables with its address and
+    Starts an external key store proxy in the background, unless one is running. Prints variables with its address and
     with the file of its first access key. It serves the keys of the crypto user who logs in, by their labels. Without
     --certificate, it uses the certificate that `hsmbridge certs create` makes. Its files are in the folder xks of the
     HSM's folder; serve.log has every request.
@@ -67,7 +67,7 @@ def xks(
     if context.invoked_subcommand:
         return
     if (certificate is None) != (key is None) or (client_ca is None) != (client_name is None):
-        raise click.UsageError("--certificate goes with --key, and --client-ca with --client-name.")
+        raise click.UsageError("Use --certificate together with --key, and --client-ca with --client-name.")
     from bridge.aws.xks.server import ADDRESS, Clients, Files, Options, folder_of, verb
 
     folder = folder_of(hsm_home())
@@ -86,15 +86,15 @@ def xks(
     if home_lock.is_served(folder) and options == Options() and not foreground:
         _print_variables(read_server_info(folder, "xks"))
         return
-    made = verb(hsm_home(), ask_passphrase, credentials(Role.CRYPTO_USER).log_in, options)
+    launcher = verb(hsm_home(), ask_passphrase, credentials(Role.CRYPTO_USER).log_in, options)
     if foreground:
-        made.serve(_print_variables)
+        launcher.serve(_print_variables)
     else:
-        _print_variables(made.start())
+        _print_variables(launcher.start())
 
 
-def _print_variables(known: ServerInfo) -> None:
-    for name, value in known["variables"].items():
+def _print_variables(details: ServerInfo) -> None:
+    for name, value in details["variables"].items():
         click.echo(f"export {name}={for_shell(value)}")
 
 
@@ -102,8 +102,8 @@ def _show_status(context: click.Context, folder: Path) -> None:
     if not home_lock.is_served(folder):
         click.echo("No proxy runs: `hsmbridge xks` starts one.")
         context.exit(NOT_RUNNING)
-    known = read_server_info(folder, "xks")
-    click.echo(f"The proxy is at {known['url']} (pid {known['pid']}), since {known['started']}.")
+    details = read_server_info(folder, "xks")
+    click.echo(f"The proxy is at {details['url']} (pid {details['pid']}), since {details['started']}.")
 
 
 def _credentials() -> Credentials:
@@ -114,9 +114,9 @@ def _credentials() -> Credentials:
 
 @home_command(xks, "add-key", where=hsm_options)
 def add_key() -> None:
-    """Make another access key, and print its file.
+    """Create another access key, and print its file.
 
-    The proxy takes it at once, and the others as before.
+    The proxy accepts it immediately. The other keys stay valid.
     """
     click.echo(printable(_credentials().add()))
 
@@ -133,6 +133,6 @@ def list_keys() -> None:
 def remove_key(key: str) -> None:
     """Remove the access key KEY.
 
-    The proxy refuses it at once.
+    The proxy rejects it immediately.
     """
     _credentials().remove(key)

@@ -1,4 +1,1 @@
-"""Benchmarks of the bridge and its alternatives: the verb ``hsmbridge speed``.
-
-What cannot be measured is refused with an HsmError, whose code is mostly ``FUNCTION_FAILED``.
-"""
+"""Benchmarks for ``hsmbridge speed``. A measurement that cannot run raises HsmError, usually ``FUNCTION_FAILED``."""

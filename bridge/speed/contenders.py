@@ -1,4 +1,4 @@
-"""The contenders: what does the operations that are measured. Each JVM is a process of its own."""
+"""The implementations that are compared: providers in JVMs of their own, ``cryptography`` and ``openssl speed``."""
 
 from __future__ import annotations
 
@@ -21,30 +21,22 @@ from bridge.speed.operations import OPERATIONS, TRANSPORTS, Case, Operation
 
 SPEED_JAR = Path(__file__).with_name("speed.jar")
 _PROGRAM = "io.hsmbridge.speed.Speed"
-_FEWEST_SECONDS = 1
-_END_SECONDS = 10.0
-_LOOK_SECONDS = 0.5
-"""A signal that comes just before a read that waits is not seen until that ends, so none waits for longer."""
-ENGINE = "engine:"
-"""Before an operation: that it is done without JCA."""
+_EXIT_SECONDS = 10.0
+_POLL_SECONDS = 0.5  # A signal that arrives just before a blocking read is not handled until the read ends.
+ENGINE_PREFIX = "engine:"  # An operation with this prefix bypasses JCA.
 
 
 class Contender(Protocol):
-    """Does operations."""
+    """An implementation of the measured operations."""
 
     name: str
     warms_up: bool = False
-    """Whether it gets quicker at first."""
 
-    def does(self, case: Case) -> bool:
-        """Tell whether it has such an operation."""
+    def supports(self, case: Case) -> bool:
+        """Return whether it can run the case."""
 
     def rate(self, case: Case, seconds: float) -> float:
-        """Do an operation for some time, and return how often it was done in a second."""
-
-    def close(self) -> None:
-        """End what runs, if anything does."""
-        return
+        """Repeat the operation for some time and return the operations per second."""
 
 
 class Jvm(Contender):
@@ -59,53 +51,51 @@ class Jvm(Contender):
         )
 
     @override
-    def does(self, case: Case) -> bool:
+    def supports(self, case: Case) -> bool:
         # Only our keystores are measured.
         return self.name in TRANSPORTS or case.operation != "find-label"
 
     @override
     def rate(self, case: Case, seconds: float) -> float:
-        if self._process.stdin is None or self._process.stdout is None:
-            raise AssertionError("both are pipes")
+        assert self._process.stdin and self._process.stdout  # noqa: S101, PT018 - for mypy
         try:
             self._process.stdin.write(f"{case.operation} {case.size} {case.threads} {round(seconds * 1000)}\n")
             self._process.stdin.flush()
-            while not select.select([self._process.stdout], [], [], _LOOK_SECONDS)[0]:
+            while not select.select([self._process.stdout], [], [], _POLL_SECONDS)[0]:
                 pass
             answer = self._process.stdout.readline().strip()
         except BrokenPipeError:
             answer = ""
         except BaseException:
-            # Told to end, this program does not wait for the end of the turn.
+            # On a signal, do not wait for the end of the round.
             self._process.kill()
             raise
         count, _, nanoseconds = answer.partition(" ")
         if not count.isdigit():
-            said = answer.removeprefix("! ") or "its process ended, and has said why on standard error"
-            raise HsmError(
-                ReturnCode.FUNCTION_FAILED, f"{self.name} cannot do {case.operation.removeprefix(ENGINE)}: {said}"
-            )
+            reason = answer.removeprefix("! ") or "its process ended; see standard error for the reason"
+            operation = case.operation.removeprefix(ENGINE_PREFIX)
+            raise HsmError(ReturnCode.FUNCTION_FAILED, f"{self.name} cannot do {operation}: {reason}")
         return int(count) / int(nanoseconds) * 1e9
 
-    @override
     def close(self) -> None:
+        """Stop the JVM."""
         try:
-            self._process.communicate(timeout=_END_SECONDS)
+            self._process.communicate(timeout=_EXIT_SECONDS)
         except subprocess.TimeoutExpired:
             self._process.kill()
             self._process.communicate()
 
 
-def in_process(place: MeasuredHsm) -> Jvm:
+def start_in_process(hsm: MeasuredHsm) -> Jvm:
     """Start hsmbridge with the engine in the JVM's own process."""
     command = [*COMMAND, "java", "-cp", str(SPEED_JAR), _PROGRAM, "hsmbridge"]
-    return Jvm("in-process", command, place.environment)
+    return Jvm("in-process", command, hsm.environment)
 
 
-def plain_jvm(name: str, place: MeasuredHsm, *arguments: str, environment: Mapping[str, str] | None = None) -> Jvm:
-    """Start a JVM without an engine, whose program takes the arguments."""
+def start_plain_jvm(name: str, hsm: MeasuredHsm, *arguments: str, environment: Mapping[str, str] | None = None) -> Jvm:
+    """Start a JVM without an embedded engine, and pass the arguments to the benchmark program."""
     command = [str(find_jdk() / "bin" / "java"), "-cp", f"{jar_path()}{os.pathsep}{SPEED_JAR}", _PROGRAM, *arguments]
-    return Jvm(name, command, {**place.environment, **(environment or {})})
+    return Jvm(name, command, {**hsm.environment, **(environment or {})})
 
 
 class Cryptography(Contender):
@@ -114,24 +104,21 @@ class Cryptography(Contender):
     name = "cryptography"
 
     def __init__(self) -> None:
-        self._made: dict[Case, Callable[[], object]] = {}
+        self._operations: dict[Case, Callable[[], object]] = {}
 
     @override
-    def does(self, case: Case) -> bool:
+    def supports(self, case: Case) -> bool:
         return case.threads == 1 and OPERATIONS[case.operation].software is not None
 
     @override
     def rate(self, case: Case, seconds: float) -> float:
-        make = OPERATIONS[case.operation].software
-        if make is None:
-            raise AssertionError(f"{case.operation} was not to be asked for")
-        if case not in self._made:
-            self._made[case] = make(case.size)
-        return repeated(self._made[case], seconds)
+        if case not in self._operations and (make := OPERATIONS[case.operation].software):
+            self._operations[case] = make(case.size)
+        return calls_per_second(self._operations[case], seconds)
 
 
-def repeated(work: Callable[[], object], seconds: float) -> float:
-    """Do something for some time, and return how often it was done in a second."""
+def calls_per_second(work: Callable[[], object], seconds: float) -> float:
+    """Call a function repeatedly for some time and return its rate."""
     began = time.perf_counter_ns()
     end, done = began + round(seconds * 1e9), 0
     while (now := time.perf_counter_ns()) < end or not done:
@@ -141,7 +128,7 @@ def repeated(work: Callable[[], object], seconds: float) -> float:
 
 
 class OpenSsl(Contender):
-    """``openssl speed``, with a process for each worker if several threads are asked for."""
+    """``openssl speed``. A case with several threads runs in ``workers`` processes."""
 
     name = "openssl"
 
@@ -153,55 +140,54 @@ class OpenSsl(Contender):
         self._workers = workers
 
     @override
-    def does(self, case: Case) -> bool:
+    def supports(self, case: Case) -> bool:
         row = OPERATIONS[case.operation]
         # It signs digests, and so cannot be compared with the signing of longer messages.
-        return bool(row.openssl) and (_is_of_data(row) or case.size in row.sizes)
+        return bool(row.openssl) and (_counts_bytes(row) or case.size in row.sizes)
 
     @override
     def rate(self, case: Case, seconds: float) -> float:
         row = OPERATIONS[case.operation]
         multi = ["-multi", str(self._workers)] if case.threads > 1 else []
-        # It takes no longer buffers, and gets no quicker with them.
+        # It rejects larger buffers, which would not be faster anyway.
         size = min(case.size, 64 * 1024)
-        whole = str(max(_FEWEST_SECONDS, round(seconds)))
-        of_data = ["-bytes", str(size)] if _is_of_data(row) else []
-        # Without -elapsed a single process counts the processor's time, not the clock's.
-        command = [self._openssl, "speed", "-elapsed", "-mr", "-seconds", whole, *multi, *of_data, *row.openssl]
-        rate = printed_rate(_printed(command), row.openssl_column)
+        duration = str(max(1, round(seconds)))
+        data_size = ["-bytes", str(size)] if _counts_bytes(row) else []
+        # Without -elapsed a single process measures processor time instead of wall time.
+        command = [self._openssl, "speed", "-elapsed", "-mr", "-seconds", duration, *multi, *data_size, *row.openssl]
+        rate = parse_rate(_output(command), row.openssl_column)
         if rate is None:
-            raise HsmError(ReturnCode.FUNCTION_FAILED, f"`{' '.join(command)}` says something else than it used to.")
-        return rate / case.size if of_data else rate
+            raise HsmError(ReturnCode.FUNCTION_FAILED, f"`{' '.join(command)}` printed no rate in the expected format.")
+        return rate / case.size if data_size else rate
 
 
-def _printed(command: Sequence[str]) -> str:
-    """Run a program, and return what it printed; if that is interrupted, end its children too."""
+def _output(command: Sequence[str]) -> str:
+    """Run a program and return its output. On an interrupt, kill its children too."""
     with subprocess.Popen(
         command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, start_new_session=True
     ) as process:
         try:
-            printed = None
-            while printed is None:
+            output = None
+            while output is None:
                 with suppress(subprocess.TimeoutExpired):
-                    printed, _ = process.communicate(timeout=_LOOK_SECONDS)
+                    output, _ = process.communicate(timeout=_POLL_SECONDS)
         except BaseException:
             os.killpg(process.pid, signal.SIGKILL)
             raise
-    return "" if process.returncode else printed
+    return "" if process.returncode else output
 
 
-def _is_of_data(row: Operation) -> bool:
-    """Tell whether ``openssl speed`` measures it by the bytes of its data."""
+def _counts_bytes(row: Operation) -> bool:
     return row.openssl[0].startswith("-")
 
 
-def printed_rate(printed: str, column: int) -> float | None:
-    """Return the operations, or bytes, a second that ``openssl speed -mr`` printed; None if it printed none.
+def parse_rate(output: str, column: int) -> float | None:
+    """Return the operations or bytes per second in the output of ``openssl speed -mr``, or None.
 
-    Its last line has what the processes did together; for a key pair, signatures in column 0 and verifications in 1.
+    The last line has the total of all processes. For a key pair, column 0 is signing and column 1 is verification.
     """
     try:
-        last = [line for line in printed.splitlines() if line.startswith("+F")][-1]
+        last = [line for line in output.splitlines() if line.startswith("+F")][-1]
         return float(last.split(":")[3 + column])
     except (IndexError, ValueError):
         return None

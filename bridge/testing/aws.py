@@ -1,4 +1,4 @@
-"""AWS's API for a test."""
+"""A temporary AWS endpoint for tests."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from typing import Any
 
 @dataclass(frozen=True)
 class ActiveCluster:
-    """A cluster with the user ``admin`` and a crypto user; clients know it by the customer's CA in the file ``ca``."""
+    """A cluster with the user ``admin`` and a crypto user. ``ca`` is the file of the customer's CA."""
 
     cluster: str
     home: Path
@@ -27,7 +27,7 @@ class ActiveCluster:
 
     @property
     def variables(self) -> dict[str, str]:
-        """The variables with which programs use it and log in."""
+        """The environment variables that select the cluster and log in."""
         return {
             "HSMBRIDGE_HOME": str(self.home),
             "HSM_USER": self.user,
@@ -37,14 +37,13 @@ class ActiveCluster:
 
 
 class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
-    """An empty AWS in a process of its own, which ends with the ``with`` block, or with this process.
+    """An empty AWS in its own process, which ends with the ``with`` block or with this process.
 
     Attributes:
-        url: the address of all services.
-        variables: with which AWS's clients find it and log in.
-        access_key, secret_key: of somebody who may do everything. An account's number is that account's access key.
-        shape: of its clusters, as :class:`bridge.testing.hsm.Shape`; it is as strict from the next :meth:`reset` on.
-        uses: what was used until the last reset, for the report.
+        url, variables: the address of all services, and the environment variables for AWS's clients.
+        access_key, secret_key: of an administrator. An account number also works as that account's access key.
+        shape: the :class:`bridge.testing.hsm.Shape` of new clusters. Its strictness applies from the next reset.
+        uses: the rows for the report, up to the last reset.
     """
 
     def __init__(self) -> None:
@@ -52,51 +51,51 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
         self.uses: list[Any] = []
         command = [sys.executable, "-m", "bridge.cli", "temporary", "--aws"]
         self._process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, encoding="utf-8")
-        found = self._ask("url")
-        self.url: str = found["url"]
-        self.variables: Mapping[str, str] = found["variables"]
+        response = self._send("url")
+        self.url: str = response["url"]
+        self.variables: Mapping[str, str] = response["variables"]
         self.access_key, self.secret_key, self.region = (
             self.variables[name] for name in ("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_REGION")
         )
 
-    def _ask(self, request: str, **shape: Any) -> Any:
+    def _send(self, request: str, **shape: Any) -> Any:
         for name, given in (self.shape | shape).items():
             for value in given if isinstance(given, list | tuple) else [given]:
                 request += f" --{name.replace('_', '-')}={shlex.quote(str(value))}"
-        assert self._process.stdout  # noqa: S101 - tells mypy
+        assert self._process.stdout  # noqa: S101 - for mypy
         print(request, file=self._process.stdin, flush=True)
-        answer = json.loads(self._process.stdout.readline() or '{"error": "AWS\'s API for tests has ended."}')
-        if "error" in answer:
-            raise RuntimeError(answer["error"])
-        return answer
+        response = json.loads(self._process.stdout.readline() or '{"error": "AWS\'s API for tests has ended."}')
+        if "error" in response:
+            raise RuntimeError(response["error"])
+        return response
 
     def reset(self) -> None:
-        """Forget all that was made; addresses and access keys stay."""
-        self.uses += json.loads(self._ask("reset").get("uses", "[]"))
+        """Delete all resources. The address and the access keys stay valid."""
+        self.uses += json.loads(self._send("reset").get("uses", "[]"))
 
     @property
     def home(self) -> Path:
-        """The folder until the next :meth:`reset`, as ``--home`` of ``hsmbridge aws add-role`` and its like."""
-        return Path(self._ask("home")["home"])
+        """The home until the next :meth:`reset`, for ``--home`` of commands such as ``hsmbridge aws add-role``."""
+        return Path(self._send("home")["home"])
 
     def active_cluster(self, **shape: Any) -> ActiveCluster:
-        """Make a cluster with which programs can begin at once; the arguments count more than :attr:`shape`."""
-        made = self._ask("cluster", **shape)
-        return ActiveCluster(**made | {name: Path(made[name]) for name in ("home", "ca")})
+        """Create a cluster that is ready for use. The arguments override :attr:`shape`."""
+        cluster = self._send("cluster", **shape)
+        return ActiveCluster(**cluster | {name: Path(cluster[name]) for name in ("home", "ca")})
 
     @cached_property
     def session(self) -> Any:
-        """A session of boto3, which must be installed. Its clients find the address by :attr:`variables`."""
+        """A boto3 session; boto3 must be installed. Its clients take the address from :attr:`variables`."""
         import boto3
 
         return boto3.Session(self.access_key, self.secret_key, region_name=self.region)
 
     def client(self, service: str) -> Any:
-        """Return a client of boto3, whatever the variables of this process say."""
+        """Return a boto3 client for this endpoint, regardless of the environment."""
         return self.session.client(service, endpoint_url=self.url)
 
     def close(self) -> None:
-        """End it."""
+        """Stop the process."""
         self._process.communicate()
 
     def __exit__(self, *_: object) -> None:

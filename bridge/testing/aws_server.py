@@ -1,4 +1,4 @@
-"""A server of AWS's API that can be emptied at once, for the tests of the program that started it."""
+"""``hsmbridge temporary --aws``: an AWS server that the tests can reset instantly."""
 
 from __future__ import annotations
 
@@ -29,8 +29,8 @@ from bridge.production.twin import Plan
 from bridge.server.listeners import Address, tcp_listener
 from bridge.store.certificate_files import CUSTOMER_CA, IDENTITY
 from bridge.store.home import set_strictness
-from bridge.testing.findings import rows_of
-from bridge.testing.hsm import Shape, keep, new_folder, planned
+from bridge.testing.hsm import Shape, lock_folder, new_folder, parse_shape
+from bridge.testing.run_report import usage_rows
 from bridge.text import words
 
 _LOGIN = {
@@ -41,22 +41,22 @@ _LOGIN = {
 }
 
 
-def serve(requests: Iterator[str], answers: TextIO, shape_in: Callable[[list[str]], Shape]) -> None:
-    """Answer requests as the help of ``hsmbridge temporary`` says; ``shape_in`` returns what their options mean."""
+def serve(requests: Iterator[str], responses: TextIO, parse_options: Callable[[list[str]], Shape]) -> None:
+    """Handle the requests that the help of ``hsmbridge temporary`` describes."""
     forget_secrets()
-    # Clients are in this region, whatever the developer's own configuration says.
+    # Use this region regardless of the developer's own configuration.
     os.environ["AWS_REGION"] = FIRST_REGION
     folder = new_folder("aws-", None)
-    keep(folder)
+    lock_folder(folder)
     with tcp_listener(Address("127.0.0.1", 0)) as listener:
         address = Address(*listener.getsockname()[:2])
-        server = _Server(folder, address, shape_in)
+        server = _Server(folder, address, parse_options)
         http = HttpServer(server, lambda: None, folder.exists)
         thread = threading.Thread(target=http.run, args=([listener],))
         thread.start()
         try:
             for line in requests:
-                print(json.dumps(server.carry_out(line)), file=answers, flush=True)
+                print(json.dumps(server.handle(line)), file=responses, flush=True)
         finally:
             http.should_exit = True
             thread.join()
@@ -65,18 +65,18 @@ def serve(requests: Iterator[str], answers: TextIO, shape_in: Callable[[list[str
 
 
 class _Server:
-    """Answers with the interfaces of one home after the other; the next one is there before it is needed."""
+    """Serves one home after another. The next home is prepared in the background."""
 
-    def __init__(self, folder: Path, address: Address, shape_in: Callable[[list[str]], Shape]) -> None:
-        self._folder, self._address, self._shape_in = folder, address, shape_in
-        self._strictness = planned(shape_in([]))[1]
+    def __init__(self, folder: Path, address: Address, parse_options: Callable[[list[str]], Shape]) -> None:
+        self._folder, self._address, self._parse_options = folder, address, parse_options
+        self._strictness = parse_shape(parse_options([]))[1]
         self._worker = ThreadPoolExecutor(1)
         self._removals: list[Future[None]] = []
         self._number = 0
-        self._home, self.current = self._made()
-        self._next = self._worker.submit(self._made)
+        self._home, self.current = self._create_home()
+        self._next = self._worker.submit(self._create_home)
 
-    def _made(self) -> tuple[Path, Interfaces]:
+    def _create_home(self) -> tuple[Path, Interfaces]:
         self._number += 1
         home = self._folder / str(self._number)
         aws_folder(home)
@@ -84,37 +84,38 @@ class _Server:
         return home, Interfaces(home, self._address, options)
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        """Answer a request."""
         await self.current.app(scope, receive, send)
 
-    def carry_out(self, line: str) -> Mapping[str, object]:
-        """Return what a request asks for, or an ``error``."""
+    def handle(self, line: str) -> Mapping[str, object]:
         try:
-            request, *given = words(line) or [""]
-            plan, strictness = planned(self._shape_in(given))
+            request, *options = words(line) or [""]
+            plan, strictness = parse_shape(self._parse_options(options))
             if request == "url":
                 url = f"http://{self._address}"
                 return {"url": url, "variables": endpoint_variables(url) | _LOGIN}
             if request == "home":
                 return {"home": str(self._home)}
             if request == "reset":
-                uses = rows_of(self._home)
-                # The next one is as strict as this one.
-                for _ in range(1 if strictness is self._strictness else 2):
-                    old, (self._home, self.current) = (self._home, self.current), self._next.result()
-                    self._strictness = strictness
-                    self._next = self._worker.submit(self._made)
-                    self._removals.append(self._worker.submit(_remove, *old))
-                return {"uses": json.dumps(uses)} if uses else {}
+                return self._reset(strictness)
             if request == "cluster":
-                return self._cluster(plan, strictness)
+                return self._create_cluster(plan, strictness)
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no request {request!r}.")
         except (HsmError, OSError, ValueError) as error:
             return {"error": str(error)}
 
-    def _cluster(self, plan: Plan, strictness: Strictness) -> Mapping[str, object]:
+    def _reset(self, strictness: Strictness) -> Mapping[str, object]:
+        uses = usage_rows(self._home)
+        # The prepared home has the old strictness: skip it if that changes.
+        for _ in range(1 if strictness is self._strictness else 2):
+            old, (self._home, self.current) = (self._home, self.current), self._next.result()
+            self._strictness = strictness
+            self._next = self._worker.submit(self._create_home)
+            self._removals.append(self._worker.submit(_remove, *old))
+        return {"uses": json.dumps(uses)} if uses else {}
+
+    def _create_cluster(self, plan: Plan, strictness: Strictness) -> Mapping[str, object]:
         clusters, now = self.current.services["cloudhsmv2"], time.time()
-        assert isinstance(clusters, CloudHsm)  # noqa: S101 - tells mypy
+        assert isinstance(clusters, CloudHsm)  # noqa: S101 - for mypy
         users = Users(secrets.token_hex(12).encode(), plan.user or "alice", secrets.token_hex(12).encode())
         identifier = begin_cluster(clusters, now, plan)
         finish_cluster(clusters, now, identifier, lambda: users, plan)
@@ -130,7 +131,7 @@ class _Server:
         }
 
     def close(self) -> None:
-        """Remove all homes; raise what went wrong with one."""
+        """Remove all homes, and raise the first error of a removal."""
         for each in ((self._home, self.current), self._next.result()):
             self._removals.append(self._worker.submit(_remove, *each))
         self._worker.shutdown()

@@ -1,4 +1,4 @@
-"""An HSM that lasts as long as a test, and folders that last as long as the process that made them."""
+"""A temporary HSM for one test, and folders that are removed after their process has ended."""
 
 from __future__ import annotations
 
@@ -22,19 +22,18 @@ from bridge.engine.strictness import Strictness, strictness_from_env, strictness
 from bridge.production.twin import Plan, create, plan_of
 from bridge.store.files import OWNER_ONLY
 from bridge.store.home import set_strictness
-from bridge.testing.drills import PATIENCE, Outcome, drill
-from bridge.testing.findings import report_with, rows_of
+from bridge.testing.fault_drills import FAULT_TIMEOUT, Outcome, drill
+from bridge.testing.run_report import build_report, usage_rows
 
 if sys.platform != "win32":
     import fcntl
 
-_MAKER = "maker.lock"
-_KEPT = set[Path]()
-"""The folders of this process, which its own locks do not keep out."""
+_LOCK_FILE = "maker.lock"
+_OWN_FOLDERS = set[Path]()  # A process cannot detect its own locks.
 
 
 class Shape(TypedDict, total=False):
-    """What an HSM is like: as :func:`plan_of` takes it, the files of a ``twin``, and ``as_aws`` as its variable."""
+    """The options of a temporary HSM: those of :func:`plan_of`, the files of a ``twin``, and the strictness."""
 
     hsm_type: str
     mode: str
@@ -43,14 +42,14 @@ class Shape(TypedDict, total=False):
     as_aws: bool | str
 
 
-def planned(shape: Shape) -> tuple[Plan, Strictness]:
-    """Check a shape; raises ``ARGUMENTS_BAD``. A strict cluster has as many HSMs as AWS's client wants by default."""
+def parse_shape(shape: Shape) -> tuple[Plan, Strictness]:
+    """Validate a shape; raises ``ARGUMENTS_BAD``. A strict cluster defaults to the HSMs that AWS's client needs."""
     for name in shape.keys() - Shape.__optional_keys__:
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"An HSM has no {name!r}, but {', '.join(Shape.__annotations__)}.")
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"Unknown option {name!r}: use {', '.join(Shape.__annotations__)}.")
     strictness = strictness_of(str(shape.get("as_aws", ""))).or_stricter(strictness_from_env())
     twin, hsms = shape.get("twin", ()), str(shape.get("hsms", "")).strip()
     if hsms and not hsms.isdecimal():
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"The number of HSMs is a whole number, not {hsms!r}.")
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"The number of HSMs must be a whole number, not {hsms!r}.")
     files = [twin] if isinstance(twin, str | Path) else twin
     plan = plan_of(files, hsm_type=shape.get("hsm_type"), mode=shape.get("mode"), hsms=int(hsms) if hsms else None)
     return plan if plan.hsms or strictness is Strictness.OFF else replace(plan, hsms=MIN_KEY_COPIES), strictness
@@ -63,19 +62,19 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
     """
 
     def __init__(self, folder: Path | None = None, **shape: Unpack[Shape]) -> None:
-        """Make the HSM, by default below the system's folder for temporary files."""
-        plan, strictness = planned(shape)
+        """Create the HSM, by default in the system's temporary folder."""
+        plan, strictness = parse_shape(shape)
         self.user = plan.user or "alice"
         self.password, self.admin_password = secrets.token_hex(12), secrets.token_hex(12)
         # Not pytest's tmp_path: its name may be too long for a socket.
         self.home = new_folder("hsm-", folder)
         self._open: list[Cluster] = []
-        self._kept: int | None = None
+        self._lock: int | None = None
         try:
             admin, password = self.admin_password.encode(), self.password.encode()
             create(self.home, plan, admin_password=admin, user=self.user, password=password, random_passwords=True)
             set_strictness(self.home, strictness)
-            self._kept = keep(self.home)
+            self._lock = lock_folder(self.home)
         except BaseException:
             self.close()
             raise
@@ -90,80 +89,77 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
         return session
 
     def fault(self, hsm: str = "", **faults: Unpack[Order]) -> None:
-        """Order that something goes wrong, in place of what was ordered before; without arguments, that all is well.
-
-        Programs that use the HSM meet it with their next operation. See :func:`bridge.cluster.faults.order`.
-        """
+        """Replace the current faults; no arguments clear them. See :func:`bridge.cluster.faults.order`."""
         with closing(Cluster(self.home)) as cluster:
             order(cluster, hsm, **faults)
 
-    def drill(self, name: str, program: Callable[[], object], patience: float = PATIENCE) -> Outcome:
-        """Call a program during a fault, and return what it did; see :mod:`bridge.testing.drills`."""
+    def drill(self, name: str, program: Callable[[], object], patience: float = FAULT_TIMEOUT) -> Outcome:
+        """Call a program during a fault and return the outcome. See :mod:`bridge.testing.fault_drills`."""
         with closing(Cluster(self.home)) as cluster:
             return drill(cluster, name, program, patience)
 
     def report(self, rate: int | None = None) -> dict[str, Any]:
-        """Return what ``hsmbridge report --json`` says of this HSM."""
-        return report_with(rows_of(self.home), rate)
+        """Return the output of ``hsmbridge report --json`` for this HSM."""
+        return build_report(usage_rows(self.home), rate)
 
     def close(self) -> None:
-        """Remove the HSM, and end the daemon that a Java program may have started for it; twice does nothing more."""
+        """Remove the HSM and stop its daemon, if a program started one. Closing twice is harmless."""
         while self._open:
             self._open.pop().close()
         if self.home.exists():
             remove_hsm(self.home)
-        if self._kept is not None:
-            os.close(self._kept)
-            self._kept = None
+        if self._lock is not None:
+            os.close(self._lock)
+            self._lock = None
 
     def __exit__(self, *_: object) -> None:
         self.close()
 
 
 def new_folder(prefix: str, parent: Path | None) -> Path:
-    """Make a folder for temporary files, and remove those of the same prefix whose makers were killed."""
-    for left in Path(parent or tempfile.gettempdir()).glob(f"{prefix}*/{_MAKER}"):
+    """Create a temporary folder, and remove those with the same prefix that killed processes left behind."""
+    for left in Path(parent or tempfile.gettempdir()).glob(f"{prefix}*/{_LOCK_FILE}"):
         with suppress(OSError):  # another process removes it too, or it is another user's
-            if left.parent.resolve() not in _KEPT and _is_left(left):
+            if left.parent.resolve() not in _OWN_FOLDERS and _is_abandoned(left):
                 remove_hsm(left.parent)
     return Path(tempfile.mkdtemp(prefix=prefix, dir=parent)).resolve()
 
 
-def keep(folder: Path) -> int | None:
-    """Show others that the maker of a folder lives; return a descriptor that does so until it is closed."""
+def lock_folder(folder: Path) -> int | None:
+    """Mark a folder as in use until the returned descriptor is closed."""
     if sys.platform == "win32":
         return None
-    new = folder / f"{_MAKER}.new"
+    new = folder / f"{_LOCK_FILE}.new"
     descriptor = os.open(new, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, OWNER_ONLY)
-    # A process that is forked does not have this lock.
+    # A forked process does not inherit this lock.
     fcntl.lockf(descriptor, fcntl.LOCK_EX)
-    _KEPT.add(folder)
-    new.rename(folder / _MAKER)
+    _OWN_FOLDERS.add(folder)
+    new.rename(folder / _LOCK_FILE)
     return descriptor
 
 
 def remove_hsm(home: Path) -> None:
-    """Remove the folder of an HSM, or of several, and end the daemons that programs may have started for them."""
-    # Without the name of the folder no program starts another daemon.
-    leaving = home.rename(home.with_name(f"{home.name}-removed"))
+    """Remove the folder of one or more HSMs, and stop their daemons."""
+    # Rename it first, so that no program starts another daemon.
+    renamed = home.rename(home.with_name(f"{home.name}-removed"))
     try:
         if os.name == "posix":
             from bridge.server.home_lock import stop
 
-            for each in (leaving, *leaving.glob("hsm-*")):
+            for each in (renamed, *renamed.glob("hsm-*")):
                 stop(each)
     finally:
-        # A cluster beside it that looks for its clones may have opened the database, so that SQLite makes two files.
+        # A neighbouring cluster that looks for clones may have opened the database, so SQLite may create two files.
         for _ in range(2):
-            shutil.rmtree(leaving, ignore_errors=True)
-        if leaving.exists():
-            shutil.rmtree(leaving)
+            shutil.rmtree(renamed, ignore_errors=True)
+        if renamed.exists():
+            shutil.rmtree(renamed)
 
 
-def _is_left(maker: Path) -> bool:
+def _is_abandoned(lock_file: Path) -> bool:
     if sys.platform == "win32":
         return False
-    with maker.open("r+b") as file:
+    with lock_file.open("r+b") as file:
         try:
             fcntl.lockf(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:

@@ -1,4 +1,4 @@
-"""Fixtures for pytest, which finds this module by itself; what they need is loaded when a test asks for one."""
+"""The pytest plugin. pytest finds it by itself, and it imports the rest only when a test uses a fixture."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ if TYPE_CHECKING:
     from bridge.testing.aws import AwsEndpoint
     from bridge.testing.hsm import TemporaryHsm
 
-_ELSEWHERE = ("HSMBRIDGE_CONFIG", "HSMBRIDGE_CLUSTERS", "HSMBRIDGE_ENDPOINT", "CLOUDHSM_ROLE", "CLOUDHSM_PIN")
-"""Variables that would lead a test to the developer's own HSM."""
+# These would direct a test to the developer's own HSM.
+_UNSET = ("HSMBRIDGE_CONFIG", "HSMBRIDGE_CLUSTERS", "HSMBRIDGE_ENDPOINT", "CLOUDHSM_ROLE", "CLOUDHSM_PIN")
 
 _OPTIONS = {
     "hsm_type": "hsm2m.medium or hsm1.medium",
@@ -23,15 +23,14 @@ _OPTIONS = {
     "as_aws": "true: refuse what AWS refuses; limits: apply its limits too",
     "twin": "a file or folder that describes a real cluster; may be repeated",
     "report": "the file for the report as JSON; by default $HSMBRIDGE_REPORT",
-    "rate": "requests a second in production, for the report; by default $HSMBRIDGE_RATE",
+    "rate": "requests per second in production, for the report; by default $HSMBRIDGE_RATE",
 }
-_USES = pytest.StashKey[list[Any]]()
-"""What the tests used, once one has had a fixture."""
+_USES = pytest.StashKey[list[Any]]()  # set once a test has used a fixture
 _CRASHED = pytest.StashKey[str]()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Add the settings of a whole run, as options and for the ini file."""
+    """Add the command-line options and ini settings."""
     for name, text in _OPTIONS.items():
         kind: Any = "paths" if name == "twin" else "string"
         parser.addini(f"cloudhsm_{name}", text, kind)
@@ -40,17 +39,17 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Make the marker known."""
-    config.addinivalue_line("markers", "cloudhsm(hsm_type, mode, hsms, as_aws, twin): what the test's HSM is like")
+    """Register the marker."""
+    config.addinivalue_line("markers", "cloudhsm(hsm_type, mode, hsms, as_aws, twin): options of the test's HSM")
 
 
 def _setting(config: pytest.Config, name: str) -> Any:
-    given = config.getoption(f"cloudhsm_{name}")
-    return (given if name == "twin" else given[-1]) if given else config.getini(f"cloudhsm_{name}")
+    values = config.getoption(f"cloudhsm_{name}")
+    return (values if name == "twin" else values[-1]) if values else config.getini(f"cloudhsm_{name}")
 
 
 def _shape(request: pytest.FixtureRequest) -> Any:
-    """Return what a test's HSM is like: the nearest marker counts most, and the ini file least."""
+    """Return the options of a test's HSM. The nearest marker has the highest priority, and the ini file the lowest."""
     shape = {name: _setting(request.config, name) for name in _OPTIONS if name not in ("report", "rate")}
     for marker in reversed(list(request.node.iter_markers("cloudhsm"))):
         if marker.args:
@@ -59,29 +58,29 @@ def _shape(request: pytest.FixtureRequest) -> Any:
     return {name: value for name, value in shape.items() if value not in (None, "", [])}
 
 
-def _keep(request: pytest.FixtureRequest, uses: list[Any]) -> None:
-    from bridge.testing.findings import in_test
+def _record_uses(request: pytest.FixtureRequest, uses: list[Any]) -> None:
+    from bridge.testing.run_report import with_test_name
 
-    kept = request.config.stash.setdefault(_USES, [])
-    kept += in_test(request.node.nodeid, uses)
+    recorded = request.config.stash.setdefault(_USES, [])
+    recorded += with_test_name(request.node.nodeid, uses)
     # A worker of pytest-xdist sends this when it ends.
-    getattr(request.config, "workeroutput", {})["cloudhsm"] = kept
+    getattr(request.config, "workeroutput", {})["cloudhsm"] = recorded
 
 
 @pytest.hookimpl(optionalhook=True)
 def pytest_testnodedown(node: Any, error: object) -> None:
-    """Take what the tests of a worker of pytest-xdist used."""
+    """Collect the uses from a pytest-xdist worker."""
     if error:
-        node.config.stash[_CRASHED] = "This report is not whole: a worker crashed, and what its tests used is lost.\n"
+        node.config.stash[_CRASHED] = "This report is incomplete: a worker crashed, and its data is lost.\n"
     if "cloudhsm" in getattr(node, "workeroutput", {}):
         node.config.stash.setdefault(_USES, []).extend(node.workeroutput.pop("cloudhsm"))
 
 
 def pytest_sessionfinish(session: pytest.Session) -> None:
-    """Write and print the report, if a test has had a fixture."""
+    """Write and print the report if a test used a fixture."""
     config = session.config
     if _USES in config.stash and not hasattr(config, "workerinput"):
-        from bridge.testing.findings import publish
+        from bridge.testing.run_report import publish
 
         text = publish(config.stash[_USES], _setting(config, "report"), str(_setting(config, "rate")))
         if text and (terminal := config.pluginmanager.get_plugin("terminalreporter")):
@@ -97,18 +96,18 @@ def cloudhsm(request: pytest.FixtureRequest) -> Iterator[TemporaryHsm]:
     ``cloudhsm.session`` is logged in; ``cloudhsm.user`` and ``cloudhsm.password`` log in elsewhere. During the test
     HSMBRIDGE_HOME and the variables of both logins are set, so that programs that it starts use the same HSM.
     """
-    from bridge.testing.findings import rows_of
     from bridge.testing.hsm import TemporaryHsm
+    from bridge.testing.run_report import usage_rows
 
     with TemporaryHsm(**_shape(request)) as hsm, pytest.MonkeyPatch.context() as environment:
-        for name in _ELSEWHERE:
+        for name in _UNSET:
             environment.delenv(name, raising=False)
         environment.setenv("HSMBRIDGE_HOME", str(hsm.home))
         environment.setenv("HSM_USER", hsm.user)
         environment.setenv("HSM_PASSWORD", hsm.password)
         environment.setenv("HSMBRIDGE_ADMIN_PASSWORD", hsm.admin_password)
         yield hsm
-        _keep(request, rows_of(hsm.home))
+        _record_uses(request, usage_rows(hsm.home))
 
 
 @pytest.fixture(scope="session")
@@ -121,7 +120,7 @@ def _aws_process() -> Iterator[AwsEndpoint]:
 
 @pytest.fixture
 def aws_endpoint(request: pytest.FixtureRequest, _aws_process: AwsEndpoint) -> Iterator[AwsEndpoint]:
-    """An empty AWS with CloudHSM and KMS for this test; during it, AWS's clients find no other by their variables."""
+    """An empty AWS with CloudHSM and KMS. During the test, the AWS_* variables point only to it."""
     shape, before = _shape(request), _aws_process.shape
     _aws_process.shape, _aws_process.uses = shape, []
     if shape or before:
@@ -133,7 +132,7 @@ def aws_endpoint(request: pytest.FixtureRequest, _aws_process: AwsEndpoint) -> I
             environment.setenv(name, value)
         yield _aws_process
     _aws_process.reset()
-    _keep(request, _aws_process.uses)
+    _record_uses(request, _aws_process.uses)
 
 
 @pytest.fixture
@@ -144,7 +143,7 @@ def cloudhsm_provider(cloudhsm: TemporaryHsm) -> Iterator[Any]:
     """
     from bridge.jvm import start, stop
 
-    # It would take the JVM's own signals for crashes.
+    # It would mistake the JVM's own signals for crashes.
     faulthandler.disable()
     with pytest.MonkeyPatch.context() as environment:
         # A JVM keeps the variables that it started with, and the next test has another login.

@@ -14,7 +14,7 @@ from botocore.credentials import Credentials
 from aws.proxy_requests import AAD, ENCRYPT, METADATA, PLAINTEXT, signed, to_decrypt
 from bridge.aws.errors import AwsError
 from bridge.aws.request_signatures import HttpRequest
-from bridge.aws.xks.keys import ExternalKeys, Sealed, authenticated
+from bridge.aws.xks.keys import ExternalKeys, Sealed, encode_aad
 from bridge.aws.xks.proxy import Proxy
 from bridge.engine import HsmError, ReturnCode, Session
 from bridge.engine.attributes import Attribute
@@ -75,9 +75,9 @@ def test_the_integrity_value_is_that_of_the_specification() -> None:
 
 
 def test_the_hsm_authenticates_both_parts_with_their_lengths() -> None:
-    assert authenticated(b"a" * 258, b"key_version=1") == b"\x01\x02" + b"a" * 258 + b"\x0dkey_version=1"
-    assert authenticated(b"", b"") == b"\0\0\0"
-    assert authenticated(b"x", b"") != authenticated(b"", b"x")
+    assert encode_aad(b"a" * 258, b"key_version=1") == b"\x01\x02" + b"a" * 258 + b"\x0dkey_version=1"
+    assert encode_aad(b"", b"") == b"\0\0\0"
+    assert encode_aad(b"x", b"") != encode_aad(b"", b"x")
 
 
 def test_the_examples_of_the_specification_encrypt_and_decrypt(ask: Ask) -> None:

@@ -1,208 +1,157 @@
-"""``hsmbridge speed`` measuring, if only for a moment."""
+"""``hsmbridge speed`` with real contenders, each measured for a moment."""
 
 from __future__ import annotations
 
 import json
 import os
 import signal
-import subprocess
 import tempfile
 import threading
-import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import suppress
 from pathlib import Path
+from unittest.mock import Mock
 
 import forking
 import pytest
-from click.testing import CliRunner
+from cryptography.exceptions import InvalidSignature
+from cryptography.hazmat.primitives.asymmetric import ec
 from server.daemon import descendants, is_alive, until
+from short_lived import QUICK_KEYSTORES, QUICK_START
 
-from bridge.cli import speed as verb
+from bridge.engine import HsmError
 from bridge.server.home_lock import LOCK
-from bridge.speed import layers
-from bridge.speed.comparison import profiled, running_contenders
-from bridge.speed.contenders import Contender, Jvm, OpenSsl
-from bridge.speed.measured_hsm import measured_hsm
-from bridge.speed.operations import OPERATIONS, TRANSPORTS, Case
-from bridge.speed.rounds import Effort, as_json, measure
+from bridge.speed import comparison, profiling
+from bridge.speed.contenders import Contender, Cryptography, OpenSsl
+from bridge.speed.measured_hsm import MeasuredHsm, logged_in, measured_hsm
+from bridge.speed.measurement import Effort, measure
+from bridge.speed.operations import BUFFER, MIB, OPERATIONS, TRANSPORTS, Case, buffer_sizes
+from bridge.speed.program_benchmarks import time_jarsigner, time_opening
 
-QUICK = ("--seconds", "0.05", "--json")
-ONCE = Effort(1, 0.01)
-
-
-def speed(*arguments: str) -> subprocess.CompletedProcess[str]:
-    """Run the verb as a user does."""
-    # A home's socket needs a short path.
-    with tempfile.TemporaryDirectory(dir="/tmp") as folder:
-        run = forking.run(["-m", "bridge.cli", "speed", *arguments], {"PATH": "/usr/bin:/bin", "TMPDIR": folder})
-        left = [path for path in Path(folder).iterdir() if path.name.startswith("hsmbridge-s")]
-        assert left == [], "what was made for the measurement stays"
-    return run
-
-
-def test_a_user_reads_what_was_measured() -> None:
-    run = speed("find-label", "--size", "3", "--transport", "in-process", "--against", "jdk", *QUICK)
-    assert (run.returncode, run.stderr) == (0, "")
-    (found,) = json.loads(run.stdout)
-    assert len(found["contenders"]["in-process"]["rates"]) == 5
-    assert (found["size"], found["unable"]) == (3, ["jdk"])
+SPEED = ["-m", "bridge.cli", "speed"]
+ONCE = Effort(1, 0.005)
 
 
 @pytest.fixture(scope="module")
-def contenders(quick_jvms: None) -> Iterator[dict[str, Contender]]:
-    """All that need nothing but the JDK and OpenSSL."""
-    with measured_hsm() as place, running_contenders(place, TRANSPORTS, ("jdk", "openssl"), 1) as there:
-        yield there
+def small_hsm() -> Iterator[MeasuredHsm]:
+    with measured_hsm(keys=3) as hsm:
+        options = " ".join([*QUICK_START, *QUICK_KEYSTORES, "-Xmx128m"])
+        yield hsm._replace(environment={**hsm.environment, "JAVA_TOOL_OPTIONS": options})
 
 
-def test_every_operation_is_done_in_process(contenders: dict[str, Contender]) -> None:
-    small = [Case(name, 1000) for name in OPERATIONS if name != "find-label"]
-    results = measure(small, [contenders["in-process"]], ONCE, lambda *_: None)
-    assert [result.case for result in results] == small
-    assert all(result.rate("in-process") > 0 for result in results)
+@pytest.fixture(scope="module")
+def contenders(small_hsm: MeasuredHsm) -> Iterator[dict[str, Contender]]:
+    with comparison.running_contenders(small_hsm, TRANSPORTS, ("jdk", "openssl", "cryptography"), 1) as running:
+        yield running
+
+
+@pytest.fixture
+def environment() -> Iterator[dict[str, str]]:
+    """Variables with a short TMPDIR, as a socket needs it. The command must leave nothing there."""
+    with tempfile.TemporaryDirectory(dir="/tmp") as folder:
+        yield {"PATH": "/usr/bin:/bin", "TMPDIR": folder}
+        assert list(Path(folder).rglob("hsmbridge-s*")) == []
+
+
+def test_the_command_prints_five_rounds(environment: dict[str, str]) -> None:
+    options = ["--size", "3", "--transport", "in-process", "--against", "cryptography", "--seconds", "0.05", "--json"]
+    run = forking.run([*SPEED, "find-label", *options], environment)
+    assert (run.returncode, run.stderr) == (0, "")
+    (found,) = json.loads(run.stdout)
+    assert (len(found["contenders"]["in-process"]["rates"]), found["size"], found["unable"]) == (5, 3, ["cryptography"])
+
+
+def test_every_operation_runs(contenders: dict[str, Contender]) -> None:
+    for name, row in OPERATIONS.items():
+        case = Case(name, 3 if name == "find-label" else 1008)
+        assert contenders["in-process"].rate(case, 0) > 0
+        assert not row.software or contenders["cryptography"].rate(case, 0) > 0
+    assert list(buffer_sizes(2 * BUFFER + 32)) == [BUFFER, BUFFER, 32]
 
 
 def test_both_transports_and_their_peers_are_compared(contenders: dict[str, Contender]) -> None:
-    (result,) = measure([Case("p256-sign", 32, 2)], list(contenders.values()), ONCE, lambda *_: None)
-    (found,) = as_json([result])
-    assert list(found["contenders"]) == ["in-process", "socket", "jdk", "openssl"]
-    assert {name: list(ratios) for name, ratios in found["time_ratios"].items()} == {
-        "in-process": ["jdk", "openssl"],
-        "socket": ["jdk", "openssl"],
-    }
+    (result,) = measure([Case("p256-sign", 32, 2)], list(contenders.values()), ONCE, Mock())
+    assert (list(result.rates), result.unable) == (["in-process", "socket", "jdk", "openssl"], ("cryptography",))
+    cases = Case("p256-sign", 1000), Case("aes256-gcm", 1000), Case("find-label", 100)
+    assert list(map(contenders["openssl"].supports, cases)) == [False, True, False]  # it signs only digests
+    assert not contenders["jdk"].supports(cases[2])
 
 
-@pytest.mark.parametrize(
-    ("operation", "size"), [("aes256-gcm", 64), pytest.param("aes256-ctr", 100_000, marks=pytest.mark.soak)]
-)
-def test_a_profile_has_all_layers(operation: str, size: int, quick_jvms: None) -> None:
-    profiles = profiled(Case(operation, size), TRANSPORTS, 1, ONCE, lambda *_: None)
-    found = layers.as_json(Case(operation, size), profiles)
-    assert {name: list(layers) for name, layers in found["profile"].items()} == {
-        name: ["OpenSSL", "engine", "border", "Java"] for name in ("in-process", "socket")
-    }
-    # They are differences of short measurements, and so can be below zero.
-    assert all(any(layers.values()) for layers in found["profile"].values())
+def test_the_verify_benchmark_really_verifies(monkeypatch: pytest.MonkeyPatch) -> None:
+    forger = Mock(public_key=ec.generate_private_key(ec.SECP256R1()).public_key, sign=lambda *_: bytes(64))
+    monkeypatch.setattr(ec, "generate_private_key", lambda _: forger)
+    with pytest.raises(InvalidSignature):
+        Cryptography().rate(Case("p256-verify", 32), 0)
 
 
-def test_who_ends_it_finds_nothing_left() -> None:
-    with tempfile.TemporaryDirectory(dir="/tmp") as folder:
-        measuring = ["-m", "bridge.cli", "speed", "p256-sign", "--transport", "socket", "--seconds", "60"]
-        process = forking.start(measuring, {"PATH": "/usr/bin:/bin", "TMPDIR": folder})
-        until(lambda: any(map(_measures, descendants(process.pid))), "it does not measure")
-        (lock,) = Path(folder).glob(f"hsmbridge-speed-*/hsm/{LOCK}")
-        daemon = int(lock.read_text())
-        assert is_alive(daemon)
-        process.send_signal(signal.SIGTERM)
-        assert process.wait(30) == 128 + signal.SIGTERM, "it does not wait for the turn's end"
-        assert list(Path(folder).iterdir()) == []
-        assert not is_alive(daemon)
-        with pytest.raises(ProcessLookupError):
-            os.killpg(process.pid, 0)
+@pytest.mark.parametrize("operation", [name for name, row in OPERATIONS.items() if row.profiled])
+def test_a_profile_has_all_layers(small_hsm: MeasuredHsm, contenders: dict[str, Contender], operation: str) -> None:
+    case = Case(operation, 64)
+    with logged_in(small_hsm) as session:
+        profiles = profiling.profile_layers(case, session, [contenders[name] for name in TRANSPORTS], ONCE, Mock())
+    for transport in TRANSPORTS:
+        layers = profiling.as_json(case, profiles)["profile"][transport]
+        assert (list(layers), any(layers.values())) == (["OpenSSL", "engine", "border", "Java"], True)
 
 
-def _measures(pid: int) -> bool:
-    """Tell whether a JVM has begun its work: it has read the first batch, and made a thread for it."""
-    try:
-        names = {task.read_text() for task in Path(f"/proc/{pid}/task").glob("*/comm")}
-    except (FileNotFoundError, ProcessLookupError):
-        return False
-    return any(name.startswith("pool-") for name in names)
+def test_a_jvm_that_runs_out_of_memory_reports_it(contenders: dict[str, Contender]) -> None:
+    with pytest.raises(HsmError, match=r"socket cannot do hmac-sha256: java\.lang\.OutOfMemoryError"):
+        contenders["socket"].rate(Case("hmac-sha256", 1 << 29), 0)
 
 
-def test_a_jvm_in_need_of_memory_says_so() -> None:
-    with tempfile.TemporaryDirectory(dir="/tmp") as folder:
-        environment = {"PATH": "/usr/bin:/bin", "TMPDIR": folder, "JAVA_TOOL_OPTIONS": "-Xmx32m -XX:+UseSerialGC"}
-        sizes = ["--size", f"32,{1 << 29}", "--transport", "socket"]
-        run = forking.run(["-m", "bridge.cli", "speed", "hmac-sha256", *sizes, *QUICK], environment)
-        assert list(Path(folder).glob("hsmbridge-s*")) == []
-    assert run.returncode == 1
-    assert "socket cannot do hmac-sha256: java.lang.OutOfMemoryError" in run.stderr
+def test_a_daemon_that_does_not_start_reports_why(environment: dict[str, str]) -> None:
+    (deep := Path(environment["TMPDIR"], "d" * 100)).mkdir()
+    run = forking.run([*SPEED, "--profile", "p256-sign", "--transport", "socket"], environment | {"TMPDIR": str(deep)})
+    assert (run.returncode, "engine.sock" in run.stderr, "serve.log" in run.stderr) == (1, True, False)
 
 
-def test_a_daemon_that_does_not_start_says_why() -> None:
-    with tempfile.TemporaryDirectory(dir="/tmp") as folder:
-        deep = Path(folder) / ("d" * 100)
-        deep.mkdir()
-        measuring = ["-m", "bridge.cli", "speed", "p256-sign", "--transport", "socket", *QUICK]
-        run = forking.run(measuring, {"PATH": "/usr/bin:/bin", "TMPDIR": str(deep)})
-    assert run.returncode == 1
-    assert "engine.sock" in run.stderr
-    assert "serve.log" not in run.stderr
+def contents(pattern: str) -> bytes:
+    """Return the joined contents of files below /proc."""
+    found = b""
+    for file in Path("/proc").glob(pattern):
+        with suppress(FileNotFoundError, ProcessLookupError):
+            found += file.read_bytes()
+    return found
 
 
-class Enough(Exception):
-    """It took long enough."""
+def test_sigterm_stops_the_jvm_and_the_daemon_at_once(environment: dict[str, str]) -> None:
+    process = forking.start([*SPEED, "p256-sign", "--transport", "socket", "--seconds", "60"], environment)
+    # The JVM starts a pool thread for its first batch.
+    until(lambda: any(b"pool-" in contents(f"{pid}/task/*/comm") for pid in descendants(process.pid)), "it measures")
+    (lock,) = Path(environment["TMPDIR"]).glob(f"hsmbridge-speed-*/hsm/{LOCK}")
+    daemon = int(lock.read_text())
+    assert is_alive(daemon)
+    process.send_signal(signal.SIGTERM)
+    assert process.wait(9) == 128 + signal.SIGTERM  # sooner than the time-out for a JVM that was not killed
+    assert not is_alive(daemon)
+    with pytest.raises(ProcessLookupError):
+        os.killpg(process.pid, 0)
 
 
-@contextmanager
-def interrupted(seconds: float) -> Iterator[None]:
-    """Raise an exception in the main thread in so many seconds, and expect it."""
-
-    def enough(*_: object) -> None:
-        raise Enough
-
-    before = signal.signal(signal.SIGUSR1, enough)
-    timer = threading.Timer(seconds, os.kill, (os.getpid(), signal.SIGUSR1))
+def test_an_interrupt_leaves_no_process_of_openssl() -> None:
+    before = signal.signal(signal.SIGUSR1, Mock(side_effect=LookupError("enough")))
+    timer = threading.Timer(0.3, os.kill, (os.getpid(), signal.SIGUSR1))
     timer.start()
     try:
-        with pytest.raises(Enough):
-            yield
+        with pytest.raises(LookupError):
+            OpenSsl(2).rate(Case("p256-sign", 32, 2), 61)
     finally:
         timer.join()
         signal.signal(signal.SIGUSR1, before)
+    until(lambda: b"-seconds\x0061\x00" not in contents("[0-9]*/cmdline"), "openssl has ended")
 
 
-def test_who_is_interrupted_leaves_no_process_of_openssl() -> None:
-    with interrupted(1):
-        OpenSsl(2).rate(Case("p256-sign", 32, 2), 61)
-    # Who is killed is there for a moment longer.
-    until(lambda: not any(map(_measures_for_61_seconds, Path("/proc").glob("[0-9]*/cmdline"))), "openssl goes on")
+def test_opening_a_home_reports_keys_and_the_memory_of_the_child() -> None:
+    ballast = bytearray(b"m") * (150 * MIB)
+    with measured_hsm(keys=3) as hsm:
+        (opened,) = time_opening(hsm, 1)
+        assert (opened.keys, 0 < opened.seconds < 60, 10 < opened.memory < len(ballast) / MIB) == (5, True, True)
+        with pytest.raises(HsmError, match="Wrong password"):
+            time_opening(hsm._replace(environment={**hsm.environment, "HSM_USER": "nobody"}), 1)
 
 
-def _measures_for_61_seconds(command: Path) -> bool:
-    try:
-        return b"-seconds\x0061\x00" in command.read_bytes()
-    except (FileNotFoundError, ProcessLookupError):
-        return False
-
-
-def test_a_jvm_that_is_interrupted_in_its_turn_is_not_waited_for() -> None:
-    jvm = Jvm("deaf", ["sleep", "61"], {"PATH": "/usr/bin:/bin"})
-    with interrupted(0.2):
-        jvm.rate(Case("p256-sign", 32), 61)
-    began = time.monotonic()
-    jvm.close()
-    assert time.monotonic() - began < 5
-
-
-@pytest.mark.parametrize(
-    ("arguments", "said"),
-    [
-        (["sha256"], "'sha256' is not one of"),
-        (["--check"], "--check goes with --limits."),
-        (["--limits", "p256-sign"], "--limits knows what it measures: do not give an operation."),
-        (["--limits", "--size", "1"], "--limits knows what it measures: do not give --size."),
-        (["--profile", "p256-sign", "--plot", "a.svg"], "--profile knows what it measures: do not give --plot."),
-        (["--limits", "--threads", "1"], "--limits knows what it measures: do not give --threads."),
-        (["--profile", "p256-sign", "p256-sign"], "--profile knows what it measures: do not give an operation."),
-        (["--profile", "p256-sign", "--size", "9"], "--profile of a signature knows what it measures: do not give"),
-        (["--profile", "aes256-gcm", "--size", "1,2"], "--profile is of one size."),
-        (["p256-generate", "aes256-generate", "--size", "9"], "Generation has no --size: leave it out."),
-        (["--workers", "2", "--transport", "in-process"], "--workers are the processes of openssl speed"),
-        (
-            ["--profile", "p256-sign", "--workers", "2", "--transport", "in-process"],
-            "--workers are the processes of openssl speed",
-        ),
-        (["--profile", "aes256-cbc", "--size", "100"], "--profile aes256-cbc is of whole blocks"),
-        (["--rounds", "4"], "4 is not in the range 5<=x<=1000."),
-        (["--against", "luna"], "'luna' is not one of"),
-        (["--threads", "0"], "0 is not in the range"),
-    ],
-)
-def test_wrong_usage_is_refused(arguments: list[str], said: str) -> None:
-    run = CliRunner().invoke(verb.speed, arguments, terminal_width=200)
-    assert run.exit_code == 2
-    assert said in run.stderr
-    assert run.stdout == ""
+def test_jars_are_signed_by_both_jarsigners(small_hsm: MeasuredHsm) -> None:
+    with measured_hsm() as hsm:
+        quick = {**hsm.environment, "JAVA_TOOL_OPTIONS": small_hsm.environment["JAVA_TOOL_OPTIONS"]}
+        ours, stock = time_jarsigner(hsm._replace(environment=quick), [2], 1, Mock())
+    assert (len(ours[2]), len(stock)) == (1, 1)

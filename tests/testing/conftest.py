@@ -1,4 +1,4 @@
-"""A machine of a user who has no HSM: what tests make there, they have to take away."""
+"""A machine without an HSM, on which tests must leave nothing behind."""
 
 from __future__ import annotations
 
@@ -20,12 +20,7 @@ TWIN = """{"matched_keys": [{"attributes": {"label": "data", "key-type": "aes", 
 
 @dataclass(frozen=True)
 class Machine:
-    """What a program of the user gets.
-
-    Attributes:
-        environment: its variables.
-        temporary: the folder for temporary files, with a path that is short enough for sockets.
-    """
+    """The environment of a user's program, and a temporary folder whose path is short enough for sockets."""
 
     environment: dict[str, str]
     temporary: Path
@@ -33,7 +28,6 @@ class Machine:
 
 @pytest.fixture
 def machine(tmp_path: Path) -> Iterator[Machine]:
-    """A machine with nothing but the installed package and a JDK; nothing may stay there behind a test."""
     temporary = Path(tempfile.mkdtemp(prefix="hb", dir="/tmp"))
     environment = {
         "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
@@ -41,7 +35,7 @@ def machine(tmp_path: Path) -> Iterator[Machine]:
         "LANG": "C.UTF-8",
         "JAVA_HOME": str(find_jdk()),
         "TMPDIR": str(temporary),
-        # Those of an HSM that no test may use.
+        # No test may use this HSM.
         "HSM_USER": "carol",
         "HSM_PASSWORD": "carols-password",
         "HSMBRIDGE_HOME": str(tmp_path / "nowhere"),
@@ -49,6 +43,6 @@ def machine(tmp_path: Path) -> Iterator[Machine]:
         "HSMBRIDGE_CLUSTERS": f"payments={tmp_path / 'nowhere'}",
     }
     yield Machine(environment, temporary)
-    # A JVM that has ended is cleaned up after by another process.
+    # Another process cleans up after a JVM has ended.
     until(lambda: not list(temporary.iterdir()), "nothing is left in the temporary folder")
     temporary.rmdir()

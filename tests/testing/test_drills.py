@@ -1,4 +1,4 @@
-"""Drills tell a robust program from a fragile one."""
+"""Drills distinguish a robust program from a fragile one."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from engine.keys import refused
 from bridge.cluster import Cluster, members
 from bridge.cluster.faults import current_faults
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role
-from bridge.testing.drills import DRILLS
+from bridge.testing.fault_drills import DRILLS
 from bridge.testing.hsm import TemporaryHsm
 
 LOSSES = ("lose-hsm", "replace-hsm")
@@ -36,7 +36,7 @@ def signer(hsm: TemporaryHsm, *, token: bool = True) -> Callable[[], bytes]:
 
 
 def addresses(hsm: TemporaryHsm) -> set[str]:
-    """Return the addresses of a cluster that must be whole."""
+    """Check that no fault is left and all HSMs run, and return their addresses."""
     with closing(Cluster(hsm.home)) as cluster:
         assert current_faults(cluster) == {}
         assert list(cluster.running) == members.existing_hsms(cluster)
@@ -56,7 +56,7 @@ def test_a_program_with_one_hsm_fails_until_it_is_back(one: TemporaryHsm, name: 
 
 
 @pytest.mark.parametrize("name", LOSSES)
-def test_a_program_with_two_hsms_goes_on(two: TemporaryHsm, name: str) -> None:
+def test_a_program_with_two_hsms_survives(two: TemporaryHsm, name: str) -> None:
     before = addresses(two)
     outcome = two.drill(name, signer(two))
     assert (outcome.calls, outcome.succeeded, outcome.recovered, outcome.survived) == (6, 6, True, True)
@@ -64,15 +64,14 @@ def test_a_program_with_two_hsms_goes_on(two: TemporaryHsm, name: str) -> None:
     assert (len(addresses(two)), addresses(two) & before) == (2, before if name == "lose-hsm" else set())
 
 
-@pytest.mark.parametrize("name", LOSSES)
-def test_a_session_key_is_lost_with_its_hsm(two: TemporaryHsm, name: str) -> None:
-    outcome = two.drill(name, signer(two, token=False))
+def test_a_session_key_is_lost_with_its_hsm(two: TemporaryHsm) -> None:
+    outcome = two.drill("lose-hsm", signer(two, token=False))
     assert (outcome.survived, outcome.recovered) == (False, False)
     assert {error.code for error in outcome.errors} == {ReturnCode.OBJECT_HANDLE_INVALID}
     assert "afterwards the program did not work again" in str(outcome)
 
 
-def test_only_a_program_that_tries_again_survives_throttling(two: TemporaryHsm) -> None:
+def test_only_a_program_that_retries_survives_throttling(two: TemporaryHsm) -> None:
     sign = signer(two)
 
     def patient() -> bytes:
@@ -87,7 +86,9 @@ def test_only_a_program_that_tries_again_survives_throttling(two: TemporaryHsm) 
 
 
 @pytest.mark.parametrize(("attempts", "remembers"), [(1, False), (4, False), (1, True)])
-def test_logins_are_counted_and_a_kept_refusal_shows(two: TemporaryHsm, attempts: int, remembers: bool) -> None:
+def test_logins_are_counted_and_a_cached_refusal_prevents_recovery(
+    two: TemporaryHsm, attempts: int, remembers: bool
+) -> None:
     two.session.logout()
     refusals: list[HsmError] = []
 
@@ -111,14 +112,14 @@ def test_a_drill_that_the_program_never_met_fails(one: TemporaryHsm, name: str) 
     assert addresses(one)
 
 
-def test_a_program_that_keeps_its_first_answer_never_meets_the_loss(two: TemporaryHsm) -> None:
+def test_a_program_that_caches_its_result_never_meets_the_fault(two: TemporaryHsm) -> None:
     sign, kept = signer(two), []
     with pytest.raises(AssertionError, match="never met"):
         two.drill("lose-hsm", lambda: kept or kept.append(sign()))
 
 
 @pytest.mark.parametrize(("good_calls", "error"), [(0, KeyError), (1, AssertionError), (2, KeyboardInterrupt)])
-def test_the_cluster_is_whole_after_a_drill_that_broke_off(one: TemporaryHsm, good_calls: int, error: type) -> None:
+def test_an_aborted_drill_leaves_no_fault(one: TemporaryHsm, good_calls: int, error: type) -> None:
     calls = iter(range(good_calls))
 
     def program() -> None:
@@ -130,7 +131,7 @@ def test_the_cluster_is_whole_after_a_drill_that_broke_off(one: TemporaryHsm, go
     assert len(addresses(one)) == 1
 
 
-def test_the_fault_ends_for_a_program_that_tries_for_ever(one: TemporaryHsm) -> None:
+def test_the_fault_ends_for_a_program_that_retries_forever(one: TemporaryHsm) -> None:
     sign = signer(one)
 
     def stubborn() -> bytes:

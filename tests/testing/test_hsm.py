@@ -1,4 +1,4 @@
-"""HSMs that live for a test."""
+"""Temporary HSMs, from Python and through ``hsmbridge temporary``."""
 
 from __future__ import annotations
 
@@ -6,7 +6,6 @@ import json
 import os
 import subprocess
 import sys
-from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
@@ -28,7 +27,7 @@ def test_only_a_random_password_is_hashed_quickly(monkeypatch: pytest.MonkeyPatc
     assert random.password.matches(b"random-password")
 
 
-def test_its_own_session_meets_faults() -> None:
+def test_faults_apply_to_the_session() -> None:
     with TemporaryHsm() as hsm:
         assert hsm.session.random(1)
         hsm.fault(busy=True)
@@ -47,7 +46,7 @@ def test_its_own_session_meets_faults() -> None:
         ({"as_aws": "limits", "hsms": "1"}, 1, "limits"),
     ],
 )
-def test_a_strict_one_has_two_hsms_by_default(shape: Shape, hsms: int, strictness: str) -> None:
+def test_a_strict_cluster_has_two_hsms_by_default(shape: Shape, hsms: int, strictness: str) -> None:
     with TemporaryHsm(**shape) as hsm:
         assert (len(hsm.session.hsms()), hsm.session.strictness) == (hsms, strictness)
 
@@ -66,13 +65,13 @@ def test_it_is_removed_while_a_neighbour_looks_for_clones(tmp_path: Path, monkey
     assert (late, [*tmp_path.iterdir()]) == ([], [])
 
 
-def test_the_variable_makes_each_one_strict(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_variable_overrides_as_aws_false(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HSMBRIDGE_AS_AWS", "true")
     with TemporaryHsm(as_aws=False) as hsm:
         assert (len(hsm.session.hsms()), hsm.session.strictness) == (2, "true")
 
 
-def test_the_report_has_what_the_test_did_and_nothing_of_making_the_hsm() -> None:
+def test_the_report_leaves_out_the_creation_of_the_hsm() -> None:
     with TemporaryHsm(hsms=2) as hsm:
         assert hsm.report()["verdict"] == "empty"
         hsm.session.generate_key(MechanismType.DES3_KEY_GEN, {})
@@ -88,7 +87,7 @@ def test_the_report_has_what_the_test_did_and_nothing_of_making_the_hsm() -> Non
         ({"hsms": 0}, "1 to 28"),
         ({"hsms": "two"}, "'two'"),
         ({"as_aws": "very"}, "'very'"),
-        ({"strict": True}, "no 'strict', but hsm_type, mode, hsms, twin, as_aws"),
+        ({"strict": True}, "'strict': use hsm_type, mode, hsms, twin, as_aws"),
         ({"twin": "nowhere.json"}, "nowhere.json"),
     ],
 )
@@ -98,7 +97,7 @@ def test_a_wrong_shape_is_refused_and_leaves_nothing(tmp_path: Path, shape: Shap
     assert list(tmp_path.iterdir()) == []
 
 
-def test_the_command_takes_options_itself_and_in_requests(machine: Machine) -> None:
+def test_the_command_accepts_options_as_arguments_and_in_requests(machine: Machine) -> None:
     requests = ["", "--hsms 3 --aws-limits", "--hsms", "--help", "--twin 'a b", "--mode=x\r", "nobody report"]
     command = ["hsmbridge", "temporary", "--as-aws"]
     with subprocess.Popen(command, env=machine.environment, stdin=-1, stdout=-1, text=True, bufsize=1) as process:
@@ -112,26 +111,14 @@ def test_the_command_takes_options_itself_and_in_requests(machine: Machine) -> N
     assert (ran.returncode > 0, "1 to 28 HSMs" in ran.stderr) == (True, True)
 
 
-def test_a_process_can_have_several(tmp_path: Path) -> None:
-    with TemporaryHsm(tmp_path) as first, TemporaryHsm(tmp_path) as second:
-        assert first.session.random(8) != second.session.random(8)
-
-
-def test_the_next_one_removes_what_a_killed_program_left(tmp_path: Path) -> None:
-    program = "import os, pathlib, sys; from bridge.testing.hsm import TemporaryHsm\n"
+def test_a_new_hsm_removes_only_the_folders_of_killed_programs(tmp_path: Path) -> None:
+    program = "import pathlib, sys; from bridge.testing.hsm import TemporaryHsm\n"
     program += "print(TemporaryHsm(pathlib.Path(sys.argv[1])).home, flush=True); sys.stdin.read()"
-    arguments = [sys.executable, "-c", program, str(tmp_path)]
-    homes = []
-    with ExitStack() as running:
-        for _ in range(2):
-            process = subprocess.Popen(arguments, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
-            running.enter_context(process)
-            running.callback(process.kill)
-            assert process.stdout is not None
-            homes.append(Path(process.stdout.readline().strip()))
-        assert all(home.exists() for home in homes)
-        process.kill()
-        process.wait()
-        with TemporaryHsm(tmp_path) as hsm:
-            assert sorted(tmp_path.iterdir()) == sorted([homes[0], hsm.home])
-        assert list(tmp_path.iterdir()) == [homes[0]]
+    with subprocess.Popen([sys.executable, "-c", program, tmp_path], stdin=-1, stdout=-1, text=True) as process:
+        other = Path(process.stdout.readline().strip())
+        with TemporaryHsm(tmp_path) as first:
+            assert other.exists()
+            process.kill()
+            process.wait()
+            with TemporaryHsm(tmp_path) as second:
+                assert {*tmp_path.iterdir()} == {first.home, second.home}

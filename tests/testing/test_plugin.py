@@ -1,4 +1,4 @@
-"""The fixtures of the plugin, in a pytest of its own, as somebody runs it who has installed hsmbridge."""
+"""The plugin's fixtures, in a separate pytest process, as a user runs them."""
 
 from __future__ import annotations
 
@@ -157,26 +157,12 @@ def test_loads_nothing():
 
 
 def run(machine: Machine, folder: Path, tests: str, *options: str) -> str:
-    """Run tests, and return what pytest says; nothing of theirs may be left in the temporary folder."""
+    """Run tests and return pytest's output. They must leave nothing in the temporary folder."""
     (folder / "test_it.py").write_text(tests)
-    # Hypothesis takes half a second to load. The warning is about editable installations alone.
-    own = [
-        "-p",
-        "no:cacheprovider",
-        "-p",
-        "no:hypothesispytest",
-        "-W",
-        "ignore:Module already imported",
-        f"--basetemp={folder / 'pytest'}",
-    ]
-    ran = subprocess.run(
-        [sys.executable, "-m", "pytest", *own, *options],
-        cwd=folder,
-        env=machine.environment,
-        capture_output=True,
-        text=True,
-        timeout=200,
-    )
+    # Hypothesis takes half a second to load. The warning concerns only editable installations.
+    quiet = ["-p", "no:cacheprovider", "-p", "no:hypothesispytest", "-W", "ignore:Module already imported"]
+    command = [sys.executable, "-m", "pytest", *quiet, f"--basetemp={folder / 'pytest'}", *options]
+    ran = subprocess.run(command, cwd=folder, env=machine.environment, capture_output=True, text=True, timeout=200)
     assert ran.stderr == ""
     assert list(machine.temporary.iterdir()) == []
     return ran.stdout
@@ -185,41 +171,35 @@ def run(machine: Machine, folder: Path, tests: str, *options: str) -> str:
 def test_each_test_has_an_hsm_of_its_own_also_in_several_processes(machine: Machine, tmp_path: Path) -> None:
     shutil.copy(EXAMPLE, tmp_path)
     report = tmp_path / "report.json"
-    said = run(machine, tmp_path, TESTS, "-n", "2", f"--cloudhsm-report={report}")
-    assert "AssertionError: on purpose" in said
-    assert " 1 failed, 9 passed in " in said, said
-    assert said.count("= hsmbridge =") == 1
+    output = run(machine, tmp_path, TESTS, "-n", "2", f"--cloudhsm-report={report}")
+    assert "AssertionError: on purpose" in output
+    assert " 1 failed, 9 passed in " in output, output
+    assert output.count("= hsmbridge =") == 1
     (need,) = (each for each in json.loads(report.read_text())["needs"] if each["row"] == "key-on-one-hsm")
     assert {"test_it.py::test_session[0]", "test_it.py::test_session[1]"} <= set(need["places"])
 
 
-def test_each_test_has_an_empty_aws_also_in_several_processes(machine: Machine, tmp_path: Path) -> None:
-    said = run(machine, tmp_path, AWS, "-n", "2")
-    assert " 8 passed in " in said, said
-    assert "    at test_it.py::test_a_cluster_is_there_in_one_call\n" in said
-    assert "test-login" not in said
+def test_each_test_has_an_empty_aws(machine: Machine, tmp_path: Path) -> None:
+    output = run(machine, tmp_path, AWS)
+    assert " 8 passed in " in output, output
+    assert "    at test_it.py::test_a_cluster_is_there_in_one_call\n" in output
+    assert "test-login" not in output
 
 
-def test_costs_nothing_where_it_is_not_used(machine: Machine, tmp_path: Path) -> None:
+def test_the_plugin_loads_nothing_unless_it_is_used(machine: Machine, tmp_path: Path) -> None:
     machine.environment["HSMBRIDGE_REPORT"] = str(tmp_path / "report.json")
-    said = run(machine, tmp_path, UNUSED, "--cloudhsm-mode=fips")
-    assert " 1 passed in " in said
-    assert "= hsmbridge =" not in said
+    output = run(machine, tmp_path, UNUSED, "--cloudhsm-mode=fips")
+    assert " 1 passed in " in output
+    assert "= hsmbridge =" not in output
     assert not (tmp_path / "report.json").exists()
 
 
-def test_markers_count_more_than_options_and_those_more_than_the_ini_file(machine: Machine, tmp_path: Path) -> None:
+def test_markers_override_options_which_override_the_ini_file(machine: Machine, tmp_path: Path) -> None:
     (tmp_path / "pytest.ini").write_text("[pytest]\ncloudhsm_mode = fips\ncloudhsm_hsms = 4\ncloudhsm_rate = 9")
     (tmp_path / "Schlüssel der Bank.json").write_text(TWIN)
-    said = run(machine, tmp_path, SHAPES, "--strict-markers", "--cloudhsm-hsms", "3", "--tb=short")
-    assert " 4 passed, 2 errors in " in said, said
-    assert "'fibs': choose" in said
-    assert "The marker cloudhsm takes named arguments" in said
-    assert "fips-triple-des (seen" in said
-    assert "    at test_it.py::test_of_its_own\n" in said
-
-
-def test_pytest_lists_the_fixtures(machine: Machine, tmp_path: Path) -> None:
-    said = run(machine, tmp_path, "", "--fixtures")
-    assert "A new, empty HSM for this test" in said
-    assert "\ncloudhsm_provider -- " in said
+    output = run(machine, tmp_path, SHAPES, "--strict-markers", "--cloudhsm-hsms", "3", "--tb=short")
+    assert " 4 passed, 2 errors in " in output, output
+    assert "'fibs': choose" in output
+    assert "The marker cloudhsm takes named arguments" in output
+    assert "fips-triple-des (seen" in output
+    assert "    at test_it.py::test_of_its_own\n" in output

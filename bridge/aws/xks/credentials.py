@@ -1,4 +1,4 @@
-"""The access keys with which KMS signs its requests, each in a file that KMS's console reads too."""
+"""The access keys with which KMS signs its requests. Each is a JSON file that KMS's console can also read."""
 
 from __future__ import annotations
 
@@ -17,12 +17,11 @@ _KEY = re.compile(r"[A-Z2-7]{20,30}")
 _SECRET = re.compile(r"[A-Za-z0-9/+=]{43,64}")
 _CREDENTIAL, _KEY_FIELD, _SECRET_FIELD = "XksProxyAuthenticationCredential", "AccessKeyId", "RawSecretAccessKey"
 
-PATH = "/kms/xks/v1"
-"""Of the proxy; it is in the files too."""
+PATH = "/kms/xks/v1"  # the proxy's URI path
 
 
 class Credentials:
-    """The files of a folder; a running proxy learns of each change with the next request."""
+    """The access keys in a folder. A running proxy sees each change at the next request."""
 
     def __init__(self, folder: Path) -> None:
         self.folder = folder
@@ -36,7 +35,7 @@ class Credentials:
             return {file.stem: file for file in sorted(found, key=lambda file: file.stat().st_mtime_ns)}
 
     def add(self) -> Path:
-        """Make an access key, and return its file."""
+        """Create an access key and return its file."""
         key = "".join(secrets.choice("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") for _ in range(20))
         secret = base64.b64encode(secrets.token_bytes(32)).decode()
         file = self.folder / f"{key}.json"
@@ -46,7 +45,7 @@ class Credentials:
         return file
 
     def remove(self, key: str) -> None:
-        """Remove an access key; refused with ``ARGUMENTS_BAD`` if there is none."""
+        """Remove an access key; raises ``ARGUMENTS_BAD`` if it does not exist."""
         file = self.files().get(key)
         if file is None:
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no access key {key!r} in {self.folder}.")
@@ -70,4 +69,4 @@ class Credentials:
                 return str(found[_SECRET_FIELD])
         except (ValueError, KeyError, TypeError):
             pass
-        raise HsmError(ReturnCode.DEVICE_ERROR, f"{file} is damaged: remove it, and make another access key.")
+        raise HsmError(ReturnCode.DEVICE_ERROR, f"{file} is damaged: remove it, and add another access key.")

@@ -1,4 +1,4 @@
-"""Refusals of the proxy, by the names that KMS knows (specification, "Error codes")."""
+"""The proxy's errors, with the names from the specification, "Error codes"."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ UNSUPPORTED = "UnsupportedOperationException"
 TIMEOUT = "DependencyTimeoutException"
 INTERNAL = "InternalException"
 
-_STATUS: Mapping[str, int] = {
+_HTTP_STATUS: Mapping[str, int] = {
     AUTHENTICATION: 401,
     NO_KEY: 404,
     NO_PATH: 404,
@@ -28,9 +28,8 @@ _STATUS: Mapping[str, int] = {
     UNSUPPORTED: 501,
     TIMEOUT: 503,
 }
-"""Of HTTP; 400 for all others."""
 
-OF_HSM: Mapping[ReturnCode, str] = {
+BY_RETURN_CODE: Mapping[ReturnCode, str] = {
     ReturnCode.AEAD_DECRYPT_FAILED: CIPHERTEXT,
     ReturnCode.DATA_LEN_RANGE: UNSUPPORTED,
     ReturnCode.DEVICE_BUSY: THROTTLING,
@@ -43,15 +42,13 @@ OF_HSM: Mapping[ReturnCode, str] = {
     ReturnCode.SESSION_CLOSED: STATE,
     ReturnCode.USER_NOT_LOGGED_IN: STATE,
 }
-"""What KMS is told of the HSM's refusals; ``InternalException`` of all others."""
 
-_LONGEST = 511
-"""Characters of a message."""
+_MAX_MESSAGE_LENGTH = 511
 
 
 class XksError(AwsError):
-    """A refusal, whose message, for whoever reads the logs of KMS, is printable ASCII."""
+    """An error response. The message is printable ASCII, because it goes into KMS's logs."""
 
     def __init__(self, name: str, message: str) -> None:
-        plain = "".join(char if " " <= char <= "~" else "?" for char in message)[:_LONGEST]
-        super().__init__(name, plain, _STATUS.get(name, 400))
+        plain = "".join(char if " " <= char <= "~" else "?" for char in message)[:_MAX_MESSAGE_LENGTH]
+        super().__init__(name, plain, _HTTP_STATUS.get(name, 400))

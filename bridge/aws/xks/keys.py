@@ -1,4 +1,4 @@
-"""The HSM's keys as KMS names and uses them, their ciphertexts, and the health of the HSM."""
+"""The proxy's operations on the HSM: describe a key, encrypt, decrypt, and check health."""
 
 from __future__ import annotations
 
@@ -20,16 +20,12 @@ from bridge.engine.mechanisms import MechanismType
 from bridge.engine.mechanisms.gcm import IV_BYTES
 from bridge.engine.parameters import Gcm
 
-_MOST_HSMS = 10
-"""That the description of the HSMs has."""
-
-SPEC = "AES_256"
-"""The only keys that KMS uses."""
-
+SPEC = "AES_256"  # the only key spec that KMS uses
 TAG_BYTES = 16
 _IV_BYTES = (12, 16)
-_MOST_METADATA = 20
-_MOST_AAD = 2**16 - 1
+_MAX_METADATA_BYTES = 20
+_MAX_AAD_BYTES = 2**16 - 1
+_MAX_LISTED_HSMS = 10
 
 _USES = (
     *(Attribute.ENCRYPT, Attribute.DECRYPT, Attribute.WRAP, Attribute.UNWRAP),
@@ -38,11 +34,7 @@ _USES = (
 
 
 class Sealed(NamedTuple):
-    """A ciphertext, with the names of the specification.
-
-    The ciphertext is as long as the plaintext, the HSM made the IV, and the tag has 16 bytes. ``metadata`` tells which
-    key it was; see :class:`bridge.aws.xks.keys.ExternalKeys`.
-    """
+    """A ciphertext in the parts of the specification. ``metadata`` identifies the key; see :class:`ExternalKeys`."""
 
     ciphertext: bytes
     iv: bytes
@@ -50,19 +42,19 @@ class Sealed(NamedTuple):
     metadata: bytes = b""
 
     def check(self) -> None:
-        """Refuse parts of a length that none has."""
-        if len(self.metadata) > _MOST_METADATA:
-            raise XksError(VALIDATION, f"ciphertextMetadata has more than {_MOST_METADATA} bytes.")
+        """Reject parts with an invalid length."""
+        if len(self.metadata) > _MAX_METADATA_BYTES:
+            raise XksError(VALIDATION, f"ciphertextMetadata has more than {_MAX_METADATA_BYTES} bytes.")
         if len(self.iv) not in _IV_BYTES or len(self.tag) != TAG_BYTES:
             raise XksError(CIPHERTEXT, "The initialization vector has 12 or 16 bytes, and the tag 16.")
 
     def integrity_value(self, aad: bytes) -> bytes:
-        """Return the hash by which KMS sees that nothing was damaged on the way (specification, appendix C)."""
+        """Return the hash with which KMS detects damage in transit (specification, appendix C)."""
         return hashlib.sha256(aad + self.metadata + self.iv + self.ciphertext + self.tag).digest()
 
 
-def sealed_in(fields: Fields) -> Sealed:
-    """Return the ciphertext in a request or an answer."""
+def parse_sealed(fields: Fields) -> Sealed:
+    """Return the ciphertext in a request or response."""
     return Sealed(
         fields.data("ciphertext"),
         fields.data("initializationVector"),
@@ -71,43 +63,43 @@ def sealed_in(fields: Fields) -> Sealed:
     )
 
 
-def authenticated(aad: bytes, metadata: bytes) -> bytes:
-    """Return what the HSM authenticates; with the lengths in it, neither part can be taken for the other."""
-    if len(aad) > _MOST_AAD:
-        raise XksError(UNSUPPORTED, f"additionalAuthenticatedData has more than {_MOST_AAD} bytes.")
+def encode_aad(aad: bytes, metadata: bytes) -> bytes:
+    """Return the data that the HSM authenticates. Length prefixes keep the two parts apart."""
+    if len(aad) > _MAX_AAD_BYTES:
+        raise XksError(UNSUPPORTED, f"additionalAuthenticatedData has more than {_MAX_AAD_BYTES} bytes.")
     return struct.pack(">H", len(aad)) + aad + bytes([len(metadata)]) + metadata
 
 
 class ExternalKeys:
-    """The secret keys that a session sees, by their labels.
+    """The secret keys of a session, by label.
 
-    Of several with one label the newest encrypts, and each decrypts what it has encrypted: so a key is rotated. The
-    metadata of a ciphertext is its key's check value, which is the same wherever the key is copied to.
+    If several keys have one label, the newest encrypts and each decrypts its own ciphertexts, which allows rotation.
+    The metadata of a ciphertext is its key's check value, which is the same for every copy of the key.
     """
 
     def __init__(self, session: Session) -> None:
         self._session = session
 
     def describe(self, name: str) -> tuple[str, Sequence[str]]:
-        """Return the type of the key that encrypts, and what it may do."""
-        newest = self._all(name)[-1]
+        """Return the spec and the usages of the newest key with a label."""
+        newest = self._find_keys(name)[-1]
         return _spec(newest), [use.name for use in _USES if newest.attributes.get(use)]
 
     def encrypt(self, name: str, plaintext: bytes, aad: bytes) -> Sealed:
-        """Encrypt with the newest key of a name."""
-        key = self._all(name)[-1]
+        """Encrypt with the newest key with a label."""
+        key = self._find_keys(name)[-1]
         if _spec(key) != SPEC:
-            raise XksError(KEY_USAGE, f"The key {name} is no 256-bit AES key.")
+            raise XksError(KEY_USAGE, f"The key {name} is not a 256-bit AES key.")
         metadata = _check_value(key)
-        parameter = Gcm(b"", authenticated(aad, metadata))
-        made = bytes(self._session.encrypt(key.handle, MechanismType.CLOUDHSM_AES_GCM, plaintext, parameter))
-        return Sealed(made[IV_BYTES:-TAG_BYTES], made[:IV_BYTES], made[-TAG_BYTES:], metadata)
+        parameter = Gcm(b"", encode_aad(aad, metadata))
+        output = bytes(self._session.encrypt(key.handle, MechanismType.CLOUDHSM_AES_GCM, plaintext, parameter))
+        return Sealed(output[IV_BYTES:-TAG_BYTES], output[:IV_BYTES], output[-TAG_BYTES:], metadata)
 
     def decrypt(self, name: str, sealed: Sealed, aad: bytes) -> bytes:
-        """Decrypt with the key of a name that encrypted."""
+        """Decrypt with the key that has the label and the check value in the metadata."""
         sealed.check()
-        parameter = Gcm(sealed.iv, authenticated(aad, sealed.metadata))
-        for key in self._all(name):
+        parameter = Gcm(sealed.iv, encode_aad(aad, sealed.metadata))
+        for key in self._find_keys(name):
             if _check_value(key) == sealed.metadata:
                 try:
                     data = sealed.ciphertext + sealed.tag
@@ -118,12 +110,12 @@ class ExternalKeys:
                         raise
         raise XksError(
             CIPHERTEXT,
-            "The ciphertext, its metadata, initialization vector or tag, or the additional authenticated data are not "
-            f"those of an encryption with the key {name}.",
+            f"The key {name} cannot decrypt this: the ciphertext, its metadata, initialization vector or tag, or the "
+            "additional authenticated data is wrong.",
         )
 
-    def _all(self, name: str) -> Sequence[KeyInfo]:
-        """Return the keys of a name, the newest last."""
+    def _find_keys(self, name: str) -> Sequence[KeyInfo]:
+        """Return the keys with a label, the newest last."""
         handles = self._session.find({Attribute.LABEL: name, Attribute.CLASS: ObjectClass.SECRET_KEY})
         found = [self._session.info(handle) for handle in handles]
         if not found:
@@ -140,14 +132,14 @@ def _check_value(key: KeyInfo) -> bytes:
     return value if isinstance(value, bytes) else b""
 
 
-def health(cluster: Cluster, session: Session) -> dict[str, Any]:
-    """Encrypt with a key made for it, and describe the proxy and its HSMs; raises HsmError if none encrypts."""
+def check_health(cluster: Cluster, session: Session) -> dict[str, Any]:
+    """Encrypt with a temporary key, and describe the proxy and its HSMs. Raises HsmError if no HSM works."""
     key = session.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32})
     try:
         session.encrypt(key, MechanismType.CLOUDHSM_AES_GCM, os.urandom(32), Gcm(b"", b""))
     finally:
         session.destroy(key)
-    # An HSM that cannot be reached does not tell its type, and all have the same.
+    # An unreachable HSM cannot report its type, but all HSMs have the same one.
     model = f"{cluster.settings.hsm_type} (hsmbridge {__version__})"
     fleet = [
         {
@@ -162,5 +154,5 @@ def health(cluster: Cluster, session: Session) -> dict[str, Any]:
         "xksProxyVendor": "hsmbridge",
         "xksProxyModel": f"hsmbridge xks {__version__}",
         "ekmVendor": "hsmbridge",
-        "ekmFleetDetails": fleet[:_MOST_HSMS],
+        "ekmFleetDetails": fleet[:_MAX_LISTED_HSMS],
     }

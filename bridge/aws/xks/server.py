@@ -1,4 +1,4 @@
-"""The server of the proxy: one process for a home, in the background or not."""
+"""The proxy's HTTPS server: one process per home."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from bridge.aws.http_app import application
 from bridge.aws.http_server import Connection, HttpServer, Launcher
 from bridge.aws.server_files import ServerInfo, new_server_info
 from bridge.aws.xks.credentials import PATH, Credentials
-from bridge.aws.xks.keys import ExternalKeys, health
+from bridge.aws.xks.keys import ExternalKeys, check_health
 from bridge.aws.xks.proxy import Proxy
 from bridge.ca.authority import Authority
 from bridge.cluster import Cluster
@@ -34,8 +34,7 @@ from bridge.store.errors import translate_errors
 from bridge.store.home import CERTIFICATES
 from bridge.store.sqlite import DATABASE
 
-ADDRESS = Address("127.0.0.1", 2226)
-"""Beside the ports of CloudHSM; always the same, because KMS keeps it."""
+ADDRESS = Address("127.0.0.1", 2226)  # Next to CloudHSM's ports. It is fixed, because KMS stores it.
 
 _HTTPS = 443
 _FOLDER = "xks"
@@ -44,10 +43,7 @@ _log = logging.getLogger(__name__)
 
 
 class Files(NamedTuple):
-    """The server's certificate with those up to its CA, and its private key, in PEM.
-
-    ``ca`` is the CA that clients trust; None if it is public.
-    """
+    """PEM files: the server's certificate chain, its private key, and the CA that clients trust (None if public)."""
 
     certificate: Path
     key: Path
@@ -55,22 +51,14 @@ class Files(NamedTuple):
 
 
 class Clients(NamedTuple):
-    """The clients that may connect.
-
-    ``ca`` is a PEM file with the CAs of their certificates. These have the ``name``, such as
-    ``cks.kms.eu-west-1.amazonaws.com``.
-    """
+    """Allowed clients: a PEM file with their CAs, and their common name, e.g. ``cks.kms.eu-west-1.amazonaws.com``."""
 
     ca: Path
     name: str
 
 
 class Options(NamedTuple):
-    """The options of the server.
-
-    Without ``files`` it takes those of ``hsmbridge certs``. Without ``clients`` all who sign their requests may
-    connect.
-    """
+    """Server options. ``files`` default to those of ``hsmbridge certs``. Without ``clients``, a signature suffices."""
 
     listen: Address = ADDRESS
     files: Files | None = None
@@ -78,7 +66,7 @@ class Options(NamedTuple):
 
 
 def folder_of(home: Path) -> Path:
-    """Return the proxy's folder in a home, and make it if it is not there."""
+    """Return the proxy's folder in a home, creating it if needed."""
     require_home(home)
     folder = home.resolve() / _FOLDER
     with translate_errors(home):
@@ -87,7 +75,7 @@ def folder_of(home: Path) -> Path:
 
 
 def record_of(home: Path) -> Path:
-    """Return the file in which the running proxy of a home writes its ``ServerInfo``."""
+    """Return the file in which a running proxy records its address and variables."""
     return home / _FOLDER / RECORD
 
 
@@ -97,7 +85,7 @@ def credentials(home: Path) -> Credentials:
 
 
 def verb(home: Path, passphrase: Passphrase, log_in: Callable[[Session], None], options: Options) -> Launcher:
-    """Return what starts the proxy of a home, with the crypto user whom ``log_in`` logs in."""
+    """Return the launcher of a home's proxy. ``log_in`` logs its crypto user in."""
     folder = folder_of(home)
     return Launcher("xks", folder, lambda: _Server(home.resolve(), folder, passphrase, log_in, options))
 
@@ -112,9 +100,9 @@ class _Server:
         with ExitStack() as undo:
             self._lock = HomeLock(folder, str(home / DATABASE))
             undo.callback(self._lock.release)
-            self._files = files or _own_files(home)
+            self._files = files or _default_files(home)
             self._tls = https_context(*self._files[:2], self._clients and self._clients.ca)
-            self._host = _name(self._files.certificate)
+            self._host = _host_name(self._files.certificate)
             self._credentials = credentials(home)
             if not self._credentials.files():
                 self._credentials.add()
@@ -125,16 +113,16 @@ class _Server:
             self._undo = undo.pop_all()
 
     def run(self, ready: Callable[[], None]) -> None:
-        """Serve until told to stop, and clean up."""
+        """Serve until stopped, then clean up."""
         forget_secrets()
         self._lock.write_pid()
         self._lock.write_record(self._facts())
-        check = partial(health, self._cluster, self._session)
+        check = partial(check_health, self._cluster, self._session)
         proxy = Proxy(ExternalKeys(self._session), check, self._credentials.secret)
         address = Address(*self._listener.getsockname()[:2])
         _log.info("serving", extra={"home": str(self._home), "listen": str(address)})
         try:
-            protocol = expecting(self._clients.name) if self._clients else Connection
+            protocol = _require_client_name(self._clients.name) if self._clients else Connection
             app = application(proxy.answer, proxy.refuse)
             settings = {"http": protocol, "ssl_context_factory": lambda *_: self._tls}
             HttpServer(app, ready, self._lock.has_home, **settings).serve_at(self._listener)
@@ -156,20 +144,20 @@ class _Server:
         return new_server_info(url, variables)
 
     def close(self) -> None:
-        """Let go of the lock, the address and the login; a process that serves in the background keeps them."""
+        """Release the lock, the address and the login. A background process keeps its own copies."""
         self._undo.close()
 
 
-def _own_files(home: Path) -> Files:
-    """Return the files that ``hsmbridge certs create`` made, or make them."""
+def _default_files(home: Path) -> Files:
+    """Return the files of ``hsmbridge certs create``, creating them if needed."""
     folder = home / CERTIFICATES
     if not folder.exists():
         Authority(folder).create((), datetime.now(UTC))
     return Files(folder / SERVER, folder / SERVER_KEY, folder / CA)
 
 
-def _name(certificate: Path) -> str:
-    """Return a server's first name that is no address, which KMS asks for; raises ``ARGUMENTS_BAD`` without one."""
+def _host_name(certificate: Path) -> str:
+    """Return the first DNS name in a certificate, because KMS requires a host name."""
     found = x509.load_pem_x509_certificate(certificate.read_bytes())
     try:
         names = found.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
@@ -178,21 +166,18 @@ def _name(certificate: Path) -> str:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"The certificate {certificate} names no host.") from None
 
 
-def expecting(name: str) -> type[asyncio.Protocol]:
-    """Return the protocol of connections that end at once, unless the client's certificate has this common name.
+def _require_client_name(name: str) -> type[asyncio.Protocol]:
+    """Return a protocol that drops clients without this common name (specification, "Authentication")."""
 
-    See the specification, "Authentication".
-    """
-
-    class Expecting(Connection):
+    class CheckedConnection(Connection):
         @override
         def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
             super().connection_made(transport)
             certificate = transport.get_extra_info("ssl_object").getpeercert(binary_form=True)
             subject = x509.load_der_x509_certificate(certificate).subject
-            shown = [str(each.value) for each in subject.get_attributes_for_oid(NameOID.COMMON_NAME)]
-            if shown != [name]:
-                _log.warning("a client has another certificate", extra={"names": shown})
+            names = [str(each.value) for each in subject.get_attributes_for_oid(NameOID.COMMON_NAME)]
+            if names != [name]:
+                _log.warning("a client has another certificate", extra={"names": names})
                 transport.abort()
 
-    return Expecting
+    return CheckedConnection

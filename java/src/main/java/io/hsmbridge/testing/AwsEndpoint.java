@@ -22,13 +22,13 @@ import java.util.Map;
  */
 public final class AwsEndpoint implements AutoCloseable {
 
-  private final Supply supply = new Supply("--aws");
+  private final CommandPipe pipe = new CommandPipe("--aws");
   private final URI url;
 
   AwsEndpoint() throws IOException {
-    url = URI.create(supply.ask("url").get("url"));
-    supply.ask("reset " + Supply.line());
-    Supply.ENDPOINTS.add(this);
+    url = URI.create(pipe.send("url").get("url"));
+    pipe.send("reset " + CommandPipe.quoteOptions());
+    CommandPipe.ENDPOINTS.add(this);
   }
 
   /** Returns the address of all services, such as {@code http://127.0.0.1:40123}. */
@@ -36,39 +36,39 @@ public final class AwsEndpoint implements AutoCloseable {
     return url;
   }
 
-  /** Returns the folder until the next reset, as {@code --home} of {@code hsmbridge aws add-role} and its like. */
+  /** Returns the home until the next reset, for {@code --home} of commands such as {@code hsmbridge aws add-role}. */
   public Path home() {
-    return Path.of(supply.ask("home", UncheckedIOException::new).get("home"));
+    return Path.of(pipe.send("home", UncheckedIOException::new).get("home"));
   }
 
-  /** Forgets all that was made. The address and the access keys stay. */
+  /** Deletes all resources. The address and the access keys stay valid. */
   public void reset() {
-    String uses = supply.ask("reset " + Supply.line(), UncheckedIOException::new).get("uses");
+    String uses = pipe.send("reset " + CommandPipe.quoteOptions(), UncheckedIOException::new).get("uses");
     if (uses != null) {
-      Supply.HSMS.ask("used " + uses, UncheckedIOException::new);
+      CommandPipe.HSMS.send("used " + uses, UncheckedIOException::new);
     }
   }
 
-  /** Makes an active cluster, and returns what programs need to use it. */
+  /** Creates an active cluster with a crypto user. */
   public ActiveCluster activeCluster() {
     return activeCluster(new String[0]);
   }
 
-  /** Makes an active cluster, with options as {@link TemporaryHsm#TemporaryHsm(String...)} takes them. */
+  /** Creates an active cluster with the options of {@link TemporaryHsm#TemporaryHsm(String...)}. */
   public ActiveCluster activeCluster(String... options) {
-    Map<String, String> made = supply.ask("cluster " + Supply.line(options), UncheckedIOException::new);
+    Map<String, String> info = pipe.send("cluster " + CommandPipe.quoteOptions(options), UncheckedIOException::new);
     return new ActiveCluster(
-        made.get("cluster"), Path.of(made.get("home")), made.get("user"), made.get("password"), Path.of(made.get("ca")));
+        info.get("cluster"), Path.of(info.get("home")), info.get("user"), info.get("password"), Path.of(info.get("ca")));
   }
 
   /** Ends the process, and removes all clusters. */
   @Override
   public void close() {
-    if (Supply.ENDPOINTS.remove(this)) {
+    if (CommandPipe.ENDPOINTS.remove(this)) {
       reset();
     }
     try {
-      supply.end();
+      pipe.end();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -77,8 +77,8 @@ public final class AwsEndpoint implements AutoCloseable {
   /**
    * A cluster with a crypto user.
    *
-   * @param home its folder, which the system property {@code hsmbridge.home} names to {@code new CloudHsmProvider()}
-   * @param authority the file of the customer's CA, by which clients know the cluster
+   * @param home its folder; set the system property {@code hsmbridge.home} to it before you create a provider
+   * @param authority the file of the customer's CA, with which clients verify the cluster
    */
   public record ActiveCluster(String identifier, Path home, String user, String password, Path authority) {
 

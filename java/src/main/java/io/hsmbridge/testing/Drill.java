@@ -1,12 +1,12 @@
 package io.hsmbridge.testing;
 
-/** What goes wrong in {@link TemporaryHsm#drill}. */
+/** The fault of a {@link TemporaryHsm#drill}. */
 public enum Drill {
   /** Each HSM in turn cannot be reached, and comes back. */
   LOSE_HSM,
   /** Each HSM in turn cannot be reached, and a new one at another address takes its place. */
   REPLACE_HSM,
-  /** The HSMs refuse an operation once more often than AWS's client tries it again. */
+  /** The HSMs refuse an operation one more time than AWS's client retries it. */
   THROTTLE,
   /** The HSMs refuse all logins, as if the password were wrong. */
   REFUSE_LOGIN;

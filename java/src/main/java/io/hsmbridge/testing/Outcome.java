@@ -3,13 +3,13 @@ package io.hsmbridge.testing;
 import java.util.List;
 
 /**
- * What a program did in a {@link Drill}: how many of its calls succeeded during the fault, all exceptions that it threw,
- * whether it worked again afterwards, how long its calls took until then, and how many logins were refused.
+ * The result of a {@link Drill}. {@code succeeded} counts calls during the fault, and {@code logins} the refused logins.
+ * {@code recovered} is whether the program worked again afterwards; {@code seconds} is the time of all calls until then.
  */
 public record Outcome(
     int calls, int succeeded, List<Exception> errors, boolean recovered, double seconds, int logins, String sentence) {
 
-  /** Tells whether all calls returned. */
+  /** Returns whether all calls succeeded. */
   public boolean survived() {
     return errors.isEmpty();
   }

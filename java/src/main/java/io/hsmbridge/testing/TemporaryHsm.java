@@ -33,13 +33,13 @@ import javax.security.auth.login.LoginException;
  * With JUnit 4 and TestNG, make it before each test and close it after.
  *
  * <p>Until it is closed, the system properties {@code HSM_USER} and {@code HSM_PASSWORD} are those of its crypto user,
- * so that providers which the tested program makes use the same HSM. As JCA's list of providers is the JVM's, a JVM has
+ * so that providers created by the tested program use the same HSM. JCA's provider list is global, so a JVM has only
  * one such HSM at a time.
  */
 public final class TemporaryHsm implements AutoCloseable {
 
   private static final String NAME = CloudHsmProvider.PROVIDER_NAME;
-  private static final AtomicBoolean TAKEN = new AtomicBoolean();
+  private static final AtomicBoolean IN_USE = new AtomicBoolean();
 
   private final AtomicBoolean open = new AtomicBoolean(true);
   private final Map<String, String> properties = new HashMap<>();
@@ -52,21 +52,21 @@ public final class TemporaryHsm implements AutoCloseable {
   private Connection connection;
 
   /**
-   * Makes the HSM and registers its provider behind all others; one of the same name comes back when this is closed.
+   * Creates the HSM and registers its provider last. A provider of the same name is restored on close.
    *
-   * @throws IllegalStateException if this JVM has one that is not closed, or none can be made; the message says why
+   * @throws IllegalStateException if this JVM already has an open one, or it cannot be created
    */
   public TemporaryHsm() {
     this(new String[0]);
   }
 
-  /** Makes one with options of {@code hsmbridge temporary}, such as {@code "--mode", "fips", "--as-aws"}. */
+  /** Creates one with options of {@code hsmbridge temporary}, such as {@code "--mode", "fips", "--as-aws"}. */
   public TemporaryHsm(String... options) {
     if (Locator.isHosted()) {
       throw new IllegalStateException(
           "Python hosts this JVM, and its programs use the HSM of the host: run these tests with plain java.");
     }
-    if (TAKEN.getAndSet(true)) {
+    if (IN_USE.getAndSet(true)) {
       throw new IllegalStateException(
           "This JVM has a TemporaryHsm that is not closed: close it after each test, and run tests that have one in"
               + " turn, or in several JVMs.");
@@ -74,13 +74,13 @@ public final class TemporaryHsm implements AutoCloseable {
     displaced = Security.getProvider(NAME);
     position = Arrays.asList(Security.getProviders()).indexOf(displaced) + 1;
     try {
-      Map<String, String> made = Supply.HSMS.ask(Supply.line(options));
-      home = Path.of(made.get("home"));
-      user = made.get("user");
-      password = made.get("password");
+      Map<String, String> info = CommandPipe.HSMS.send(CommandPipe.quoteOptions(options));
+      home = Path.of(info.get("home"));
+      user = info.get("user");
+      password = info.get("password");
     } catch (IOException e) {
-      TAKEN.set(false);
-      throw new IllegalStateException("No HSM can be made: " + e.getMessage(), e);
+      IN_USE.set(false);
+      throw new IllegalStateException("Cannot create an HSM: " + e.getMessage(), e);
     }
     try {
       Optional<String> test =
@@ -89,10 +89,10 @@ public final class TemporaryHsm implements AutoCloseable {
       Files.writeString(home.resolve("test"), test.orElse(""));
       // The user's own configuration may lead to another HSM.
       Path configuration = Files.writeString(home.resolve("cloudhsm-jce.cfg"), "{}");
-      set("hsmbridge.config", configuration.toString());
-      set("hsmbridge.home", home.toString());
-      set("HSM_USER", user);
-      set("HSM_PASSWORD", password);
+      setProperty("hsmbridge.config", configuration.toString());
+      setProperty("hsmbridge.home", home.toString());
+      setProperty("HSM_USER", user);
+      setProperty("HSM_PASSWORD", password);
       connection = Connection.open();
       connection.useSystemLogin();
       Connection.lendToNextProvider(connection);
@@ -105,7 +105,7 @@ public final class TemporaryHsm implements AutoCloseable {
     Security.addProvider(provider);
   }
 
-  private void set(String name, String value) {
+  private void setProperty(String name, String value) {
     properties.put(name, System.getProperty(name));
     System.setProperty(name, value);
   }
@@ -113,7 +113,7 @@ public final class TemporaryHsm implements AutoCloseable {
   /**
    * Starts an empty AWS, for tests of programs that use CloudHSM's API or KMS. Close it after them.
    *
-   * @throws IllegalStateException if it does not start; the message says why
+   * @throws IllegalStateException if it does not start
    */
   public static AwsEndpoint aws() {
     try {
@@ -128,7 +128,7 @@ public final class TemporaryHsm implements AutoCloseable {
     return provider;
   }
 
-  /** Returns the absolute folder of the HSM; {@code HSMBRIDGE_HOME} names it to programs that the test starts. */
+  /** Returns the absolute folder of the HSM; set {@code HSMBRIDGE_HOME} to it for programs that the test starts. */
   public Path home() {
     return home;
   }
@@ -144,18 +144,17 @@ public final class TemporaryHsm implements AutoCloseable {
   }
 
   /**
-   * Orders that something goes wrong with the HSM, in place of what was ordered before. Programs meet it with their next
-   * operation.
+   * Replaces the current faults of the HSM. They apply from the next operation.
    *
    * @param options those of {@code hsmbridge fault}, such as {@code "--fail", "sign"} or {@code "--clear"}
-   * @throws IllegalArgumentException if the command has no such options; the message says why
+   * @throws IllegalArgumentException if the command has no such options
    */
   public void fault(String... options) {
-    ask(String.join(" ", options), e -> new IllegalArgumentException("No fault is ordered: " + e.getMessage(), e));
+    send(String.join(" ", options), e -> new IllegalArgumentException("Cannot inject the fault: " + e.getMessage(), e));
   }
 
   /**
-   * Calls a program before, during and after a fault. In the end no fault is left, whatever the program does.
+   * Calls a program before, during and after a fault. The fault is always removed at the end.
    *
    * @param program such as {@code () -> service.sign(data)}; an {@link Error} of it ends the drill
    * @throws AssertionError if the program never met the fault, or failed before it
@@ -166,8 +165,8 @@ public final class TemporaryHsm implements AutoCloseable {
         e -> {
           throw new AssertionError(e.getMessage(), errors.isEmpty() ? null : errors.get(0));
         };
-    Map<String, String> said = ask("drill " + drill, failure);
-    while (said.containsKey("call")) {
+    Map<String, String> response = send("drill " + drill, failure);
+    while (response.containsKey("call")) {
       String result = "stop";
       try {
         program.call();
@@ -176,33 +175,33 @@ public final class TemporaryHsm implements AutoCloseable {
         errors.add(e);
         result = "threw " + e;
       } finally {
-        said = Supply.HSMS.ask(result, failure);
+        response = CommandPipe.HSMS.send(result, failure);
       }
     }
     return new Outcome(
-        Integer.parseInt(said.get("calls")),
-        Integer.parseInt(said.get("succeeded")),
+        Integer.parseInt(response.get("calls")),
+        Integer.parseInt(response.get("succeeded")),
         List.copyOf(errors),
-        Boolean.parseBoolean(said.get("recovered")),
-        Double.parseDouble(said.get("seconds")),
-        Integer.parseInt(said.get("logins")),
-        said.get("sentence"));
+        Boolean.parseBoolean(response.get("recovered")),
+        Double.parseDouble(response.get("seconds")),
+        Integer.parseInt(response.get("logins")),
+        response.get("sentence"));
   }
 
-  /** Returns what {@code hsmbridge report} says of this HSM; the JVM prints the report of all when it ends. */
+  /** Returns the output of {@code hsmbridge report} for this HSM. The JVM prints a report of all HSMs at exit. */
   public String report() {
-    return ask("report", IllegalStateException::new).get("text");
+    return send("report", IllegalStateException::new).get("text");
   }
 
-  private Map<String, String> ask(String request, Function<IOException, RuntimeException> failure) {
-    return Supply.HSMS.ask(home.getFileName() + " " + request, failure);
+  private Map<String, String> send(String request, Function<IOException, RuntimeException> failure) {
+    return CommandPipe.HSMS.send(home.getFileName() + " " + request, failure);
   }
 
   /**
    * Removes the HSM with all its keys, and every provider of the name {@code CloudHSM} that the test registered.
    * Closing twice does nothing.
    *
-   * @throws IllegalStateException if the HSM cannot be removed; the message says why
+   * @throws IllegalStateException if the HSM cannot be removed
    */
   @Override
   public void close() {
@@ -210,7 +209,7 @@ public final class TemporaryHsm implements AutoCloseable {
       return;
     }
     if (connection != null) {
-      // Else its sockets would stay until the provider is garbage.
+      // Otherwise its sockets stay open until the provider is garbage-collected.
       connection.engine().close();
     }
     Security.removeProvider(NAME);
@@ -226,11 +225,11 @@ public final class TemporaryHsm implements AutoCloseable {
           }
         });
     try {
-      Supply.HSMS.ask(home.getFileName().toString());
+      CommandPipe.HSMS.send(home.getFileName().toString());
     } catch (IOException e) {
       throw new IllegalStateException("The HSM in " + home + " cannot be removed: " + e.getMessage(), e);
     } finally {
-      TAKEN.set(false);
+      IN_USE.set(false);
     }
   }
 }

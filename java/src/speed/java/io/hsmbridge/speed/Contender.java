@@ -20,7 +20,7 @@ import javax.crypto.KeyGenerator;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
-/** A provider, or several that stand for one, and keys in it that are made once. */
+/** The providers of one contender, and the keys that all threads share. */
 final class Contender {
 
   private static final int TAG_BITS = 128;
@@ -36,8 +36,8 @@ final class Contender {
     this.providers = providers;
   }
 
-  /** Makes a contender; the PIN of SoftHSM2's token is in the environment, as are hsmbridge's credentials. */
-  static Contender named(String name, String configuration) throws Exception {
+  /** Creates a contender. SoftHSM2's PIN and hsmbridge's credentials come from the environment. */
+  static Contender create(String name, String configuration) throws Exception {
     switch (name) {
       case "hsmbridge":
         Provider hosted = Security.getProvider("CloudHSM");
@@ -55,7 +55,6 @@ final class Contender {
     }
   }
 
-  /** Returns the provider that has a service. */
   Provider provider(String type, String algorithm) throws GeneralSecurityException {
     for (Provider provider : providers) {
       if (provider.getService(type, algorithm) != null) {
@@ -65,7 +64,6 @@ final class Contender {
     throw new GeneralSecurityException(name + " has no " + type + " " + algorithm + ".");
   }
 
-  /** Returns the key pair that all threads use. */
   synchronized KeyPair pair(String algorithm) throws GeneralSecurityException {
     if (!pairs.containsKey(algorithm)) {
       pairs.put(algorithm, pairGenerator(algorithm).generateKeyPair());
@@ -83,22 +81,14 @@ final class Contender {
     return generator;
   }
 
-  /** Returns the secret key of 256 bits that all threads use. */
   synchronized Key secret(String algorithm) throws GeneralSecurityException {
-    Key key = secrets.get(algorithm);
-    if (key == null) {
-      key = newSecret(algorithm);
+    if (!secrets.containsKey(algorithm)) {
+      // Only hsmbridge generates HMAC keys. SunPKCS11 copies a software key to the token on first use.
+      boolean generate = algorithm.equals("AES") || name.equals("hsmbridge");
+      Key key = generate ? secretGenerator(algorithm).generateKey() : new SecretKeySpec(new byte[32], "HmacSHA256");
       secrets.put(algorithm, key);
     }
-    return key;
-  }
-
-  private Key newSecret(String algorithm) throws GeneralSecurityException {
-    if (!algorithm.equals("AES") && !name.equals("hsmbridge")) {
-      // SunPKCS11 takes the key to the token when it is first used.
-      return new SecretKeySpec(new byte[32], "HmacSHA256");
-    }
-    return secretGenerator(algorithm).generateKey();
+    return secrets.get(algorithm);
   }
 
   KeyGenerator secretGenerator(String algorithm) throws GeneralSecurityException {
@@ -116,7 +106,7 @@ final class Contender {
     throw new GeneralSecurityException(name + " has no Cipher " + transformation + ".");
   }
 
-  /** Begins an encryption with an IV that was never used: the HSM makes its own, others are given a counter. */
+  /** Starts an encryption with a fresh IV. The HSM generates its own; other providers get a counter. */
   void initGcm(Cipher cipher) throws GeneralSecurityException {
     Key key = secret("AES");
     if (name.equals("hsmbridge")) {
@@ -127,7 +117,7 @@ final class Contender {
     cipher.init(Cipher.ENCRYPT_MODE, key, new GCMParameterSpec(TAG_BITS, iv));
   }
 
-  /** Ends a key that was generated for nothing but the measurement; other providers leave theirs to the collector. */
+  /** Destroys a generated key. Other providers leave theirs to the garbage collector. */
   void discard(Key key) throws Exception {
     if (name.equals("hsmbridge")) {
       ((javax.security.auth.Destroyable) key).destroy();

@@ -14,58 +14,54 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Measures operations of one JCE provider. Arguments: {@code hsmbridge}, {@code jdk}, or {@code softhsm2} with the path
- * of SunPKCS11's configuration. Each line of standard input is a batch: operation, size, threads, milliseconds; the
- * answer is how often the operation was done and the nanoseconds that it took, or what went wrong after an exclamation
- * mark. An operation whose name begins with {@code engine:} is done without JCA, by a call of the engine.
+ * Measures one JCE provider: {@code hsmbridge}, {@code jdk}, or {@code softhsm2} with SunPKCS11's configuration file.
+ * Each input line is a batch: operation, size, threads, milliseconds. The response is the count and the nanoseconds, or
+ * an exclamation mark and an error. An operation with the prefix {@code engine:} calls the engine without JCA.
  */
 public final class Speed {
 
   private static final String ENGINE = "engine:";
 
-  /** Threads that stay, as those of servers do: what a provider keeps for a thread is made once. */
+  /** Long-lived threads, as in a server, so that a provider sets up its per-thread state only once. */
   private static final ExecutorService POOL =
       new ThreadPoolExecutor(0, Integer.MAX_VALUE, Long.MAX_VALUE, TimeUnit.NANOSECONDS, new SynchronousQueue<>());
 
-  private final Contender contender;
-  private final EngineWorks engine = new EngineWorks();
+  private static final EngineOperations ENGINE_OPERATIONS = new EngineOperations();
 
-  private Speed(Contender contender) {
-    this.contender = contender;
-  }
+  private Speed() {}
 
-  /** Answers batches until standard input ends. */
+  /** Runs batches until standard input ends. */
   public static void main(String[] args) throws Exception {
-    Speed speed = new Speed(Contender.named(args[0], args.length > 1 ? args[1] : null));
+    Contender contender = Contender.create(args[0], args.length > 1 ? args[1] : null);
     BufferedReader batches = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = batches.readLine(); line != null; line = batches.readLine()) {
-      System.out.println(speed.answer(line.split(" ")));
+      System.out.println(runBatch(contender, line.split(" ")));
       System.out.flush();
     }
     System.exit(0);
   }
 
-  private String answer(String[] batch) {
+  private static String runBatch(Contender contender, String[] batch) {
     try {
-      List<Work> works = new ArrayList<>();
+      List<Operation> operations = new ArrayList<>();
       for (int i = 0; i < Integer.parseInt(batch[2]); i++) {
-        works.add(work(batch[0], Integer.parseInt(batch[1])));
+        operations.add(create(contender, batch[0], Integer.parseInt(batch[1])));
       }
-      return run(works, Long.parseLong(batch[3]));
+      return run(operations, Long.parseLong(batch[3]));
     } catch (ExecutionException e) {
-      return refusal(e.getCause());
+      return formatError(e.getCause());
     } catch (Exception | OutOfMemoryError e) {
-      return refusal(e);
+      return formatError(e);
     }
   }
 
-  /** Runs each work in a thread of its own until the time is over, and returns the answer. */
-  private static String run(List<Work> works, long milliseconds) throws Exception {
+  /** Runs each operation in its own thread until the time is over, and returns the response. */
+  private static String run(List<Operation> operations, long milliseconds) throws Exception {
     long start = System.nanoTime();
     long end = start + milliseconds * 1_000_000;
     List<Callable<Long>> tasks = new ArrayList<>();
-    for (Work work : works) {
-      tasks.add(() -> repeat(work, end));
+    for (Operation operation : operations) {
+      tasks.add(() -> repeat(operation, end));
     }
     long done = 0;
     for (Future<Long> result : POOL.invokeAll(tasks)) {
@@ -75,23 +71,23 @@ public final class Speed {
     return done + " " + nanoseconds;
   }
 
-  private static long repeat(Work work, long end) throws Exception {
+  private static long repeat(Operation operation, long end) throws Exception {
     long done = 0;
     do {
-      work.run();
+      operation.run();
       done++;
     } while (System.nanoTime() - end < 0);
     return done;
   }
 
-  private static String refusal(Throwable cause) {
+  private static String formatError(Throwable cause) {
     return ("! " + cause).replace('\n', ' ');
   }
 
-  private Work work(String operation, int size) throws Exception {
+  private static Operation create(Contender contender, String operation, int size) throws Exception {
     if (operation.startsWith(ENGINE)) {
-      return engine.make(operation.substring(ENGINE.length()), size);
+      return ENGINE_OPERATIONS.create(operation.substring(ENGINE.length()), size);
     }
-    return Works.make(operation, contender, size);
+    return JcaOperations.create(operation, contender, size);
   }
 }

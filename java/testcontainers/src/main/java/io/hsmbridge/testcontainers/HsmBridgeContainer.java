@@ -47,20 +47,12 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> {
   private final String password = UUID.randomUUID().toString().replace("-", "");
   private String authority;
 
-  /**
-   * Makes a container that has not started.
-   *
-   * @param image the name of the image
-   */
+  /** Creates a container from the named image, without starting it. */
   public HsmBridgeContainer(String image) {
     this(DockerImageName.parse(image));
   }
 
-  /**
-   * Makes a container that has not started.
-   *
-   * @param image the name of the image
-   */
+  /** Creates a container from the image, without starting it. */
   public HsmBridgeContainer(DockerImageName image) {
     super(image);
     withExposedPorts(API, HSM);
@@ -94,13 +86,13 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> {
     return withEnv(AS_AWS, "limits");
   }
 
-  /** Adds files or folders that describe a cluster, whose twin this is; {@link #getUser()} is then one of its users. */
+  /** Makes this a twin of the cluster that the files or folders describe. {@link #getUser()} is one of its users. */
   public HsmBridgeContainer withTwin(Path... files) {
     for (Path file : files) {
       if (!Files.exists(file)) {
         throw new IllegalArgumentException("There is no file or folder " + file.toAbsolutePath() + " for the twin.");
       }
-      // Messages have the file's name, and whoever the container's user is can read it.
+      // Keep the file's name for messages, and make the file readable for any container user.
       String inside = "/twin-" + twin.size() + "-" + String.valueOf(file.getFileName()).replace(':', '-');
       withCopyFileToContainer(MountableFile.forHostPath(file, 0555), inside);
       twin.add(inside);
@@ -108,9 +100,9 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> {
     return twin.isEmpty() ? this : withEnv(TWIN, String.join(":", twin));
   }
 
-  /** Returns what programs have used that AWS refuses or lacks, as {@code hsmbridge report} prints it. */
+  /** Returns the output of {@code hsmbridge report}: the features used that AWS refuses or lacks. */
   public String report() {
-    return printed("hsmbridge", "report");
+    return runInContainer("hsmbridge", "report");
   }
 
   @Override
@@ -122,7 +114,7 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> {
 
   @Override
   protected void containerIsStarted(InspectContainerResponse info) {
-    String login = printed("hsmbridge", "aws", "login");
+    String login = runInContainer("hsmbridge", "aws", "login");
     Matcher certificate = CERTIFICATE.matcher(login);
     Matcher name = USER.matcher(login);
     if (!certificate.find() || !name.find()) {
@@ -143,7 +135,7 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> {
     }
   }
 
-  private String printed(String... command) {
+  private String runInContainer(String... command) {
     try {
       ExecResult result = execInContainer(command);
       if (result.getExitCode() != 0) {
@@ -158,53 +150,33 @@ public class HsmBridgeContainer extends GenericContainer<HsmBridgeContainer> {
     }
   }
 
-  /**
-   * Returns the address of AWS's services.
-   *
-   * @return such as {@code http://localhost:32768}
-   */
+  /** Returns the address of AWS's services, such as {@code http://localhost:32768}. */
   public URI getEndpoint() {
     return URI.create("http://" + getHost() + ":" + getMappedPort(API));
   }
 
-  /**
-   * Returns the port of the cluster, on {@link #getHost()}.
-   *
-   * @return the port that Docker chose
-   */
+  /** Returns the mapped port of the cluster on {@link #getHost()}. */
   public int getHsmPort() {
     return getMappedPort(HSM);
   }
 
-  /**
-   * Returns the CA by which clients know the cluster.
-   *
-   * @return its certificate in PEM
-   */
+  /** Returns the PEM certificate of the CA with which clients verify the cluster. */
   public String getCertificateAuthority() {
     return authority;
   }
 
-  /**
-   * Returns the name of the crypto user.
-   *
-   * @return for {@code HSM_USER}
-   */
+  /** Returns the name of the crypto user, for {@code HSM_USER}. */
   public String getUser() {
     return user;
   }
 
-  /**
-   * Returns the password of the crypto user, which is random.
-   *
-   * @return for {@code HSM_PASSWORD}
-   */
+  /** Returns the random password of the crypto user, for {@code HSM_PASSWORD}. */
   public String getPassword() {
     return password;
   }
 
   /**
-   * Lets providers that this JVM makes from now on use the cluster and log in: sets the system properties
+   * Points new providers in this JVM to the cluster and logs them in. Sets the system properties
    * {@code hsmbridge.config}, {@code HSM_USER} and {@code HSM_PASSWORD}.
    */
   public void configureProvider() {

@@ -6,7 +6,7 @@ import org.springframework.boot.testcontainers.service.connection.ContainerConne
 import org.springframework.context.weaving.LoadTimeWeaverAware;
 import org.springframework.instrument.classloading.LoadTimeWeaver;
 
-/** Lets Spring Boot's {@code @ServiceConnection} call {@link HsmBridgeContainer#configureProvider()}. */
+/** Makes Spring Boot's {@code @ServiceConnection} call {@link HsmBridgeContainer#configureProvider()}. */
 final class ServiceConnectionFactory extends ContainerConnectionDetailsFactory<HsmBridgeContainer, ConnectionDetails> {
 
   @Override
@@ -15,7 +15,7 @@ final class ServiceConnectionFactory extends ContainerConnectionDetailsFactory<H
   }
 
   /**
-   * A bean that must come before all that make a provider, though none of them depends on it. Spring makes beans that
+   * This bean must exist before any bean creates a provider, though none depends on it. Spring creates beans that
    * are {@code LoadTimeWeaverAware} first: see {@code AbstractApplicationContext.finishBeanFactoryInitialization}.
    */
   private static final class Details extends ContainerConnectionDetails<HsmBridgeContainer>

@@ -1,4 +1,4 @@
-"""Opens the home of the environment, signs once, and prints what that took: ``python -m bridge.speed.opening``."""
+"""A program that times opening ``$HSMBRIDGE_HOME`` up to the first signature."""
 
 from __future__ import annotations
 
@@ -13,18 +13,17 @@ from bridge.store import default_home, open_home
 
 
 def main() -> None:
-    """Print seconds from before the opening to the first signature, keys, and the process's memory in MiB."""
+    """Print the seconds, the number of keys and the peak memory as JSON."""
     began = time.perf_counter()
     session = open_home(default_home()).open_session()
     session.login(Role.CRYPTO_USER, os.environ["HSM_USER"], os.environ["HSM_PASSWORD"].encode())
     (key,) = session.find({Attribute.LABEL: "signer", Attribute.CLASS: ObjectClass.PRIVATE_KEY})
     session.sign(key, MechanismType.ECDSA, bytes(32))
     seconds = time.perf_counter() - began
-    print(json.dumps({"seconds": seconds, "keys": len(session.find({})), "memory": _most_memory()}))
+    print(json.dumps({"seconds": seconds, "keys": len(session.find({})), "memory": _peak_memory_mib()}))
 
 
-def _most_memory() -> float:
-    """Return the most memory that this process had, in MiB."""
+def _peak_memory_mib() -> float:
     if sys.platform == "linux":
         # On Linux ru_maxrss includes the parent's memory, through fork and exec.
         with open("/proc/self/status", encoding="ascii") as status:

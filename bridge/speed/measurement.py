@@ -1,4 +1,4 @@
-"""Measure contenders in turns, so that a slow moment of the machine hits them all, and lay the results out."""
+"""Measure contenders in turns, so that a slow moment of the machine affects all of them, and format the results."""
 
 from __future__ import annotations
 
@@ -10,16 +10,14 @@ from typing import Any, NamedTuple
 from bridge.speed.contenders import Contender
 from bridge.speed.operations import BUFFER, MIB, OPERATIONS, TRANSPORTS, Case
 
-FEWEST_ROUNDS = 5
+MIN_ROUNDS = 5
 _WARM_UP_BATCHES = 3
-_WARM_UP_CALLS = 10_000
-"""How often a JVM must run something before it has compiled it as well as it can."""
-_WARM_UP_ROUNDS = 2
-"""How many times as long as it is measured a contender may take to warm up."""
+_WARM_UP_CALLS = 10_000  # After this many calls, a JVM has fully compiled the code.
+_MAX_WARM_UP_FACTOR = 2  # The warm-up takes at most this many times as long as the measurement.
 
 
 class Result(NamedTuple):
-    """The rates of a case: how often a second each contender did it, round by round, and who is ``unable`` to."""
+    """Operations per second by contender and round. ``unable`` lists the contenders that do not support the case."""
 
     case: Case
     rates: dict[str, list[float]]
@@ -30,11 +28,11 @@ class Result(NamedTuple):
         return statistics.median(self.rates[name])
 
     def spread(self, name: str) -> float:
-        """Return by how much of the median a contender's best round differs from its worst."""
+        """Return the spread of a contender's rates."""
         return spread(self.rates[name])
 
     def time_ratio(self, ours: str, theirs: str) -> Ratio:
-        """Return the ratio of the times that one operation takes; that of the rates is the reverse one."""
+        """Return our time per operation divided by theirs."""
         return ratio(self.rates[theirs], self.rates[ours])
 
 
@@ -46,67 +44,66 @@ class Ratio(NamedTuple):
 
 
 def ratio(some: Sequence[float], others: Sequence[float]) -> Ratio:
-    """Compare what was measured of two contenders, round by round."""
+    """Compare the measurements of two contenders, round by round."""
     rounds = [one / other for one, other in zip(some, others, strict=True)]
     return Ratio(statistics.median(some) / statistics.median(others), spread(rounds))
 
 
 def spread(values: Sequence[float]) -> float:
-    """Return by how much of their median the largest of some values differs from the smallest."""
+    """Return the range of the values as a fraction of their median."""
     return (max(values) - min(values)) / statistics.median(values)
 
 
 class Effort(NamedTuple):
-    """The length of a measurement: how many turns each contender has, and the seconds of each."""
+    """The length of a measurement: the number of rounds, and the seconds per contender in each round."""
 
-    rounds: int = FEWEST_ROUNDS
+    rounds: int = MIN_ROUNDS
     seconds: float = 1.0
 
 
-Progress = Callable[[str, int, int], None]
-"""Told what is measured now, how many turns are over, and how many there are."""
+Progress = Callable[[str, int, int], None]  # current task, steps done, total steps
 
 
 def measure(cases: Sequence[Case], contenders: Sequence[Contender], effort: Effort, progress: Progress) -> list[Result]:
-    """Let the contenders take turns at each case; return for each the rates of those that do it."""
-    # Everything once, so that a refusal comes before the long measurement.
+    """Measure each case with all contenders that support it."""
+    # Run everything once, so that an error comes before the long measurement.
     for case in cases:
         for contender in contenders:
-            if contender.warms_up and contender.does(case):
+            if contender.warms_up and contender.supports(case):
                 contender.rate(case, 0)
     results = []
     for number, case in enumerate(cases):
-        able = [contender for contender in contenders if contender.does(case)]
+        capable = [contender for contender in contenders if contender.supports(case)]
         progress(str(case), number, len(cases))
-        for contender in able:
+        for contender in capable:
             if contender.warms_up:
                 warm_up(functools.partial(contender.rate, case, effort.seconds), case, effort)
-        rates: dict[str, list[float]] = {contender.name: [] for contender in able}
-        for turn in range(effort.rounds if able else 0):
-            first = turn % len(able)
-            for contender in [*able[first:], *able[:first]]:
+        rates: dict[str, list[float]] = {contender.name: [] for contender in capable}
+        for turn in range(effort.rounds if capable else 0):
+            first = turn % len(capable)
+            for contender in [*capable[first:], *capable[:first]]:
                 rates[contender.name].append(contender.rate(case, effort.seconds))
-        results.append(Result(case, rates, tuple(each.name for each in contenders if each not in able)))
+        results.append(Result(case, rates, tuple(each.name for each in contenders if each not in capable)))
     return results
 
 
 def warm_up(turn: Callable[[], float], case: Case, effort: Effort) -> None:
-    """Let a JVM get quick at a case; ``turn`` runs one turn, and returns its rate."""
+    """Run a case until the JVM has compiled it. ``turn`` runs one turn and returns its rate."""
     streams = OPERATIONS[case.operation].sizes[0] >= MIB
     pieces = max(1, case.size // BUFFER) if streams else 1
     calls = 0.0
-    for batch in range(_WARM_UP_ROUNDS * effort.rounds):
+    for batch in range(_MAX_WARM_UP_FACTOR * effort.rounds):
         if batch >= _WARM_UP_BATCHES and calls >= _WARM_UP_CALLS:
             return
         calls += turn() * effort.seconds * pieces
 
 
 def table(results: Sequence[Result]) -> str:
-    """Lay results out: a block a case, a line a contender, and what our times are of its."""
-    return "\n\n".join(_block(result) for result in results)
+    """Format results with one block per case and one line per contender."""
+    return "\n\n".join(_format_result(result) for result in results)
 
 
-def _block(result: Result) -> str:
+def _format_result(result: Result) -> str:
     ours = [name for name in TRANSPORTS if name in result.rates]
     peers = [name for name in result.rates if name not in TRANSPORTS]
     compared = ours if peers else []
@@ -115,21 +112,19 @@ def _block(result: Result) -> str:
     lines.append(f"  {'':<14}{'time':>12}{'a second':>14}{'spread':>9}{heads}")
     for name in [*ours, *peers]:
         ratios = (f"{result.time_ratio(each, name).value:.2f}" if name in peers else "" for each in compared)
-        lines.append(
-            f"  {name:<14}{_time(result, name):>12}{_rate(result, name):>14}{f'±{result.spread(name) / 2:.0%}':>9}"
-            + "".join(f"{ratio:>17}" for ratio in ratios)
-        )
-    lines += [f"  {name:<14}does not do this" for name in result.unable]
+        figures = f"{_time_text(result, name):>12}{_rate_text(result, name):>14}{f'±{result.spread(name) / 2:.0%}':>9}"
+        lines.append(f"  {name:<14}{figures}" + "".join(f"{ratio:>17}" for ratio in ratios))
+    lines += [f"  {name:<14}does not support this" for name in result.unable]
     return "\n".join(line.rstrip() for line in lines)
 
 
-def _time(result: Result, name: str) -> str:
-    """Return what one operation takes: with several threads, of all of them together."""
+def _time_text(result: Result, name: str) -> str:
+    """Format the time per operation; with several threads, the inverse of their total rate."""
     microseconds = 1e6 / result.rate(name)
     return f"{microseconds / 1000:,.1f} ms" if microseconds >= 10_000 else f"{microseconds:,.1f} µs"
 
 
-def _rate(result: Result, name: str) -> str:
+def _rate_text(result: Result, name: str) -> str:
     rate = result.rate(name)
     if result.case.size >= MIB:
         return f"{rate * result.case.size / MIB:,.0f} MiB"
@@ -137,7 +132,7 @@ def _rate(result: Result, name: str) -> str:
 
 
 def as_json(results: Sequence[Result]) -> list[dict[str, Any]]:
-    """Return results as JSON holds them; rates are operations a second, ``time_ratios`` ours to theirs."""
+    """Return results for ``--json``. Rates are operations per second, and ``time_ratios`` are ours to theirs."""
     return [
         {
             "operation": result.case.operation,

@@ -12,38 +12,30 @@ import java.util.HashMap;
 import java.util.Map;
 
 /** Operations without JCA: calls of the engine, in this process or through a daemon. */
-final class EngineWorks {
+final class EngineOperations {
 
   private static final byte[] P256 = {6, 8, 42, (byte) 0x86, 72, (byte) 0xce, 61, 3, 1, 7};
   private static final int TAG_BITS = 128;
   private static final int DIGEST = 32;
-
-  /** Of PKCS#1 v1.5: the DigestInfo of SHA-256. */
-  private static final int DIGEST_INFO = 51;
-
-  /** Bytes of a stream that are encrypted at once, and of an IV. */
-  private static final int BUFFER = 1 << 16;
-
+  private static final int DIGEST_INFO = 51; // of SHA-256, for PKCS#1 v1.5
   private static final int IV = 16;
 
-  /** The keys that every turn uses, by the mechanism that made each: a new one would be read and parsed in the turn. */
+  /** Keys by generation mechanism. They are reused, because loading a new key would add to the measured time. */
   private final Map<Long, Long> keys = new HashMap<>();
 
   private Engine engine;
 
-  Work make(String operation, int size) throws Exception {
+  Operation create(String operation, int size) throws Exception {
     if (engine == null) {
       Engine opened = Locator.find(null, null).engine();
       opened.login(System.getenv("HSM_USER"), System.getenv("HSM_PASSWORD").getBytes(StandardCharsets.UTF_8));
       engine = opened;
     }
     return switch (operation) {
-      case "p256-sign" ->
-          signing(pair(Mechanisms.EC_KEY_PAIR_GEN, Attributes.EC_PARAMS, P256), Mechanisms.ECDSA, DIGEST);
+      case "p256-sign" -> sign(pair(Mechanisms.EC_KEY_PAIR_GEN, Attributes.EC_PARAMS, P256), Mechanisms.ECDSA, DIGEST);
       case "rsa2048-sign" ->
-          signing(
-              pair(Mechanisms.RSA_PKCS_KEY_PAIR_GEN, Attributes.MODULUS_BITS, 2048L), Mechanisms.RSA_PKCS, DIGEST_INFO);
-      case "hmac-sha256" -> signing(secret(Mechanisms.GENERIC_SECRET_KEY_GEN), Mechanisms.SHA256_HMAC, size);
+          sign(pair(Mechanisms.RSA_PKCS_KEY_PAIR_GEN, Attributes.MODULUS_BITS, 2048L), Mechanisms.RSA_PKCS, DIGEST_INFO);
+      case "hmac-sha256" -> sign(secret(Mechanisms.GENERIC_SECRET_KEY_GEN), Mechanisms.SHA256_HMAC, size);
       case "aes256-gcm" -> gcm(size);
       case "aes256-cbc" -> stream(Mechanisms.AES_CBC, size);
       case "aes256-ctr" -> stream(Mechanisms.AES_CTR, size);
@@ -51,26 +43,26 @@ final class EngineWorks {
     };
   }
 
-  private Work signing(long key, long mechanism, int size) {
+  private Operation sign(long key, long mechanism, int size) {
     byte[] data = new byte[size];
     return () -> engine.sign(key, mechanism, null, data);
   }
 
-  private Work gcm(int size) {
+  private Operation gcm(int size) {
     long key = secret(Mechanisms.AES_KEY_GEN);
     byte[] parameter = Parameters.gcm(new byte[0], new byte[0], TAG_BITS);
     byte[] plaintext = new byte[size];
     return () -> engine.encrypt(key, Mechanisms.CLOUDHSM_AES_GCM, parameter, plaintext);
   }
 
-  private Work stream(long mechanism, int size) {
+  private Operation stream(long mechanism, int size) {
     long key = secret(Mechanisms.AES_KEY_GEN);
     byte[] parameter = Parameters.iv(new byte[IV]);
-    byte[] plaintext = new byte[BUFFER];
-    byte[] ciphertext = new byte[BUFFER];
+    byte[] plaintext = new byte[JcaOperations.BUFFER];
+    byte[] ciphertext = new byte[plaintext.length];
     return () -> {
-      for (int left = size; left > 0; left -= BUFFER) {
-        ByteBuffer piece = ByteBuffer.wrap(plaintext, 0, Math.min(left, BUFFER));
+      for (int left = size; left > 0; left -= plaintext.length) {
+        ByteBuffer piece = ByteBuffer.wrap(plaintext, 0, Math.min(left, plaintext.length));
         engine.process(Method.ENCRYPT, key, mechanism, parameter, piece, null, ByteBuffer.wrap(ciphertext));
       }
     };

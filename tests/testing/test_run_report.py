@@ -1,4 +1,4 @@
-"""The file of the report, and what people get wrong about it."""
+"""The report file, and mistakes in its settings."""
 
 from __future__ import annotations
 
@@ -8,20 +8,20 @@ from pathlib import Path
 
 import pytest
 
-from bridge.testing.findings import in_test, publish
+from bridge.testing.run_report import publish, with_test_name
 
 SIGNED = [("sign", "EC secp256r1", "", 2)]
 
 
 def test_only_additions_without_a_place_get_the_name_of_the_test() -> None:
     rows = [*SIGNED, ("hkdf", "", "", 1), ("hkdf", "", "Keys.java:7", 1)]
-    assert [place for _, _, place, _ in in_test("test_keys", rows)] == ["", "test_keys", "Keys.java:7"]
+    assert [place for _, _, place, _ in with_test_name("test_keys", rows)] == ["", "test_keys", "Keys.java:7"]
 
 
 def test_processes_add_to_the_file_and_a_whole_run_replaces_it(tmp_path: Path) -> None:
     file = tmp_path / "new folder" / "report.json"
     with ThreadPoolExecutor(8) as pool:
-        list(pool.map(lambda n: publish([*SIGNED, ("hkdf", "", f"{n}", 1)], str(file), "4000", adding=True), range(8)))
+        list(pool.map(lambda n: publish([*SIGNED, ("hkdf", "", f"{n}", 1)], str(file), "4000", append=True), range(8)))
     report = json.loads(file.read_text())
     assert report["may-be-refused"][0]["places"] == list("01234567")
     assert (report["operations"][0]["count"], report["hsms"]) == (16, 3)
@@ -32,12 +32,12 @@ def test_processes_add_to_the_file_and_a_whole_run_replaces_it(tmp_path: Path) -
 @pytest.mark.parametrize("content", ["<project/>", "[]", "{}", '{"uses": [1]}'])
 def test_another_file_is_left_as_it_is(tmp_path: Path, content: str) -> None:
     (file := tmp_path / "other").write_text(content)
-    assert f"The report is not added to {file}" in publish(SIGNED, str(file), adding=True)
+    assert f"The report is not added to {file}" in publish(SIGNED, str(file), append=True)
     assert file.read_text() == content
 
 
 @pytest.mark.parametrize("rate", ["fast", "0", "-1"])
-def test_a_wrong_rate_and_a_wrong_file_do_not_cost_the_report(tmp_path: Path, rate: str) -> None:
+def test_a_wrong_rate_and_a_wrong_file_still_print_the_report(tmp_path: Path, rate: str) -> None:
     text = publish(SIGNED, str(tmp_path), rate)
     assert "EC secp256r1" in text
     assert f"The rate {rate!r} is left out" in text

@@ -1,4 +1,4 @@
-"""The limits of ``hsmbridge speed --limits``, and what is measured for them."""
+"""``--limits``: the speed that hsmbridge must reach, and the benchmarks that check it."""
 
 from __future__ import annotations
 
@@ -9,18 +9,18 @@ from typing import Any, NamedTuple
 
 from bridge.overriding import override
 from bridge.speed.comparison import running_contenders
-from bridge.speed.contenders import Contender, in_process
+from bridge.speed.contenders import Contender, start_in_process
 from bridge.speed.measured_hsm import measured_hsm
+from bridge.speed.measurement import Effort, Progress, Result, measure, ratio, spread
 from bridge.speed.operations import MIB, TRANSPORTS, Case
-from bridge.speed.programs import opening, signing
-from bridge.speed.rounds import Effort, Progress, Result, measure, ratio, spread
+from bridge.speed.program_benchmarks import time_jarsigner, time_opening
 
 _THREADS = 8
 _MANY, _FEW = 16_000, 100
 
 
 class Limit(NamedTuple):
-    """A limit for a ratio of two contenders: with ``of_time`` the most for times, otherwise the least for rates."""
+    """A limit for the ratio of two contenders: a maximum for times if ``of_time``, otherwise a minimum for rates."""
 
     case: Case
     ours: str
@@ -49,10 +49,9 @@ LIMITS = (
 
 
 class Row(NamedTuple):
-    """One limit, which is the most that the value may be if ``at_most``, else the least; and what was measured.
+    """A limit (a maximum if ``at_most``, otherwise a minimum) and the measured value.
 
-    The value is the ratio of the medians ``against`` something or, if that is empty, the median of the seconds.
-    ``spread`` says by how much of their own median the rounds' ratios, or seconds, differ.
+    The value is a ratio of medians or, if ``against`` is empty, the median time in seconds.
     """
 
     what: str
@@ -65,34 +64,30 @@ class Row(NamedTuple):
 
     @property
     def met(self) -> bool:
-        """Whether the limit is kept."""
+        """Whether the value is within the limit."""
         return self.value <= self.limit if self.at_most else self.value >= self.limit
 
 
-def limits(workers: int, effort: Effort, progress: Progress) -> list[Row]:
+def measure_limits(workers: int, effort: Effort, progress: Progress) -> list[Row]:
     """Measure everything that has a limit."""
-    return [
-        *_operations(workers, effort, progress),
-        _lookup(effort, progress),
-        _opened(effort, progress),
-        *_jars(effort, progress),
-    ]
+    rows = _operation_rows(workers, effort, progress)
+    return [*rows, _lookup_row(effort, progress), _open_home_row(effort, progress), *_jarsigner_rows(effort, progress)]
 
 
-def _operations(workers: int, effort: Effort, progress: Progress) -> Iterator[Row]:
+def _operation_rows(workers: int, effort: Effort, progress: Progress) -> list[Row]:
     cases = list(dict.fromkeys(limit.case for limit in LIMITS))
     results: dict[Case, Result] = {}
-    names = [name for limit in LIMITS for name in (limit.ours, limit.theirs)]
-    transports = [name for name in dict.fromkeys(names) if name in TRANSPORTS]
-    peers = [name for name in dict.fromkeys(names) if name not in TRANSPORTS]
-    with measured_hsm() as place, running_contenders(place, transports, peers, workers) as there:
+    peers = [name for name in _contender_names(LIMITS) if name not in TRANSPORTS]
+    with measured_hsm() as hsm, running_contenders(hsm, TRANSPORTS, peers, workers) as contenders:
         for number, case in enumerate(cases):
-            wanted = dict.fromkeys(
-                name for limit in LIMITS if limit.case == case for name in (limit.ours, limit.theirs)
-            )
-            (results[case],) = measure([case], [there[name] for name in wanted], effort, _part(progress, number, cases))
-    for limit in LIMITS:
-        yield _row(limit, results[limit.case])
+            progress(str(case), number, len(cases))
+            names = _contender_names([limit for limit in LIMITS if limit.case == case])
+            (results[case],) = measure([case], [contenders[name] for name in names], effort, lambda *_: None)
+    return [_row(limit, results[limit.case]) for limit in LIMITS]
+
+
+def _contender_names(limits: Sequence[Limit]) -> list[str]:
+    return list(dict.fromkeys(name for limit in limits for name in (limit.ours, limit.theirs)))
 
 
 def _row(limit: Limit, result: Result) -> Row:
@@ -102,12 +97,8 @@ def _row(limit: Limit, result: Result) -> Row:
     return Row(f"{limit.case}, {limit.ours}", against, *compared, limit.limit, limit.of_time)
 
 
-def _part(progress: Progress, number: int, cases: Sequence[Case]) -> Progress:
-    return lambda what, _done, _total: progress(what, number, len(cases))
-
-
-class _Among(Contender):
-    """A contender that looks for one key among so many."""
+class _Lookup(Contender):
+    """A contender that finds one key among a fixed number of keys."""
 
     warms_up = True
 
@@ -117,7 +108,7 @@ class _Among(Contender):
         self._case = Case("find-label", keys)
 
     @override
-    def does(self, case: Case) -> bool:
+    def supports(self, case: Case) -> bool:
         return True
 
     @override
@@ -125,33 +116,33 @@ class _Among(Contender):
         return self._jvm.rate(self._case, seconds)
 
 
-def _lookup(effort: Effort, progress: Progress) -> Row:
+def _lookup_row(effort: Effort, progress: Progress) -> Row:
     with (
         measured_hsm(_MANY) as large,
         measured_hsm(_FEW) as small,
-        closing(in_process(large)) as many,
-        closing(in_process(small)) as few,
+        closing(start_in_process(large)) as many,
+        closing(start_in_process(small)) as few,
     ):
-        among = [_Among(many, _MANY), _Among(few, _FEW)]
+        among = [_Lookup(many, _MANY), _Lookup(few, _FEW)]
         (result,) = measure([Case("find-label", 0)], among, effort, progress)
     compared = result.time_ratio(*(each.name for each in among))
     what = f"a key found by its label among {_MANY:,} keys"
     return Row(what, f"among {_FEW}, time", *compared, 1.5, at_most=True)
 
 
-def _opened(effort: Effort, progress: Progress) -> Row:
-    with measured_hsm(_MANY) as place:
+def _open_home_row(effort: Effort, progress: Progress) -> Row:
+    with measured_hsm(_MANY) as hsm:
         progress("opening a large home", 0, 1)
-        opened = opening(place, effort.rounds)
+        opened = time_opening(hsm, effort.rounds)
     what = f"opening a home of {opened[0].keys:,} keys, to the first signature"
     seconds = [each.seconds for each in opened]
     note = f"{statistics.median(each.memory for each in opened):.0f} MiB of memory"
     return Row(what, "", statistics.median(seconds), spread(seconds), 1.0, at_most=True, note=note)
 
 
-def _jars(effort: Effort, progress: Progress) -> Iterator[Row]:
-    with measured_hsm() as place:
-        signed, stock = signing(place, (1000, 5000), effort.rounds, progress)
+def _jarsigner_rows(effort: Effort, progress: Progress) -> Iterator[Row]:
+    with measured_hsm() as hsm:
+        signed, stock = time_jarsigner(hsm, (1000, 5000), effort.rounds, progress)
     for what, against, ours, theirs, limit in (
         ("1,000 entries", "stock jarsigner, time", signed[1000], stock, 1.3),
         ("5,000 entries", "1,000 entries, time", signed[5000], signed[1000], 5.5),
@@ -160,7 +151,7 @@ def _jars(effort: Effort, progress: Progress) -> Iterator[Row]:
 
 
 def table(rows: Sequence[Row]) -> str:
-    """Lay rows out for people."""
+    """Format rows as a table."""
     cells = [["what", "against", "is", "spread", "limit", ""]]
     for row in rows:
         value = f"{row.value:.2f}" if row.against else f"{row.value:.2f} s"
@@ -174,5 +165,5 @@ def table(rows: Sequence[Row]) -> str:
 
 
 def as_json(rows: Sequence[Row]) -> list[dict[str, Any]]:
-    """Return rows as JSON holds them."""
+    """Return rows for ``--json``."""
     return [{**row._asdict(), "met": row.met} for row in rows]

@@ -1,30 +1,27 @@
-"""Profile one call layer by layer: the same operation is done by one layer more each time."""
+"""``--profile``: split the time of a call into layers, by measuring it with one more layer each time."""
 
 from __future__ import annotations
 
-import functools
 import statistics
 from collections.abc import Callable, Sequence
+from functools import partial
 from itertools import pairwise
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, cast
 
 from bridge.engine import Attribute, MechanismType, Session
 from bridge.engine.parameters import Gcm, Iv
-from bridge.speed.contenders import ENGINE, Contender, repeated
+from bridge.speed.contenders import ENGINE_PREFIX, Contender, calls_per_second
 from bridge.speed.measured_hsm import P256
-from bridge.speed.operations import BUFFER, OPERATIONS, Case, p256_sign_digest, pieces, rsa2048_sign_digest
-from bridge.speed.rounds import Effort, Progress, warm_up
+from bridge.speed.measurement import Effort, Progress, warm_up
+from bridge.speed.operations import BUFFER, OPERATIONS, Case, Work, buffer_sizes, sign
 
-_DIGEST = bytes(32)
-_DIGEST_INFO = bytes(51)
-_OF_DIGESTS = {"p256-sign": p256_sign_digest, "rsa2048-sign": rsa2048_sign_digest}
-"""The digest is Java's part, so that the layers below begin with it."""
+# Java computes the digest, so the layers below it sign a digest (32 bytes) or a DigestInfo (51 bytes).
+_PREHASHED = {"p256-sign": ("EC", 32), "rsa2048-sign": ("RSA", 51)}
 _STREAMS = {"aes256-cbc": MechanismType.AES_CBC, "aes256-ctr": MechanismType.AES_CTR}
-_TURNS_A_ROUND = 5
-"""Short ones: within a second the machine's speed changes by more than a layer takes."""
+_TURNS_PER_ROUND = 5  # Within a second, the machine's speed varies by more than the time of a layer.
 
 LAYERS = ("OpenSSL", "engine", "border", "Java")
-"""From the bottom up: ``cryptography`` alone; the session, with its policy; JPype, or socket and daemon; JCA."""
+"""From the bottom up: plain ``cryptography``; the session with its policy; JPype, or socket and daemon; JCA."""
 
 
 class Profile(NamedTuple):
@@ -34,67 +31,64 @@ class Profile(NamedTuple):
     microseconds: tuple[float, ...]
 
 
-def profile(
+def profile_layers(
     case: Case, session: Session, jvms: Sequence[Contender], effort: Effort, progress: Progress
 ) -> list[Profile]:
-    """Measure an operation layer by layer, in turns; a crypto user is logged in to the session, in this process."""
-    alone = _OF_DIGESTS.get(case.operation) or OPERATIONS[case.operation].software
-    if alone is None:
-        raise AssertionError(f"{case.operation} is not profiled")
-    effort = Effort(effort.rounds * _TURNS_A_ROUND, effort.seconds / _TURNS_A_ROUND)
-    below = [alone(case.size), _in_the_engine(case, session)]
+    """Measure the layers in turns. The session must be in this process, with a crypto user logged in."""
+    effort = Effort(effort.rounds * _TURNS_PER_ROUND, effort.seconds / _TURNS_PER_ROUND)
+    below = [_openssl_call(case), _engine_call(case, session)]
     turns: dict[str, Callable[[], float]] = {
-        name: functools.partial(repeated, work, effort.seconds) for name, work in zip(LAYERS, below, strict=False)
+        name: partial(calls_per_second, work, effort.seconds) for name, work in zip(LAYERS, below, strict=False)
     }
     for jvm in jvms:
-        for name, operation in ((f"{jvm.name} engine", f"{ENGINE}{case.operation}"), (jvm.name, case.operation)):
-            turns[name] = functools.partial(jvm.rate, Case(operation, case.size), effort.seconds)
+        for name, operation in ((f"{jvm.name} engine", f"{ENGINE_PREFIX}{case.operation}"), (jvm.name, case.operation)):
+            turns[name] = partial(jvm.rate, Case(operation, case.size), effort.seconds)
             warm_up(turns[name], case, effort)
     times: dict[str, list[float]] = {name: [] for name in turns}
     for number in range(effort.rounds):
         progress(str(case), number, effort.rounds)
         for name, turn in turns.items():
             times[name].append(1e6 / turn())
-    return [Profile(jvm.name, _differences(times, jvm.name)) for jvm in jvms]
+    return [Profile(jvm.name, _layer_times(times, jvm.name)) for jvm in jvms]
 
 
-def _differences(times: dict[str, list[float]], transport: str) -> tuple[float, ...]:
-    """Return what each layer adds, the median of the turns; noise can make it a little less than nothing."""
+def _layer_times(times: dict[str, list[float]], transport: str) -> tuple[float, ...]:
+    """Return the median time that each layer adds. Noise can make it slightly negative."""
     layers = [times[name] for name in (*LAYERS[:2], f"{transport} engine", transport)]
     added = [[upper - lower for lower, upper in zip(*pair, strict=True)] for pair in pairwise(layers)]
     return statistics.median(layers[0]), *map(statistics.median, added)
 
 
-def _in_the_engine(case: Case, session: Session) -> Callable[[], object]:
+def _openssl_call(case: Case) -> Work:
+    if case.operation in _PREHASHED:
+        return sign(*_PREHASHED[case.operation], prehashed=True)
+    return cast("Callable[[int], Work]", OPERATIONS[case.operation].software)(case.size)
+
+
+def _engine_call(case: Case, session: Session) -> Work:
     if case.operation == "p256-sign":
         key = session.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, {Attribute.EC_PARAMS: P256}, {})[1]
-        return lambda: session.sign(key, MechanismType.ECDSA, _DIGEST)
+        return partial(session.sign, key, MechanismType.ECDSA, bytes(32))
     if case.operation == "rsa2048-sign":
         key = session.generate_key_pair(MechanismType.RSA_PKCS_KEY_PAIR_GEN, {Attribute.MODULUS_BITS: 2048}, {})[1]
-        return lambda: session.sign(key, MechanismType.RSA_PKCS, _DIGEST_INFO)
-    if case.operation in _STREAMS:
-        return _stream_in_the_engine(case, session)
-    data = bytes(case.size)
+        return partial(session.sign, key, MechanismType.RSA_PKCS, bytes(51))
     if case.operation == "hmac-sha256":
         key = session.generate_key(MechanismType.GENERIC_SECRET_KEY_GEN, {Attribute.VALUE_LEN: 32})
-        return lambda: session.sign(key, MechanismType.SHA256_HMAC, data)
+        return partial(session.sign, key, MechanismType.SHA256_HMAC, bytes(case.size))
     key = session.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32})
-    return lambda: session.encrypt(key, MechanismType.CLOUDHSM_AES_GCM, data, Gcm(b"", b""))
-
-
-def _stream_in_the_engine(case: Case, session: Session) -> Callable[[], object]:
-    key = session.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32})
+    if case.operation == "aes256-gcm":
+        return partial(session.encrypt, key, MechanismType.CLOUDHSM_AES_GCM, bytes(case.size), Gcm(b"", b""))
     mechanism, iv, memory = _STREAMS[case.operation], Iv(bytes(16)), memoryview(bytearray(BUFFER))
 
-    def encrypted() -> None:
-        for piece in pieces(case.size):
-            session.encrypt(key, mechanism, memory[:piece], iv)
+    def encrypt_stream() -> None:
+        for size in buffer_sizes(case.size):
+            session.encrypt(key, mechanism, memory[:size], iv)
 
-    return encrypted
+    return encrypt_stream
 
 
 def table(case: Case, profiles: Sequence[Profile]) -> str:
-    """Lay profiles out, a column a transport."""
+    """Format profiles as a table with one column per transport."""
     lines = [f"{case}: {OPERATIONS[case.operation].title}"]
     lines.append("  " + " " * 10 + "".join(f"{each.transport:>24}" for each in profiles))
     totals = [sum(each.microseconds) for each in profiles]
@@ -106,7 +100,7 @@ def table(case: Case, profiles: Sequence[Profile]) -> str:
 
 
 def as_json(case: Case, profiles: Sequence[Profile]) -> dict[str, Any]:
-    """Return profiles as JSON holds them, in microseconds."""
+    """Return profiles for ``--json``, in microseconds."""
     return {
         "operation": case.operation,
         "size": case.size,

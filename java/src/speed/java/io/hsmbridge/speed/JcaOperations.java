@@ -14,15 +14,14 @@ import javax.crypto.KeyGenerator;
 import javax.crypto.Mac;
 import javax.crypto.spec.IvParameterSpec;
 
-/** The operations as programs do them with JCA: one row each. */
-final class Works {
+/** The measured operations, as programs run them through JCA. */
+final class JcaOperations {
 
-  private static final int BUFFER = 1 << 16;
+  static final int BUFFER = 1 << 16; // Streams are encrypted in buffers of this size.
 
-  private Works() {}
+  private JcaOperations() {}
 
-  /** Makes the work of one thread. */
-  static Work make(String operation, Contender contender, int size) throws Exception {
+  static Operation create(String operation, Contender contender, int size) throws Exception {
     return switch (operation) {
       case "p256-sign" -> sign(contender, "EC", "SHA256withECDSA", size);
       case "p256-verify" -> verify(contender, "EC", "SHA256withECDSA", size);
@@ -44,7 +43,7 @@ final class Works {
     return Signature.getInstance(algorithm, contender.provider("Signature", algorithm));
   }
 
-  private static Work sign(Contender contender, String key, String algorithm, int size) throws Exception {
+  private static Operation sign(Contender contender, String key, String algorithm, int size) throws Exception {
     byte[] message = new byte[size];
     Signature signature = signature(contender, algorithm);
     signature.initSign(contender.pair(key).getPrivate());
@@ -54,7 +53,7 @@ final class Works {
     };
   }
 
-  private static Work verify(Contender contender, String key, String algorithm, int size) throws Exception {
+  private static Operation verify(Contender contender, String key, String algorithm, int size) throws Exception {
     byte[] message = new byte[size];
     Signature signature = signature(contender, algorithm);
     signature.initSign(contender.pair(key).getPrivate());
@@ -64,12 +63,12 @@ final class Works {
     return () -> {
       signature.update(message);
       if (!signature.verify(signed)) {
-        throw new GeneralSecurityException("A right signature was refused.");
+        throw new GeneralSecurityException("A valid signature was rejected.");
       }
     };
   }
 
-  private static Work gcm(Contender contender, int size) throws Exception {
+  private static Operation gcm(Contender contender, int size) throws Exception {
     byte[] plaintext = new byte[size];
     Cipher cipher = contender.cipher("AES/GCM/NoPadding");
     return () -> {
@@ -78,7 +77,7 @@ final class Works {
     };
   }
 
-  private static Work stream(Contender contender, String transformation, int size) throws Exception {
+  private static Operation stream(Contender contender, String transformation, int size) throws Exception {
     byte[] buffer = new byte[BUFFER];
     Cipher cipher = contender.cipher(transformation);
     Key key = contender.secret("AES");
@@ -92,14 +91,14 @@ final class Works {
     };
   }
 
-  private static Work hmac(Contender contender, int size) throws Exception {
+  private static Operation hmac(Contender contender, int size) throws Exception {
     byte[] message = new byte[size];
     Mac mac = Mac.getInstance("HmacSHA256", contender.provider("Mac", "HmacSHA256"));
     mac.init(contender.secret("GenericSecret"));
     return () -> mac.doFinal(message);
   }
 
-  private static Work generatePair(Contender contender, String algorithm) throws Exception {
+  private static Operation generatePair(Contender contender, String algorithm) throws Exception {
     KeyPairGenerator generator = contender.pairGenerator(algorithm);
     return () -> {
       KeyPair pair = generator.generateKeyPair();
@@ -108,18 +107,18 @@ final class Works {
     };
   }
 
-  private static Work generate(Contender contender) throws Exception {
+  private static Operation generate(Contender contender) throws Exception {
     KeyGenerator generator = contender.secretGenerator("AES");
     return () -> contender.discard(generator.generateKey());
   }
 
-  /** The keys are there already, labelled with their numbers. */
-  private static Work find(Contender contender, int size) throws Exception {
+  /** The keys already exist, with the labels key-0, key-1 and so on. */
+  private static Operation find(Contender contender, int size) throws Exception {
     KeyStore store = KeyStore.getInstance("CloudHSM", contender.provider("KeyStore", "CloudHSM"));
     store.load(null, null);
     return () -> {
       if (store.getKey("key-" + ThreadLocalRandom.current().nextInt(size), null) == null) {
-        throw new GeneralSecurityException("A key that is there was not found.");
+        throw new GeneralSecurityException("An existing key was not found.");
       }
     };
   }

@@ -1,4 +1,4 @@
-"""Drills: something goes wrong with a cluster between the calls of a running program."""
+"""Drills: inject a fault into a cluster between the calls of a running program."""
 
 from __future__ import annotations
 
@@ -18,14 +18,12 @@ DRILLS = {
     "throttle": "While the HSMs were throttled",
     "refuse-login": "While logins were refused",
 }
-PATIENCE = 30.0
-"""After how many seconds of one call the fault ends, so that a program that tries for ever comes to an end."""
+FAULT_TIMEOUT = 30.0  # The fault ends after a call has run this many seconds, so that endless retries finish.
 
 _CALLS = 3
-_WATCHED: Order = {"fail": "all", "percent": 0}
-"""Nothing fails, but the HSMs count what they do."""
+_COUNT_ONLY: Order = {"fail": "all", "percent": 0}  # Nothing fails, but the HSMs count operations.
 _FAULTS: dict[str, Order] = {
-    # One refusal more than AWS's client hides by trying again.
+    # One failure more than AWS's client hides with retries.
     "throttle": {"busy": True, "times": 4},
     "refuse-login": {"fail": "login", "code": ReturnCode.PIN_INCORRECT.name},
 }
@@ -33,10 +31,10 @@ _FAULTS: dict[str, Order] = {
 
 @dataclass
 class Outcome:
-    """What a program did in a drill.
+    """The result of a drill.
 
-    It tells how many calls succeeded during the fault, all exceptions of the program, whether it worked again
-    afterwards, how long its calls took until then, and how many logins were refused.
+    ``succeeded`` counts calls during the fault, and ``logins`` the refused logins. ``recovered`` is whether the program
+    worked again afterwards, and ``seconds`` is the time of all calls until then.
     """
 
     drill: str
@@ -61,39 +59,39 @@ class Outcome:
         )
 
 
-def drill(cluster: Cluster, name: str, program: Callable[[], object], patience: float = PATIENCE) -> Outcome:
-    """Call a program before, during and after a fault; in the end no fault is left, whatever the program does.
+def drill(cluster: Cluster, name: str, program: Callable[[], object], patience: float = FAULT_TIMEOUT) -> Outcome:
+    """Call a program before, during and after a fault. The fault is always removed at the end.
 
-    Raises ``ARGUMENTS_BAD`` if there is no such drill, and AssertionError if the program never met the fault. The
-    program's own AssertionErrors are passed on, as is all that it raises before the fault.
+    Raises ``ARGUMENTS_BAD`` for an unknown drill, and AssertionError if the program never met the fault. The program's
+    own AssertionErrors propagate, and so does any exception before the fault.
     """
     if name not in DRILLS:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no drill {name!r}; there are {', '.join(DRILLS)}.")
     outcome, fault, used, logs_in = Outcome(name), ExitStack(), list[int](), name == "refuse-login"
 
-    def mend(lost: str) -> None:
+    def end_fault(lost: str) -> None:
         used.append(count_operations(cluster))
         if lost:
             members.start(cluster, lost)
         if name == "replace-hsm":
             members.renew(cluster, lost)
-        order(cluster, **_WATCHED)
+        order(cluster, **_COUNT_ONLY)
 
     try:
-        order(cluster, **_WATCHED)
+        order(cluster, **_COUNT_ONLY)
         # A program that has logged in does not do so again.
         if not logs_in:
             program()
         used_before = count_operations(cluster)
-        # Each in turn, because nobody can choose the HSM on which a session key lives.
+        # Lose each HSM in turn, because a session key can be on any of them.
         for lost in (
             [""] if name in _FAULTS else [members.membership_of(each).identifier for each in cluster.refreshed_hsms()]
         ):
-            order(cluster, **_FAULTS.get(name, _WATCHED))
+            order(cluster, **_FAULTS.get(name, _COUNT_ONLY))
             if lost:
                 members.stop(cluster, lost)
             with fault:
-                fault.callback(mend, lost)
+                fault.callback(end_fault, lost)
                 outcome.succeeded += sum(_call(program, outcome, Timer(patience, fault.close)) for _ in range(_CALLS))
                 outcome.calls += _CALLS
         outcome.recovered = any(_call(program, outcome, Timer(patience, fault.close)) for _ in range(_CALLS))
@@ -109,7 +107,7 @@ def drill(cluster: Cluster, name: str, program: Callable[[], object], patience: 
 
 
 def _call(program: Callable[[], object], outcome: Outcome, timer: Timer) -> bool:
-    """Call a program while a timer runs, and tell whether it returned."""
+    """Call the program while the timer runs, and return whether it succeeded."""
     timer.start()
     began = time.monotonic()
     try:
