@@ -8,7 +8,7 @@ import pkgutil
 from pathlib import Path
 
 import bridge
-from bridge.aws.kms.proxies import _UNREACHABLE
+from bridge.aws.kms.xks_client import _UNREACHABLE
 from bridge.engine import ReturnCode
 
 SAMPLES = {

@@ -361,7 +361,7 @@ def share_key(arn: str, accounts: Sequence[str]) -> None:
 
     They list it, and encrypt and decrypt with it. Accounts that you leave out lose the share.
     """
-    from bridge.aws.kms.shares import share
+    from bridge.aws.kms.key_sharing import share
 
     with aws_records() as records:
         share(records, arn, accounts)

@@ -25,8 +25,8 @@ from aws.proxy import KEY, USES, Running
 from aws.strict import recording, refused_if
 from bridge.aws.kms.ciphertexts import Ciphertext, bound, decoded
 from bridge.aws.kms.custom_key_stores import Stores
-from bridge.aws.kms.proxies import Proxy
-from bridge.aws.kms.resources import backing_key, place_of
+from bridge.aws.kms.xks_client import Proxy
+from bridge.aws.kms.key_lookup import backing_key, place_of
 from bridge.engine.strictness import Strictness
 
 CONTEXT = {"Team": "blue"}

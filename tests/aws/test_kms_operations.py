@@ -8,7 +8,7 @@ from pathlib import Path
 from botocore import xform_name
 
 from bridge.aws.kms import Kms
-from bridge.aws.kms.specs import SPECS
+from bridge.aws.kms.key_specs import SPECS
 from bridge.aws.service_models import service_model
 
 PAGE = Path(__file__).parents[2] / "docs" / "kms.md"

@@ -16,7 +16,7 @@ from aws.kms import new_key, refused, state
 from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.kms import Kms
 from bridge.aws.kms.ciphertexts import bound, decoded
-from bridge.aws.kms.hsms import Backing
+from bridge.aws.kms.backing_hsms import Backing
 from bridge.aws.records import Records
 from bridge.aws.server import Options, services
 from bridge.cluster import Cluster, members

@@ -10,7 +10,7 @@ from typing import Any
 from bridge.aws.console.page import Done, Form, Page, Visit, asking
 from bridge.aws.console.responses import refusal
 from bridge.aws.errors import AwsError
-from bridge.aws.kms.specs import AGREE, ENCAPSULATE, ENCRYPT, MAC, SIGN, SPECS, SYMMETRIC
+from bridge.aws.kms.key_specs import AGREE, ENCAPSULATE, ENCRYPT, MAC, SIGN, SPECS, SYMMETRIC
 from bridge.aws.pagination import number_in
 
 _PAGE = 50

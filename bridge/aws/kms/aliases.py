@@ -5,12 +5,12 @@ from __future__ import annotations
 from bridge.aws.authorization import require_permission
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.condition_keys import of_call, of_key
-from bridge.aws.kms.hsms import kind_of
+from bridge.aws.kms.backing_hsms import kind_of
 from bridge.aws.kms.key_policies import parsed, service_policy
 from bridge.aws.kms.keys import KmsKeys
-from bridge.aws.kms.resources import ALIAS, KEY, invalid, missing, require_kept
+from bridge.aws.kms.key_lookup import ALIAS, KEY, invalid, missing, require_kept
 from bridge.aws.kms.rotation import new_rotation
-from bridge.aws.kms.specs import asked
+from bridge.aws.kms.key_specs import asked
 from bridge.aws.pagination import kms_page, kms_page_bounds
 from bridge.aws.records import Record
 from bridge.aws.service_interface import Call, Resource

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from datetime import datetime
 from typing import Any
 
-from bridge.aws.kms.specs import DATA_KEYS, SYMMETRIC
+from bridge.aws.kms.key_specs import DATA_KEYS, SYMMETRIC
 from bridge.aws.records import Record
 from bridge.aws.service_interface import Call
 

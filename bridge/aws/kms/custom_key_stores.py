@@ -8,10 +8,10 @@ from typing import Any
 
 from bridge.aws.cloudhsm.resource_records import CLUSTER, REALISTIC
 from bridge.aws.errors import AwsError
-from bridge.aws.kms.proxies import ExternalKey, ProxyError
+from bridge.aws.kms.xks_client import ExternalKey, ProxyError
 from bridge.aws.kms.quotas import count_use, rely_on_store
-from bridge.aws.kms.resources import CONNECTED, EXTERNAL, KEY, STORE, Resources, invalid
-from bridge.aws.kms.specs import ENCAPSULATE, SPECS, SYMMETRIC
+from bridge.aws.kms.key_lookup import CONNECTED, EXTERNAL, KEY, STORE, Resources, invalid
+from bridge.aws.kms.key_specs import ENCAPSULATE, SPECS, SYMMETRIC
 from bridge.aws.pagination import kms_page
 from bridge.aws.records import Place, Record, public_fields
 from bridge.aws.service_interface import EVENT, Call

@@ -9,9 +9,9 @@ from collections.abc import Mapping
 from bridge.aws.authorization import concealed_denial
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.ciphertexts import Ciphertext, bound, decoded, invalid_ciphertext
-from bridge.aws.kms.materials import INNER, without
-from bridge.aws.kms.resources import KEY, Resources, backing_key, invalid, require_algorithm, used, wrong_origin
-from bridge.aws.kms.specs import ENCRYPT, OAEP, SPECS, SYMMETRIC, new_pair
+from bridge.aws.kms.key_records import INNER, without
+from bridge.aws.kms.key_lookup import KEY, Resources, backing_key, invalid, require_algorithm, used, wrong_origin
+from bridge.aws.kms.key_specs import ENCRYPT, OAEP, SPECS, SYMMETRIC, new_pair
 from bridge.aws.records import Record
 from bridge.aws.service_interface import EVENT, Call
 from bridge.engine import MechanismType

@@ -13,10 +13,10 @@ from bridge.aws.additions import PROPAGATION_SECONDS
 from bridge.aws.authorization import account_names, require_permission
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.condition_keys import constraints_of, of_call, of_constraints, of_key
-from bridge.aws.kms.materials import without
+from bridge.aws.kms.key_records import without
 from bridge.aws.kms.quotas import rely_on_replica
-from bridge.aws.kms.resources import GRANT, Resources, invalid, place_of, require_enabled, require_wet
-from bridge.aws.kms.specs import AGREE, DATA_KEYS, ENCAPSULATE, ENCRYPT, MAC, SIGN, SYMMETRIC
+from bridge.aws.kms.key_lookup import GRANT, Resources, invalid, place_of, require_enabled, require_wet
+from bridge.aws.kms.key_specs import AGREE, DATA_KEYS, ENCAPSULATE, ENCRYPT, MAC, SIGN, SYMMETRIC
 from bridge.aws.pagination import kms_page
 from bridge.aws.policies import is_principal
 from bridge.aws.records import Record

@@ -10,8 +10,8 @@ from typing import Any
 from bridge.aws.authorization import is_permitted
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.condition_keys import of_call
-from bridge.aws.kms.resources import Resources, invalid, missing
-from bridge.aws.kms.shares import share_statements
+from bridge.aws.kms.key_lookup import Resources, invalid, missing
+from bridge.aws.kms.key_sharing import share_statements
 from bridge.aws.pagination import kms_page
 from bridge.aws.policies import (
     KEY_POLICY,

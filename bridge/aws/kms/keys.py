@@ -17,9 +17,9 @@ from bridge.aws.additions import PROPAGATION_SECONDS
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.custom_key_stores import Stores
 from bridge.aws.kms.key_policies import new_policy
-from bridge.aws.kms.materials import DAY, IMPORTED, INNER, PENDING_DELETION, is_replica, replicas, without
+from bridge.aws.kms.key_records import DAY, IMPORTED, INNER, PENDING_DELETION, is_replica, replicas, without
 from bridge.aws.kms.quotas import rely_on_replica
-from bridge.aws.kms.resources import (
+from bridge.aws.kms.key_lookup import (
     ALIAS,
     EXTERNAL,
     GRANT,
@@ -32,7 +32,7 @@ from bridge.aws.kms.resources import (
     used,
     wrong_state,
 )
-from bridge.aws.kms.specs import LISTS, asked, spec_of
+from bridge.aws.kms.key_specs import LISTS, asked, spec_of
 from bridge.aws.pagination import kms_marker, kms_page, kms_page_bounds
 from bridge.aws.policies import POLICY_FORMAT
 from bridge.aws.records import Place, Record

@@ -5,7 +5,7 @@ Quotas of 2,000 and more are left out: the server throttles before that.
 
 from __future__ import annotations
 
-from bridge.aws.kms.specs import ENCAPSULATE
+from bridge.aws.kms.key_specs import ENCAPSULATE
 from bridge.aws.records import Record
 from bridge.aws.service_interface import Call
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 import secrets
 
 from bridge.aws.errors import AwsError
-from bridge.aws.kms.materials import DAY, IMPORTED, PENDING_DELETION, imports, is_replica, replicas
-from bridge.aws.kms.resources import Resources, backing_key, require_enabled, wrong_origin, wrong_state
-from bridge.aws.kms.specs import ENCRYPT, SPECS, SYMMETRIC
+from bridge.aws.kms.key_records import DAY, IMPORTED, PENDING_DELETION, imports, is_replica, replicas
+from bridge.aws.kms.key_lookup import Resources, backing_key, require_enabled, wrong_origin, wrong_state
+from bridge.aws.kms.key_specs import ENCRYPT, SPECS, SYMMETRIC
 from bridge.aws.pagination import kms_page
 from bridge.aws.records import Record, public_fields
 from bridge.aws.service_interface import Call

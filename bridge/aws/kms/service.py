@@ -12,13 +12,13 @@ from bridge.aws.kms.encryption import Encryption
 from bridge.aws.kms.grants import Grants, read_token
 from bridge.aws.kms.key_policies import KeyPolicies, parsed
 from bridge.aws.kms.keys import asked_tags
-from bridge.aws.kms.materials import DAY
-from bridge.aws.kms.progress import Progress
+from bridge.aws.kms.key_records import DAY
+from bridge.aws.kms.key_store_connections import Progress
 from bridge.aws.kms.quotas import count_request
-from bridge.aws.kms.resources import ALIAS, EXTERNAL
-from bridge.aws.kms.shares import share_statements
+from bridge.aws.kms.key_lookup import ALIAS, EXTERNAL
+from bridge.aws.kms.key_sharing import share_statements
 from bridge.aws.kms.signing import Signing
-from bridge.aws.kms.specs import DATA_KEYS, SYMMETRIC, asked
+from bridge.aws.kms.key_specs import DATA_KEYS, SYMMETRIC, asked
 from bridge.aws.records import Record
 from bridge.aws.service_interface import Call, Resource, Service
 from bridge.engine import HsmError

@@ -6,8 +6,8 @@ import hashlib
 from functools import partialmethod
 
 from bridge.aws.errors import AwsError
-from bridge.aws.kms.resources import Resources, backing_key, invalid, require_algorithm, used
-from bridge.aws.kms.specs import AGREE, ENCAPSULATE, LISTS, MAC, SIGN, SPECS
+from bridge.aws.kms.key_lookup import Resources, backing_key, invalid, require_algorithm, used
+from bridge.aws.kms.key_specs import AGREE, ENCAPSULATE, LISTS, MAC, SIGN, SPECS
 from bridge.aws.records import Record
 from bridge.aws.service_interface import Call
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode

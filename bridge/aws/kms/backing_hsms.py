@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import Any
 
 from bridge.aws.cloudhsm import Homes
-from bridge.aws.kms.proxies import Proxy
-from bridge.aws.kms.specs import SYMMETRIC, BackingKey, Spec, uses_of
+from bridge.aws.kms.xks_client import Proxy
+from bridge.aws.kms.key_specs import SYMMETRIC, BackingKey, Spec, uses_of
 from bridge.aws.records import Record
 from bridge.aws.service_interface import Call
 from bridge.cluster import Cluster

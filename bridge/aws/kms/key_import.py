@@ -14,11 +14,11 @@ from functools import partial
 from typing import Any
 
 from bridge.aws.errors import AwsError
-from bridge.aws.kms.hsms import public_key
-from bridge.aws.kms.materials import DAY, IMPORTED, imports, is_replica, replicas, without
+from bridge.aws.kms.backing_hsms import public_key
+from bridge.aws.kms.key_records import DAY, IMPORTED, imports, is_replica, replicas, without
 from bridge.aws.kms.quotas import rely_on_replica
-from bridge.aws.kms.resources import Resources, backing_key, invalid, missing, require_kept, wrong_origin, wrong_state
-from bridge.aws.kms.specs import OAEP, SPECS, SYMMETRIC, BackingKey, Spec, new_pair, uses_of
+from bridge.aws.kms.key_lookup import Resources, backing_key, invalid, missing, require_kept, wrong_origin, wrong_state
+from bridge.aws.kms.key_specs import OAEP, SPECS, SYMMETRIC, BackingKey, Spec, new_pair, uses_of
 from bridge.aws.records import Record
 from bridge.aws.service_interface import Call
 from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, ReturnCode, Session

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection
 
 from bridge.aws.identities import ACCOUNT
-from bridge.aws.kms.resources import KEY, invalid, missing
+from bridge.aws.kms.key_lookup import KEY, invalid, missing
 from bridge.aws.records import Record, Records
 
 _ACTIONS = ["kms:Encrypt", "kms:Decrypt", "kms:ReEncrypt*", "kms:GenerateDataKey*", "kms:DescribeKey", "kms:ListGrants"]

@@ -15,11 +15,11 @@ from bridge.aws.cloudhsm import CloudHsm
 from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.ciphertexts import invalid_ciphertext
-from bridge.aws.kms.hsms import Backing, Hsms, kind_of
-from bridge.aws.kms.materials import IMPORTED, PENDING_DELETION, replicas, synchronized, written
-from bridge.aws.kms.proxies import ExternalKey
+from bridge.aws.kms.backing_hsms import Backing, Hsms, kind_of
+from bridge.aws.kms.key_records import IMPORTED, PENDING_DELETION, replicas, synchronized, written
+from bridge.aws.kms.xks_client import ExternalKey
 from bridge.aws.kms.quotas import count_use, rely_on_replica
-from bridge.aws.kms.specs import LISTS, BackingKey
+from bridge.aws.kms.key_specs import LISTS, BackingKey
 from bridge.aws.records import Place, Record, Records, public_fields
 from bridge.aws.service_interface import EVENT, Call
 from bridge.engine import HsmError, ReturnCode

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 
-from bridge.aws.kms.specs import SYMMETRIC
+from bridge.aws.kms.key_specs import SYMMETRIC
 from bridge.aws.records import Record
 
 DAY = 24 * 60 * 60.0

@@ -9,12 +9,12 @@ from functools import partial
 
 from bridge.aws.cloudhsm.resource_records import CLUSTER
 from bridge.aws.kms.custom_key_stores import is_external
-from bridge.aws.kms.hsms import KMSUSER, Backing
-from bridge.aws.kms.importing import Importing
+from bridge.aws.kms.backing_hsms import KMSUSER, Backing
+from bridge.aws.kms.key_import import Importing
 from bridge.aws.kms.keys import KmsKeys
-from bridge.aws.kms.materials import IMPORTED
-from bridge.aws.kms.proxies import ProxyError
-from bridge.aws.kms.resources import CONNECTED, KEY, STORE
+from bridge.aws.kms.key_records import IMPORTED
+from bridge.aws.kms.xks_client import ProxyError
+from bridge.aws.kms.key_lookup import CONNECTED, KEY, STORE
 from bridge.aws.kms.rotation import Rotation
 from bridge.aws.records import Place, Record
 from bridge.aws.service_interface import Call
