@@ -22,7 +22,7 @@ from bridge.speed.plot import check_can_plot, draw_plot
 
 _DEFAULT_OPERATIONS = ("p256-sign", "rsa2048-sign", "aes256-gcm", "hmac-sha256")
 _PROFILED = tuple(name for name, row in OPERATIONS.items() if row.profiled)
-_MAX_SIZE = 1 << 30
+_SIZE = click.IntRange(1, 1 << 30)
 _BLOCK = 16
 _LIMITS_WORKERS = 2  # Fixed, so that the figures of different machines can be compared.
 _LIMITS_EFFORT = Effort(15, 0.4)  # The median of many short rounds varies less on a noisy machine.
@@ -41,12 +41,7 @@ def _list(item: click.ParamType[object]) -> Callable[[object], tuple[object, ...
 
 @click.command(epilog=environment("JAVA_HOME"))
 @click.argument("operations", nargs=-1, type=click.Choice(list(OPERATIONS)), metavar="[OPERATION]...")
-@click.option(
-    "--size",
-    type=_list(click.IntRange(1, _MAX_SIZE)),
-    metavar="N,…",
-    help="Bytes per operation; for find-label, keys in the HSM. Key generation has no size.",
-)
+@click.option("--size", type=_list(_SIZE), metavar="N,…", help="Bytes per operation; for find-label, keys in the HSM.")
 @click.option("--threads", type=_list(click.IntRange(1, 256)), default="1", metavar="N,…", help="Java threads.")
 @click.option(
     "--transport",

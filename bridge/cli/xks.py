@@ -68,7 +68,7 @@ def xks(
         return
     if (certificate is None) != (key is None) or (client_ca is None) != (client_name is None):
         raise click.UsageError("Use --certificate together with --key, and --client-ca with --client-name.")
-    from bridge.aws.xks.server import ADDRESS, Clients, Files, Options, folder_of, verb
+    from bridge.aws.xks.server import ADDRESS, Clients, Files, Options, create_launcher, folder_of
 
     folder = folder_of(hsm_home())
     if stop:
@@ -86,7 +86,7 @@ def xks(
     if home_lock.is_served(folder) and options == Options() and not foreground:
         _print_variables(read_server_info(folder, "xks"))
         return
-    launcher = verb(hsm_home(), ask_passphrase, credentials(Role.CRYPTO_USER).log_in, options)
+    launcher = create_launcher(hsm_home(), ask_passphrase, credentials(Role.CRYPTO_USER).log_in, options)
     if foreground:
         launcher.serve(_print_variables)
     else:

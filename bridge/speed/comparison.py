@@ -40,12 +40,7 @@ def _start(name: str, hsm: MeasuredHsm, workers: int, stack: ExitStack) -> Conte
 
 
 def compare(
-    cases: Sequence[Case],
-    transports: Sequence[str],
-    peers: Sequence[str],
-    workers: int,
-    effort: Effort,
-    progress: Progress,
+    cases: list[Case], transports: Sequence[str], peers: Sequence[str], workers: int, effort: Effort, progress: Progress
 ) -> list[Result]:
     """Measure the cases. Each ``find-label`` case gets its own HSM, with the number of keys that it specifies."""
     others = [case for case in cases if case.operation != "find-label"]
@@ -60,9 +55,5 @@ def compare(
 
 def profile(case: Case, transports: Sequence[str], workers: int, effort: Effort, progress: Progress) -> list[Profile]:
     """Measure an operation layer by layer."""
-    with (
-        measured_hsm() as hsm,
-        running_contenders(hsm, transports, (), workers) as contenders,
-        logged_in(hsm) as session,
-    ):
-        return profile_layers(case, session, list(contenders.values()), effort, progress)
+    with measured_hsm() as hsm, running_contenders(hsm, transports, (), workers) as jvms, logged_in(hsm) as session:
+        return profile_layers(case, session, list(jvms.values()), effort, progress)

@@ -11,6 +11,7 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
+from subprocess import DEVNULL, PIPE
 from typing import Protocol
 
 from bridge.engine import HsmError, ReturnCode
@@ -46,9 +47,7 @@ class Jvm(Contender):
 
     def __init__(self, name: str, command: Sequence[str], environment: Mapping[str, str]) -> None:
         self.name = name
-        self._process = subprocess.Popen(
-            command, env=environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
-        )
+        self._process = subprocess.Popen(command, env=environment, stdin=PIPE, stdout=PIPE, text=True)
 
     @override
     def supports(self, case: Case) -> bool:
@@ -163,9 +162,7 @@ class OpenSsl(Contender):
 
 def _output(command: Sequence[str]) -> str:
     """Run a program and return its output. On an interrupt, kill its children too."""
-    with subprocess.Popen(
-        command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, start_new_session=True
-    ) as process:
+    with subprocess.Popen(command, stdout=PIPE, stderr=DEVNULL, text=True, start_new_session=True) as process:
         try:
             output = None
             while output is None:

@@ -29,8 +29,7 @@ def _peak_memory_mib() -> float:
         with open("/proc/self/status", encoding="ascii") as status:
             (kib,) = [line.split()[1] for line in status if line.startswith("VmHWM:")]
         return int(kib) / 1024
-    peak = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss
-    return peak / (1024 * 1024 if sys.platform == "darwin" else 1024)
+    return resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / (1024 * 1024 if sys.platform == "darwin" else 1024)
 
 
 if __name__ == "__main__":

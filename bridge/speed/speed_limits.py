@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import statistics
 from collections.abc import Iterator, Sequence
-from contextlib import closing
+from contextlib import ExitStack, closing
 from typing import Any, NamedTuple
 
 from bridge.overriding import override
@@ -117,13 +117,11 @@ class _Lookup(Contender):
 
 
 def _lookup_row(effort: Effort, progress: Progress) -> Row:
-    with (
-        measured_hsm(_MANY) as large,
-        measured_hsm(_FEW) as small,
-        closing(start_in_process(large)) as many,
-        closing(start_in_process(small)) as few,
-    ):
-        among = [_Lookup(many, _MANY), _Lookup(few, _FEW)]
+    with ExitStack() as stack:
+        among = []
+        for keys in (_MANY, _FEW):
+            hsm = stack.enter_context(measured_hsm(keys))
+            among.append(_Lookup(stack.enter_context(closing(start_in_process(hsm))), keys))
         (result,) = measure([Case("find-label", 0)], among, effort, progress)
     compared = result.time_ratio(*(each.name for each in among))
     what = f"a key found by its label among {_MANY:,} keys"

@@ -33,12 +33,8 @@ from bridge.testing.hsm import Shape, lock_folder, new_folder, parse_shape
 from bridge.testing.run_report import usage_rows
 from bridge.text import words
 
-_LOGIN = {
-    "AWS_ACCESS_KEY_ID": "test",
-    "AWS_SECRET_ACCESS_KEY": "test",
-    "AWS_REGION": FIRST_REGION,
-    "AWS_DEFAULT_REGION": FIRST_REGION,
-}
+_LOGIN = {"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test"}
+_REGION = {"AWS_REGION": FIRST_REGION, "AWS_DEFAULT_REGION": FIRST_REGION}
 
 
 def serve(requests: Iterator[str], responses: TextIO, parse_options: Callable[[list[str]], Shape]) -> None:
@@ -92,7 +88,7 @@ class _Server:
             plan, strictness = parse_shape(self._parse_options(options))
             if request == "url":
                 url = f"http://{self._address}"
-                return {"url": url, "variables": endpoint_variables(url) | _LOGIN}
+                return {"url": url, "variables": endpoint_variables(url) | _LOGIN | _REGION}
             if request == "home":
                 return {"home": str(self._home)}
             if request == "reset":

@@ -1,4 +1,4 @@
-"""``io.hsmbridge.testing.TemporaryHsm`` in plain JVMs, with JUnit 4 and with TestNG. The Maven example covers JUnit 5."""
+"""``io.hsmbridge.testing`` in plain JVMs, with JUnit 4 and with TestNG. The Maven example covers JUnit 5."""
 
 from __future__ import annotations
 
@@ -182,7 +182,6 @@ def test_testng_gets_an_hsm_per_test(machine: Machine, tmp_path: Path) -> None:
     jars = libraries(HERE / "frameworks", machine.environment)
     compiled([HERE / "frameworks" / "EachTest.java"], tmp_path, libraries=jars)
     classpath = ":".join(map(str, [jar_path(), tmp_path, *jars]))
-.stdout, ran
     ran = java(machine, classpath, "org.testng.TestNG", "-d", str(tmp_path / "report"), "-testclass", "EachTest")
     assert re.search("Total tests run: 3, Passes: 2, Failures: 1, Skips: 0", ran.stdout), ran
 

@@ -1,4 +1,4 @@
-"""KMS: keys that encrypt and sign for programs and services, in HSMs of its own or in a customer's cluster."""
+"""AWS KMS, with keys in its own HSMs, in a customer's cluster, or behind an external key store proxy."""
 
 from bridge.aws.kms.service import Kms
 

@@ -1,17 +1,18 @@
-"""Custom key stores: keys of KMS in a customer's own cluster, or external ones, which a proxy has."""
+"""Custom key stores: KMS keys in a customer's CloudHSM cluster, or behind an external key store proxy."""
 
 from __future__ import annotations
 
 import secrets
-from functools import partial
 from typing import Any
 
-from bridge.aws.cloudhsm.resource_records import CLUSTER, REALISTIC
+from bridge.aws.cloudhsm.resource_records import CLUSTER
 from bridge.aws.errors import AwsError
-from bridge.aws.kms.xks_client import ExternalKey, ProxyError
-from bridge.aws.kms.quotas import count_use, rely_on_store
-from bridge.aws.kms.key_lookup import CONNECTED, EXTERNAL, KEY, STORE, Resources, invalid
+from bridge.aws.kms.errors import invalid_input, limit_exceeded, unsupported
+from bridge.aws.kms.key_lookup import KmsBase
+from bridge.aws.kms.key_records import CONNECTED, EXTERNAL, KEY, STORE
 from bridge.aws.kms.key_specs import ENCAPSULATE, SPECS, SYMMETRIC
+from bridge.aws.kms.quotas import MAX_KEY_STORES, MIN_STORE_HSMS, check_store_ready, count_use
+from bridge.aws.kms.xks_client import ExternalKey, ProxyError
 from bridge.aws.pagination import kms_page
 from bridge.aws.records import Place, Record, public_fields
 from bridge.aws.service_interface import EVENT, Call
@@ -19,216 +20,177 @@ from bridge.engine import HsmError
 from bridge.pem import certificates
 from bridge.store.certificate_files import CUSTOMER_CA
 
-_MOST = 10
-_TYPE = "AWS_CLOUDHSM"
+_CLOUDHSM = "AWS_CLOUDHSM"
 _CREDENTIAL = "XksProxyAuthenticationCredential"
-_CONFIGURED = {
+_PROXY_FIELDS = {
     "XksProxyConnectivity": "Connectivity",
     "XksProxyUriEndpoint": "UriEndpoint",
     "XksProxyUriPath": "UriPath",
 }
-"""Members of an input, and what the store's configuration calls them."""
-
-_WHEN_CONNECTED = frozenset({_CREDENTIAL, "XksProxyUriPath"})
-"""What can change while the store is connected."""
-
-_NEEDED = {
-    _TYPE: ("AWS CloudHSM", ("CloudHsmClusterId", "TrustAnchorCertificate", "KeyStorePassword")),
-    EXTERNAL: ("external", (_CREDENTIAL, *_CONFIGURED)),
+_CHANGEABLE_WHILE_CONNECTED = frozenset({_CREDENTIAL, "XksProxyUriPath"})
+_REQUIRED = {
+    _CLOUDHSM: ("AWS CloudHSM", ("CloudHsmClusterId", "TrustAnchorCertificate", "KeyStorePassword")),
+    EXTERNAL: ("external", (_CREDENTIAL, *_PROXY_FIELDS)),
 }
-"""What a message calls the types of stores, and what a new one takes."""
-
-_HSMS = 2
-"""In as many zones, to begin with a cluster and to make a key in it."""
 
 
-class Stores(Resources):
+class KeyStores(KmsBase):
     """The operations on custom key stores."""
 
     def create_custom_key_store(self, call: Call) -> Record:
-        given, place = call.params, call.place
-        kind, identifier = given.get("CustomKeyStoreType", _TYPE), f"cks-{secrets.token_hex(9)[:17]}"
-        what, needed = _NEEDED[kind]
-        if absent := [name for name in needed if not given.get(name)]:
-            raise invalid(f"{', '.join(absent)}: an {what} key store needs it.")
-        _require_members_of(kind, call)
+        params, place = call.params, call.place
+        kind, identifier = params.get("CustomKeyStoreType", _CLOUDHSM), f"cks-{secrets.token_hex(9)[:17]}"
+        title, required = _REQUIRED[kind]
+        if missing := [name for name in required if not params.get(name)]:
+            raise invalid_input(f"{', '.join(missing)}: required for an {title} key store.")
+        _reject_foreign_fields(kind, call)
         empty = {"CustomKeyStoreId": identifier, "XksProxyConfiguration": {}}
-        proxy = self._configured(call, empty) if kind == EXTERNAL else {}
+        proxy = self._proxy_fields(call, empty) if kind == EXTERNAL else {}
         self.clusters.run_due_tasks(call.now)
         with self.records.transaction():
-            for store in self._all(place):
-                if store["CustomKeyStoreName"] == given["CustomKeyStoreName"]:
-                    if kind == store["CustomKeyStoreType"] == _TYPE and self._is_same(store, call):
+            for store in self._stores(place):
+                if store["CustomKeyStoreName"] == params["CustomKeyStoreName"]:
+                    if kind == store["CustomKeyStoreType"] == _CLOUDHSM and self._is_retry(store, call):
                         return {"CustomKeyStoreId": store["CustomKeyStoreId"]}
                     raise _name_in_use(store)
-            if len(self._all(place)) >= _MOST:
-                raise AwsError("LimitExceededException", f"An account has at most {_MOST} custom key stores.")
+            if len(self._stores(place)) >= MAX_KEY_STORES:
+                raise limit_exceeded(f"An account has at most {MAX_KEY_STORES} custom key stores.")
             store = {
                 "CustomKeyStoreId": identifier,
-                "CustomKeyStoreName": given["CustomKeyStoreName"],
+                "CustomKeyStoreName": params["CustomKeyStoreName"],
                 "CustomKeyStoreType": kind,
                 "ConnectionState": "DISCONNECTED",
                 "CreationDate": call.now,
-                **(proxy or self._new_cluster(call, identifier)),
+                **(proxy or self._cluster_fields(call, identifier)),
             }
-            self._require_own_proxy(place, store)
+            self._require_unique_proxy(place, store)
             self.save_store(place, store)
-        return {"CustomKeyStoreId": identifier, **_noted(store)}
+        return {"CustomKeyStoreId": identifier, **store_event(store)}
 
-    def _new_cluster(self, call: Call, identifier: str) -> Record:
-        """Return the members of a new store that are about its cluster."""
-        given, place = call.params, call.place
-        cluster = self._free_cluster(place, given["CloudHsmClusterId"])
-        if _plain(given["TrustAnchorCertificate"]) != self._trust_anchor(cluster):
-            message = f"It is not the trust anchor with which {cluster['ClusterId']} was initialized."
+    def _cluster_fields(self, call: Call, identifier: str) -> Record:
+        params, place = call.params, call.place
+        cluster = self._find_free_cluster(place, params["CloudHsmClusterId"])
+        if _normalize(params["TrustAnchorCertificate"]) != self._trust_anchor(cluster):
+            message = f"This is not the trust anchor with which {cluster['ClusterId']} was initialized."
             raise AwsError("IncorrectTrustAnchorException", message)
         self._require_hsms(call, cluster)
         return {
             "CloudHsmClusterId": cluster["ClusterId"],
-            "TrustAnchorCertificate": given["TrustAnchorCertificate"],
-            "_certificate": _certificate(cluster),
-            "_password": self.hsms.seal(identifier, given["KeyStorePassword"].encode()),
+            "TrustAnchorCertificate": params["TrustAnchorCertificate"],
+            "_certificate": _identity(cluster),
+            "_password": self.hsms.seal(identifier, params["KeyStorePassword"].encode()),
         }
 
-    def _is_same(self, store: Record, call: Call) -> bool:
-        """Tell whether a call asks once more for a store that was not connected yet."""
+    def _is_retry(self, store: Record, call: Call) -> bool:
+        """Return whether the call repeats the creation of a store that is not connected yet."""
         password = self.hsms.unseal(store["CustomKeyStoreId"], store["_password"])
         same = all(store[name] == call.params[name] for name in ("CloudHsmClusterId", "TrustAnchorCertificate"))
-        known = secrets.compare_digest(password, call.params["KeyStorePassword"].encode())
-        return same and known and store["ConnectionState"] == "DISCONNECTED"
+        same_password = secrets.compare_digest(password, call.params["KeyStorePassword"].encode())
+        return same and same_password and store["ConnectionState"] == "DISCONNECTED"
 
-    def _free_cluster(self, place: Place, identifier: str, store: Record | None = None) -> Record:
-        """Return an active cluster that has no store, and no relative that has one, but for this store."""
+    def _find_free_cluster(self, place: Place, identifier: str, own: str = "") -> Record:
+        """Return an active cluster if no store other than ``own`` uses it or one of its clones."""
         cluster = self.records.get(CLUSTER, place, identifier)
         if cluster is None or cluster["State"] == "DELETED":
             raise AwsError("CloudHsmClusterNotFoundException", f"There is no cluster {identifier} in this region.")
         if cluster["State"] != "ACTIVE":
-            raise _not_active(cluster)
-        for other in self._all(place):
-            if (
-                not is_external(other)
-                and other["CustomKeyStoreId"] != (store or {}).get("CustomKeyStoreId")
-                and (other["CloudHsmClusterId"] == identifier or other["_certificate"] == _certificate(cluster))
-            ):
-                message = f"{identifier}, or one with a backup in common, belongs to {other['CustomKeyStoreName']}."
+            raise inactive_cluster(cluster)
+        for other in self._stores(place):
+            if is_external(other) or other["CustomKeyStoreId"] == own:
+                continue
+            if other["CloudHsmClusterId"] == identifier or other["_certificate"] == _identity(cluster):
+                message = f"{identifier} or a clone of it belongs to {other['CustomKeyStoreName']}."
                 raise AwsError("CloudHsmClusterInUseException", message)
         return cluster
 
     def _trust_anchor(self, cluster: Record) -> str | None:
-        """Return the certificate of the customer's CA; None if the cluster was never initialized, or has no HSM."""
+        """Return the customer's CA certificate, or None if the cluster is not initialized or has no HSM."""
         try:
-            return _plain(self.clusters.homes.identity(cluster["ClusterId"], CUSTOMER_CA).decode())
+            return _normalize(self.clusters.homes.identity(cluster["ClusterId"], CUSTOMER_CA).decode())
         except HsmError:
             return None
 
     def _require_hsms(self, call: Call, cluster: Record) -> None:
         hsms = self.active_hsms(call.place, cluster)
-        if len({hsm["AvailabilityZone"] for hsm in hsms}) < _HSMS:
-            raise AwsError(
-                "CloudHsmClusterInvalidConfigurationException",
-                f"{cluster['ClusterId']} must have {_HSMS} active HSMs or more, in different Availability Zones.",
-            )
-        if len({hsm["AvailabilityZone"] for hsm in hsms if not call.additions.is_early(hsm["HsmId"])}) < _HSMS:
+        if len({hsm["AvailabilityZone"] for hsm in hsms}) < MIN_STORE_HSMS:
+            message = f"{cluster['ClusterId']} must have {MIN_STORE_HSMS} active HSMs in different Availability Zones."
+            raise AwsError("CloudHsmClusterInvalidConfigurationException", message)
+        if len({hsm["AvailabilityZone"] for hsm in hsms if not call.additions.is_early(hsm["HsmId"])}) < MIN_STORE_HSMS:
             call.additions.use("hsm-at-once", call.operation)
 
     def active_hsms(self, place: Place, cluster: Record) -> list[Record]:
-        """Return the HSMs of a cluster that can be reached."""
         return [hsm for hsm in self.clusters.hsms(place, cluster) if hsm["State"] == "ACTIVE"]
 
-    def _all(self, place: Place) -> list[Record]:
+    def _stores(self, place: Place) -> list[Record]:
         return list(self.records.all(STORE, place).values())
 
-    def _store(self, call: Call) -> Record:
-        identifier = call.params["CustomKeyStoreId"]
-        store = self.records.get(STORE, call.place, identifier)
+    def find_store(self, call: Call) -> Record:
+        store = self.records.get(STORE, call.place, call.params["CustomKeyStoreId"])
         if store is None:
-            raise _unknown_store()
+            raise AwsError("CustomKeyStoreNotFoundException", "")
         return store
 
     def save_store(self, place: Place, store: Record) -> None:
-        """Write a store."""
         self.records.put(STORE, place, store["CustomKeyStoreId"], store)
 
     def describe_custom_key_stores(self, call: Call) -> Record:
-        given = call.params
-        names = [name for name in ("CustomKeyStoreId", "CustomKeyStoreName") if name in given]
+        params = call.params
+        names = [name for name in ("CustomKeyStoreId", "CustomKeyStoreName") if name in params]
         if len(names) > 1:
-            raise invalid("Specify either CustomKeyStoreId or CustomKeyStoreName, but not both.")
-        found = [store for store in self._all(call.place) if all(store[name] == given[name] for name in names)]
+            raise invalid_input("Specify either CustomKeyStoreId or CustomKeyStoreName, but not both.")
+        found = [store for store in self._stores(call.place) if all(store[name] == params[name] for name in names)]
         if names and not found:
-            raise _unknown_store()
+            raise AwsError("CustomKeyStoreNotFoundException", "")
         for store in found:
             call.additions.ready_times.pop(store["CustomKeyStoreId"], None)
-        return kms_page("CustomKeyStores", map(public_fields, found), given, "CustomKeyStoreId")
-
-    def connect_custom_key_store(self, call: Call) -> Record:
-        self.clusters.run_due_tasks(call.now)
-        with self.records.transaction():
-            store = self._store(call)
-            _require_state(store, "DISCONNECTED", "CONNECTING", CONNECTED)
-            if store["ConnectionState"] == "DISCONNECTED":
-                cluster = self.records.get(CLUSTER, call.place, store.get("CloudHsmClusterId", ""))
-                if cluster is not None and cluster["State"] not in ("ACTIVE", "DELETED"):
-                    raise _not_active(cluster)
-                due = call.now + self.clusters.delays.connect_key_store
-                self.save_store(call.place, store | {"ConnectionState": "CONNECTING", "_due": due})
-                call.additions.ready_times[store["CustomKeyStoreId"]] = call.now + REALISTIC.connect_key_store
-        return _noted(store)
-
-    def disconnect_custom_key_store(self, call: Call) -> Record:
-        with self.records.transaction():
-            store = self._store(call)
-            _require_state(store, "CONNECTING", CONNECTED, "FAILED")
-            store.pop("ConnectionErrorCode", None)
-            self.save_store(call.place, store | {"ConnectionState": "DISCONNECTING", "_due": call.now})
-        self.hsms.let_go(store["CustomKeyStoreId"])
-        return _noted(store)
+        return kms_page("CustomKeyStores", map(public_fields, found), params, "CustomKeyStoreId")
 
     def update_custom_key_store(self, call: Call) -> Record:
-        given, place = call.params, call.place
+        params, place = call.params, call.place
         self.clusters.run_due_tasks(call.now)
-        proxy = self._changed_proxy(call, self._store(call))
+        proxy = self._proxy_changes(call, self.find_store(call))
         with self.records.transaction():
-            store = self._store(call) | proxy
-            self._require_own_proxy(place, store)
-            if name := given.get("NewCustomKeyStoreName"):
-                for other in self._all(place):
+            store = self.find_store(call) | proxy
+            self._require_unique_proxy(place, store)
+            if name := params.get("NewCustomKeyStoreName"):
+                for other in self._stores(place):
                     if other["CustomKeyStoreName"] == name and other["CustomKeyStoreId"] != store["CustomKeyStoreId"]:
                         raise _name_in_use(other)
                 store["CustomKeyStoreName"] = name
-            if {"CloudHsmClusterId", "KeyStorePassword"} & given.keys():
-                _require_state(store, "DISCONNECTED")
-            if identifier := given.get("CloudHsmClusterId"):
-                cluster = self._free_cluster(place, identifier, store)
-                if _certificate(cluster) != store["_certificate"]:
+            if {"CloudHsmClusterId", "KeyStorePassword"} & params.keys():
+                require_store_state(store, "DISCONNECTED")
+            if identifier := params.get("CloudHsmClusterId"):
+                cluster = self._find_free_cluster(place, identifier, store["CustomKeyStoreId"])
+                if _identity(cluster) != store["_certificate"]:
                     message = f"{identifier} has another cluster certificate than {store['CloudHsmClusterId']}."
                     raise AwsError("CloudHsmClusterNotRelatedException", message)
                 self._require_hsms(call, cluster)
                 store["CloudHsmClusterId"] = identifier
-            if password := given.get("KeyStorePassword"):
+            if password := params.get("KeyStorePassword"):
                 store["_password"] = self.hsms.seal(store["CustomKeyStoreId"], password.encode())
                 store.pop("_next", None)
             self.save_store(place, store)
-        return _noted(store)
+        return store_event(store)
 
-    def _changed_proxy(self, call: Call, store: Record) -> Record:
-        """Return the members of a store that a call changes and that are about its proxy, which answers."""
+    def _proxy_changes(self, call: Call, store: Record) -> Record:
+        """Return the proxy fields that a call changes, after checking that the proxy responds."""
         about_proxy = {name for name in call.params if name.startswith("Xks")}
-        _require_members_of(store["CustomKeyStoreType"], call)
+        _reject_foreign_fields(store["CustomKeyStoreType"], call)
         if not about_proxy:
             return {}
-        if about_proxy - _WHEN_CONNECTED and store["ConnectionState"] != "DISCONNECTED":
+        if about_proxy - _CHANGEABLE_WHILE_CONNECTED and store["ConnectionState"] != "DISCONNECTED":
             message = f"Disconnect the external key store {store['CustomKeyStoreName']} first."
             raise AwsError("CustomKeyStoreInvalidStateException", message)
-        return self._configured(call, store)
+        return self._proxy_fields(call, store)
 
-    def _configured(self, call: Call, store: Record) -> Record:
-        given, identifier = call.params, store["CustomKeyStoreId"]
-        if given.get("XksProxyConnectivity") == "VPC_ENDPOINT_SERVICE" or any("VpcEndpoint" in name for name in given):
-            raise AwsError("UnsupportedOperationException", "hsmbridge has no VPC endpoint services.")
-        new = {name: given[member] for member, name in _CONFIGURED.items() if member in given}
+    def _proxy_fields(self, call: Call, store: Record) -> Record:
+        params, identifier = call.params, store["CustomKeyStoreId"]
+        has_vpc_fields = any("VpcEndpoint" in name for name in params)
+        if has_vpc_fields or params.get("XksProxyConnectivity") == "VPC_ENDPOINT_SERVICE":
+            raise unsupported("hsmbridge does not support VPC endpoint services.")
+        new = {name: params[member] for member, name in _PROXY_FIELDS.items() if member in params}
         changed = {"XksProxyConfiguration": store["XksProxyConfiguration"] | new}
-        if credential := given.get(_CREDENTIAL):
+        if credential := params.get(_CREDENTIAL):
             changed["XksProxyConfiguration"]["AccessKeyId"] = credential["AccessKeyId"]
             changed["_password"] = self.hsms.seal(identifier, credential["RawSecretAccessKey"].encode())
         try:
@@ -237,130 +199,123 @@ class Stores(Resources):
             raise AwsError(error.failure.store, str(error)) from None
         return changed
 
-    def _require_own_proxy(self, place: Place, store: Record) -> None:
-        """Refuse the address of another store's proxy: ``XksProxyUriInUseException``."""
-        address = _address(store)
+    def _require_unique_proxy(self, place: Place, store: Record) -> None:
+        address = _proxy_address(store)
         for name, other in self.records.all(STORE, place).items():
-            if address and name != store["CustomKeyStoreId"] and _address(other) == address:
+            if address and name != store["CustomKeyStoreId"] and _proxy_address(other) == address:
                 raise AwsError("XksProxyUriInUseException", f"{address} belongs to {other['CustomKeyStoreName']}.")
 
-    def _external_key(self, call: Call, store: Record) -> Record:
-        """Return the members of a new key that name the key outside AWS."""
+    def _external_key_fields(self, call: Call, store: Record) -> Record:
         name = call.params.get("XksKeyId")
         if not name:
-            raise invalid("XksKeyId is needed for a key in an external key store.")
+            raise invalid_input("XksKeyId is required for a key in an external key store.")
         for key in self.records.all(KEY, call.place).values():
             same = key.get("CustomKeyStoreId") == store["CustomKeyStoreId"]
             if same and key["XksKeyConfiguration"]["Id"] == name:
                 raise AwsError("XksKeyAlreadyInUseException", f"The external key {name} belongs to {key['Arn']}.")
-        ExternalKey(self.hsms.proxy(store, call.place.region, call), name).require_fit()
+        ExternalKey(self.hsms.proxy(store, call.place.region, call), name).require_usable()
         return {"CustomKeyStoreId": store["CustomKeyStoreId"], "XksKeyConfiguration": {"Id": name}}
 
     def delete_custom_key_store(self, call: Call) -> Record:
         with self.records.transaction():
-            store = self._store(call)
+            store = self.find_store(call)
             identifier = store["CustomKeyStoreId"]
-            _require_state(store, "DISCONNECTED")
+            require_store_state(store, "DISCONNECTED")
             keys = self.records.all(KEY, call.place).values()
-            if held := [key["KeyId"] for key in keys if key.get("CustomKeyStoreId") == identifier]:
-                message = f"{store['CustomKeyStoreName']} has {len(held)} KMS keys, such as {held[0]}."
+            if own_keys := [key["KeyId"] for key in keys if key.get("CustomKeyStoreId") == identifier]:
+                message = f"{store['CustomKeyStoreName']} has {len(own_keys)} KMS keys, such as {own_keys[0]}."
                 raise AwsError("CustomKeyStoreHasCMKsException", message)
             self.records.delete(STORE, call.place, identifier)
-        return _noted(store)
+        return store_event(store)
 
     def generate_random(self, call: Call) -> Record:
-        given = call.params
-        if given.get("Recipient"):
-            raise AwsError("UnsupportedOperationException", "hsmbridge has no enclaves.")
-        if "NumberOfBytes" not in given:
-            raise invalid("NumberOfBytes is required.")
-        if "CustomKeyStoreId" not in given:
-            return {"Plaintext": self.hsms.of_region(call.place.region).session.random(given["NumberOfBytes"])}
-        store = self._store(call)
+        params = call.params
+        if params.get("Recipient"):
+            raise unsupported("hsmbridge does not support enclaves.")
+        if "NumberOfBytes" not in params:
+            raise invalid_input("NumberOfBytes is required.")
+        if "CustomKeyStoreId" not in params:
+            return {"Plaintext": self.hsms.region_hsm(call.place.region).session.random(params["NumberOfBytes"])}
+        store = self.find_store(call)
         if is_external(store):
-            raise AwsError("UnsupportedOperationException", "External key stores make no random bytes.")
-        _require_state(store, CONNECTED)
+            raise unsupported("External key stores do not generate random bytes.")
+        require_store_state(store, CONNECTED)
         count_use(call, store)
-        name, count = store["CustomKeyStoreId"], given["NumberOfBytes"]
-        made = self.in_store(name, lambda: self.hsms.of_store(store).session.random(count))
-        return {"Plaintext": made, **_noted(store)}
+        name, count = store["CustomKeyStoreId"], params["NumberOfBytes"]
+        random = self.run_in_store(name, lambda: self.hsms.store_hsm(store).session.random(count))
+        return {"Plaintext": random, **store_event(store)}
 
-    def store_of_new_key(self, call: Call, spec: str) -> Record:
-        """Return the members of a new key that name its store, if it has one; refuse a key that it cannot have."""
+    def store_fields_for_key(self, call: Call, spec: str) -> Record:
+        """Return the fields that tie a new key to its store, if any. Reject a key that the store cannot hold."""
         if "CustomKeyStoreId" not in call.params:
             return {}
         if spec != SYMMETRIC:
             message = f"KeySpec {spec} is not supported for Origin {call.params['Origin']}"
             fits = SPECS[spec].is_pair and ENCAPSULATE not in SPECS[spec].algorithms  # CloudHSM has no ML-KEM
             if not (self.asymmetric and fits and call.params["Origin"] != EXTERNAL):
-                raise AwsError("UnsupportedOperationException", f"{message}.")
+                raise unsupported(f"{message}.")
             call.additions.use("key-pairs-in-key-store", spec, "UnsupportedOperationException", message)
         self.clusters.run_due_tasks(call.now)
-        store = self._store(call)
+        store = self.find_store(call)
         if is_external(store) is not (call.params["Origin"] == EXTERNAL):
-            raise invalid(f"{store['CustomKeyStoreName']} is of the type {store['CustomKeyStoreType']}.")
-        _require_state(store, CONNECTED)
-        rely_on_store(call, store["CustomKeyStoreId"])
+            raise invalid_input(f"{store['CustomKeyStoreName']} is of the type {store['CustomKeyStoreType']}.")
+        require_store_state(store, CONNECTED)
+        check_store_ready(call, store["CustomKeyStoreId"])
         if is_external(store):
-            return self._external_key(call, store)
+            return self._external_key_fields(call, store)
         cluster = self.records.get(CLUSTER, call.place, store["CloudHsmClusterId"])
         if cluster is not None:
             self._require_hsms(call, cluster)
         return {name: store[name] for name in ("CustomKeyStoreId", "CloudHsmClusterId")}
 
 
-_unknown_store = partial(AwsError, "CustomKeyStoreNotFoundException", "")
-
-
-def _plain(certificate: str) -> str:
-    """Return a certificate without what may differ in its file."""
+def _normalize(certificate: str) -> str:
     return certificates(certificate.encode()).strip()
 
 
-def _certificate(cluster: Record) -> str:
-    """Return by what a cluster is known, and each that has a backup in common with it."""
+def _identity(cluster: Record) -> str:
+    """Return a value that a cluster shares with all of its clones."""
     return str(cluster["Certificates"].get("ClusterCertificate") or cluster["ClusterId"])
 
 
-def _noted(store: Record) -> dict[str, Any]:
-    """Return what the log of calls says of a store."""
+def store_event(store: Record) -> dict[str, Any]:
+    """Return a store's fields for the CloudTrail event."""
     more = {"customKeyStoreName": store["CustomKeyStoreName"]}
     if not is_external(store):
         more["clusterId"] = store["CloudHsmClusterId"]
     return {EVENT: {"additionalEventData": more}}
 
 
-def _require_members_of(kind: str, call: Call) -> None:
-    """Refuse the members of an input that are for the other type of store."""
+def _reject_foreign_fields(kind: str, call: Call) -> None:
+    """Reject parameters that belong to the other type of store."""
     for name in call.params:
-        if name in _NEEDED[_TYPE][1] if kind == EXTERNAL else name.startswith("Xks"):
-            raise invalid(f"{name}: an {_NEEDED[kind][0]} key store has none.")
+        if name in _REQUIRED[_CLOUDHSM][1] if kind == EXTERNAL else name.startswith("Xks"):
+            raise invalid_input(f"{name}: not allowed for an {_REQUIRED[kind][0]} key store.")
 
 
-def _require_state(store: Record, *states: str) -> None:
-    if store["ConnectionState"] not in states:
-        raise AwsError(
-            "CustomKeyStoreInvalidStateException",
-            f"The custom key store {store['CustomKeyStoreName']} is {store['ConnectionState']}; this needs one that is "
-            f"{' or '.join(states)}.",
-        )
+def require_store_state(store: Record, *states: str) -> None:
+    """Reject a store that is in none of these states."""
+    if (state := store["ConnectionState"]) not in states:
+        message = f"The custom key store {store['CustomKeyStoreName']} is {state}, but must be {' or '.join(states)}."
+        raise AwsError("CustomKeyStoreInvalidStateException", message)
 
 
 def _name_in_use(store: Record) -> AwsError:
-    message = f"There is a custom key store {store['CustomKeyStoreName']} already."
+    message = f"The custom key store {store['CustomKeyStoreName']} already exists."
     return AwsError("CustomKeyStoreNameInUseException", message)
 
 
-def _not_active(cluster: Record) -> AwsError:
+def inactive_cluster(cluster: Record) -> AwsError:
+    """Return the error for a cluster that is not active."""
     message = f"{cluster['ClusterId']} is {cluster['State']}: initialize and activate it."
     return AwsError("CloudHsmClusterNotActiveException", message)
 
 
-def _address(store: Record) -> str:
-    known = store.get("XksProxyConfiguration")
-    return f"{known['UriEndpoint']}{known['UriPath']}" if known else ""
+def _proxy_address(store: Record) -> str:
+    proxy = store.get("XksProxyConfiguration")
+    return f"{proxy['UriEndpoint']}{proxy['UriPath']}" if proxy else ""
 
 
 def is_external(store: Record) -> bool:
-    """Tell whether a proxy has the keys of a store."""
+    """Return whether the store is an external key store."""
     return bool(store["CustomKeyStoreType"] == EXTERNAL)

@@ -1,4 +1,4 @@
-"""Grants: who may use a key besides those whom its policy names."""
+"""Grants: permissions to use a key, in addition to its policy."""
 
 from __future__ import annotations
 
@@ -12,220 +12,215 @@ from typing import Any
 from bridge.aws.additions import PROPAGATION_SECONDS
 from bridge.aws.authorization import account_names, require_permission
 from bridge.aws.errors import AwsError
-from bridge.aws.kms.condition_keys import constraints_of, of_call, of_constraints, of_key
-from bridge.aws.kms.key_records import without
-from bridge.aws.kms.quotas import rely_on_replica
-from bridge.aws.kms.key_lookup import GRANT, Resources, invalid, place_of, require_enabled, require_wet
-from bridge.aws.kms.key_specs import AGREE, DATA_KEYS, ENCAPSULATE, ENCRYPT, MAC, SIGN, SYMMETRIC
+from bridge.aws.kms.condition_keys import call_conditions, constraint_conditions, constraints_of, key_conditions
+from bridge.aws.kms.errors import invalid_input, limit_exceeded, not_found
+from bridge.aws.kms.key_lookup import KmsBase, stop_if_dry_run
+from bridge.aws.kms.key_records import GRANT, place_of, without
+from bridge.aws.kms.key_specs import AGREE, DATA_KEY_OPERATIONS, ENCAPSULATE, ENCRYPT, MAC, SIGN, SYMMETRIC
+from bridge.aws.kms.key_states import check_replica_ready, require_enabled
+from bridge.aws.kms.quotas import MAX_CONSTRAINT_PAIRS, MAX_CONSTRAINT_VALUE, MAX_GRANTS_PER_KEY
 from bridge.aws.pagination import kms_page
 from bridge.aws.policies import is_principal
 from bridge.aws.records import Record
 from bridge.aws.service_interface import Call, Resource
 
-_SERVED = {
+_BY_USAGE = {
     ENCRYPT: {"Encrypt", "Decrypt", "ReEncryptFrom", "ReEncryptTo"},
     SIGN: {"Sign", "Verify"},
     MAC: {"GenerateMac", "VerifyMac"},
     AGREE: {"DeriveSharedSecret"},
     ENCAPSULATE: {"Encapsulate", "Decapsulate"},
 }
-_TOKEN = re.compile(r"arn:[^: ]+:kms:[^: ]+:[0-9]{12}:key/(?:mrk-)?[0-9a-f-]+ [0-9a-f]{64}")
-"""What a grant token has in Base64."""
+_TOKEN = re.compile(r"arn:[^: ]+:kms:[^: ]+:[0-9]{12}:key/(?:mrk-)?[0-9a-f-]+ [0-9a-f]{64}")  # after Base64
 
-_GRANTEES, _RETIRING = ({f"{who}Principal", f"{who}ServicePrincipal"} for who in ("Grantee", "Retiring"))
-_ALL = {"CreateGrant", "RetireGrant", "DescribeKey"}
-
-_MOST = 50_000
-"""Grants of a key (developer guide, "resource-limits")."""
-
-_MOST_PAIRS, _LONGEST_VALUE = 8, 384
-"""Of an encryption context in a constraint."""
+_GRANTEES, _RETIRING = ({f"{role}Principal", f"{role}ServicePrincipal"} for role in ("Grantee", "Retiring"))
+_FOR_ALL_KEYS = {"CreateGrant", "RetireGrant", "DescribeKey"}
 
 
-def _possible(key: Record) -> set[str]:
-    """Return the operations that a grant can have for a key."""
-    more = DATA_KEYS if key["KeySpec"] == SYMMETRIC else set() if key["KeyUsage"] == MAC else {"GetPublicKey"}
-    return _SERVED[key["KeyUsage"]] | _ALL | more
+def _grantable_operations(key: Record) -> set[str]:
+    more = DATA_KEY_OPERATIONS if key["KeySpec"] == SYMMETRIC else set() if key["KeyUsage"] == MAC else {"GetPublicKey"}
+    return _BY_USAGE[key["KeyUsage"]] | _FOR_ALL_KEYS | more
 
 
-class Grants(Resources):
+class Grants(KmsBase):
     """The operations on grants."""
 
     def create_grant(self, call: Call) -> Record:
-        given = call.params
-        key = self.find(call, given["KeyId"])
+        params = call.params
+        key = self.find(call, params["KeyId"])
         require_enabled(key)
-        rely_on_replica(call, key)
-        if len(_GRANTEES & given.keys()) != 1 or given.keys() >= _RETIRING:
-            raise invalid("Name one grantee, and at most one retiring principal or service principal.")
-        operations = list(dict.fromkeys(given["Operations"]))
-        if impossible := set(operations) - _possible(key):
-            raise invalid(f"A grant for {key['Arn']} cannot have the operation {min(impossible)}.")
-        for principal in filter(None, map(given.get, ("GranteePrincipal", "RetiringPrincipal"))):
+        check_replica_ready(call, key)
+        if len(_GRANTEES & params.keys()) != 1 or params.keys() >= _RETIRING:
+            raise invalid_input("Name one grantee, and at most one retiring principal or service principal.")
+        operations = list(dict.fromkeys(params["Operations"]))
+        if impossible := set(operations) - _grantable_operations(key):
+            raise invalid_input(f"A grant for {key['Arn']} cannot have the operation {min(impossible)}.")
+        for principal in filter(None, map(params.get, ("GranteePrincipal", "RetiringPrincipal"))):
             refusal = "InvalidArnException", f"ARN does not refer to a valid principal: {principal}"
             if not (is_principal(principal) or principal.endswith(".amazonaws.com")):
                 raise AwsError(*refusal)
             if not call.principal_exists(principal):
                 call.additions.check_unknown_principal(principal, *refusal)
-        constraints = constraints_of(given)
-        if "GranteeServicePrincipal" in given and not ("SourceArn" in constraints and _RETIRING & given.keys()):
-            raise invalid("A grant for a service principal needs a SourceArn constraint and a retiring principal.")
+        constraints = constraints_of(params)
+        if "GranteeServicePrincipal" in params and not ("SourceArn" in constraints and _RETIRING & params.keys()):
+            raise invalid_input("A grant for a service principal needs a SourceArn and a retiring principal.")
         contexts = [wanted for name, wanted in constraints.items() if name != "SourceArn"]
         if contexts and key["KeySpec"] != SYMMETRIC:
-            raise invalid("Only grants for symmetric encryption keys have constraints on the encryption context.")
+            raise invalid_input("Only grants for symmetric encryption keys have constraints on the encryption context.")
         if len(contexts) > 1:
-            raise invalid("More than one constraint supplied")
-        if any(
-            len(pairs) > _MOST_PAIRS or max(map(len, pairs.values()), default=0) > _LONGEST_VALUE for pairs in contexts
-        ):
-            raise invalid(
-                f"A constraint has at most {_MOST_PAIRS} pairs, with values of at most {_LONGEST_VALUE} characters."
-            )
-        require_wet(call)
+            raise invalid_input("More than one constraint supplied")
+        for pairs in contexts:
+            if len(pairs) > MAX_CONSTRAINT_PAIRS or any(len(value) > MAX_CONSTRAINT_VALUE for value in pairs.values()):
+                limits = f"{MAX_CONSTRAINT_PAIRS} pairs, with values of at most {MAX_CONSTRAINT_VALUE} characters"
+                raise invalid_input(f"A constraint can have at most {limits}.")
+        stop_if_dry_run(call)
         wanted = {
             "KeyId": key["Arn"],
             "Operations": operations,
             "IssuingAccount": f"arn:aws:iam::{call.caller.account}:root",
-            **{name: given[name] for name in ("Name", *_GRANTEES, *_RETIRING) if given.get(name)},
+            **{name: params[name] for name in ("Name", *_GRANTEES, *_RETIRING) if params.get(name)},
             **({"Constraints": constraints} if constraints else {}),
         }
         place = place_of(key)
         with self.records.transaction():
-            known = self._of(key)
+            known = self._grants_of(key)
             for grant in known:
                 if "Name" in wanted and wanted == without(grant, "GrantId", "CreationDate"):
-                    return _answer(grant)
-            if len(known) >= _MOST:
-                raise AwsError("LimitExceededException", f"{key['Arn']} has {_MOST} grants, and cannot have more.")
+                    return _grant_response(grant)
+            if len(known) >= MAX_GRANTS_PER_KEY:
+                raise limit_exceeded(f"{key['Arn']} has {MAX_GRANTS_PER_KEY} grants, which is the limit.")
             grant = {**wanted, "GrantId": secrets.token_hex(32), "CreationDate": call.now}
             self.records.put(GRANT, place, grant["GrantId"], grant)
-        return _answer(grant)
+        return _grant_response(grant)
 
-    def _of(self, key: Record) -> Sequence[Record]:
+    def _grants_of(self, key: Record) -> Sequence[Record]:
         return list(self.records.by_key_id(GRANT, place_of(key), key["Arn"]))
 
     def list_grants(self, call: Call) -> Record:
-        key, given = self.find(call, call.params["KeyId"]), call.params
+        key, params = self.find(call, call.params["KeyId"]), call.params
         names = ("GrantId", *_GRANTEES)
-        found = [each for each in self._of(key) if all(given.get(name) in (None, each.get(name)) for name in names)]
-        return kms_page("Grants", found, given, "GrantId", 50)
+        found = [
+            each for each in self._grants_of(key) if all(params.get(name) in (None, each.get(name)) for name in names)
+        ]
+        return kms_page("Grants", found, params, "GrantId", 50)
 
     def list_retirable_grants(self, call: Call) -> Record:
         wanted, here = call.params.get("RetiringPrincipal") or "", call.place
         if f"::{here.account}:" not in wanted or "RetiringServicePrincipal" in call.params:
-            raise invalid("RetiringPrincipal is needed, and one in your account, without a service principal.")
-        # Those for keys of other accounts too.
+            raise invalid_input("Specify a RetiringPrincipal in your account, and no service principal.")
+        # Include the grants for keys of other accounts.
         grants = [grant for place, _, grant in self.records.scan(GRANT) if place.region == here.region]
         found = [each for each in grants if each.get("RetiringPrincipal") == wanted]
         return kms_page("Grants", found, call.params, "GrantId", 50)
 
     def revoke_grant(self, call: Call) -> None:
         with self.records.transaction():
-            self._delete(call, self._named(self.find(call, call.params["KeyId"])["Arn"], call.params["GrantId"]))
+            self._delete(call, self._find_grant(self.find(call, call.params["KeyId"])["Arn"], call.params["GrantId"]))
 
     def retire_grant(self, call: Call) -> None:
         with self.records.transaction():
-            grant = self._retired(call)
-            self._require_retiring(call, grant)
+            grant = self._grant_to_retire(call)
+            self._authorize_retiring(call, grant)
             self._delete(call, grant)
 
     def _delete(self, call: Call, grant: Record) -> None:
-        require_wet(call)
+        stop_if_dry_run(call)
         self.records.delete(GRANT, place_of({"Arn": grant["KeyId"]}), grant["GrantId"])
 
-    def _require_retiring(self, call: Call, grant: Record) -> None:
-        """Refuse whoever may not retire a grant: it says who may, whatever the key's policy says.
+    def _authorize_retiring(self, call: Call, grant: Record) -> None:
+        """Check that the caller may retire a grant. The grant decides this, not the key policy.
 
-        It takes a policy only for the users of an account that may: the key's, that in which the grant was created, and
-        one that the grant names (developer guide, "grant-delete").
+        An IAM policy can also allow it in the key's account, the issuing account, or an account that the grant names
+        (developer guide, "grant-delete").
         """
         key, caller, action = self.find(call, grant["KeyId"]), call.caller, "kms:RetireGrant"
-        context = {**of_call(call, None), **of_key(key), **of_constraints(grant.get("Constraints") or {})}
+        context = {
+            **call_conditions(call, None),
+            **key_conditions(key),
+            **constraint_conditions(grant.get("Constraints") or {}),
+        }
         resource = Resource(key["Arn"], key["_tags"], context=context)
         named = {grant.get("RetiringPrincipal"), "RetireGrant" in grant["Operations"] and grant.get("GranteePrincipal")}
         if named & {caller.principal, caller.arn}:
-            # As if a policy of its own allowed it: others may deny it, and that of a session limits it.
+            # Treat it like an Allow in the caller's own policy, so that a Deny or a session policy still applies.
             allowed = {"Statement": [{"Effect": "Allow", "Action": action, "Resource": "*"}]}
             call = call._replace(caller=caller._replace(policies=(*caller.policies, allowed)))
         elif not {key["AWSAccountId"], grant["IssuingAccount"], *named} & {*account_names(caller)}:
             resource = resource._replace(policy={"Statement": []})
         require_permission(call, action, resource)
 
-    def _retired(self, call: Call) -> Record:
-        """Return the grant that a call names by its token, or by its key and its identifier."""
-        given = call.params
-        if token := given.get("GrantToken"):
-            arn, _, identifier = read_token(token).rpartition(" ")
-        elif "KeyId" in given and "GrantId" in given:
-            arn, identifier = self.find(call, given["KeyId"])["Arn"], given["GrantId"]
+    def _grant_to_retire(self, call: Call) -> Record:
+        params = call.params
+        if token := params.get("GrantToken"):
+            arn, _, identifier = parse_grant_token(token).rpartition(" ")
+        elif "KeyId" in params and "GrantId" in params:
+            arn, identifier = self.find(call, params["KeyId"])["Arn"], params["GrantId"]
         else:
-            raise invalid("Specify either a GrantToken, or both KeyId and GrantId.")
-        return self._named(arn, identifier)
+            raise invalid_input("Specify either a GrantToken, or both KeyId and GrantId.")
+        return self._find_grant(arn, identifier)
 
-    def _named(self, key: str, identifier: str) -> Record:
+    def _find_grant(self, key: str, identifier: str) -> Record:
         grant = self.records.get(GRANT, place_of({"Arn": key}), identifier)
         if grant is None or grant["KeyId"] != key:
-            raise AwsError("NotFoundException", f"Grant {identifier} does not exist.")
+            raise not_found(f"Grant {identifier} does not exist.")
         return grant
 
     def is_granted(
         self, call: Call, key: Record, action: str, context: Mapping[str, str] | None, own: bool
     ) -> bool | None:
-        """Tell whether a grant lets the caller do an action, such as ``kms:Decrypt``, with a key.
+        """Return whether a grant allows the caller an action, or None if it is too new and its token is missing.
 
-        The developer guide does not say what the users of an account need that has a grant. As with an account in a key
-        policy, a policy of their own must allow it too. ``own`` says whether that policy does. ``context`` is the
-        encryption context, if the action has one. Returns None if each such grant is new, and the call does not have
-        its token.
+        A grant to an account counts only if the caller's own policy allows the action too (``own``). This is inferred
+        from key policies; the developer guide does not specify it.
         """
-        operation, given, caller = action.removeprefix("kms:"), call.params, call.caller
+        operation, params, caller = action.removeprefix("kms:"), call.params, call.caller
         if operation == "CreateGrant":
-            context = _least(constraints_of(given))
+            context = _widest_context(constraints_of(params))
         names = {caller.principal, caller.arn, *(account_names(caller) if own else ())}
-        tokens = {read_token(token).rpartition(" ")[2] for token in given.get("GrantTokens") or ()}
+        tokens = {parse_grant_token(token).rpartition(" ")[2] for token in params.get("GrantTokens") or ()}
         known = {
             grant["GrantId"] in tokens or call.now - grant["CreationDate"] >= PROPAGATION_SECONDS
-            for grant in self._of(key)
+            for grant in self._grants_of(key)
             if grant.get("GranteePrincipal") in names
             and operation in grant["Operations"]
-            and _fits(grant.get("Constraints") or {}, context)
-            # Whoever passes a grant on gives no more than it has.
-            and (operation != "CreateGrant" or set(given["Operations"]) <= set(grant["Operations"]))
+            and _satisfies(grant.get("Constraints") or {}, context)
+            # A grantee cannot pass on more operations than it has.
+            and (operation != "CreateGrant" or set(params["Operations"]) <= set(grant["Operations"]))
         }
         return None if known == {False} else bool(known)
 
 
-def _least(constraints: Mapping[str, Any]) -> Mapping[str, str]:
-    """Return an encryption context that fits constraints, and others only if all that these let through do."""
+def _widest_context(constraints: Mapping[str, Any]) -> Mapping[str, str]:
+    """Return a context that satisfies other constraints only if every context that these allow does."""
     equal = constraints.get("EncryptionContextEquals")
     return equal if equal is not None else {**constraints.get("EncryptionContextSubset", {}), "": "more"}
 
 
-def _fits(constraints: Mapping[str, Any], context: Mapping[str, str] | None) -> bool:
-    """Tell whether an encryption context is as constraints want it; the case of its keys does not count.
+def _satisfies(constraints: Mapping[str, Any], context: Mapping[str, str] | None) -> bool:
+    """Return whether an encryption context satisfies constraints. The case of its keys is ignored.
 
-    So the API reference has it, GrantConstraints; the developer guide, "create-grant-overview", lets the case count.
+    This follows the API reference, GrantConstraints. The developer guide, "create-grant-overview", disagrees.
     """
     if "SourceArn" in constraints:
-        return False  # no user asks on behalf of a resource
+        return False  # only AWS services call on behalf of a resource
     if context is None:
         return True
     equal, subset = constraints.get("EncryptionContextEquals"), constraints.get("EncryptionContextSubset") or {}
-    given = _pairs(context)
-    return (equal is None or _pairs(equal) == given) and not _pairs(subset) - given
+    params = _pairs(context)
+    return (equal is None or _pairs(equal) == params) and not _pairs(subset) - params
 
 
 def _pairs(context: Mapping[str, str]) -> Counter[tuple[str, str]]:
     return Counter((key.lower(), value) for key, value in context.items())
 
 
-def _answer(grant: Record) -> Record:
+def _grant_response(grant: Record) -> Record:
     token = base64.b64encode(f"{grant['KeyId']} {grant['GrantId']}".encode()).decode()
     return {"GrantId": grant["GrantId"], "GrantToken": token}
 
 
-def read_token(token: str) -> str:
-    """Return the ARN of the key and the identifier of the grant; raises ``InvalidGrantTokenException``."""
+def parse_grant_token(token: str) -> str:
+    """Return the key's ARN and the grant's ID, separated by a space; raises ``InvalidGrantTokenException``."""
     try:
         text = base64.b64decode(token, validate=True).decode()
     except ValueError:

@@ -1,7 +1,4 @@
-"""Imported key material: the owner of a KMS key makes the keys in the HSM elsewhere, and keeps copies.
-
-An RSA key that is made for one import unwraps it in the HSM.
-"""
+"""Imported key material. An RSA key that is generated for each import unwraps it inside the HSM."""
 
 from __future__ import annotations
 
@@ -15,10 +12,12 @@ from typing import Any
 
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.backing_hsms import public_key
-from bridge.aws.kms.key_records import DAY, IMPORTED, imports, is_replica, replicas, without
-from bridge.aws.kms.quotas import rely_on_replica
-from bridge.aws.kms.key_lookup import Resources, backing_key, invalid, missing, require_kept, wrong_origin, wrong_state
-from bridge.aws.kms.key_specs import OAEP, SPECS, SYMMETRIC, BackingKey, Spec, new_pair, uses_of
+from bridge.aws.kms.errors import invalid_input, invalid_state, not_found, unsupported, wrong_origin
+from bridge.aws.kms.key_lookup import KmsBase
+from bridge.aws.kms.key_records import DAY, IMPORTED, backing_key, import_info, is_replica, replicas, without
+from bridge.aws.kms.key_specs import OAEP, SPECS, SYMMETRIC, BackingKey, Spec, generate_pair, usage_attributes
+from bridge.aws.kms.key_states import check_replica_ready, require_not_deleted
+from bridge.aws.kms.quotas import MAX_IMPORT_DAYS
 from bridge.aws.records import Record
 from bridge.aws.service_interface import Call
 from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, ReturnCode, Session
@@ -28,12 +27,11 @@ from bridge.engine.mechanisms import mechanism
 from bridge.engine.parameters import Parameter, RsaAesKeyWrap
 from bridge.store.seal import SealBroken
 
-_LONGEST = 365 * DAY
 _EXPIRES, _NEW = "KEY_MATERIAL_EXPIRES", "NEW_KEY_MATERIAL"
 _ONLY_SYMMETRIC = {"ImportType", "KeyMaterialDescription", "KeyMaterialId"}
 
-_NOT_UNWRAPPED = frozenset({ReturnCode.WRAPPED_KEY_INVALID, ReturnCode.WRAPPED_KEY_LEN_RANGE})
-_WRONG_KEY = frozenset({ReturnCode.TEMPLATE_INCONSISTENT, ReturnCode.KEY_SIZE_RANGE, ReturnCode.CURVE_NOT_SUPPORTED})
+_UNWRAP_ERRORS = frozenset({ReturnCode.WRAPPED_KEY_INVALID, ReturnCode.WRAPPED_KEY_LEN_RANGE})
+_KEY_ERRORS = frozenset({ReturnCode.TEMPLATE_INCONSISTENT, ReturnCode.KEY_SIZE_RANGE, ReturnCode.CURVE_NOT_SUPPORTED})
 
 _ALGORITHMS: Mapping[str, tuple[MechanismType, Parameter]] = {
     **{name: (MechanismType.RSA_PKCS_OAEP, oaep) for name, oaep in OAEP.items()},
@@ -42,29 +40,28 @@ _ALGORITHMS: Mapping[str, tuple[MechanismType, Parameter]] = {
         for name, digest in (("SHA_1", MechanismType.SHA_1), ("SHA_256", MechanismType.SHA256))
     },
 }
-"""What unwraps for each wrapping algorithm."""
 
 
-class Importing(Resources):
+class KeyImport(KmsBase):
     """The operations on imported key material."""
 
-    def _importable(self, call: Call) -> Record:
+    def _find_importable(self, call: Call) -> Record:
         key = self.find(call, call.params["KeyId"])
         if key["Origin"] != IMPORTED:
             raise wrong_origin(key)
-        rely_on_replica(call, key)
+        check_replica_ready(call, key)
         return key
 
     def get_parameters_for_import(self, call: Call) -> Record:
-        """See GetParametersForImport; the token has the private key, so that nobody needs to remember it."""
-        given, key = call.params, self._importable(call)
-        require_kept(key)
-        algorithm = given["WrappingAlgorithm"]
+        """The token contains the sealed private key, so nothing needs to be stored."""
+        params, key = call.params, self._find_importable(call)
+        require_not_deleted(key)
+        algorithm = params["WrappingAlgorithm"]
         if algorithm not in _ALGORITHMS:
-            raise AwsError("UnsupportedOperationException", f"hsmbridge does not unwrap with {algorithm}.")
+            raise unsupported(f"hsmbridge does not support the wrapping algorithm {algorithm}.")
         if algorithm not in OAEP and not SPECS[key["KeySpec"]].is_pair:
             call.additions.use("rsa-aes-for-secrets", key["KeySpec"], "ValidationException")
-        pair, until = new_pair(given["WrappingKeySpec"]), call.now + DAY
+        pair, until = generate_pair(params["WrappingKeySpec"]), call.now + DAY
         content = {"by": base64.b64encode(encode(pair)).decode(), "algorithm": algorithm, "until": until}
         return {
             "KeyId": key["Arn"],
@@ -74,35 +71,35 @@ class Importing(Resources):
         }
 
     def import_key_material(self, call: Call) -> Record:
-        given, key = call.params, self._importable(call)
-        require_kept(key)
-        if key["KeySpec"] != SYMMETRIC and (unusable := _ONLY_SYMMETRIC & given.keys()):
-            raise invalid(f"{min(unusable)} is only usable with symmetric encryption keys.")
-        if given.get("ImportType") == _NEW and "KeyMaterialId" in given:
-            raise invalid(f"You cannot specify a KeyMaterialId with the ImportType {_NEW}.")
+        params, key = call.params, self._find_importable(call)
+        require_not_deleted(key)
+        if key["KeySpec"] != SYMMETRIC and (unusable := _ONLY_SYMMETRIC & params.keys()):
+            raise invalid_input(f"{min(unusable)} is only usable with symmetric encryption keys.")
+        if params.get("ImportType") == _NEW and "KeyMaterialId" in params:
+            raise invalid_input(f"You cannot specify a KeyMaterialId with the ImportType {_NEW}.")
         new = _expiration(call)
-        if description := given.get("KeyMaterialDescription"):
+        if description := params.get("KeyMaterialDescription"):
             new["KeyMaterialDescription"] = description
-        by, algorithm = self._read_token(call, key)
-        session = self.hsms.of_region(call.place.region).session
+        wrapping_key, algorithm = self._read_token(call, key)
+        session = self.hsms.region_hsm(call.place.region).session
         with self.records.transaction():
-            key = self.current(key)  # another import may have been first
+            key = self.reload(key)  # another import may have been first
             try:
-                identifier = _take_in(session, key, given, by, algorithm)
+                identifier = _unwrap_material(session, key, dict(params), wrapping_key, algorithm)
             except HsmError as error:
-                if error.code in _NOT_UNWRAPPED:
+                if error.code in _UNWRAP_ERRORS:
                     raise AwsError("InvalidCiphertextException", error.message) from None
-                if error.code in _WRONG_KEY:
-                    raise _incorrect(error.message) from None
+                if error.code in _KEY_ERRORS:
+                    raise _incorrect_material(error.message) from None
                 raise
             if self.state(key) == "PendingImport":
                 key["KeyState"] = "Enabled"
-            noted, first = imports(key), key["_materials"][0]
-            noted[identifier] = without(noted.get(identifier, {})) | new
+            info, first = import_info(key), key["_materials"][0]
+            info[identifier] = without(info.get(identifier, {})) | new
             first["id"] = first["id"] or identifier
-            if identifier not in _known(key):
+            if identifier not in _material_ids(key):
                 key["_next"] = identifier
-            self.save(key | {"_imports": noted})
+            self.save(key | {"_imports": info})
         return {"KeyId": key["Arn"], "KeyMaterialId": identifier}
 
     def _read_token(self, call: Call, key: Record) -> tuple[bytes, str]:
@@ -116,95 +113,92 @@ class Importing(Resources):
         return base64.b64decode(content["by"]), content["algorithm"]
 
     def delete_imported_key_material(self, call: Call) -> Record:
-        key = self._importable(call)
+        key = self._find_importable(call)
         wanted = call.params.get("KeyMaterialId") or key["_materials"][-1]["id"]
-        if wanted not in _known(key):
-            raise missing(f"{key['Arn']} has no key material {wanted}.")
+        if wanted not in _material_ids(key):
+            raise not_found(f"{key['Arn']} has no key material {wanted}.")
         self._delete_materials(key, {wanted})
         return {"KeyId": key["Arn"], "KeyMaterialId": wanted}
 
-    def let_expire(self, key: Record, now: float) -> None:
-        """Delete the materials of a key whose time is over."""
-        gone = [name for name, each in imports(key).items() if each.get("ValidTo", math.inf) <= now]
-        self._delete_materials(key, gone)
+    def delete_expired_material(self, key: Record, now: float) -> None:
+        materials = [name for name, each in import_info(key).items() if each.get("ValidTo", math.inf) <= now]
+        self._delete_materials(key, materials)
 
-    def _delete_materials(self, key: Record, gone: Collection[str]) -> None:
-        """Delete materials of a key, which can be imported again; the key does not need one that is not used yet."""
-        for replica in replicas(key) if key.get("_next") in gone else ():
-            self._delete_materials(self.current(replica), {key["_next"]})
-        for material in gone:
-            self.backing(key).destroy(backing_key(key, material))
+    def _delete_materials(self, key: Record, materials: Collection[str]) -> None:
+        """Delete imported materials. Deleting one that is pending rotation also cancels that rotation."""
+        for replica in replicas(key) if key.get("_next") in materials else ():
+            self._delete_materials(self.reload(replica), {key["_next"]})
+        for material in materials:
+            self.hsm_of(key).destroy(backing_key(key, material))
         with self.records.transaction():
-            key = self.current(key)
-            key["_imports"] = {name: without(each) if name in gone else each for name, each in imports(key).items()}
-            if key.get("_next") in gone and not is_replica(key):
+            key = self.reload(key)
+            key["_imports"] = {
+                name: without(each) if name in materials else each for name, each in import_info(key).items()
+            }
+            if key.get("_next") in materials and not is_replica(key):
                 del key["_next"]
             self.save(key)
 
 
-_incorrect = partial(AwsError, "IncorrectKeyMaterialException")
+_incorrect_material = partial(AwsError, "IncorrectKeyMaterialException")
 
 
-def _known(key: Record) -> set[str]:
-    """Return the identifiers of a key's materials; that of a key that never had any is empty."""
+def _material_ids(key: Record) -> set[str]:
+    """Return the IDs of a key's materials. The ID is empty before the first import."""
     return {*(each["id"] for each in key["_materials"]), key.get("_next", "")}
 
 
-def _require_expected(key: Record, given: Mapping[str, Any], identifier: str) -> None:
-    """Refuse a material that a key cannot have: ``IncorrectKeyMaterialException``, ``KMSInvalidStateException``."""
-    known, name, wanted = _known(key) - {""}, key["Arn"], given.get("KeyMaterialId")
-    usual = "" if known or wanted else _NEW
-    if given.get("ImportType", usual) == _NEW and not is_replica(key):
+def _require_expected(key: Record, params: Mapping[str, Any], identifier: str) -> None:
+    """Reject material that the key cannot accept in its current state."""
+    known, name, wanted = _material_ids(key) - {""}, key["Arn"], params.get("KeyMaterialId")
+    default = "" if known or wanted else _NEW
+    if params.get("ImportType", default) == _NEW and not is_replica(key):
         if identifier in known:
-            raise _incorrect(f"{name} has the key material {identifier} already.")
+            raise _incorrect_material(f"{name} already has the key material {identifier}.")
         if "_next" in key:
-            raise wrong_state(
+            raise invalid_state(
                 f"New key material (id: {identifier}) cannot be imported into KMS key {name}, because another key "
                 f"material (id: {key['_next']}) is pending rotation."
             )
     elif identifier not in known or wanted not in (None, identifier):
         expected = wanted or key["_materials"][-1]["id"] or f"none yet: give the primary key {_NEW}"
-        raise _incorrect(f"Imported key material does not have the expected identifier ({expected}).")
+        raise _incorrect_material(f"Imported key material does not have the expected identifier ({expected}).")
 
 
 def _expiration(call: Call) -> Record:
-    """Return the members of a key that say when its material expires."""
+    """Return the key's expiration fields for an import."""
     model, until = call.params.get("ExpirationModel") or _EXPIRES, call.params.get("ValidTo")
     if model == _EXPIRES and until is None:
-        raise invalid(f"A validTo date must be set if the ExpirationModel is {_EXPIRES}")
+        raise invalid_input(f"A validTo date must be set if the ExpirationModel is {_EXPIRES}")
     if model != _EXPIRES and until is not None:
-        raise invalid(f"ValidTo goes with the ExpirationModel {_EXPIRES}, and with no other.")
+        raise invalid_input(f"ValidTo requires the ExpirationModel {_EXPIRES}.")
     if until is None:
         return {"ExpirationModel": model}
-    if not call.now < until.timestamp() <= call.now + _LONGEST:
-        late = until.timestamp() > call.now
-        raise invalid(f"ValidTo must be {'at most 365 days from the request date' if late else 'in the future'}")
+    if not call.now < until.timestamp() <= call.now + MAX_IMPORT_DAYS * DAY:
+        is_past = until.timestamp() <= call.now
+        limit = "in the future" if is_past else f"at most {MAX_IMPORT_DAYS} days from the request date"
+        raise invalid_input(f"ValidTo must be {limit}")
     return {"ExpirationModel": model, "ValidTo": until.timestamp()}
 
 
-def _take_in(session: Session, key: Record, given: Mapping[str, Any], by: bytes, algorithm: str) -> str:
-    """Unwrap the key in an import's input into the HSM, where it stays; return its identifier.
-
-    ``by`` is the private key that unwraps, in PKCS#8 DER. The identifier follows from the KMS key's name and the key,
-    so the same key is known again. Raises ``TEMPLATE_INCONSISTENT`` for a key of another spec, and as
-    :func:`_require_expected` and :meth:`bridge.engine.Session.unwrap`.
-    """
+def _unwrap_material(session: Session, key: Record, params: Record, wrapping_key: bytes, algorithm: str) -> str:
+    """Unwrap the material of an import into the HSM, and return its ID. ``wrapping_key`` is in PKCS#8 DER."""
     spec, label = SPECS[key["KeySpec"]], key["Arn"]
     (key_type,) = mechanism(spec.generation).key_types
     kind = ObjectClass.PRIVATE_KEY if spec.is_pair else ObjectClass.SECRET_KEY
-    public, private = uses_of(key["KeyUsage"])
+    public, private = usage_attributes(key["KeyUsage"])
     uses: Attributes = private if spec.is_pair else {**public, **private}
     number, parameter = _ALGORITHMS[algorithm]
-    unwrapping = session.import_key({Attribute.PRIVATE_KEY_INFO: by, Attribute.UNWRAP: True})
+    unwrapping = session.import_key({Attribute.PRIVATE_KEY_INFO: wrapping_key, Attribute.UNWRAP: True})
     try:
         template = {Attribute.CLASS: kind, Attribute.KEY_TYPE: key_type, **uses, **spec.template}
-        new = session.unwrap(unwrapping, number, given["EncryptedKeyMaterial"], template, parameter)
+        new = session.unwrap(unwrapping, number, params["EncryptedKeyMaterial"], template, parameter)
     finally:
         session.destroy(unwrapping)
-    identifier = _identifier(session, new, spec, key["KeyId"] if key["MultiRegion"] else label)
+    identifier = _fingerprint(session, new, spec, key["KeyId"] if key["MultiRegion"] else label)
     names = BackingKey(label, identifier).names()
     try:
-        _require_expected(key, given, identifier)
+        _require_expected(key, params, identifier)
     except AwsError:
         session.destroy(new)
         raise
@@ -217,13 +211,13 @@ def _take_in(session: Session, key: Record, given: Mapping[str, Any], by: bytes,
     return identifier
 
 
-def _identifier(session: Session, handle: int, spec: Spec, name: str) -> str:
-    """Return what tells nothing of a key but whether it is the same."""
-    about = hashlib.sha256(name.encode()).digest()
+def _fingerprint(session: Session, handle: int, spec: Spec, name: str) -> str:
+    """Return a fingerprint of a key, so that the same material is recognized when it is imported again."""
+    salt = hashlib.sha256(name.encode()).digest()
     if spec.is_pair:
-        found = about + public_key(session, handle)
+        found = salt + public_key(session, handle)
     elif spec.generation is MechanismType.AES_KEY_GEN:
-        found = bytes(session.encrypt(handle, MechanismType.AES_ECB, about))
+        found = bytes(session.encrypt(handle, MechanismType.AES_ECB, salt))
     else:
-        found = session.sign(handle, MechanismType.SHA256_HMAC, about)
+        found = session.sign(handle, MechanismType.SHA256_HMAC, salt)
     return hashlib.sha256(found).hexdigest()

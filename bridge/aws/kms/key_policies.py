@@ -1,4 +1,4 @@
-"""Key policies, without which nobody may use a key."""
+"""Key policies: the default policy, validation, and the operations on them."""
 
 from __future__ import annotations
 
@@ -9,9 +9,11 @@ from typing import Any
 
 from bridge.aws.authorization import is_permitted
 from bridge.aws.errors import AwsError
-from bridge.aws.kms.condition_keys import of_call
-from bridge.aws.kms.key_lookup import Resources, invalid, missing
+from bridge.aws.kms.condition_keys import call_conditions
+from bridge.aws.kms.errors import invalid_input, limit_exceeded, not_found
+from bridge.aws.kms.key_lookup import KmsBase
 from bridge.aws.kms.key_sharing import share_statements
+from bridge.aws.kms.quotas import MAX_POLICY_SIZE
 from bridge.aws.pagination import kms_page
 from bridge.aws.policies import (
     KEY_POLICY,
@@ -25,15 +27,14 @@ from bridge.aws.policies import (
 from bridge.aws.records import Place, Record
 from bridge.aws.service_interface import Call, Resource
 
-_DEFAULT, _OF_RAM = "default", "AWS_RAM"
-_LONGEST = 32 * 1024
+_DEFAULT, _RAM_POLICY = "default", "AWS_RAM"
 
 
 @lru_cache(maxsize=1024)
-def parsed(policy: str, form: int = POLICY_FORMAT) -> Mapping[str, Any]:
-    """Return a policy that :func:`new_policy` has accepted, with the statements that have an effect.
+def parse_key_policy(policy: str, form: int = POLICY_FORMAT) -> Mapping[str, Any]:
+    """Parse a stored key policy, and drop the statements that have no effect.
 
-    In the first form, that of commit 062df20, a statement without a resource counted: its key stays usable.
+    In format 1 (commit 062df20) a statement without a resource had an effect. It still has, so its key stays usable.
     """
     found = json.loads(policy)
     statements = [each for each in as_list(found["Statement"]) if form == 1 or _has_effect(each)]
@@ -41,23 +42,19 @@ def parsed(policy: str, form: int = POLICY_FORMAT) -> Mapping[str, Any]:
 
 
 def _has_effect(statement: Mapping[str, Any]) -> bool:
-    """Tell whether a statement has what it needs; KMS takes others too (developer guide, "key-policy-elements")."""
+    """KMS accepts a statement without an action or a resource, but ignores it (guide, "key-policy-elements")."""
     return all({element, f"Not{element}"} & statement.keys() for element in ("Action", "Resource"))
 
 
-def new_policy(call: Call, key: str = "") -> str:
-    """Return the key policy that a call gives, or the usual one, which leaves it to the account's policies.
-
-    Raises ``MalformedPolicyDocumentException`` if it is no policy, names a principal that is not there or would lock
-    the caller out, and ``LimitExceededException`` if it is too long.
-    """
+def requested_policy(call: Call, key: str = "") -> str:
+    """Validate and return the key policy of a call, or the default policy, which delegates to IAM."""
     text = call.params.get("Policy")
     if text is None:
         statement = {"Sid": "Enable IAM User Permissions", **_allow(call.place, "kms:*")}
         return json.dumps({"Version": "2012-10-17", "Id": "key-default-1", "Statement": [statement]}, indent=2)
-    if (size := policy_size(text)) > _LONGEST:
-        most = f"Keys support only policies up to {_LONGEST} characters long in this region."
-        raise AwsError("LimitExceededException", f"{most} The supplied policy was {size} characters long.")
+    if (size := policy_size(text)) > MAX_POLICY_SIZE:
+        limit = f"Keys support only policies up to {MAX_POLICY_SIZE} characters long in this region."
+        raise limit_exceeded(f"{limit} The supplied policy was {size} characters long.")
     try:
         policy = read_policy(text, KEY_POLICY)
     except AwsError as error:
@@ -65,15 +62,15 @@ def new_policy(call: Call, key: str = "") -> str:
     for _, name in principals_of(policy):
         if not call.principal_exists(name):
             call.additions.check_unknown_principal(name, _MALFORMED, KEY_POLICY.wrong_principal)
-    context = of_call(call._replace(operation="PutKeyPolicy", params={}), None)
-    resource = Resource(call.place.arn("kms", f"key/{key}"), policy=parsed(text), context=context)
+    context = call_conditions(call._replace(operation="PutKeyPolicy", params={}), None)
+    resource = Resource(call.place.arn("kms", f"key/{key}"), policy=parse_key_policy(text), context=context)
     if not call.params.get("BypassPolicyLockoutSafetyCheck") and not is_permitted(call, "kms:PutKeyPolicy", resource):
         raise _malformed("The new key policy will not allow you to update the key policy in the future.")
     return _with_account_arns(text, policy)
 
 
 def _with_account_arns(text: str, policy: Record) -> str:
-    """Return a policy as KMS stores it: with the ARN of each account that is a principal by its number."""
+    """Replace account numbers in principals by ARNs, as KMS does."""
     if not any(name.isdecimal() for _, name in principals_of(policy)):
         return text
     for principal in (each["Principal"] for each in as_list(policy["Statement"]) if "AWS" in each["Principal"]):
@@ -92,7 +89,7 @@ def _allow(place: Place, actions: str | list[str], principal: str = "") -> Recor
 
 
 def service_policy(place: Place, service: str) -> str:
-    """Return the policy of an AWS service's key: users describe it, and use it only through the service."""
+    """Return the policy of an AWS managed key: users can describe it, but use it only through the service."""
     use = ["kms:Encrypt", "kms:Decrypt", "kms:ReEncrypt*", "kms:GenerateDataKey*", "kms:CreateGrant", "kms:DescribeKey"]
     through = {"kms:CallerAccount": place.account, "kms:ViaService": f"{service}.{place.region}.amazonaws.com"}
     statements = [
@@ -102,23 +99,23 @@ def service_policy(place: Place, service: str) -> str:
     return json.dumps({"Version": "2012-10-17", "Id": f"auto-{service}-1", "Statement": statements}, indent=2)
 
 
-class KeyPolicies(Resources):
-    """The operations on key policies; each key has one named ``default``, and a shared key a second one."""
+class KeyPolicies(KmsBase):
+    """The operations on key policies. Each key has the policy ``default``, and a shared key also ``AWS_RAM``."""
 
     def get_key_policy(self, call: Call) -> Record:
         name = call.params.get("PolicyName", _DEFAULT)
         if not (policy := _policies(self.find(call, call.params["KeyId"])).get(name)):
-            raise missing("No such policy exists")
+            raise not_found("No such policy exists")
         return {"Policy": policy, "PolicyName": name}
 
     def put_key_policy(self, call: Call) -> None:
-        if (name := call.params.get("PolicyName", _DEFAULT)) == _OF_RAM:
-            raise invalid("The AWS_RAM policy can only be managed by the RAM service.")
+        if (name := call.params.get("PolicyName", _DEFAULT)) == _RAM_POLICY:
+            raise invalid_input("The AWS_RAM policy can only be managed by the RAM service.")
         if name != _DEFAULT:
-            raise invalid("Invalid policy name")
+            raise invalid_input("Invalid policy name")
         with self.records.transaction():
             key = self.find(call, call.params["KeyId"])
-            self.save(key | {"_policy": new_policy(call, key["KeyId"]), "_policy_form": POLICY_FORMAT})
+            self.save(key | {"_policy": requested_policy(call, key["KeyId"]), "_policy_form": POLICY_FORMAT})
 
     def list_key_policies(self, call: Call) -> Record:
         names = [{"Name": name} for name in _policies(self.find(call, call.params["KeyId"]))]
@@ -127,6 +124,5 @@ class KeyPolicies(Resources):
 
 
 def _policies(key: Record) -> dict[str, str]:
-    """Return the policies of a key by their names."""
     shared = key.get("_shared_with") and json.dumps({"Version": "2012-10-17", "Statement": share_statements(key)})
-    return {_DEFAULT: key["_policy"], **({_OF_RAM: shared} if shared else {})}
+    return {_DEFAULT: key["_policy"], **({_RAM_POLICY: shared} if shared else {})}

@@ -1,79 +1,112 @@
-"""The key materials of a KMS key: which of them its owner has imported, and what keys in several regions share."""
+"""The stored record of a KMS key: its materials, its replicas, and the fields derived from them."""
 
 from __future__ import annotations
 
 import math
+from collections.abc import Mapping
+from typing import Any
 
-from bridge.aws.kms.key_specs import SYMMETRIC
-from bridge.aws.records import Record
+from bridge.aws.kms.key_specs import SYMMETRIC, BackingKey
+from bridge.aws.records import Place, Record
+from bridge.aws.service_interface import EVENT
 
 DAY = 24 * 60 * 60.0
-
-IMPORTED = "EXTERNAL"
-"""The origin of a key whose material its owner imports."""
-
-INNER = "inner"
-"""Marks a material with which KMS encrypts before an external key does. Commit 56060f1 left it all to the proxy."""
-
-PENDING_DELETION = {"PendingDeletion": "pending deletion", "PendingReplicaDeletion": "pending replica deletion"}
-"""States of keys that will be deleted, as refusals name them. A primary key waits until its replicas are deleted."""
+KEY, ALIAS, GRANT, STORE = "kms-key", "kms-alias", "kms-grant", "kms-store"  # kinds of records
+CONNECTED = "CONNECTED"
+IMPORTED = "EXTERNAL"  # the origin of a key with imported material
+EXTERNAL = "EXTERNAL_KEY_STORE"  # the type of an external key store, and the origin of its keys
+INNER = "inner"  # Marks a material that encrypts before the external key does. Commit 56060f1 had no such layer.
 
 _EXPIRATION = ("ExpirationModel", "ValidTo")
 _SHARED = ("_materials", "_next", "_rotation", "MultiRegionConfiguration")
 
 
-def imports(key: Record) -> dict[str, Record]:
-    """Return what is noted of imported materials, by their identifiers.
+def import_info(key: Record) -> dict[str, Record]:
+    """Return the expiration and description of imported materials by ID. Only present ones have an ExpirationModel.
 
-    Each that is there has an ExpirationModel. Commit 062df20, with one material a key, noted that only with the key.
+    Commit 062df20 had one material per key, and stored these fields in the key itself.
     """
-    noted = {name: key[name] for name in _EXPIRATION if name in key}
-    return dict(key.get("_imports", {key["_materials"][0]["id"]: noted} if noted else {}))
+    info = {name: key[name] for name in _EXPIRATION if name in key}
+    return dict(key.get("_imports", {key["_materials"][0]["id"]: info} if info else {}))
 
 
 def without(record: Record, *names: str) -> Record:
-    """Return a record without some members, usually those that an imported material has while it is there."""
+    """Return a record without the named fields, by default without the expiration fields."""
     return {name: value for name, value in record.items() if name not in (names or _EXPIRATION)}
 
 
 def is_replica(key: Record) -> bool:
-    """Tell whether a key shares what its primary key decides."""
+    """Return whether a key is a multi-Region replica."""
     return bool(key.get("MultiRegionConfiguration", {}).get("MultiRegionKeyType") == "REPLICA")
 
 
 def replicas(key: Record) -> list[Record]:
-    """Return the names of the replicas that a primary key has."""
+    """Return the ID, ARN and region of each replica of a primary key."""
     known = () if is_replica(key) else key.get("MultiRegionConfiguration", {}).get("ReplicaKeys", ())
     return [{"KeyId": key["KeyId"], **each} for each in known]
 
 
-def synchronized(replica: Record, primary: Record) -> Record:
-    """Return a replica with what it has in common with its primary key."""
+def sync_replica(replica: Record, primary: Record) -> Record:
+    """Return a replica with the shared fields of its primary key."""
     shared = {name: primary[name] for name in _SHARED if name in primary}
     related = primary["MultiRegionConfiguration"] | {"MultiRegionKeyType": "REPLICA"}
-    noted = imports(replica)
-    for name, each in imports(primary).items():  # a material's description is shared, but not the material
+    info = import_info(replica)
+    for name, each in import_info(primary).items():  # a material's description is shared, but not the material
         if "KeyMaterialDescription" in each:
-            noted[name] = noted.get(name, {}) | {"KeyMaterialDescription": each["KeyMaterialDescription"]}
-    return without(replica, *_SHARED) | shared | {"MultiRegionConfiguration": related, "_imports": noted}
+            info[name] = info.get(name, {}) | {"KeyMaterialDescription": each["KeyMaterialDescription"]}
+    return without(replica, *_SHARED) | shared | {"MultiRegionConfiguration": related, "_imports": info}
 
 
-def written(key: Record) -> Record:
-    """Return a key with what follows from its materials, and when it changes by itself."""
-    noted, current = imports(key), key["_materials"][-1]["id"]
-    key = without(key) | {"_imports": noted, "_due": _due(key, noted)}
+def derive_fields(key: Record) -> Record:
+    """Return a key with the fields that follow from its materials, and the time of its next scheduled change."""
+    info, current = import_info(key), key["_materials"][-1]["id"]
+    key = without(key) | {"_imports": info, "_due": _due_time(key, info)}
     if current and key["KeySpec"] == SYMMETRIC and "CustomKeyStoreId" not in key:
         key["CurrentKeyMaterialId"] = current
-    needed = [noted.get(each["id"], {}) for each in key["_materials"]]
+    needed = [info.get(each["id"], {}) for each in key["_materials"]]
     if all("ExpirationModel" in each for each in needed):
         first = min(needed, key=lambda each: float(each.get("ValidTo", math.inf)))
         key |= {name: first[name] for name in _EXPIRATION if name in first}
     return key
 
 
-def _due(key: Record, noted: dict[str, Record]) -> float | None:
+def _due_time(key: Record, info: dict[str, Record]) -> float | None:
     if key["KeyState"] == "PendingDeletion":
         return float(key["DeletionDate"])
     if "_rotation" in key:  # a disabled key is rotated when it is enabled again
         return float(key["_rotation"]["next"]) if key["KeyState"] == "Enabled" and not is_replica(key) else None
-    return min((each["ValidTo"] for each in noted.values() if "ValidTo" in each), default=None)
+    return min((each["ValidTo"] for each in info.values() if "ValidTo" in each), default=None)
+
+
+def place_of(key: Record) -> Place:
+    """Return the account and region of a key."""
+    _, _, _, region, account, _ = key["Arn"].split(":", 5)
+    return Place(account, region)
+
+
+def backing_key(key: Record, material: str = "") -> BackingKey:
+    """Return the HSM key for a material of a KMS key, by default the newest."""
+    return BackingKey(origin_arn(key), material or key["_materials"][-1]["id"])
+
+
+def origin_arn(key: Record) -> str:
+    """Return the ARN for which the HSM keys were generated. Related multi-Region keys share it."""
+    return str(key.get("_origin", key["Arn"]))
+
+
+def with_event(key: Record, result: Mapping[str, Any], material: str = "") -> Record:
+    """Add a key's fields for the CloudTrail event to a response."""
+    identifier = material or key["_materials"][-1]["id"]
+    more = {"customKeyStoreId": key["CustomKeyStoreId"]} if "CustomKeyStoreId" in key else {}
+    if not more and identifier:
+        more["keyMaterialId"] = identifier
+    if key["Origin"] == EXTERNAL:
+        more["xksKeyId"] = key["XksKeyConfiguration"]["Id"]
+    elif "CustomKeyStoreId" in key:
+        more |= {"clusterId": key["CloudHsmClusterId"], "backingKeys": f'[{{"backingKeyId":"{identifier}"}}]'}
+    return {**result, EVENT: {"additionalEventData": more, "resources": event_resources(key)}}
+
+
+def event_resources(key: Record) -> list[Record]:
+    """Return a key as a resource of a CloudTrail event."""
+    return [{"accountId": key["AWSAccountId"], "type": "AWS::KMS::Key", "ARN": key["Arn"]}]

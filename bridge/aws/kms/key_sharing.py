@@ -1,30 +1,31 @@
-"""Keys that are shared with other accounts as AWS RAM does it (developer guide, "key-sharing-ram")."""
+"""Share keys with other accounts, as AWS RAM does (developer guide, "key-sharing-ram")."""
 
 from __future__ import annotations
 
 from collections.abc import Collection
 
 from bridge.aws.identities import ACCOUNT
-from bridge.aws.kms.key_lookup import KEY, invalid, missing
+from bridge.aws.kms.errors import invalid_input, not_found
+from bridge.aws.kms.key_records import KEY
 from bridge.aws.records import Record, Records
 
+# The actions of RAM's default permission, AWSRAMPermissionKMSKeySymmetricEncryption.
 _ACTIONS = ["kms:Encrypt", "kms:Decrypt", "kms:ReEncrypt*", "kms:GenerateDataKey*", "kms:DescribeKey", "kms:ListGrants"]
-"""Those of RAM's default permission, AWSRAMPermissionKMSKeySymmetricEncryption."""
 
 
 def share(records: Records, arn: str, accounts: Collection[str]) -> None:
-    """Share a key with these accounts, and with no others."""
+    """Set the accounts with which a key is shared."""
     with records.transaction():
         for place, name, key in records.scan(KEY):
             if key["Arn"] == arn and key["KeyManager"] == "CUSTOMER":
                 if place.account in accounts or not all(map(ACCOUNT.fullmatch, accounts)):
-                    raise invalid("Name other accounts than the key's own, each with its twelve digits.")
+                    raise invalid_input("Name other accounts than the key's own, each as twelve digits.")
                 return records.put(KEY, place, name, key | {"_shared_with": sorted(set(accounts))})
-    raise missing(f"There is no customer managed key {arn!r}: give the ARN that `aws kms describe-key` shows.")
+    raise not_found(f"There is no customer managed key {arn!r}: give the ARN that `aws kms describe-key` shows.")
 
 
 def share_statements(key: Record) -> list[Record]:
-    """Return the statements of the policy AWS_RAM of a key that is shared."""
+    """Return the statements of a shared key's policy ``AWS_RAM``."""
     names = [f"arn:aws:iam::{account}:root" for account in key["_shared_with"]]
     allow = {"Effect": "Allow", "Principal": {"AWS": names if names[1:] else names[0]}, "Resource": key["Arn"]}
     for_services = {"Action": ["kms:CreateGrant"], "Condition": {"Bool": {"kms:GrantIsForAWSResource": "true"}}}

@@ -1,4 +1,4 @@
-"""The table of key specs: the usages of each with their algorithms, and what makes the key in the HSM."""
+"""The table of key specs: their usages and algorithms, and how the HSM generates them."""
 
 from __future__ import annotations
 
@@ -6,7 +6,9 @@ from collections.abc import Mapping, Sequence
 from typing import Any, NamedTuple
 
 from bridge.aws.errors import AwsError
-from bridge.engine import Attribute, MechanismType
+from bridge.aws.kms.errors import invalid_input, unsupported
+from bridge.aws.records import Record
+from bridge.engine import Attribute, MechanismType, ObjectClass
 from bridge.engine.attributes import Attributes
 from bridge.engine.curves import curve_named
 from bridge.engine.key_material import PrivateKey
@@ -17,24 +19,22 @@ ENCRYPT, SIGN, MAC, AGREE = "ENCRYPT_DECRYPT", "SIGN_VERIFY", "GENERATE_VERIFY_M
 ENCAPSULATE = "ENCAPSULATE_DECAPSULATE"
 SYMMETRIC = "SYMMETRIC_DEFAULT"
 
-DATA_KEYS = {
+DATA_KEY_OPERATIONS = {
     *("GenerateDataKey", "GenerateDataKeyWithoutPlaintext"),
     *("GenerateDataKeyPair", "GenerateDataKeyPairWithoutPlaintext"),
 }
-"""The operations that make keys for programs."""
 
-LISTS = {
+ALGORITHM_FIELDS = {
     ENCRYPT: "EncryptionAlgorithms",
     SIGN: "SigningAlgorithms",
     MAC: "MacAlgorithms",
     AGREE: "KeyAgreementAlgorithms",
     ENCAPSULATE: "EncapsulationAlgorithms",
 }
-"""The members of a key's description that have its algorithms, by its usage."""
 
 
 class Spec(NamedTuple):
-    """One key spec: algorithms by usage, the mechanism that makes a key, and the secret or public key's template."""
+    """A key spec: its algorithms by usage, its generation mechanism, and the template of the secret or public key."""
 
     algorithms: Mapping[str, Sequence[str]]
     generation: MechanismType
@@ -42,7 +42,6 @@ class Spec(NamedTuple):
 
     @property
     def is_pair(self) -> bool:
-        """Whether it is a key pair."""
         return self.generation not in (MechanismType.AES_KEY_GEN, MechanismType.GENERIC_SECRET_KEY_GEN)
 
 
@@ -50,17 +49,16 @@ OAEP = {
     "RSAES_OAEP_SHA_1": Oaep(MechanismType.SHA_1, MechanismType.SHA_1),
     "RSAES_OAEP_SHA_256": Oaep(MechanismType.SHA256, MechanismType.SHA256),
 }
-"""Algorithms with the parameter of each."""
 
 _RSA = tuple(f"RSASSA_{padding}_SHA_{bits}" for padding in ("PKCS1_V1_5", "PSS") for bits in (256, 384, 512))
 
 
-def _curve(name: str, bits: int) -> Spec:
+def _ec_spec(name: str, bits: int) -> Spec:
     algorithms = {SIGN: (f"ECDSA_SHA_{bits}",), **({} if name == "secp256k1" else {AGREE: ("ECDH",)})}
     return Spec(algorithms, MechanismType.EC_KEY_PAIR_GEN, {Attribute.EC_PARAMS: curve_named(name).params})
 
 
-def _hmac(bits: int) -> Spec:
+def _hmac_spec(bits: int) -> Spec:
     template = {Attribute.VALUE_LEN: bits // 8}
     return Spec({MAC: (f"HMAC_SHA_{bits}",)}, MechanismType.GENERIC_SECRET_KEY_GEN, template)
 
@@ -73,14 +71,14 @@ SPECS: Mapping[str, Spec] = {
         )
         for bits in (2048, 3072, 4096)
     },
-    "ECC_NIST_P256": _curve("secp256r1", 256),
-    "ECC_NIST_P384": _curve("secp384r1", 384),
-    "ECC_NIST_P521": _curve("secp521r1", 512),
-    "ECC_SECG_P256K1": _curve("secp256k1", 256),
+    "ECC_NIST_P256": _ec_spec("secp256r1", 256),
+    "ECC_NIST_P384": _ec_spec("secp384r1", 384),
+    "ECC_NIST_P521": _ec_spec("secp521r1", 512),
+    "ECC_SECG_P256K1": _ec_spec("secp256k1", 256),
     "ECC_NIST_EDWARDS25519": Spec(
         {SIGN: ("ED25519_SHA_512", "ED25519_PH_SHA_512")}, MechanismType.EC_EDWARDS_KEY_PAIR_GEN, {}
     ),
-    **{f"HMAC_{bits}": _hmac(bits) for bits in (224, 256, 384, 512)},
+    **{f"HMAC_{bits}": _hmac_spec(bits) for bits in (224, 256, 384, 512)},
     **{
         f"ML_DSA_{name}": Spec(
             {SIGN: ("ML_DSA_SHAKE_256",)}, MechanismType.ML_DSA_KEY_PAIR_GEN, {Attribute.PARAMETER_SET: number}
@@ -95,18 +93,18 @@ SPECS: Mapping[str, Spec] = {
 
 
 class BackingKey(NamedTuple):
-    """A key in an HSM: its label is the ARN of the KMS key, its identifier has 64 hexadecimal digits."""
+    """A key in an HSM. The label is the ARN of the KMS key, and the ID has 64 hexadecimal digits."""
 
     label: str
     identifier: str
 
     def names(self) -> Attributes:
-        """Return the attributes by which it is found."""
+        """Return the attributes that identify the key."""
         return {Attribute.TOKEN: True, Attribute.LABEL: self.label, Attribute.ID: bytes.fromhex(self.identifier)}
 
 
-def uses_of(usage: str) -> tuple[Attributes, Attributes]:
-    """Return what the public half of a pair does in the HSM, and the private one; a secret key does both."""
+def usage_attributes(usage: str) -> tuple[Attributes, Attributes]:
+    """Return the HSM attributes of the public and the private key for a usage. A secret key has both sets."""
     encrypts, signs = usage in (ENCRYPT, ENCAPSULATE), usage in (SIGN, MAC)
     public: Attributes = {Attribute.ENCRYPT: encrypts, Attribute.VERIFY: signs, Attribute.WRAP: False}
     private: Attributes = {
@@ -120,48 +118,56 @@ def uses_of(usage: str) -> tuple[Attributes, Attributes]:
     return public, private
 
 
-def new_pair(name: str) -> PrivateKey:
-    """Make a key pair outside the HSM; raises as :func:`spec_of`."""
-    spec = _known(name)
+def generate_pair(name: str) -> PrivateKey:
+    """Generate a key pair outside the HSM."""
+    spec = _find_spec(name)
     generate = mechanism(spec.generation).generate_pair
-    if generate is None:
-        raise AssertionError(f"{name} is a pair")
+    assert generate  # noqa: S101 - for mypy
     return generate(spec.template)
 
 
-def asked(given: Mapping[str, Any]) -> dict[str, str]:
-    """Return which key ``CreateKey`` is asked for, with the names that its description has."""
-    old, new = given.get("CustomerMasterKeySpec"), given.get("KeySpec")
+def parse_key_type(params: Mapping[str, Any]) -> dict[str, str]:
+    """Return the KeySpec, KeyUsage and Origin of a CreateKey request, with their defaults."""
+    old, new = params.get("CustomerMasterKeySpec"), params.get("KeySpec")
     if old and new:
-        raise AwsError(
-            "ValidationException",
+        raise invalid_input(
             "You cannot specify KeySpec and CustomerMasterKeySpec in the same request. "
-            "CustomerMasterKeySpec is deprecated.",
+            "CustomerMasterKeySpec is deprecated."
         )
     spec = new or old or SYMMETRIC
-    if spec != SYMMETRIC and not given.get("KeyUsage"):
+    if spec != SYMMETRIC and not params.get("KeyUsage"):
         message = "You must specify a KeyUsage value for all KMS keys except for symmetric encryption keys."
-        raise AwsError("ValidationException", message)
-    return {
-        "KeySpec": spec,
-        "KeyUsage": given.get("KeyUsage") or ENCRYPT,
-        "Origin": given.get("Origin") or "AWS_KMS",
-    }
+        raise invalid_input(message)
+    return {"KeySpec": spec, "KeyUsage": params.get("KeyUsage") or ENCRYPT, "Origin": params.get("Origin") or "AWS_KMS"}
 
 
-def spec_of(name: str, usage: str, origin: str) -> Spec:
-    """Return the spec of a new key; raise AwsError if there are no such keys here, or none of that usage or origin."""
-    spec = _known(name)
+def validate_spec(name: str, usage: str, origin: str) -> Spec:
+    """Return the spec of a new key. Reject an unsupported spec, or one that does not fit the usage or origin."""
+    spec = _find_spec(name)
     if usage not in spec.algorithms:
-        raise AwsError("ValidationException", f"KeyUsage {usage} is not compatible with KeySpec {name}")
+        raise invalid_input(f"KeyUsage {usage} is not compatible with KeySpec {name}")
     if origin == "EXTERNAL" and name.startswith("ML_"):  # developer guide, "importing-keys"
-        raise AwsError("ValidationException", f"KeySpec {name} is not supported for Origin {origin}")
+        raise invalid_input(f"KeySpec {name} is not supported for Origin {origin}")
     return spec
 
 
-def _known(name: str) -> Spec:
+def _find_spec(name: str) -> Spec:
     spec = SPECS.get(name)
     if spec is None:
-        remedy = ": take ML_KEM_768 or ML_KEM_1024" if name.startswith("ML_KEM") else ""
-        raise AwsError("UnsupportedOperationException", f"hsmbridge has no {name} keys, though AWS has{remedy}.")
+        remedy = ": use ML_KEM_768 or ML_KEM_1024" if name.startswith("ML_KEM") else ""
+        raise unsupported(f"AWS has {name} keys, but hsmbridge does not{remedy}.")
     return spec
+
+
+def key_class(spec: str, *, public: bool = False) -> ObjectClass:
+    """Return the HSM's object class for a spec. For a pair, ``public`` selects the half."""
+    if spec == SYMMETRIC or spec.startswith("HMAC"):
+        return ObjectClass.SECRET_KEY
+    return ObjectClass.PUBLIC_KEY if public else ObjectClass.PRIVATE_KEY
+
+
+def require_algorithm(key: Record, algorithm: str) -> None:
+    """Reject an algorithm that the key does not support."""
+    if algorithm not in key[ALGORITHM_FIELDS[key["KeyUsage"]]]:
+        message = f"Algorithm {algorithm} is incompatible with key spec {key['KeySpec']}."
+        raise AwsError("InvalidKeyUsageException", message)

@@ -1,7 +1,4 @@
-"""How many requests KMS takes in a second (developer guide, "requests-per-second").
-
-Quotas of 2,000 and more are left out: the server throttles before that.
-"""
+"""KMS's limits: resource quotas and request rates (developer guide, "resource-limits", "requests-per-second")."""
 
 from __future__ import annotations
 
@@ -9,7 +6,22 @@ from bridge.aws.kms.key_specs import ENCAPSULATE
 from bridge.aws.records import Record
 from bridge.aws.service_interface import Call
 
-_NAMES = {
+MAX_ALIASES_PER_KEY = 50
+MAX_GRANTS_PER_KEY = 50_000
+MAX_CONSTRAINT_PAIRS = 8  # in the encryption context of a grant's constraint
+MAX_CONSTRAINT_VALUE = 384  # characters
+MAX_TAGS = 50
+MAX_POLICY_SIZE = 32 * 1024  # characters
+MAX_ROTATIONS_ON_DEMAND = 25
+MAX_IMPORT_DAYS = 365  # until imported material expires
+DELETION_DAYS = range(7, 31)  # the waiting period
+MAX_KEY_STORES = 10
+MIN_STORE_HSMS = 2  # in different zones, to create a store or a key in it
+MAX_HSM_KEYS = 200_000  # An account can have 100,000 keys in a region, and a pair is two keys in the HSM.
+
+# Operations, data key pair specs, and prefixes of key specs whose operations share a quota.
+# Rates of 2,000 and more are left out, because the server throttles before that.
+_BY_RATE = {
     1: "GetParametersForImport RSA_4096",
     4: "RSA_3072",
     5: """CancelKeyDeletion ConnectCustomKeyStore CreateAlias CreateCustomKeyStore CreateKey DeleteCustomKeyStore
@@ -25,44 +37,27 @@ _NAMES = {
     500: "ListAliases ListKeys",
     1000: "GetKeyPolicy GetKeyRotationStatus RSA ECC ML ML_KEM",  # that of ML-KEM is inferred
 }
-"""Operations, specs of data key pairs, and the beginnings of key specs whose operations share a quota."""
-
-_RATES = {name: rate for rate, names in _NAMES.items() for name in names.split()}
-_OF_STORE = 1800
-
-_NOT_WHILE_UPDATING = (
-    "DeleteImportedKeyMaterial DisableKey EnableKey GetParametersForImport ReplicateKey ScheduleKeyDeletion"
-)
+_RATES = {name: rate for rate, names in _BY_RATE.items() for name in names.split()}
+_KEY_STORE_RATE = 1800
 
 
 def count_request(call: Call, name: str) -> None:
-    """Count a call for a quota, if there is one; raises ``ThrottlingException`` with AWS's limits."""
+    """Count a call against its quota, if it has one. With AWS's limits, this may raise ``ThrottlingException``."""
     if name in _RATES:
         call.additions.count("kms-rate", call.operation, (call.place, name), _RATES[name])
 
 
 def count_use(call: Call, key: Record) -> None:
-    """Count a cryptographic operation with a key, or with a key store itself; raises as :func:`count_request`."""
+    """Count a cryptographic operation with a key or a key store; see :func:`count_request`."""
     if store := key.get("CustomKeyStoreId"):
-        rely_on_store(call, store)
-        call.additions.count("key-store-rate", call.operation, store, _OF_STORE)
+        check_store_ready(call, store)
+        call.additions.count("key-store-rate", call.operation, store, _KEY_STORE_RATE)
     else:
         count_request(call, "ML_KEM" if key["KeyUsage"] == ENCAPSULATE else key["KeySpec"].partition("_")[0])
     call.additions.tally.counter("KMS", call.operation)[0] += 1
 
 
-def rely_on_store(call: Call, store: str) -> None:
+def check_store_ready(call: Call, store: str) -> None:
     """Record the use of a key store that AWS would still be connecting."""
     if call.additions.is_early(store):
         call.additions.use("connect-at-once", call.operation)
-
-
-def rely_on_replica(call: Call, key: Record) -> None:
-    """Record a call that AWS refuses while a multi-Region key is Creating or Updating (the guide, "key-state")."""
-    if key["MultiRegion"]:
-        for state, refuses in (
-            (f"{key['Arn']} is creating", call.operation != "ScheduleKeyDeletion"),
-            (f"{key['Arn']} is updating", call.operation in _NOT_WHILE_UPDATING.split()),
-        ):
-            if refuses and call.additions.is_early(state):
-                call.additions.use("replica-at-once", call.operation, "KMSInvalidStateException", state)

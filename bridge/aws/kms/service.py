@@ -1,4 +1,4 @@
-"""The service as the interface asks it."""
+"""The KMS service: the permissions that each operation requires, and the changes that happen over time."""
 
 from __future__ import annotations
 
@@ -6,128 +6,145 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from bridge.aws.errors import AwsError
-from bridge.aws.kms import condition_keys
 from bridge.aws.kms.aliases import Aliases
+from bridge.aws.kms.condition_keys import Conditions, alias_conditions, call_conditions, key_conditions
 from bridge.aws.kms.encryption import Encryption
-from bridge.aws.kms.grants import Grants, read_token
-from bridge.aws.kms.key_policies import KeyPolicies, parsed
-from bridge.aws.kms.keys import asked_tags
-from bridge.aws.kms.key_records import DAY
-from bridge.aws.kms.key_store_connections import Progress
-from bridge.aws.kms.quotas import count_request
-from bridge.aws.kms.key_lookup import ALIAS, EXTERNAL
+from bridge.aws.kms.grants import Grants, parse_grant_token
+from bridge.aws.kms.key_import import KeyImport
+from bridge.aws.kms.key_policies import KeyPolicies, parse_key_policy
+from bridge.aws.kms.key_records import ALIAS, DAY, EXTERNAL, IMPORTED, KEY, STORE
 from bridge.aws.kms.key_sharing import share_statements
+from bridge.aws.kms.key_specs import DATA_KEY_OPERATIONS, SYMMETRIC, parse_key_type
+from bridge.aws.kms.key_store_connections import KeyStoreConnections
+from bridge.aws.kms.keys import requested_tags
+from bridge.aws.kms.multi_region import MultiRegion
+from bridge.aws.kms.quotas import count_request
+from bridge.aws.kms.rotation import Rotation
 from bridge.aws.kms.signing import Signing
-from bridge.aws.kms.key_specs import DATA_KEYS, SYMMETRIC, asked
-from bridge.aws.records import Record
+from bridge.aws.records import Place, Record
 from bridge.aws.service_interface import Call, Resource, Service
 from bridge.engine import HsmError
 
-_WITH_CONTEXT = DATA_KEYS | {"Encrypt"}
-"""The operations that take an encryption context for the key that they name."""
-
-_ALIASED = _WITH_CONTEXT | {
+_WITH_CONTEXT = DATA_KEY_OPERATIONS | {"Encrypt"}
+_ACCEPT_ALIAS = _WITH_CONTEXT | {
     *("DescribeKey", "Decrypt", "ReEncrypt", "GetPublicKey", "DeriveSharedSecret"),
     *("Sign", "Verify", "GenerateMac", "VerifyMac", "Encapsulate", "Decapsulate"),
 }
-"""Those that know a key by its alias too."""
-
-_ACROSS_ACCOUNTS = _ALIASED | {"CreateGrant", "GetKeyRotationStatus", "ListGrants", "RevokeGrant"}
-"""Those that somebody can do with a key of another account; a key policy that allows others has no effect."""
-
-_ENDING = frozenset({"DisableKey", "ScheduleKeyDeletion"})
-"""Those that a policy may refuse for keys in use."""
-
-_NOBODY: Mapping[str, Any] = {"Statement": []}
-"""A policy that allows nothing."""
+# For all other operations, a key policy that allows another account has no effect.
+_CROSS_ACCOUNT = _ACCEPT_ALIAS | {"CreateGrant", "GetKeyRotationStatus", "ListGrants", "RevokeGrant"}
+_WITH_USAGE_CONDITION = {"DisableKey", "ScheduleKeyDeletion"}  # A policy can protect recently used keys from these.
+_EMPTY_POLICY: Mapping[str, Any] = {"Statement": []}
 
 
-class Kms(Encryption, Signing, Aliases, KeyPolicies, Grants, Progress, Service):
+class Kms(
+    Encryption, Signing, Aliases, KeyPolicies, Grants, MultiRegion, Rotation, KeyImport, KeyStoreConnections, Service
+):
     """The service ``kms``."""
 
-    def required_permissions(self, call: Call) -> Iterable[tuple[str, Resource]]:
-        """See :meth:`Service.required_permissions`; the actions have the names of the operations, but for ReEncrypt.
+    _started = False
 
-        The resources are those of the service authorization reference. The developer guide adds DescribeClusters for a
-        new key store, and TagResource for a new key with tags.
+    def run_due_tasks(self, now: float) -> None:
+        if self._started and not any(True for kind in (STORE, KEY) for _ in self.records.due(kind, now)):
+            return
+        with self._keys_lock:
+            if not self._started:
+                self.restore_logins()
+                self._started = True
+            self.process_due(KEY, self._change_due_key, now)
+        self.update_connections(None, now, 0)  # a cluster or proxy that hangs blocks only one caller
+
+    def _change_due_key(self, place: Place, key: Record, now: float) -> None:
+        if key["KeyState"] == "PendingDeletion":
+            self.delete_key(place, key)
+        elif key["Origin"] == IMPORTED:
+            self.delete_expired_material(key, now)
+        elif key["KeyState"] == "Enabled":
+            self.rotate(key, now)
+        else:
+            self.save(key)  # commit 062df20 scheduled disabled keys for each day
+
+    def required_permissions(self, call: Call) -> Iterable[tuple[str, Resource]]:
+        """Yield the actions and resources of the service authorization reference.
+
+        The developer guide adds DescribeClusters for a new key store, and TagResource for a new key with tags.
         """
-        given, operation = call.params, call.operation
-        action, context = f"kms:{operation}", given.get("EncryptionContext") or {}
-        for token in given.get("GrantTokens") or ():
-            read_token(token)  # also where no grant is needed
+        params, operation = call.params, call.operation
+        action, context = f"kms:{operation}", params.get("EncryptionContext") or {}
+        for token in params.get("GrantTokens") or ():
+            parse_grant_token(token)  # validate it even if no grant is needed
         if operation == "ReEncrypt":
-            algorithm, name = given.get("SourceEncryptionAlgorithm"), given.get("SourceKeyId")
-            source = self.source_of(call, name, algorithm)[0]
-            target = self.find(call, given["DestinationKeyId"], alias=True)
+            algorithm, name = params.get("SourceEncryptionAlgorithm"), params.get("SourceKeyId")
+            source = self.resolve_ciphertext(call, name, algorithm)[0]
+            target = self.find(call, params["DestinationKeyId"], alias=True)
             same = str(source["Arn"] == target["Arn"]).lower()
             for end, side, key in (("From", "Source", source), ("To", "Destination", target)):
                 more = {
-                    "kms:EncryptionAlgorithm": given.get(f"{side}EncryptionAlgorithm") or SYMMETRIC,
+                    "kms:EncryptionAlgorithm": params.get(f"{side}EncryptionAlgorithm") or SYMMETRIC,
                     "kms:ReEncryptOnSameKey": same,
-                    **condition_keys.of_name(given.get(f"{side}KeyId")),
+                    **alias_conditions(params.get(f"{side}KeyId")),
                 }
-                found = self._on(call, key, given.get(f"{side}EncryptionContext") or {})
+                found = self._key_resource(call, key, params.get(f"{side}EncryptionContext") or {})
                 yield f"kms:ReEncrypt{end}", found._replace(context={**found.context, **more})
         elif operation == "Decrypt":
-            key = self.source_of(call, given.get("KeyId"), given.get("EncryptionAlgorithm"))[0]
-            yield action, self._on(call, key, context)
+            key = self.resolve_ciphertext(call, params.get("KeyId"), params.get("EncryptionAlgorithm"))[0]
+            yield action, self._key_resource(call, key, context)
         elif operation == "RetireGrant":
-            return  # the grant says who may, so that the operation itself asks
-        elif "AliasName" in given:
-            yield from self._on_alias(call, action)
-        elif "KeyId" in given and operation != "ListAliases":
-            key = self.find(call, given["KeyId"], alias=operation in _ALIASED)
-            found = self._on(call, key, context if operation in _WITH_CONTEXT else None)
-            if operation in _ENDING:
-                found = found._replace(context={**found.context, **self._unused(call)})
+            return  # the grant decides, so the operation checks it itself
+        elif "AliasName" in params:
+            yield from self._alias_permissions(call, action)
+        elif "KeyId" in params and operation != "ListAliases":
+            key = self.find(call, params["KeyId"], alias=operation in _ACCEPT_ALIAS)
+            found = self._key_resource(call, key, context if operation in _WITH_CONTEXT else None)
+            if operation in _WITH_USAGE_CONDITION:
+                found = found._replace(context={**found.context, **self._usage_condition(call)})
             at_home = key["AWSAccountId"] == call.caller.account
-            yield action, found if at_home or operation in _ACROSS_ACCOUNTS else found._replace(policy=_NOBODY)
+            yield action, found if at_home or operation in _CROSS_ACCOUNT else found._replace(policy=_EMPTY_POLICY)
             if operation == "ReplicateKey":
-                yield from self._new(call, key | {"MultiRegionConfiguration": {"MultiRegionKeyType": "REPLICA"}})
+                yield from self._new_key_permissions(call, key, "REPLICA")
             elif operation == "UpdatePrimaryRegion":
-                yield action, self._on(call, self.new_primary(call))
+                yield action, self._key_resource(call, self.find_new_primary(call))
         elif operation == "CreateKey":
-            primary = {"MultiRegionConfiguration": {"MultiRegionKeyType": "PRIMARY"}}
-            yield from self._new(call, asked(given) | (primary if given.get("MultiRegion") else {}))
+            role = "PRIMARY" if params.get("MultiRegion") else ""
+            yield from self._new_key_permissions(call, parse_key_type(params), role)
         else:
-            yield action, Resource(context=condition_keys.of_call(call, None))
-            if operation == "CreateCustomKeyStore" and given.get("CustomKeyStoreType") != EXTERNAL:
+            yield action, Resource(context=call_conditions(call, None))
+            if operation == "CreateCustomKeyStore" and params.get("CustomKeyStoreType") != EXTERNAL:
                 yield "cloudhsm:DescribeClusters", Resource()
 
-    def _on(self, call: Call, key: Record, context: Mapping[str, str] | None = None) -> Resource:
-        """Return a key as policies see it."""
-        policy = parsed(key["_policy"], key.get("_policy_form", 1))
+    def _key_resource(self, call: Call, key: Record, context: Mapping[str, str] | None = None) -> Resource:
+        policy = parse_key_policy(key["_policy"], key.get("_policy_form", 1))
         if key.get("_shared_with"):
             policy = {**policy, "Statement": policy["Statement"] + share_statements(key)}
         return Resource(
             key["Arn"],
             key["_tags"],
-            asked_tags(call.params),
+            requested_tags(call.params),
             policy,
             lambda action, own: self.is_granted(call, key, action, context, own),
-            condition_keys.of_call(call, context) | condition_keys.of_key(key),
+            call_conditions(call, context) | key_conditions(key),
         )
 
-    def _on_alias(self, call: Call, action: str) -> Iterable[tuple[str, Resource]]:
-        """Return what a change of an alias takes: it is about the alias, and about each key that it names."""
+    def _alias_permissions(self, call: Call, action: str) -> Iterable[tuple[str, Resource]]:
+        """A change of an alias requires the permission on the alias, and on its old and new key."""
         name = call.params["AliasName"]
-        yield action, Resource(call.place.arn("kms", name), context=condition_keys.of_call(call, None))
+        yield action, Resource(call.place.arn("kms", name), context=call_conditions(call, None))
         alias = self.records.get(ALIAS, call.place, name)
         for key in (call.params.get("TargetKeyId"), alias and alias["TargetKeyId"]):
             if key:
-                yield action, self._on(call, self.find(call, key))
+                yield action, self._key_resource(call, self.find(call, key))
 
-    def _new(self, call: Call, key: Record) -> Iterable[tuple[str, Resource]]:
-        """Return what a new key like this one takes, in the region where it will be."""
-        new, region = asked_tags(call.params), call.params.get("ReplicaRegion", call.place.region)
-        context = condition_keys.of_call(call, None) | condition_keys.of_key(key) | {"aws:RequestedRegion": region}
+    def _new_key_permissions(self, call: Call, key: Record, role: str) -> Iterable[tuple[str, Resource]]:
+        if role:
+            key = key | {"MultiRegionConfiguration": {"MultiRegionKeyType": role}}
+        new, region = requested_tags(call.params), call.params.get("ReplicaRegion", call.place.region)
+        context = call_conditions(call, None) | key_conditions(key) | {"aws:RequestedRegion": region}
         resource = Resource(tags=new, new_tags=new, context=context)
         yield "kms:CreateKey", resource
         if new:
             yield "kms:TagResource", resource
 
-    def _unused(self, call: Call) -> condition_keys.Conditions:
-        """Return the condition that says for how many days a key was not used, since its creation if it never was."""
+    def _usage_condition(self, call: Call) -> Conditions:
+        """Return the condition key with the days since a key's last use, or since its creation."""
         usage = self.get_key_last_usage(call)
         since = usage["KeyLastUsage"].get("Timestamp", usage["KeyCreationDate"])
         return {"kms:TrailingDaysWithoutKeyUsage": str(int((call.now - since) // DAY))}

@@ -84,7 +84,9 @@ def credentials(home: Path) -> Credentials:
     return Credentials(folder_of(home) / "credentials")
 
 
-def verb(home: Path, passphrase: Passphrase, log_in: Callable[[Session], None], options: Options) -> Launcher:
+def create_launcher(
+    home: Path, passphrase: Passphrase, log_in: Callable[[Session], None], options: Options
+) -> Launcher:
     """Return the launcher of a home's proxy. ``log_in`` logs its crypto user in."""
     folder = folder_of(home)
     return Launcher("xks", folder, lambda: _Server(home.resolve(), folder, passphrase, log_in, options))
@@ -116,7 +118,7 @@ class _Server:
         """Serve until stopped, then clean up."""
         forget_secrets()
         self._lock.write_pid()
-        self._lock.write_record(self._facts())
+        self._lock.write_record(self._server_info())
         check = partial(check_health, self._cluster, self._session)
         proxy = Proxy(ExternalKeys(self._session), check, self._credentials.secret)
         address = Address(*self._listener.getsockname()[:2])
@@ -132,7 +134,7 @@ class _Server:
             _log.info("stopped")
             self._lock.clean_up(None)
 
-    def _facts(self) -> ServerInfo:
+    def _server_info(self) -> ServerInfo:
         port = self._listener.getsockname()[1]
         url = f"https://{self._host}{'' if port == _HTTPS else f':{port}'}"
         variables = {

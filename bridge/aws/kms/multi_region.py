@@ -1,0 +1,75 @@
+"""Multi-Region keys: a primary key and its replicas in other regions, which share their key material."""
+
+from __future__ import annotations
+
+from bridge.aws.additions import PROPAGATION_SECONDS
+from bridge.aws.errors import AwsError
+from bridge.aws.kms.errors import invalid_input, invalid_state, unsupported
+from bridge.aws.kms.key_lookup import KmsBase
+from bridge.aws.kms.key_policies import requested_policy
+from bridge.aws.kms.key_records import KEY, is_replica, replicas, with_event, without
+from bridge.aws.kms.key_states import check_replica_ready, require_enabled
+from bridge.aws.kms.keys import merge_tags
+from bridge.aws.policies import POLICY_FORMAT
+from bridge.aws.records import Record
+from bridge.aws.service_interface import EVENT, Call
+from bridge.aws.service_models import is_region
+
+
+class MultiRegion(KmsBase):
+    """The operations on multi-Region keys."""
+
+    def _find_primary(self, call: Call) -> Record:
+        key = self.find(call, call.params["KeyId"])
+        if not key["MultiRegion"]:
+            raise unsupported(f"{key['Arn']} is not a multi-region key.")
+        if is_replica(key) and call.operation == "UpdatePrimaryRegion":
+            raise invalid_state(f"{key['Arn']} is not a multi-Region primary key.")
+        if is_replica(key):
+            raise unsupported(f"{key['Arn']} is not a multi-region primary key.")
+        require_enabled(key)
+        check_replica_ready(call, key)
+        return key
+
+    def replicate_key(self, call: Call) -> Record:
+        """The replica is usable at once, although the response has the state ``Creating``."""
+        params, there = call.params, call.place._replace(region=call.params["ReplicaRegion"])
+        with self.records.transaction():
+            key = self._find_primary(call)
+            name, arn = key["KeyId"], there.arn("kms", f"key/{key['KeyId']}")
+            if not is_region(there.region) or arn.split(":")[1] != key["Arn"].split(":")[1]:
+                raise unsupported(f"{key['Arn']} cannot be replicated to {there.region}.")
+            if self.records.get(KEY, there, name):
+                message = "You can create only one replica of each primary key in each AWS Region."
+                raise AwsError("AlreadyExistsException", message)
+            policy, tags = requested_policy(call._replace(place=there)), merge_tags({}, params)
+            own = {"Arn": arn, "CreationDate": call.now, "Description": params.get("Description") or ""}
+            own |= {"_policy": policy, "_policy_form": POLICY_FORMAT, "_tags": tags, "_aliases": [], "_imports": {}}
+            self.records.put(KEY, there, name, without(key, "_shared_with") | own)
+            key["MultiRegionConfiguration"]["ReplicaKeys"].append({"Arn": arn, "Region": there.region})
+            self.save(key)
+            replica = self.reload(key | own)
+        call.additions.ready_times[f"{arn} is creating"] = call.now + PROPAGATION_SECONDS
+        self.trail.record_service_event(self.source, there, "CreateKey", with_event(replica, {})[EVENT])
+        metadata = without(self.key_metadata(replica | {"KeyState": "Creating"}), "CurrentKeyMaterialId")
+        response = {"ReplicaKeyMetadata": metadata, "ReplicaPolicy": replica["_policy"]}
+        return response | ({"ReplicaTags": params["Tags"]} if tags else {})
+
+    def update_primary_region(self, call: Call) -> None:
+        with self.records.transaction():
+            before, new = self._find_primary(call)["MultiRegionConfiguration"], self.find_new_primary(call)
+            require_enabled(new)
+            here = {"Arn": new["Arn"], "Region": call.params["PrimaryRegion"]}
+            others = [before["PrimaryKey"] if each == here else each for each in before["ReplicaKeys"]]
+            now = {"MultiRegionKeyType": "PRIMARY", "PrimaryKey": here, "ReplicaKeys": others}
+            self.save(new | {"MultiRegionConfiguration": now})
+        for each in (here, before["PrimaryKey"]):
+            call.additions.ready_times[f"{each['Arn']} is updating"] = call.now + PROPAGATION_SECONDS
+
+    def find_new_primary(self, call: Call) -> Record:
+        """Return the replica that UpdatePrimaryRegion promotes."""
+        key, region = self._find_primary(call), call.params["PrimaryRegion"]
+        for each in replicas(key):
+            if each["Region"] == region:
+                return self.reload(each)
+        raise invalid_input(f"{key['KeyId']} does not have a replica key in the specified Region.")
