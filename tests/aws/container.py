@@ -1,4 +1,4 @@
-"""The server of a container, and a terminal on another machine."""
+"""The server of a container, and a shell on another machine."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from aws.served import Served
 
 
 def free_ports() -> int:
-    """Return a port that is free, as is the next one, and that the system gives to no client."""
+    """Return a free port whose successor is free too, outside the range of client ports."""
     while True:
         port = random.randrange(10_000, 32_000)
         with suppress(OSError), socket.create_server(("", port)), socket.create_server(("", port + 1)):
@@ -24,7 +24,7 @@ def free_ports() -> int:
 
 
 class Container(Served):
-    """The server of a container, without one."""
+    """The server that a container runs, but without the container."""
 
     def __init__(self, home: Path, *options: str, **variables: str) -> None:
         self.home, self.port, self.environment_variables = home, free_ports(), variables
@@ -32,7 +32,6 @@ class Container(Served):
         self.begin()
 
     def begin(self) -> None:
-        """Start it."""
         ran = process(self.home, self.environment_variables, "aws", *self.options)
         assert ran.returncode == 0, ran.stderr
         self.variables = dict(line.split(" ", 1)[1].split("=", 1) for line in ran.stdout.splitlines() if "=" in line)
@@ -45,7 +44,7 @@ class Container(Served):
         return ran.stdout
 
     def elsewhere(self, command: str) -> str:
-        """Type a command on another machine, which has what `hsmbridge aws login` prints, and no HSM."""
+        """Run a shell command on a machine that has the output of `hsmbridge aws login`, and no HSM."""
         printed = self.run_here("aws", "login")
         # Without them, AWS's client would ask AWS.
         assert {"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL_CLOUDHSM_V2"} <= set(re.findall(r"export (\w+)=", printed))

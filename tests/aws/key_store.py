@@ -14,24 +14,16 @@ PASSWORD = "kmsPswd-of-the-customer"
 
 
 def set_password(home: Path, password: str = PASSWORD) -> None:
-    """Give ``kmsuser`` a password as the cluster's admin, who makes the user if there is none."""
+    """Set the password of ``kmsuser`` as the cluster's admin, creating the user if needed."""
     with closing(Cluster(home)) as cluster:
         admin = cluster.open_session()
         admin.login(Role.ADMIN, "admin", ADMIN_PASSWORD)
-        known = {user.name for user in admin.users()}
-        (admin.change_password if "kmsuser" in known else admin.create_user)(
-            Role.CRYPTO_USER, "kmsuser", password.encode()
-        )
+        exists = any(user.name == "kmsuser" for user in admin.users())
+        (admin.change_password if exists else admin.create_user)(Role.CRYPTO_USER, "kmsuser", password.encode())
 
 
 class KeyStore:
-    """A store and its cluster.
-
-    Attributes:
-        client: of KMS.
-        given: with what the store is created.
-        identifier: of the store.
-    """
+    """A store and its cluster. ``given`` has the parameters of its creation."""
 
     def __init__(self, customer: Customer) -> None:
         self.customer = customer
@@ -49,30 +41,25 @@ class KeyStore:
 
     @property
     def home(self) -> Path:
-        """The cluster's home."""
         return self.customer.home(self.cluster)
 
     def shown(self) -> dict[str, Any]:
-        """Return the store's description."""
         (found,) = self.client.describe_custom_key_stores(CustomKeyStoreId=self.identifier)["CustomKeyStores"]
         return dict(found)
 
     def connect(self) -> str:
-        """Connect the store, and return its state, or why it failed."""
+        """Connect the store, and return its error code or else its state."""
         self.client.connect_custom_key_store(CustomKeyStoreId=self.identifier)
         found = self.shown()
         return str(found.get("ConnectionErrorCode", found["ConnectionState"]))
 
     def disconnect(self) -> None:
-        """Disconnect the store."""
         self.client.disconnect_custom_key_store(CustomKeyStoreId=self.identifier)
         assert self.shown()["ConnectionState"] == "DISCONNECTED"
 
     def update(self, **given: str) -> None:
-        """Change the store."""
         self.client.update_custom_key_store(CustomKeyStoreId=self.identifier, **given)
 
     def new_key(self, **given: Any) -> str:
-        """Return the identifier of a new key in the store."""
         made = self.client.create_key(Origin="AWS_CLOUDHSM", CustomKeyStoreId=self.identifier, **given)
         return str(made["KeyMetadata"]["KeyId"])

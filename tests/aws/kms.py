@@ -1,4 +1,4 @@
-"""Clients of KMS in a test."""
+"""Helpers for tests with a KMS client."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from botocore.exceptions import ClientError
 
 @contextmanager
 def refused(code: str, message: str | None = "") -> Iterator[None]:
-    """Fail unless a block ends with a refusal that has this code, and this text in its message; None for no message."""
+    """Expect an error with this code and this text in its message. None expects no message at all."""
     with pytest.raises(ClientError) as refusal:
         yield
     error = refusal.value.response["Error"]
@@ -24,10 +24,35 @@ def refused(code: str, message: str | None = "") -> Iterator[None]:
 
 
 def new_key(client: Any, spec: str = "SYMMETRIC_DEFAULT", usage: str = "ENCRYPT_DECRYPT", **given: Any) -> str:
-    """Return the identifier of a new key."""
     return str(client.create_key(KeySpec=spec, KeyUsage=usage, **given)["KeyMetadata"]["KeyId"])
 
 
+def metadata(client: Any, key: str) -> dict[str, Any]:
+    return dict(client.describe_key(KeyId=key)["KeyMetadata"])
+
+
 def state(client: Any, key: str) -> str:
-    """Return the state of a key."""
-    return str(client.describe_key(KeyId=key)["KeyMetadata"]["KeyState"])
+    return str(metadata(client, key)["KeyState"])
+
+
+def encrypt(client: Any, key: str, **given: Any) -> bytes:
+    """Return a ciphertext of ``b"x"``."""
+    return bytes(client.encrypt(KeyId=key, Plaintext=b"x", **given)["CiphertextBlob"])
+
+
+def decrypt(client: Any, blob: bytes, **given: Any) -> bytes:
+    return bytes(client.decrypt(CiphertextBlob=blob, **given)["Plaintext"])
+
+
+def policy(*statements: dict[str, Any]) -> dict[str, Any]:
+    """Return a policy whose statements default to Allow on every resource."""
+    return {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Resource": "*", **each} for each in statements]}
+
+
+def user(name: str, account: str = "111122223333") -> dict[str, str]:
+    return {"AWS": f"arn:aws:iam::{account}:{name if name == 'root' else f'user/{name}'}"}
+
+
+OTHERS = "444455556666"
+NOTHING = policy()
+OWNERS = {"Principal": user("root"), "Action": "kms:*"}

@@ -1,9 +1,9 @@
-"""Measure how often KMS encrypts 1 KiB, beside moto's server: both have a turn in every round.
+"""Measure the rate of KMS Encrypt for 1 KiB, in turns with moto's server.
 
     pip install 'moto[server]'
     python tests/aws/kms_speed.py [ROUNDS]
 
-Eight threads of one process ask, each over a connection that stays open. Servers and clients share the processors.
+Eight threads of one process send requests over persistent connections. Servers and clients share the processors.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ import time
 from base64 import b64encode
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from http.client import HTTPConnection
 from pathlib import Path
 from statistics import median
@@ -40,24 +40,18 @@ class Encryption:
 
     def __init__(self, url: str, credentials: Credentials) -> None:
         self.url, self.credentials = url, credentials
-        with self.connected() as connection:
-            key = self.ask(connection, *self.signed("CreateKey", {}))["KeyMetadata"]["KeyId"]
+        with closing(HTTPConnection(urlsplit(self.url).netloc)) as connection:
+            key = self.send(connection, *self.sign("CreateKey", {}))["KeyMetadata"]["KeyId"]
         given = {"KeyId": key, "Plaintext": b64encode(bytes(1024)).decode()}
-        self.request = self.signed("Encrypt", given)
+        self.request = self.sign("Encrypt", given)
 
-    @contextmanager
-    def connected(self) -> Iterator[HTTPConnection]:
-        connection = HTTPConnection(urlsplit(self.url).netloc)
-        yield connection
-        connection.close()
-
-    def signed(self, operation: str, given: dict[str, str]) -> tuple[str, dict[str, str]]:
+    def sign(self, operation: str, given: dict[str, str]) -> tuple[str, dict[str, str]]:
         headers = {"Content-Type": "application/x-amz-json-1.1", "X-Amz-Target": f"TrentService.{operation}"}
         request = AWSRequest("POST", f"{self.url}/", headers, json.dumps(given))
         SigV4Auth(self.credentials, "kms", "us-east-1").add_auth(request)
         return request.body, dict(request.headers)
 
-    def ask(self, connection: HTTPConnection, body: str, headers: dict[str, str]) -> dict[str, dict[str, str]]:
+    def send(self, connection: HTTPConnection, body: str, headers: dict[str, str]) -> dict[str, dict[str, str]]:
         connection.request("POST", "/", body, headers)
         answer = connection.getresponse()
         content = answer.read()
@@ -65,14 +59,14 @@ class Encryption:
         return dict(json.loads(content))
 
     def rate(self) -> float:
-        """Return how many requests are answered in a second."""
+        """Return the requests per second."""
         end = time.monotonic() + SECONDS
 
         def work(_: int) -> int:
             answered = 0
-            with self.connected() as connection:
+            with closing(HTTPConnection(urlsplit(self.url).netloc)) as connection:
                 while time.monotonic() < end:
-                    self.ask(connection, *self.request)
+                    self.send(connection, *self.request)
                     answered += 1
             return answered
 
@@ -97,7 +91,6 @@ def moto() -> Iterator[str]:
 
 
 def main() -> None:
-    """Measure, and print a line for each server."""
     rounds = int(sys.argv[1]) if len(sys.argv) > 1 else 5
     with tempfile.TemporaryDirectory(dir="/tmp") as folder, moto() as other:
         served = Served(Path(folder) / "home")

@@ -22,8 +22,8 @@ from examples.projects import libraries, needs_maven
 from short_lived import QUICK_START, compile_java
 
 from aws.customer import ADMIN_PASSWORD
+from aws.fake_s3 import Objects, serving_objects
 from aws.key_store import PASSWORD, set_password
-from aws.objects import Objects, serving_objects
 from aws.served import Served
 from bridge.jvm import find_jdk, jar_path
 

@@ -8,52 +8,45 @@ from typing import Any
 import pytest
 
 from aws.customer import Customer
-from aws.kms import new_key, refused
+from aws.kms import NOTHING, OTHERS, OWNERS, decrypt, encrypt, new_key, policy, refused, user
 
-OTHERS = "444455556666"
-NOTHING: dict[str, Any] = {"Version": "2012-10-17", "Statement": []}
 USE = ["kms:Encrypt", "kms:Decrypt", "kms:GenerateDataKey*"]
 
 
-def policy(*statements: dict[str, Any]) -> dict[str, Any]:
-    """Return a policy whose statements allow something on everything."""
-    return {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Resource": "*", **each} for each in statements]}
+def arn_with_policy(kms: Any, *statements: dict[str, Any], **given: Any) -> str:
+    return str(kms.create_key(Policy=json.dumps(policy(*statements)), **given)["KeyMetadata"]["Arn"])
 
 
-def user(name: str, account: str = "111122223333") -> dict[str, str]:
-    """Return a principal."""
-    return {"AWS": f"arn:aws:iam::{account}:{name if name == 'root' else f'user/{name}'}"}
-
-
-OWNERS = {"Principal": user("root"), "Action": "kms:*"}
+def grant_to(name: str, key: str, *operations: str) -> dict[str, Any]:
+    return {"KeyId": key, "GranteePrincipal": user(name)["AWS"], "Operations": list(operations)}
 
 
 @pytest.fixture(scope="module", autouse=True)
 def _users(region: Customer) -> None:
-    """Those whom key policies and grants name."""
+    """The users that key policies and grants name."""
     for name in ("alice", "bob", "friend", "guest", "owner"):
         region.identities.set_policy(name, "111122223333", NOTHING)
     region.identities.set_policy("guest", OTHERS, NOTHING)
 
 
-def test_the_usual_policy_leaves_it_to_the_account(region: Customer, kms: Any) -> None:
+def test_the_default_policy_delegates_to_iam(region: Customer, kms: Any) -> None:
     key = new_key(kms)
     shown = json.loads(kms.get_key_policy(KeyId=key)["Policy"])
     assert (shown["Id"], shown["Statement"][0]["Principal"]) == ("key-default-1", user("root"))
     allowed = region.client("kms", user="a", policy=policy({"Action": "kms:Encrypt"}))
-    blob = allowed.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"]
+    blob = encrypt(allowed, key)
     why = f"arn:aws:kms:eu-central-1:111122223333:key/{key} because no identity-based policy allows the kms:Decrypt"
     with refused("AccessDeniedException", f"kms:Decrypt on resource: {why}"):
         allowed.decrypt(CiphertextBlob=blob)
 
 
-def test_a_key_policy_alone_lets_users_in_or_keeps_them_out(region: Customer, kms: Any) -> None:
+def test_a_key_policy_alone_can_allow_or_deny(region: Customer, kms: Any) -> None:
     alice = {"Principal": user("alice"), "Action": USE}
     deny = {"Effect": "Deny", "Principal": "*", "Action": "kms:Decrypt"}
     key = new_key(kms, Policy=json.dumps(policy(OWNERS, alice)))
     named = region.client("kms", user="alice", policy=NOTHING)
-    blob = named.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"]
-    assert named.decrypt(CiphertextBlob=blob)["Plaintext"] == b"x"
+    blob = encrypt(named, key)
+    assert decrypt(named, blob) == b"x"
     kms.put_key_policy(KeyId=key, PolicyName="default", Policy=json.dumps(policy(OWNERS, alice, deny)))
     for client in (named, kms):
         with refused("AccessDeniedException", "explicit deny"):
@@ -65,31 +58,28 @@ def test_a_key_policy_alone_lets_users_in_or_keeps_them_out(region: Customer, km
 
 
 @pytest.mark.parametrize(
-    ("text", "message"),
+    ("change", "message"),
     [
-        ("{", "no JSON"),
-        ('{"Statement": [{"Effect": "Maybe"}]}', "Allow or Deny"),
-        (json.dumps(policy({"Principal": user("bob"), "Action": "kms:*"})), "in the future"),
-        (json.dumps(policy(OWNERS, {"Principal": {"AWS": "bob"}, "Action": "kms:*"})), "invalid principals"),
-        (json.dumps(policy(OWNERS, {"Action": "kms:*"})), "with no principal"),
-        (json.dumps(policy(OWNERS, {"Principal": {"AWS": []}, "Action": "kms:*"})), "invalid principals"),
-        (json.dumps(policy(OWNERS, {"Principal": user("*"), "Action": "kms:*"})), "one or more invalid principals"),
-        (json.dumps(policy(OWNERS, {"Principal": {"Service": "*"}, "Action": "kms:*"})), "invalid principals"),
-        (
-            json.dumps(policy(OWNERS | {"Condition": {"ForAllValues:StringLike": {"kms:EncryptionContext:a": "b"}}})),
-            "OverlyPermissiveCondition",
-        ),
+        ({"Effect": "Maybe"}, "Allow or Deny"),
+        ({"Principal": user("bob")}, "in the future"),
+        ({"Principal": None}, "with no principal"),
+        *(({"Principal": p}, "invalid principals") for p in ({"AWS": "bob"}, {"AWS": []}, user("*"), {"Service": "*"})),
+        ({"Condition": {"ForAllValues:StringLike": {"kms:EncryptionContext:a": "b"}}}, "OverlyPermissiveCondition"),
     ],
 )
-def test_policies_that_are_refused(kms: Any, text: str, message: str) -> None:
+def test_malformed_policies_are_refused(kms: Any, change: dict[str, Any], message: str) -> None:
     with refused("MalformedPolicyDocumentException", message):
-        kms.create_key(Policy=text)
+        arn_with_policy(kms, {name: value for name, value in (OWNERS | change).items() if value is not None})
+
+
+def test_a_policy_must_be_json(kms: Any) -> None:
+    with refused("MalformedPolicyDocumentException", "JSON"):
+        kms.create_key(Policy="{")
 
 
 def test_other_accounts_need_both_policies(region: Customer, kms: Any) -> None:
-    key = new_key(kms, Policy=json.dumps(policy(OWNERS, {"Principal": user("root", OTHERS), "Action": USE})))
-    arn = kms.describe_key(KeyId=key)["KeyMetadata"]["Arn"]
-    blob = kms.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"]
+    arn = arn_with_policy(kms, OWNERS, {"Principal": user("root", OTHERS), "Action": USE})
+    blob = encrypt(kms, arn)
     assert region.client("kms", account=OTHERS).decrypt(CiphertextBlob=blob)["KeyId"] == arn
     assert region.client("kms", account=OTHERS).encrypt(KeyId=arn, Plaintext=b"x")["KeyId"] == arn
     with refused("AccessDeniedException"):
@@ -98,9 +88,8 @@ def test_other_accounts_need_both_policies(region: Customer, kms: Any) -> None:
         region.client("kms", account="777788889999").decrypt(CiphertextBlob=blob)
 
 
-def test_other_accounts_use_keys_and_do_not_manage_them(region: Customer, kms: Any) -> None:
-    shared = {"Principal": user("root", OTHERS), "Action": "kms:*"}
-    arn = kms.create_key(Policy=json.dumps(policy(OWNERS, shared)))["KeyMetadata"]["Arn"]
+def test_other_accounts_use_keys_but_do_not_manage_them_or_their_aliases(region: Customer, kms: Any) -> None:
+    arn = arn_with_policy(kms, OWNERS, {"Principal": user("root", OTHERS), "Action": "kms:*"})
     other = region.client("kms", account=OTHERS)
     retiring = {"RetiringPrincipal": user("somebody", OTHERS)["AWS"]}
     given = {"KeyId": arn, "GranteePrincipal": user("guest", OTHERS)["AWS"], "Operations": ["Encrypt"]}
@@ -111,9 +100,13 @@ def test_other_accounts_use_keys_and_do_not_manage_them(region: Customer, kms: A
             manage(KeyId=arn)
     with refused("ValidationException", "in your account"):
         kms.list_retirable_grants(**retiring)
+    with refused("NotFoundException"):
+        other.create_alias(AliasName="alias/theirs", TargetKeyId=arn)
+    kms.create_alias(AliasName="alias/secret-project", TargetKeyId=arn)
+    assert other.list_aliases(KeyId=arn)["Aliases"] == []
 
 
-def test_conditions_on_contexts_and_tags(region: Customer, kms: Any) -> None:
+def test_conditions_see_contexts_tags_and_aliases(region: Customer, kms: Any) -> None:
     condition = {
         "StringEquals": {"kms:EncryptionContext:team": "blue", "aws:ResourceTag/stage": "test"},
         "ForAnyValue:StringEquals": {"kms:ResourceAliases": "alias/conditions"},
@@ -121,31 +114,28 @@ def test_conditions_on_contexts_and_tags(region: Customer, kms: Any) -> None:
     client = region.client("kms", user="c", policy=policy({"Action": "kms:*", "Condition": condition}))
     key = new_key(kms, Tags=[{"TagKey": "stage", "TagValue": "test"}])
     with refused("AccessDeniedException"):
-        client.encrypt(KeyId=key, Plaintext=b"x", EncryptionContext={"team": "blue"})
+        encrypt(client, key, EncryptionContext={"team": "blue"})
     kms.create_alias(AliasName="alias/conditions", TargetKeyId=key)
-    client.encrypt(KeyId=key, Plaintext=b"x", EncryptionContext={"team": "blue"})
+    encrypt(client, key, EncryptionContext={"team": "blue"})
     with refused("AccessDeniedException"):
-        client.encrypt(KeyId=key, Plaintext=b"x", EncryptionContext={"team": "red"})
+        encrypt(client, key, EncryptionContext={"team": "red"})
 
 
-def test_grants_let_users_in_until_they_end(region: Customer, kms: Any) -> None:
+def test_a_grant_allows_use_until_it_is_retired(region: Customer, kms: Any) -> None:
     key, other = new_key(kms), new_key(kms)
     guest = region.client("kms", user="guest", policy=NOTHING)
-    given = {
-        "KeyId": key,
-        "GranteePrincipal": user("guest")["AWS"],
-        "RetiringPrincipal": user("guest")["AWS"],
-        "Operations": ["Encrypt", "CreateGrant"],
-        "Constraints": {"EncryptionContextSubset": {"team": "blue"}},
+    given = grant_to("guest", key, "Encrypt", "CreateGrant") | {
         "Name": "guests",
+        "RetiringPrincipal": user("guest")["AWS"],
     }
+    given["Constraints"] = {"EncryptionContextSubset": {"team": "blue"}}
     grant = kms.create_grant(**given)
     assert kms.create_grant(**given)["GrantId"] == grant["GrantId"]
     context = {"team": "blue", "more": "x"}
-    guest.encrypt(KeyId=key, Plaintext=b"x", EncryptionContext=context, GrantTokens=[grant["GrantToken"]])
+    encrypt(guest, key, EncryptionContext=context, GrantTokens=[grant["GrantToken"]])
     for name, context in ((key, {"team": "red"}), (key, {}), (other, {"team": "blue"})):
         with refused("AccessDeniedException"):
-            guest.encrypt(KeyId=name, Plaintext=b"x", EncryptionContext=context)
+            encrypt(guest, name, EncryptionContext=context)
     passed = {"KeyId": key, "GranteePrincipal": user("friend")["AWS"]}
     guest.create_grant(Operations=["Encrypt"], Constraints=given["Constraints"], **passed)
     for more in ({"Operations": ["Encrypt"]}, {"Operations": ["Decrypt"], "Constraints": given["Constraints"]}):
@@ -155,24 +145,21 @@ def test_grants_let_users_in_until_they_end(region: Customer, kms: Any) -> None:
     assert (shown["GrantId"], shown["Constraints"]) == (grant["GrantId"], given["Constraints"])
     guest.retire_grant(GrantToken=grant["GrantToken"])
     with refused("AccessDeniedException"):
-        guest.encrypt(KeyId=key, Plaintext=b"x", EncryptionContext={"team": "blue"})
+        encrypt(guest, key, EncryptionContext={"team": "blue"})
     (left,) = kms.list_grants(KeyId=key)["Grants"]
     kms.revoke_grant(KeyId=key, GrantId=left["GrantId"])
     assert kms.list_grants(KeyId=key)["Grants"] == []
     with refused("InvalidGrantTokenException"):
         kms.retire_grant(GrantToken="x")
     with refused("InvalidGrantTokenException"):
-        kms.encrypt(KeyId=key, Plaintext=b"x", GrantTokens=["x"])
+        encrypt(kms, key, GrantTokens=["x"])
     with refused("ValidationException", "Sign"):
         kms.create_grant(Operations=["Sign"], **passed)
 
 
-def test_a_grant_lets_its_grantee_retire_no_other(region: Customer, kms: Any) -> None:
+def test_a_grantee_cannot_retire_other_grants(region: Customer, kms: Any) -> None:
     key, guest = new_key(kms), region.client("kms", user="guest", policy=NOTHING)
-    own, other = (
-        kms.create_grant(KeyId=key, GranteePrincipal=user(name)["AWS"], Operations=["Encrypt", "RetireGrant"])
-        for name in ("guest", "friend")
-    )
+    own, other = (kms.create_grant(**grant_to(name, key, "Encrypt", "RetireGrant")) for name in ("guest", "friend"))
     with refused("AccessDeniedException"):
         guest.retire_grant(KeyId=key, GrantId=other["GrantId"])
     guest.retire_grant(KeyId=key, GrantId=own["GrantId"])
@@ -180,12 +167,9 @@ def test_a_grant_lets_its_grantee_retire_no_other(region: Customer, kms: Any) ->
     assert left["GrantId"] == other["GrantId"]
 
 
-def test_no_key_policy_lets_somebody_retire_a_grant_and_a_policy_of_his_own_can_deny_it(
-    region: Customer, kms: Any
-) -> None:
-    """Only the grant says who may, and the policies of the accounts that it is about."""
+def test_retiring_depends_on_iam_policies_and_not_on_the_key_policy(region: Customer, kms: Any) -> None:
     key = new_key(kms, Policy=json.dumps(policy(OWNERS, {"Principal": user("guest"), "Action": "kms:*"})))
-    given = {"KeyId": key, "GranteePrincipal": user("friend")["AWS"], "Operations": ["Encrypt"]}
+    given = grant_to("friend", key, "Encrypt")
     grant = {"KeyId": key, "GrantId": kms.create_grant(**given, RetiringPrincipal=user("friend")["AWS"])["GrantId"]}
     with refused("AccessDeniedException", "no identity-based policy allows the kms:RetireGrant action"):
         region.client("kms", user="guest", policy=NOTHING).retire_grant(**grant)
@@ -203,7 +187,7 @@ def test_a_grant_with_the_name_of_a_narrower_one_is_a_new_one(kms: Any) -> None:
 
 
 def test_a_grant_is_revoked_with_its_own_key(kms: Any) -> None:
-    """Otherwise whoever may revoke the grants of one key could revoke all."""
+    """Otherwise the permission to revoke the grants of one key would cover all keys."""
     key, other = new_key(kms), new_key(kms)
     grant = kms.create_grant(KeyId=key, GranteePrincipal=user("guest")["AWS"], Operations=["Decrypt"])["GrantId"]
     with refused("NotFoundException"):
@@ -212,7 +196,7 @@ def test_a_grant_is_revoked_with_its_own_key(kms: Any) -> None:
 
 
 def test_grants_have_a_principal_and_one_constraint(kms: Any) -> None:
-    given = {"KeyId": new_key(kms), "GranteePrincipal": user("guest")["AWS"], "Operations": ["Decrypt"]}
+    given = grant_to("guest", new_key(kms), "Decrypt")
     equal, subset = {"EncryptionContextEquals": {"a": "b"}}, {"EncryptionContextSubset": {"a": "b"}}
     with refused("ValidationException", "More than one constraint"):
         kms.create_grant(**given, Constraints=equal | subset)
@@ -223,22 +207,22 @@ def test_grants_have_a_principal_and_one_constraint(kms: Any) -> None:
     assert kms.list_grants(KeyId=given["KeyId"])["Grants"][0]["Constraints"] == equal
 
 
-def test_constraints_have_limits_and_the_case_of_their_keys_does_not_count(region: Customer, kms: Any) -> None:
+def test_constraints_have_limits_and_ignore_the_case_of_keys(region: Customer, kms: Any) -> None:
     key, guest = new_key(kms), region.client("kms", user="guest", policy=NOTHING)
     given = {"KeyId": key, "GranteePrincipal": user("guest")["AWS"], "Operations": ["Encrypt"]}
     for pairs in ({str(number): "x" for number in range(9)}, {"a": "x" * 385}):
         with refused("ValidationException", "at most 8 pairs"):
             kms.create_grant(**given, Constraints={"EncryptionContextSubset": pairs})
     kms.create_grant(**given, Constraints={"EncryptionContextEquals": {"Team": "x" * 384}})
-    guest.encrypt(KeyId=key, Plaintext=b"x", EncryptionContext={"team": "x" * 384})
+    encrypt(guest, key, EncryptionContext={"team": "x" * 384})
     for context in ({"team": "X" * 384}, {"team": "x" * 384, "more": "x"}, {"team": "x" * 384, "TEAM": "x" * 384}):
         with refused("AccessDeniedException"):
-            guest.encrypt(KeyId=key, Plaintext=b"x", EncryptionContext=context)
+            encrypt(guest, key, EncryptionContext=context)
 
 
-def test_a_key_has_only_so_many_grants(kms: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_grants_of_a_key_are_limited(kms: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     given = {"KeyId": new_key(kms), "GranteePrincipal": user("guest")["AWS"], "Operations": ["Encrypt"], "Name": "a"}
-    monkeypatch.setattr("bridge.aws.kms.grants._MOST", 1)
+    monkeypatch.setattr("bridge.aws.kms.grants.MAX_GRANTS_PER_KEY", 1)
     grant = kms.create_grant(**given)["GrantId"]
     assert kms.create_grant(**given)["GrantId"] == grant
     with refused("LimitExceededException"):
@@ -246,28 +230,26 @@ def test_a_key_has_only_so_many_grants(kms: Any, monkeypatch: pytest.MonkeyPatch
 
 
 @pytest.mark.parametrize("account", ["111122223333", OTHERS])
-def test_a_grant_to_an_account_leaves_it_to_that_accounts_policies(region: Customer, kms: Any, account: str) -> None:
-    owner = {"Principal": user("owner"), "Action": "kms:*"}
-    arn = kms.create_key(Policy=json.dumps(policy(owner)), BypassPolicyLockoutSafetyCheck=True)["KeyMetadata"]["Arn"]
+def test_a_grant_to_an_account_delegates_to_its_policies(region: Customer, kms: Any, account: str) -> None:
+    arn = arn_with_policy(kms, {"Principal": user("owner"), "Action": "kms:*"}, BypassPolicyLockoutSafetyCheck=True)
     grant = {"KeyId": arn, "GranteePrincipal": user("root", account)["AWS"], "Operations": ["Encrypt"]}
     region.client("kms", user="owner", policy=NOTHING).create_grant(**grant)
     allowed = region.client("kms", account=account, user="allowed", policy=policy({"Action": "kms:*"}))
-    assert allowed.encrypt(KeyId=arn, Plaintext=b"x")["KeyId"] == arn
+    assert encrypt(allowed, arn)
     with refused("AccessDeniedException"):
         allowed.generate_data_key(KeyId=arn, KeySpec="AES_256")
     with refused("AccessDeniedException"):
         region.client("kms", account=account, user="other", policy=NOTHING).encrypt(KeyId=arn, Plaintext=b"x")
 
 
-def test_a_dry_run_checks_and_does_nothing(region: Customer, kms: Any) -> None:
+def test_a_dry_run_makes_all_checks(region: Customer, kms: Any) -> None:
     key, other = new_key(kms), new_key(kms)
-    with refused("DryRunOperationException"):
-        kms.encrypt(KeyId=key, Plaintext=b"x", DryRun=True)
-    with refused("DryRunOperationException"):
+    with pytest.raises(kms.exceptions.DryRunOperationException) as dry_run:
         kms.decrypt(KeyId=key, DryRun=True, DryRunModifiers=["IGNORE_CIPHERTEXT"])
-    with refused("ValidationException", "CiphertextBlob is needed"):
+    assert dry_run.value.response["ResponseMetadata"]["HTTPStatusCode"] == 400
+    with refused("ValidationException", "CiphertextBlob is required"):
         kms.decrypt(KeyId=key, DryRun=True)
-    blob = kms.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"]
+    blob = encrypt(kms, key)
     kms.disable_key(KeyId=key)
     with refused("DisabledException"):
         kms.re_encrypt(CiphertextBlob=blob, DestinationKeyId=other, DryRun=True)
@@ -275,20 +257,7 @@ def test_a_dry_run_checks_and_does_nothing(region: Customer, kms: Any) -> None:
         region.client("kms", user="d", policy=NOTHING).encrypt(KeyId=key, Plaintext=b"x", DryRun=True)
 
 
-def test_an_alias_names_no_key_of_another_account(region: Customer, kms: Any) -> None:
-    shared = {"Principal": user("root", OTHERS), "Action": "kms:*"}
-    arn = kms.create_key(Policy=json.dumps(policy(OWNERS, shared)))["KeyMetadata"]["Arn"]
-    with refused("NotFoundException"):
-        region.client("kms", account=OTHERS).create_alias(AliasName="alias/theirs", TargetKeyId=arn)
-
-
-def test_other_accounts_do_not_see_the_aliases_of_a_key(region: Customer, kms: Any) -> None:
-    key = kms.create_key()["KeyMetadata"]
-    kms.create_alias(AliasName="alias/secret-project", TargetKeyId=key["KeyId"])
-    assert region.client("kms", account=OTHERS).list_aliases(KeyId=key["Arn"])["Aliases"] == []
-
-
-def test_only_who_may_describe_the_key_of_a_service_makes_it(region: Customer, kms: Any) -> None:
+def test_creating_an_aws_managed_key_requires_describe_key(region: Customer, kms: Any) -> None:
     name = "alias/aws/ssm"
     with refused("AccessDeniedException", "kms:DescribeKey"):
         region.client("kms", user="guest", policy=NOTHING).describe_key(KeyId=name)
@@ -299,25 +268,23 @@ def test_only_who_may_describe_the_key_of_a_service_makes_it(region: Customer, k
 
 
 def test_a_key_whose_policy_names_no_resource_stays_usable(region: Customer, kms: Any) -> None:
-    """One that commit 062df20 has written, when such a statement counted."""
+    """In commit 062df20 such a statement had an effect."""
     owner = {"Effect": "Allow", "Principal": user("root"), "Action": "kms:*"}
     key = new_key(kms)
     place, _, record = next(found for found in region.records.scan("kms-key") if found[1] == key)
     del record["_policy_form"]
     region.records.put("kms-key", place, key, record | {"_policy": json.dumps({"Statement": [owner]})})
-    assert kms.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"]
+    assert encrypt(kms, key)
     kms.put_key_policy(KeyId=key, Policy=json.dumps(policy(OWNERS, owner | {"Principal": user("alice")})))
     assert "_policy_form" in region.records.get("kms-key", place, key)
 
 
 @pytest.mark.parametrize("holder", ["user", "kms-key", "role"])
-def test_a_stored_deny_whose_star_reaches_over_colons_goes_on_denying(customer: Customer, holder: str) -> None:
-    """Until the third form of policies, ARNs were compared as texts."""
+def test_an_old_deny_whose_wildcard_spans_colons_still_denies(customer: Customer, holder: str) -> None:
+    """Before policy format 3, ARNs were compared as plain strings."""
     deny = {"Effect": "Deny", "Action": "*", "Condition": {"ArnLike": {"aws:PrincipalArn": "arn:aws:iam:*user/bob"}}}
-    bob = {
-        name: customer.client(name, user="bob", policy=policy({"Action": "*"}, *[deny] * (holder == "user")))
-        for name in ("kms", "sts")
-    }
+    own = policy({"Action": "*"}, *[deny] * (holder == "user"))
+    bob = {name: customer.client(name, user="bob", policy=own) for name in ("kms", "sts")}
     statements = [{"Effect": "Allow", "Principal": user("root"), "Action": "*"}, deny | {"Principal": "*"}]
     customer.identities.put_role("app", "111122223333", NOTHING, {"Statement": statements}, 3600)
     key = new_key(customer.client("kms"), Policy=json.dumps(policy(*statements)))
@@ -336,7 +303,7 @@ def test_a_stored_deny_whose_star_reaches_over_colons_goes_on_denying(customer: 
         call()
 
 
-def test_the_deny_of_a_session_that_an_older_version_began_goes_on_denying(customer: Customer) -> None:
+def test_the_deny_of_an_old_session_still_denies(customer: Customer) -> None:
     deny = {"Effect": "Deny", "Action": "*", "Condition": {"ArnLike": {"aws:PrincipalArn": "arn:aws:iam:*role/app"}}}
     customer.identities.put_role("app", "111122223333", policy({"Action": "*"}), None, 3600)
     given = {"RoleSessionName": "one", "Policy": json.dumps(policy({"Action": "*"}, deny))}
@@ -349,17 +316,17 @@ def test_the_deny_of_a_session_that_an_older_version_began_goes_on_denying(custo
         kms.list_keys()
 
 
-def test_a_grant_for_a_service_needs_a_source_and_somebody_who_retires_it(kms: Any) -> None:
+def test_a_grant_for_a_service_needs_a_source_and_a_retiring_principal(kms: Any) -> None:
     key, service, root = new_key(kms), "rds.us-east-1.amazonaws.com", user("root")["AWS"]
     grant = {"GranteeServicePrincipal": service, "Operations": ["Decrypt"]}
     source = {"Constraints": {"SourceArn": "arn:aws:rds:us-east-1:111122223333:db:orders"}}
     retiring = {"RetiringServicePrincipal": service}
     whole = {**grant, **source, **retiring}
     for wrong in (
-        {**grant, **source},
-        {**grant, **retiring},
-        {**whole, "GranteePrincipal": root},
-        {**whole, "RetiringPrincipal": root},
+        grant | source,
+        grant | retiring,
+        whole | {"GranteePrincipal": root},
+        whole | {"RetiringPrincipal": root},
     ):
         with refused("ValidationException", "service principal"):
             kms.create_grant(KeyId=key, **wrong)

@@ -1,39 +1,37 @@
-"""Condition keys of calls to KMS, also for what the call leaves out."""
+"""The condition keys of KMS calls, including those for omitted parameters."""
 
 from __future__ import annotations
 
 import json
-from datetime import UTC, datetime
 from typing import Any
 
 import pytest
 
 from aws.customer import Customer
-from aws.kms import new_key, refused
-from bridge.aws.kms.condition_keys import of_key
+from aws.kms import NOTHING, encrypt, new_key, policy, refused
 
 OWNER = {"AWS": "arn:aws:iam::111122223333:user/somebody"}
-EVERYTHING = {"Effect": "Allow", "Action": "*", "Resource": "*"}
 DENIED = "AccessDeniedException"
 
 
 @pytest.fixture(scope="module")
 def keys(kms: Any) -> dict[str, Any]:
-    """What the calls below are about."""
+    """The values of the placeholders below."""
     key = new_key(kms)
     kms.create_alias(AliasName="alias/conditions", TargetKeyId=key)
-    blob = kms.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"]
-    return {"KEY": key, "PAIR": new_key(kms, "RSA_2048", "SIGN_VERIFY"), "BLOB": blob}
+    blob = encrypt(kms, key)
+    return {"KEY": key, "PAIR": new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY"), "BLOB": blob}
 
 
 GRANT = {"KeyId": "KEY", "GranteePrincipal": OWNER["AWS"], "Operations": ["Encrypt"]}
-SIGNING = {"KeyId": "PAIR", "Message": b"x", "SigningAlgorithm": "RSASSA_PSS_SHA_256"}
-IMPORT = {
-    "KeyId": "KEY",
-    "ImportToken": b"x",
-    "EncryptedKeyMaterial": b"x",
-    "ValidTo": datetime(2027, 6, 1, tzinfo=UTC),
-}
+SIGNING = {"KeyId": "PAIR", "Message": b"x", "SigningAlgorithm": "ECDSA_SHA_256"}
+IMPORT = {"KeyId": "KEY", "ImportToken": b"x", "EncryptedKeyMaterial": b"x", "ValidTo": "2027-06-01T00:00:00Z"}
+PUT_POLICY = {"KeyId": "KEY", "Policy": "{}", "PolicyName": "AWS_RAM"}
+
+
+def denied_if(region: Customer, action: str, condition: dict[str, Any]) -> Any:
+    deny = {"Effect": "Deny", "Action": action, "Condition": condition}
+    return region.client("kms", user="k", policy=policy({"Action": "*"}, deny))
 
 
 @pytest.mark.parametrize(
@@ -48,14 +46,9 @@ IMPORT = {
         ("import_key_material", IMPORT, "NumericGreaterThan", "ValidTo", "1800000000.0"),
         ("import_key_material", IMPORT, "DateLessThan", "ValidTo", "2027-06-02"),
         ("import_key_material", IMPORT, "Null", "ExpirationModel", True),
+        ("describe_key", {"KeyId": "KEY"}, "Bool", "MultiRegion", False),
         ("get_key_policy", {"KeyId": "KEY"}, "StringEquals", "PolicyName", "default"),
-        (
-            "put_key_policy",
-            {"KeyId": "KEY", "Policy": "{}", "PolicyName": "AWS_RAM"},
-            "StringLike",
-            "PolicyName",
-            "AWS*",
-        ),
+        ("put_key_policy", PUT_POLICY, "StringLike", "PolicyName", "AWS*"),
         ("list_grants", {"KeyId": "KEY"}, "Bool", "GrantIsForAWSResource", False),
         ("delete_alias", {"AliasName": "alias/conditions"}, "StringEquals", "CallerAccount", "111122223333"),
         *(
@@ -69,15 +62,13 @@ IMPORT = {
         ),
     ],
 )
-def test_a_deny_counts(
+def test_a_deny_sees_the_condition_key(
     region: Customer, keys: dict[str, Any], operation: str, given: dict[str, Any], name: str, key: str, value: Any
 ) -> None:
-    condition = {name: {f"kms:{key}": value}}
-    deny = {"Effect": "Deny", "Action": "kms:*", "Resource": "*", "Condition": condition}
-    client = region.client("kms", user="k", policy={"Version": "2012-10-17", "Statement": [EVERYTHING, deny]})
-    asked = {member: keys.get(one, one) if isinstance(one, str) else one for member, one in given.items()}
+    client = denied_if(region, "kms:*", {name: {f"kms:{key}": value}})
+    params = {member: keys.get(one, one) if isinstance(one, str) else one for member, one in given.items()}
     with refused(DENIED, "explicit deny"):
-        getattr(client, operation)(**asked)
+        getattr(client, operation)(**params)
 
 
 @pytest.mark.parametrize("key", ["EncryptionAlgorithm", "RequestAlias"])
@@ -85,9 +76,7 @@ def test_a_deny_counts(
 def test_reencryption_has_conditions_for_each_end(region: Customer, keys: dict[str, Any], end: str, key: str) -> None:
     names = {"SourceKeyId": "alias/conditions", "DestinationKeyId": "alias/conditions"}
     value = {"EncryptionAlgorithm": "SYMMETRIC_DEFAULT", "RequestAlias": "alias/conditions"}[key]
-    condition = {"StringEquals": {f"kms:{key}": value}}
-    deny = {"Effect": "Deny", "Action": f"kms:ReEncrypt{end}", "Resource": "*", "Condition": condition}
-    client = region.client("kms", user="k", policy={"Version": "2012-10-17", "Statement": [EVERYTHING, deny]})
+    client = denied_if(region, f"kms:ReEncrypt{end}", {"StringEquals": {f"kms:{key}": value}})
     with refused(DENIED, f"kms:ReEncrypt{end}"):
         client.re_encrypt(CiphertextBlob=keys["BLOB"], **names)
 
@@ -95,15 +84,13 @@ def test_reencryption_has_conditions_for_each_end(region: Customer, keys: dict[s
 def test_a_statement_without_a_resource_or_an_action_has_no_effect(region: Customer, kms: Any) -> None:
     owner = {"Effect": "Allow", "Principal": OWNER, "Action": "kms:*", "Resource": "*"}
     guest = {"Effect": "Allow", "Principal": {"AWS": "arn:aws:iam::111122223333:user/guest"}}
-    client = region.client("kms", user="guest", policy={"Version": "2012-10-17", "Statement": []})
+    client = region.client("kms", user="guest", policy=NOTHING)
     for half in ({"Action": "kms:Encrypt"}, {"Resource": "*"}):
         key = new_key(kms, Policy=json.dumps({"Version": "2012-10-17", "Statement": [owner, guest | half]}))
         with refused(DENIED):
-            client.encrypt(KeyId=key, Plaintext=b"x")
+            encrypt(client, key)
     with refused("MalformedPolicyDocumentException", "in the future"):
-        kms.create_key(
-            Policy=json.dumps({"Statement": {name: owner[name] for name in ("Effect", "Principal", "Action")}})
-        )
+        kms.create_key(Policy=json.dumps({"Statement": {"Effect": "Allow", "Principal": OWNER, "Action": "kms:*"}}))
 
 
 def test_a_key_policy_may_name_its_key(kms: Any) -> None:
@@ -113,17 +100,10 @@ def test_a_key_policy_may_name_its_key(kms: Any) -> None:
     kms.encrypt(KeyId=key["KeyId"], Plaintext=b"x")
 
 
-def test_a_grant_for_requests_on_behalf_of_a_resource_lets_no_user_in(region: Customer, kms: Any) -> None:
-    guest = region.client("kms", user="guest", policy={"Version": "2012-10-17", "Statement": []})
+def test_a_grant_with_a_source_arn_allows_no_user(region: Customer, kms: Any) -> None:
+    guest = region.client("kms", user="guest", policy=NOTHING)
     key, principal = new_key(kms), "arn:aws:iam::111122223333:user/guest"
     constraint = {"SourceArn": "arn:aws:rds:eu-central-1:111122223333:db:x"}
     kms.create_grant(KeyId=key, GranteePrincipal=principal, Operations=["Encrypt"], Constraints=constraint)
     with refused(DENIED):
-        guest.encrypt(KeyId=key, Plaintext=b"x")
-
-
-def test_a_multi_region_key_says_which_it_is() -> None:
-    key = {"KeySpec": "SYMMETRIC_DEFAULT", "KeyUsage": "ENCRYPT_DECRYPT", "Origin": "AWS_KMS"}
-    assert of_key(key)["kms:MultiRegion"] == "false"
-    found = of_key(key | {"MultiRegionConfiguration": {"MultiRegionKeyType": "REPLICA"}})
-    assert (found["kms:MultiRegion"], found["kms:MultiRegionKeyType"]) == ("true", "REPLICA")
+        encrypt(guest, key)

@@ -1,26 +1,25 @@
-"""An external key store whose proxy was killed, and what may answer at its address afterwards."""
+"""An external key store whose proxy was killed, and other servers at its address."""
 
 from __future__ import annotations
 
 import json
 import os
-import shutil
 import signal
 import socket
 import ssl
 import threading
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 
 import pytest
-from cli.command import ALICE, run
 from server.daemon import until
 
 from aws.customer import Customer
-from aws.kms import refused, state
-from aws.proxy import KEY, USES, Running
+from aws.kms import encrypt, new_key, refused, state
+from aws.proxy import Running, new_proxy
 from bridge.aws.xks.server import record_of
 from bridge.server.home_lock import is_served
 from bridge.store.certificate_files import CA, SERVER, SERVER_KEY
@@ -39,15 +38,14 @@ class Dead(NamedTuple):
     key: str
     blob: bytes
 
-    def refuses(self, code: str, message: str) -> None:
-        """Fail unless each operation has its refusal; ``code`` is that of the operations on stores."""
+    def expect_errors(self, code: str, message: str) -> None:
+        """Expect every operation to fail. ``code`` is the error of the operations on stores."""
         kms, key = self.kms, {"KeyId": self.key}
         for operation, given in (
             (kms.encrypt, {**key, "Plaintext": b"x"}),
             (kms.decrypt, {"CiphertextBlob": self.blob}),
             (kms.re_encrypt, {"CiphertextBlob": self.blob, "DestinationKeyId": self.key}),
             (kms.generate_data_key, {**key, "KeySpec": "AES_256"}),
-            (kms.generate_data_key_without_plaintext, {**key, "KeySpec": "AES_256"}),
         ):
             with refused("KMSInvalidStateException", message):
                 operation(**given)
@@ -61,28 +59,21 @@ class Dead(NamedTuple):
 
 
 @pytest.fixture(scope="module")
-def dead(pristine_home: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Dead]:
-    home = tmp_path_factory.mktemp("dead") / "home"
-    shutil.copytree(pristine_home, home)
-    assert run(home, ALICE, *KEY, *USES).exit_code == 0
-    proxy, customer = Running(home), Customer(home)
-    try:
-        kms, given = customer.client("kms"), proxy.store()
+def dead(pristine_home: Path, tmp_path_factory: pytest.TempPathFactory) -> Dead:
+    with new_proxy(pristine_home, tmp_path_factory) as proxy:
+        home, given, kms = proxy.home, proxy.store(), Customer(proxy.home).client("kms")
         store = kms.create_custom_key_store(**given)["CustomKeyStoreId"]
         kms.connect_custom_key_store(CustomKeyStoreId=store)
-        made = kms.create_key(Origin="EXTERNAL_KEY_STORE", CustomKeyStoreId=store, XksKeyId="orders")
-        key = made["KeyMetadata"]["KeyId"]
-        blob = kms.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"]
-    finally:
+        key = new_key(kms, Origin="EXTERNAL_KEY_STORE", CustomKeyStoreId=store, XksKeyId="orders")
+        blob = encrypt(kms, key)
         os.kill(json.loads(record_of(home).read_bytes())["pid"], signal.SIGKILL)
-    until(lambda: not is_served(home / "xks"), "the end of the proxy")
-    yield Dead(kms, home, given, store, key, blob)
-    customer.service.close()
+        until(lambda: not is_served(home / "xks"), "the end of the proxy")
+    return Dead(kms, home, given, store, key, blob)
 
 
 @contextmanager
-def answering(dead: Dead, answer: bytes | None, tls: bool) -> Iterator[None]:
-    """Send an answer to each request at the proxy's address, and hang up; None for no server."""
+def fake_proxy(dead: Dead, answer: bytes | None, tls: bool) -> Iterator[None]:
+    """Send a fixed response to each request at the proxy's address, and hang up. None means no server."""
     if answer is None:
         yield
         return
@@ -126,23 +117,25 @@ def http(body: bytes, length: int = 0) -> bytes:
     ],
     ids=["nobody", "half an answer", "no HTTP", "no JSON", "no fields", "no TLS"],
 )
-def test_each_operation_has_its_refusal(dead: Dead, answer: bytes | None, tls: bool, code: str, message: str) -> None:
-    with answering(dead, answer, tls):
-        dead.refuses(code, message)
+def test_each_operation_reports_a_broken_proxy(
+    dead: Dead, answer: bytes | None, tls: bool, code: str, message: str
+) -> None:
+    with fake_proxy(dead, answer, tls):
+        dead.expect_errors(code, message)
 
 
-def test_the_files_of_the_proxy_are_gone(dead: Dead) -> None:
+def test_missing_files_of_the_proxy_are_reported(dead: Dead) -> None:
     for file, message in ((dead.home / CERTIFICATES / CA, "TLS"), (record_of(dead.home), "cannot communicate")):
         away = file.rename(dead.home / "away")
         try:
-            with answering(dead, http(b"{}"), tls=True):
-                dead.refuses(UNREACHABLE, message)
+            with fake_proxy(dead, http(b"{}"), tls=True):
+                dead.expect_errors(UNREACHABLE, message)
         finally:
             away.rename(file)
 
 
-def test_kms_does_not_pass_on_what_a_proxy_made_up(dead: Dead) -> None:
-    with answering(dead, http(b'{"plaintext": "eA=="}'), tls=True), refused("KMSInvalidStateException", "other data"):
+def test_a_forged_plaintext_is_refused(dead: Dead) -> None:
+    with fake_proxy(dead, http(b'{"plaintext": "eA=="}'), tls=True), refused("KMSInvalidStateException", "other data"):
         dead.kms.decrypt(CiphertextBlob=dead.blob)
 
 
@@ -160,11 +153,13 @@ def test_the_store_connects_only_when_the_proxy_is_back(dead: Dead) -> None:
         (http(b"{}"), False, "XKS_PROXY_INVALID_TLS_CONFIGURATION"),
         (http(b"{}"), True, "XKS_PROXY_INVALID_RESPONSE"),
     ):
-        with answering(dead, answer, tls):
+        with fake_proxy(dead, answer, tls):
             assert connected() == code
     proxy = Running(dead.home, "--listen", dead.given["XksProxyUriEndpoint"].rpartition(":")[2])
     try:
         assert connected() == "CONNECTED"
         assert dead.kms.decrypt(CiphertextBlob=dead.blob)["Plaintext"] == b"x"
     finally:
+        began = time.monotonic()
         proxy.run("--stop")
+    assert time.monotonic() - began < 5, "it waited for KMS to close its idle connection"

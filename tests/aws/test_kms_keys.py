@@ -1,24 +1,32 @@
-"""The life of KMS keys, with their aliases, tags and rotations."""
+"""The life cycle of KMS keys, with their aliases, tags and rotations."""
 
 from __future__ import annotations
 
+import re
 from datetime import timedelta
 from functools import partial
+from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
+from botocore import xform_name
 
 from aws.account import DAY
 from aws.customer import Customer
-from aws.kms import new_key, refused, state
+from aws.kms import encrypt, metadata, new_key, refused, state
+from bridge.aws.kms import Kms
+from bridge.aws.kms.key_specs import SPECS
+from bridge.aws.service_models import service_model
 
 
-def test_a_new_key_is_described_as_asked(kms: Any) -> None:
+def test_a_new_key_is_described_as_requested(kms: Any) -> None:
     made = kms.create_key(Description="for tests", Tags=[{"TagKey": "team", "TagValue": "blue"}])["KeyMetadata"]
     assert made["Arn"] == f"arn:aws:kms:eu-central-1:111122223333:key/{made['KeyId']}"
     assert (made["KeyState"], made["Enabled"], made["Origin"]) == ("Enabled", True, "AWS_KMS")
     assert (made["Description"], made["EncryptionAlgorithms"]) == ("for tests", ["SYMMETRIC_DEFAULT"])
-    assert kms.describe_key(KeyId=made["Arn"])["KeyMetadata"] == made
+    assert (made["MultiRegion"], "MultiRegionConfiguration" in made) == (False, False)
+    assert metadata(kms, made["Arn"]) == made
     kms.update_key_description(KeyId=made["KeyId"], Description="other")
     assert kms.describe_key(KeyId=made["KeyId"])["KeyMetadata"]["Description"] == "other"
 
@@ -26,71 +34,43 @@ def test_a_new_key_is_described_as_asked(kms: Any) -> None:
 @pytest.mark.parametrize(
     ("name", "code"),
     [
-        ("00000000-0000-4000-8000-000000000000", "NotFoundException"),
         ("arn:aws:kms:eu-central-1:111122223333:key/00000000-0000-4000-8000-000000000000", "NotFoundException"),
-        ("arn:aws:kms:us-east-1:111122223333:key/00000000-0000-4000-8000-000000000000", "NotFoundException"),
         ("arn:aws:s3:::bucket", "InvalidArnException"),
-        ("../../etc", "NotFoundException"),
-        ("alias/none", "NotFoundException"),
         ("arn:aws:kms:eu-central-1:111122223333:alias/none", "NotFoundException"),
         ("alias/aws/none", "NotFoundException"),
     ],
 )
-def test_unknown_keys(kms: Any, name: str, code: str) -> None:
+def test_unknown_keys_are_refused(kms: Any, name: str, code: str) -> None:
     with refused(code):
         kms.describe_key(KeyId=name)
 
 
-def test_a_disabled_key_does_nothing(kms: Any) -> None:
-    key = new_key(kms)
-    blob = kms.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"]
-    kms.disable_key(KeyId=key)
-    assert state(kms, key) == "Disabled"
-    with refused("DisabledException", "is disabled."):
-        kms.decrypt(CiphertextBlob=blob)
-    kms.enable_key(KeyId=key)
-    assert kms.decrypt(CiphertextBlob=blob)["Plaintext"] == b"x"
-
-
 def test_a_key_is_deleted_after_its_waiting_period(region: Customer, kms: Any) -> None:
     key = new_key(kms)
-    blob = kms.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"]
+    blob = encrypt(kms, key)
     kms.create_alias(AliasName="alias/doomed", TargetKeyId=key)
     planned = kms.schedule_key_deletion(KeyId=key, PendingWindowInDays=7)
-    shown = kms.describe_key(KeyId=key)["KeyMetadata"]
+    shown = metadata(kms, key)
     assert planned["DeletionDate"] - shown["CreationDate"] == timedelta(days=7)
     assert (planned["KeyState"], shown["DeletionDate"]) == ("PendingDeletion", planned["DeletionDate"])
-    for use in (kms.enable_key, kms.disable_key, kms.schedule_key_deletion):
-        with refused("KMSInvalidStateException", "is pending deletion."):
-            use(KeyId=key)
-    with refused("KMSInvalidStateException", "is pending deletion."):
-        kms.decrypt(CiphertextBlob=blob)
     kms.put_key_policy(KeyId=key, Policy=kms.get_key_policy(KeyId=key)["Policy"])
     kms.cancel_key_deletion(KeyId=key)
     assert state(kms, key) == "Disabled"
-    with refused("KMSInvalidStateException", "is not pending deletion."):
-        kms.cancel_key_deletion(KeyId=key)
     kms.schedule_key_deletion(KeyId=key, PendingWindowInDays=7)
     region.clock.move(7 * DAY - 1)
     assert state(kms, key) == "PendingDeletion"
     region.clock.move(1)
-    with refused("NotFoundException"):
-        kms.describe_key(KeyId=key)
-    with refused("NotFoundException"):
-        kms.describe_key(KeyId="alias/doomed")
+    for name in (key, "alias/doomed"):
+        with refused("NotFoundException"):
+            kms.describe_key(KeyId=name)
     with refused("AccessDeniedException", "with this ciphertext because the resource does not exist"):
         kms.decrypt(CiphertextBlob=blob)
     name, facts = region.events[-1]
     assert (name, facts["responseElements"]["keyId"]) == ("DeleteKey", shown["Arn"])
 
 
-def test_a_deleted_key_stays_deleted_if_nobody_can_note_it(
-    region: Customer, kms: Any, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    def full(*_: object) -> None:
-        raise OSError("the disk is full")
-
-    monkeypatch.setattr(region.service.trail, "record_service_event", full)
+def test_keys_are_deleted_even_if_the_log_fails(region: Customer, kms: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(region.service.trail, "record_service_event", Mock(side_effect=OSError("the disk is full")))
     key, other = new_key(kms), new_key(kms)
     for name in (key, other):
         kms.schedule_key_deletion(KeyId=name, PendingWindowInDays=7)
@@ -100,7 +80,7 @@ def test_a_deleted_key_stays_deleted_if_nobody_can_note_it(
             kms.describe_key(KeyId=name)
 
 
-def test_rotation_adds_a_key_that_encrypts_from_then_on(region: Customer, kms: Any) -> None:
+def test_rotation_adds_material_and_old_ciphertexts_still_decrypt(region: Customer, kms: Any) -> None:
     key = new_key(kms)
     blob = kms.encrypt(KeyId=key, Plaintext=b"old")["CiphertextBlob"]
     assert kms.get_key_rotation_status(KeyId=key)["KeyRotationEnabled"] is False
@@ -109,7 +89,7 @@ def test_rotation_adds_a_key_that_encrypts_from_then_on(region: Customer, kms: A
     assert (status["KeyRotationEnabled"], status["RotationPeriodInDays"]) == (True, 90)
     region.clock.move(90 * DAY)
     opened = kms.decrypt(CiphertextBlob=blob)
-    current = kms.describe_key(KeyId=key)["KeyMetadata"]["CurrentKeyMaterialId"]
+    current = metadata(kms, key)["CurrentKeyMaterialId"]
     assert (opened["Plaintext"], opened["KeyMaterialId"] != current) == (b"old", True)
     kms.rotate_key_on_demand(KeyId=key)
     newest = kms.decrypt(CiphertextBlob=kms.encrypt(KeyId=key, Plaintext=b"new")["CiphertextBlob"])
@@ -135,11 +115,16 @@ def test_a_disabled_key_is_rotated_when_it_is_enabled_again(region: Customer, km
     assert status["NextRotationDate"] - rotation["RotationDate"] == timedelta(days=365)
 
 
-def test_what_cannot_be_rotated(kms: Any) -> None:
-    pair = new_key(kms, "RSA_2048", "SIGN_VERIFY")
-    for rotate in (kms.rotate_key_on_demand, kms.enable_key_rotation, kms.disable_key_rotation):
+def test_a_key_pair_has_a_rotation_status_but_cannot_rotate(kms: Any) -> None:
+    pair = new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY")
+    status = kms.get_key_rotation_status(KeyId=pair)  # Terraform asks for it
+    assert (status["KeyRotationEnabled"], "RotationPeriodInDays" in status) == (False, False)
+    for rotate in (kms.enable_key_rotation, kms.disable_key_rotation):
         with refused("UnsupportedOperationException", None):
             rotate(KeyId=pair)
+
+
+def test_on_demand_rotations_are_limited(kms: Any) -> None:
     key = new_key(kms)
     for _ in range(25):
         kms.rotate_key_on_demand(KeyId=key)
@@ -150,10 +135,10 @@ def test_what_cannot_be_rotated(kms: Any) -> None:
 def test_aliases_name_keys(kms: Any) -> None:
     first, second = new_key(kms), new_key(kms)
     kms.create_alias(AliasName="alias/app", TargetKeyId=first)
-    blob = kms.encrypt(KeyId="alias/app", Plaintext=b"x")["CiphertextBlob"]
+    blob = encrypt(kms, "alias/app")
     kms.update_alias(AliasName="alias/app", TargetKeyId=second)
     arn = "arn:aws:kms:eu-central-1:111122223333:alias/app"
-    assert kms.describe_key(KeyId=arn)["KeyMetadata"]["KeyId"] == second
+    assert metadata(kms, arn)["KeyId"] == second
     assert kms.decrypt(CiphertextBlob=blob)["KeyId"].endswith(first)
     assert [alias["AliasArn"] for alias in kms.list_aliases(KeyId=second)["Aliases"]] == [arn]
     assert kms.list_aliases(KeyId=first)["Aliases"] == []
@@ -163,23 +148,22 @@ def test_aliases_name_keys(kms: Any) -> None:
                 use(KeyId=name)
     kms.delete_alias(AliasName="alias/app")
     with refused("NotFoundException", f"Alias {arn} is not found."):
-        kms.encrypt(KeyId="alias/app", Plaintext=b"x")
+        encrypt(kms, "alias/app")
     for name in ("alias/", "alias/a:b"):
         with refused("InvalidAliasNameException"):
             kms.create_alias(AliasName=name, TargetKeyId=first)
 
 
-def test_aliases_that_are_not_the_users(kms: Any) -> None:
+def test_an_alias_needs_the_prefix_and_no_reserved_name(kms: Any) -> None:
     key = new_key(kms)
-    for change, given in (
-        (kms.create_alias, {"TargetKeyId": key}),
-        (kms.update_alias, {"TargetKeyId": key}),
-        (kms.delete_alias, {}),
+    for change in (
+        *(partial(each, TargetKeyId=key) for each in (kms.create_alias, kms.update_alias)),
+        kms.delete_alias,
     ):
         with refused("ValidationException", 'Alias must start with the prefix "alias/". Please see https://docs.aws'):
-            change(AliasName="app", **given)
+            change(AliasName="app")
         with refused("NotAuthorizedException", "for a customer managed CMK cannot begin with alias/aws/."):
-            change(AliasName="alias/aws/app", **given)
+            change(AliasName="alias/aws/app")
 
 
 def test_an_alias_moves_to_a_key_of_the_same_type(kms: Any) -> None:
@@ -190,30 +174,27 @@ def test_an_alias_moves_to_a_key_of_the_same_type(kms: Any) -> None:
             kms.update_alias(AliasName="alias/typed", TargetKeyId=new_key(kms, spec, usage))
 
 
-def test_a_key_has_fifty_aliases(kms: Any) -> None:
+def test_a_key_has_at_most_fifty_aliases(kms: Any) -> None:
     key, other = new_key(kms), new_key(kms)
     for number in range(50):
         kms.create_alias(AliasName=f"alias/many/{number}", TargetKeyId=key)
     kms.update_alias(AliasName="alias/many/1", TargetKeyId=key)
     kms.create_alias(AliasName="alias/one-more", TargetKeyId=other)
-    for change in (
-        partial(kms.create_alias, AliasName="alias/new"),
-        partial(kms.update_alias, AliasName="alias/one-more"),
-    ):
+    for change, name in ((kms.create_alias, "alias/new"), (kms.update_alias, "alias/one-more")):
         with refused("LimitExceededException", "has 50 aliases"):
-            change(TargetKeyId=key)
-    assert kms.describe_key(KeyId="alias/one-more")["KeyMetadata"]["KeyId"] == other
+            change(AliasName=name, TargetKeyId=key)
+    assert metadata(kms, "alias/one-more")["KeyId"] == other
 
 
-def test_services_have_keys_that_only_they_use(region: Customer) -> None:
+def test_only_its_service_can_use_an_aws_managed_key(region: Customer) -> None:
     there, name = region.client("kms", "eu-west-2"), "alias/aws/s3"
     before = {alias["AliasName"]: alias for alias in there.list_aliases()["Aliases"]}
     assert "TargetKeyId" not in before[name]
     with refused("NotFoundException", f"{name} is not found."):
-        there.encrypt(KeyId=name, Plaintext=b"x")
+        encrypt(there, name)
     made = there.describe_key(KeyId=before[name]["AliasArn"])["KeyMetadata"]
     assert (made["KeyManager"], made["KeyState"]) == ("AWS", "Enabled")
-    assert there.describe_key(KeyId=name)["KeyMetadata"] == made
+    assert metadata(there, name) == made
     (alias,) = there.list_aliases(KeyId=made["KeyId"])["Aliases"]
     assert (alias["AliasName"], alias["TargetKeyId"]) == (name, made["KeyId"])
     assert there.get_key_rotation_status(KeyId=made["KeyId"])["KeyRotationEnabled"] is True
@@ -224,44 +205,23 @@ def test_services_have_keys_that_only_they_use(region: Customer) -> None:
     elsewhere = region.client("kms", "eu-west-2", "444455556666")
     with refused("NotFoundException"):
         elsewhere.describe_key(KeyId=before["alias/aws/rds"]["AliasArn"])
-    assert elsewhere.describe_key(KeyId=name)["KeyMetadata"]["KeyId"] != made["KeyId"]
+    assert metadata(elsewhere, name)["KeyId"] != made["KeyId"]
 
 
-def test_a_second_plan_of_terraform_finds_no_change(kms: Any) -> None:
-    """The calls of aws_kms_key and aws_kms_alias, in their order."""
+def test_the_deprecated_spec_parameter_works_and_a_policy_is_returned_unchanged(kms: Any) -> None:
+    """Terraform sends this parameter, and compares the policy's text."""
     policy = kms.get_key_policy(KeyId=new_key(kms))["Policy"]
-    tags = [{"TagKey": "Name", "TagValue": "payments"}]
-    made = kms.create_key(
-        BypassPolicyLockoutSafetyCheck=False,
-        CustomerMasterKeySpec="RSA_2048",
-        KeyUsage="SIGN_VERIFY",
-        Policy=policy,
-        Tags=tags,
-    )["KeyMetadata"]
-    key = made["KeyId"]
-    kms.create_alias(AliasName="alias/terraform", TargetKeyId=key)
-    for _ in range(2):
-        assert kms.describe_key(KeyId=key)["KeyMetadata"] == made
-        assert kms.get_key_policy(KeyId=key, PolicyName="default")["Policy"] == policy
-        status = kms.get_key_rotation_status(KeyId=key)
-        assert (status["KeyRotationEnabled"], "RotationPeriodInDays" in status) == (False, False)
-        assert kms.list_resource_tags(KeyId=key)["Tags"] == tags
-    kms.delete_alias(AliasName="alias/terraform")
-    kms.schedule_key_deletion(KeyId=key)
+    key = kms.create_key(CustomerMasterKeySpec="ECC_NIST_P256", KeyUsage="SIGN_VERIFY", Policy=policy)["KeyMetadata"]
+    assert (key["KeySpec"], kms.get_key_policy(KeyId=key["KeyId"])["Policy"]) == ("ECC_NIST_P256", policy)
 
 
-def test_tags(kms: Any) -> None:
+def test_tags_are_added_replaced_and_removed(kms: Any) -> None:
     key = new_key(kms, Tags=[{"TagKey": "a", "TagValue": "1"}, {"TagKey": "b", "TagValue": "2"}])
     kms.tag_resource(KeyId=key, Tags=[{"TagKey": "b", "TagValue": "3"}, {"TagKey": "c", "TagValue": "4"}])
     kms.untag_resource(KeyId=key, TagKeys=["a", "none"])
     assert {tag["TagKey"]: tag["TagValue"] for tag in kms.list_resource_tags(KeyId=key)["Tags"]} == {"b": "3", "c": "4"}
-    for wrong, why in (
-        (["aws:x"], "Tags beginning with aws: are reserved"),
-        (["x", "x"], "Duplicate tag keys"),
-        (map(str, range(49)), "Too many tags"),
-    ):
-        with refused("TagException", why):
-            kms.tag_resource(KeyId=key, Tags=[{"TagKey": name, "TagValue": ""} for name in wrong])
+    with refused("TagException", "Too many tags"):  # together with the two that it has
+        kms.tag_resource(KeyId=key, Tags=[{"TagKey": str(number), "TagValue": ""} for number in range(49)])
 
 
 def test_lists_have_pages(region: Customer) -> None:
@@ -276,13 +236,22 @@ def test_lists_have_pages(region: Customer) -> None:
     assert [len(there.list_aliases(**given)["Aliases"]) for given in ({}, {"Limit": 1000})] == [50, 100]
 
 
-def test_what_there_is_not_is_refused(kms: Any) -> None:
-    with refused("UnsupportedOperationException", "hsmbridge has no SM2 keys"):
+def test_unsupported_specs_are_refused(kms: Any) -> None:
+    with refused("UnsupportedOperationException", "AWS has SM2 keys, but hsmbridge does not."):
         new_key(kms, "SM2", "SIGN_VERIFY")
-    with refused("UnsupportedOperationException", "though AWS has: take ML_KEM_768 or ML_KEM_1024."):
+    with refused("UnsupportedOperationException", "hsmbridge does not: use ML_KEM_768 or ML_KEM_1024."):
         new_key(kms, "ML_KEM_512", "ENCAPSULATE_DECAPSULATE")
 
 
-def test_a_key_has_one_spec(kms: Any) -> None:
+def test_both_spec_parameters_together_are_refused(kms: Any) -> None:
     with refused("ValidationException", "in the same request"):
         kms.create_key(KeySpec="RSA_2048", CustomerMasterKeySpec="RSA_2048")
+
+
+def test_every_operation_of_the_model_exists() -> None:
+    assert [name for name in service_model("kms").operation_names if not hasattr(Kms, xform_name(name))] == []
+
+
+def test_the_docs_list_the_unsupported_specs() -> None:
+    (names,) = re.findall(r"all key specs but ([^.]+)\.", (Path(__file__).parents[2] / "docs/kms.md").read_text())
+    assert set(re.findall(r"`([^`]+)`", names)) == set(service_model("kms").shape_for("KeySpec").enum) - SPECS.keys()

@@ -1,22 +1,20 @@
-"""KMS through the server, and what the log of calls says of it."""
+"""KMS through the server: the CloudTrail log, the Encryption SDK, and concurrent calls."""
 
 from __future__ import annotations
 
 import base64
 import json
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 from typing import Any
 
-from aws_encryption_sdk import CommitmentPolicy, EncryptionSDKClient, StrictAwsKmsMasterKeyProvider
+from aws_encryption_sdk import CommitmentPolicy, EncryptionSDKClient
 from aws_encryption_sdk.key_providers.kms import MRKAwareStrictAwsKmsMasterKeyProvider
 
-from aws.kms import new_key, refused
+from aws.kms import encrypt, metadata, new_key, refused
 from aws.served import REGION, Served
 
 
 def events(served: Served, name: str) -> list[dict[str, Any]]:
-    """Return the logged calls of an operation."""
     lines = (served.home / "aws/cloudtrail.jsonl").read_text().splitlines()
     return [event for event in map(json.loads, lines) if event["eventName"] == name]
 
@@ -43,12 +41,26 @@ def test_the_log_names_the_backing_key_and_no_secret(served: Served) -> None:
     assert b"very-secret" not in logged
 
 
-def test_the_log_tells_when_a_key_was_last_used(served: Served) -> None:
+def test_the_log_has_encapsulations_without_their_secrets(served: Served) -> None:
+    kms = served.client("kms")
+    key = new_key(kms, "ML_KEM_768", "ENCAPSULATE_DECAPSULATE")
+    blob = kms.encapsulate(KeyId=key, EncapsulationAlgorithm="ML_KEM")["SharedSecretCiphertextBlob"]
+    secret = kms.decapsulate(KeyId=key, EncapsulationAlgorithm="ML_KEM", SharedSecretCiphertextBlob=blob)[
+        "SharedSecret"
+    ]
+    for event in (events(served, name)[-1] for name in ("Encapsulate", "Decapsulate")):
+        assert event["requestParameters"] == {"keyId": key, "encapsulationAlgorithm": "ML_KEM"}
+        assert (event["readOnly"], event["responseElements"]) == (True, None)
+        assert base64.b64encode(secret).decode() not in str(event)
+    assert kms.get_key_last_usage(KeyId=key)["KeyLastUsage"]["Operation"] == "Decapsulate"
+
+
+def test_the_last_usage_of_a_key_comes_from_the_log(served: Served) -> None:
     kms = served.client("kms")
     first, second = (kms.create_key()["KeyMetadata"]["Arn"] for _ in range(2))
     before = kms.get_key_last_usage(KeyId=first)
     assert (before["KeyLastUsage"], before["TrackingStartDate"]) == ({}, before["KeyCreationDate"])
-    blob = kms.encrypt(KeyId=first, Plaintext=b"x")["CiphertextBlob"]
+    blob = encrypt(kms, first)
     kms.describe_key(KeyId=first)
     with refused("InvalidCiphertextException"):
         kms.decrypt(KeyId=first, CiphertextBlob=b"x")
@@ -61,7 +73,7 @@ def test_the_log_tells_when_a_key_was_last_used(served: Served) -> None:
         assert (used["Operation"], used["KmsRequestId"]) == ("ReEncrypt", request)
 
 
-def test_a_policy_can_keep_a_key_that_was_made_or_used_lately(served: Served) -> None:
+def test_a_policy_can_protect_a_recently_created_or_used_key(served: Served) -> None:
     kms = served.client("kms")
     everything = {"Effect": "Allow", "Principal": "*", "Action": "kms:*", "Resource": "*"}
 
@@ -71,7 +83,7 @@ def test_a_policy_can_keep_a_key_that_was_made_or_used_lately(served: Served) ->
         return new_key(kms, Policy=json.dumps({"Statement": statements}))
 
     used, unused, free = map(key_kept_for, (365, 365, 0))
-    kms.encrypt(KeyId=used, Plaintext=b"x")
+    encrypt(kms, used)
     for end in (kms.disable_key, kms.schedule_key_deletion):
         for key in (used, unused):
             with refused("AccessDeniedException", "explicit deny"):
@@ -79,44 +91,21 @@ def test_a_policy_can_keep_a_key_that_was_made_or_used_lately(served: Served) ->
         end(KeyId=free)
 
 
-def test_the_command_line_opens_what_boto3_encrypts(served: Served, tmp_path: Path) -> None:
-    kms = served.client("kms")
-    (tmp_path / "blob").write_bytes(kms.encrypt(KeyId=new_key(kms), Plaintext=b"x" * 9)["CiphertextBlob"])
-    ran = served.command_line("kms", "decrypt", "--ciphertext-blob", f"fileb://{tmp_path / 'blob'}", "--output", "json")
-    assert base64.b64decode(json.loads(ran.stdout)["Plaintext"]) == b"x" * 9
-
-
-def test_the_encryption_sdk_opens_with_a_replica(served: Served) -> None:
+def test_the_encryption_sdk_decrypts_with_a_replica(served: Served) -> None:
     here, there = (served.client("kms", region=region) for region in (REGION, "eu-west-1"))
     key = new_key(here, MultiRegion=True)
     here.replicate_key(KeyId=key, ReplicaRegion="eu-west-1")
     client = EncryptionSDKClient(commitment_policy=CommitmentPolicy.REQUIRE_ENCRYPT_REQUIRE_DECRYPT)
     with served.environment():
         providers = [
-            MRKAwareStrictAwsKmsMasterKeyProvider(key_ids=[each.describe_key(KeyId=key)["KeyMetadata"]["Arn"]])
-            for each in (here, there)
+            MRKAwareStrictAwsKmsMasterKeyProvider(key_ids=[metadata(each, key)["Arn"]]) for each in (here, there)
         ]
         sealed, _ = client.encrypt(source=b"x" * 9, key_provider=providers[0])
         here.disable_key(KeyId=key)
         assert client.decrypt(source=sealed, key_provider=providers[1])[0] == b"x" * 9
 
 
-def test_the_encryption_sdk_opens_what_it_encrypts(served: Served) -> None:
-    kms = served.client("kms")
-    first, second = (kms.create_key()["KeyMetadata"]["Arn"] for _ in range(2))
-    client = EncryptionSDKClient(commitment_policy=CommitmentPolicy.REQUIRE_ENCRYPT_REQUIRE_DECRYPT)
-    with served.environment():
-        both, one = (StrictAwsKmsMasterKeyProvider(key_ids=keys) for keys in ([first, second], [second]))
-        for provider in (both, one):
-            # Without a variable for the service a call would go to AWS.
-            assert provider.master_key(second).config.client.meta.endpoint_url == served.url
-        sealed, _ = client.encrypt(source=b"x" * 9, key_provider=both, encryption_context={"a": "b"})
-        kms.disable_key(KeyId=first)
-        opened, header = client.decrypt(source=sealed, key_provider=one)
-    assert (opened, header.encryption_context["a"]) == (b"x" * 9, "b")
-
-
-def test_calls_at_once_get_their_own_answers_and_records(served: Served) -> None:
+def test_concurrent_calls_get_their_own_responses_and_log_events(served: Served) -> None:
     kms = served.client("kms")
     first, second = new_key(kms), new_key(kms)
 

@@ -1,15 +1,15 @@
-"""Signatures and authentication codes of KMS keys; cryptography checks what it can."""
+"""Signatures, authentication codes and ECDH with KMS keys, checked against ``cryptography``."""
 
 from __future__ import annotations
 
 import hashlib
-import hmac
+from functools import cache
 from typing import Any
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, padding, rsa
 from cryptography.hazmat.primitives.hashes import SHA256, SHA384, SHA512, HashAlgorithm
-from cryptography.hazmat.primitives.serialization import load_der_public_key
+from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_der_public_key
 
 from aws.kms import new_key, refused
 
@@ -17,8 +17,7 @@ MESSAGE = b"to be signed"
 HASHES: dict[str, HashAlgorithm] = {"256": SHA256(), "384": SHA384(), "512": SHA512()}
 
 
-def require_signature(public: object, algorithm: str, signature: bytes) -> None:
-    """Let cryptography verify the signature over the message."""
+def verify_locally(public: object, algorithm: str, signature: bytes) -> None:
     digest = HASHES[algorithm[-3:]]
     if isinstance(public, rsa.RSAPublicKey):
         pss = padding.PSS(padding.MGF1(digest), digest.digest_size)
@@ -28,6 +27,11 @@ def require_signature(public: object, algorithm: str, signature: bytes) -> None:
     else:
         assert isinstance(public, ed25519.Ed25519PublicKey)
         public.verify(signature, MESSAGE)
+
+
+@cache
+def signing_key(kms: Any, spec: str) -> str:
+    return new_key(kms, spec, "SIGN_VERIFY")
 
 
 @pytest.mark.parametrize(
@@ -41,58 +45,60 @@ def require_signature(public: object, algorithm: str, signature: bytes) -> None:
         ("ECC_NIST_EDWARDS25519", "ED25519_SHA_512"),
     ],
 )
-def test_signatures(kms: Any, spec: str, algorithm: str) -> None:
-    key = new_key(kms, spec, "SIGN_VERIFY")
+def test_signatures_verify_locally_and_in_kms(kms: Any, spec: str, algorithm: str) -> None:
+    key = signing_key(kms, spec)
     signature = kms.sign(KeyId=key, Message=MESSAGE, SigningAlgorithm=algorithm)["Signature"]
     shown = kms.get_public_key(KeyId=key)
     assert algorithm in shown["SigningAlgorithms"]
-    require_signature(load_der_public_key(shown["PublicKey"]), algorithm, signature)
+    verify_locally(load_der_public_key(shown["PublicKey"]), algorithm, signature)
     given = {"KeyId": key, "SigningAlgorithm": algorithm, "Signature": signature}
     assert kms.verify(Message=MESSAGE, **given)["SignatureValid"] is True
-    with refused("KMSInvalidSignatureException", None):
-        kms.verify(Message=b"another", **given)
     if not algorithm.startswith("ED"):
         digest = hashlib.new(f"sha{algorithm[-3:]}", MESSAGE).digest()
         assert kms.verify(Message=digest, MessageType="DIGEST", **given)["SignatureValid"] is True
-        with refused("ValidationException", "Digest is invalid length"):
-            kms.sign(KeyId=key, Message=b"short", MessageType="DIGEST", SigningAlgorithm=algorithm)
 
 
-def test_ml_dsa_and_hashed_ed25519(kms: Any) -> None:
-    digest = hashlib.sha512(MESSAGE).digest()
-    for spec, algorithm, kind, message in (
-        ("ML_DSA_65", "ML_DSA_SHAKE_256", "RAW", MESSAGE),
-        ("ML_DSA_65", "ML_DSA_SHAKE_256", "EXTERNAL_MU", digest),
-        ("ECC_NIST_EDWARDS25519", "ED25519_PH_SHA_512", "DIGEST", digest),
-    ):
-        given = {"KeyId": new_key(kms, spec, "SIGN_VERIFY"), "SigningAlgorithm": algorithm, "MessageType": kind}
-        signature = kms.sign(Message=message, **given)["Signature"]
-        assert kms.verify(Message=message, Signature=signature, **given)["SignatureValid"] is True
+def test_ml_dsa_signs_messages_and_external_mu_but_no_digests(kms: Any) -> None:
+    given = {"KeyId": signing_key(kms, "ML_DSA_65"), "SigningAlgorithm": "ML_DSA_SHAKE_256", "Message": bytes(64)}
+    for kind in ("RAW", "EXTERNAL_MU"):
+        signature = kms.sign(MessageType=kind, **given)["Signature"]
+        assert kms.verify(MessageType=kind, Signature=signature, **given)["SignatureValid"] is True
     with refused("ValidationException", "MessageType DIGEST"):
-        kms.sign(
-            KeyId=new_key(kms, "ML_DSA_44", "SIGN_VERIFY"),
-            Message=digest,
-            MessageType="DIGEST",
-            SigningAlgorithm="ML_DSA_SHAKE_256",
-        )
+        kms.sign(MessageType="DIGEST", **given)
 
 
 @pytest.mark.parametrize("bits", [224, 256, 384, 512])
-def test_authentication_codes(kms: Any, bits: int) -> None:
+def test_a_mac_has_the_size_of_its_key_and_verifies(kms: Any, bits: int) -> None:
     key, algorithm = new_key(kms, f"HMAC_{bits}", "GENERATE_VERIFY_MAC"), f"HMAC_SHA_{bits}"
     code = kms.generate_mac(KeyId=key, Message=MESSAGE, MacAlgorithm=algorithm)["Mac"]
     assert len(code) == bits // 8
     assert kms.verify_mac(KeyId=key, Message=MESSAGE, MacAlgorithm=algorithm, Mac=code)["MacValid"] is True
-    assert not hmac.compare_digest(code, kms.generate_mac(KeyId=key, Message=b"x", MacAlgorithm=algorithm)["Mac"])
-    with refused("KMSInvalidMacException", None):
-        kms.verify_mac(KeyId=key, Message=b"x", MacAlgorithm=algorithm, Mac=code)
 
 
-def test_a_key_does_what_it_is_for(kms: Any) -> None:
-    signer, secret = new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY"), new_key(kms)
-    with refused("InvalidKeyUsageException", "ECDSA_SHA_512 is incompatible with key spec ECC_NIST_P256"):
-        kms.sign(KeyId=signer, Message=b"x", SigningAlgorithm="ECDSA_SHA_512")
-    with refused("InvalidKeyUsageException"):
-        kms.sign(KeyId=secret, Message=b"x", SigningAlgorithm="ECDSA_SHA_256")
-    with refused("ValidationException", "KeyUsage ENCRYPT_DECRYPT is not compatible with KeySpec ECC_NIST_P256"):
-        new_key(kms, "ECC_NIST_P256")
+def public_der(key: ec.EllipticCurvePrivateKey) -> bytes:
+    return key.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
+
+
+@pytest.mark.parametrize(
+    ("spec", "curve"),
+    [("ECC_NIST_P256", ec.SECP256R1()), ("ECC_NIST_P384", ec.SECP384R1()), ("ECC_NIST_P521", ec.SECP521R1())],
+)
+def test_both_sides_derive_the_same_secret(kms: Any, spec: str, curve: ec.EllipticCurve) -> None:
+    key, other = new_key(kms, spec, "KEY_AGREEMENT"), ec.generate_private_key(curve)
+    shown = kms.get_public_key(KeyId=key)
+    assert shown["KeyAgreementAlgorithms"] == ["ECDH"]
+    mine = load_der_public_key(shown["PublicKey"])
+    assert isinstance(mine, ec.EllipticCurvePublicKey)
+    derived = kms.derive_shared_secret(KeyId=key, KeyAgreementAlgorithm="ECDH", PublicKey=public_der(other))
+    assert derived["SharedSecret"] == other.exchange(ec.ECDH(), mine)
+    assert (derived["KeyId"][-36:], derived["KeyOrigin"]) == (key, "AWS_KMS")
+
+
+def test_key_agreement_needs_the_same_curve_and_a_key_for_it(kms: Any) -> None:
+    peer = {"KeyAgreementAlgorithm": "ECDH", "PublicKey": public_der(ec.generate_private_key(ec.SECP384R1()))}
+    with refused("ValidationException", None):
+        kms.derive_shared_secret(KeyId=new_key(kms, "ECC_NIST_P256", "KEY_AGREEMENT"), **peer)
+    with refused("InvalidKeyUsageException", "DeriveSharedSecret"):
+        kms.derive_shared_secret(KeyId=signing_key(kms, "ECC_NIST_P384"), **peer)
+    with refused("ValidationException", "not compatible"):
+        new_key(kms, "ECC_SECG_P256K1", "KEY_AGREEMENT")

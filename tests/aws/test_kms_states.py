@@ -1,11 +1,10 @@
-"""The table of the developer guide's page "key-state": what each operation does in each state of a key.
+"""The result of each operation in each key state (developer guide, "key-state").
 
-The column Unavailable is in the tests of key stores, Creating and Updating in those of replicas.
+The state Unavailable is in the tests of key stores. Creating and Updating are in the tests of replicas.
 """
 
 from __future__ import annotations
 
-import os
 from datetime import UTC, datetime
 from typing import Any
 
@@ -14,8 +13,8 @@ from botocore.exceptions import ClientError
 
 from aws.account import DAY
 from aws.customer import Customer
-from aws.kms import new_key, state
-from aws.test_kms_importing import imported, parameters
+from aws.kms import encrypt, metadata, new_key, state
+from aws.test_kms_importing import import_random
 
 USES = """
     create_grant decrypt encrypt generate_data_key generate_data_key_pair generate_data_key_pair_without_plaintext
@@ -33,8 +32,8 @@ ALWAYS = """
 
 
 def outcomes(kms: Any, key: str, blob: bytes, operations: list[str]) -> dict[str, str]:
-    """Return how each operation ends for a key: with nothing, or with a code and what the message says of the key."""
-    other, arn = new_key(kms), kms.describe_key(KeyId=key)["KeyMetadata"]["Arn"]
+    """Return the error of each operation on a key, or an empty string if it succeeds."""
+    other, arn = new_key(kms), metadata(kms, key)["Arn"]
     kms.create_alias(AliasName=f"alias/{other}", TargetKeyId=other)
     grantee = f"arn:aws:iam::{arn.split(':')[4]}:root"
     inputs: dict[str, dict[str, Any]] = {
@@ -70,12 +69,12 @@ def outcomes(kms: Any, key: str, blob: bytes, operations: list[str]) -> dict[str
         ("deleted", USES + SWITCHES + CHANGES, "KMSInvalidStateException: is pending replica deletion."),
     ],
 )
-def test_a_primary_key_with_imported_material(
+def test_each_state_refuses_its_operations(
     region: Customer, kms: Any, how: str, refusing: list[str], refusal: str
 ) -> None:
     key, until = new_key(kms, Origin="EXTERNAL", MultiRegion=True), datetime.fromtimestamp(region.clock.now + DAY, UTC)
-    imported(kms, parameters(kms, key), os.urandom(32), ExpirationModel="KEY_MATERIAL_EXPIRES", ValidTo=until)
-    blob = kms.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"]
+    import_random(kms, key, ExpirationModel="KEY_MATERIAL_EXPIRES", ValidTo=until)
+    blob = encrypt(kms, key)
     kms.replicate_key(KeyId=key, ReplicaRegion="us-west-2")
     if how == "expired material":
         region.clock.move(DAY)
@@ -86,7 +85,7 @@ def test_a_primary_key_with_imported_material(
     assert outcomes(kms, key, blob, operations) == {name: refusal if name in refusing else "" for name in operations}
 
 
-def test_a_key_that_never_had_material(kms: Any) -> None:
+def test_a_key_before_its_first_import_refuses_use_and_rotation(kms: Any) -> None:
     key = new_key(kms, Origin="EXTERNAL", MultiRegion=True)
     refusing = [name for name in USES + SWITCHES if name not in ("decrypt", "re_encrypt")]
     rotation = ["disable_key_rotation", "enable_key_rotation", "get_key_rotation_status"]

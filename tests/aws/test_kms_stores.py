@@ -1,32 +1,33 @@
-"""Custom key stores: KMS keys in the customer's own cluster, and what happens when that is changed."""
+"""Custom key stores: KMS keys in the customer's own cluster, and changes to that cluster."""
 
 from __future__ import annotations
 
 import json
-from contextlib import closing, suppress
+from collections.abc import Iterator
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
 import pytest
+from engine.keys import refused as hsm_refuses
 
 from aws.account import DAY, Account, Clock
 from aws.customer import Authority, Customer
 from aws.key_store import PASSWORD, KeyStore, set_password
-from aws.kms import new_key, refused, state
+from aws.kms import decrypt, encrypt, metadata, new_key, refused, state
 from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.kms import Kms
-from bridge.aws.kms.ciphertexts import bound, decoded
-from bridge.aws.kms.backing_hsms import Backing
+from bridge.aws.kms.backing_hsms import BackingHsm
+from bridge.aws.kms.ciphertexts import context_aad, decode_ciphertext
 from bridge.aws.records import Records
 from bridge.aws.server import Options, services
 from bridge.cluster import Cluster, members
-from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role
+from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session
 from bridge.engine.parameters import Gcm
 
 
 @pytest.fixture(scope="module")
 def made(tmp_path_factory: pytest.TempPathFactory, quick_passwords: None) -> KeyStore:
-    """One store for the tests of this module."""
     return KeyStore(Customer(tmp_path_factory.mktemp("store")))
 
 
@@ -42,32 +43,40 @@ def store(made: KeyStore) -> KeyStore:
     return made
 
 
-def test_the_key_is_in_the_cluster_and_opens_data_keys_by_hand(store: KeyStore) -> None:
-    client, key = store.client, store.new_key()
-    arn = client.describe_key(KeyId=key)["KeyMetadata"]["Arn"]
-    data_key = client.generate_data_key(KeyId=key, KeySpec="AES_256", EncryptionContext={"a": "b"})
+@contextmanager
+def as_kmsuser(store: KeyStore) -> Iterator[Session]:
+    """Disconnect the store, reset its password, and log in as its user."""
     store.disconnect()
     set_password(store.home)
+    store.update(KeyStorePassword=PASSWORD)
     with closing(Cluster(store.home)) as cluster:
         session = cluster.open_session()
         session.login(Role.CRYPTO_USER, "kmsuser", PASSWORD.encode())
+        yield session
+
+
+def test_the_key_is_in_the_cluster_and_decrypts_data_keys_there(store: KeyStore) -> None:
+    client, key = store.client, store.new_key()
+    arn = metadata(client, key)["Arn"]
+    data_key = client.generate_data_key(KeyId=key, KeySpec="AES_256", EncryptionContext={"a": "b"})
+    with as_kmsuser(store) as session:
         (handle,) = session.find({Attribute.LABEL: arn})
         found = session.info(handle)
         assert (found.owner, found.attributes[Attribute.VALUE_LEN]) == ("kmsuser", 32)
         assert (found.attributes[Attribute.EXTRACTABLE], found.attributes[Attribute.SENSITIVE]) == (False, True)
-        sealed = decoded(data_key["CiphertextBlob"])
+        sealed = decode_ciphertext(data_key["CiphertextBlob"])
         assert found.attributes[Attribute.ID] == bytes.fromhex(sealed.material)
-        parameter = Gcm(b"", bound({"a": "b"}))
+        parameter = Gcm(b"", context_aad({"a": "b"}))
         opened = session.decrypt(handle, MechanismType.CLOUDHSM_AES_GCM, sealed.sealed, parameter)
         assert opened == data_key["Plaintext"]
 
 
-def test_keys_in_the_store_encrypt_as_all_others(store: KeyStore) -> None:
+def test_keys_in_the_store_encrypt_like_other_keys(store: KeyStore) -> None:
     client, key = store.client, store.new_key()
-    shown = client.describe_key(KeyId=key)["KeyMetadata"]
+    shown = metadata(client, key)
     assert (shown["Origin"], shown["CustomKeyStoreId"]) == ("AWS_CLOUDHSM", store.identifier)
     assert shown["CloudHsmClusterId"] == store.cluster
-    blob = client.encrypt(KeyId=key, Plaintext=b"x", EncryptionContext={"a": "b"})["CiphertextBlob"]
+    blob = encrypt(client, key, EncryptionContext={"a": "b"})
     with refused("InvalidCiphertextException"):
         client.decrypt(CiphertextBlob=blob)
     moved = client.re_encrypt(CiphertextBlob=blob, SourceEncryptionContext={"a": "b"}, DestinationKeyId=new_key(client))
@@ -75,7 +84,7 @@ def test_keys_in_the_store_encrypt_as_all_others(store: KeyStore) -> None:
     assert len(client.generate_random(NumberOfBytes=9, CustomKeyStoreId=store.identifier)["Plaintext"]) == 9
 
 
-def test_what_aws_refuses_for_such_keys_is_refused(store: KeyStore) -> None:
+def test_other_specs_rotation_and_data_key_pairs_are_refused(store: KeyStore) -> None:
     client, key = store.client, store.new_key()
     for spec, usage in (("RSA_2048", "SIGN_VERIFY"), ("HMAC_256", "GENERATE_VERIFY_MAC")):
         with refused("UnsupportedOperationException"):
@@ -89,7 +98,7 @@ def test_what_aws_refuses_for_such_keys_is_refused(store: KeyStore) -> None:
         client.create_key(Origin="AWS_CLOUDHSM")
 
 
-def test_key_pairs_are_in_the_store_if_that_is_switched_on(store: KeyStore, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_asymmetric_option_allows_key_pairs(store: KeyStore, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(store.customer.service, "asymmetric", True)
     key = store.new_key(KeySpec="ECC_NIST_P256", KeyUsage="SIGN_VERIFY")
     given = {"KeyId": key, "Message": b"x", "SigningAlgorithm": "ECDSA_SHA_256"}
@@ -101,7 +110,7 @@ def test_key_pairs_are_in_the_store_if_that_is_switched_on(store: KeyStore, monk
         store.new_key(KeySpec="ML_KEM_768", KeyUsage="ENCAPSULATE_DECAPSULATE")
 
 
-def test_the_setting_of_the_server_switches_that_on(tmp_path: Path) -> None:
+def test_the_server_passes_the_asymmetric_option_on(tmp_path: Path) -> None:
     (tmp_path / "aws").mkdir()
     for switched_on in (False, True):
         records = Records(tmp_path / "state.db")
@@ -112,21 +121,18 @@ def test_the_setting_of_the_server_switches_that_on(tmp_path: Path) -> None:
 
 
 def test_kms_alone_knows_the_password_and_stays_logged_in(store: KeyStore) -> None:
-    with closing(Cluster(store.home)) as cluster:
-        with pytest.raises(HsmError) as refusal:
-            cluster.open_session().login(Role.CRYPTO_USER, "kmsuser", PASSWORD.encode())
-        assert refusal.value.code is ReturnCode.PIN_INCORRECT
-    with pytest.raises(HsmError) as refusal:
+    with closing(Cluster(store.home)) as cluster, hsm_refuses(ReturnCode.PIN_INCORRECT):
+        cluster.open_session().login(Role.CRYPTO_USER, "kmsuser", PASSWORD.encode())
+    with hsm_refuses(ReturnCode.USER_ALREADY_LOGGED_IN):
         set_password(store.home)
-    assert refusal.value.code is ReturnCode.USER_ALREADY_LOGGED_IN
-    # Nobody had to give it again, also not after a restart.
+    # KMS remembers its own password.
     store.disconnect()
     assert store.connect() == "CONNECTED"
 
 
 def test_keys_of_a_disconnected_store_are_unavailable(store: KeyStore) -> None:
     client, key, doomed = store.client, store.new_key(), store.new_key()
-    blob = client.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"]
+    blob = encrypt(client, key)
     client.schedule_key_deletion(KeyId=doomed)
     store.disconnect()
     assert (state(client, key), state(client, doomed)) == ("Unavailable", "PendingDeletion")
@@ -143,7 +149,7 @@ def test_keys_of_a_disconnected_store_are_unavailable(store: KeyStore) -> None:
     assert store.connect() == "CONNECTED"
     assert state(client, key) == "Disabled"
     client.enable_key(KeyId=key)
-    assert client.decrypt(CiphertextBlob=blob)["Plaintext"] == b"x"
+    assert decrypt(client, blob) == b"x"
 
 
 def test_a_connection_fails_with_a_wrong_password_until_it_is_updated(store: KeyStore) -> None:
@@ -165,11 +171,7 @@ def test_a_connection_fails_with_a_wrong_password_until_it_is_updated(store: Key
 
 
 def test_a_connection_fails_while_kmsuser_is_logged_in_elsewhere(store: KeyStore) -> None:
-    store.disconnect()
-    set_password(store.home)
-    store.update(KeyStorePassword=PASSWORD)
-    with closing(Cluster(store.home)) as cluster:
-        cluster.open_session().login(Role.CRYPTO_USER, "kmsuser", PASSWORD.encode())
+    with as_kmsuser(store):
         assert store.connect() == "USER_LOGGED_IN"
     store.disconnect()
     assert store.connect() == "CONNECTED"
@@ -177,11 +179,11 @@ def test_a_connection_fails_while_kmsuser_is_logged_in_elsewhere(store: KeyStore
 
 def test_one_hsm_is_enough_to_work_and_not_for_new_keys(store: KeyStore) -> None:
     client, key = store.client, store.new_key()
-    blob = client.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"]
+    blob = encrypt(client, key)
     names = [hsm["HsmId"] for hsm in store.customer.described(store.cluster)["Hsms"]]
     with closing(Cluster(store.home)) as cluster:
         members.stop(cluster, names[0])
-        assert client.decrypt(CiphertextBlob=blob)["Plaintext"] == b"x"
+        assert decrypt(client, blob) == b"x"
         with refused("CloudHsmClusterInvalidConfigurationException", "2 active HSMs"):
             store.new_key()
         members.stop(cluster, names[1])
@@ -193,23 +195,18 @@ def test_one_hsm_is_enough_to_work_and_not_for_new_keys(store: KeyStore) -> None
             members.start(cluster, name)
     store.disconnect()
     assert store.connect() == "CONNECTED"
-    assert client.decrypt(CiphertextBlob=blob)["Plaintext"] == b"x"
+    assert decrypt(client, blob) == b"x"
 
 
 def test_a_clone_brings_back_a_key_that_was_deleted_in_the_cluster(store: KeyStore) -> None:
     customer, client, key = store.customer, store.client, store.new_key()
-    blob = client.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"]
-    arn = client.describe_key(KeyId=key)["KeyMetadata"]["Arn"]
+    blob = encrypt(client, key)
+    arn = metadata(client, key)["Arn"]
     customer.clock.move(DAY)
     customer.described(store.cluster)
     backup = customer.cloudhsm.describe_backups(Filters={"clusterIds": [store.cluster]})["Backups"][0]["BackupId"]
-    store.disconnect()
-    set_password(store.home)
-    with closing(Cluster(store.home)) as cluster:
-        session = cluster.open_session()
-        session.login(Role.CRYPTO_USER, "kmsuser", PASSWORD.encode())
+    with as_kmsuser(store) as session:
         session.destroy(session.find({Attribute.LABEL: arn})[0])
-    store.update(KeyStorePassword=PASSWORD)
     store.connect()
     assert state(client, key) == "Unavailable"
     with refused("KMSInvalidStateException"):
@@ -224,7 +221,7 @@ def test_a_clone_brings_back_a_key_that_was_deleted_in_the_cluster(store: KeySto
     set_password(customer.home(clone))
     store.update(CloudHsmClusterId=clone, KeyStorePassword=PASSWORD)
     assert store.connect() == "CONNECTED"
-    assert client.decrypt(CiphertextBlob=blob)["Plaintext"] == b"x"
+    assert decrypt(client, blob) == b"x"
     store.disconnect()
     set_password(store.home)
     store.update(CloudHsmClusterId=store.cluster, KeyStorePassword=PASSWORD)
@@ -245,13 +242,14 @@ def test_deleted_keys_leave_the_cluster(store: KeyStore) -> None:
 def test_a_store_needs_a_cluster_of_its_own(store: KeyStore) -> None:
     client, given = store.client, store.given
     assert {**store.shown(), "KeyStorePassword": PASSWORD}.items() >= given.items()  # as Terraform compares them
-    with refused("CustomKeyStoreNameInUseException"):
-        client.create_custom_key_store(**given)
     other: dict[str, Any] = given | {"CustomKeyStoreName": "other"}
-    with refused("CloudHsmClusterInUseException"):
-        client.create_custom_key_store(**other)
-    with refused("CloudHsmClusterNotFoundException"):
-        client.create_custom_key_store(**other | {"CloudHsmClusterId": "cluster-aaaaaaaaaaa"})
+    for code, wrong in (
+        ("CustomKeyStoreNameInUseException", given),
+        ("CloudHsmClusterInUseException", other),
+        ("CloudHsmClusterNotFoundException", other | {"CloudHsmClusterId": "cluster-aaaaaaaaaaa"}),
+    ):
+        with refused(code):
+            client.create_custom_key_store(**wrong)
     with refused("CustomKeyStoreNotFoundException"):
         client.describe_custom_key_stores(CustomKeyStoreName="other")
     with refused("CustomKeyStoreInvalidStateException"):
@@ -265,12 +263,8 @@ def test_a_store_needs_a_cluster_of_its_own(store: KeyStore) -> None:
 
 def test_a_new_store_needs_an_active_cluster_its_anchor_and_two_hsms(customer: Customer) -> None:
     client, cluster = customer.client("kms"), customer.new_cluster()
-    given = {
-        "CustomKeyStoreName": "store",
-        "CloudHsmClusterId": cluster,
-        "TrustAnchorCertificate": customer.authority.certificate,
-        "KeyStorePassword": PASSWORD,
-    }
+    given = {"CustomKeyStoreName": "store", "CloudHsmClusterId": cluster, "KeyStorePassword": PASSWORD}
+    given["TrustAnchorCertificate"] = customer.authority.certificate
     with refused("CloudHsmClusterNotActiveException"):
         client.create_custom_key_store(**given)
     given["CloudHsmClusterId"] = customer.active_cluster()
@@ -292,31 +286,30 @@ def test_a_new_store_needs_an_active_cluster_its_anchor_and_two_hsms(customer: C
 
 def test_kms_logs_in_again_after_a_restart(store: KeyStore) -> None:
     customer, key = store.customer, store.new_key()
-    blob = store.client.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"]
+    blob = encrypt(store.client, key)
     customer.service.close()
     restarted = Customer(customer.folder)
     client = restarted.client("kms")
     assert not [alias for alias in client.list_aliases()["Aliases"] if "TargetKeyId" in alias]
-    with pytest.raises(HsmError) as refusal:
-        set_password(store.home)  # it is logged in before anybody uses a key
-    assert refusal.value.code is ReturnCode.USER_ALREADY_LOGGED_IN
-    assert client.decrypt(CiphertextBlob=blob)["Plaintext"] == b"x"
+    with hsm_refuses(ReturnCode.USER_ALREADY_LOGGED_IN):
+        set_password(store.home)  # KMS logs in before any key is used
+    assert decrypt(client, blob) == b"x"
     restarted.service.close()
     files = list(customer.folder.glob("aws/state.db*"))
     assert files
     assert not any(PASSWORD.encode() in path.read_bytes() for path in files)
 
 
-def test_a_connection_that_was_killed_is_repeated(store: KeyStore, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The HSMs have the new password, and the record says only that they may."""
+def test_a_connection_is_completed_after_a_crash(store: KeyStore, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The HSMs have the new password, but the record has it only as the next one."""
     store.disconnect()
-    close = Backing.close
+    close = BackingHsm.close
 
-    def killed(backing: Backing) -> None:
+    def killed(backing: BackingHsm) -> None:
         close(backing)
         raise KeyboardInterrupt
 
-    monkeypatch.setattr(Backing, "close", killed)
+    monkeypatch.setattr(BackingHsm, "close", killed)
     with pytest.raises(KeyboardInterrupt):
         store.connect()
     monkeypatch.undo()
@@ -325,10 +318,10 @@ def test_a_connection_that_was_killed_is_repeated(store: KeyStore, monkeypatch: 
 
 def test_a_cluster_that_lost_all_hsms_comes_back_with_the_next_one(store: KeyStore) -> None:
     customer, client, key = store.customer, store.client, store.new_key()
-    blob = client.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"]
+    blob = encrypt(client, key)
     for hsm in customer.described(store.cluster)["Hsms"]:
         customer.cloudhsm.delete_hsm(ClusterId=store.cluster, HsmId=hsm["HsmId"])
-    assert client.decrypt(CiphertextBlob=blob)["Plaintext"] == b"x"  # the last one is being deleted
+    assert decrypt(client, blob) == b"x"  # the last one is being deleted
     assert customer.described(store.cluster)["Hsms"] == []
     with refused("KMSInvalidStateException", f"with your CloudHSM cluster. {store.cluster} has no HSM"):
         client.decrypt(CiphertextBlob=blob)
@@ -336,16 +329,16 @@ def test_a_cluster_that_lost_all_hsms_comes_back_with_the_next_one(store: KeySto
         client.generate_random(NumberOfBytes=9, CustomKeyStoreId=store.identifier)
     for zone in "ab":
         customer.add_hsm(store.cluster, zone)
-    assert client.decrypt(CiphertextBlob=blob)["Plaintext"] == b"x"
+    assert decrypt(client, blob) == b"x"
     assert client.generate_random(NumberOfBytes=9, CustomKeyStoreId=store.identifier)["Plaintext"]
 
 
 def test_calls_that_fail_together_log_in_again_once(store: KeyStore, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The second one would end the login that the first one uses."""
-    key, use = store.new_key(), Backing.use
-    used = list[Backing]()
+    """A second login would end the one that the first call uses."""
+    key, use = store.new_key(), BackingHsm.use
+    used = list[BackingHsm]()
 
-    def fails_twice(backing: Backing, *arguments: Any) -> Any:
+    def fails_twice(backing: BackingHsm, *arguments: Any) -> Any:
         used.append(backing)
         if len(used) > 2:
             return use(backing, *arguments)
@@ -353,8 +346,8 @@ def test_calls_that_fail_together_log_in_again_once(store: KeyStore, monkeypatch
             store.client.encrypt(KeyId=key, Plaintext=b"meanwhile")
         raise HsmError(ReturnCode.DEVICE_REMOVED, "The HSM has gone.")
 
-    monkeypatch.setattr(Backing, "use", fails_twice)
-    store.client.encrypt(KeyId=key, Plaintext=b"x")
+    monkeypatch.setattr(BackingHsm, "use", fails_twice)
+    encrypt(store.client, key)
     old, new = used[0], used[-1]
     assert old is not new
     assert used == [old, old, new, new]

@@ -29,16 +29,16 @@ def test_the_service_leads_to_the_ports_of_the_image() -> None:
 
 def test_the_claim_is_the_volume_of_the_image_and_its_user_is_not_root() -> None:
     assert [mount["mountPath"] for mount in CONTAINER["volumeMounts"]] == [instruction("VOLUME")]
-    # Kubernetes can tell that only from a number.
+    # Kubernetes can check this only for a numeric user.
     assert int(instruction("USER").partition(":")[0]) > 0
 
 
-def test_the_probes_ask_for_a_page_that_needs_no_login(visitor: Visitor) -> None:
+def test_the_probes_request_a_page_that_needs_no_login(visitor: Visitor) -> None:
     visitor.http.cookies.clear()
     for kind in ("startup", "readiness", "liveness"):
-        asked = CONTAINER[f"{kind}Probe"]["httpGet"]
-        assert PORTS[asked["port"]] == 4566
-        assert visitor.http.get(asked["path"], follow_redirects=False).status_code == 200
+        probe = CONTAINER[f"{kind}Probe"]["httpGet"]
+        assert PORTS[probe["port"]] == 4566
+        assert visitor.http.get(probe["path"], follow_redirects=False).status_code == 200
 
 
 def test_there_is_no_default_password() -> None:

@@ -36,7 +36,7 @@ class Terraform:
 
     def run(self, command: str, *arguments: str) -> str:
         with self.served.environment():
-            # What is not served here goes to an address where nobody listens, and not to AWS.
+            # Services that we do not serve go to a dead local address, never to AWS.
             environment = {**os.environ, "AWS_ENDPOINT_URL": "http://127.0.0.1:9", "CHECKPOINT_DISABLE": "1"}
         environment |= {f"TF_VAR_{name}": value for name, value in self.variables.items()}
         words = ["terraform", command, "-no-color", *arguments]
@@ -45,7 +45,7 @@ class Terraform:
         return ran.stdout
 
     def apply(self) -> str:
-        """Apply a plan, require that a second one has no changes, and return what was done."""
+        """Apply a plan, check that a second plan has no changes, and return the output."""
         self.run("plan", "-out=plan")
         done = self.run("apply", "plan")
         assert "No changes" in self.run("plan", "-detailed-exitcode")

@@ -1,4 +1,4 @@
-"""The external key store proxy: what it answers KMS."""
+"""The responses of the external key store proxy."""
 
 from __future__ import annotations
 
@@ -7,11 +7,12 @@ import logging
 from base64 import b64decode, b64encode
 from collections.abc import Callable, Mapping
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 from botocore.credentials import Credentials
 
-from aws.proxy_requests import AAD, ENCRYPT, METADATA, PLAINTEXT, signed, to_decrypt
+from aws.proxy import AAD, ENCRYPT, METADATA, PLAINTEXT, signed, to_decrypt
 from bridge.aws.errors import AwsError
 from bridge.aws.request_signatures import HttpRequest
 from bridge.aws.xks.keys import ExternalKeys, Sealed, encode_aad
@@ -40,13 +41,13 @@ def proxy(session: Session) -> Proxy:
 
 @pytest.fixture
 def ask(proxy: Proxy) -> Ask:
-    """Send a signed request to a path below the proxy's, and return the status and the fields of the answer."""
+    """Send a signed request, and return the status and the fields of the response."""
 
-    def asked(path: str, fields: Mapping[str, Any] | bytes = ENCRYPT) -> tuple[int, dict[str, Any]]:
+    def send(path: str, fields: Mapping[str, Any] | bytes = ENCRYPT) -> tuple[int, dict[str, Any]]:
         answer = proxy.answer(signed(KMS, URL + path, fields))
         return answer.status, json.loads(answer.body)
 
-    return asked
+    return send
 
 
 def refused(answer: tuple[int, dict[str, Any]]) -> tuple[int, str]:
@@ -57,20 +58,15 @@ def refused(answer: tuple[int, dict[str, Any]]) -> tuple[int, str]:
     return status, fields["errorName"]
 
 
-def changed(fields: Mapping[str, Any], name: str) -> dict[str, Any]:
-    """Return a request with one bit of a field changed."""
+def flip_bit(fields: Mapping[str, Any], name: str) -> dict[str, Any]:
     data = bytearray(b64decode(fields[name]))
     data[0] ^= 1
     return {**fields, name: b64encode(data).decode()}
 
 
 def test_the_integrity_value_is_that_of_the_specification() -> None:
-    sealed = Sealed(
-        bytes.fromhex("821c642b5b71783367deaf18"),
-        bytes.fromhex("1ccae5470f39700254779031"),
-        bytes.fromhex("bc1c4dda7707d6812447c5955e99b261"),
-        b"key_version=1",
-    )
+    parts = "821c642b5b71783367deaf18", "1ccae5470f39700254779031", "bc1c4dda7707d6812447c5955e99b261"
+    sealed = Sealed(*map(bytes.fromhex, parts), b"key_version=1")
     assert b64encode(sealed.integrity_value(b64decode(AAD))) == b"qHA/ImC9h5HsLRXqCyPmWgYx7tzyoTplzILbP0fPXsc="
 
 
@@ -83,19 +79,10 @@ def test_the_hsm_authenticates_both_parts_with_their_lengths() -> None:
 def test_the_examples_of_the_specification_encrypt_and_decrypt(ask: Ask) -> None:
     status, sealed = ask("keys/orders/encrypt")
     assert status == 200
-    parts = {name: b64decode(value) for name, value in sealed.items()}
-    lengths = {name: len(part) for name, part in parts.items()}
-    assert lengths == {
-        "ciphertext": 12,
-        "initializationVector": 12,
-        "authenticationTag": 16,
-        "ciphertextMetadata": 3,
-        "ciphertextDataIntegrityValue": 32,
-    }
-    whole = Sealed(
-        parts["ciphertext"], parts["initializationVector"], parts["authenticationTag"], parts["ciphertextMetadata"]
-    )
-    assert parts["ciphertextDataIntegrityValue"] == whole.integrity_value(b64decode(AAD))
+    names = "ciphertext", "initializationVector", "authenticationTag", "ciphertextMetadata"
+    parts = [b64decode(sealed[name]) for name in names]
+    assert (list(map(len, parts)), len(sealed)) == ([12, 12, 16, 3], 5)
+    assert b64decode(sealed["ciphertextDataIntegrityValue"]) == Sealed(*parts).integrity_value(b64decode(AAD))
     assert ask("keys/orders/decrypt", to_decrypt(sealed)) == (200, {"plaintext": PLAINTEXT})
 
 
@@ -103,10 +90,7 @@ def test_a_key_is_described(ask: Ask, session: Session) -> None:
     make_key(session, "weak", 16, decrypt=False, sign=False)
     creating = {"requestMetadata": {name: value for name, value in METADATA.items() if name != "kmsKeyArn"}}
     uses = ["ENCRYPT", "DECRYPT", "WRAP", "UNWRAP", "SIGN", "VERIFY"]
-    assert ask("keys/orders/metadata", creating) == (
-        200,
-        {"keySpec": "AES_256", "keyUsage": uses, "keyStatus": "ENABLED"},
-    )
+    assert ask("keys/orders/metadata", creating)[1] == {"keySpec": "AES_256", "keyUsage": uses, "keyStatus": "ENABLED"}
     weak = ask("keys/weak/metadata", creating)[1]
     assert (weak["keySpec"], weak["keyUsage"]) == ("AES_128", ["ENCRYPT", "WRAP", "UNWRAP", "VERIFY"])
     assert refused(ask("keys/weak/encrypt")) == (400, "InvalidKeyUsageException")
@@ -116,12 +100,12 @@ def test_a_key_is_described(ask: Ask, session: Session) -> None:
     "part",
     ["ciphertext", "initializationVector", "authenticationTag", "ciphertextMetadata", "additionalAuthenticatedData"],
 )
-def test_a_changed_bit_is_found(ask: Ask, part: str) -> None:
+def test_a_changed_bit_is_detected(ask: Ask, part: str) -> None:
     request = to_decrypt(ask("keys/orders/encrypt")[1])
-    assert refused(ask("keys/orders/decrypt", changed(request, part))) == (400, "InvalidCiphertextException")
+    assert refused(ask("keys/orders/decrypt", flip_bit(request, part))) == (400, "InvalidCiphertextException")
 
 
-def test_no_part_takes_the_place_of_another(ask: Ask) -> None:
+def test_metadata_cannot_pass_as_authenticated_data(ask: Ask) -> None:
     without = {name: value for name, value in ENCRYPT.items() if name != "additionalAuthenticatedData"}
     sealed = ask("keys/orders/encrypt", without)[1]
     moved = {**to_decrypt(sealed), "additionalAuthenticatedData": sealed["ciphertextMetadata"]}
@@ -144,7 +128,7 @@ def test_another_key_does_not_decrypt(ask: Ask, session: Session) -> None:
     assert refused(ask("keys/other/decrypt", to_decrypt(sealed))) == (400, "InvalidCiphertextException")
 
 
-def test_the_largest_data_of_kms_and_no_more_than_the_hsm_takes(ask: Ask) -> None:
+def test_data_up_to_the_limits_of_the_hsm_is_accepted(ask: Ask) -> None:
     aad = b64encode(bytes(8192)).decode()
     large = {**ENCRYPT, "plaintext": b64encode(bytes(4300)).decode(), "additionalAuthenticatedData": aad}
     status, sealed = ask("keys/orders/encrypt", large)
@@ -169,7 +153,7 @@ def test_the_largest_data_of_kms_and_no_more_than_the_hsm_takes(ask: Ask) -> Non
         ("../v1/health", "InvalidUriPathException"),
     ],
 )
-def test_paths_that_lead_nowhere(ask: Ask, path: str, name: str) -> None:
+def test_unknown_paths_and_keys_are_refused(ask: Ask, path: str, name: str) -> None:
     assert refused(ask(path)) == (404, name)
 
 
@@ -190,11 +174,11 @@ def test_paths_that_lead_nowhere(ask: Ask, path: str, name: str) -> None:
         {**ENCRYPT, "ciphertextDataIntegrityValueAlgorithm": "MD5"},
     ],
 )
-def test_requests_that_are_none(ask: Ask, fields: Mapping[str, Any] | bytes) -> None:
+def test_malformed_requests_are_refused(ask: Ask, fields: Mapping[str, Any] | bytes) -> None:
     assert refused(ask("keys/orders/encrypt", fields)) == (400, "ValidationException")
 
 
-def test_what_kms_may_send_one_day_is_no_mistake(ask: Ask) -> None:
+def test_unknown_fields_are_ignored(ask: Ask) -> None:
     metadata = {**METADATA, "kmsOperation": "BulkEncrypt", "sourceIdentity": "alice"}
     assert ask("keys/orders/encrypt", {**ENCRYPT, "requestMetadata": metadata})[0] == 200
 
@@ -223,23 +207,20 @@ def test_only_signed_requests_are_answered(proxy: Proxy) -> None:
         (ReturnCode.DEVICE_REMOVED, 500, "InternalException"),
     ],
 )
-def test_kms_is_told_why_the_hsm_refuses(
+def test_hsm_errors_are_translated(
     ask: Ask, session: Session, monkeypatch: pytest.MonkeyPatch, code: ReturnCode, status: int, name: str
 ) -> None:
-    def refuse(*_: object) -> None:
-        raise HsmError(code, "Schlüssel … " * 100)
-
-    monkeypatch.setattr(session, "encrypt", refuse)
+    monkeypatch.setattr(session, "encrypt", Mock(side_effect=HsmError(code, "Schlüssel … " * 100)))
     assert refused(ask("keys/orders/encrypt")) == (status, name)
 
 
-def test_a_body_that_nobody_reads(proxy: Proxy) -> None:
+def test_an_oversized_or_missing_body_is_refused(proxy: Proxy) -> None:
     nothing = HttpRequest("POST", URL, {}, b"")
     assert proxy.refuse(nothing, AwsError("RequestEntityTooLargeException", "Too long.", 413)).status == 501
     assert proxy.refuse(nothing, AwsError("RequestTimeout", "Too slow.", 408)).status == 400
 
 
-def test_the_log_tells_who_asked_and_holds_no_plaintext(ask: Ask, caplog: pytest.LogCaptureFixture) -> None:
+def test_the_log_has_the_caller_and_no_plaintext(ask: Ask, caplog: pytest.LogCaptureFixture) -> None:
     with caplog.at_level(logging.INFO):
         ask("keys/orders/decrypt", to_decrypt(ask("keys/orders/encrypt")[1]))
     logged = [vars(record) for record in caplog.records if record.message == "request"]
@@ -248,9 +229,7 @@ def test_the_log_tells_who_asked_and_holds_no_plaintext(ask: Ask, caplog: pytest
     assert PLAINTEXT not in str(logged)
 
 
-def test_strangers_learn_nothing_of_a_file_that_cannot_be_read(session: Session) -> None:
-    def fail(_key: str) -> None:
-        raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, "/home/alice/key.json has mode 0644")
-
+def test_an_unreadable_access_key_leaks_no_path(session: Session) -> None:
+    fail = Mock(side_effect=HsmError(ReturnCode.TOKEN_NOT_PRESENT, "/home/alice/key.json has mode 0644"))
     answer = Proxy(ExternalKeys(session), dict, fail).answer(signed(KMS, f"{URL}health", METADATA))
     assert (answer.status, b"alice" in answer.body) == (500, False)

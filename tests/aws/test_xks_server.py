@@ -1,10 +1,9 @@
-"""``hsmbridge xks``: its life, its certificates, and whose requests it takes."""
+"""``hsmbridge xks``: start and stop, access keys, and client certificates."""
 
 from __future__ import annotations
 
 import json
 import os
-import shutil
 import signal
 import ssl
 import stat
@@ -16,8 +15,7 @@ from cli.command import ALICE, run
 from httpx2 import Client, TransportError
 from server.daemon import until
 
-from aws.proxy import KEY, USES, Running
-from aws.proxy_requests import ENCRYPT, METADATA, PLAINTEXT, to_decrypt
+from aws.proxy import ENCRYPT, METADATA, PLAINTEXT, Running, new_proxy, to_decrypt
 
 HEALTH = {"requestMetadata": {"kmsOperation": "KmsHealthCheck", "kmsRequestId": "1124f4d6"}}
 
@@ -31,16 +29,12 @@ def start(home: Path) -> Iterator[Callable[..., Running]]:
 
 @pytest.fixture(scope="module")
 def proxy(pristine_home: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Running]:
-    """A proxy that tests share."""
-    home = tmp_path_factory.mktemp("xks") / "home"
-    shutil.copytree(pristine_home, home)
-    yield Running(home)
-    run(home, {}, "xks", "--stop")
+    with new_proxy(pristine_home, tmp_path_factory) as running:
+        yield running
 
 
 def test_a_key_of_the_hsm_encrypts_for_kms(proxy: Running) -> None:
     home = proxy.home
-    assert run(home, ALICE, *KEY, *USES).exit_code == 0
     fleet = proxy.ask("health", HEALTH).json()["ekmFleetDetails"]
     assert [(hsm["id"][:4], hsm["healthStatus"]) for hsm in fleet] == [("hsm-", "ACTIVE")]
     sealed = proxy.ask("keys/orders/encrypt", ENCRYPT)
@@ -59,7 +53,7 @@ def test_a_key_of_the_hsm_encrypts_for_kms(proxy: Running) -> None:
 
 
 def test_one_hsm_of_two_is_enough(proxy: Running) -> None:
-    assert run(proxy.home, ALICE, *KEY[:4], "shared", *KEY[5:], *USES).exit_code == 0
+    proxy.add_key("shared")
     for words in (["add-hsm"], ["stop-hsm", "0"]):
         assert run(proxy.home, {}, "cluster", *words).exit_code == 0
     try:
@@ -74,7 +68,7 @@ def test_it_runs_until_it_is_stopped(start: Callable[..., Running], home: Path) 
     assert run(home, {}, "xks", "--status").exit_code == 3
     proxy = start()
     assert proxy.variables["XKS_PROXY_URI_ENDPOINT"] in proxy.run("--status")
-    # Whoever asks for the variables again needs no password.
+    # Printing the variables again needs no password.
     assert proxy.variables["XKS_PROXY_URI_ENDPOINT"] in proxy.run()
     assert "--stop" in run(home, ALICE, "xks", "--listen", "0").stderr
     os.kill(json.loads((home / "xks/serve.json").read_text())["pid"], signal.SIGKILL)
@@ -85,7 +79,7 @@ def test_it_runs_until_it_is_stopped(start: Callable[..., Running], home: Path) 
     assert "No proxy runs" in run(home, {}, "xks", "--stop").stderr
 
 
-def test_access_keys_come_and_go_while_it_runs(proxy: Running) -> None:
+def test_access_keys_can_be_added_and_removed_while_it_runs(proxy: Running) -> None:
     first = Path(proxy.variables["XKS_PROXY_CREDENTIALS"])
     second = Path(proxy.run("add-key").strip())
     assert [line.split() for line in proxy.run("list-keys").splitlines()] == [
@@ -99,7 +93,7 @@ def test_access_keys_come_and_go_while_it_runs(proxy: Running) -> None:
     assert "no access key" in run(proxy.home, {}, "xks", "remove-key", "../serve").stderr
 
 
-def test_only_the_client_that_a_certificate_names_may_connect(start: Callable[..., Running], home: Path) -> None:
+def test_only_the_named_client_certificate_may_connect(start: Callable[..., Running], home: Path) -> None:
     name = "cks.kms.eu-west-1.amazonaws.com"
     for words in (["create"], ["client", name], ["client", "somebody"]):
         assert run(home, {}, "certs", *words).exit_code == 0
@@ -110,7 +104,7 @@ def test_only_the_client_that_a_certificate_names_may_connect(start: Callable[..
             proxy.ask("health", HEALTH, certificate=certificate)
 
 
-def test_a_start_that_fails_says_why(home: Path, tmp_path: Path) -> None:
+def test_a_failed_start_reports_the_reason(home: Path, tmp_path: Path) -> None:
     wrong = run(home, {**ALICE, "HSM_PASSWORD": "wrong-password"}, "xks", "--listen", "0")
     assert (wrong.exit_code, wrong.stdout) == (1, "")
     assert "Wrong password" in wrong.stderr

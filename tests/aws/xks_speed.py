@@ -1,14 +1,13 @@
-"""Measure how long the external key store proxy takes while KMS asks it often.
+"""Measure the latency of the external key store proxy under load.
 
-    python tests/aws/xks_speed.py [REQUESTS_A_SECOND [SECONDS]]
+    python tests/aws/xks_speed.py [REQUESTS_PER_SECOND [SECONDS]]
 
-Half of the requests encrypt a data key, with KMS's check, and half decrypt it, over connections that stay open. Each
-time counts from the moment at which the request is due, so that one that waits for others counts as slow.
+Half of the requests encrypt a data key, with the integrity check, and half decrypt it, over persistent connections.
+Each time counts from when the request was due, so that queueing counts too.
 """
 
 from __future__ import annotations
 
-import json
 import os
 import ssl
 import sys
@@ -21,32 +20,29 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).parents[1]))
 
 from botocore.credentials import Credentials
-from cli.command import ALICE, process
+from cli.command import process
 from conftest import PASSWORDS
 from httpx2 import Client
 
-from aws.proxy_requests import ENCRYPT, signed, to_decrypt
+from aws.proxy import ENCRYPT, Running, signed, to_decrypt
 from bridge.store import create_home
 
-KEY = ("key", "generate-symmetric", "aes", "--label", "orders", "--key-length-bytes", "32")
 CONNECTIONS = 16
 
 
 def measure(home: Path, rate: int, seconds: int) -> list[float]:
-    """Return how long each request took, in milliseconds, the shortest first."""
+    """Return the sorted latencies in milliseconds."""
     create_home(home, admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"])
-    process(home, ALICE, *KEY, "--attributes", "encrypt=true", "decrypt=true")
-    process(home, ALICE, "xks", "--listen", "0")
-    known = json.loads((home / "xks/serve.json").read_bytes())["variables"]
-    given = json.loads(Path(known["XKS_PROXY_CREDENTIALS"]).read_bytes())["XksProxyAuthenticationCredential"]
+    proxy = Running(home)
+    proxy.add_key("orders")
+    given = proxy.store()["XksProxyAuthenticationCredential"]
     key = Credentials(given["AccessKeyId"], given["RawSecretAccessKey"])
-    url = f"{known['XKS_PROXY_URI_ENDPOINT']}{known['XKS_PROXY_URI_PATH']}/keys/orders"
     encrypt = {**ENCRYPT, "plaintext": b64encode(bytes(32)).decode()}
 
-    with Client(verify=ssl.create_default_context(cafile=known["XKS_PROXY_CA"]), trust_env=False) as client:
+    with Client(verify=ssl.create_default_context(cafile=proxy.variables["XKS_PROXY_CA"]), trust_env=False) as client:
 
         def ask(operation: str, fields: dict[str, object]) -> dict[str, str]:
-            request = signed(key, f"{url}/{operation}", fields)
+            request = signed(key, f"{proxy.url}/keys/orders/{operation}", fields)
             answer = client.post(request.url, headers=dict(request.headers), content=request.body)
             answer.raise_for_status()
             return dict(answer.json())
@@ -66,7 +62,6 @@ def measure(home: Path, rate: int, seconds: int) -> list[float]:
 
 
 def main() -> None:
-    """Measure, and print a line."""
     rate, seconds = map(int, (sys.argv[1:] + ["100", "10"][len(sys.argv) - 1 :])[:2])
     with tempfile.TemporaryDirectory() as folder:
         home = Path(folder) / "home"

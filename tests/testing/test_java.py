@@ -12,7 +12,7 @@ from pathlib import Path
 import forking
 import pytest
 from cli.command import ALICE
-from examples.projects import EXAMPLES, libraries, needs_maven
+from examples.projects import libraries, needs_maven
 from server.daemon import is_alive, sockets, until
 from short_lived import QUICK_START, compile_java
 
@@ -180,7 +180,7 @@ def test_an_aws_endpoint_creates_an_active_cluster(machine: Machine, classes: Pa
 @needs_maven
 def test_testng_gets_an_hsm_per_test(machine: Machine, tmp_path: Path) -> None:
     jars = libraries(HERE / "frameworks", machine.environment)
-    compiled([HERE / "frameworks" / "EachTest.java"], tmp_path, libraries=jars)
+    compile_java([HERE / "frameworks" / "EachTest.java"], tmp_path, libraries=jars)
     classpath = ":".join(map(str, [jar_path(), tmp_path, *jars]))
     ran = java(machine, classpath, "org.testng.TestNG", "-d", str(tmp_path / "report"), "-testclass", "EachTest")
     assert re.search("Total tests run: 3, Passes: 2, Failures: 1, Skips: 0", ran.stdout), ran

@@ -8,8 +8,7 @@ from typing import Any
 from cli.command import run
 
 from aws.customer import Customer
-from aws.kms import refused
-from aws.test_kms_access import NOTHING, OTHERS, OWNERS, policy, user
+from aws.kms import NOTHING, OTHERS, OWNERS, encrypt, metadata, policy, refused, user
 
 SHARED, BOTH = ["OTHER_ACCOUNTS_VIA_RAM"], ["OTHER_ACCOUNTS_VIA_RAM", "SELF"]
 
@@ -19,7 +18,7 @@ def new_arn(kms: Any, **given: Any) -> str:
 
 
 def share(region: Customer, arn: str, *accounts: str) -> str:
-    """Run the command, and return its refusal."""
+    """Run ``hsmbridge aws share-key`` and return its error message."""
     ran = run(region.folder, {}, "aws", "share-key", arn, *accounts)
     assert bool(ran.exit_code) is bool(ran.stderr), ran.stderr
     region.records.refresh()  # as the server does for each request
@@ -30,7 +29,7 @@ def pages(kms: Any, **given: Any) -> list[list[str]]:
     return [[key["KeyArn"] for key in page["Keys"]] for page in kms.get_paginator("list_keys").paginate(**given)]
 
 
-def test_a_share_lets_another_account_use_a_key_until_it_is_taken_back(region: Customer, kms: Any) -> None:
+def test_a_share_allows_another_account_until_it_is_removed(region: Customer, kms: Any) -> None:
     arn, others = new_arn(kms, MultiRegion=True), region.client("kms", account=OTHERS)
     assert not share(region, arn, OTHERS)
     blob = others.generate_data_key(KeyId=arn, KeySpec="AES_256")["CiphertextBlob"]
@@ -39,7 +38,7 @@ def test_a_share_lets_another_account_use_a_key_until_it_is_taken_back(region: C
     denying = policy(OWNERS, {"Effect": "Deny", "Principal": user("root", OTHERS), "Action": "kms:Encrypt"})
     kms.put_key_policy(KeyId=arn, Policy=json.dumps(denying))
     for attempt in (
-        lambda: others.encrypt(KeyId=arn, Plaintext=b"x"),
+        lambda: encrypt(others, arn),
         lambda: others.create_grant(KeyId=arn, GranteePrincipal=user("root", OTHERS)["AWS"], Operations=["Decrypt"]),
         lambda: region.client("kms", account=OTHERS, user="idle", policy=NOTHING).decrypt(CiphertextBlob=blob),
         lambda: region.client("kms", account="777788889999").decrypt(CiphertextBlob=blob),
@@ -53,7 +52,7 @@ def test_a_share_lets_another_account_use_a_key_until_it_is_taken_back(region: C
     assert pages(others, ResourceOwners=SHARED) == [[]]
 
 
-def test_a_shared_key_has_a_second_policy_that_nobody_sets(region: Customer, kms: Any) -> None:
+def test_a_shared_key_has_a_second_read_only_policy(region: Customer, kms: Any) -> None:
     key = {"KeyId": new_arn(kms)}
     with refused("NotFoundException"):
         kms.get_key_policy(**key, PolicyName="AWS_RAM")
@@ -87,7 +86,7 @@ def test_shared_keys_are_listed_on_request_after_the_own_ones(region: Customer, 
 
 def test_only_customers_keys_are_shared_and_only_with_other_accounts(region: Customer, kms: Any) -> None:
     arn = new_arn(kms)
-    for wrong in (arn.rpartition("/")[2], kms.describe_key(KeyId="alias/aws/s3")["KeyMetadata"]["Arn"]):
+    for wrong in (arn.rpartition("/")[2], metadata(kms, "alias/aws/s3")["Arn"]):
         assert "There is no customer managed key" in share(region, wrong, OTHERS)
     for account in ("111122223333", "4444"):
         assert "Name other accounts" in share(region, arn, account)

@@ -1,4 +1,4 @@
-"""S3, as far as a client needs it that stores small objects."""
+"""Just enough of S3 for a client that stores small objects."""
 
 from __future__ import annotations
 
@@ -9,11 +9,7 @@ from threading import Thread
 
 
 class Objects(ThreadingHTTPServer):
-    """A server at loopback that believes everybody.
-
-    Attributes:
-        kept: each object by its path, with its metadata.
-    """
+    """A loopback server without authentication. ``kept`` has each object and its metadata by path."""
 
     def __init__(self) -> None:
         super().__init__(("127.0.0.1", 0), _Request)
@@ -46,12 +42,11 @@ class _Request(BaseHTTPRequestHandler):
         self.wfile.write(body)
 
     def log_message(self, *_: object) -> None:
-        """Say nothing."""
+        """Log nothing."""
 
 
 @contextmanager
 def serving_objects() -> Iterator[Objects]:
-    """Run a server as long as the block lasts."""
     with Objects() as server:
         Thread(target=server.serve_forever).start()
         try:
