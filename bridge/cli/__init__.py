@@ -19,7 +19,7 @@ from bridge.privacy import hide_variables
 click.Context.formatter_class = Help
 
 _JAVA = ("java", "jarsigner", "keytool")
-"""Verbs whose JVM reads the variables of its start again, if its character set lacks characters of a password."""
+"""These verbs keep their variables: the JVM reads them again if its character set cannot hold a password."""
 
 
 _ENVIRONMENT = environment(
@@ -29,7 +29,7 @@ _ENVIRONMENT = environment(
 
 
 class _Command(Verbs):
-    """The verbs, whose refusals become one line on standard error and exit code 1."""
+    """The top-level group. It reports a refusal in one line on standard error, with exit code 1."""
 
     @override
     def make_context(self, *args: Any, **extra: Any) -> click.Context:
@@ -40,7 +40,7 @@ class _Command(Verbs):
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
-        # Now, because importing the verb's module takes a while.
+        # Hide them first, because importing the verb's module takes a while.
         if args[0] not in _JAVA:
             hide_variables()
         return super().resolve_command(ctx, args)
@@ -53,7 +53,7 @@ class _Command(Verbs):
         except (click.ClickException, click.exceptions.Exit, click.Abort):
             raise
         except Exception as error:
-            # Imported only now, so that help and usage errors need neither the engine nor JPype.
+            # Imported late, so that help and usage errors load neither the engine nor JPype.
             from bridge.cli.json_envelope import message_of
 
             message = message_of(error)
@@ -77,22 +77,22 @@ def cli() -> None:
           -dname CN=signer -keystore keys.p12 -storetype CloudHSM
 
     login, logout, interactive, cluster, user, quorum, key and crypto are the commands of cloudhsm-cli, with the same
-    options and answers. `hsmbridge VERB --help` explains a verb and its variables.
+    options and output. `hsmbridge VERB --help` explains a verb and its variables.
 
-    On a terminal, hsmbridge asks for what the environment does not say.
+    On a terminal, hsmbridge prompts for names and passwords that are not in the environment.
 
     Exit codes:
       0  done
       1  refused; the reason is on standard error
       2  wrong usage
       74 the output could not be written
-    keytool, jarsigner and java end with the exit code of the tool or program.
+    keytool, jarsigner and java return the exit code of the tool or program.
     """
 
 
 def main() -> None:
-    """Run the command line of this process and end it with the exit code."""
-    # Libraries warn programmers, such as of old keys and certificates. Users read what is refused, and why.
+    """Run the command line and exit."""
+    # Library warnings, such as those about old keys, are meant for programmers and not for users.
     if not sys.warnoptions:
         warnings.simplefilter("ignore")
     with watched_output():

@@ -1,4 +1,4 @@
-"""What a script does with the command line that AWS's tools do not: for the report and the strict mode."""
+"""Record uses of commands and options that AWS's tools lack, for the report and strict mode."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from bridge.engine.strictness import strictness_from_env, use_addition
 from bridge.store.home import home_strictness, require_home
 from bridge.store.use_counts import Uses
 
-_OWN = {
+_ADDITION_OF = {
     **dict.fromkeys(("keys", "certificate", "audit"), "own-commands"),
     **dict.fromkeys(("cluster list", "cluster add-hsm", "cluster remove-hsm"), "own-commands"),
     **dict.fromkeys(("cluster backup", "cluster clone"), "backup-by-order"),
@@ -26,38 +26,40 @@ _OWN = {
     "key import masked-object": "key-files",
     **dict.fromkeys(("cluster create", "cluster restore", "cluster stop-hsm", "cluster start-hsm"), None),
 }
-"""The rows of commands and of whole verbs; None for those that only make an HSM for tests, or let it fail."""
+"""The addition for each command or whole verb. None: it only creates a test HSM or makes one fail."""
 
 
 def note_command(hsm: Session | Path) -> None:
-    """Record the command that runs, in a session or a home, before it does anything; the strict mode may refuse it."""
+    """Record the current command in a session or a home, before it runs. Strict mode may refuse it."""
     context = click.get_current_context()
     command = context.command_path.removeprefix(context.find_root().command_path).strip()
     verb, encoding = command.partition(" ")[0], context.params.get("encoding")
-    if name := _OWN.get(command) or _OWN.get(verb):
-        _use(hsm, name, command, f"unrecognized subcommand '{context.info_name}'")
-    elif verb in COMMANDS and command not in _OWN:
+    if name := _ADDITION_OF.get(command) or _ADDITION_OF.get(verb):
+        _record(hsm, name, command, f"unrecognized subcommand '{context.info_name}'")
+    elif verb in COMMANDS and command not in _ADDITION_OF:
         if encoding in ("masked-object", "pkcs11-provider-pem"):
-            _use(hsm, "key-files", f"--encoding {encoding}", f"invalid value '{encoding}' for '--encoding <ENCODING>'")
+            _record(
+                hsm, "key-files", f"--encoding {encoding}", f"invalid value '{encoding}' for '--encoding <ENCODING>'"
+            )
         for option in ("home", "endpoint", "as_admin"):
             if context.params.get(option) or f"{connection.__name__}.{option}" in context.meta:
-                _use(hsm, "own-options", f"--{option.replace('_', '-')}")
+                _record(hsm, "own-options", f"--{option.replace('_', '-')}")
 
 
 def note_login(session: Session) -> None:
-    """Record that a command of cloudhsm-cli has logged in by other means than AWS's variables."""
+    """Record a login of a cloudhsm-cli command that did not use AWS's variables."""
     if not os.environ.get("CLOUDHSM_PIN"):
-        _use(session, "own-options", "a login without CLOUDHSM_PIN")
+        _record(session, "own-options", "a login without CLOUDHSM_PIN")
 
 
 def note_sdk3(cluster: Cluster) -> None:
-    """Record a tool of client SDK 3; the strict mode refuses it on other HSMs than hsm1.medium."""
+    """Record the use of a client SDK 3 tool. Strict mode allows it only on hsm1.medium."""
     name = "sdk3" if cluster.all()[0].profile.hsm_type is HsmType.HSM1_MEDIUM else "sdk3-tools"
-    _use(cluster.home, name, str(click.get_current_context().info_name))
+    _record(cluster.home, name, str(click.get_current_context().info_name))
 
 
-def _use(hsm: Session | Path, name: str, detail: str, unknown: str = "") -> None:
-    """Record an addition; ``unknown`` is how cloudhsm-cli says that it lacks a word, which is wrong usage there."""
+def _record(hsm: Session | Path, name: str, detail: str, usage_error: str = "") -> None:
+    """Record an addition. ``usage_error`` is cloudhsm-cli's message for the word that it lacks."""
     try:
         if isinstance(hsm, Path):
             require_home(hsm)
@@ -66,7 +68,7 @@ def _use(hsm: Session | Path, name: str, detail: str, unknown: str = "") -> None
         else:
             hsm.use_addition(name, detail)
     except HsmError as error:
-        if unknown and error.code is ADDITIONS[name].code:
-            raise click.UsageError(f"{unknown}. {error.message}") from None
-        if isinstance(hsm, Path):  # a daemon of an older release records nothing, and does the work all the same
+        if usage_error and error.code is ADDITIONS[name].code:
+            raise click.UsageError(f"{usage_error}. {error.message}") from None
+        if isinstance(hsm, Path):  # a daemon of an older release records nothing, but still runs the command
             raise

@@ -28,8 +28,9 @@ _POLL_SECONDS = 0.5
 def audit() -> None:
     """Show the audit log of an HSM, or check that nobody changed it.
 
-    The log has every login, every change of a user, a key or a setting, and every refusal. It has uses of keys, such as
-    signatures, after `hsmbridge configure --enable-audit-crypto`. It cannot be switched off, and holds no secrets.
+    The log records every login, every change to a user, key or setting, and every refusal. After `hsmbridge configure
+    --enable-audit-crypto` it also records key uses, such as signatures. It cannot be switched off, and holds no
+    secrets.
 
     Example:
       hsmbridge audit show
@@ -39,17 +40,11 @@ def audit() -> None:
 
 @home_command(audit, where=hsm_options)
 @click.option("--hsm", metavar="HSM", help="Identifier or address of an HSM of a cluster; by default the first.")
-@click.option("--json", "as_json", is_flag=True, help="Print one JSON object a line, with more fields.")
-@click.option(
-    "--since",
-    metavar="NUMBER",
-    type=click.IntRange(0, 2**63 - 1),
-    default=0,
-    help="Begin with this sequence number.",
-)
+@click.option("--json", "as_json", is_flag=True, help="Print one JSON object per line, with more fields.")
+@click.option("--since", metavar="NUMBER", type=click.IntRange(0, 2**63 - 1), default=0, help="First sequence number.")
 @click.option("--follow", is_flag=True, help="Print new records too, until Ctrl-C.")
 def show(hsm: str | None, as_json: bool, since: int, follow: bool) -> None:
-    """Print the log as CloudWatch shows the real one. Times are UTC.
+    """Print the log in the format of CloudWatch. Times are UTC.
 
     You need no login, only access to the HSM's folder. Each HSM of a cluster has its own log. To check that nobody
     changed the logs, use `audit verify`.
@@ -59,22 +54,22 @@ def show(hsm: str | None, as_json: bool, since: int, follow: bool) -> None:
       hsmbridge audit show --json --since 100
       hsmbridge audit show --json --follow | jq 'select(.response != 0)'
     """
-    # Ctrl-C is how --follow is meant to end.
+    # Ctrl-C is the normal way to end --follow.
     with suppress(KeyboardInterrupt):
         note_command(home := hsm_home())
         folder = select_hsm(hsm, ((each.membership, each.folder) for each in devices(home))) if hsm else home
         pause = partial(time.sleep, _POLL_SECONDS) if follow else None
         for record in read_audit(home, since, pause, folder):
-            click.echo(json.dumps(_fields(record)) if as_json else format_record(record))
+            click.echo(json.dumps(_record_json(record)) if as_json else format_record(record))
 
 
 @home_command(audit, None, "HSMBRIDGE_PASSPHRASE", where=hsm_options)
 @click.option("--json", "as_json", is_flag=True, help="Print JSON, in the envelope of the other verbs.")
 def verify(as_json: bool) -> None:
-    """Check that no record of the log was changed, removed, added or moved; in a cluster, of all logs.
+    """Check that no record was changed, removed, added or moved, in the log of every HSM.
 
-    If one was, the exit code is 1, and the message names the first wrong record. docs/security.md says what the check
-    cannot find.
+    If one was, the exit code is 1, and the message names the first wrong record. docs/security.md lists the limits of
+    this check.
 
     Example:
       hsmbridge audit verify
@@ -89,8 +84,7 @@ def verify(as_json: bool) -> None:
             click.echo(f"The audit log of {printable(home)} is intact: {count} records.")
 
 
-def _fields(record: Record) -> dict[str, object]:
-    """Return a record for JSON."""
+def _record_json(record: Record) -> dict[str, object]:
     event = record.event
     return {
         "time": event_time(event).isoformat(timespec="microseconds"),
@@ -105,11 +99,7 @@ def _fields(record: Record) -> dict[str, object]:
         "log-type": event.opcode.log_type.name,
         "actor": event.actor and brief_user(event.actor),
         "user": event.user and brief_user(event.user),
-        "key-reference": _reference(event.key),
-        "public-key-reference": _reference(event.public_key),
-        "by-key-reference": _reference(event.by),
+        "key-reference": reference(event.key) if event.key else None,
+        "public-key-reference": reference(event.public_key) if event.public_key else None,
+        "by-key-reference": reference(event.by) if event.by else None,
     }
-
-
-def _reference(handle: int) -> str | None:
-    return reference(handle) if handle else None

@@ -35,7 +35,7 @@ _PREPARE = rf"""
 # An HSM, with an admin and a crypto user.
 hsmbridge init
 
-# A small certificate authority, made with the plain JDK. Those who verify know only its certificate.
+# A small certificate authority, made with the plain JDK. Verifiers need only its certificate.
 keytool -genkeypair -alias ca -keyalg EC -groupname secp256r1 -dname "CN=Demo CA" -validity 3650 \
     -ext bc:critical -ext KU:critical=keyCertSign {_CA}
 keytool -exportcert -rfc -alias ca -file ca.pem {_CA}
@@ -45,7 +45,7 @@ keytool -importcert -noprompt -alias ca -file ca.pem -keystore ca-trust.p12 -sto
 javac -d classes Hello.java
 jar --create --file hello.jar --main-class Hello -C classes .
 
-# The keystore file for the HSM's keys holds only certificates. First comes the CA's.
+# The keystore file for the HSM's keys holds only certificates. Add the CA's first.
 hsmbridge keytool -importcert -noprompt -alias ca -file ca.pem \
     {_STORE}
 """
@@ -99,12 +99,12 @@ def demo(keep: Path | None) -> None:
         walk.set_secrets("HSMBRIDGE_ADMIN_PASSWORD", "HSM_PASSWORD", "KEYSTORE_PASSWORD", "CA_PASSWORD")
         walk.run(_PREPARE)
         for key, kind, algorithm in _KEYS:
-            walk.run(_SIGN.format(key=key, kind=kind, algorithm=algorithm), must_say="jar verified.")
+            walk.run(_SIGN.format(key=key, kind=kind, algorithm=algorithm), expected_line="jar verified.")
         walk.run(_LIST)
         if keep:
             write_login(folder / LOGIN, walk.variables)
             click.echo(
-                f"\nEverything is in {printable(folder)}. To go on there: `cd {for_shell(folder)} && . ./env.sh`"
+                f"\nEverything is in {printable(folder)}. To continue there: `cd {for_shell(folder)} && . ./env.sh`"
             )
     click.echo("\nBoth jars were signed inside the HSM and verified outside.")
 
@@ -125,10 +125,10 @@ def _folder(keep: Path | None) -> Iterator[Path]:
 
 
 class Walkthrough:
-    """Commands that run in one folder, with variables of their own."""
+    """Runs and shows commands in one folder, with their own environment."""
 
     def __init__(self, folder: Path, environment: Mapping[str, str]) -> None:
-        """Show the folder and the variables; the HSM is in the subfolder ``hsm``."""
+        """Print the folder and the variables. The HSM goes into the subfolder ``hsm``."""
         self._folder = folder
         self._jdk = find_jdk()
         self.variables = {"HSMBRIDGE_HOME": str(folder / "hsm"), **environment}
@@ -142,11 +142,11 @@ class Walkthrough:
         for variable in variables:
             click.echo(f'$ export {variable}="$(openssl rand -hex 12)"')
 
-    def run(self, script: str, *, must_say: str = "") -> None:
-        """Run commands, one a line; refuse to go on when one fails, or the last does not print the line ``must_say``.
+    def run(self, script: str, *, expected_line: str = "") -> None:
+        """Run one command per line; raise if one fails, or if the last does not print ``expected_line``.
 
-        ``hsmbridge`` is this very program, the others are the JDK's. A backslash at the end continues a line. Lines
-        that begin with ``#`` are for the reader.
+        ``hsmbridge`` is this program; all others are the JDK's. A backslash continues a line, and ``#`` starts a
+        comment.
         """
         output = command = ""
         for line in re.split(r"(?<!\\)\n", script.rstrip("\n")):
@@ -155,13 +155,13 @@ class Walkthrough:
                 continue
             click.echo(f"$ {line}")
             command = re.sub(r"\\\n *", "", line)
-            output = self._output(command)
+            output = self._run_pipeline(command)
             click.echo(output, nl=False)
-        if must_say and must_say not in output.splitlines():
-            raise HsmError(ReturnCode.FUNCTION_FAILED, f"`{command}` did not say {must_say!r}.")
+        if expected_line and expected_line not in output.splitlines():
+            raise HsmError(ReturnCode.FUNCTION_FAILED, f"`{command}` did not print {expected_line!r}.")
 
-    def _output(self, command: str) -> str:
-        """Run a pipeline, one part after the other, and return what it prints, also on standard error."""
+    def _run_pipeline(self, command: str) -> str:
+        """Run the parts of a pipeline in turn, and return the output, including standard error."""
         piped, printed = b"", b""
         # This terminal may be logged in to a container.
         others = {name: value for name, value in os.environ.items() if not name.startswith(("HSMBRIDGE_", "CLOUDHSM_"))}
@@ -182,7 +182,6 @@ class Walkthrough:
             piped, printed = run.stdout, printed + (run.stdout if last else run.stderr)
             if run.returncode:
                 click.echo(printed, nl=False)
-                raise HsmError(
-                    ReturnCode.FUNCTION_FAILED, f"`{shlex.join(part)}` failed with exit code {run.returncode}."
-                )
+                message = f"`{shlex.join(part)}` failed with exit code {run.returncode}."
+                raise HsmError(ReturnCode.FUNCTION_FAILED, message)
         return printed.decode()

@@ -1,4 +1,4 @@
-"""Files that commands read and write; a file that cannot be is a refusal."""
+"""Read and write the files that commands name, and turn I/O errors into refusals."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from bridge.text import MAX_FILE_BYTES, MAX_TEXT_BYTES, base64_bytes, decode_tex
 
 
 def read(path: Path, largest: int = MAX_TEXT_BYTES) -> bytes:
-    """Return what a file holds, as :func:`bridge.text.file_bytes` does."""
+    """Return a file's content, as :func:`bridge.text.file_bytes` does."""
     try:
         return file_bytes(path, largest)
     except OSError as error:
@@ -24,7 +24,7 @@ def read(path: Path, largest: int = MAX_TEXT_BYTES) -> bytes:
 
 
 def write(path: Path, data: bytes, *, private: bool = False) -> None:
-    """Write a file, in place of one that is there; only its owner can read a private one."""
+    """Create or replace a file. Only its owner can read a ``private`` one."""
     try:
         if is_device(path):
             path.write_bytes(data)
@@ -36,11 +36,11 @@ def write(path: Path, data: bytes, *, private: bool = False) -> None:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{path} cannot be written: {error.strerror}.") from None
 
 
-def given_bytes(option: str, text: str | None, path: Path | None, *, random: bool = False) -> bytes:
-    """Return what an option such as ``--data`` says in Base64, or the file that its form with ``-path`` names.
+def option_bytes(option: str, text: str | None, path: Path | None, *, random: bool = False) -> bytes:
+    """Return the bytes of a Base64 option such as ``--data``, or of the file that ``--data-path`` names.
 
-    ``random`` bytes are a signature or encrypted, so they are never text by chance, and their Base64 is never
-    hexadecimal digits. A file may then hold them in Base64 too, and both forms may be hexadecimal.
+    ``random`` bytes, such as a signature or ciphertext, never look like text by chance. So their file may also hold
+    Base64, and both forms may be hexadecimal.
     """
     if (text is None) is (path is None):
         raise click.UsageError(f"Give either {option} or {option}-path.")
@@ -48,16 +48,15 @@ def given_bytes(option: str, text: str | None, path: Path | None, *, random: boo
         data = read(path, MAX_FILE_BYTES)
         if random:
             with suppress(ValueError):
-                return _printed(decode_text(data))
+                return _decode_hex_or_base64(decode_text(data))
         return data
     try:
-        return _printed(text or "") if random else base64_bytes(text or "")
+        return _decode_hex_or_base64(text or "") if random else base64_bytes(text or "")
     except ValueError:
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"What {option} gives is not Base64.") from None
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"The value of {option} is not Base64.") from None
 
 
-def _printed(text: str) -> bytes:
-    """Return random bytes that a tool printed in hexadecimal or in Base64; raises ValueError."""
+def _decode_hex_or_base64(text: str) -> bytes:
     with suppress(ValueError):
         return hex_bytes(text)
     return base64_bytes(text)

@@ -1,4 +1,4 @@
-"""The layout of help, with its examples and the variables of the environment."""
+"""Help pages: their layout, generated examples, and the list of environment variables."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from bridge.overriding import override
 SETTINGS: dict[str, Any] = {"max_content_width": 100, "help_option_names": ["-h", "--help"]}
 
 _TABLE = re.compile(r"(?:\A|(?<=\n\n))(?=\S.*\n +\S)")
-"""A paragraph whose second line is indented begins here."""
+"""Matches the start of a paragraph whose second line is indented."""
 
 _EXAMPLE = re.compile(r"Example:\n((?: +.*\n?)+)")
 
 _WIDTH = 90
-_CONTINUED = " \\\n      "
+_LINE_CONTINUATION = " \\\n      "
 
 _VALUES = {
     "--certificate-reference": "0x01",
@@ -49,13 +49,13 @@ _VALUES = {
     "NAME": "alice",
     "TIME": "7d",
 }
-"""What stands for options and arguments in examples; for others it is their first choice, or the word of their help."""
+"""Example values of options and arguments. Others get their first choice, or their placeholder."""
 
-_USUAL = ("--data", "--signature-path", "--public-attributes", "--private-attributes")
-"""Options that examples have too, although something else may take their place."""
+_EXAMPLE_OPTIONS = ("--data", "--signature-path", "--public-attributes", "--private-attributes")
+"""Options that appear in examples although they are not required."""
 
 _RSA_KEKS = {"--wrapping-filter": "attr.label=kek-pub", "--filter": "attr.label=kek-priv"}
-_OF_COMMANDS: Mapping[str, Mapping[str, str]] = {
+_COMMAND_VALUES: Mapping[str, Mapping[str, str]] = {
     "generate-symmetric generic-secret": {"--label": "secret"},
     "generate-asymmetric-pair ml-dsa": {"--public-label": "mldsa-pub", "--private-label": "mldsa-priv"},
     "wrap": {"--path": "data.wrapped"},
@@ -70,23 +70,22 @@ _OF_COMMANDS: Mapping[str, Mapping[str, str]] = {
     **{f"{verb} {name}": _RSA_KEKS for verb in ("wrap", "unwrap") for name in ("rsa-aes", "rsa-oaep", "rsa-pkcs")},
     **{command: {"--username": "bob"} for command in ("user create", "user delete", "key share", "key unshare")},
 }
-"""What stands for options in the examples of a group or a command, so that each has a key or a user that the docs or
-another example makes; an option with nothing is left out."""
+"""Example values for one group or command, so that each example finds its key or user. An empty value is omitted."""
 
-_FIRST = {"sign": "rsa-pkcs", "verify": "rsa-pkcs", "wrap": "aes-no-pad", "unwrap": "aes-no-pad"}
-"""Whose example a group has, if it is not that of its first command."""
+_GROUP_EXAMPLES = {"sign": "rsa-pkcs", "verify": "rsa-pkcs", "wrap": "aes-no-pad", "unwrap": "aes-no-pad"}
+"""The command whose example a group shows, if that is not its first command."""
 
 
 class Help(click.HelpFormatter):
-    """Leaves the lines of examples and tables as they are, for which click wants a mark in front of each."""
+    """Keeps the line breaks of examples and tables, which click would otherwise rewrap."""
 
     @override
     def write_text(self, text: str) -> None:
         super().write_text(_TABLE.sub("\b\n", text))
 
 
-class Helping(click.Group):
-    """A group that takes ``help COMMAND`` for ``COMMAND --help``, as cloudhsm-cli does."""
+class HelpGroup(click.Group):
+    """A group that accepts ``help COMMAND`` for ``COMMAND --help``, as cloudhsm-cli does."""
 
     @override
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
@@ -94,7 +93,7 @@ class Helping(click.Group):
 
 
 class Command(click.Command):
-    """A command whose help always has an example: that of its text, or else the command with what it requires."""
+    """A command whose help always has an example: from its docstring, or else built from its required options."""
 
     @override
     def format_help_text(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
@@ -105,23 +104,23 @@ class Command(click.Command):
                 formatter.write_text(f"Example:\n{self.example(ctx)}")
 
     def example(self, ctx: click.Context) -> str:
-        """Return the indented lines of the example; a group's is that of its first command."""
+        """Return the indented lines of the example. A group uses that of its first command."""
         if found := _EXAMPLE.search(inspect.cleandoc(self.help or "")):
             return found[1]
         if isinstance(self, click.Group) and not self.invoke_without_command:
-            name = _FIRST.get(str(self.name)) or self.list_commands(ctx)[0]
+            name = _GROUP_EXAMPLES.get(str(self.name)) or self.list_commands(ctx)[0]
             first = self.commands[name]
             return first.example(click.Context(first, ctx, name)) if isinstance(first, Command) else ""
         # An option stays on one line with its value.
-        words = " ".join(part.replace(" ", "\xa0") for part in (f"  {ctx.command_path}", *self._required(ctx)))
-        return _CONTINUED.join(textwrap.wrap(words, _WIDTH, break_on_hyphens=False)).replace("\xa0", " ")
+        words = " ".join(part.replace(" ", "\xa0") for part in (f"  {ctx.command_path}", *self._example_arguments(ctx)))
+        return _LINE_CONTINUATION.join(textwrap.wrap(words, _WIDTH, break_on_hyphens=False)).replace("\xa0", " ")
 
-    def _required(self, ctx: click.Context) -> Iterator[str]:
+    def _example_arguments(self, ctx: click.Context) -> Iterator[str]:
         group, command = ("", *ctx.command_path.split())[-2:]
-        own = {**_OF_COMMANDS.get(group, {}), **_OF_COMMANDS.get(f"{group} {command}", {})}
+        own = {**_COMMAND_VALUES.get(group, {}), **_COMMAND_VALUES.get(f"{group} {command}", {})}
         for parameter in self.params:
             name = parameter.opts[0] if isinstance(parameter, click.Option) else ""
-            if own.get(name, parameter.required or name in _USUAL):
+            if own.get(name, parameter.required or name in _EXAMPLE_OPTIONS):
                 word = parameter.make_metavar(ctx)
                 value = own.get(name) or _VALUES.get(name or word, word)
                 if isinstance(parameter.type, click.Choice) and value not in parameter.type.choices:
@@ -130,7 +129,7 @@ class Command(click.Command):
 
 
 class CommandGroup(click.Group):
-    """A group of such commands."""
+    """A group whose commands all have an example."""
 
     command_class = Command
 
@@ -140,23 +139,23 @@ _MEANINGS = {
     "HSMBRIDGE_HOST": "HOST or HOST:PORT at which others reach this server; by default localhost",
     "HSMBRIDGE_PASSPHRASE": "the passphrase of the HSM's master key, if it has one",
     "HSMBRIDGE_BACKUP_PASSPHRASE": "the passphrase of the backup",
-    "HSMBRIDGE_CLUSTERS": "homes of further clusters: identifier=folder, several separated by colons",
+    "HSMBRIDGE_CLUSTERS": "homes of other clusters, each as identifier=folder, separated by colons",
     "HSMBRIDGE_ENDPOINT": "the daemon that has the HSM, instead of a folder",
     "HSMBRIDGE_TLS_CA_DATA": "the certificate of that daemon's CA, in Base64 or PEM",
     "HSMBRIDGE_AS_AWS": "true: refuse what AWS is known to refuse; limits: apply its limits too",
-    "HSMBRIDGE_ANY_PRINCIPAL": "true: policies and grants may name users and roles that are not there",
-    "HSMBRIDGE_RATE": "production's requests a second",
+    "HSMBRIDGE_ANY_PRINCIPAL": "true: policies and grants may name users and roles that do not exist",
+    "HSMBRIDGE_RATE": "requests per second in production",
     "HSMBRIDGE_REPORT": "the file for the report in JSON",
     "HSMBRIDGE_CONFIG": "the configuration file",
     "HSMBRIDGE_APPROVAL_FILE": "the file in which approvers sign, for a key that needs approvals",
     "CLOUDHSM_ROLE": "admin or crypto-user: the role to log in with",
-    "CLOUDHSM_PIN": "user:password to log in with; counts more than the next three",
+    "CLOUDHSM_PIN": "user:password to log in with; overrides the next three",
     "HSM_USER": "the crypto user",
     "HSM_PASSWORD": "the crypto user's password",
     "HSMBRIDGE_ADMIN_PASSWORD": "the password of the user admin",
     "HSMBRIDGE_NEW_PASSWORD": "the password that a command sets",
     "HSMBRIDGE_SOURCE_PASSWORD": "the password of FILE; it may be empty",
-    "HSMBRIDGE_KEY_PASSWORD": "the passwords of keys in FILE that have their own, one a line",
+    "HSMBRIDGE_KEY_PASSWORD": "the passwords of keys in FILE that have their own, one per line",
     "HSMBRIDGE_KEYSTORE_PASSWORD": "the password of the keystore file, 6 characters or more",
     "JAVA_HOME": "the JDK; by default the one on the PATH",
     "TMPDIR": "the folder of temporary HSMs",
@@ -164,6 +163,6 @@ _MEANINGS = {
 
 
 def environment(*names: str) -> str:
-    """Return the last part of a command's help: what these variables are for."""
+    """Return the last section of a help page, which explains these variables."""
     width = max(map(len, names))
     return "\n".join(["", "Environment:", *(f"  {name:{width}}  {_MEANINGS[name]}" for name in names)])

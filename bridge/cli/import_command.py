@@ -1,9 +1,8 @@
-"""``hsmbridge import``.
+"""``hsmbridge import``: move keys from other programs' files into the HSM.
 
-Everything is read, decrypted and checked before anything changes. Then the keystore file is written under another name,
-the keys are committed in one transaction, and the file gets its name. A failure before the commit leaves no trace; if
-the last step fails, the keys are deleted again. The same command completes an import that was killed after the commit:
-it recognises the keys, and adds the certificates. A daemon takes many keys in several transactions.
+Everything is read, decrypted and checked first. Then the keystore file is written under a temporary name, the keys are
+committed in one transaction (several through a daemon), and the file is renamed. If that fails, the keys are deleted
+again. If the import is killed after the commit, the next run recognises the keys and adds the certificates.
 """
 
 from __future__ import annotations
@@ -21,8 +20,8 @@ from bridge.cli.connection import connection, connection_options
 from bridge.cli.help import environment
 from bridge.cli.import_formats import Passwords, Progress, Source, SourceKey, diagnosis, read, unreadable
 from bridge.cli.import_formats.certificates import by_subject, chain_from
-from bridge.cli.import_formats.entries import distinct, public_key_of
-from bridge.cli.keystore_file import adding
+from bridge.cli.import_formats.entries import public_key_of, unique_names
+from bridge.cli.keystore_file import stage_certificates
 from bridge.cli.options import file_option
 from bridge.cli.progress import progress_line
 from bridge.cli.sessions import login_session
@@ -50,23 +49,19 @@ from bridge.quoting import for_shell, printable
 @click.option("--label", help="Label of the one key in FILE; by default its alias, or FILE's name without extension.")
 @file_option("--keystore", text="Keystore file for the certificates; by default NAME.cloudhsm.p12.")
 @click.option("--extractable", is_flag=True, help="Make the keys extractable; by default they are not.")
-@click.option(
-    "--skip-unsupported",
-    "skip",
-    is_flag=True,
-    help="Leave out keys that the HSM cannot hold and certificates that Java cannot use, and import the rest.",
-)
-@click.option("--replace", "anew", is_flag=True, help="Replace certificates that the keystore file has for an alias.")
-def import_(file: Path, label: str | None, keystore: Path | None, extractable: bool, skip: bool, anew: bool) -> None:
+@click.option("--skip-unsupported", "skip", is_flag=True, help="Skip keys and certificates that are not supported.")
+@click.option("--replace", "overwrite", is_flag=True, help="Replace an alias's certificates in the keystore file.")
+def import_(
+    file: Path, label: str | None, keystore: Path | None, extractable: bool, skip: bool, overwrite: bool
+) -> None:
     """Import the keys of FILE into the HSM, and its certificates into a CloudHSM keystore file.
 
-    FILE is JKS, JCEKS, PKCS#12, PEM, DER, a key of OpenSSH or an RSAKeyValue of .NET, and has up to 64 MiB. Private
-    keys can be RSA, EC, Ed25519 or ML-DSA keys; secret keys can be for AES, triple DES or HMAC. If FILE has only
-    certificates, also in PKCS#7, they go to their private key in the HSM.
+    FILE is JKS, JCEKS, PKCS#12, PEM, DER, an OpenSSH key or a .NET RSAKeyValue, of up to 64 MiB. Private keys can be
+    RSA, EC, Ed25519 or ML-DSA; secret keys can be AES, triple DES or HMAC. If FILE has only certificates, also in
+    PKCS#7, they are matched to their private key in the HSM.
 
     Either all keys are imported or none. Their aliases become their labels. If the import is interrupted, repeat it.
-    keytool and jarsigner read the keystore file with -storetype CloudHSM. If the file exists, the certificates are
-    added to it.
+    keytool and jarsigner read the keystore file with -storetype CloudHSM. An existing file keeps its entries.
 
     Example:
       hsmbridge import legacy.jks --keystore keys.p12
@@ -76,15 +71,15 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
     keystore = keystore or Path(f"{file.stem}.cloudhsm.p12")
     with login_session() as (session, user), progress_line() as progress:
         content = read(file, Passwords(file), progress)
-        whole = _labelled(file, content, label) if content.keys else _for_keys_of_hsm(session, file, content, label)
-        source, left_out = supported(session, whole, progress, skip=skip)
-        missing = _missing(session, user, source, extractable) if content.keys else []
-        at_once = MAX_ENTRIES if connection().endpoint else len(source.keys)
+        whole = _assign_labels(file, content, label) if content.keys else _match_hsm_keys(session, file, content, label)
+        source, left_out = _supported_entries(session, whole, progress, skip=skip)
+        missing = _missing_keys(session, user, source, extractable) if content.keys else []
+        batch_size = MAX_ENTRIES if connection().endpoint else len(source.keys)
         handles: list[int] = []
-        with adding(keystore, source, replace=anew) as publish:
+        with stage_certificates(keystore, source, replace=overwrite) as publish:
             try:
-                for first in range(0, len(missing), at_once):
-                    handles += _import(session, missing[first : first + at_once], extractable, progress)
+                for first in range(0, len(missing), batch_size):
+                    handles += _import_keys(session, missing[first : first + batch_size], extractable, progress)
                 publish()
             except HsmError:
                 for handle in handles:
@@ -97,13 +92,13 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
         click.echo(f"Left out: {why}")
     for key in source.keys:
         if key.key_type is None and not key.chain:
-            click.echo(_how_to_certify(key.alias, file, keystore, look=not left_out))
+            click.echo(_certificate_advice(key.alias, file, keystore, search=not left_out))
     if not content.keys:
         written = _count(source.certificates, "certificate")
-        click.echo(f"Wrote {written} of {_listed(source.chains)} to {printable(keystore)}.")
+        click.echo(f"Wrote {written} of {_quoted_list(source.chains)} to {printable(keystore)}.")
         return
-    if there := len(source.keys) - len(handles):
-        click.echo(f"{_count(there, 'key')} of {printable(file)} had been imported before.")
+    if existing := len(source.keys) - len(handles):
+        click.echo(f"{_count(existing, 'key')} of {printable(file)} had been imported before.")
     if source.certificates:
         click.echo(f"Wrote {_count(source.certificates, 'certificate')} to {printable(keystore)}.")
     click.echo(
@@ -111,10 +106,10 @@ def import_(file: Path, label: str | None, keystore: Path | None, extractable: b
     )
 
 
-def _how_to_certify(alias: str, file: Path, keystore: Path, *, look: bool) -> str:
+def _certificate_advice(alias: str, file: Path, keystore: Path, *, search: bool) -> str:
     label, into = f"--label {for_shell(alias)}", f"--keystore {for_shell(keystore)}"
     beside = (file.with_name(name) for name in (f"{file.stem}.crt", f"{file.stem}.cer", "fullchain.pem"))
-    certificates = next((path for path in beside if look and path != file and os.path.isfile(path)), "FILE")
+    certificates = next((path for path in beside if search and path != file and os.path.isfile(path)), "FILE")
     return (
         f"Key {alias!r} has no certificate from this file, and keytool and jarsigner need one: `hsmbridge import "
         f"{for_shell(certificates)} {label} {into}` adds its certificates, `hsmbridge certificate self-signed {label} "
@@ -122,11 +117,11 @@ def _how_to_certify(alias: str, file: Path, keystore: Path, *, look: bool) -> st
     )
 
 
-def _for_keys_of_hsm(session: Session, file: Path, source: Source, label: str | None) -> Source:
-    """Give the certificates of a file without keys to the private keys in the HSM that they are for."""
+def _match_hsm_keys(session: Session, file: Path, source: Source, label: str | None) -> Source:
+    """Match the certificates of a file without keys to their private keys in the HSM."""
     wanted: Attributes = {Attribute.CLASS: ObjectClass.PRIVATE_KEY, **({Attribute.LABEL: label} if label else {})}
     issuers, keys = by_subject(source.trusted.values()), {}
-    for leaf in sorted(source.trusted.values(), key=lambda found: found.ends):
+    for leaf in sorted(source.trusted.values(), key=lambda found: found.expiry):
         for handle in session.find({**wanted, Attribute.PUBLIC_KEY_INFO: leaf.public_key}):
             if alias := str(session.attributes(handle)[Attribute.LABEL]):
                 keys[alias] = SourceKey(alias, Attribute.PUBLIC_KEY_INFO, leaf.public_key, chain_from(leaf, issuers))
@@ -139,10 +134,10 @@ def _for_keys_of_hsm(session: Session, file: Path, source: Source, label: str | 
     return Source(list(keys.values()), {})
 
 
-def _labelled(file: Path, source: Source, label: str | None) -> Source:
-    source = replace(source, keys=[key for key in source.keys if key.alias == file.stem or not _stands_in(key)])
+def _assign_labels(file: Path, source: Source, label: str | None) -> Source:
+    source = replace(source, keys=[key for key in source.keys if key.alias == file.stem or not _is_placeholder(key)])
     if not source.keys:
-        raise unreadable(file, "it is a CloudHSM keystore file, whose keys only stand in for those in an HSM")
+        raise unreadable(file, "it is a CloudHSM keystore file, whose keys are only placeholders for those in an HSM")
     if label is not None:
         if len(source.keys) > 1:
             raise click.UsageError(f"--label names one key; {file} holds {len(source.keys)}, which keep their aliases.")
@@ -150,12 +145,12 @@ def _labelled(file: Path, source: Source, label: str | None) -> Source:
             raise click.UsageError(f"{file} has a certificate {label!r}: give the key another label.")
         source = replace(source, keys=[replace(source.keys[0], alias=label)])
     # Java allows an empty alias, but its keystore finds no key without a label.
-    (unnamed,) = distinct([file.stem], source.chains)
-    return replace(source, keys=[replace(key, alias=key.alias or unnamed) for key in source.keys])
+    (default_name,) = unique_names([file.stem], source.chains)
+    return replace(source, keys=[replace(key, alias=key.alias or default_name) for key in source.keys])
 
 
-def _missing(session: Session, user: str, source: Source, extractable: bool) -> list[SourceKey]:
-    """Return the keys that no earlier import of the file brought in; refuse if another key has the label of one."""
+def _missing_keys(session: Session, user: str, source: Source, extractable: bool) -> list[SourceKey]:
+    """Return the keys that were not imported before. Refuse if a different key has the label of one."""
     missing = []
     for key in source.keys:
         found = [
@@ -175,10 +170,7 @@ def _missing(session: Session, user: str, source: Source, extractable: bool) -> 
 
 
 def _is_imported(session: Session, present: KeyInfo, user: str, key: SourceKey, extractable: bool) -> bool:
-    """Tell whether a key came from this one: by its public half, or its length and check value.
-
-    A generic secret has no check value: an HMAC tells.
-    """
+    """Return whether the HSM has this very key: compare the public key, or length and check value."""
     try:
         value = import_value(key.template)
     except HsmError:
@@ -186,28 +178,27 @@ def _is_imported(session: Session, present: KeyInfo, user: str, key: SourceKey, 
     expected = value_attributes(value, key.key_type) | {Attribute.TOKEN: True, Attribute.EXTRACTABLE: extractable}
     if present.owner != user or not expected.items() <= present.attributes.items():
         return False
-    if key.key_type is KeyType.GENERIC_SECRET and isinstance(value, bytes):
+    if key.key_type is KeyType.GENERIC_SECRET and isinstance(value, bytes):  # it has no check value
+        code = hmac.digest(value, b"import", "sha256")
         try:
-            session.verify(
-                present.handle, MechanismType.SHA256_HMAC, b"import", hmac.digest(value, b"import", "sha256")
-            )
+            session.verify(present.handle, MechanismType.SHA256_HMAC, b"import", code)
         except HsmError:
             return False
     return True
 
 
-def _import(session: Session, keys: Sequence[SourceKey], extractable: bool, progress: Progress) -> list[int]:
-    current = ""
+def _import_keys(session: Session, keys: Sequence[SourceKey], extractable: bool, progress: Progress) -> list[int]:
+    current, flags = "", {Attribute.TOKEN: True, Attribute.EXTRACTABLE: extractable}
 
     class Templates(Iterable[Attributes]):
-        """Begin anew for each HSM that is asked."""
+        """Can be iterated again for each HSM that the cluster tries."""
 
         def __iter__(self) -> Iterator[Attributes]:
             nonlocal current
             for done, key in enumerate(keys):
                 progress("Importing keys", done, len(keys))
                 current = key.alias
-                yield _template(key, extractable)
+                yield {**key.template, Attribute.LABEL: key.alias, **flags}
             current = ""
 
     try:
@@ -218,51 +209,44 @@ def _import(session: Session, keys: Sequence[SourceKey], extractable: bool, prog
         raise HsmError(error.code, f"Key {current!r} is refused: {error.message} Nothing was changed.") from None
 
 
-def _template(key: SourceKey, extractable: bool) -> Attributes:
-    return {**key.template, Attribute.LABEL: key.alias, Attribute.TOKEN: True, Attribute.EXTRACTABLE: extractable}
-
-
 def _count(number: int, noun: str) -> str:
     return f"{number} {noun}" if number == 1 else f"{number} {noun}s"
 
 
-def supported(session: Session, source: Source, progress: Progress, *, skip: bool) -> tuple[Source, list[str]]:
-    """Return what of a source can be imported, and a sentence for each reason to leave something out.
-
-    Raises ``DATA_INVALID``, with these sentences, if there are any without ``skip``, or if no key remains.
-    """
+def _supported_entries(session: Session, source: Source, progress: Progress, *, skip: bool) -> tuple[Source, list[str]]:
+    """Return the entries that can be imported, and why others cannot. Refuse those others unless ``skip`` is set."""
     refused: dict[str, list[str]] = {}
     keys = []
     for done, key in enumerate(source.keys):
         progress("Checking keys", done, len(source.keys))
-        if why := key.refusal or _refusal(session, key):
+        if why := key.refusal or _key_problem(session, key):
             refused.setdefault(why, []).append(key.alias)
         else:
             keys.append(key)
     reasons = [
-        f"{'Keys' if aliases[1:] else 'Key'} {_listed(aliases)} {'are' if aliases[1:] else 'is'} refused: {why}"
+        f"{'Keys' if aliases[1:] else 'Key'} {_quoted_list(aliases)} {'are' if aliases[1:] else 'is'} refused: {why}"
         for why, aliases in refused.items()
     ]
     rest = replace(source, keys=keys)
-    unread = _unreadable(rest)
-    for why in dict.fromkeys(unread.values()):
-        hidden = {der for der, reason in unread.items() if reason == why}
+    bad_certificates = _unreadable_certificates(rest)
+    for why in dict.fromkeys(bad_certificates.values()):
+        hidden = {der for der, reason in bad_certificates.items() if reason == why}
         aliases = [name for name, chain in rest.chains.items() if any(found.der in hidden for found in chain)]
-        reasons.append(f"Java cannot read a certificate of {_listed(aliases)}: {why}.")
-    uncertified = {key.alias: why for key in keys if (why := _misfit(key, unread))}
+        reasons.append(f"Java cannot read a certificate of {_quoted_list(aliases)}: {why}.")
+    uncertified = {key.alias: why for key in keys if (why := _certificate_problem(key, bad_certificates))}
     reasons += uncertified.values()
     keys = [replace(key, chain=()) if key.alias in uncertified else key for key in keys]
     if reasons and not (skip and keys):
         advice = " There is no other key in the file."
         if keys:
-            without = ", without these certificates" if unread or uncertified else ""
+            without = ", without these certificates" if bad_certificates or uncertified else ""
             advice = f" Give --skip-unsupported to import the rest{without}."
         raise HsmError(ReturnCode.DATA_INVALID, f"{' '.join(reasons)}{advice} Nothing was changed.")
-    return _without(replace(rest, keys=keys), unread), reasons
+    return _truncate_chains(replace(rest, keys=keys), bad_certificates), reasons
 
 
-def _refusal(session: Session, key: SourceKey) -> str:
-    """Return why the HSM does not hold such a key; empty if it does."""
+def _key_problem(session: Session, key: SourceKey) -> str:
+    """Return the reason that the HSM cannot hold this key, or an empty string."""
     try:
         check_label(key.alias)
     except HsmError as error:
@@ -273,13 +257,13 @@ def _refusal(session: Session, key: SourceKey) -> str:
         require_kind(facts, session.settings.mode, PROFILES[session.settings.hsm_type])
     except HsmError as error:
         damaged = error.code is ReturnCode.ATTRIBUTE_VALUE_INVALID and key.key_type is None
-        return (damaged and diagnosis.of_key(key.value)) or diagnosis.with_names(error.message)
+        return (damaged and diagnosis.explain_key(key.value)) or diagnosis.name_oids(error.message)
     return ""
 
 
-def _misfit(key: SourceKey, unread: Mapping[bytes, str]) -> str:
-    """Return why Java cannot use a key with its certificate; empty if it can."""
-    if not key.chain or key.chain[0].der in unread:
+def _certificate_problem(key: SourceKey, bad_certificates: Mapping[bytes, str]) -> str:
+    """Return the reason that Java cannot use this key with its certificate, or an empty string."""
+    if not key.chain or key.chain[0].der in bad_certificates:
         return ""
     if key.chain[0].public_key not in (key.value, public_key_of(key.value)):
         return f"The certificate of {key.alias!r} is for another key."
@@ -291,8 +275,8 @@ def _misfit(key: SourceKey, unread: Mapping[bytes, str]) -> str:
     return ""
 
 
-def _stands_in(key: SourceKey) -> bool:
-    """Tell whether a key has text in hexadecimal as its name, and the certificate of another."""
+def _is_placeholder(key: SourceKey) -> bool:
+    """Return whether a key has a hexadecimal alias and another key's certificate, as in a CloudHSM keystore file."""
     try:
         label = bytes.fromhex(key.alias).decode()
     except ValueError:
@@ -300,25 +284,25 @@ def _stands_in(key: SourceKey) -> bool:
     return label.isprintable() and bool(key.chain) and public_key_of(key.value) not in (None, key.chain[0].public_key)
 
 
-def _unreadable(source: Source) -> Mapping[bytes, str]:
-    """Return why Java cannot read some of the certificates; one of them in a keystore file hides all others."""
+def _unreadable_certificates(source: Source) -> Mapping[bytes, str]:
+    """Return the certificates that Java cannot read, with reasons. One of them in a keystore file hides all others."""
     if not source.certificates:
         return {}
-    # Loaded only now, because it takes as long as the engine.
-    from bridge.jvm import keystores
+    from bridge.jvm import keystores  # JPype is slow to load
 
     return keystores.find_unreadable({found.der for chain in source.chains.values() for found in chain})
 
 
-def _without(source: Source, unread: Mapping[bytes, str]) -> Source:
-    """Return a source whose chains end before the first certificate that Java cannot read."""
+def _truncate_chains(source: Source, bad_certificates: Mapping[bytes, str]) -> Source:
+    """Cut each chain before the first certificate that Java cannot read."""
     keys = [
-        replace(key, chain=tuple(takewhile(lambda found: found.der not in unread, key.chain))) for key in source.keys
+        replace(key, chain=tuple(takewhile(lambda found: found.der not in bad_certificates, key.chain)))
+        for key in source.keys
     ]
     # Half a surrogate pair, which Java allows in an alias, is written as an escape.
     trusted = {name.encode(errors="backslashreplace").decode(): found for name, found in source.trusted.items()}
-    return Source(keys, {name: found for name, found in trusted.items() if found.der not in unread})
+    return Source(keys, {name: found for name, found in trusted.items() if found.der not in bad_certificates})
 
 
-def _listed(aliases: Iterable[str]) -> str:
+def _quoted_list(aliases: Iterable[str]) -> str:
     return ", ".join(map(repr, aliases))

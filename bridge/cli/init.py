@@ -20,21 +20,21 @@ from bridge.quoting import for_shell, printable
 from bridge.store import default_home
 
 _KEYSTORE_PASSWORD = "HSMBRIDGE_KEYSTORE_PASSWORD"  # noqa: S105 - the name of a variable
-_GIVEN = f" \\\n    -storepass:env {_KEYSTORE_PASSWORD} -keypass:env {_KEYSTORE_PASSWORD}"
-"""What :data:`FIRST_KEY` has too where that variable is set; otherwise keytool asks."""
+_PASSWORD_OPTIONS = f" \\\n    -storepass:env {_KEYSTORE_PASSWORD} -keypass:env {_KEYSTORE_PASSWORD}"
+"""Appended to :data:`FIRST_KEY` if that variable is set; otherwise keytool prompts."""
 
 
 @click.command(epilog=environment(*NEW_HOME))
 @home_option
 @new_home_options
 @strict_options
-def init(**given: Any) -> None:
+def init(**options: Any) -> None:
     """Create an HSM with an admin, named admin, and a first crypto user.
 
-    Its folder must be empty or new. User names have letters, digits and underscores, passwords 8 to 32 characters. The
-    HSM's master key is in a file that only you can read. With --passphrase, or if HSMBRIDGE_PASSPHRASE is set, it is
-    encrypted with a passphrase too. With --as-aws it has two HSMs by default, and is strict with all programs until you
-    delete the file as-aws in its folder.
+    Its folder must be empty or new. User names consist of letters, digits and underscores; passwords have 8 to 32
+    characters. The HSM's master key is stored in a file that only you can read. With --passphrase, or if
+    HSMBRIDGE_PASSPHRASE is set, it is also encrypted. With --as-aws there are two HSMs by default, and strict mode
+    applies to all programs until you delete the file as-aws in the folder.
 
     Example:
       hsmbridge init
@@ -46,30 +46,32 @@ def init(**given: Any) -> None:
       HSMBRIDGE_ADMIN_PASSWORD=... HSM_USER=alice HSM_PASSWORD=... hsmbridge init --keep-login
     """
     with warn_if_hsm_changes():
-        made = make_home(default_home(), 1, **given)
-    home, sealed = made.home, made.passphrase is not None
-    if made.user is None:
-        click.echo(f"Created {_kind(made.plan)} in {printable(home)}, which nobody has activated.")
+        created = make_home(default_home(), 1, **options)
+    home, sealed = created.home, created.passphrase is not None
+    if created.user is None:
+        click.echo(f"Created {_describe(created.plan)} in {printable(home)}, which nobody has activated.")
         activate = ["hsmbridge cluster activate", "hsmbridge user create --username alice --role crypto-user"]
-        _show_next(sealed, *_go_there(home), *activate)
+        _show_next(sealed, *_export_home(home), *activate)
         return
     click.echo(
-        f"Created {_kind(made.plan)} in {printable(home)}, with the admin 'admin' and the crypto user "
-        f"{made.user.lower()!r}."
+        f"Created {_describe(created.plan)} in {printable(home)}, with the admin 'admin' and the crypto user "
+        f"{created.user.lower()!r}."
     )
-    if made.plan.users or made.plan.keys:
-        click.echo(f"It is a twin with {len(made.plan.keys):,} new keys. All users of a role have the same password.")
-    first_key = FIRST_KEY + (_GIVEN if os.environ.get(_KEYSTORE_PASSWORD) else "")
-    if made.login is None:
+    if created.plan.users or created.plan.keys:
+        click.echo(
+            f"It is a twin with {len(created.plan.keys):,} new keys. All users of a role have the same password."
+        )
+    first_key = FIRST_KEY + (_PASSWORD_OPTIONS if os.environ.get(_KEYSTORE_PASSWORD) else "")
+    if created.login is None:
         click.echo("Keep the passwords: without them its keys are lost.")
-        _show_next(sealed, *_go_there(home), first_key, "hsmbridge keys")
+        _show_next(sealed, *_export_home(home), first_key, "hsmbridge keys")
         return
-    click.echo(f"The login is in {printable(made.login)}, which only you can read; any new terminal can go on with it.")
-    _show_next(sealed and not made.keeps_passphrase, f". {for_shell(made.login)}", first_key)
+    click.echo(f"The login is in {printable(created.login)}, which only you can read; use it in any new terminal.")
+    _show_next(sealed and not created.keeps_passphrase, f". {for_shell(created.login)}", first_key)
 
 
-def _go_there(home: Path) -> list[str]:
-    """Return the command that lets the next ones find the home, if they need it."""
+def _export_home(home: Path) -> list[str]:
+    """Return the command that later commands need to find the home, if any."""
     return [f"export {HOME}={for_shell(home)}"] if has_home_option() else []
 
 
@@ -77,11 +79,11 @@ def _show_next(sealed: bool, *commands: str) -> None:
     if sealed:
         click.echo("Its master key is sealed: set HSMBRIDGE_PASSPHRASE to open it without a prompt.")
     click.echo("Next:")
-    if os.environ.get(ENDPOINT):  # the login to a container would lead the commands there
+    if os.environ.get(ENDPOINT):  # otherwise the commands would go to a container's HSM
         click.echo(f"  unset {ENDPOINT} HSMBRIDGE_CONFIG")
     for command in commands:
         click.echo(textwrap.indent(command, "  "))
 
 
-def _kind(plan: Plan) -> str:
+def _describe(plan: Plan) -> str:
     return ("an HSM" if plan.hsms == 1 else f"{plan.hsms} HSMs") + (" in FIPS mode" if plan.mode is Mode.FIPS else "")

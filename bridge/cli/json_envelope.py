@@ -1,4 +1,4 @@
-"""Answers and refusals in JSON, in the envelope of cloudhsm-cli."""
+"""Print results and refusals in cloudhsm-cli's JSON envelope."""
 
 from __future__ import annotations
 
@@ -20,38 +20,32 @@ _REFUSALS = {"bridge.jvm.jdk": "NoJdk", "bridge.aws.errors": "AwsError"}
 
 
 def message_of(error: Exception) -> str | None:
-    """Return the sentence to show for a refusal, or None if the error is a fault of this program."""
-    # Whoever raised one of these has loaded its module; loading them here would load JPype for every refusal.
+    """Return the message of a refusal, or None if the error is a bug in this program."""
+    # If one of these was raised, its module is loaded. Importing it here would load JPype for every refusal.
     others = (sys.modules.get(module) for module in _REFUSALS)
     refusals = (HsmError, *(getattr(module, _REFUSALS[module.__name__]) for module in others if module))
     return with_cli_names(str(error)) if isinstance(error, refusals) else None
 
 
 def print_envelope(data: object, error_code: int = 0) -> None:
-    """Print a result, or why there is none, in the envelope of cloudhsm-cli."""
+    """Print a result or an error message as JSON."""
     click.echo(json.dumps({"error_code": error_code, "data": data}, indent=2))
 
 
 @contextmanager
-def refusals_in_json(asked: bool = True) -> Iterator[None]:
-    """Print a refusal inside the block in the envelope of cloudhsm-cli, and end with exit code 1.
-
-    Unless the user ``asked`` for JSON, the refusal goes on, and is shown as by every other verb.
-    """
+def refusals_in_json(enabled: bool = True) -> Iterator[None]:
+    """If ``enabled``, print a refusal inside the block as JSON, and exit with code 1."""
     try:
         yield
     except HsmError as error:
-        if not asked:
+        if not enabled:
             raise
         print_envelope(with_cli_names(error.message), 1)
         click.get_current_context().exit(1)
 
 
 class JsonCommand(Command):
-    """A command that prints what its function returns, or why it was refused, in the envelope of cloudhsm-cli.
-
-    Its :class:`VariadicOption` options take several values each.
-    """
+    """A command that prints its function's result, or its refusal, as JSON. It supports variadic options."""
 
     @override
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
@@ -73,6 +67,6 @@ class JsonCommand(Command):
 
 
 class JsonGroup(click.Group, JsonCommand):
-    """A group of such commands."""
+    """A group of :class:`JsonCommand`."""
 
     command_class = JsonCommand

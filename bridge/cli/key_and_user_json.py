@@ -1,9 +1,8 @@
-"""Keys, their attributes and users, as cloudhsm-cli writes them in JSON."""
+"""Format keys, attributes and users as cloudhsm-cli's JSON, and parse attributes."""
 
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping, Sequence
-from types import MappingProxyType
 from typing import Any
 
 import click
@@ -17,24 +16,21 @@ from bridge.engine.users import Actor, UserInfo
 from bridge.text import hex_bytes
 
 _ED25519_PUBLIC_BYTES = 32
+_INCONSISTENT = "inconsistent"
 
 
-def _template(text: str) -> Template:
-    """Read what a template sets: ``NAME=VALUE``, and further ones after commas."""
+def _parse_template(text: str) -> Template:
+    """Parse a nested template: ``NAME=VALUE`` terms, separated by commas."""
     terms = text.split(",") if text else []
     if {term.partition("=")[0] for term in terms} & {name for name, field in FIELDS.items() if not field.parse}:
         raise ValueError("a template cannot hold another template")
     return tuple(parse_assignments(terms).items())
 
 
-def shown(key: KeyInfo) -> dict[str, object]:
-    """Return a key's attributes as cloudhsm-cli prints them.
-
-    A public key is extractable; any other flag that the key's class does not have is false. A template is there if it
-    sets anything.
-    """
-    # Only secret keys have VALUE_LEN, but every key is printed with a length.
-    attributes = {Attribute.EXTRACTABLE: True, **key.attributes, Attribute.VALUE_LEN: _length(key)}
+def attributes_json(key: KeyInfo) -> dict[str, object]:
+    """Return a key's attributes as cloudhsm-cli prints them, without empty templates."""
+    # Every key is printed with a length and with all flags. A missing flag is false, but public keys are extractable.
+    attributes = {Attribute.EXTRACTABLE: True, **key.attributes, Attribute.VALUE_LEN: _key_length(key)}
     return {
         name: field.show(attributes.get(field.attribute, False))
         for name, field in FIELDS.items()
@@ -42,8 +38,8 @@ def shown(key: KeyInfo) -> dict[str, object]:
     }
 
 
-def _length(key: KeyInfo) -> int:
-    """Return the length of a secret key's value, of a private key in PKCS#8, of a public key's point or modulus."""
+def _key_length(key: KeyInfo) -> int:
+    """Return the length of a secret key's value, a private key in PKCS#8, or a public key's point or modulus."""
     attributes = key.attributes
     if number(attributes, Attribute.CLASS) != ObjectClass.PUBLIC_KEY:
         return key.value_length
@@ -58,23 +54,23 @@ def _length(key: KeyInfo) -> int:
 
 
 def parse_value(name: str, text: str) -> tuple[Attribute, Value]:
-    """Return the attribute of a name of cloudhsm-cli, and its value from text."""
+    """Parse an attribute's name and value, as cloudhsm-cli writes them."""
     if name not in FIELDS:
         raise click.UsageError(f"There is no attribute {name!r}; there are {', '.join(FIELDS)}.")
     field = FIELDS[name]
     try:
-        return field.attribute, (field.parse or _template)(text)
+        return field.attribute, (field.parse or _parse_template)(text)
     except ValueError as error:
-        raise click.UsageError(f"Attribute {name} does not take {text!r}: {error}.") from None
+        raise click.UsageError(f"Attribute {name} does not accept {text!r}: {error}.") from None
 
 
 def parse_assignments(terms: Sequence[str]) -> dict[Attribute, Value]:
-    """Read the attributes of a new key, each ``NAME=VALUE``; none may come twice."""
+    """Parse ``NAME=VALUE`` terms. No attribute may appear twice."""
     template: dict[Attribute, Value] = {}
     for term in terms:
         name, equals, text = term.partition("=")
         if not equals:
-            raise click.UsageError(f"{term!r} is no attribute and value; write it as sign=true.")
+            raise click.UsageError(f"{term!r} is not NAME=VALUE, such as sign=true.")
         attribute, value = parse_value(name, text)
         if attribute in template:
             raise click.UsageError(f"Attribute {name} is given twice.")
@@ -83,14 +79,11 @@ def parse_assignments(terms: Sequence[str]) -> dict[Attribute, Value]:
 
 
 def parse_hex(option: str, text: str | None) -> bytes:
-    """Return the bytes that an option gives in hexadecimal digits; none if it is not given."""
+    """Parse a hexadecimal option; a missing one is empty."""
     try:
         return hex_bytes(text or "")
     except ValueError:
-        raise click.UsageError(f"{option} takes hexadecimal digits, such as 0x10, not {text!r}.") from None
-
-
-_INCONSISTENT = "inconsistent"
+        raise click.UsageError(f"{option} requires hexadecimal digits, such as 0x10, not {text!r}.") from None
 
 
 def reference(handle: int) -> str:
@@ -98,13 +91,13 @@ def reference(handle: int) -> str:
     return f"0x{handle:016x}"
 
 
-def new_key(session: Session, handle: int) -> dict[str, object]:
-    """Return all that is known of a key that was just made."""
-    return whole_key(session.info(handle), session.partial_keys([handle]))
+def new_key_json(session: Session, handle: int) -> dict[str, object]:
+    """Return the full description of a new key."""
+    return key_json(session.info(handle), session.partial_keys([handle]))
 
 
-def whole_key(key: KeyInfo, partial: Collection[int]) -> dict[str, object]:
-    """Return all that is known of a key; ``partial`` are those that some HSMs miss."""
+def key_json(key: KeyInfo, partial: Collection[int]) -> dict[str, object]:
+    """Return the full description of a key. ``partial`` lists the keys that are missing on some HSMs."""
     quorum, coverage = key.quorum, _coverage(key.handle not in partial)
     return {
         "key-reference": reference(key.handle),
@@ -114,7 +107,7 @@ def whole_key(key: KeyInfo, partial: Collection[int]) -> dict[str, object]:
             "key-quorum-values": {"manage-key-quorum-value": quorum.manage, "use-key-quorum-value": quorum.use},
             "cluster-coverage": coverage,
         },
-        "attributes": shown(key),
+        "attributes": attributes_json(key),
     }
 
 
@@ -127,15 +120,10 @@ def brief_key(key: KeyInfo) -> dict[str, object]:
     return {"key-reference": reference(key.handle), "attributes": {"label": key.attributes[Attribute.LABEL]}}
 
 
-def whole_user(
-    user: UserInfo, partial: Collection[str], unequal: Mapping[str, object] = MappingProxyType({})
-) -> dict[str, object]:
-    """Return what everybody may know of a user, as one HSM knows the user.
-
-    ``partial`` are the users that some HSMs miss; ``unequal`` those whom HSMs know differently, and in which fields.
-    """
+def user_json(user: UserInfo, partial: Collection[str], unequal: Mapping[str, Any]) -> dict[str, object]:
+    """Describe a user. ``partial`` lists users that some HSMs lack, ``unequal`` the fields that differ between HSMs."""
     name = f"{user.role} {user.name}"
-    fields: Any = unequal.get(name, ())
+    fields = unequal.get(name, ())
     return {
         **brief_user(user) | ({"role": _INCONSISTENT} if "role" in fields else {}),
         "locked": _INCONSISTENT if "locked" in fields else str(user.locked).lower(),
@@ -146,7 +134,6 @@ def whole_user(
 
 
 def _strategy(enabled: bool, inconsistent: bool) -> list[dict[str, str]]:
-    """Return how a user signs, if at all."""
     if not (enabled or inconsistent):
         return []
     return [{"strategy": "token-sign", "status": _INCONSISTENT if inconsistent else "enabled"}]

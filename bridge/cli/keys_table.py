@@ -7,7 +7,7 @@ import click
 from bridge.cli.connection import connection, connection_options, home_of
 from bridge.cli.help import environment
 from bridge.cli.json_envelope import print_envelope, refusals_in_json
-from bridge.cli.key_and_user_json import reference, shown, whole_key
+from bridge.cli.key_and_user_json import attributes_json, key_json, reference
 from bridge.cli.sessions import login_session
 from bridge.engine import Attribute, KeyInfo
 from bridge.engine.cli_attribute_names import FIELDS
@@ -24,9 +24,9 @@ _SHOWN_FLAGS = (
 
 @click.command(epilog=environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSM_USER", "HSM_PASSWORD"))
 @connection_options
-@click.option("--json", "as_json", is_flag=True, help="Print whole keys, as `hsmbridge key list --verbose` does.")
+@click.option("--json", "as_json", is_flag=True, help="Print all details, as `hsmbridge key list --verbose` does.")
 def keys(as_json: bool) -> None:
-    """List the keys that you see: your own, those shared with you, and every public key.
+    """List your own keys, keys shared with you, and all public keys.
 
     Example:
       HSM_USER=alice HSM_PASSWORD=... hsmbridge keys
@@ -35,7 +35,7 @@ def keys(as_json: bool) -> None:
         found = describe_keys(session, session.find({}))
         if as_json:
             partial = session.partial_keys(key.handle for key in found)
-            matched = [whole_key(key, partial) for key in found]
+            matched = [key_json(key, partial) for key in found]
             print_envelope({"matched_keys": matched, "total_key_count": len(found), "returned_key_count": len(found)})
         elif found:
             rows = [_HEADINGS, *map(_row, found)]
@@ -48,7 +48,7 @@ def keys(as_json: bool) -> None:
 
 
 def _row(key: KeyInfo) -> tuple[str, ...]:
-    attributes = shown(key)
+    attributes = attributes_json(key)
     return (
         reference(key.handle),
         printable(str(key.attributes[Attribute.LABEL])),

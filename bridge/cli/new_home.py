@@ -1,11 +1,10 @@
-"""Make a home, and ask for what that needs."""
+"""Create a home, prompting for names and passwords that are not in the environment."""
 
 from __future__ import annotations
 
 import os
 import select
 import sys
-from collections.abc import Mapping
 from contextlib import closing
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -37,12 +36,8 @@ _KEYSTORE_PASSWORD = "HSMBRIDGE_KEYSTORE_PASSWORD"  # noqa: S105 - likewise
 
 
 @dataclass(frozen=True)
-class Made:
-    """A new home, with the passphrase of its master key if it has one.
-
-    ``user`` is its first crypto user; None if nobody has activated it. ``login`` is the file that keeps the passwords,
-    if any; with ``keeps_passphrase`` it has the passphrase too.
-    """
+class NewHome:
+    """A new home. ``user`` is None if it is not activated; ``login`` is the file with the saved passwords, if any."""
 
     home: Path
     plan: twin.Plan
@@ -60,36 +55,31 @@ new_home_options = options(
     click.option(
         "--mode",
         type=click.Choice([mode.value for mode in Mode]),
-        help="Mode of the HSM, which you cannot change later; fips refuses what FIPS 140-3 forbids. By default "
+        help="Mode of the HSM; cannot be changed later. fips enforces FIPS 140-3. By default "
         "non-fips; an hsm1.medium is always fips.",
     ),
     click.option(
         "--hsm-type",
         type=click.Choice([kind.value for kind in HsmType]),
-        help="Type of the HSM, which you cannot change later. It limits how many keys and users there can be, and "
-        "which attributes of a key can change. By default hsm2m.medium.",
+        help="Type of the HSM; cannot be changed later. It limits the number of keys and users, and which key "
+        "attributes can change. By default hsm2m.medium.",
     ),
-    click.option("--hsms", type=click.IntRange(1, MAX_HSMS), metavar="N", help="How many HSMs."),
+    click.option("--hsms", type=click.IntRange(1, MAX_HSMS), metavar="N", help="Number of HSMs."),
     file_option(
         *("--twin", "files"),
         multiple=True,
-        text="Take users, keys, type, mode and number of HSMs from what `cloudhsm-cli user list`, `key list --verbose` "
-        "and `aws cloudhsmv2 describe-clusters` printed. A file or a folder; may be repeated.",
+        text="Copy users, keys, type, mode and HSM count from the output of `cloudhsm-cli user list`, "
+        "`key list --verbose` and `aws cloudhsmv2 describe-clusters`. A file or a folder; may be repeated.",
     ),
     passphrase_option,
     click.option(
         "--keep-login/--no-keep-login",
         default=None,
-        help="Write the passwords to the file env.sh in the HSM's folder, for other terminals, and the variable "
-        "HSMBRIDGE_KEYSTORE_PASSWORD if it is set. By default init asks.",
+        help="Save the passwords, and HSMBRIDGE_KEYSTORE_PASSWORD if it is set, to env.sh in the HSM's folder, for "
+        "other terminals. By default init asks.",
     ),
-    click.option(
-        "--unactivated",
-        is_flag=True,
-        help="Give the admin no password, as AWS does; `hsmbridge cluster activate` then sets it.",
-    ),
+    click.option("--unactivated", is_flag=True, help="Set no admin password until `cluster activate`, as AWS does."),
 )
-"""Those of :func:`make_home`."""
 
 NEW_HOME = (
     *("HSMBRIDGE_HOME", "HSMBRIDGE_ADMIN_PASSWORD", "HSM_USER", "HSM_PASSWORD"),
@@ -99,15 +89,15 @@ NEW_HOME = (
 
 
 def make_home(
-    home: Path, usual_hsms: int, *, sealed: bool, keep_login: bool | None, unactivated: bool, **asked: Any
-) -> Made:
-    """Create a home as :data:`new_home_options` say; ask for what the environment does not have."""
+    home: Path, default_hsms: int, *, sealed: bool, keep_login: bool | None, unactivated: bool, **options: Any
+) -> NewHome:
+    """Create a home from the values of :data:`new_home_options`."""
     require_no_home(home)
-    plan = twin.plan_of(**asked)
+    plan = twin.plan_of(**options)
     strictness = strictness_from_env()
-    plan = replace(plan, hsms=plan.hsms or (usual_hsms if strictness is Strictness.OFF else MIN_KEY_COPIES))
-    # A twin stands for a cluster that exists.
-    new_hsm1 = plan.hsm_type is HsmType.HSM1_MEDIUM and not asked["files"]
+    plan = replace(plan, hsms=plan.hsms or (default_hsms if strictness is Strictness.OFF else MIN_KEY_COPIES))
+    # A twin copies an existing cluster, so it does not count as a new hsm1.medium.
+    new_hsm1 = plan.hsm_type is HsmType.HSM1_MEDIUM and not options["files"]
     if new_hsm1:
         use_addition(NO_TALLY, strictness, "hsm1-new")
     if unactivated:
@@ -120,7 +110,7 @@ def make_home(
         with closing(Cluster(home, lambda: passphrase)) as cluster:
             twin.grow(cluster, plan)
         _finish(home, strictness, new_hsm1)
-        return Made(home, plan, None, passphrase)
+        return NewHome(home, plan, None, passphrase)
     admin_password = ask_secret(
         "HSMBRIDGE_ADMIN_PASSWORD", "New password for admin", new=True, check=password_rule(FIRST_ADMIN)
     )
@@ -128,22 +118,20 @@ def make_home(
     password = ask_secret("HSM_PASSWORD", f"New password for crypto user {user}", new=True, check=password_rule(user))
     passphrase = new_passphrase(sealed)
     login = {"HSMBRIDGE_ADMIN_PASSWORD": admin_password, "HSM_USER": user, "HSM_PASSWORD": password}
-    kept = _to_keep(home, login, passphrase, keep_login)
+    variables = _login_to_save(home, login, passphrase, keep_login)
     passwords = {"admin_password": encode_password(admin_password), "password": encode_password(password)}
     with exit_on_signals(), progress_line() as progress:
         twin.create(home, plan, progress=progress, user=user, passphrase=passphrase, **passwords)
     _finish(home, strictness, new_hsm1)
-    if kept is None:
-        return Made(home, plan, user, passphrase)
+    if not variables:
+        return NewHome(home, plan, user, passphrase)
     file = home / LOGIN
     try:
-        write_login(file, kept)
+        write_login(file, variables)
     except OSError as error:
-        raise HsmError(
-            ReturnCode.FUNCTION_FAILED,
-            f"The HSM is there, but {file} cannot be written ({error.strerror}): keep the passwords yourself.",
-        ) from None
-    return Made(home, plan, user, passphrase, file, _PASSPHRASE in kept)
+        why = f"The HSM was created, but {file} cannot be written ({error.strerror}): keep the passwords yourself."
+        raise HsmError(ReturnCode.FUNCTION_FAILED, why) from None
+    return NewHome(home, plan, user, passphrase, file, _PASSPHRASE in variables)
 
 
 def _finish(home: Path, strictness: Strictness, new_hsm1: bool) -> None:
@@ -155,32 +143,29 @@ def _finish(home: Path, strictness: Strictness, new_hsm1: bool) -> None:
 
 
 def new_passphrase(sealed: bool) -> str | None:
-    """Return the passphrase that a new home gets, or None."""
+    """Return the passphrase for a new home, or None."""
     if sealed or os.environ.get(_PASSPHRASE):
         return ask_secret(_PASSPHRASE, "New passphrase for the master key", new=True)
     return None
 
 
-def _to_keep(
-    home: Path, login: Mapping[str, str], passphrase: str | None, keep: bool | None
-) -> Mapping[str, str] | None:
-    """Return the variables to keep in a file, or None."""
+def _login_to_save(home: Path, login: dict[str, str], passphrase: str | None, keep: bool | None) -> dict[str, str]:
     file = home / LOGIN
     if keep is None:
         question = f"Keep the login in {file}, for other terminals? Only you can read that file."
         keep = _can_ask() and click.confirm(question, default=passphrase is None, err=True)
     if not keep:
-        return None
-    kept = {HOME: str(home), **login}
+        return {}
+    variables = {HOME: str(home), **login}
     if keystore_password := os.environ.get(_KEYSTORE_PASSWORD):
-        kept[_KEYSTORE_PASSWORD] = keystore_password
+        variables[_KEYSTORE_PASSWORD] = keystore_password
     if passphrase is not None and _can_ask():
-        question = "Keep the passphrase there too? Whoever gets the folder can then use the keys."
+        question = "Keep the passphrase there too? Anybody who gets the folder can then use the keys."
         if click.confirm(question, default=False, err=True):
-            kept[_PASSPHRASE] = passphrase
-    return kept
+            variables[_PASSPHRASE] = passphrase
+    return variables
 
 
 def _can_ask() -> bool:
-    """Tell whether there is somebody to ask. Commands that were pasted after this one are no answers."""
+    """Return whether a person can answer. Input that is already waiting is pasted commands, not answers."""
     return sys.stdin.isatty() and not select.select([sys.stdin], [], [], 0)[0]

@@ -1,11 +1,8 @@
-"""Options of commands, as decorators of their functions.
-
-Some take several values, as cloudhsm-cli's do: ``--filter attr.label=signer attr.class=private-key``.
-"""
+"""Decorators that add options to commands, and options with several values, such as ``--filter a b``."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Collection, Iterable, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -14,14 +11,13 @@ import click
 from bridge.overriding import override
 
 Decorator = Callable[[Callable[..., Any]], Callable[..., Any]]
-"""What click makes of an option: it adds the option to a function."""
 
 
-def options(*added: Decorator) -> Decorator:
-    """Add several options, which help shows in this order."""
+def options(*decorators: Decorator) -> Decorator:
+    """Combine options; help shows them in this order."""
 
     def add(function: Callable[..., Any]) -> Callable[..., Any]:
-        for option in reversed(added):
+        for option in reversed(decorators):
             function = option(function)
         return function
 
@@ -33,13 +29,18 @@ def file_option(*names: str, text: str, **attributes: Any) -> Decorator:
     return click.option(*names, type=click.Path(path_type=Path), **{"metavar": "FILE", **attributes}, help=text)
 
 
+def choice_option(name: str, choices: Iterable[str], text: str) -> Decorator:
+    """Add a required option whose value is one of these strings."""
+    return click.option(name, required=True, type=click.Choice([str(choice) for choice in choices]), help=text)
+
+
 def host_option(text: str) -> Decorator:
-    """Add ``--host``, which may be repeated and gives ``hosts``."""
+    """Add ``--host``, which may be repeated; the parameter is ``hosts``."""
     return click.option("--host", "hosts", metavar="NAME_OR_IP", multiple=True, help=text)
 
 
 class VariadicOption(click.Option):
-    """An option that takes all arguments up to the next option; it may also be repeated."""
+    """An option that consumes all arguments up to the next option. It may also be repeated."""
 
     def __init__(self, declarations: Sequence[str], **attributes: Any) -> None:
         super().__init__(declarations, multiple=True, **attributes)
@@ -52,11 +53,7 @@ class VariadicOption(click.Option):
 def repeat_variadic_options(
     arguments: Sequence[str], names: Collection[str], commands: Collection[str] = ()
 ) -> list[str]:
-    """Write the name of an option before each of its values, which is how click takes several.
-
-    If ``names`` has ``--filter``, then ``--filter a b`` becomes ``--filter a --filter b``. What follows one of a
-    group's ``commands`` is left as it is.
-    """
+    """Rewrite ``--filter a b`` as ``--filter a --filter b`` for click, up to the first of a group's ``commands``."""
     result: list[str] = []
     option, has_value = None, False
     for position, argument in enumerate(arguments):

@@ -19,32 +19,28 @@ from bridge.quoting import message_line, shorten
 _EX_IOERR = 74
 
 
-class _Unwritable(OSError):
-    """Output that cannot be written.
-
-    It has no number, because click ends the process with exit code 1 if that says that a pipe is closed.
-    """
+class _OutputError(OSError):
+    """An output error. It has no errno, because click would turn EPIPE into exit code 1."""
 
 
 class _Output(io.FileIO):
-    """Standard output or standard error, which raises :class:`_Unwritable`."""
+    """Standard output or error that raises :class:`_OutputError`."""
 
     @override
     def write(self, data: Any) -> int:
         try:
             written = super().write(data)
-            if not written:  # it is None for a full pipe that does not wait
+            if not written:  # None for a full, non-blocking pipe
                 raise BlockingIOError(errno.EAGAIN, os.strerror(errno.EAGAIN))
             return written
         except OSError as error:
-            raise _Unwritable(None, error.strerror) from error
+            raise _OutputError(None, error.strerror) from error
 
 
-def _watched(stream: TextIO | None) -> TextIO | None:
-    """Return a stream to the same place; one that was closed before the start is None."""
-    if stream is None:
+def _wrap_stream(stream: TextIO | None) -> TextIO | None:
+    if stream is None:  # it was closed before the start
         return None
-    # As Python sets standard error: a character that the terminal does not have is no reason to fail.
+    # Escape characters that the terminal lacks, as Python does on standard error.
     errors = "backslashreplace" if stream.errors == "strict" else stream.errors
     buffer = io.BufferedWriter(_Output(stream.fileno(), "w", closefd=False))
     return io.TextIOWrapper(buffer, stream.encoding, errors, line_buffering=bool(stream.line_buffering))
@@ -52,7 +48,7 @@ def _watched(stream: TextIO | None) -> TextIO | None:
 
 @contextmanager
 def readable_usage() -> Iterator[None]:
-    """Make what a usage error inside the block quotes from the command line printable and short."""
+    """Escape and shorten the arguments that a usage error inside the block quotes."""
     try:
         yield
     except click.exceptions.NoArgsIsHelpError:
@@ -65,20 +61,17 @@ def readable_usage() -> Iterator[None]:
 
 @contextmanager
 def watched_output() -> Iterator[None]:
-    """End the process with exit code 74 if the block's output cannot be written.
-
-    One line says why, unless it went into a pipe and its reader has ended, as ``head`` does.
-    """
-    sys.stdout, sys.stderr = cast(TextIO, _watched(sys.stdout)), cast(TextIO, _watched(sys.stderr))
+    """Exit with code 74 if the block's output cannot be written. Report why, unless the pipe's reader has exited."""
+    sys.stdout, sys.stderr = cast(TextIO, _wrap_stream(sys.stdout)), cast(TextIO, _wrap_stream(sys.stderr))
     try:
         yield
-    except _Unwritable as error:
+    except _OutputError as error:
         if not isinstance(error.__cause__, BrokenPipeError):
-            why = f"hsmbridge: The output cannot be written ({error.strerror}). What was asked for may have been done."
-            with suppress(_Unwritable):
+            why = f"hsmbridge: The output cannot be written ({error.strerror}). The command may have succeeded."
+            with suppress(_OutputError):
                 click.echo(why, err=True)
-        # What is in the buffers goes nowhere, or else Python would try again, and change the exit code.
-        nowhere = os.open(os.devnull, os.O_WRONLY)
+        # Discard buffered output, or Python would retry at exit and change the exit code.
+        devnull = os.open(os.devnull, os.O_WRONLY)
         for stream in filter(None, (sys.stdout, sys.stderr)):
-            os.dup2(nowhere, stream.fileno())
+            os.dup2(devnull, stream.fileno())
         sys.exit(_EX_IOERR)

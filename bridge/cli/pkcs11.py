@@ -16,10 +16,8 @@ from bridge.quoting import printable
 from bridge.store import default_home
 from bridge.text import setting
 
-_VARIABLE = "CLOUDHSM_CONFIG_FILENAME"
-"""Names the configuration file of AWS's libraries for C."""
-_BEHAVIOR = "HSMBRIDGE_PKCS11"
-"""``standard``: do what PKCS#11 has, also where AWS's library refuses it."""
+_CONFIG_VARIABLE = "CLOUDHSM_CONFIG_FILENAME"
+_BEHAVIOR_VARIABLE = "HSMBRIDGE_PKCS11"
 
 _ENGINE, _PROVIDER = "engine", "provider"
 _OPENSSL = {
@@ -54,7 +52,7 @@ activate = 1""",
 
 
 @click.command()
-@click.option("--include", is_flag=True, help="Print the folder of the headers, for programs to compile.")
+@click.option("--include", is_flag=True, help="Print the folder of the headers, to compile programs with.")
 @click.option("--build", "compile_", is_flag=True, help="Compile the module, which needs a C compiler.")
 @click.option(
     "--openssl",
@@ -75,7 +73,7 @@ def pkcs11(include: bool, compile_: bool, openssl: str | None, slots: bool) -> N
 
     Environment, of programs that load it:
       HSMBRIDGE_HOME            the folder of the HSM
-      HSMBRIDGE_PKCS11          `standard`: do what PKCS#11 has, also where AWS's library refuses it
+      HSMBRIDGE_PKCS11          `standard`: allow all of PKCS#11, even calls that AWS's library refuses
       HSMBRIDGE_AS_AWS          `true`: refuse all that AWS is known to refuse; `limits`: apply its limits too
       HSMBRIDGE_PKCS11_LOG      a file, or `stderr`, for the reasons of refused calls
       CLOUDHSM_CONFIG_FILENAME  the configuration file, as for AWS's library
@@ -97,11 +95,11 @@ def pkcs11(include: bool, compile_: bool, openssl: str | None, slots: bool) -> N
     if not build.MODULE.exists():
         raise HsmError(
             ReturnCode.FUNCTION_FAILED,
-            "The PKCS#11 module was not compiled, since there was no C compiler when hsmbridge was installed: install "
+            "The PKCS#11 module was not compiled, because no C compiler was found during installation: install "
             "one, and run `hsmbridge pkcs11 --build`.",
         )
     click.echo(_OPENSSL[openssl].format(module=build.MODULE) if openssl else build.MODULE)
-    if openssl == _PROVIDER and (folder := _without_provider()):
+    if openssl == _PROVIDER and (folder := _folder_without_provider()):
         click.echo(
             f"hsmbridge: OpenSSL has no pkcs11-provider in {printable(folder)}, so it will not find the keys. Install "
             "it (Debian 13: pkcs11-provider), or use the engine of libp11: `hsmbridge pkcs11 --openssl engine`.",
@@ -109,22 +107,19 @@ def pkcs11(include: bool, compile_: bool, openssl: str | None, slots: bool) -> N
         )
 
 
-def _without_provider() -> Path | None:
-    """Return the folder where the OpenSSL on the PATH looks for providers, if pkcs11-provider is missing there."""
+def _folder_without_provider() -> Path | None:
+    """Return OpenSSL's folder of providers if pkcs11-provider is missing there."""
     try:
-        shown = subprocess.run(["openssl", "version", "-m"], capture_output=True, check=False, text=True).stdout
+        output = subprocess.run(["openssl", "version", "-m"], capture_output=True, check=False, text=True).stdout
     except OSError:
         return None
-    _, quote, folder = shown.strip().rstrip('"').partition('"')
+    _, quote, folder = output.strip().rstrip('"').partition('"')
     modules = Path(os.environ.get("OPENSSL_MODULES") or folder)
     return modules if quote and not any(modules.glob("pkcs11.*")) else None
 
 
 def _slots() -> Iterator[str]:
-    """Return for each slot of the module its socket, its cluster and the choices of the configuration.
-
-    What listens at the socket runs when this has ended.
-    """
+    """Yield a line for each slot of the module: its socket, cluster and options. Start the daemon or relay too."""
     from bridge.cli.pkcs11_relay import relay_for
     from bridge.locate.config_check import key_wrap_mapping
     from bridge.locate.config_file import ConfigFile, enabled_servers
@@ -133,8 +128,8 @@ def _slots() -> Iterator[str]:
 
     home, here, file = default_home(), local_clusters(), ConfigFile(c_config_path())
     file.check()
-    if setting(_VARIABLE) and not file.exists:
-        raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"{_VARIABLE} names {file.path}, which does not exist.")
+    if setting(_CONFIG_VARIABLE) and not file.exists:
+        raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"{_CONFIG_VARIABLE} names {file.path}, which does not exist.")
     for cluster in file.clusters() or [{}]:
         identifier, options = cluster.get("cluster_id", ""), cluster.get("options", {})
         try:
@@ -144,7 +139,7 @@ def _slots() -> Iterator[str]:
             raise file.error(str(error)) from None
         if servers:
             if identifier in here:
-                _serve(here[identifier])
+                _start_daemon(here[identifier])
             home.mkdir(mode=0o700, parents=True, exist_ok=True)
             path = relay_for(home, cluster, file.path.parent)
         else:
@@ -153,18 +148,17 @@ def _slots() -> Iterator[str]:
                 chosen = chosen._replace(home=here[identifier])
             elif not identifier:
                 identifier = chosen.cluster or ""
-            _serve(chosen.daemon_home)
+            _start_daemon(chosen.daemon_home)
             path = chosen.daemon_home / SOCKET
         unchecked = options.get("disable_key_availability_check")
         storage = "certificates" if options.get("enable_certificate_storage") else ""
-        behavior = [setting(_BEHAVIOR), storage, "availability" if unchecked is False else ""]
+        behavior = [setting(_BEHAVIOR_VARIABLE), storage, "availability" if unchecked is False else ""]
         more = ["" if servers or cluster.get("cluster_id") else "no-address", "no-check" if unchecked is True else ""]
         more += ["" if mapping == "none" else mapping, "" if file.repeats(cluster.get("cluster_id")) else "no-retry"]
         yield f"{path}\t{identifier}\t{','.join(filter(None, behavior))}\t{','.join(filter(None, more))}"
 
 
-def _serve(home: Path) -> None:
-    """Start the daemon of a home, unless one runs."""
+def _start_daemon(home: Path) -> None:
     command = [sys.executable, "-m", "bridge.cli", "serve", "--on-demand"]
     if status := subprocess.run(command, env={**os.environ, HOME: str(home)}, check=False).returncode:
-        sys.exit(status)  # it has said why
+        sys.exit(status)  # it has printed the reason

@@ -1,4 +1,4 @@
-"""Names, secrets and paths that a command takes from the environment, or asks for."""
+"""Read names, secrets and paths from the environment, or prompt for them."""
 
 from __future__ import annotations
 
@@ -24,24 +24,24 @@ Check = Callable[[str], object]
 
 
 def ask(variable: str, prompt: str, check: Check = str) -> str:
-    """Return the value of a variable or, if it is empty or not set, what the user types.
+    """Return the value of a variable, or prompt for it if the variable is empty or not set.
 
-    A value in the variable that fails the check is refused with the check's HsmError. One that is typed is asked for
-    again. Without a terminal to ask on, click.UsageError is raised.
+    An invalid variable raises the check's HsmError; invalid input is asked for again. Without a terminal, this raises
+    click.UsageError.
     """
     if value := setting(variable):
         check(value)
         return value
-    return _typed(variable, prompt, check)
+    return _prompt(variable, prompt, check)
 
 
 def ask_secret(
     variable: str, prompt: str, *, new: bool | str = False, may_be_empty: bool = False, check: Check = str
 ) -> str:
-    """Return a secret as :func:`ask` does; the terminal does not show what is typed.
+    """Return a secret as :func:`ask` does, without echo.
 
-    A ``new`` secret is being chosen: it is typed twice, and a string is the second prompt. It loses what a file or a
-    command added to the variable. An empty variable counts as not set, unless the secret ``may_be_empty``.
+    A ``new`` secret is typed twice (a string is the second prompt), and loses stray characters such as a trailing
+    newline. An empty variable counts as not set, unless ``may_be_empty``.
     """
     value = os.environ.get(variable)
     if value and new:
@@ -50,37 +50,35 @@ def ask_secret(
         check(value)
         return value
     empty = "" if may_be_empty else None
-    return _typed(variable, prompt, check, hide_input=True, confirmation_prompt=new, default=empty, show_default=False)
+    return _prompt(variable, prompt, check, hide_input=True, confirmation_prompt=new, default=empty, show_default=False)
 
 
-def _typed(variable: str, prompt: str, check: Check, **how: Any) -> str:
-    hint = _kept_login() if variable in LOGIN_VARIABLES else ""
+def _prompt(variable: str, prompt: str, check: Check, **settings: Any) -> str:
+    hint = _saved_login_hint() if variable in LOGIN_VARIABLES else ""
     if not sys.stdin.isatty():
         raise click.UsageError(
             f"{variable} is not set, and standard input is no terminal to ask on.{hint and ' '}{hint}"
         )
-    _say_once(hint)
+    _show_hint_once(hint)
 
-    def checked(value: str) -> str:
+    def validate(value: str) -> str:
         check(value)
         return value
 
     while True:
         try:
-            return str(click.prompt(prompt, err=True, value_proc=checked, **how))
+            return str(click.prompt(prompt, err=True, value_proc=validate, **settings))
         except HsmError as error:
             click.echo(error.message, err=True)
 
 
-def _say_once(hint: str) -> None:
-    """Show a hint above the first question of a command."""
-    if hint and __name__ not in (said := click.get_current_context().meta):
-        said[__name__] = True
+def _show_hint_once(hint: str) -> None:
+    if hint and __name__ not in (meta := click.get_current_context().meta):
+        meta[__name__] = True
         click.echo(hint, err=True)
 
 
-def _kept_login() -> str:
-    """Return a sentence with the command that sets the login of the HSM, if it was kept; otherwise nothing."""
+def _saved_login_hint() -> str:
     with suppress(HsmError, click.UsageError):
         home = home_of(connection())
         if home is not None and (home / LOGIN).is_file():
@@ -89,12 +87,12 @@ def _kept_login() -> str:
 
 
 def encode_password(secret: str) -> bytes:
-    """Return a password as the engine takes it; bytes of the environment that are not UTF-8 stay as they are."""
+    """Encode a password for the engine. Bytes from the environment that are not UTF-8 stay unchanged."""
     return secret.encode("utf-8", "surrogateescape")
 
 
 def password_rule(name: str) -> Check:
-    """Return the check of a new password for the user of that name."""
+    """Return the check for a new password of this user."""
     return lambda password: require_password(name, encode_password(password))
 
 
@@ -104,15 +102,14 @@ def ask_passphrase(home: Path | None = None) -> str:
 
 
 def ask_login(*, may_be_nobody: bool = False) -> tuple[str, str] | None:
-    """Return the name and the password that a crypto user types, for a tool that reads the environment itself.
+    """Prompt for a crypto user's name and password, for a tool that reads the environment itself.
 
-    Returns None if the environment has both, or there is no terminal. With ``may_be_nobody`` an empty name gives None
-    too: the program logs in itself.
+    Return None if the environment has both, if there is no terminal, or if ``may_be_nobody`` and the name is empty.
     """
     if (os.environ.get("HSM_USER") and os.environ.get("HSM_PASSWORD")) or not sys.stdin.isatty():
         return None
     if may_be_nobody and not os.environ.get("HSM_USER"):
-        _say_once(_kept_login())
+        _show_hint_once(_saved_login_hint())
         question = "Crypto user (empty if the program logs in itself)"
         name = str(click.prompt(question, default="", show_default=False, err=True))
         if not name:
@@ -123,10 +120,7 @@ def ask_login(*, may_be_nobody: bool = False) -> tuple[str, str] | None:
 
 
 def ask_path(prompt: str, default: Path | None = None) -> Path:
-    """Return the path that the user types, or the next line of standard input if that is no terminal.
-
-    An empty line means the default; without one it is wrong usage.
-    """
+    """Prompt for a path, or read it from standard input. An empty line selects the default, if there is one."""
     if sys.stdin.isatty():
         text = click.prompt(prompt, default="" if default else None, show_default=False, prompt_suffix=":", err=True)
     else:

@@ -1,9 +1,9 @@
-"""Files that refer to a private key of the HSM: PEM for OpenSSL, and the references of a key storage provider.
+"""Files that refer to a private key in the HSM: PEM for OpenSSL, and JSON for a key storage provider.
 
-PEM for pkcs11-provider holds the key's URI (RFC 7512), in the form of that project's ``uri2pem.py``.
+The PEM for pkcs11-provider holds the key's URI (RFC 7512), in the format of that project's ``uri2pem.py``.
 
-A reference PEM has the form of a private key (RFC 8017, A.1.2, or RFC 5915). Its public half is that of the HSM's key,
-but its private value only holds the handle. A program that signs with it, not with the HSM, makes wrong signatures.
+A reference PEM looks like a private key (RFC 8017, A.1.2, or RFC 5915). Its public key is real, but its private value
+is only the handle. A program that signs with the file itself produces wrong signatures.
 """
 
 from __future__ import annotations
@@ -27,54 +27,66 @@ from bridge.pem import Block
 _UTF8_STRING, _VISIBLE_STRING = 12, 26
 
 MARK = b"hsmbridge"
-"""What the private value of a reference PEM begins with; the handle, in eight bytes, follows."""
+"""The start of a reference PEM's private value. The handle follows, in eight bytes."""
+
+
+def encode_pem(kind: str, der: bytes) -> bytes:
+    """Return one PEM block."""
+    return Block(kind, "", base64_text(der)).text.encode()
 
 
 def reference_pem(key: KeyInfo) -> bytes:
     """Return the reference PEM of an RSA or EC private key."""
     info = key.attributes.get(Attribute.PUBLIC_KEY_INFO)
     if key.attributes[Attribute.CLASS] != ObjectClass.PRIVATE_KEY or not isinstance(info, bytes):
-        raise _refused(key, "reference-pem is for private keys; --encoding pem writes a public one")
+        raise _key_error(key, "reference-pem is for private keys; --encoding pem writes a public one")
     public = load_der_public_key(info)
-    stand_in = MARK + key.handle.to_bytes(8, "big")
+    placeholder = MARK + key.handle.to_bytes(8, "big")
     if isinstance(public, RSAPublicKey):
-        kind, der = "RSA PRIVATE KEY", _rsa(public, int.from_bytes(stand_in))
+        kind, der = "RSA PRIVATE KEY", _rsa_placeholder(public, int.from_bytes(placeholder))
     elif isinstance(public, EllipticCurvePublicKey):
-        kind, der = "EC PRIVATE KEY", _ec(public, stand_in, cast(bytes, key.attributes[Attribute.EC_PARAMS]))
+        kind, der = (
+            "EC PRIVATE KEY",
+            _ec_placeholder(public, placeholder, cast(bytes, key.attributes[Attribute.EC_PARAMS])),
+        )
     else:
-        raise _refused(key, f"{KeyType(number(key.attributes, Attribute.KEY_TYPE)).title} keys have no reference-pem")
-    return Block(kind, "", base64_text(der)).text.encode()
+        raise _key_error(key, f"{KeyType(number(key.attributes, Attribute.KEY_TYPE)).title} keys have no reference-pem")
+    return encode_pem(kind, der)
 
 
 def cloudhsm_reference_pem(key: KeyInfo) -> bytes:
-    """Return the PEM for OpenSSL 3 with a provider; for an RSA or EC key the reference PEM follows in it."""
+    """Return the PEM for OpenSSL 3 with a provider, followed by the reference PEM for an RSA or EC key."""
     if key.attributes[Attribute.KEY_TYPE] not in (KeyType.RSA, KeyType.EC):
         return uri_pem(key)
-    stand_in = reference_pem(key)
-    return uri_pem(key) + stand_in if key.attributes[Attribute.LABEL] or key.attributes.get(Attribute.ID) else stand_in
+    placeholder = reference_pem(key)
+    return (
+        uri_pem(key) + placeholder
+        if key.attributes[Attribute.LABEL] or key.attributes.get(Attribute.ID)
+        else placeholder
+    )
 
 
 def uri_pem(key: KeyInfo) -> bytes:
-    """Return the PEM file with which pkcs11-provider finds a private key."""
+    """Return the PEM that pkcs11-provider uses to find a private key."""
     if key.attributes[Attribute.CLASS] != ObjectClass.PRIVATE_KEY:
-        raise _refused(key, "this encoding is for private keys")
+        raise _key_error(key, "this encoding is for private keys")
     name, label = key.attributes.get(Attribute.ID), str(key.attributes[Attribute.LABEL])
     parts = {
         "id": "".join(f"%{byte:02X}" for byte in name) if isinstance(name, bytes) else "",
         "object": quote(label, ""),
     }
     if not any(parts.values()):
-        raise _refused(key, "programs find it by its label or ID, and it has neither")
+        raise _key_error(key, "programs find it by its label or ID, and it has neither")
     found = ";".join(f"{part}={value}" for part, value in parts.items() if value)
     mark = DerObject(_VISIBLE_STRING, b"PKCS#11 Provider URI v1.0")
     content = DerSequence([mark, DerObject(_UTF8_STRING, f"pkcs11:{found};type=private".encode())])
-    return Block("PKCS#11 PROVIDER URI", "", base64_text(content.encode())).text.encode()
+    return encode_pem("PKCS#11 PROVIDER URI", content.encode())
 
 
 def ksp_reference(key: KeyInfo) -> bytes:
-    """Return what a key storage provider needs to find a private key, in JSON."""
+    """Return the JSON that a key storage provider uses to find a private key."""
     if key.attributes[Attribute.CLASS] != ObjectClass.PRIVATE_KEY:
-        raise _refused(key, "ksp-key-reference is for private keys")
+        raise _key_error(key, "ksp-key-reference is for private keys")
     info = key.attributes[Attribute.PUBLIC_KEY_INFO]
     value = {
         "provider": "Cavium Key Storage Provider",
@@ -86,18 +98,18 @@ def ksp_reference(key: KeyInfo) -> bytes:
     return f"{json.dumps(value, indent=2)}\n".encode()
 
 
-def _rsa(public: RSAPublicKey, stand_in: int) -> bytes:
+def _rsa_placeholder(public: RSAPublicKey, placeholder: int) -> bytes:
     numbers = public.public_numbers()
-    return DerSequence([0, numbers.n, numbers.e, stand_in, 1, 1, 1, 1, 1]).encode()
+    return DerSequence([0, numbers.n, numbers.e, placeholder, 1, 1, 1, 1, 1]).encode()
 
 
-def _ec(public: EllipticCurvePublicKey, stand_in: bytes, params: bytes) -> bytes:
-    value = DerOctetString(stand_in.ljust((public.key_size + 7) // 8, b"\x00"))
+def _ec_placeholder(public: EllipticCurvePublicKey, placeholder: bytes, params: bytes) -> bytes:
+    value = DerOctetString(placeholder.ljust((public.key_size + 7) // 8, b"\x00"))
     curve = DerObjectId(DerObjectId().decode(params).value, explicit=0)
     point = public.public_bytes(Encoding.X962, PublicFormat.UncompressedPoint)
     return DerSequence([1, value, curve, DerBitString(point, explicit=1)]).encode()
 
 
-def _refused(key: KeyInfo, why: str) -> HsmError:
+def _key_error(key: KeyInfo, why: str) -> HsmError:
     label = str(key.attributes[Attribute.LABEL])
     return HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, f"{describe(key.handle, label)}: {why}.")

@@ -22,24 +22,18 @@ WOULD_FAIL = 3
 @click.command(epilog=environment("HSMBRIDGE_HOME", "HSMBRIDGE_RATE"))
 @hsm_options
 @click.option(
-    "--rate",
-    type=click.IntRange(1, 10**9),
-    metavar="N",
-    envvar="HSMBRIDGE_RATE",
-    help="Production's requests a second.",
+    "--rate", type=click.IntRange(1, 10**9), metavar="N", envvar="HSMBRIDGE_RATE", help="Requests per second to expect."
 )
 @click.option("--json", "as_json", is_flag=True, help="Print JSON, in the envelope of the other verbs.")
-@click.option(
-    "--check", is_flag=True, help=f"End with exit code {WOULD_FAIL} if it would fail, or nothing was recorded."
-)
-@click.option("--clear", is_flag=True, help="Forget what was recorded, and print nothing.")
-@click.option("--table", is_flag=True, help="Print all that hsmbridge can do and AWS cannot, in Markdown.")
+@click.option("--check", is_flag=True, help=f"Exit with {WOULD_FAIL} if it would fail, or nothing was recorded.")
+@click.option("--clear", is_flag=True, help="Delete the recorded uses, and print nothing.")
+@click.option("--table", is_flag=True, help="Print every feature that hsmbridge has and AWS lacks, in Markdown.")
 @click.pass_context
 def report(context: click.Context, rate: int | None, as_json: bool, check: bool, clear: bool, table: bool) -> None:
-    """Show whether what programs have used would pass in production, and what production needs for it.
+    """Show whether your programs would work in production, and what they need there.
 
-    It is about all that was recorded since the last --clear: in the home's HSM, its clusters and AWS's interfaces, or
-    with --cluster-id in one cluster. To let tests fail where production would, run them with --as-aws.
+    The report covers all uses since the last --clear: of the home's HSM, its clusters and AWS's API, or with
+    --cluster-id of one cluster. To make tests fail where production would, run them with --as-aws.
 
     Example:
       hsmbridge report --clear

@@ -1,7 +1,4 @@
-"""The verbs of ``hsmbridge``, one table: the module and the name of the click command in it, and what help says.
-
-The module of a verb is imported when the verb is used.
-"""
+"""The table of verbs: module, command name and summary. A verb's module is imported on first use."""
 
 from __future__ import annotations
 
@@ -11,20 +8,20 @@ from typing import Any
 
 import click
 
-from bridge.cli.help import Helping
+from bridge.cli.help import HelpGroup
 from bridge.overriding import override
 
 COMMANDS = {
     "login": ("cloudhsm_cli.login:login", "Log in to the HSM."),
     "logout": ("cloudhsm_cli.login:logout", "Log out of the HSM."),
-    "interactive": ("cloudhsm_cli.interactive:interactive", "Enter commands one after the other, in one session."),
+    "interactive": ("cloudhsm_cli.interactive:interactive", "Run several commands in one session."),
     "cluster": ("cloudhsm_cli.cluster:cluster", "Make clusters, add and remove HSMs, set mutual TLS."),
     "user": ("cloudhsm_cli.user:user", "Manage users."),
-    "quorum": ("cloudhsm_cli.quorum:quorum", "Make several users approve an operation."),
+    "quorum": ("cloudhsm_cli.quorum:quorum", "Require several users to approve an operation."),
     "key": ("cloudhsm_cli.key:key", "Make, use and manage keys."),
     "crypto": ("cloudhsm_cli.crypto:crypto", "Sign and verify."),
 }
-"""Those of cloudhsm-cli, which the interactive mode has too (user guide, "cloudhsm_cli-reference")."""
+"""The commands of cloudhsm-cli, also available in interactive mode (user guide, "cloudhsm_cli-reference")."""
 
 VERBS = {
     "init": ("init:init", "Create an HSM: its admin and its first crypto user."),
@@ -39,7 +36,7 @@ VERBS = {
     "aws": ("aws:aws", "Serve AWS's own API to its CLI, its SDKs and Terraform."),
     "xks": ("xks:xks", "Let AWS KMS use the HSM as an external key store."),
     "audit": ("audit:audit", "Show the audit log, or check that nobody changed it."),
-    "certs": ("tls_certificates:certs", "Make the certificates of the daemon and its clients."),
+    "certs": ("tls_certificates:certs", "Make TLS certificates for the daemon and its clients."),
     "keytool": ("jdk_tools:keytool", "Run the JDK's keytool with the provider registered."),
     "jarsigner": ("jdk_tools:jarsigner", "Run the JDK's jarsigner with the provider registered."),
     "java": ("jdk_tools:java", "Run a Java program with the provider registered."),
@@ -47,20 +44,17 @@ VERBS = {
     "pkcs11": ("pkcs11:pkcs11", "Print the path of the PKCS#11 module, for C programs."),
     "cloudhsm_mgmt_util": (
         "client_sdk3.cloudhsm_mgmt_util:cloudhsm_mgmt_util",
-        "Manage each HSM with the commands of client SDK 3.",
+        "Manage each HSM with client SDK 3 commands.",
     ),
-    "key_mgmt_util": (
-        "client_sdk3.key_mgmt_util:key_mgmt_util",
-        "Make and use keys with the commands of client SDK 3.",
-    ),
+    "key_mgmt_util": ("client_sdk3.key_mgmt_util:key_mgmt_util", "Make and use keys with client SDK 3 commands."),
     "fault": ("fault:fault", "Make HSMs slow, busy or unreachable, for tests."),
     "temporary": ("temporary:temporary", "Make HSMs for tests, and remove them when the tests end."),
-    "speed": ("speed:speed", "Measure operations, beside what you would use instead."),
+    "speed": ("speed:speed", "Benchmark hsmbridge and its alternatives."),
     "demo": ("demo:demo", "Sign a jar with a new key in a new HSM, start to end."),
 }
 
 
-class Verbs(Helping):
+class Verbs(HelpGroup):
     """A group that imports a verb's module when the verb is used."""
 
     def __init__(self, verbs: Mapping[str, tuple[str, str]] = VERBS, **attributes: Any) -> None:
@@ -81,7 +75,7 @@ class Verbs(Helping):
 
     @override
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        # From the table, so that help loads none of them.
+        # Read the table, so that help imports no verb.
         with formatter.section("Commands"):
             formatter.write_dl([(name, summary) for name, (_, summary) in self._verbs.items()])
 

@@ -59,8 +59,8 @@ def test_the_first_failing_part_of_a_pipeline_is_named(tmp_path: Path) -> None:
 def test_a_command_must_say_what_is_expected_of_it(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     walk = Walkthrough(tmp_path, {"NAME": "a value"})
     walk.set_secrets("SECRET")
-    with pytest.raises(HsmError, match=r"did not say 'jar verified\.'"):
-        walk.run("# Why\n\njar --version", must_say="jar verified.")
+    with pytest.raises(HsmError, match=r"did not print 'jar verified\.'"):
+        walk.run("# Why\n\njar --version", expected_line="jar verified.")
 
     shown = capsys.readouterr().out.splitlines()
     assert shown[:4] == [

@@ -22,7 +22,7 @@ from cryptography.hazmat.primitives.serialization import (
 from cryptography.x509 import load_pem_x509_certificate
 
 from bridge.cli.import_formats import Passwords, read
-from bridge.cli.keystore_file import adding
+from bridge.cli.keystore_file import stage_certificates
 from bridge.engine import Attribute, HsmError, ObjectClass, Session
 from bridge.jvm import find_jdk
 from bridge.jvm import keystores as jdk
@@ -122,7 +122,7 @@ def test_keys_with_passwords_of_their_own(desk: Desk, kind: str, reader: None) -
     desk.keystore(kind, {"empty": "", "one": "first secret", "two": "second secret"})
     refusal = desk.refuses("source", HSMBRIDGE_KEY_PASSWORD="first secret")
     assert "does not open its key 'two'" in refusal
-    assert "HSMBRIDGE_KEY_PASSWORD, one a line" in refusal
+    assert "HSMBRIDGE_KEY_PASSWORD, one per line" in refusal
     assert "secret" not in refusal
     desk.imports("source", HSMBRIDGE_KEY_PASSWORD="second secret\r\nfirst secret\r\n")
     assert set(desk.keys()) == {"empty", "one", "two"}
@@ -317,7 +317,7 @@ def test_an_import_does_not_write_over_one_that_was_quicker(desk: Desk, monkeypa
     shell("cat key.pem leaf.pem >web.pem")
     monkeypatch.setenv("HSMBRIDGE_KEYSTORE_PASSWORD", PASSWORD)
     slower = read(Path("root.pem"), Passwords(Path("root.pem")), lambda *_: None)
-    with adding(Path("keys.p12"), slower, replace=False) as publish:
+    with stage_certificates(Path("keys.p12"), slower, replace=False) as publish:
         desk.imports("web.pem")
         with pytest.raises(HsmError, match="meanwhile: repeat the command"):
             publish()

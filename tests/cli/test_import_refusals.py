@@ -145,19 +145,19 @@ def of_openssh(kind: bytes) -> bytes:
 ML_DSA_65 = bytes.fromhex("020100 300b0609608648016503040312")
 BKS = bytes.fromhex("0000000200000014") + bytes(60)
 CAUSES = {
-    "PuTTY": (b"PuTTY-User-Key-File-3: ssh-rsa\r\n", "a key of PuTTY: `puttygen"),
+    "PuTTY": (b"PuTTY-User-Key-File-3: ssh-rsa\r\n", "a key from PuTTY: `puttygen"),
     "JSON Web Key": (b'{\n "kty": "EC"}', "a JSON Web Key without a private key"),
     "BKS": (BKS, "-srcstoretype BKS "),
     "UBER": (BKS[:32] + b"\x9a\xee" * 9, "-srcstoretype UBER "),
     "JSON Web Keys": (b'\xef\xbb\xbf{"keys": [{"d": "AA", "kty": "EC"}]}', "python3-jwcrypto"),
-    "SSH.com": (b"---- BEGIN SSH2 ENCRYPTED PRIVATE KEY ----\n", "a key of SSH.com: `puttygen"),
+    "SSH.com": (b"---- BEGIN SSH2 ENCRYPTED PRIVATE KEY ----\n", "a key from SSH.com: `puttygen"),
     "OpenPGP": (b"\x95\x03\x98\x04" + bytes(9), "python3-pgpy"),
     "OpenPGP as text": (
         b"-----BEGIN PGP PRIVATE KEY BLOCK-----\n\nlQOY\n=AAAA\n-----END PGP PRIVATE KEY BLOCK-----\n",
         "python3-pgpy",
     ),
     "half an RSAKeyValue": (b"<RSAKeyValue><Modulus>AQAB</Modulus></RSAKeyValue>", "without the private key"),
-    "BKS in Base64": (base64.encodebytes(BKS), "no JKS, JCEKS or PKCS#12 file"),
+    "BKS in Base64": (base64.encodebytes(BKS), "not a JKS, JCEKS or PKCS#12 file"),
     "BCFKS": (in_der(0x30, in_der(0x30, b"\x30\x81\x95\x06\x03\x2a", bytes(200)), bytes(200)), "-srcstoretype BCFKS"),
     "ML-DSA without its seed": (
         in_der(0x30, ML_DSA_65, in_der(4, in_der(4, bytes(4032)))),
@@ -165,7 +165,7 @@ CAUSES = {
     ),
     "OpenSSH": (
         b"-----BEGIN OPENSSH PRIVATE KEY-----\nb3BlbnNzaC1r\n-----END OPENSSH PRIVATE KEY-----\n",
-        "it is a damaged key of OpenSSH",
+        "it is a damaged OpenSSH key",
     ),
     "OpenSSH's key in a token": (of_openssh(b"sk-ssh-ed25519@openssh.com"), "only refers to a key in a FIDO token"),
     "OpenSSH's DSA": (of_openssh(b"ssh-dss"), "it is a DSA key"),
@@ -203,7 +203,7 @@ def test_a_public_half_and_what_does_not_belong_in_der(attempt: Attempt, openssl
             public.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo),
             "a public key: `hsmbridge key import pem ",
         ),
-        (public.public_bytes(Encoding.OpenSSH, PublicFormat.OpenSSH), "a public key of OpenSSH"),
+        (public.public_bytes(Encoding.OpenSSH, PublicFormat.OpenSSH), "an OpenSSH public key"),
         (key[:-4], f"it was cut off: of {len(key)} bytes, {len(key) - 4} are there"),
     ):
         file.write_bytes(content)
@@ -341,7 +341,9 @@ def test_a_keystore_file_in_a_folder_that_is_not_there(attempt: Attempt, keystor
 
 def test_a_password_for_the_keystore_file_that_keytool_does_not_take(attempt: Attempt, keystores: Path) -> None:
     attempt.refused(keystores / "several.p12", "6 characters or more", HSMBRIDGE_KEYSTORE_PASSWORD="12345")
-    attempt.refused(keystores / "several.p12", "has ASCII characters only", HSMBRIDGE_KEYSTORE_PASSWORD="p\u00e4ssword")
+    attempt.refused(
+        keystores / "several.p12", "must have ASCII characters only", HSMBRIDGE_KEYSTORE_PASSWORD="p\u00e4ssword"
+    )
 
 
 def test_certificates_that_do_not_belong(attempt: Attempt, openssl_files: Path) -> None:

@@ -70,7 +70,7 @@ def test_a_script_is_read_as_powershell_and_editors_save_it(home: Path) -> None:
         home, {}, "interactive", stdin=f"{LOGIN}\nkey list --filter attr.label=".encode() + b"\xe4\nkey list\n"
     )
     assert [envelope["error_code"] for envelope in envelopes(result.stdout)] == [0, 0]
-    assert "Line 2 is not carried out: it is not text in UTF-8: save it as UTF-8" in result.stderr
+    assert "Line 2 was skipped: it is not text in UTF-8: save it as UTF-8" in result.stderr
 
 
 @pytest.mark.parametrize("end", ["quit", "exit"])
@@ -94,7 +94,7 @@ def test_mistakes_do_not_end_the_session(home: Path) -> None:
     assert [envelope["error_code"] for envelope in envelopes(result.stdout)] == [0, 0]
     assert "Did you mean 'list'?" in result.stderr
     assert "quotation mark" in result.stderr
-    assert "Line 4 is not carried out: it has more than 4,194,304 characters" in result.stderr
+    assert "Line 4 was skipped: it has more than 4,194,304 characters" in result.stderr
     assert "interactive mode already" in result.stderr
     assert "Traceback" not in result.stderr
 

@@ -92,7 +92,7 @@ def test_refuses_what_has_no_such_file(home: Path, tmp_path: Path) -> None:
         run(home, ALICE, *one, "reference-pem", "--filter", "attr.label=priv")
     )
     assert "for private keys" in refusal(run(home, ALICE, *one, "reference-pem", "--filter", "attr.label=pub"))
-    assert "no public key" in refusal(run(home, ALICE, *one, "pem", "--filter", "attr.label=priv"))
+    assert "not a public key" in refusal(run(home, ALICE, *one, "pem", "--filter", "attr.label=priv"))
     assert run(home, ALICE, *one, "pem", "--all").exit_code == 2
     assert run(home, ALICE, *one, "pem").exit_code == 2
     assert not out.exists()

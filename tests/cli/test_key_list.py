@@ -91,5 +91,5 @@ def test_others_see_no_keys_and_an_admin_all(home: Path, twelve: list[int]) -> N
 
 
 def test_a_token_that_is_none_is_refused(home: Path) -> None:
-    assert "no next_token" in refusal(run(home, ALICE, "key", "list", "--starting-token", "ten"))
+    assert "not the next_token" in refusal(run(home, ALICE, "key", "list", "--starting-token", "ten"))
     assert run(home, ALICE, "key", "list", "--max-items", "0").exit_code == 2

@@ -16,7 +16,7 @@ from cli.command import ADMIN, ALICE, clean_environment, run
 
 FULL = Path("/dev/full")
 OUTPUT_ERROR = 74
-LINE = "hsmbridge: The output cannot be written (No space left on device). What was asked for may have been done.\n"
+LINE = "hsmbridge: The output cannot be written (No space left on device). The command may have succeeded.\n"
 
 pytestmark = pytest.mark.skipif(not FULL.exists(), reason="this platform has no /dev/full")
 

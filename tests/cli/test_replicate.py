@@ -112,7 +112,7 @@ def test_the_destinations_credentials(pair: Pair, signer: dict[str, Any]) -> Non
     there = {"DESTINATION_CLOUDHSM_ROLE": "crypto-user", "DESTINATION_CLOUDHSM_PIN": f"alice:{'x' * 9}"}
     bad = {**there, "DESTINATION_CLOUDHSM_PIN": "alice"}
     wrong = pair.run({**ALICE, **bad}, *KEY)
-    assert (wrong.exit_code, "DESTINATION_CLOUDHSM_PIN is a user" in wrong.output) == (2, True)
+    assert (wrong.exit_code, "DESTINATION_CLOUDHSM_PIN must be a user" in wrong.output) == (2, True)
     result = pair.run({**ALICE, **there}, *KEY)
     answer(result)
     assert "xxx" not in result.output
@@ -206,7 +206,7 @@ def test_between_clones_only(pair: Pair, tmp_path: Path, what: list[str]) -> Non
 def test_one_cluster_has_no_place_here(pair: Pair) -> None:
     result = pair.run(ALICE, *KEY, "--cluster-id", "one")
     assert result.exit_code == 2
-    assert "--cluster-id has no place here" in result.output
+    assert "--cluster-id does not apply" in result.output
 
 
 def test_clusters_of_a_daemon(pristine_home: Path, tmp_path: Path) -> None:

@@ -68,7 +68,7 @@ def test_a_user_changes_the_own_password_only(home: Path) -> None:
     [
         ({"CLOUDHSM_PIN": "alice"}, "a colon"),
         ({"CLOUDHSM_PIN": ":secret-password"}, "a colon"),
-        ({**PIN, "CLOUDHSM_ROLE": "officer"}, "CLOUDHSM_ROLE is admin or crypto-user"),
+        ({**PIN, "CLOUDHSM_ROLE": "officer"}, "CLOUDHSM_ROLE must be admin or crypto-user"),
         ({}, "HSM_USER is not set"),
         ({"CLOUDHSM_ROLE": "admin"}, "HSMBRIDGE_ADMIN_PASSWORD is not set"),
     ],

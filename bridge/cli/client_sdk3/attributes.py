@@ -1,21 +1,16 @@
-"""Attributes of keys as client SDK 3 names and prints them (user guide, "key-attribute-table").
-
-Their numbers are those of PKCS#11, but for the check value.
-"""
+"""Key attributes as client SDK 3 names, numbers and prints them (user guide, "key-attribute-table")."""
 
 from __future__ import annotations
 
 import textwrap
 
-from bridge.cli.client_sdk3.syntax import Misused
+from bridge.cli.client_sdk3.syntax import CommandError
 from bridge.engine import Attribute, KeyInfo, KeyType
 from bridge.engine.attributes import RULES, Value, number
 from bridge.quoting import printable
 
-ALL = 512
-"""Stands for all attributes."""
-
-_KCV = 371
+ALL = 512  # selects all attributes
+_KCV = 371  # the only number that differs from PKCS#11
 
 _DUMPED = (
     *(Attribute.CLASS, Attribute.KEY_TYPE, Attribute.TOKEN, Attribute.PRIVATE, Attribute.ENCRYPT, Attribute.DECRYPT),
@@ -23,13 +18,13 @@ _DUMPED = (
     *(Attribute.EXTRACTABLE, Attribute.LABEL, Attribute.ID, Attribute.VALUE_LEN, Attribute.CHECK_VALUE),
     *(Attribute.MODULUS, Attribute.MODULUS_BITS, Attribute.PUBLIC_EXPONENT),
 )
-"""All attributes, as ``getAttribute`` writes them."""
+"""The attributes that ``getAttribute`` writes for ``ALL``, in its order."""
 
 _OTHERS = (
     *(Attribute.TRUSTED, Attribute.DERIVE, Attribute.NEVER_EXTRACTABLE, Attribute.ALWAYS_SENSITIVE),
     *(Attribute.DESTROYABLE, Attribute.WRAP_WITH_TRUSTED, Attribute.WRAP_TEMPLATE, Attribute.UNWRAP_TEMPLATE),
 )
-"""Those that it writes when it is asked for one."""
+"""Attributes that it writes only on request."""
 
 _LONG = (Attribute.VALUE_LEN, Attribute.MODULUS_BITS)
 
@@ -43,42 +38,42 @@ def _name(attribute: Attribute) -> str:
     return f"OBJ_ATTR_{'KCV' if attribute is Attribute.CHECK_VALUE else attribute.name}"
 
 
-def listing() -> str:
+def attribute_table() -> str:
     """Return the table of ``listAttributes``."""
     rows = [(_name(attribute), each) for each, attribute in sorted(_BY_NUMBER.items())]
     text = "".join(f"\n      {name:<32}= {each}" for name, each in [*rows, ("OBJ_ATTR_ALL", ALL)])
     return f"\nFollowing are the possible attribute values for getAttributes:\n{text}\n"
 
 
-def attribute_of(each: int) -> Attribute:
-    """Return the attribute of a number."""
+def attribute_by_number(each: int) -> Attribute:
+    """Return the attribute with this number."""
     if each not in _BY_NUMBER:
-        raise Misused(f"There is no attribute {each}; `listAttributes` shows them.")
+        raise CommandError(f"There is no attribute {each}; `listAttributes` shows them.")
     return _BY_NUMBER[each]
 
 
 def parse(attribute: Attribute, text: str) -> Value:
-    """Return the value that a text is for an attribute."""
+    """Parse an attribute's value."""
     kind = RULES[attribute].kind
     if kind is str:
         return text
     if kind is bytes:
         return text.encode()
     if kind is not bool or text not in ("0", "1"):
-        raise Misused(f"{_name(attribute)} does not take {text!r}.")
+        raise CommandError(f"{_name(attribute)} does not accept {text!r}.")
     return text == "1"
 
 
-def written(key: KeyInfo, each: int) -> str:
-    """Return one attribute of a key, or all, with their names; raises Misused if the key does not have it."""
+def format_attributes(key: KeyInfo, each: int) -> str:
+    """Return one attribute of a key, or all, with their names; raises CommandError if the key lacks it."""
     if each == ALL:
         known = [(attribute, _value(key, attribute)) for attribute in _DUMPED]
-        return "".join(_lines(attribute, value, 2) for attribute, value in known if value is not None)
-    attribute = attribute_of(each)
+        return "".join(_format_attribute(attribute, value, 2) for attribute, value in known if value is not None)
+    attribute = attribute_by_number(each)
     value = _value(key, attribute)
     if value is None:
-        raise Misused(f"This key has no {_name(attribute)}.")
-    return _lines(attribute, value, 8)
+        raise CommandError(f"This key has no {_name(attribute)}.")
+    return _format_attribute(attribute, value, 8)
 
 
 def _value(key: KeyInfo, attribute: Attribute) -> Value | None:
@@ -86,13 +81,13 @@ def _value(key: KeyInfo, attribute: Attribute) -> Value | None:
         return key.value_length
     if attribute is Attribute.MODULUS and number(key.attributes, Attribute.KEY_TYPE) == KeyType.EC:
         point = key.attributes[Attribute.EC_POINT]
-        # Without the header of the octet string that it is in PKCS#11.
+        # Drop the header of the octet string that PKCS#11 wraps it in.
         return point[2 + (point[1] > 0x80) :] if isinstance(point, bytes) else None
     missing = False if RULES[attribute].kind is bool else None
     return key.attributes.get(attribute, attribute is Attribute.EXTRACTABLE or missing)
 
 
-def _lines(attribute: Attribute, value: Value, digits: int) -> str:
+def _format_attribute(attribute: Attribute, value: Value, digits: int) -> str:
     if attribute is Attribute.MODULUS and isinstance(value, bytes):
         text = textwrap.fill(value.hex(), 80)
     elif attribute is Attribute.ID and isinstance(value, bytes):
@@ -102,7 +97,7 @@ def _lines(attribute: Attribute, value: Value, digits: int) -> str:
     elif isinstance(value, int):
         text = f"0x{value:0{8 if attribute in _LONG else digits}x}"
     elif isinstance(value, tuple):
-        text = ", ".join(f"{_name(each)}={given!r}" for each, given in value)
+        text = ", ".join(f"{_name(each)}={inner!r}" for each, inner in value)
     else:
         text = printable(value)
     return f"{_name(attribute)}\n{text}\n"

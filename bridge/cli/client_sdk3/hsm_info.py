@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from pathlib import Path
 
-from bridge.cli.client_sdk3.syntax import Misused
+from bridge.cli.client_sdk3.syntax import CommandError
 from bridge.cli.file_io import read
 from bridge.engine import HsmError, KeyInfo, ReturnCode, Role, Session
 from bridge.engine.users import FIRST_ADMIN, UserInfo
@@ -26,13 +26,13 @@ _INFO = (
 )
 
 _CERTIFICATES: Mapping[int, str] = {1: MAKER, 2: HARDWARE, 4: CUSTOMER_CA, 8: CERTIFICATE, 16: HSM}
-"""The roots of the maker and the customer, and what they signed: the hardware's certificate and the cluster's."""
-_OF_HOME: Mapping[int, str] = {4: CA, 8: SERVER}
-"""Those of a home that AWS's interfaces did not make."""
+"""The manufacturer's and the customer's roots, and the hardware and cluster certificates that they signed."""
+_HOME_CERTIFICATES: Mapping[int, str] = {4: CA, 8: SERVER}
+"""The certificates of a home that was not created through AWS's API."""
 
 
-def described(session: Session) -> str:
-    """Return what ``getHSMInfo`` prints of an HSM."""
+def hsm_info_text(session: Session) -> str:
+    """Return the output of ``getHSMInfo``."""
     known = session.hsm_info()
     rows = "".join(f"\t{name:<21}:{known[field]}\n" for name, field in _INFO)
     return f"\n\t{'Label':<21}:cavium\n{rows}\n"
@@ -41,18 +41,16 @@ def described(session: Session) -> str:
 def certificate(home: Path, kind: int) -> bytes:
     """Return a cluster's certificate by the number of its type; raises ``TOKEN_NOT_PRESENT`` if it has none yet."""
     if kind not in _CERTIFICATES:
-        raise Misused(f"There is no type {kind}; 4 is the customer's root, 8 the cluster's certificate.")
+        raise CommandError(f"There is no type {kind}; 4 is the customer's root, 8 the cluster's certificate.")
     identity = home / IDENTITY
     if identity.is_dir():
-        file, remedy = identity / _CERTIFICATES[kind], "`aws cloudhsmv2 initialize-cluster` brings the customer's"
-    elif kind in _OF_HOME:
-        file, remedy = home / CERTIFICATES / _OF_HOME[kind], "`hsmbridge certs create` makes them"
+        file, remedy = identity / _CERTIFICATES[kind], "`aws cloudhsmv2 initialize-cluster` installs the customer's"
+    elif kind in _HOME_CERTIFICATES:
+        file, remedy = home / CERTIFICATES / _HOME_CERTIFICATES[kind], "`hsmbridge certs create` makes them"
     else:
-        raise Misused("An emulated HSM has no manufacturer, and so no certificate of one: 4 and 8 are there.")
+        raise CommandError("An emulated HSM has no manufacturer certificate: use type 4 or 8.")
     if not file.exists():
-        raise HsmError(
-            ReturnCode.TOKEN_NOT_PRESENT, f"The cluster has no certificate of the type {kind} yet: {remedy}."
-        )
+        raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"The cluster has no certificate of type {kind} yet: {remedy}.")
     return read(file)
 
 
@@ -63,39 +61,39 @@ TYPES = {
     "PRECO": Role.UNACTIVATED_ADMIN,
     "AU": Role.APPLIANCE_USER,
 }
-"""The roles by type; AWS's tools know the first admin, who is an admin like others, as PCO."""
+"""Roles by user type. AWS's tools call the first admin PCO, but it is an admin like any other."""
 
 
-def role_of(user_type: str) -> Role:
-    """Return the role that a type stands for."""
+def parse_user_type(user_type: str) -> Role:
+    """Return the role of a user type."""
     if user_type not in TYPES:
-        raise Misused(f"There is no user type {user_type!r}; there are {', '.join(TYPES)}, in capitals.")
+        raise CommandError(f"There is no user type {user_type!r}; there are {', '.join(TYPES)}, in capitals.")
     return TYPES[user_type]
 
 
-def type_of(user: UserInfo) -> str:
+def user_type_name(user: UserInfo) -> str:
     """Return a user's type."""
     if (user.role, user.name) == (Role.ADMIN, FIRST_ADMIN):
         return "PCO"
     return next(name for name, role in TYPES.items() if role is user.role)
 
 
-def numbered(session: Session) -> dict[int, UserInfo]:
+def users_by_number(session: Session) -> dict[int, UserInfo]:
     """Return the users by number."""
     return {user.number: user for user in session.users()}
 
 
-def user_of(session: Session, number: int) -> UserInfo:
-    """Return the user of a number."""
-    users = numbered(session)
+def user_by_number(session: Session, number: int) -> UserInfo:
+    """Return the user with this number."""
+    users = users_by_number(session)
     if number not in users:
-        raise Misused(f"There is no user {number}; `listUsers` shows the numbers.")
+        raise CommandError(f"There is no user {number}; `listUsers` shows the numbers.")
     return users[number]
 
 
 def owner_text(session: Session, key: KeyInfo) -> str:
-    """Say who may use a key, and how many must approve it."""
-    numbers = {user.name: number for number, user in numbered(session).items() if user.role is Role.CRYPTO_USER}
+    """Describe a key's owner, shares and quorum."""
+    numbers = {user.name: number for number, user in users_by_number(session).items() if user.role is Role.CRYPTO_USER}
     text = f"\n\tOwned by user {numbers.get(key.owner, 0)}\n"
     if key.shared_with:
         shared = "".join(f"\t\t {number}\n" for number in sorted(numbers.get(name, 0) for name in key.shared_with))
@@ -105,6 +103,6 @@ def owner_text(session: Session, key: KeyInfo) -> str:
     return text
 
 
-def yes(answer: bool) -> str:
-    """Write an answer as the tables of users do."""
+def yes_or_no(answer: bool) -> str:
+    """Format a flag for the tables of users."""
     return "YES" if answer else "NO"

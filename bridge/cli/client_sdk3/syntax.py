@@ -1,4 +1,4 @@
-"""How both tools talk with people and scripts: prompts, answers, and the syntax of commands."""
+"""The command parser, prompts and main loop that both tools share."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from typing import Generic, TypeVar
 
 import click
 
-from bridge.cli.file_io import read
+from bridge.cli.file_io import read, write
 from bridge.engine import HsmError
 from bridge.quoting import message_line
 from bridge.text import decode_text, lines
@@ -24,78 +24,79 @@ _WORD = re.compile(r'"([^"]*)"|(\S+)')
 _PART = re.compile(r"(\[?)(?:(-\w+)(?: <([^>]+)>)?|<([^>]+)>)")
 
 
-class Misused(Exception):
-    """A command that is not written as its syntax says; the message is a sentence."""
+class CommandError(Exception):
+    """A command with wrong syntax or values. The message is a sentence."""
 
 
-class Given(dict[str, str]):
-    """The user's arguments and options by the names that the syntax has for them; a flag is empty."""
+class Arguments(dict[str, str]):
+    """The arguments and options of a command, by their names in its syntax. A flag's value is empty."""
 
-    def number(self, name: str) -> int:
-        """Return a number, decimal or hexadecimal with ``0x``."""
-        return _number(name, self[name])
+    def number(self, name: str, default: int = 0) -> int:
+        """Return a number, decimal or hexadecimal with ``0x``; ``default`` for an omitted option."""
+        return _parse_number(name, self[name]) if name in self else default
 
     def numbers(self, name: str) -> list[int]:
-        """Return the numbers of a list with commas; none if it was not given."""
-        return [_number(name, text) for text in self.get(name, "").split(",") if text.strip()]
+        """Return the numbers of a comma-separated list, which may be omitted."""
+        return [_parse_number(name, text) for text in self.get(name, "").split(",") if text.strip()]
+
+    def read(self, name: str) -> bytes:
+        """Read the file that an argument names."""
+        return read(Path(self[name]))
+
+    def write(self, name: str, data: bytes, *, private: bool = False) -> None:
+        """Write the file that an argument names."""
+        write(Path(self[name]), data, private=private)
 
 
-def _number(name: str, text: str) -> int:
+def _parse_number(name: str, text: str) -> int:
     with suppress(ValueError):
         number = int(text, 16 if text.lower().startswith("0x") else 10)
         if number >= 0:
             return number
-    raise Misused(f"{name} is a number, not {text!r}.")
+    raise CommandError(f"{name} is a number, not {text!r}.")
 
 
 @dataclass(frozen=True)
 class Command(Generic[_Tool]):
-    """A command.
+    """A command. Help and parser share its syntax: ``<argument>``, ``-option <value>``, ``-flag``, ``[optional]``."""
 
-    Its syntax serves help and the parser: ``<argument>``, ``-option <value>`` and ``-flag``, in brackets if it may be
-    left out.
-    """
-
-    run: Callable[[_Tool, Given], None]
+    run: Callable[[_Tool, Arguments], None]
     summary: str
     syntax: str = ""
 
-    def parse(self, words: Sequence[str]) -> tuple[Given, Sequence[str]]:
-        """Return what the user gave, and the words from the first one on that does not belong to this command."""
-        given, position, known = Given(), 0, _PART.findall(self.syntax)
-        has_value = {option: bool(value) for _, option, value, _ in known if option}
-        arguments = [argument for *_, argument in known if argument]
+    def parse(self, words: Sequence[str]) -> tuple[Arguments, Sequence[str]]:
+        """Return this command's arguments, and the remaining words."""
+        args, position, parts = Arguments(), 0, _PART.findall(self.syntax)
+        has_value = {option: bool(value) for _, option, value, _ in parts if option}
+        arguments = [argument for *_, argument in parts if argument]
         while position < len(words):
             word = words[position]
             if word in has_value:
                 position += has_value[word]
                 if position == len(words):
-                    raise Misused(f"{word} needs a value.")
-                given[word] = words[position] if has_value[word] else ""
+                    raise CommandError(f"{word} needs a value.")
+                args[word] = words[position] if has_value[word] else ""
             elif arguments:
-                given[arguments.pop(0)] = word
+                args[arguments.pop(0)] = word
             else:
                 break
             position += 1
-        required = [option or argument for bracket, option, _, argument in known if not bracket]
-        if missing := [name for name in required if name not in given]:
-            raise Misused(f"{missing[0]} is missing.")
-        return given, words[position:]
+        required = [option or argument for bracket, option, _, argument in parts if not bracket]
+        if missing := [name for name in required if name not in args]:
+            raise CommandError(f"{missing[0]} is missing.")
+        return args, words[position:]
 
 
 class Table(Generic[_Tool]):
     """The commands of a tool."""
 
-    def __init__(self, commands: Mapping[str, Command[_Tool]], absent: Mapping[str, str]) -> None:
-        """Take the commands by their names, and what takes the place of words that only AWS's tools have."""
+    def __init__(self, commands: Mapping[str, Command[_Tool]], unsupported: Mapping[str, str]) -> None:
+        """``unsupported`` gives advice for the commands and options that only AWS's tools have."""
         self._commands = commands
-        self._absent = absent
+        self._unsupported = unsupported
 
     def run(self, tool: _Tool, words: Sequence[str], *, several: bool = False) -> Sequence[str]:
-        """Run the command that words begin with, and return those that do not belong to it.
-
-        With ``several``, another command may follow. Raises Misused for an unknown command, or one not written so.
-        """
+        """Run the first command in ``words`` and return the rest, which must be empty unless ``several`` is set."""
         if words[0] == "help":
             self.help(*words[1:2])
             return ()
@@ -105,14 +106,14 @@ class Table(Generic[_Tool]):
             self.help(name)
             return ()
         try:
-            given, rest = command.parse(words[1:])
+            args, rest = command.parse(words[1:])
             if rest and (not several or rest[0].startswith("-")):
-                self._refuse_absent(rest[0])
-                # Without the word: it may be a part of a password.
-                raise Misused("It says more than the command takes.")
-            command.run(tool, given)
-        except Misused as error:
-            raise Misused(f"{error} Usage: {name} {command.syntax}".rstrip()) from None
+                self._refuse_unsupported(rest[0])
+                # Do not quote the word: it may be part of a password.
+                raise CommandError("Too many arguments.")
+            command.run(tool, args)
+        except CommandError as error:
+            raise CommandError(f"{error} Usage: {name} {command.syntax}".rstrip()) from None
         return rest
 
     def help(self, name: str | None = None) -> None:
@@ -128,78 +129,78 @@ class Table(Generic[_Tool]):
             click.echo(f"  {each:<{width}}  {command.summary}")
 
     def _find(self, text: str) -> str:
-        """Return the name that a text is, or that alone begins with it."""
+        """Return the command with this name, or the only one with this prefix."""
         if text in self._commands:
             return text
         found = [name for name in self._commands if text and name.startswith(text)]
         if len(found) == 1:
             return found[0]
-        self._refuse_absent(text)
+        self._refuse_unsupported(text)
         if found:
-            raise Misused(f"{text!r} may be {' or '.join(found)}.")
-        raise Misused(f"There is no command {text!r}; `help` lists the commands.")
+            raise CommandError(f"{text!r} may be {' or '.join(found)}.")
+        raise CommandError(f"There is no command {text!r}; `help` lists the commands.")
 
-    def _refuse_absent(self, word: str) -> None:
-        if word in self._absent:
-            raise Misused(f"{word} is not there: {self._absent[word]}.")
+    def _refuse_unsupported(self, word: str) -> None:
+        if word in self._unsupported:
+            raise CommandError(f"{word} is not supported: {self._unsupported[word]}.")
 
 
-def split(line: str) -> list[str]:
-    """Return the words of a line; double quotes hold several together, and no other character means anything."""
+def split_words(line: str) -> list[str]:
+    """Split a line into words. Double quotes group words; there are no other special characters."""
     return [quoted or plain for quoted, plain in _WORD.findall(line)]
 
 
-def text_in(path: Path) -> str:
+def read_text(path: Path) -> str:
     """Return the text of a file that a command names."""
     try:
         return decode_text(read(path))
     except ValueError as error:
-        raise Misused(f"{path}: {error}.") from None
+        raise CommandError(f"{path}: {error}.") from None
 
 
-class End(Exception):
-    """The user ends the tool, or there is no further line."""
+class Quit(Exception):
+    """The user has quit, or the input has ended."""
 
 
 class Terminal:
-    """The user, or a script."""
+    """Input from the user or from a script."""
 
     def __init__(self) -> None:
         self._lines = lines(sys.stdin.buffer)
 
     def ask(self, prompt: str) -> str:
-        """Return the next line; raises End."""
+        """Return the next line; raises Quit at the end of the input."""
         click.echo(prompt, nl=False)
         for line in self._lines:
             return line.rstrip("\r")
-        raise End
+        raise Quit
 
     def secret(self, prompt: str) -> str:
-        """Return the next line, which a terminal does not show."""
+        """Return the next line, without echo on a terminal."""
         return getpass(prompt) if sys.stdin.isatty() else self.ask(prompt)
 
     def choose(self, question: str, answers: str) -> str:
-        """Return which of these letters the user answers, in capitals."""
+        """Prompt until the user types one of these letters, and return it in upper case."""
         while (answer := self.ask(question).strip().upper()) not in answers or len(answer) != 1:
             wanted = " or ".join(f"'{each}'" for each in answers.lower())
             click.echo(f"Invalid option, please type {wanted}\n")
         return answer
 
 
-def end(tool: object, given: Given) -> None:
+def quit_tool(tool: object, args: Arguments) -> None:
     """End the tool."""
-    raise End
+    raise Quit
 
 
-def converse(terminal: Terminal, prompt: Callable[[], str], table: Table[_Tool], tool: _Tool) -> None:
-    """Run the commands that the user types, until the end."""
+def run_prompt(terminal: Terminal, prompt: Callable[[], str], table: Table[_Tool], tool: _Tool) -> None:
+    """Read and run commands until the user quits."""
     while True:
         try:
-            if words := split(terminal.ask(prompt())):
+            if words := split_words(terminal.ask(prompt())):
                 table.run(tool, words)
-        except Misused as error:
+        except CommandError as error:
             click.echo(message_line(str(error)))
         except HsmError as error:
             click.echo(f"HSM Error: {error.message}")
-        except End:
+        except Quit:
             return

@@ -1,1 +1,1 @@
-"""The commands of cloudhsm-cli (user guide, "cloudhsm_cli-reference"), with its options and answers."""
+"""The commands of cloudhsm-cli (user guide, "cloudhsm_cli-reference"), with its options and output."""

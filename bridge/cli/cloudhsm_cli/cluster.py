@@ -1,4 +1,4 @@
-"""``cluster``: its activation, who may connect to it over mutual TLS, and the commands of the modules beside this."""
+"""``cluster``: the group, activation, and mutual TLS."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from bridge.cli.cloudhsm_cli import cluster_backups, cluster_hsms
 from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import approval_option, password_option
 from bridge.cli.file_io import read
-from bridge.cli.options import file_option
-from bridge.cli.sessions import anybody, logged_in, new_password
+from bridge.cli.options import choice_option, file_option
+from bridge.cli.sessions import new_password, session_with_login, session_without_login
 from bridge.engine import HsmError, ReturnCode, Role, Session
 from bridge.engine.quorum import Approval
 from bridge.engine.settings import MtlsEnforcement, TrustAnchor
@@ -38,7 +38,7 @@ cluster = group(
 @password_option("The admin's first password")
 def activate(password: str | None) -> str:
     """Set the first password of the user admin, which makes a new HSM usable."""
-    with anybody() as session:
+    with session_without_login() as session:
         session.activate(new_password(FIRST_ADMIN, password))
     return "Cluster activation successful"
 
@@ -46,7 +46,7 @@ def activate(password: str | None) -> str:
 @cluster.command("hsm-info")
 def hsm_info() -> dict[str, object]:
     """Describe each HSM: vendor, model, firmware, FIPS state. No login is needed."""
-    with anybody() as session:
+    with session_without_login() as session:
         return {"hsms": session.hsms()}
 
 
@@ -54,61 +54,51 @@ def hsm_info() -> dict[str, object]:
 @file_option("--path", required=True, text="PEM file with the CA's certificate, or a chain.")
 @approval_option()
 def register(path: Path, approval: Approval | None) -> dict[str, object]:
-    """Register a CA that issues clients' certificates. There can be two."""
-    with logged_in(Role.ADMIN) as session:
-        return {"trust_anchor": _shown(session, session.register_trust_anchor(read(path), approval=approval))}
+    """Register a CA that issues client certificates. At most two can be registered."""
+    with session_with_login(Role.ADMIN) as session:
+        return {"trust_anchor": _anchor_json(session, session.register_trust_anchor(read(path), approval=approval))}
 
 
 @mtls.command("deregister-trust-anchor")
-@click.option("--certificate-reference", required=True, metavar="0x..", help="As list-trust-anchors shows it.")
+@click.option("--certificate-reference", required=True, metavar="0x..", help="As shown by list-trust-anchors.")
 @approval_option()
 def deregister(certificate_reference: str, approval: Approval | None) -> dict[str, str]:
-    """Remove a CA that issues clients' certificates."""
+    """Remove a CA that issues client certificates."""
     try:
         number = int(certificate_reference, 16)
     except ValueError:
-        raise HsmError(
-            ReturnCode.ARGUMENTS_BAD,
-            f"{certificate_reference!r} is no certificate reference; list-trust-anchors shows them.",
-        ) from None
-    with logged_in(Role.ADMIN) as session:
+        why = f"{certificate_reference!r} is not a certificate reference; list-trust-anchors shows them."
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, why) from None
+    with session_with_login(Role.ADMIN) as session:
         session.deregister_trust_anchor(number, approval=approval)
     return {"message": f"Trust anchor with reference 0x{number:02x} deregistered successfully"}
 
 
 @mtls.command("list-trust-anchors")
 def anchors() -> dict[str, object]:
-    """List the CAs that issue clients' certificates. No login is needed."""
-    with anybody() as session:
-        return {"trust_anchors": [_shown(session, anchor) for anchor in session.trust_anchors()]}
+    """List the CAs that issue client certificates. No login is needed."""
+    with session_without_login() as session:
+        return {"trust_anchors": [_anchor_json(session, anchor) for anchor in session.trust_anchors()]}
 
 
 @mtls.command("get-enforcement")
 def get_enforcement() -> dict[str, str]:
-    """Show whether clients must have a certificate.
-
-    `none` means no, `cluster` means yes. No login is needed.
-    """
-    with anybody() as session:
+    """Show whether clients need a certificate (`cluster`) or not (`none`). No login is needed."""
+    with session_without_login() as session:
         return {"mtls-enforcement-level": session.mtls_enforcement().value}
 
 
 @mtls.command("set-enforcement")
-@click.option(
-    "--level",
-    required=True,
-    type=click.Choice([level.value for level in MtlsEnforcement]),
-    help="cluster: clients must have a certificate.",
-)
+@choice_option("--level", MtlsEnforcement, "cluster: clients must have a certificate.")
 @approval_option()
 def set_enforcement(level: str, approval: Approval | None) -> dict[str, str]:
     """Set whether clients must have a certificate."""
-    with logged_in(Role.ADMIN) as session:
+    with session_with_login(Role.ADMIN) as session:
         session.set_mtls_enforcement(MtlsEnforcement(level), approval=approval)
     return {"message": f"Mtls enforcement level set to {level.capitalize()} successfully"}
 
 
-def _shown(session: Session, anchor: TrustAnchor) -> dict[str, str]:
+def _anchor_json(session: Session, anchor: TrustAnchor) -> dict[str, str]:
     return {
         "certificate-reference": f"0x{anchor.reference:02x}",
         "certificate": anchor.certificate,

@@ -19,6 +19,7 @@ from bridge.cli.new_home import new_passphrase, passphrase_option
 from bridge.cli.options import file_option
 from bridge.cli.progress import exit_on_signals, progress_line
 from bridge.cli.prompts import ask_passphrase, ask_secret
+from bridge.cli.sessions import open_cluster
 from bridge.cluster import Cluster
 from bridge.cluster import backup as backups
 from bridge.engine import HsmError, ReturnCode
@@ -30,19 +31,17 @@ from bridge.store.home import MASTER_KEY
 from bridge.store.master_key import needs_passphrase
 from bridge.text import strip_bom_and_newline
 
-_ENVIRONMENT = environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_BACKUP_PASSPHRASE")
+_PASSPHRASE = "HSMBRIDGE_BACKUP_PASSPHRASE"  # noqa: S105 - the name of a variable
+_ENVIRONMENT = environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", _PASSPHRASE)
 
 
 @click.command("backup", cls=HomeCommand, epilog=_ENVIRONMENT)
 @click.argument("file", type=click.Path(path_type=Path))
-@file_option(
-    "--key-file", text="Seal it with what this file holds, not a passphrase. If there is no such file, it gets a key."
-)
+@file_option("--key-file", text="Encrypt with this file instead of a passphrase. A missing file is generated.")
 def backup(file: Path, key_file: Path | None) -> dict[str, object]:
-    """Write a backup of the cluster to FILE, while it works.
+    """Write a backup of the running cluster to FILE, replacing any file of that name.
 
-    It has all users, keys, policies and certificates, and is sealed under a passphrase. A file of that name is
-    replaced.
+    It holds all users, keys, policies and certificates, and is encrypted with a passphrase.
 
     Example:
       hsmbridge cluster backup monday.backup
@@ -50,34 +49,30 @@ def backup(file: Path, key_file: Path | None) -> dict[str, object]:
     """
     home = chosen_home()
     if key_file is None:
-        passphrase = ask_secret("HSMBRIDGE_BACKUP_PASSPHRASE", "New passphrase for the backup", new=True)
+        passphrase = ask_secret(_PASSPHRASE, "New passphrase for the backup", new=True)
     else:
         if not os.path.exists(key_file):
             write(key_file, f"{secrets.token_urlsafe(32)}\n".encode(), private=True)
-        passphrase = _text(key_file)
-    with (
-        closing(Cluster(home, partial(ask_passphrase, home))) as cluster,
-        exit_on_signals(),
-        progress_line() as progress,
-    ):
-        taken = backups.take(cluster)
-        write(file, seal(taken, passphrase, progress), private=True)
-    return {"backup": str(file), **_described(taken)}
+        passphrase = _read_key_file(key_file)
+    with open_cluster(home) as cluster, exit_on_signals(), progress_line() as progress:
+        snapshot = backups.take(cluster)
+        write(file, seal(snapshot, passphrase, progress), private=True)
+    return {"backup": str(file), **_backup_json(snapshot)}
 
 
 @click.command("restore", cls=HomeCommand, epilog=_ENVIRONMENT)
 @click.argument("file", type=click.Path(path_type=Path))
-@file_option("--key-file", text="The file that sealed it, if no passphrase did.")
+@file_option("--key-file", text="The key file of the backup, if it was made with one.")
 @click.option("--mode", type=click.Choice([mode.value for mode in Mode]), help="Refuse a backup of another mode.")
-@click.option("--hsm-type", type=click.Choice([kind.value for kind in HsmType]), help="Refuse one of another type.")
+@click.option("--hsm-type", type=click.Choice([kind.value for kind in HsmType]), help="Refuse another HSM type.")
 @passphrase_option
 def restore(
     file: Path, key_file: Path | None, mode: str | None, hsm_type: str | None, sealed: bool
 ) -> dict[str, object]:
-    """Make a clone of a cluster from the backup in FILE.
+    """Create a clone of a cluster from the backup in FILE.
 
-    It is a new cluster, with one HSM, in a folder that is empty or new. It has the same users, passwords, keys and
-    policies, and changes independently from then on.
+    The clone is a new cluster with one HSM, in an empty or new folder. It starts with the same users, passwords, keys
+    and policies, and is independent from then on.
 
     Example:
       hsmbridge cluster restore --home /srv/hsm-2 monday.backup
@@ -86,59 +81,56 @@ def restore(
     home = new_home()
     require_no_home(home)
     data = read(file, MAX_BYTES)
-    passphrase = (
-        ask_secret("HSMBRIDGE_BACKUP_PASSPHRASE", f"Passphrase of {file}") if key_file is None else _text(key_file)
-    )
+    passphrase = _read_key_file(key_file) if key_file else ask_secret(_PASSPHRASE, f"Passphrase of {file}")
     found = unseal(file, data, passphrase)
     settings = found.settings
     if mode not in (None, settings.mode.value) or hsm_type not in (None, settings.hsm_type.value):
         raise HsmError(
             ReturnCode.ACTION_PROHIBITED,
-            f"The backup {file} is of an {settings.hsm_type.value} in {settings.mode.value} mode, and becomes nothing "
-            "else: leave out --mode and --hsm-type.",
+            f"The backup {file} is of an {settings.hsm_type.value} in {settings.mode.value} mode, which cannot be "
+            "changed: leave out --mode and --hsm-type.",
         )
     with warn_if_hsm_changes():
-        return _restored(found, home, new_passphrase(sealed))
+        return _restore_into(found, home, new_passphrase(sealed))
 
 
 @click.command("clone", cls=HomeCommand)
 @click.argument("folder", type=click.Path(path_type=Path))
 @passphrase_option
 def clone(folder: Path, sealed: bool) -> dict[str, object]:
-    """Make a clone of the cluster in FOLDER, while it works.
+    """Clone the running cluster into FOLDER, which must be empty or new.
 
-    FOLDER is empty or new. This is `backup` and `restore` in one. If the cluster's master key has a passphrase, the
-    clone's has the same.
+    This combines `backup` and `restore`. If the cluster's master key has a passphrase, the clone gets the same one.
     """
     home = chosen_home()
     require_no_home(folder)
     ask = cache(partial(ask_passphrase, home))
     with closing(Cluster(home, ask)) as cluster:
-        taken = backups.take(cluster)
-    return _restored(taken, folder, ask() if needs_passphrase(home / MASTER_KEY) else new_passphrase(sealed))
+        snapshot = backups.take(cluster)
+    return _restore_into(snapshot, folder, ask() if needs_passphrase(home / MASTER_KEY) else new_passphrase(sealed))
 
 
-def _restored(taken: Backup, home: Path, passphrase: str | None) -> dict[str, object]:
+def _restore_into(snapshot: Backup, home: Path, passphrase: str | None) -> dict[str, object]:
     with exit_on_signals(), progress_line() as progress:
-        backups.restore(taken, home, passphrase, progress)
+        backups.restore(snapshot, home, passphrase, progress)
     write_command(home)
-    return {"home": str(home.absolute()), **_described(taken)}
+    return {"home": str(home.absolute()), **_backup_json(snapshot)}
 
 
-def _text(key_file: Path) -> str:
-    """Return what a key file holds, which may be any bytes, as a passphrase; only its owner can read it."""
+def _read_key_file(key_file: Path) -> str:
+    """Return a key file's bytes as a passphrase, and make the file private."""
     text = strip_bom_and_newline(read(key_file).decode("latin-1"))
     require_private(key_file)
     if not text:
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{key_file} is empty: name a new file, which gets a key.")
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{key_file} is empty: name a new file, and a key is generated.")
     return text
 
 
-def _described(taken: Backup) -> dict[str, object]:
+def _backup_json(snapshot: Backup) -> dict[str, object]:
     return {
-        "created": taken.created,
-        "hsm-type": taken.settings.hsm_type.value,
-        "mode": taken.settings.mode.value,
-        "keys": taken.keys,
-        "users": taken.users,
+        "created": snapshot.created,
+        "hsm-type": snapshot.settings.hsm_type.value,
+        "mode": snapshot.settings.mode.value,
+        "keys": snapshot.keys,
+        "users": snapshot.users,
     }

@@ -1,4 +1,4 @@
-"""The commands of cloudhsm-cli, and groups of them, as click has them."""
+"""The click classes of cloudhsm-cli's commands and groups."""
 
 from __future__ import annotations
 
@@ -8,28 +8,19 @@ from typing import Any
 import click
 
 from bridge.cli.connection import CONNECTION_OPTIONS
-from bridge.cli.help import Command, Helping, environment
+from bridge.cli.help import Command, HelpGroup, environment
 from bridge.cli.json_envelope import JsonCommand
 from bridge.overriding import override
 
 _ENVIRONMENT = environment(
     *("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_ENDPOINT", "HSMBRIDGE_TLS_CA_DATA", "HSMBRIDGE_AS_AWS"),
-    *(
-        "CLOUDHSM_ROLE",
-        "CLOUDHSM_PIN",
-        "HSM_USER",
-        "HSM_PASSWORD",
-        "HSMBRIDGE_ADMIN_PASSWORD",
-        "HSMBRIDGE_NEW_PASSWORD",
-    ),
+    *("CLOUDHSM_ROLE", "CLOUDHSM_PIN", "HSM_USER", "HSM_PASSWORD"),
+    *("HSMBRIDGE_ADMIN_PASSWORD", "HSMBRIDGE_NEW_PASSWORD"),
 )
 
 
-class Described(Command):
-    """A command whose help has, outside a session, parts for where the HSM is and for the environment.
-
-    ``where`` names the options of the first part. ``environment`` is the second, unless a command has another epilog.
-    """
+class ConnectedCommand(Command):
+    """A command whose help also lists the connection options in ``where`` and the variables, unless interactive."""
 
     environment = _ENVIRONMENT
     where: Collection[str] = ()
@@ -59,14 +50,14 @@ class Described(Command):
             super().format_epilog(ctx, formatter)
 
 
-class HsmCommand(Described, JsonCommand):
-    """A command of cloudhsm-cli, with options for where the HSM is."""
+class HsmCommand(ConnectedCommand, JsonCommand):
+    """A command of cloudhsm-cli, with all connection options."""
 
     where = tuple(CONNECTION_OPTIONS)
 
 
-class HsmGroup(Described, Helping):
-    """Commands of cloudhsm-cli that begin with the same words."""
+class HsmGroup(ConnectedCommand, HelpGroup):
+    """A group of cloudhsm-cli commands, listed in the order in which they were added."""
 
     command_class = HsmCommand
 
@@ -76,5 +67,5 @@ class HsmGroup(Described, Helping):
 
 
 def group(name: str, summary: str, *members: click.Command) -> HsmGroup:
-    """Return a group that begins with these commands and groups; the summary is a sentence for help."""
+    """Return a group with these first members."""
     return HsmGroup(name, {str(each.name): each for each in members}, help=summary)

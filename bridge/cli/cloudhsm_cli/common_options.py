@@ -1,4 +1,4 @@
-"""Options that several commands of cloudhsm-cli have, and filters, which choose keys by reference or attributes."""
+"""Options that several cloudhsm-cli commands share, and key filters."""
 
 from __future__ import annotations
 
@@ -14,41 +14,45 @@ from bridge.engine import Attribute, HsmError, ReturnCode, Role, Session
 from bridge.engine.attributes import Attributes, Value
 from bridge.engine.objects import describe
 
-ROLES = (Role.ADMIN, Role.CRYPTO_USER)
-"""The roles that log in."""
+_MAX_LISTED = 5
 
 
-def _converted(convert: Callable[[Any], Any]) -> Callable[[click.Context, click.Parameter, Any], Any]:
-    """Return a callback of click that converts an option's value."""
+def _callback(convert: Callable[[Any], Any]) -> Callable[[click.Context, click.Parameter, Any], Any]:
     return lambda _context, _parameter, value: convert(value)
 
 
 def filter_option(name: str = "--filter", *, required: bool = True, text: str = "") -> Decorator:
     """Add ``--filter TERM...`` or a similar option, whose value is a :class:`KeyFilter`."""
     text = text or "key-reference=0x... or attr.NAME=VALUE; further terms may follow. Exactly one key must match."
-    read = _converted(parse_filter)
+    read = _callback(parse_filter)
     return click.option(name, cls=VariadicOption, required=required, metavar="TERM", callback=read, help=text)
 
 
 def attributes_option(name: str, of: str) -> Decorator:
-    """Add ``--attributes NAME=VALUE...`` or its like, which becomes a template."""
+    """Add ``--attributes NAME=VALUE...`` or a similar option, whose value is a template."""
     text = f"Attributes of {of}, such as sign=true id=0x01 unwrap-template=sign=true,token=true."
     return click.option(
-        name, cls=VariadicOption, metavar="NAME=VALUE", callback=_converted(parse_assignments), help=text
+        name, cls=VariadicOption, metavar="NAME=VALUE", callback=_callback(parse_assignments), help=text
     )
 
 
 def approval_option(name: str = "--approval", what: str = "the operation") -> Decorator:
-    """Add ``--approval FILE`` or its like, which becomes what the approvers signed, or None."""
+    """Add ``--approval FILE`` or a similar option, whose value is the signed token, or None."""
     text = f"Signed quorum token file that approves {what}."
-    return file_option(name, text=text, callback=_converted(lambda path: path and read_approval(path)))
+    return file_option(name, text=text, callback=_callback(lambda path: path and read_approval(path)))
+
+
+def bytes_options(name: str, what: str) -> Decorator:
+    """Add an option with Base64, and its ``-path`` variant for a file."""
+    in_base64 = click.option(name, metavar="BASE64", help=f"The {what}.")
+    return options(in_base64, file_option(f"{name}-path", text=f"File with the {what}."))
 
 
 def role_option(*roles: Role) -> Decorator:
-    """Add ``--role``, which becomes a :class:`Role`."""
-    names = [role.value for role in roles or ROLES]
+    """Add ``--role``, whose value is a :class:`Role`."""
+    names = [role.value for role in roles or (Role.ADMIN, Role.CRYPTO_USER)]
     return click.option(
-        "--role", required=True, type=click.Choice(names), callback=_converted(Role), help="The user's role."
+        "--role", required=True, type=click.Choice(names), callback=_callback(Role), help="The user's role."
     )
 
 
@@ -59,18 +63,11 @@ user_options = options(
 
 def password_option(what: str = "The password") -> Decorator:
     """Add ``--password``."""
-    text = f"{what}; it is asked for, unseen, if this is not given."
-    return click.option("--password", metavar="PASSWORD", help=text)
-
-
-_SHOWN = 5
+    return click.option("--password", metavar="PASSWORD", help=f"{what}. Without this option, a prompt asks for it.")
 
 
 class KeyFilter(NamedTuple):
-    """Conditions that keys must meet, with the ``terms`` as they were typed.
-
-    Only keys with the ``handles`` can match, if there are any. The attributes of the ``template`` must be equal.
-    """
+    """A key filter: its ``terms`` as typed, the allowed ``handles`` (empty for any), and the required attributes."""
 
     terms: Sequence[str]
     handles: Sequence[int]
@@ -81,7 +78,7 @@ class KeyFilter(NamedTuple):
         return [found for found in session.find(self.template) if not self.handles or found in self.handles]
 
     def one(self, session: Session) -> int:
-        """Return the handle of the key that matches; refuse if there is none, or if there are several."""
+        """Return the handle of the only matching key; refuse if there are none or several."""
         matching = self.all(session)
         if len(matching) == 1:
             return matching[0]
@@ -90,8 +87,10 @@ class KeyFilter(NamedTuple):
             raise HsmError(
                 ReturnCode.OBJECT_HANDLE_INVALID, f"No key of this user matches {wanted}; `hsmbridge keys` lists them."
             )
-        names = [describe(handle, str(session.attributes(handle)[Attribute.LABEL])) for handle in matching[:_SHOWN]]
-        rest = f" and {len(matching) - _SHOWN} more" if len(matching) > _SHOWN else ""
+        names = [
+            describe(handle, str(session.attributes(handle)[Attribute.LABEL])) for handle in matching[:_MAX_LISTED]
+        ]
+        rest = f" and {len(matching) - _MAX_LISTED} more" if len(matching) > _MAX_LISTED else ""
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD,
             f"Key selection criteria matched {len(matching)} keys. Refine selection criteria to select a single key. "
@@ -101,7 +100,7 @@ class KeyFilter(NamedTuple):
 
 
 def parse_filter(terms: Sequence[str]) -> KeyFilter:
-    """Read the terms of a filter, each ``key-reference=0x...`` or ``attr.NAME=VALUE``."""
+    """Parse the terms of a filter, each ``key-reference=0x...`` or ``attr.NAME=VALUE``."""
     handles, template = list[int](), dict[Attribute, Value]()
     for term in terms:
         name, equals, text = term.partition("=")
@@ -110,10 +109,10 @@ def parse_filter(terms: Sequence[str]) -> KeyFilter:
                 # Without 0x it may be decimal (inferred from the user guide, "cloudhsm_cli-key-set-attribute").
                 handles = [int(text, 16), *([int(text)] if text.isdecimal() and text[0] != "0" else [])]
             except ValueError:
-                raise click.UsageError(f"{text!r} is no key reference; `hsmbridge keys` lists them.") from None
+                raise click.UsageError(f"{text!r} is not a key reference; `hsmbridge keys` lists them.") from None
         elif name.startswith("attr.") and equals:
             attribute, value = parse_value(name.removeprefix("attr."), text)
             template[attribute] = value
         else:
-            raise click.UsageError(f"{term!r} is no filter; write key-reference=0x0000000000040000 or attr.label=NAME.")
+            raise click.UsageError(f"{term!r} is not a filter; write key-reference=0x40000 or attr.label=NAME.")
     return KeyFilter(terms, handles, template)

@@ -1,77 +1,51 @@
-"""``crypto``: one command for each mechanism of signing."""
+"""``crypto sign`` and ``crypto verify``: one command for each signing mechanism."""
 
 from __future__ import annotations
 
 from pathlib import Path
 from typing import Any
 
-import click
-
 from bridge.cli.cloudhsm_cli.command_classes import group
-from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option
-from bridge.cli.file_io import base64_text, given_bytes
+from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, bytes_options, filter_option
+from bridge.cli.file_io import base64_text, option_bytes
 from bridge.cli.key_and_user_json import reference
-from bridge.cli.mechanisms.signing import SIGNINGS, Signing, der, joined
-from bridge.cli.options import file_option, options
-from bridge.cli.sessions import logged_in
+from bridge.cli.mechanisms.signing import SIGNINGS, Signing, ecdsa_to_der, ecdsa_to_raw
+from bridge.cli.options import options
+from bridge.cli.sessions import session_with_login
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.quorum import Approval
 
-_WRONG = (ReturnCode.SIGNATURE_INVALID, ReturnCode.SIGNATURE_LEN_RANGE)
-
-_DATA = options(
-    filter_option("--key-filter"),
-    click.option("--data", metavar="BASE64", help="The data."),
-    file_option("--data-path", text="File with the data."),
-)
-_SIGNATURE = options(
-    click.option("--signature", metavar="BASE64", help="The signature."),
-    file_option("--signature-path", text="File with the signature."),
-)
+_KEY_AND_DATA = options(filter_option("--key-filter"), bytes_options("--data", "data"))
 
 
-def _add_sign(name: str, signing: Signing) -> None:
-    """Add the command that signs with a mechanism."""
-
-    @sign.command(name, help=f"Sign data with {signing.how}. The private key needs sign=true.")
-    @_DATA
-    @approval_option()
-    @signing.options
-    def _(
-        key_filter: KeyFilter, data: str | None, data_path: Path | None, approval: Approval | None, **given: Any
+def _add_commands(name: str, signing: Signing) -> None:
+    @sign.command(name, help=f"Sign data with {signing.title}. The private key needs sign=true.")
+    @options(_KEY_AND_DATA, approval_option(), signing.options)
+    def sign_data(
+        key_filter: KeyFilter, data: str | None, data_path: Path | None, approval: Approval | None, **values: Any
     ) -> dict[str, str]:
-        operation = signing.operation(given_bytes("--data", data, data_path), **given)
-        with logged_in(Role.CRYPTO_USER) as session:
+        operation = signing.operation(option_bytes("--data", data, data_path), **values)
+        with session_with_login(Role.CRYPTO_USER) as session:
             key = key_filter.one(session)
             signature = session.sign(key, *operation, approval=approval)
-            shown = joined(session, key, signature) if signing.joined else signature
-            return {"key-reference": reference(key), "signature": base64_text(shown)}
+            if signing.raw_ecdsa:
+                signature = ecdsa_to_raw(session, key, signature)
+            return {"key-reference": reference(key), "signature": base64_text(signature)}
 
-
-def _add_verify(name: str, signing: Signing) -> None:
-    """Add the command that verifies with a mechanism."""
-
-    @verify.command(name, help=f"Verify a signature with {signing.how}. The public key needs verify=true.")
-    @_DATA
-    @_SIGNATURE
-    @signing.options
-    def _(
-        key_filter: KeyFilter,
-        data: str | None,
-        data_path: Path | None,
-        signature: str | None,
-        signature_path: Path | None,
-        **given: Any,
-    ) -> dict[str, str]:
-        mechanism, message, parameter = signing.operation(given_bytes("--data", data, data_path), **given)
-        shown = given_bytes("--signature", signature, signature_path, random=True)
-        with logged_in(Role.CRYPTO_USER) as session:
+    @verify.command(name, help=f"Verify a signature with {signing.title}. The public key needs verify=true.")
+    @options(_KEY_AND_DATA, bytes_options("--signature", "signature"), signing.options)
+    def verify_data(key_filter: KeyFilter, data: str | None, data_path: Path | None, **values: Any) -> dict[str, str]:
+        text, path = values.pop("signature"), values.pop("signature_path")
+        mechanism, message, parameter = signing.operation(option_bytes("--data", data, data_path), **values)
+        signature = option_bytes("--signature", text, path, random=True)
+        with session_with_login(Role.CRYPTO_USER) as session:
             key = key_filter.one(session)
             try:
-                signed = der(session, key, shown) if signing.joined else shown
-                session.verify(key, mechanism, message, signed, parameter)
+                if signing.raw_ecdsa:
+                    signature = ecdsa_to_der(session, key, signature)
+                session.verify(key, mechanism, message, signature, parameter)
             except HsmError as error:
-                if error.code not in _WRONG:
+                if error.code not in (ReturnCode.SIGNATURE_INVALID, ReturnCode.SIGNATURE_LEN_RANGE):
                     raise
                 raise HsmError(error.code, "Signature verification failed") from None
         return {"message": "Signature verified successfully"}
@@ -79,8 +53,6 @@ def _add_verify(name: str, signing: Signing) -> None:
 
 sign = group("sign", "Sign data.")
 verify = group("verify", "Verify a signature.")
-for _name, _signing in SIGNINGS.items():
-    _add_sign(_name, _signing)
-    _add_verify(_name, _signing)
-
 crypto = group("crypto", "Sign and verify.", sign, verify)
+for _name, _signing in SIGNINGS.items():
+    _add_commands(_name, _signing)

@@ -1,4 +1,4 @@
-"""The terminal of the interactive mode: prompt, history and completion."""
+"""The prompt of interactive mode, with history and completion."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from bridge.overriding import override
 
 _PROMPT = "aws-cloudhsm > "
 
-_OWN = {"help": "Show help.", "quit": "Leave.", "exit": "Leave."}
+_BUILT_IN = {"help": "Show help.", "quit": "Leave.", "exit": "Leave."}
 _ATTRIBUTES = tuple(f"{field}=" for field in FIELDS)
 _VALUES = {
     **dict.fromkeys(
@@ -35,11 +35,11 @@ _VALUES = {
 }
 
 _SECRET = re.compile(r"pas|pwd|pin\b|secret", re.IGNORECASE)
-"""What options that take a secret have in their names; misspelt ones, and some others, match too."""
+"""Matches the names of options that take a secret, including misspelt ones."""
 
 
 class History(FileHistory):
-    """Lines that were entered, without those that may hold a secret, in a file that only its owner can read."""
+    """The history of entered lines, in a private file. Lines that may hold a secret are left out."""
 
     def __init__(self, path: Path) -> None:
         path.parent.mkdir(parents=True, exist_ok=True, mode=0o700)
@@ -54,13 +54,8 @@ class History(FileHistory):
 
 
 def may_hold_a_secret(line: str) -> bool:
-    """Tell whether a line looks as if it held a password."""
+    """Return whether a line may contain a password."""
     return any(_SECRET.search(word) for word in line.split() if word.startswith("-") or "=" in word)
-
-
-def history_path() -> Path:
-    """Return where the history is kept."""
-    return platformdirs.user_state_path("hsmbridge", appauthor=False) / "history"
 
 
 class _Completer(Completer):
@@ -73,11 +68,9 @@ class _Completer(Completer):
 
 
 def line_reader() -> Callable[[], str]:
-    """Return a function that reads a line; it raises EOFError at the end, KeyboardInterrupt for a line given up."""
-    session: PromptSession[str] = PromptSession(
-        _PROMPT, history=History(history_path()), completer=_Completer(), complete_while_typing=False
-    )
-    return session.prompt
+    """Return a function that reads a line. It raises EOFError at the end, and KeyboardInterrupt on Ctrl-C."""
+    history = History(platformdirs.user_state_path("hsmbridge", appauthor=False) / "history")
+    return PromptSession[str](_PROMPT, history=history, completer=_Completer(), complete_while_typing=False).prompt
 
 
 def completions(line: str) -> list[tuple[str, str]]:
@@ -90,18 +83,16 @@ def completions(line: str) -> list[tuple[str, str]]:
 
 
 def _candidates(words: Sequence[str]) -> Iterator[tuple[str, str]]:
-    command, rest = _command(words)
+    command, rest = _resolve_command(words)
     context = click.Context(command)
     if isinstance(command, click.Group) and not rest:
         for name in command.list_commands(context):
             found = command.get_command(context, name)
             yield name, found.get_short_help_str(100) if found else ""
         if not words:
-            yield from _OWN.items()
-    # Those that say where the HSM is do not count within a session.
-    own = (
-        known for known in command.params if isinstance(known, click.Option) and known.name not in CONNECTION_OPTIONS
-    )
+            yield from _BUILT_IN.items()
+    # Connection options do not apply within a session.
+    own = (each for each in command.params if isinstance(each, click.Option) and each.name not in CONNECTION_OPTIONS)
     options = {name: known for known in own for name in known.opts}
     last = next((word for word in reversed(rest) if word.startswith("-")), "")
     option = options.get(last)
@@ -113,8 +104,8 @@ def _candidates(words: Sequence[str]) -> Iterator[tuple[str, str]]:
         yield from ((name, known.help or "") for name, known in options.items() if name not in rest)
 
 
-def _command(words: Sequence[str]) -> tuple[click.Command, Sequence[str]]:
-    """Return the command that words name, and what follows it."""
+def _resolve_command(words: Sequence[str]) -> tuple[click.Command, Sequence[str]]:
+    """Return the command that the words name, and the remaining words."""
     command: click.Command = Verbs(COMMANDS)
     for position, word in enumerate(words):
         found = command.get_command(click.Context(command), word) if isinstance(command, click.Group) else None

@@ -1,4 +1,4 @@
-"""``interactive``: commands one after the other, in one session."""
+"""``interactive``: run several commands in one session."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from bridge.cli.cloudhsm_cli.command_classes import HsmCommand
 from bridge.cli.connection import connection, home_of
 from bridge.cli.help import SETTINGS
 from bridge.cli.output_errors import readable_usage
-from bridge.cli.sessions import Kept, opened
+from bridge.cli.sessions import InteractiveSession, open_session
 from bridge.cli.verbs import COMMANDS, Verbs
 from bridge.text import MAX_TEXT_BYTES, lines, words
 
@@ -21,41 +21,41 @@ _END = ("quit", "exit")
 
 @click.command("interactive", cls=HsmCommand)
 def interactive() -> None:
-    """Enter commands one after the other, in one session.
+    """Run several commands in one session.
 
-    You log in once, and the session's keys stay until you log out. `help` lists the commands, and `--help` behind a
-    command explains it. `quit`, `exit` or the end of the input ends the session.
+    You log in once, and session keys stay until you log out. `help` lists the commands, and `--help` after a command
+    explains it. `quit`, `exit` or the end of the input ends the session.
 
-    On a terminal, the tabulator key completes what you type, and the arrow keys bring back earlier lines, except those
-    with passwords. A script comes from standard input: one command a line of up to 4 MiB; `#` begins a comment.
+    On a terminal, Tab completes words, and the arrow keys recall earlier lines, except those with passwords. You can
+    also pipe in a script: one command per line, of up to 4 MiB; `#` starts a comment.
 
     Example:
       hsmbridge interactive
       hsmbridge interactive < commands.txt
     """
-    # Options before the session say where the HSM is, for all its commands.
+    # The connection options apply to all commands of the session.
     where = connection()
     read = lines(sys.stdin.buffer).__next__
     if sys.stdin.isatty():
-        # Scripts need neither the terminal's library nor the 100 ms that loading it takes.
+        # Imported late: scripts do not need prompt_toolkit, which takes 100 ms to load.
         from bridge.cli.cloudhsm_cli.history_and_completion import line_reader
 
         read = line_reader()
-    with opened(where) as session:
-        kept = Kept(session, where, home_of(where))
-        for line in _lines(read):
+    with open_session(where) as session:
+        shared = InteractiveSession(session, where, home_of(where))
+        for line in _read_commands(read):
             if line[0] in _END:
                 break
-            _run(line, kept)
+            _run(line, shared)
 
 
-def _run(line: list[str], kept: Kept) -> None:
-    """Run one command. If it is refused, or its usage is wrong, the session goes on."""
+def _run(line: list[str], shared: InteractiveSession) -> None:
+    """Run one command. The session continues after a refusal or a usage error."""
     try:
         if line[0] == "interactive":
-            raise click.UsageError("This is the interactive mode already.")
+            raise click.UsageError("You are in interactive mode already.")
         with readable_usage():
-            Verbs(COMMANDS).main(line, prog_name="", obj=kept, standalone_mode=False, **SETTINGS)
+            Verbs(COMMANDS).main(line, prog_name="", obj=shared, standalone_mode=False, **SETTINGS)
     except click.ClickException as error:
         if isinstance(error, click.UsageError) and error.ctx is not None and error.ctx.parent is None:
             # The session itself has no name that click could show with --help.
@@ -65,8 +65,8 @@ def _run(line: list[str], kept: Kept) -> None:
         click.echo("Aborted!", err=True)
 
 
-def _lines(read: Callable[[], str]) -> Iterator[list[str]]:
-    """Give the words of each line that has some; Ctrl-C forgets a line."""
+def _read_commands(read: Callable[[], str]) -> Iterator[list[str]]:
+    """Yield the words of each non-empty line. Ctrl-C discards the current line."""
     for number in itertools.count(1):
         try:
             line = _split(read())
@@ -75,14 +75,13 @@ def _lines(read: Callable[[], str]) -> Iterator[list[str]]:
         except KeyboardInterrupt:
             continue
         except ValueError as error:
-            click.echo(f"Error: Line {number} is not carried out: {error}.", err=True)
+            click.echo(f"Error: Line {number} was skipped: {error}.", err=True)
             continue
         if line:
             yield line
 
 
 def _split(text: str) -> list[str]:
-    """Return the words of a line; raises ValueError with a clause."""
     if len(text) > MAX_TEXT_BYTES:
         raise ValueError(f"it has more than {MAX_TEXT_BYTES:,} characters")
     if "\0" in text or "\ufffd" in text:

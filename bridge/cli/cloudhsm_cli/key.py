@@ -1,4 +1,4 @@
-"""``key``: its own commands and groups, and those of the modules beside this one."""
+"""``key``: the group, and ``list``, ``delete``, ``set-attribute``, ``share`` and ``unshare``."""
 
 from __future__ import annotations
 
@@ -7,14 +7,14 @@ import click
 from bridge.cli.cloudhsm_cli import key_files, key_generate, key_wrap, replicate
 from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option, role_option
-from bridge.cli.key_and_user_json import brief_key, parse_value, reference, whole_key
+from bridge.cli.key_and_user_json import brief_key, key_json, parse_value, reference
 from bridge.cli.options import Decorator, options
-from bridge.cli.sessions import logged_in
+from bridge.cli.sessions import session_with_login
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.key_search import describe_keys
 from bridge.engine.quorum import Approval
 
-_PAGE = 10
+_PAGE_SIZE = 10
 
 key = group(
     "key",
@@ -26,25 +26,23 @@ key = group(
 
 @key.command("list")
 @filter_option(required=False, text="key-reference=0x... or attr.NAME=VALUE; further terms may follow.")
-@click.option("--max-items", type=click.IntRange(min=1), default=_PAGE, show_default=True, help="Keys in the answer.")
-@click.option("--starting-token", metavar="TOKEN", help="The next_token of an answer, to go on from there.")
-@click.option("-v", "--verbose", is_flag=True, help="Print whole keys: owner, shares, quorum, attributes.")
+@click.option("--max-items", type=click.IntRange(min=1), default=_PAGE_SIZE, show_default=True, help="Keys per page.")
+@click.option("--starting-token", metavar="TOKEN", help="The next_token of the previous page.")
+@click.option("-v", "--verbose", is_flag=True, help="Print all details: owner, shares, quorum, attributes.")
 def list_(filter: KeyFilter, max_items: int, starting_token: str | None, verbose: bool) -> dict[str, object]:
-    """List the keys that you see.
-
-    These are your own, those that others share with you, and every public key.
+    """List your own keys, keys shared with you, and all public keys.
 
     Example:
       hsmbridge key list --filter attr.class=private-key attr.sign=true --verbose
     """
-    with logged_in(Role.CRYPTO_USER) as session:
+    with session_with_login(Role.CRYPTO_USER) as session:
         matching = filter.all(session)
-        start = _position(starting_token, matching)
+        start = _page_start(starting_token, matching)
         page = matching[start : start + max_items]
         keys = describe_keys(session, page)
         partial = session.partial_keys(page) if verbose else ()
     data: dict[str, object] = {
-        "matched_keys": [whole_key(key, partial) if verbose else brief_key(key) for key in keys],
+        "matched_keys": [key_json(key, partial) if verbose else brief_key(key) for key in keys],
         "total_key_count": len(matching),
         "returned_key_count": len(keys),
     }
@@ -53,22 +51,22 @@ def list_(filter: KeyFilter, max_items: int, starting_token: str | None, verbose
     return data
 
 
-def _position(token: str | None, matching: list[int]) -> int:
-    """Return where a page begins: after the key whose reference the token is, which may have been deleted."""
+def _page_start(token: str | None, matching: list[int]) -> int:
+    """Return the index after the key whose reference is the token. That key may have been deleted."""
     if token is None:
         return 0
     try:
         last = int(token, 16)
     except ValueError:
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{token!r} is no next_token of an answer.") from None
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{token!r} is not the next_token of a page.") from None
     return sum(handle <= last for handle in matching)
 
 
 @key.command("delete")
 @filter_option()
 def delete(filter: KeyFilter) -> dict[str, str]:
-    """Delete a key for good. There is no copy of it."""
-    with logged_in(Role.CRYPTO_USER) as session:
+    """Delete a key permanently."""
+    with session_with_login(Role.CRYPTO_USER) as session:
         session.destroy(filter.one(session))
     return {"message": "Key deleted successfully"}
 
@@ -91,14 +89,14 @@ def set_attribute(
       hsmbridge key set-attribute --as-admin --filter attr.label=kek --name trusted --value true
     """
     attribute, new = parse_value(name, value)
-    with logged_in(Role.ADMIN if as_admin else Role.CRYPTO_USER, only=as_admin) as session:
+    with session_with_login(Role.ADMIN if as_admin else Role.CRYPTO_USER, only=as_admin) as session:
         session.set_attributes(filter.one(session), {attribute: new}, approval=approval)
     return {"message": "Attribute set successfully"}
 
 
-def _share_options(who: str) -> Decorator:
-    """Add the options of ``share`` and ``unshare``; their role is that of the user, and of who asks."""
-    username = click.option("--username", required=True, metavar="NAME", help=who)
+def _share_options(text: str) -> Decorator:
+    """Add the options of ``share`` and ``unshare``. The role applies to both the named user and the caller."""
+    username = click.option("--username", required=True, metavar="NAME", help=text)
     return options(filter_option(), username, role_option(Role.CRYPTO_USER), approval_option())
 
 
@@ -106,7 +104,7 @@ def _share_options(who: str) -> Decorator:
 @_share_options("The crypto user who may use the key from now on.")
 def share(filter: KeyFilter, username: str, role: Role, approval: Approval | None) -> dict[str, str]:
     """Let another crypto user use a key. Only you, its owner, can change or delete it."""
-    with logged_in(role) as session:
+    with session_with_login(role) as session:
         session.share(filter.one(session), username, approval=approval)
     return {"message": "Key shared successfully"}
 
@@ -115,6 +113,6 @@ def share(filter: KeyFilter, username: str, role: Role, approval: Approval | Non
 @_share_options("The crypto user who may no longer use the key.")
 def unshare(filter: KeyFilter, username: str, role: Role, approval: Approval | None) -> dict[str, str]:
     """Stop sharing a key with another crypto user."""
-    with logged_in(role) as session:
+    with session_with_login(role) as session:
         session.unshare(filter.one(session), username, approval=approval)
     return {"message": "Key unshared successfully"}

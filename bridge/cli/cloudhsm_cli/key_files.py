@@ -11,16 +11,16 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from bridge.cli.cloudhsm_cli.command_classes import HsmCommand, group
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, attributes_option, filter_option
-from bridge.cli.file_io import base64_text, read, write
-from bridge.cli.key_and_user_json import new_key, reference
+from bridge.cli.file_io import read, write
+from bridge.cli.key_and_user_json import new_key_json, reference
 from bridge.cli.key_defaults import template
-from bridge.cli.options import file_option
-from bridge.cli.reference_pem import cloudhsm_reference_pem, ksp_reference, reference_pem, uri_pem
-from bridge.cli.sessions import logged_in
+from bridge.cli.options import choice_option, file_option
+from bridge.cli.reference_pem import cloudhsm_reference_pem, encode_pem, ksp_reference, reference_pem, uri_pem
+from bridge.cli.sessions import session_with_login
 from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, ObjectClass, ReturnCode, Role, Session
 from bridge.engine.attributes import Attributes
 from bridge.engine.key_search import describe_keys
-from bridge.pem import Block, public_key
+from bridge.pem import public_key
 
 _TYPES = {"ec-public": KeyType.EC, "rsa-public": KeyType.RSA}
 _PEM, _KSP, _MASKED = "pem", "ksp-key-reference", "masked-object"
@@ -36,46 +36,46 @@ import_ = group("import", "Import a public key, or a key from a clone.")
 @import_.command("pem")
 @file_option("--path", required=True, text="A public key or a certificate, in PEM or DER.")
 @click.option("--label", required=True, help="Label of the key.")
-@click.option("--key-type-class", required=True, type=click.Choice(list(_TYPES)), help="What the file holds.")
+@choice_option("--key-type-class", _TYPES, "Type of the key in the file.")
 @attributes_option("--attributes", "the key")
 def import_pem(path: Path, label: str, key_type_class: str, attributes: Attributes) -> dict[str, object]:
     """Import a public key from a PEM file.
 
-    For private keys there is `hsmbridge import`.
+    For private keys, use `hsmbridge import`.
 
     Example:
       hsmbridge key import pem --path peer.pem --label peer --key-type-class rsa-public --attributes verify=true
     """
     info, key_type = _public_key(path, _TYPES[key_type_class])
     value: Attributes = {Attribute.PUBLIC_KEY_INFO: info, Attribute.KEY_TYPE: key_type}
-    asked = template(ObjectClass.PUBLIC_KEY, key_type, label, attributes, session=False, more=value)
-    with logged_in(Role.CRYPTO_USER) as session:
-        key = new_key(session, session.import_key(asked))
+    new = template(ObjectClass.PUBLIC_KEY, key_type, label, {**value, **attributes}, session=False)
+    with session_with_login(Role.CRYPTO_USER) as session:
+        key = new_key_json(session, session.import_key(new))
     return {"key": key, "message": "Successfully imported key"}
 
 
 @import_.command("masked-object")
 @file_option("--path", required=True, text="File that key generate-file wrote with the encoding masked-object.")
 def import_masked(path: Path) -> dict[str, object]:
-    """Add a key that came as a masked object from a clone of the cluster.
+    """Import a key from a masked object that a clone of the cluster wrote.
 
-    It has the same value, attributes, owner, shares and quorum values, and another reference. You must own it, or be an
-    admin.
+    The key keeps its value, attributes, owner, shares and quorum values, but gets a new reference. You must be its
+    owner or an admin.
     """
-    with logged_in(Role.CRYPTO_USER) as session:
-        key = new_key(session, session.insert_masked(read(path)))
+    with session_with_login(Role.CRYPTO_USER) as session:
+        key = new_key_json(session, session.insert_masked(read(path)))
     return {"key": key, "message": "Successfully imported key"}
 
 
 def _public_key(path: Path, expected: KeyType) -> tuple[bytes, KeyType]:
-    """Return what a file holds as SubjectPublicKeyInfo DER, and its type; Ed25519 is one of the EC keys here."""
+    """Return a file's public key as SubjectPublicKeyInfo DER, and its type. Ed25519 counts as EC here."""
     try:
         key = public_key(read(path))
     except UnsupportedAlgorithm:
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID,
-            f"{path}: its key is of an unknown kind. If it spells out its curve, `openssl ec -pubin -in FILE "
-            "-param_enc named_curve` names that.",
+            f"{path}: its key type is unknown. If it has explicit curve parameters, convert it with `openssl ec -pubin "
+            "-in FILE -param_enc named_curve`.",
         ) from None
     except ValueError as error:
         raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"{path}: {error}.") from None
@@ -85,28 +85,23 @@ def _public_key(path: Path, expected: KeyType) -> tuple[bytes, KeyType]:
 
 
 @click.command("generate-file", cls=HsmCommand)
-@click.option(
-    "--encoding",
-    required=True,
-    type=click.Choice([*_REFERENCES, _PEM, _KSP, _MASKED]),
-    help="What is written.",
-)
+@choice_option("--encoding", [*_REFERENCES, _PEM, _KSP, _MASKED], "Format of the file; see above.")
 @file_option("--path", required=True, metavar="PATH", text="The file; for ksp-key-reference a folder.")
 @filter_option(required=False)
 @click.option("--all", "every", is_flag=True, help="For ksp-key-reference: every private key.")
 def generate_file(encoding: str, path: Path, filter: KeyFilter, every: bool) -> dict[str, str]:
     """Write a public key, a reference or a masked object to a file.
 
-    No private key leaves the HSM, but encrypted for its clones.
+    A private key leaves the HSM only as a masked object, which is encrypted for its clones.
 
     Encodings:
       pem                     a public key
       reference-pem           a file that looks like a private key, RSA or EC: its public half is right, its
                               private half is a reference
-      pkcs11-provider-pem     a file that OpenSSL 3 takes for a private key, if it has pkcs11-provider
+      pkcs11-provider-pem     a file that OpenSSL 3 accepts as a private key, if it has pkcs11-provider
       cloudhsm-reference-pem  both in one file; for Ed25519 and ML-DSA only the second
       ksp-key-reference       a file for a key storage provider, for any private key
-      masked-object           a whole key, also one that is not extractable, for `key import masked-object` in a
+      masked-object           a whole key, even if it is not extractable, for `key import masked-object` in a
                               clone of the cluster; nobody else can open it
 
     Example:
@@ -115,14 +110,14 @@ def generate_file(encoding: str, path: Path, filter: KeyFilter, every: bool) -> 
     """
     if bool(filter.terms) is every or (every and encoding != _KSP):
         raise click.UsageError(f"Give --filter, or with {_KSP} --all.")
-    with logged_in(Role.CRYPTO_USER) as session:
+    with session_with_login(Role.CRYPTO_USER) as session:
         handles = session.find({Attribute.CLASS: ObjectClass.PRIVATE_KEY}) if every else [filter.one(session)]
         for key in describe_keys(session, handles):
-            _write(session, key, encoding, path)
+            _write_key_file(session, key, encoding, path)
     return {"message": "Successfully generated key file"}
 
 
-def _write(session: Session, key: KeyInfo, encoding: str, path: Path) -> None:
+def _write_key_file(session: Session, key: KeyInfo, encoding: str, path: Path) -> None:
     if encoding == _MASKED:
         write(path, session.extract_masked(key.handle), private=True)
     elif encoding == _KSP:
@@ -130,10 +125,7 @@ def _write(session: Session, key: KeyInfo, encoding: str, path: Path) -> None:
     elif encoding in _REFERENCES:
         write(path, _REFERENCES[encoding](key), private=True)
     elif key.attributes[Attribute.CLASS] == ObjectClass.PUBLIC_KEY:
-        write(path, Block("PUBLIC KEY", "", base64_text(session.export(key.handle))).text.encode())
+        write(path, encode_pem("PUBLIC KEY", session.export(key.handle)))
     else:
-        raise HsmError(
-            ReturnCode.KEY_TYPE_INCONSISTENT,
-            f"Key {reference(key.handle)} is no public key, and pem writes no other: reference-pem refers to a "
-            "private one.",
-        )
+        why = f"Key {reference(key.handle)} is not a public key, as pem requires: use reference-pem for private keys."
+        raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, why)

@@ -9,10 +9,10 @@ import click
 
 from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import attributes_option
-from bridge.cli.key_and_user_json import new_key, parse_value
-from bridge.cli.key_defaults import session_option, share_option, template
-from bridge.cli.options import Decorator, options
-from bridge.cli.sessions import logged_in
+from bridge.cli.key_and_user_json import new_key_json, parse_value
+from bridge.cli.key_defaults import template
+from bridge.cli.options import Decorator, VariadicOption, choice_option, options
+from bridge.cli.sessions import session_with_login
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, Role
 from bridge.engine.attributes import Attributes
 from bridge.engine.limits import (
@@ -26,8 +26,8 @@ from bridge.engine.limits import (
 from bridge.engine.post_quantum import PARAMETER_SETS
 from bridge.engine.quorum import KeyQuorum
 
-_Asked = Mapping[str, Any]
-"""The values of a command's options, by their names."""
+_Values = Mapping[str, Any]
+"""The values of a command's options, by name."""
 
 _ED25519 = "ed25519"
 _RSA_SIZES = f"{MIN_RSA_BITS} to {MAX_RSA_BITS}, in steps of {RSA_BITS_STEP}."
@@ -36,19 +36,18 @@ _CURVES = ("prime256v1", "secp256r1", "secp224r1", "secp384r1", "secp256k1", "se
 
 
 def _quorum_option(argument: str, key: str, what: str) -> Decorator:
-    """Add ``--manage-key-quorum-value`` or its like; ``key`` is what the option calls the key."""
     text = f"How many users must approve to {what} the key, {MIN_QUORUM} to {MAX_QUORUM}; both values or none."
     name = f"--{argument}-{key}-quorum-value"
     return click.option(name, argument, type=click.IntRange(0), default=0, metavar="N", help=text)
 
 
 def sharing_options(key: str) -> Decorator:
-    """Add the options for who may use a new key, with which approvals, and for how long."""
+    """Add the options for a new key's shares, quorum and lifetime. ``key`` is the key's name in the quorum options."""
     return options(
-        share_option,
+        click.option("--share-crypto-users", cls=VariadicOption, metavar="NAME", help="Users to share the key with."),
         _quorum_option("manage", key, "wrap, share or change"),
         _quorum_option("use", key, "sign with"),
-        session_option,
+        click.option("--session", is_flag=True, help="Make a key that is deleted when its session ends."),
     )
 
 
@@ -76,31 +75,31 @@ pair = group("generate-asymmetric-pair", "Generate a key pair.")
 
 @symmetric.command("aes")
 @_secret_key_options("16, 24 or 32")
-def aes(**asked: Any) -> dict[str, object]:
+def aes(**values: Any) -> dict[str, object]:
     """Generate an AES key.
 
-    Unless attributes say otherwise, it signs and verifies (CMAC), does nothing else, and is extractable.
+    By default it is extractable, and can only sign and verify (CMAC).
 
     Example:
       hsmbridge key generate-symmetric aes --label data --key-length-bytes 32 --attributes encrypt=true decrypt=true
       hsmbridge key generate-symmetric aes --label kek --key-length-bytes 32 --attributes wrap=true unwrap=true
     """
-    return _generate_secret(KeyType.AES, MechanismType.AES_KEY_GEN, asked)
+    return _generate_secret(KeyType.AES, MechanismType.AES_KEY_GEN, values)
 
 
 @symmetric.command("generic-secret")
 @_secret_key_options(f"1 to {MAX_GENERIC_SECRET_BYTES}")
-def generic_secret(**asked: Any) -> dict[str, object]:
+def generic_secret(**values: Any) -> dict[str, object]:
     """Generate a key for HMAC and key derivation."""
-    return _generate_secret(KeyType.GENERIC_SECRET, MechanismType.GENERIC_SECRET_KEY_GEN, asked)
+    return _generate_secret(KeyType.GENERIC_SECRET, MechanismType.GENERIC_SECRET_KEY_GEN, values)
 
 
 @pair.command("rsa")
 @_PAIR_OPTIONS
 @click.option("--modulus-size-bits", "bits", required=True, type=int, metavar="N", help=_RSA_SIZES)
 @click.option("--public-exponent", required=True, type=click.IntRange(0), metavar="E", help="Usually 65537.")
-def rsa(bits: int, public_exponent: int, **asked: Any) -> dict[str, object]:
-    """Generate an RSA key pair. Each key does only what its attributes allow.
+def rsa(bits: int, public_exponent: int, **values: Any) -> dict[str, object]:
+    """Generate an RSA key pair. Use attributes to enable the operations you need.
 
     Example:
       hsmbridge key generate-asymmetric-pair rsa --public-label pub --private-label priv \\
@@ -112,14 +111,14 @@ def rsa(bits: int, public_exponent: int, **asked: Any) -> dict[str, object]:
     """
     exponent = public_exponent.to_bytes(max(1, (public_exponent.bit_length() + 7) // 8))
     value: Attributes = {Attribute.MODULUS_BITS: bits, Attribute.PUBLIC_EXPONENT: exponent}
-    return _generate_pair(KeyType.RSA, MechanismType.RSA_PKCS_KEY_PAIR_GEN, value, asked)
+    return _generate_pair(KeyType.RSA, MechanismType.RSA_PKCS_KEY_PAIR_GEN, value, values)
 
 
 @pair.command("ec")
 @_PAIR_OPTIONS
-@click.option("--curve", required=True, type=click.Choice(_CURVES), help="Curve of the keys.")
-def ec(curve: str, **asked: Any) -> dict[str, object]:
-    """Generate an EC key pair. Each key does only what its attributes allow.
+@choice_option("--curve", _CURVES, "Curve of the keys.")
+def ec(curve: str, **values: Any) -> dict[str, object]:
+    """Generate an EC key pair. Use attributes to enable the operations you need.
 
     Example:
       hsmbridge key generate-asymmetric-pair ec --public-label ec-pub --private-label ec-priv \\
@@ -130,7 +129,7 @@ def ec(curve: str, **asked: Any) -> dict[str, object]:
     key_type, mechanism = KeyType.EC, MechanismType.EC_KEY_PAIR_GEN
     if curve == _ED25519:
         key_type, mechanism = KeyType.EC_EDWARDS, MechanismType.EC_EDWARDS_KEY_PAIR_GEN
-    return _generate_pair(key_type, mechanism, dict([parse_value("curve", curve)]), asked)
+    return _generate_pair(key_type, mechanism, dict([parse_value("curve", curve)]), values)
 
 
 @pair.command("ml-dsa")
@@ -141,32 +140,33 @@ def ec(curve: str, **asked: Any) -> dict[str, object]:
     type=click.Choice([known.name for known in PARAMETER_SETS], case_sensitive=False),
     help="Parameter set of the keys.",
 )
-def ml_dsa(mldsa_algorithm: str, **asked: Any) -> dict[str, object]:
-    """Generate an ML-DSA key pair. Each key does only what its attributes allow."""
+def ml_dsa(mldsa_algorithm: str, **values: Any) -> dict[str, object]:
+    """Generate an ML-DSA key pair. Use attributes to enable the operations you need."""
     value = dict([parse_value("mldsa-algorithm", mldsa_algorithm)])
-    return _generate_pair(KeyType.ML_DSA, MechanismType.ML_DSA_KEY_PAIR_GEN, value, asked)
+    return _generate_pair(KeyType.ML_DSA, MechanismType.ML_DSA_KEY_PAIR_GEN, value, values)
 
 
-def _generate_secret(key_type: KeyType, mechanism: MechanismType, asked: _Asked) -> dict[str, object]:
-    new = _template(ObjectClass.SECRET_KEY, key_type, asked, "", {Attribute.VALUE_LEN: asked["length"]})
-    with logged_in(Role.CRYPTO_USER) as hsm:
-        return {"key": new_key(hsm, hsm.generate_key(mechanism, new, **_sharing(asked)))}
+def _generate_secret(key_type: KeyType, mechanism: MechanismType, values: _Values) -> dict[str, object]:
+    new = _template(ObjectClass.SECRET_KEY, key_type, values, "", {Attribute.VALUE_LEN: values["length"]})
+    with session_with_login(Role.CRYPTO_USER) as hsm:
+        return {"key": new_key_json(hsm, hsm.generate_key(mechanism, new, **_sharing_arguments(values)))}
 
 
-def _generate_pair(key_type: KeyType, mechanism: MechanismType, value: Attributes, asked: _Asked) -> dict[str, object]:
-    public = _template(ObjectClass.PUBLIC_KEY, key_type, asked, "public_", value)
-    private = _template(ObjectClass.PRIVATE_KEY, key_type, asked, "private_", {})
-    with logged_in(Role.CRYPTO_USER) as hsm:
-        public_key, private_key = hsm.generate_key_pair(mechanism, public, private, **_sharing(asked))
-        return {"public_key": new_key(hsm, public_key), "private_key": new_key(hsm, private_key)}
+def _generate_pair(
+    key_type: KeyType, mechanism: MechanismType, value: Attributes, values: _Values
+) -> dict[str, object]:
+    public = _template(ObjectClass.PUBLIC_KEY, key_type, values, "public_", value)
+    private = _template(ObjectClass.PRIVATE_KEY, key_type, values, "private_", {})
+    with session_with_login(Role.CRYPTO_USER) as hsm:
+        public_key, private_key = hsm.generate_key_pair(mechanism, public, private, **_sharing_arguments(values))
+        return {"public_key": new_key_json(hsm, public_key), "private_key": new_key_json(hsm, private_key)}
 
 
-def _template(kind: ObjectClass, key_type: KeyType, asked: _Asked, half: str, more: Attributes) -> Attributes:
-    """Return the template of a key, whose options' names begin with ``half``."""
-    label, attributes = asked[f"{half}label"], asked[f"{half}attributes"]
-    return template(kind, key_type, label, attributes, session=asked["session"], more=more)
+def _template(kind: ObjectClass, key_type: KeyType, values: _Values, prefix: str, size: Attributes) -> Attributes:
+    """Return a key's template from the options whose names begin with ``prefix``."""
+    attributes = {**size, **values[f"{prefix}attributes"]}
+    return template(kind, key_type, values[f"{prefix}label"], attributes, session=values["session"])
 
 
-def _sharing(asked: _Asked) -> Any:
-    """Return with whom a new key is shared, and how many must approve its use, as a session takes it."""
-    return {"shared_with": asked["share_crypto_users"], "quorum": KeyQuorum(asked["manage"], asked["use"])}
+def _sharing_arguments(values: _Values) -> Any:
+    return {"shared_with": values["share_crypto_users"], "quorum": KeyQuorum(values["manage"], values["use"])}

@@ -8,14 +8,20 @@ from typing import Any
 import click
 
 from bridge.cli.cloudhsm_cli.command_classes import group
-from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, attributes_option, filter_option
+from bridge.cli.cloudhsm_cli.common_options import (
+    KeyFilter,
+    approval_option,
+    attributes_option,
+    bytes_options,
+    filter_option,
+)
 from bridge.cli.cloudhsm_cli.key_generate import sharing_options
-from bridge.cli.file_io import base64_text, given_bytes, write
-from bridge.cli.key_and_user_json import new_key, reference
+from bridge.cli.file_io import base64_text, option_bytes, write
+from bridge.cli.key_and_user_json import new_key_json, reference
 from bridge.cli.key_defaults import template
 from bridge.cli.mechanisms.wrapping import WRAPPINGS, Wrapping, share_with
-from bridge.cli.options import file_option, options
-from bridge.cli.sessions import logged_in
+from bridge.cli.options import choice_option, file_option, options
+from bridge.cli.sessions import session_with_login
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, Role
 from bridge.engine.attributes import Attributes
 from bridge.engine.quorum import Approval, KeyQuorum
@@ -37,64 +43,59 @@ _WRAP_OPTIONS = options(
 )
 _UNWRAP_OPTIONS = options(
     filter_option(),
-    click.option("--data", metavar="BASE64", help="The wrapped key."),
-    file_option("--data-path", text="File with the wrapped key."),
-    click.option("--key-type-class", required=True, type=click.Choice(list(_KINDS)), help="What it is."),
+    bytes_options("--data", "wrapped key"),
+    choice_option("--key-type-class", _KINDS, "Type of the wrapped key."),
     click.option("--label", required=True, help="Label of the key."),
     attributes_option("--attributes", "the key"),
     sharing_options("key"),
     approval_option(what="the use of the unwrapping key"),
 )
-_IV_OPTION = click.option("--iv", metavar="HEX", required=True, help="The iv that wrapping answered.")
+_IV_OPTION = click.option("--iv", metavar="HEX", required=True, help="The iv from the output of `key wrap`.")
 
 
 def _add_wrap(name: str, wrapping: Wrapping) -> None:
-    """Add the command that wraps with a mechanism."""
 
     @wrap.command(
         name,
-        short_help=f"Wrap with {wrapping.how}.",
-        help=f"""Export a key, encrypted with {wrapping.how}.
+        short_help=f"Wrap with {wrapping.title}.",
+        help=f"""Export a key, encrypted with {wrapping.title}.
 
         You must own the key, and it must be extractable. The wrapping key needs wrap=true.
-        {wrapping.fact}
+        {wrapping.note}
         """,
     )
-    @_WRAP_OPTIONS
-    @wrapping.options
+    @options(_WRAP_OPTIONS, wrapping.options)
     def _(
         payload_filter: KeyFilter,
         wrapping_filter: KeyFilter,
         path: Path | None,
         payload_approval: Approval | None,
         wrapping_approval: Approval | None,
-        **given: Any,
+        **values: Any,
     ) -> dict[str, str]:
-        parameter = wrapping.parameter(**given)
-        with logged_in(Role.CRYPTO_USER) as session:
-            by, key = wrapping_filter.one(session), payload_filter.one(session)
-            whole = session.wrap(by, wrapping.mechanism, key, parameter, payload_approval, wrapping_approval)
+        parameter = wrapping.parameter(**values)
+        with session_with_login(Role.CRYPTO_USER) as session:
+            wrapping_key, key = wrapping_filter.one(session), payload_filter.one(session)
+            whole = session.wrap(wrapping_key, wrapping.mechanism, key, parameter, payload_approval, wrapping_approval)
         iv, wrapped = whole[: wrapping.iv_bytes], whole[wrapping.iv_bytes :]
         if path is not None:
             write(path, wrapped, private=True)
-        data = {"payload_key_reference": reference(key), "wrapping_key_reference": reference(by)}
+        data = {"payload_key_reference": reference(key), "wrapping_key_reference": reference(wrapping_key)}
         data |= {"iv": f"0x{iv.hex()}"} if iv else {}
         return data | {"wrapped_key_data": base64_text(wrapped)}
 
 
 def _add_unwrap(name: str, wrapping: Wrapping) -> None:
-    """Add the command that unwraps with a mechanism."""
 
     @unwrap.command(
         name,
-        short_help=f"Unwrap with {wrapping.how}.",
-        help=f"""Import a key that was encrypted with {wrapping.how}.
+        short_help=f"Unwrap with {wrapping.title}.",
+        help=f"""Import a key that was encrypted with {wrapping.title}.
 
         The unwrapping key needs unwrap=true. A wrapped key has no attributes: you choose them again.
         """,
     )
-    @_UNWRAP_OPTIONS
-    @options(wrapping.options, *([_IV_OPTION] if wrapping.iv_bytes else []))
+    @options(_UNWRAP_OPTIONS, wrapping.options, *([_IV_OPTION] if wrapping.iv_bytes else []))
     def _(
         filter: KeyFilter,
         data: str | None,
@@ -105,23 +106,23 @@ def _add_unwrap(name: str, wrapping: Wrapping) -> None:
         share_crypto_users: tuple[str, ...],
         session: bool,
         approval: Approval | None,
-        **given: Any,
+        **values: Any,
     ) -> dict[str, object]:
-        quorum = KeyQuorum(given.pop("manage"), given.pop("use"))
-        parameter = wrapping.parameter(**given)
-        wrapped = given_bytes("--data", data, data_path, random=True)
+        quorum = KeyQuorum(values.pop("manage"), values.pop("use"))
+        parameter = wrapping.parameter(**values)
+        wrapped = option_bytes("--data", data, data_path, random=True)
         object_class, key_type = _KINDS[key_type_class]
         facts: Attributes = {Attribute.CLASS: object_class, Attribute.KEY_TYPE: key_type}
-        asked = template(object_class, key_type, label, attributes, session=session, more=facts)
-        with logged_in(Role.CRYPTO_USER) as hsm:
-            arguments = (filter.one(hsm), wrapping.mechanism, wrapped, asked, parameter, approval)
+        new = template(object_class, key_type, label, {**facts, **attributes}, session=session)
+        with session_with_login(Role.CRYPTO_USER) as hsm:
+            arguments = (filter.one(hsm), wrapping.mechanism, wrapped, new, parameter, approval)
             try:
                 handle = hsm.unwrap(*arguments, share_crypto_users, quorum)
             except HsmError as error:
                 if any(quorum) or not error.message.startswith("The arguments have another number"):
                     raise
-                share_with(hsm, handle := hsm.unwrap(*arguments), share_crypto_users)  # in an older daemon
-            return {"key": new_key(hsm, handle)}
+                share_with(hsm, handle := hsm.unwrap(*arguments), share_crypto_users)  # an older daemon
+            return {"key": new_key_json(hsm, handle)}
 
 
 wrap = group("wrap", "Export a key, encrypted with another one.")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from pathlib import Path
+from typing import cast
 
 import click
 
@@ -11,7 +12,7 @@ from bridge.cli.cloudhsm_cli.common_options import password_option, user_options
 from bridge.cli.json_envelope import JsonCommand
 from bridge.cli.options import file_option
 from bridge.cli.prompts import ask_path
-from bridge.cli.sessions import Credentials, anybody, kept, login_password
+from bridge.cli.sessions import Credentials, interactive_session, login_password, session_without_login
 from bridge.cli.token_files import read_mfa, write_mfa
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.overriding import override
@@ -20,7 +21,7 @@ SIGNED_FILE = "Enter signed token file path (press enter if same as the unsigned
 
 
 class _Login(HsmGroup, JsonCommand):
-    """``login``, which is a command, and a group with the second factor as its only member."""
+    """``login`` is both a command and a group, whose only member is ``mfa-token-sign``."""
 
     where = HsmCommand.where
 
@@ -39,14 +40,14 @@ class _Login(HsmGroup, JsonCommand):
 def login(context: click.Context, username: str, role: Role, password: str | None) -> dict[str, str] | None:
     """Log in.
 
-    In interactive mode the login stays until `logout`. Otherwise this shows whether the login would succeed.
+    In interactive mode you stay logged in until `logout`. Otherwise this only checks the login.
     """
     if context.invoked_subcommand is not None:
         return None
-    with anybody() as session:
-        given = Credentials(role, username, login_password(role, username, password))
-        given.log_in(session)
-    return _who(given)
+    with session_without_login() as session:
+        credentials = Credentials(role, username, login_password(role, username, password))
+        credentials.log_in(session)
+    return _login_json(credentials)
 
 
 @login.command("mfa-token-sign")
@@ -60,27 +61,27 @@ def mfa_token_sign(context: click.Context, token: Path) -> dict[str, str]:
     Example:
       hsmbridge login --username alice --role crypto-user mfa-token-sign --token login.json
     """
-    if context.parent is None:
-        raise AssertionError("this is a command of login")
-    role, name, password = (context.parent.params[option] for option in ("role", "username", "password"))
-    with anybody() as session:
-        given = Credentials(role, name, login_password(role, name, password))
+    role, name, password = (
+        cast(click.Context, context.parent).params[option] for option in ("role", "username", "password")
+    )
+    with session_without_login() as session:
+        credentials = Credentials(role, name, login_password(role, name, password))
         write_mfa(token, session.mfa_token())
-        given.log_in(session, read_mfa(ask_path(SIGNED_FILE, default=token)))
-    return _who(given)
+        credentials.log_in(session, read_mfa(ask_path(SIGNED_FILE, default=token)))
+    return _login_json(credentials)
 
 
 @click.command("logout", cls=HsmCommand)
 def logout() -> str:
     """Log out of interactive mode. This deletes your session keys."""
-    if not (stays := kept()):
+    if not (interactive := interactive_session()):
         raise HsmError(
             ReturnCode.USER_NOT_LOGGED_IN,
-            "Nobody is logged in: a command of its own logs in and out by itself; `hsmbridge interactive` stays.",
+            "Nobody is logged in: a single command logs in and out by itself. Use `hsmbridge interactive`.",
         )
-    stays.session.logout()
+    interactive.session.logout()
     return "Logout successful"
 
 
-def _who(given: Credentials) -> dict[str, str]:
-    return {"username": given.name.lower(), "role": given.role.value}
+def _login_json(credentials: Credentials) -> dict[str, str]:
+    return {"username": credentials.name.lower(), "role": credentials.role.value}

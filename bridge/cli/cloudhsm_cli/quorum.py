@@ -10,21 +10,19 @@ import click
 from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option
 from bridge.cli.key_and_user_json import reference
-from bridge.cli.options import file_option
-from bridge.cli.sessions import anybody, logged_in
+from bridge.cli.options import choice_option, file_option
+from bridge.cli.sessions import session_with_login, session_without_login
 from bridge.cli.token_files import write_token
 from bridge.engine import Role
 from bridge.engine.limits import MAX_QUORUM, MIN_QUORUM
 from bridge.engine.quorum import ADMIN_SERVICES, KEY_SERVICES, Approval, Service, TokenInfo
 
 tokens = group("token-sign", "Manage tokens, and how many approvals they need.")
-quorum = group("quorum", "Make several users approve an operation.", tokens)
+quorum = group("quorum", "Require several users to approve an operation.", tokens)
 
 
 @tokens.command("generate")
-@click.option(
-    "--service", required=True, type=click.Choice([service.value for service in Service]), help="What it is for."
-)
+@choice_option("--service", Service, "The service that the token is for.")
 @file_option("--token", required=True, text="File for the unsigned token.")
 @filter_option(required=False, text="For key-usage and key-management: the key, as for `key list`.")
 def generate(service: str, token: Path, filter: KeyFilter) -> dict[str, str]:
@@ -36,8 +34,8 @@ def generate(service: str, token: Path, filter: KeyFilter) -> dict[str, str]:
     """
     chosen, of_key = Service(service), bool(filter.terms)
     if (chosen in KEY_SERVICES) is not of_key:
-        raise click.UsageError(f"--filter goes with the services {' and '.join(KEY_SERVICES)}, and with no other.")
-    with logged_in(Role.CRYPTO_USER if of_key else Role.ADMIN) as session:
+        raise click.UsageError(f"--filter is required for {' and '.join(KEY_SERVICES)}, and not allowed otherwise.")
+    with session_with_login(Role.CRYPTO_USER if of_key else Role.ADMIN) as session:
         key = filter.one(session) if of_key else None
         write_token(token, chosen, session.generate_token(chosen, key), key)
     return {"path": str(token)}
@@ -46,17 +44,17 @@ def generate(service: str, token: Path, filter: KeyFilter) -> dict[str, str]:
 @tokens.command("list")
 def list_() -> dict[str, object]:
     """List the tokens that have not expired."""
-    with logged_in(Role.ADMIN) as session:
+    with session_with_login(Role.ADMIN) as session:
         found = session.tokens()
     of_keys = Counter((token.name, token.service, token.key) for token in found if token.key is not None)
     keyed = [
         {"username": name, "service": service.value, "key-reference": reference(key), "minimum-token-count": count}
         for (name, service, key), count in of_keys.items()
     ]
-    return {"tokens": [_shown(token) for token in found if token.key is None] + keyed}
+    return {"tokens": [_token_json(token) for token in found if token.key is None] + keyed}
 
 
-def _shown(token: TokenInfo) -> dict[str, object]:
+def _token_json(token: TokenInfo) -> dict[str, object]:
     return {
         "username": token.name,
         "service": token.service.value,
@@ -68,33 +66,28 @@ def _shown(token: TokenInfo) -> dict[str, object]:
 
 
 @tokens.command("delete")
-@click.option("--scope", required=True, type=click.Choice(["user", "all"]), help="user: your own tokens.")
+@choice_option("--scope", ["user", "all"], "user: your own tokens.")
 def delete(scope: str) -> str:
     """Delete your tokens, or everybody's."""
-    with logged_in(Role.ADMIN) as session:
+    with session_with_login(Role.ADMIN) as session:
         session.delete_tokens(everybodys=scope == "all")
     return "Deletion of quorum token(s) successful"
 
 
 @tokens.command("list-quorum-values")
 def list_values() -> dict[str, int]:
-    """List how many approvals each service needs.
-
-    1 means that it needs none. No login is needed.
-    """
-    with anybody() as session:
+    """List how many approvals each service needs; 1 means none. No login is needed."""
+    with session_without_login() as session:
         return {service.value: value for service, value in session.quorum_values().items()}
 
 
 @tokens.command("set-quorum-value")
-@click.option(
-    "--service", required=True, type=click.Choice([service.value for service in ADMIN_SERVICES]), help="The service."
-)
+@choice_option("--service", ADMIN_SERVICES, "The service.")
 @click.option("--value", required=True, type=int, help=f"How many approvals, {MIN_QUORUM} to {MAX_QUORUM}; 1 for none.")
 @approval_option()
 def set_value(service: str, value: int, approval: Approval | None) -> str:
     """Set how many approvals a service needs."""
-    with logged_in(Role.ADMIN) as session:
+    with session_with_login(Role.ADMIN) as session:
         session.set_quorum_value(Service(service), value, approval=approval)
     return "Set Quorum Value successful"
 
@@ -105,7 +98,7 @@ def list_timeouts() -> dict[str, int]:
 
     `generated` is for a token without enough approvals, `approved` for one that has them. No login is needed.
     """
-    with anybody() as session:
+    with session_without_login() as session:
         return session.timeouts()._asdict()
 
 
@@ -113,13 +106,13 @@ def list_timeouts() -> dict[str, int]:
 @click.option("--generated", type=int, metavar="SECONDS", help="For a token that is not yet approved.")
 @click.option("--approved", type=int, metavar="SECONDS", help="For an approved token.")
 def set_timeout(generated: int | None, approved: int | None) -> str:
-    """Set after how many seconds tokens expire. What you do not give stays.
+    """Set after how many seconds tokens expire. A timeout that you omit is unchanged.
 
     Example:
       hsmbridge quorum token-sign set-timeout --generated 900
     """
     if generated is None and approved is None:
         raise click.UsageError("Give --generated, --approved, or both.")
-    with logged_in(Role.ADMIN) as session:
+    with session_with_login(Role.ADMIN) as session:
         session.set_timeouts(generated, approved)
     return "Set token timeout successful"

@@ -12,11 +12,11 @@ from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import approval_option, password_option, user_options
 from bridge.cli.cloudhsm_cli.login import SIGNED_FILE
 from bridge.cli.file_io import read
-from bridge.cli.key_and_user_json import brief_user, whole_user
+from bridge.cli.key_and_user_json import brief_user, user_json
 from bridge.cli.login_file import renew_login
 from bridge.cli.options import file_option
 from bridge.cli.prompts import ask_path
-from bridge.cli.sessions import anybody, home_here, logged_in, new_password
+from bridge.cli.sessions import local_home, new_password, session_with_login, session_without_login
 from bridge.cli.token_files import read_mfa, read_registration, write_mfa
 from bridge.engine import Role
 from bridge.engine.quorum import Approval
@@ -39,31 +39,28 @@ user = group(
 @approval_option()
 def create(username: str, role: Role, password: str | None, approval: Approval | None) -> dict[str, object]:
     """Create a user. You must be an admin."""
-    with logged_in(Role.ADMIN) as session:
+    with session_with_login(Role.ADMIN) as session:
         new = new_password(username, password)
-        made = session.create_user(role, username, new, approval=approval)
-        renew_login(home_here(), role, username, new)
-        return brief_user(made)
+        created = session.create_user(role, username, new, approval=approval)
+        renew_login(local_home(), role, username, new)
+        return brief_user(created)
 
 
 @user.command("delete")
 @user_options
 @approval_option()
 def delete(username: str, role: Role, approval: Approval | None) -> dict[str, object]:
-    """Delete a user. You must be an admin.
-
-    The user must own no keys, and be logged in nowhere.
-    """
-    with logged_in(Role.ADMIN) as session:
+    """Delete a user who owns no keys and is not logged in. You must be an admin."""
+    with session_with_login(Role.ADMIN) as session:
         return brief_user(session.delete_user(role, username, approval=approval))
 
 
 @user.command("list")
 def list_() -> dict[str, object]:
     """List the users. No login is needed."""
-    with anybody() as session:
+    with session_without_login() as session:
         missed, unequal = session.partial_users(), session.unequal_users()
-        return {"users": [whole_user(user, missed, unequal) for user in session.users()]}
+        return {"users": [user_json(user, missed, unequal) for user in session.users()]}
 
 
 @user.command("change-password")
@@ -78,19 +75,19 @@ def change_password(
     """Set your password or, as an admin, anybody's.
 
     This also unlocks the account, and the user keeps all keys. Stop the user's programs first: you cannot change the
-    password of a user who is logged in to another session. If `hsmbridge init` kept the login in env.sh,
-    the new password is written there too.
+    password of a user who is logged in to another session. If `hsmbridge init` saved the login in env.sh, that file is
+    updated too.
     """
-    with logged_in(Role.ADMIN) as session:
+    with session_with_login(Role.ADMIN) as session:
         new = new_password(username, password)
         changed = session.change_password(role, username, new, approval, deregister_quorum)
-        renew_login(home_here(), role, username, new)
+        renew_login(local_home(), role, username, new)
         return brief_user(changed)
 
 
 @mfa.command("token-sign")
 @user_options
-@click.option("--change-password", metavar="PASSWORD", help="The user's new password; asked for if this is not given.")
+@click.option("--change-password", metavar="PASSWORD", help="The user's new password; by default a prompt asks.")
 @file_option("--token", text="File for the token that the new key signs.")
 @click.option("--deregister", "--disable", is_flag=True, help="Remove the key; set a password only if one is given.")
 @click.option("--change-quorum", is_flag=True, help="With --deregister: also remove a key that only approves.")
@@ -104,7 +101,7 @@ def change_mfa(
     change_quorum: bool,
     approval: Approval | None,
 ) -> dict[str, object]:
-    """Register or remove the RSA key that a user logs in with beside the password.
+    """Register or remove a user's second factor, an RSA key.
 
     The command writes a token. Sign it with the new key, then enter the paths of the signed token and the public key.
 
@@ -114,7 +111,7 @@ def change_mfa(
     """
     if (token is None) is not deregister:
         raise click.UsageError("Give either --token or --deregister.")
-    with logged_in(Role.ADMIN) as session:
+    with session_with_login(Role.ADMIN) as session:
         if token is None and change_password is None:
             return brief_user(session.deregister_mfa(role, username, approval, change_quorum))
         password = new_password(username, change_password)
@@ -125,7 +122,7 @@ def change_mfa(
             signature = read_mfa(ask_path(SIGNED_FILE, default=token))
             public_key = read(ask_path("Enter public key PEM file path"))
             changed = session.change_mfa(role, username, password, public_key, signature, approval=approval)
-        renew_login(home_here(), role, username, password)
+        renew_login(local_home(), role, username, password)
         return brief_user(changed)
 
 
@@ -139,6 +136,5 @@ def register(public_key: Path, signed_token: Path) -> dict[str, object]:
     private key.
     """
     signed = read_registration(signed_token)
-    with logged_in(Role.ADMIN) as session:
-        user = session.register_approver_key(read(public_key), *signed)
-        return brief_user(user)
+    with session_with_login(Role.ADMIN) as session:
+        return brief_user(session.register_approver_key(read(public_key), *signed))

@@ -1,4 +1,4 @@
-"""Keys and certificates in files that other programs wrote: JKS, JCEKS, PKCS#12, PEM, DER and some more."""
+"""Read keys and certificates from other programs' files: JKS, JCEKS, PKCS#12, PEM, DER, OpenSSH and .NET."""
 
 from __future__ import annotations
 
@@ -16,12 +16,8 @@ from bridge.text import MAX_FILE_BYTES, base64_bytes, decode_text, file_bytes, h
 
 __all__ = ["Passwords", "Progress", "Source", "SourceKey", "read", "unreadable"]
 
-_DER = b"\x30"
-"""With it begins every structure in DER that is a file."""
-
-_PKCS12 = ("PKCS12", "PFX")
-"""Kinds of PEM in which GnuTLS and others write PKCS#12."""
-
+_DER = b"\x30"  # every DER file starts with a SEQUENCE
+_PKCS12 = ("PKCS12", "PFX")  # PEM labels under which GnuTLS and others write PKCS#12
 _HEXADECIMAL = re.compile(rb"(0[xX])?[0-9a-fA-F\s:]+")
 
 
@@ -29,7 +25,7 @@ def read(path: Path, passwords: Passwords, progress: Progress) -> Source:
     """Read and decrypt a file of keys and certificates.
 
     A key without an alias gets the file's name without extension. Raises ``PIN_INCORRECT`` for a wrong password, and
-    ``DATA_INVALID`` if the file is damaged, of no known format, or holds what cannot be moved.
+    ``DATA_INVALID`` if the file is damaged, has an unknown format, or cannot be imported.
     """
     try:
         data = file_bytes(path, MAX_FILE_BYTES)
@@ -41,7 +37,7 @@ def read(path: Path, passwords: Passwords, progress: Progress) -> Source:
         try:
             return _read(data, path.stem, passwords, progress)
         except WrongPassword:
-            if not passwords.drop_additions():
+            if not passwords.strip_file_password():
                 raise
             return _read(data, path.stem, passwords, progress)
     except Unreadable as error:
@@ -50,18 +46,18 @@ def read(path: Path, passwords: Passwords, progress: Progress) -> Source:
         why = f"Wrong password for {path}, or the file is damaged.{passwords.origin}"
         if error.alias:
             why = (
-                f"The password for {path} does not open its key {error.alias!r}: put the password of each key that has "
-                "its own into HSMBRIDGE_KEY_PASSWORD, one a line. Or run this on a terminal, which asks for them."
+                f"The password for {path} does not open its key {error.alias!r}: put the passwords of such keys into "
+                "HSMBRIDGE_KEY_PASSWORD, one per line. Or run this on a terminal, which asks for them."
             )
         raise HsmError(ReturnCode.PIN_INCORRECT, f"{why} Nothing was changed.") from None
 
 
 def unreadable(path: Path, why: str) -> HsmError:
-    """Return the refusal of a file; ``why`` is a clause."""
+    """Return the error for a file that cannot be imported; ``why`` is a clause."""
     return HsmError(ReturnCode.DATA_INVALID, f"{path} cannot be imported: {why}. Nothing was changed.")
 
 
-def _read(data: bytes, unnamed: str, passwords: Passwords, progress: Progress) -> Source:
+def _read(data: bytes, default_name: str, passwords: Passwords, progress: Progress) -> Source:
     if data[:4] in jks.MAGIC:
         if importlib.util.find_spec("jks"):
             from bridge.cli.import_formats import pyjks
@@ -70,32 +66,32 @@ def _read(data: bytes, unnamed: str, passwords: Passwords, progress: Progress) -
         return jks.read(data, passwords, progress)
     if _HEXADECIMAL.fullmatch(data):
         with suppress(ValueError):
-            return _read(hex_bytes(data.decode()), unnamed, passwords, progress)
+            return _read(hex_bytes(data.decode()), default_name, passwords, progress)
     if data[:1] == _DER:
         data = _first_value(data)
         if pkcs12.is_pfx(data):
-            return pkcs12.read(data, unnamed, passwords, progress)
-        return pem.read_der(data, unnamed, passwords)
+            return pkcs12.read(data, default_name, passwords, progress)
+        return pem.read_der(data, default_name, passwords)
     if found := list(blocks(data)):
         if found[0].kind in _PKCS12:
-            return _read(pem.content(found[0]), unnamed, passwords, progress)
-        return pem.read_pem(found, unnamed, passwords)
+            return _read(pem.content(found[0]), default_name, passwords, progress)
+        return pem.read_pem(found, default_name, passwords)
     if b"-----BEGIN " in data:
-        raise Unreadable("its PEM has a BEGIN line without the END line that belongs to it: the file was cut off")
+        raise Unreadable("its PEM has a BEGIN line without the END line: the file was cut off")
     with suppress(ValueError):
         if "<RSAKeyValue" in decode_text(data):
-            return pem.read_der(openssh_and_dotnet.from_xml(decode_text(data)), unnamed, passwords)
+            return pem.read_der(openssh_and_dotnet.from_xml(decode_text(data)), default_name, passwords)
         inner = base64_bytes(decode_text(data))
         if inner[:4] in jks.MAGIC or inner[:1] == _DER or b"-----BEGIN " in inner:
-            return _read(inner, unnamed, passwords, progress)
-    raise Unreadable(diagnosis.of_file(data))
+            return _read(inner, default_name, passwords, progress)
+    raise Unreadable(diagnosis.explain_file(data))
 
 
 def _first_value(data: bytes) -> bytes:
-    """Return the value that a file in DER begins with, and drop what is behind its end, as the JDK and OpenSSL do."""
+    """Return the first DER value of a file, ignoring trailing bytes as the JDK and OpenSSL do."""
     length = length_of(data)
-    if length != len(data) and diagnosis.is_changed(data):
-        raise Unreadable(diagnosis.CHANGED)
+    if length != len(data) and diagnosis.is_mangled(data):
+        raise Unreadable(diagnosis.MANGLED)
     if length is not None and length > len(data):
         raise Unreadable(f"it was cut off: of {length} bytes, {len(data)} are there")
     return data[:length]

@@ -1,7 +1,7 @@
-"""X.509 certificates as files hold them, and which of them issued which.
+"""X.509 certificates from files, and building chains from them.
 
-``cryptography`` refuses certificates that the JDK and OpenSSL read, such as those of old Java versions. Here a
-certificate stays the bytes that it is, and only what links it to others is looked at.
+``cryptography`` rejects some certificates that the JDK and OpenSSL accept, such as those of old Java versions. So this
+module keeps the original bytes, and parses only the fields that link certificates.
 """
 
 from __future__ import annotations
@@ -24,32 +24,32 @@ class Certificate:
 
     @cached_property
     def _fields(self) -> list[bytes]:
-        """Those behind the serial number: algorithm, issuer, validity, subject, public key."""
+        """The fields after the serial number: algorithm, issuer, validity, subject, public key."""
         fields = items(items(self.der)[0])
-        # Certificates of version 1 do not say their version.
+        # Certificates of version 1 have no version field.
         return fields[1 if isinstance(fields[0], int) else 2 :]
 
     @cached_property
     def issuer(self) -> str:
-        """The name of who issued it, in the form in which equal names are equal."""
+        """The issuer's name, in canonical form."""
         return _name(self._fields[1])
 
     @cached_property
     def subject(self) -> str:
-        """The name of whom it is for."""
+        """The subject's name, in canonical form."""
         return _name(self._fields[3])
 
     @cached_property
-    def ends(self) -> str:
-        """When it expires, in a form to compare."""
+    def expiry(self) -> str:
+        """The end of validity, as a sortable string."""
         end: bytes = items(self._fields[2])[1]
         moment = octets(end).decode("ascii")
         return moment if end[0] == 0x18 else ("19" if moment >= "50" else "20") + moment
 
     @cached_property
     def public_key(self) -> bytes:
-        """Its public key, in the one form of :func:`comparable`."""
-        return comparable(self._fields[4])
+        """The normalized public key."""
+        return normalize_public_key(self._fields[4])
 
     @property
     def is_for_pss(self) -> bool:
@@ -58,19 +58,19 @@ class Certificate:
 
 
 @lru_cache
-def parsed(der: bytes) -> Certificate:
-    """Return a certificate, of which a file may have many copies; raises ValueError if it is damaged."""
+def parse_certificate(der: bytes) -> Certificate:
+    """Parse a certificate, cached because a file may hold many copies; raises ValueError if it is damaged."""
     length = length_of(der)
     certificate = Certificate(to_der(der) if length is None else der[:length])
     try:
-        _ = certificate.issuer, certificate.subject, certificate.ends, certificate.public_key
+        _ = certificate.issuer, certificate.subject, certificate.expiry, certificate.public_key
     except (IndexError, TypeError) as error:
         raise ValueError from error
     return certificate
 
 
-def comparable(public_key: bytes) -> bytes:
-    """Return a SubjectPublicKeyInfo in the one form that equal keys share, whatever their points and parameters are."""
+def normalize_public_key(public_key: bytes) -> bytes:
+    """Re-encode a SubjectPublicKeyInfo, so that equal keys have equal bytes."""
     try:
         key = load_der_public_key(public_key)
         return key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
@@ -79,7 +79,7 @@ def comparable(public_key: bytes) -> bytes:
 
 
 def by_subject(certificates: Iterable[Certificate]) -> Mapping[str, Sequence[Certificate]]:
-    """Return certificates by whom they are for."""
+    """Group certificates by subject."""
     found: dict[str, list[Certificate]] = {}
     for certificate in dict.fromkeys(certificates):
         found.setdefault(certificate.subject, []).append(certificate)
@@ -87,27 +87,26 @@ def by_subject(certificates: Iterable[Certificate]) -> Mapping[str, Sequence[Cer
 
 
 def chain_from(leaf: Certificate, issuers: Mapping[str, Sequence[Certificate]]) -> tuple[Certificate, ...]:
-    """Follow issuers from a certificate, as far as the others reach.
+    """Build a chain by following issuer names, as the JDK does.
 
-    Names link them, as in the JDK. Of several with the name, it is one whose key made the signature, rather one whose
-    own issuer is there too, and that is valid longest.
+    Among issuers with the same name, prefer the one that signed, then one whose own issuer is present, then the one
+    that expires last.
     """
-    chain, passed = [leaf], {leaf.subject}
-    while (name := chain[-1].issuer) not in passed and name in issuers:
-        passed.add(name)
+    chain, visited = [leaf], {leaf.subject}
+    while (name := chain[-1].issuer) not in visited and name in issuers:
+        visited.add(name)
         found = issuers[name]
         if len(found) > 1:
             from bridge.jvm import keystores
 
             found = [issuer for issuer in found if keystores.is_signed_by(chain[-1].der, issuer.der)] or found
-        chain.append(max(found, key=lambda issuer: (issuer.issuer in issuers, issuer.ends)))
+        chain.append(max(found, key=lambda issuer: (issuer.issuer in issuers, issuer.expiry)))
     return tuple(chain)
 
 
 def _name(der: bytes | int) -> str:
     if isinstance(der, int):
-        raise TypeError  # of a damaged certificate
-    # Loaded only now, because it takes as long as the engine.
-    from bridge.jvm import keystores
+        raise TypeError  # the certificate is damaged
+    from bridge.jvm import keystores  # JPype is slow to load
 
     return keystores.canonical_name(der)

@@ -1,4 +1,4 @@
-"""JKS and JCEKS files through the JDK, and what their keys become."""
+"""Read JKS and JCEKS files with the JDK."""
 
 from __future__ import annotations
 
@@ -7,16 +7,8 @@ from collections.abc import Iterable
 from functools import partial
 from typing import Any
 
-from bridge.cli.import_formats.entries import (
-    Passwords,
-    Progress,
-    Source,
-    SourceKey,
-    Unreadable,
-    WrongPassword,
-    certificate,
-    secret_key,
-)
+from bridge.cli.import_formats import entries
+from bridge.cli.import_formats.entries import Passwords, Progress, Source, SourceKey, Unreadable, WrongPassword
 from bridge.engine import Attribute, KeyType
 
 _JKS, _JCEKS = bytes.fromhex("feedfeed"), bytes.fromhex("cececece")
@@ -24,22 +16,18 @@ MAGIC = (_JKS, _JCEKS)
 
 _TYPES = {
     "aes": KeyType.AES,
-    "desede": KeyType.DES3,
-    "tripledes": KeyType.DES3,
-    "generic": KeyType.GENERIC_SECRET,
-    "genericsecret": KeyType.GENERIC_SECRET,
-    "raw": KeyType.GENERIC_SECRET,
+    **dict.fromkeys(("desede", "tripledes"), KeyType.DES3),
+    **dict.fromkeys(("generic", "genericsecret", "raw"), KeyType.GENERIC_SECRET),
 }
-"""What Java programs say that secret keys are for, in lower case; names for HMAC are many, and all begin so."""
+"""Key types by Java algorithm name, in lower case. The many HMAC names are matched by prefix."""
 
 
 def read(data: bytes, passwords: Passwords, progress: Progress) -> Source:
     """Read a JKS or JCEKS file."""
-    # Loaded only now, because it takes as long as the engine.
-    from bridge.jvm import keystores
+    from bridge.jvm import keystores  # JPype is slow to load
 
     try:
-        store = keystores.load_keystore("JKS" if data.startswith(_JKS) else "JCEKS", data, passwords.of_file())
+        store = keystores.load_keystore("JKS" if data.startswith(_JKS) else "JCEKS", data, passwords.file_password())
     except keystores.WrongPassword:
         raise WrongPassword from None
     except ValueError as error:
@@ -48,31 +36,31 @@ def read(data: bytes, passwords: Passwords, progress: Progress) -> Source:
     names = list(store.aliases())
     for done, name in enumerate(names):
         progress("Decrypting keys", done, len(names))
-        # JPype makes no text of half a surrogate pair, which Java allows in an alias.
+        # JPype cannot convert half a surrogate pair, which Java allows in an alias.
         alias = bytes(name.toCharArray()).decode(f"utf-16-{sys.byteorder[0]}e", "surrogatepass")
         if store.isKeyEntry(name):
             key = passwords.open_key(alias, partial(keystores.entry_key, store, name))
             keys.append(_key(alias, key, store.getCertificateChain(name)))
         else:
-            trusted[alias] = certificate(f"of {alias!r}", bytes(store.getCertificate(name).getEncoded()))
+            trusted[alias] = entries.certificate(f"of {alias!r}", bytes(store.getCertificate(name).getEncoded()))
     return Source(keys, trusted)
 
 
 def _key(alias: str, key: Any, chain: Iterable[Any]) -> SourceKey:
     value = bytes(key.getEncoded())
     if str(key.getFormat()) != "PKCS#8":
-        return secret(alias, str(key.getAlgorithm()), value)
-    return private(alias, value, (bytes(each.getEncoded()) for each in chain))
+        return secret_entry(alias, str(key.getAlgorithm()), value)
+    return private_entry(alias, value, (bytes(each.getEncoded()) for each in chain))
 
 
-def secret(alias: str, algorithm: str, value: bytes) -> SourceKey:
-    """Return a secret key for what a Java program called its algorithm."""
+def secret_entry(alias: str, algorithm: str, value: bytes) -> SourceKey:
+    """Return a secret key, with the type for its Java algorithm name."""
     name = algorithm.lower()
     key_type = KeyType.GENERIC_SECRET if name.startswith("hmac") else _TYPES.get(name)
-    return secret_key(alias, algorithm, key_type, value)
+    return entries.secret_key(alias, algorithm, key_type, value)
 
 
-def private(alias: str, value: bytes, certificates: Iterable[bytes]) -> SourceKey:
+def private_entry(alias: str, value: bytes, certificates: Iterable[bytes]) -> SourceKey:
     """Return a private key with its chain."""
-    chain = tuple(certificate(f"of {alias!r}", der) for der in certificates)
+    chain = tuple(entries.certificate(f"of {alias!r}", der) for der in certificates)
     return SourceKey(alias, Attribute.PRIVATE_KEY_INFO, value, chain)

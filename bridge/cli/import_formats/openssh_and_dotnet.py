@@ -1,4 +1,4 @@
-"""Private keys of OpenSSH and of .NET, turned into DER."""
+"""Convert OpenSSH and .NET private keys to DER."""
 
 from __future__ import annotations
 
@@ -13,16 +13,18 @@ from bridge.pem import Block
 from bridge.text import base64_bytes
 
 _OPENSSH = re.compile(rb"openssh-key-v1\0{4}.([ -~]+)\0.+?\0.(sk-|ssh-dss|ssh-rsa|ssh-ed25519|ecdsa-)", re.DOTALL)
-"""The cipher, and the kind of the public key, which is in clear (OpenSSH, PROTOCOL.key)."""
+"""Matches the cipher and the key type, which are not encrypted (OpenSSH, PROTOCOL.key)."""
 
 
 def from_openssh(block: Block, alias: str, passwords: Passwords) -> bytes:
-    """Return an RSA, ECDSA or Ed25519 key of OpenSSH; ``cryptography`` would need bcrypt to decrypt it."""
+    """Convert an RSA, ECDSA or Ed25519 key. ``cryptography`` would need bcrypt to decrypt it."""
     if not (found := _OPENSSH.match(block.content)):
         raise ValueError("no key")
     cipher, kind = found.groups()
     if kind in (b"sk-", b"ssh-dss"):
-        what = "only refers to a key in a FIDO token" if kind == b"sk-" else "is a DSA key, and the HSM holds none"
+        what = (
+            "only refers to a key in a FIDO token" if kind == b"sk-" else "is a DSA key, which the HSM does not support"
+        )
         raise Unreadable(f"it {what}: make a new key, with `hsmbridge key generate-asymmetric-pair`")
     if cipher not in (b"none", b"aes256-ctr"):
         raise Unreadable(
@@ -32,13 +34,13 @@ def from_openssh(block: Block, alias: str, passwords: Passwords) -> bytes:
 
     reader: Any = RSA if kind == b"ssh-rsa" else ECC
 
-    def decrypted(password: str) -> bytes:
+    def decrypt(password: str) -> bytes:
         try:
             return bytes(reader.import_key(block.text, password.encode()).export_key(format="DER"))
         except IndexError:
             raise ValueError("a part is empty") from None
 
-    return decrypted("") if cipher == b"none" else passwords.open_key(alias, decrypted)
+    return decrypt("") if cipher == b"none" else passwords.open_key(alias, decrypt)
 
 
 def from_xml(text: str) -> bytes:
@@ -47,5 +49,5 @@ def from_xml(text: str) -> bytes:
     if len(numbers) < 3:
         raise Unreadable("it is an RSAKeyValue without the private key: .NET writes that with ToXmlString(true)")
     n, e, d = (int.from_bytes(base64_bytes(numbers[name])) for name in ("Modulus", "Exponent", "D"))
-    # Who reads the key finds its primes.
+    # The engine recovers the primes.
     return DerSequence([0, n, e, d, 0, 0, 0, 0, 0]).encode()

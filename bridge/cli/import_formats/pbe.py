@@ -1,7 +1,7 @@
 """Password-based encryption and integrity of PKCS#12 (RFC 7292, appendices B and C) and PKCS#5 (RFC 8018).
 
-``cryptography`` opens PKCS#12 files with one private key; of a file with several, as Java writes them, it returns one
-and says nothing of the others. So the bags are opened here, with primitives of pycryptodomex.
+``cryptography`` silently returns only one key of a PKCS#12 file with several, as Java writes them. So this module
+decrypts the bags itself, with pycryptodomex.
 """
 
 from __future__ import annotations
@@ -18,19 +18,16 @@ from Cryptodome.Util.Padding import unpad
 from bridge.der import algorithm, items, length_of, octets, to_der
 
 _KEY, _IV, _MAC = 1, 2, 3
-_MOST_ITERATIONS = 10_000_000
-_MOST_MEMORY = 1 << 28
+_MAX_ITERATIONS = 10_000_000
+_MAX_MEMORY = 1 << 28
 
 
 class Unsupported(Exception):
     """An algorithm that is not supported; the message is its object identifier."""
 
 
-def forms(password: str) -> tuple[str, ...]:
-    """Return what a password may stand for, each form as :func:`decrypt` takes it: with a zero character at the end.
-
-    An empty one is no characters at all to Java, and that zero to OpenSSL.
-    """
+def password_forms(password: str) -> tuple[str, ...]:
+    """Return the forms of a password to try, with a trailing zero. Java omits the zero if the password is empty."""
     return (f"{password}\0",) if password else ("", "\0")
 
 
@@ -52,11 +49,11 @@ _Decrypt = Callable[[bytes, bytes, bytes], bytes]
 """Decrypts with a key and an IV."""
 
 
-def _cbc(cipher: Any, **how: Any) -> _Decrypt:
-    def decrypted(key: bytes, iv: bytes, data: bytes) -> bytes:
-        return unpad(cipher.new(key, cipher.MODE_CBC, iv=iv, **how).decrypt(data), cipher.block_size)
+def _cbc(cipher: Any, **settings: Any) -> _Decrypt:
+    def decipher(key: bytes, iv: bytes, data: bytes) -> bytes:
+        return unpad(cipher.new(key, cipher.MODE_CBC, iv=iv, **settings).decrypt(data), cipher.block_size)
 
-    return decrypted
+    return decipher
 
 
 def _rc2(key: bytes, iv: bytes, data: bytes) -> bytes:
@@ -71,8 +68,10 @@ def _rc4(key: bytes, _: bytes, data: bytes) -> bytes:
 _des, _triple_des = _cbc(DES), _cbc(DES3)
 
 _PKCS12 = {
-    f"1.2.840.113549.1.12.1.{last}": way
-    for last, way in enumerate(((_rc4, 16), (_rc4, 5), (_triple_des, 24), (_triple_des, 16), (_rc2, 16), (_rc2, 5)), 1)
+    f"1.2.840.113549.1.12.1.{last}": scheme
+    for last, scheme in enumerate(
+        ((_rc4, 16), (_rc4, 5), (_triple_des, 24), (_triple_des, 16), (_rc2, 16), (_rc2, 5)), 1
+    )
 }
 """The algorithms of PKCS#12 (RFC 7292, appendix C), with the length of their keys in bytes."""
 
@@ -95,53 +94,50 @@ _PBES2: Mapping[str, tuple[_Decrypt, int]] = {
 """The ciphers of PBES2, with the length of their keys in bytes."""
 
 
-def decrypt_key(encrypted: bytes, typed: str) -> bytes | None:
-    """Return what is in an encrypted PKCS#8 key; None if no form of the password opens it. Raises Unsupported."""
-    for password in forms(typed):
+def decrypt_key(encrypted: bytes, text: str) -> bytes | None:
+    """Decrypt a PKCS#8 key, or return None if the password is wrong. Raises Unsupported."""
+    for password in password_forms(text):
         with suppress(ValueError, IndexError, TypeError):
-            way, data = items(to_der(encrypted))
-            key = decrypt(way, octets(data), password)
+            scheme, data = items(to_der(encrypted))
+            key = decrypt(scheme, octets(data), password)
             # With a wrong password, the padding is right once in 256 times.
             if key.startswith(b"\x30") and length_of(key) == len(key):
                 return key
     return None
 
 
-def decrypt(way: bytes, data: bytes, password: str) -> bytes:
-    """Decrypt data with an algorithm, which is an ``AlgorithmIdentifier`` in DER.
-
-    Raises ValueError for a wrong password or damaged data, and Unsupported for an unknown algorithm.
-    """
-    name, parameters = algorithm(way)
+def decrypt(scheme: bytes, data: bytes, password: str) -> bytes:
+    """Decrypt with a DER ``AlgorithmIdentifier``. Raises ValueError for a wrong password or damage, or Unsupported."""
+    name, parameters = algorithm(scheme)
     if name == _PBES2_SCHEME:
         return _decrypt_pbes2(parameters, data, password)
     if name not in _PBES1 and name not in _PKCS12:
         raise Unsupported(name)
-    given, times = items(parameters)
-    salt, iterations = octets(given), _bounded(times)
+    encoded, times = items(parameters)
+    salt, iterations = octets(encoded), _check_iterations(times)
     if name in _PBES1:
-        decrypted, digest = _PBES1[name]
+        decipher, digest = _PBES1[name]
         key = _utf_8(password) + salt
         for _ in range(iterations):
             key = hashlib.new(digest, key).digest()
-        return decrypted(key[:8], key[8:16], data)
-    decrypted, length = _PKCS12[name]
+        return decipher(key[:8], key[8:16], data)
+    decipher, length = _PKCS12[name]
     key, iv = (
         derive(hashlib.sha1, purpose, password, salt, iterations, size) for purpose, size in ((_KEY, length), (_IV, 8))
     )
-    return decrypted(key, iv, data)
+    return decipher(key, iv, data)
 
 
-def mac_is_right(mac: bytes, content: bytes, password: str) -> bool:
+def verify_mac(mac: bytes, content: bytes, password: str) -> bool:
     """Check the integrity of a file's content with its MAC, a ``MacData`` in DER; raises as :func:`decrypt`."""
     info, salt, *iterations = items(mac)
-    way, expected = items(info)
-    name, parameters = algorithm(way)
+    scheme, expected = items(info)
+    name, parameters = algorithm(scheme)
     if name == _PBMAC1:
         computed = _pbmac1(parameters, content, password)
     elif name in _DIGESTS:
         digest = _DIGESTS[name]
-        times = _bounded(*iterations or [1])
+        times = _check_iterations(*iterations or [1])
         key = derive(getattr(hashlib, digest), _MAC, password, octets(salt), times, hashlib.new(digest).digest_size)
         computed = hmac.digest(key, content, digest)
     else:
@@ -150,13 +146,13 @@ def mac_is_right(mac: bytes, content: bytes, password: str) -> bool:
 
 
 def derive(digest: Any, purpose: int, password: str, salt: bytes, iterations: int, length: int) -> bytes:
-    """Derive ``length`` bytes from one of a password's :func:`forms` (RFC 7292, appendix B.2).
+    """Derive ``length`` bytes from one of a password's :func:`password_forms` (RFC 7292, appendix B.2).
 
     ``purpose`` is 1 for a key, 2 for an IV, 3 for a MAC key. ``digest`` is a constructor of :mod:`hashlib`. There is at
     least one byte of salt, and one iteration.
     """
     block = digest().block_size
-    blocks = _repeated(salt, block) + _repeated(password.encode("utf-16-be"), block)
+    blocks = _fill_blocks(salt, block) + _fill_blocks(password.encode("utf-16-be"), block)
     result = b""
     while len(result) < length:
         part = digest(bytes([purpose]) * block + blocks).digest()
@@ -175,25 +171,25 @@ def _utf_8(password: str) -> bytes:
     return password.removesuffix("\0").encode()
 
 
-def _repeated(data: bytes, block: int) -> bytes:
-    """Return data as often as they fill whole blocks."""
+def _fill_blocks(data: bytes, block: int) -> bytes:
+    """Repeat data to fill whole blocks."""
     return (data * block)[: -(-len(data) // block) * block]
 
 
 def _decrypt_pbes2(parameters: bytes, data: bytes, password: str) -> bytes:
     derivation, scheme = items(parameters)
-    name, given = algorithm(scheme)
+    name, encoded = algorithm(scheme)
     if name not in _PBES2:
         raise Unsupported(name)
-    decrypted, length = _PBES2[name]
+    decipher, length = _PBES2[name]
     # RC2 has its version in front of the IV.
-    iv = octets(items(given)[-1] if name == _RC2 else given)
-    return decrypted(_stretched(derivation, password, length), iv, data)
+    iv = octets(items(encoded)[-1] if name == _RC2 else encoded)
+    return decipher(_derive_pbes2_key(derivation, password, length), iv, data)
 
 
 def _pbmac1(parameters: bytes, content: bytes, password: str) -> bytes:
     derivation, scheme = items(parameters)
-    return hmac.digest(_stretched(derivation, password, None), content, _prf(scheme))
+    return hmac.digest(_derive_pbes2_key(derivation, password, None), content, _prf(scheme))
 
 
 def _prf(scheme: bytes) -> str:
@@ -204,21 +200,21 @@ def _prf(scheme: bytes) -> str:
     return _PRFS[name]
 
 
-def _stretched(derivation: bytes, password: str, length: int | None) -> bytes:
-    """Return a key that PBKDF2 or scrypt makes of a password."""
+def _derive_pbes2_key(derivation: bytes, password: str, length: int | None) -> bytes:
+    """Derive a key with PBKDF2 or scrypt."""
     name, parameters = algorithm(derivation)
     secret = _utf_8(password)
     if name == _SCRYPT:
         salt, n, r, p, *_ = items(parameters)
-        return hashlib.scrypt(secret, salt=octets(salt), n=n, r=r, p=p, maxmem=_MOST_MEMORY, dklen=length or 32)
+        return hashlib.scrypt(secret, salt=octets(salt), n=n, r=r, p=p, maxmem=_MAX_MEMORY, dklen=length or 32)
     if name != _PBKDF2:
         raise Unsupported(name)
     salt, iterations, *rest = items(parameters)
     prf = _prf(rest.pop()) if rest and isinstance(rest[-1], bytes) else "sha1"
-    return hashlib.pbkdf2_hmac(prf, secret, octets(salt), _bounded(iterations), length or rest[0])
+    return hashlib.pbkdf2_hmac(prf, secret, octets(salt), _check_iterations(iterations), length or rest[0])
 
 
-def _bounded(iterations: int) -> int:
-    if not 1 <= iterations <= _MOST_ITERATIONS:
+def _check_iterations(iterations: int) -> int:
+    if not 1 <= iterations <= _MAX_ITERATIONS:
         raise ValueError("iterations")
     return iterations

@@ -1,4 +1,4 @@
-"""PKCS#12 files (RFC 7292), with as many keys as they have."""
+"""Read PKCS#12 files (RFC 7292), with any number of keys."""
 
 from __future__ import annotations
 
@@ -8,20 +8,8 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import partial
 
-from bridge.cli.import_formats import diagnosis, pbe
-from bridge.cli.import_formats.entries import (
-    HeldCertificate,
-    Passwords,
-    Progress,
-    Source,
-    SourceKey,
-    Unreadable,
-    WrongPassword,
-    certificate,
-    distinct,
-    joined,
-    secret_key,
-)
+from bridge.cli.import_formats import diagnosis, entries, pbe
+from bridge.cli.import_formats.entries import Passwords, Progress, Source, SourceKey, Unreadable, WrongPassword
 from bridge.der import algorithm, identifier, items, octets, to_der
 from bridge.engine import Attribute, KeyType
 
@@ -49,7 +37,7 @@ _KEY_BAG, _SHROUDED_KEY_BAG, _CERTIFICATE_BAG, _, _SECRET_BAG, _BAGS = (
     f"1.2.840.113549.1.12.10.1.{last}" for last in range(1, 7)
 )
 
-_BEGINNING = re.compile(rb"\x30([\0-\x80]|\x81.|\x82..|\x83...|\x84....)\x02\x01\x03\x30", re.DOTALL)
+_PFX_START = re.compile(rb"\x30([\0-\x80]|\x81.|\x82..|\x83...|\x84....)\x02\x01\x03\x30", re.DOTALL)
 
 _DAMAGED = (ValueError, IndexError, TypeError, OverflowError)
 
@@ -64,25 +52,25 @@ class _Bag:
 
 
 def is_pfx(data: bytes) -> bool:
-    """Tell whether bytes begin as a PKCS#12 file does: a sequence whose first item is the number 3."""
-    return _BEGINNING.match(data) is not None
+    """Return whether data starts like a PKCS#12 file: a sequence whose first item is the number 3."""
+    return _PFX_START.match(data) is not None
 
 
-def read(data: bytes, unnamed: str, passwords: Passwords, progress: Progress) -> Source:
+def read(data: bytes, default_name: str, passwords: Passwords, progress: Progress) -> Source:
     """Read a PKCS#12 file."""
-    typed = passwords.of_file()
+    typed = passwords.file_password()
     try:
         bags = [bag for content in _open(data, typed) for bag in _bags(content)]
     except pbe.Unsupported as error:
-        raise _protected("it", error) from None
+        raise _unsupported_protection("it", error) from None
     except _DAMAGED:
         raise Unreadable("it is a truncated or damaged PKCS#12 file") from None
-    held = [bag for bag in bags if bag.kind != _CERTIFICATE_BAG]
+    key_bags = [bag for bag in bags if bag.kind != _CERTIFICATE_BAG]
     keys = []
-    for done, alias in enumerate(distinct(bag.name or unnamed for bag in held)):
-        progress("Decrypting keys", done, len(held))
-        keys.append((_key(alias, held[done], passwords), held[done].key_id))
-    return joined(keys, [_certificate(bag) for bag in bags if bag.kind == _CERTIFICATE_BAG], unnamed)
+    for done, alias in enumerate(entries.unique_names(bag.name or default_name for bag in key_bags)):
+        progress("Decrypting keys", done, len(key_bags))
+        keys.append((_key(alias, key_bags[done], passwords), key_bags[done].key_id))
+    return entries.build_chains(keys, [_certificate(bag) for bag in bags if bag.kind == _CERTIFICATE_BAG], default_name)
 
 
 def _open(data: bytes, typed: str) -> list[bytes]:
@@ -93,33 +81,33 @@ def _open(data: bytes, typed: str) -> list[bytes]:
         raise ValueError("a file signed with a public key")
     content = octets(wrapped)
     safes = items(to_der(content))
-    for password in pbe.forms(typed):
-        if not mac or pbe.mac_is_right(mac[0], content, password):
+    for password in pbe.password_forms(typed):
+        if not mac or pbe.verify_mac(mac[0], content, password):
             with suppress(WrongPassword):
-                return [_decrypted_safe(safe, password) for safe in safes]
+                return [_decrypt_safe(safe, password) for safe in safes]
     raise WrongPassword
 
 
-def _protected(what: str, error: pbe.Unsupported) -> Unreadable:
+def _unsupported_protection(what: str, error: pbe.Unsupported) -> Unreadable:
     return Unreadable(
-        f"{what} is protected with {diagnosis.with_names(str(error))}, which is not supported: `openssl pkcs12 -in "
-        "FILE -legacy -noenc -out NEW` makes PEM of it, and that is read"
+        f"{what} is protected with {diagnosis.name_oids(str(error))}, which is not supported: `openssl pkcs12 -in "
+        "FILE -legacy -noenc -out NEW` converts it to PEM, which can be imported"
     )
 
 
-def _decrypted_safe(safe: bytes, password: str) -> bytes:
+def _decrypt_safe(safe: bytes, password: str) -> bytes:
     kind, content = items(safe)
     if identifier(kind) == _DATA:
         return octets(content)
-    _, way, encrypted = items(items(items(content)[0])[1])
+    _, scheme, encrypted = items(items(items(content)[0])[1])
     try:
-        return pbe.decrypt(way, octets(encrypted), password)
+        return pbe.decrypt(scheme, octets(encrypted), password)
     except ValueError:
         raise WrongPassword from None
 
 
 def _bags(content: bytes) -> Iterator[_Bag]:
-    """Return keys and certificates, and pass over all else, such as revocation lists, as the JDK does."""
+    """Yield keys and certificates, and skip other bags, such as revocation lists, as the JDK does."""
     for bag in items(to_der(content)):
         name, tagged, *more = items(bag)
         kind, value = identifier(name), items(tagged)[0]
@@ -128,20 +116,20 @@ def _bags(content: bytes) -> Iterator[_Bag]:
         elif kind in (_KEY_BAG, _SHROUDED_KEY_BAG, _SECRET_BAG, _CERTIFICATE_BAG):
             pairs = [items(attribute) for attribute in items(more[0])] if more else []
             attributes = {identifier(kind): items(values)[0] for kind, values in pairs if items(values)}
-            # Some writers end it as C does.
+            # Some programs end the name with a zero character.
             label = octets(attributes.get(_FRIENDLY_NAME, _EMPTY)).decode("utf-16-be", "surrogatepass").rstrip("\0")
             yield _Bag(kind, value, label, attributes.get(_LOCAL_KEY_ID, b""), _TRUSTED_KEY_USAGE in attributes)
 
 
-def _certificate(bag: _Bag) -> HeldCertificate:
+def _certificate(bag: _Bag) -> entries.LooseCertificate:
     try:
         kind, value = items(bag.content)
         if identifier(kind) != _X509:
-            raise Unreadable(f"the certificate {bag.name!r} is not of X.509")
+            raise Unreadable(f"the certificate {bag.name!r} is not X.509")
         der = octets(value)
     except _DAMAGED:
         raise Unreadable(f"its certificate {bag.name!r} is damaged") from None
-    return HeldCertificate(certificate(f"of {bag.name!r}", der), bag.name, bag.key_id, bag.trusted)
+    return entries.LooseCertificate(entries.certificate(f"of {bag.name!r}", der), bag.name, bag.key_id, bag.trusted)
 
 
 def _key(alias: str, bag: _Bag, passwords: Passwords) -> SourceKey:
@@ -152,7 +140,7 @@ def _key(alias: str, bag: _Bag, passwords: Passwords) -> SourceKey:
         if bag.kind == _SECRET_BAG:
             return _secret(alias, content)
     except pbe.Unsupported as error:
-        raise _protected(f"its key {alias!r}", error) from None
+        raise _unsupported_protection(f"its key {alias!r}", error) from None
     except _DAMAGED:
         raise Unreadable(f"its key {alias!r} is damaged") from None
     return SourceKey(alias, Attribute.PRIVATE_KEY_INFO, content)
@@ -162,4 +150,4 @@ def _secret(alias: str, private_key_info: bytes) -> SourceKey:
     _, kind, value, *_ = items(private_key_info)
     name, _ = algorithm(kind)
     key_type = KeyType.AES if name.startswith(_AES_IN_A_MODE) else _SECRET_TYPES.get(name)
-    return secret_key(alias, diagnosis.with_names(name), key_type, octets(value))
+    return entries.secret_key(alias, diagnosis.name_oids(name), key_type, octets(value))

@@ -10,74 +10,61 @@ from typing import Any
 
 import jks
 from Cryptodome.Util.asn1 import DerNull, DerSequence
-from jks.util import (
-    DecryptionFailureException,
-    KeystoreException,
-    KeystoreSignatureException,
-    UnexpectedAlgorithmException,
-)
+from jks import util
 from pyasn1.error import PyAsn1Error
 
-from bridge.cli.import_formats.entries import (
-    Passwords,
-    Progress,
-    Source,
-    SourceKey,
-    Unreadable,
-    WrongPassword,
-    certificate,
-)
-from bridge.cli.import_formats.jks import private, secret
+from bridge.cli.import_formats.entries import Passwords, Progress, Source, Unreadable, WrongPassword, certificate
+from bridge.cli.import_formats.jks import private_entry, secret_entry
 from bridge.cli.import_formats.jks import read as read_with_jdk
 from bridge.der import items
 
 # pyjks reads secret keys with javaobj, which would print its state when it meets a damaged one.
 logging.getLogger("javaobj").addHandler(logging.NullHandler())
 
-# What pyjks and the parsers below it raise on bytes that are no keystore.
+# pyjks and its parsers raise these on damaged input.
 _DAMAGED = (
-    *(KeystoreException, PyAsn1Error, struct.error, ValueError, LookupError, TypeError, RuntimeError, OSError),
+    *(util.KeystoreException, PyAsn1Error, struct.error, ValueError, LookupError, TypeError, RuntimeError, OSError),
     *(AttributeError, AssertionError),
 )
 
 
 def read(data: bytes, passwords: Passwords, progress: Progress) -> Source:
-    """Read a JKS or JCEKS file. The JDK takes over where pyjks fails, as at aliases in Java's own form of UTF-8."""
+    """Read a JKS or JCEKS file. Fall back to the JDK if pyjks fails, as it does on aliases in Java's modified UTF-8."""
     try:
-        return _read(jks.KeyStore.loads(data, passwords.of_file(), try_decrypt_keys=False), passwords, progress)
-    except KeystoreSignatureException:
+        return _read(jks.KeyStore.loads(data, passwords.file_password(), try_decrypt_keys=False), passwords, progress)
+    except util.KeystoreSignatureException:
         raise WrongPassword from None
     except _DAMAGED:
         return read_with_jdk(data, passwords, progress)
 
 
 def _read(store: Any, passwords: Passwords, progress: Progress) -> Source:
-    keys: list[SourceKey] = []
+    keys = []
     entries: Mapping[str, Any] = {**store.private_keys, **store.secret_keys}
-    for alias, entry in entries.items():
-        progress("Decrypting keys", len(keys), len(entries))
-        passwords.open_key(alias, partial(_decrypted, alias, entry))
+    for done, (alias, entry) in enumerate(entries.items()):
+        progress("Decrypting keys", done, len(entries))
+        passwords.open_key(alias, partial(_decrypt, alias, entry))
         if isinstance(entry, jks.PrivateKeyEntry):
-            keys.append(private(alias, entry.pkey_pkcs8, (der for _, der in entry.cert_chain)))
+            keys.append(private_entry(alias, entry.pkey_pkcs8, (der for _, der in entry.cert_chain)))
         else:
-            keys.append(secret(alias, str(entry.algorithm), entry.key))
+            keys.append(secret_entry(alias, str(entry.algorithm), entry.key))
     return Source(keys, {alias: certificate(f"of {alias!r}", entry.cert) for alias, entry in store.certs.items()})
 
 
-def _decrypted(alias: str, entry: Any, password: str) -> Any:
+def _decrypt(alias: str, entry: Any, password: str) -> Any:
     try:
         if isinstance(entry, jks.PrivateKeyEntry):
-            _complete(entry)
+            _add_null_parameters(entry)
         entry.decrypt(password)
-    except DecryptionFailureException:
+    except util.DecryptionFailureException:
         return None
-    except UnexpectedAlgorithmException:
+    except util.UnexpectedAlgorithmException:
         raise Unreadable(f"its key {alias!r} is protected by an unknown algorithm") from None
     return entry
 
 
-def _complete(entry: Any) -> None:
-    """Give the algorithm of an encrypted key the NULL parameters that newer JDKs leave out and pyjks insists on."""
-    way, data = items(entry._encrypted)
-    if len(items(way)) == 1:
-        entry._encrypted = DerSequence([DerSequence([*items(way), DerNull()]), data]).encode()
+def _add_null_parameters(entry: Any) -> None:
+    """Newer JDKs omit the algorithm's NULL parameters, but pyjks requires them."""
+    algorithm, data = items(entry._encrypted)
+    if len(items(algorithm)) == 1:
+        entry._encrypted = DerSequence([DerSequence([*items(algorithm), DerNull()]), data]).encode()

@@ -1,10 +1,10 @@
-"""The mechanisms of signing and wrapping by their names in cloudhsm-cli, which all commands use."""
+"""Signing and wrapping mechanisms by their names in cloudhsm-cli, shared by all commands."""
 
 from __future__ import annotations
 
 import click
 
-from bridge.cli.options import Decorator
+from bridge.cli.options import Decorator, choice_option
 from bridge.engine import MechanismType
 
 HASHES = {
@@ -18,9 +18,9 @@ MGFS = {f"mgf1-{name}": number for name, number in HASHES.items()}
 
 
 def hash_option(*names: str) -> Decorator:
-    """Add ``--hash-function``, one of these or of all."""
+    """Add ``--hash-function``, with these choices or else all."""
     kind = click.Choice(names or list(HASHES))
     return click.option("--hash-function", "hash_name", required=True, type=kind, help="Hash function.")
 
 
-mgf_option = click.option("--mgf", required=True, type=click.Choice(list(MGFS)), help="Mask generation function.")
+mgf_option = choice_option("--mgf", MGFS, "Mask generation function.")

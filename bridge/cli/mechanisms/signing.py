@@ -1,4 +1,4 @@
-"""The mechanisms of signing by their names in cloudhsm-cli: what is hashed here, and what the HSM gets."""
+"""The signing mechanisms of cloudhsm-cli: their options, and the request that each sends to the HSM."""
 
 from __future__ import annotations
 
@@ -26,35 +26,28 @@ class Operation(NamedTuple):
 
 
 class Signing(NamedTuple):
-    """A way to sign data, which ``how`` describes in help.
+    """A signing mechanism. ``operation`` builds the HSM's request from the data and the values of ``options``."""
 
-    ``options`` adds the mechanism's options, ``--data-type`` among them. From these and the data, ``operation`` makes
-    what the HSM is asked to do. A ``joined`` signature is two numbers side by side here, and DER in the HSM.
-    """
-
-    how: str
+    title: str
     options: Decorator
     operation: Callable[..., Operation]
-    joined: bool = False
+    raw_ecdsa: bool = False  # signatures are r and s here, but DER in the HSM
 
 
 def _type_option(*kinds: str) -> Decorator:
-    text = "raw: the data themselves; digest: their hash, already computed; external-mu: mu of FIPS 204."
+    text = "raw: the message; digest: its hash; external-mu: mu of FIPS 204."
     return click.option("--data-type", type=click.Choice(kinds), default=RAW, show_default=True, help=text)
 
 
 def _digest(data: bytes, hash_name: str, data_type: str) -> bytes:
-    """Return the digest of data, or data that are one; refuse those that are too long or too short for it."""
+    """Hash raw data, or check the length of a digest."""
     algorithm = hashlib.new(hash_name)
     if data_type == RAW:
         algorithm.update(data)
         return algorithm.digest()
     if len(data) != algorithm.digest_size:
-        raise HsmError(
-            ReturnCode.DATA_LEN_RANGE,
-            f"A digest of {hash_name} has {algorithm.digest_size} bytes; {len(data)} were given. For the data "
-            "themselves leave --data-type out.",
-        )
+        why = f"A digest of {hash_name} has {algorithm.digest_size} bytes; {len(data)} were given."
+        raise HsmError(ReturnCode.DATA_LEN_RANGE, f"{why} For raw data, leave --data-type out.")
     return data
 
 
@@ -89,7 +82,7 @@ _HASH_AND_TYPE = options(hash_option(), _type_option(RAW, DIGEST))
 _SALT = click.option("--salt-length", type=click.IntRange(0), required=True, metavar="N", help="In bytes.")
 
 SIGNINGS = {
-    "ecdsa": Signing("ECDSA (FIPS 186-5)", _HASH_AND_TYPE, _ecdsa, joined=True),
+    "ecdsa": Signing("ECDSA (FIPS 186-5)", _HASH_AND_TYPE, _ecdsa, raw_ecdsa=True),
     "ed25519": Signing("Ed25519 (RFC 8032)", _type_option(RAW), _ed25519),
     "ed25519ph": Signing("Ed25519ph (RFC 8032)", options(hash_option("sha512"), _type_option(RAW, DIGEST)), _ed25519ph),
     "ml-dsa": Signing("ML-DSA (FIPS 204)", options(hash_option("shake256"), _type_option(RAW, EXTERNAL_MU)), _ml_dsa),
@@ -98,23 +91,22 @@ SIGNINGS = {
 }
 
 
-def joined(session: Session, handle: int, signature: bytes) -> bytes:
+def ecdsa_to_raw(session: Session, handle: int, signature: bytes) -> bytes:
     """Return an ECDSA signature as r and s, each as long as the order of the key's curve."""
     return signature_encodings.ecdsa_to_raw(signature, _order_bytes(session, handle))
 
 
-def der(session: Session, handle: int, signature: bytes) -> bytes:
-    """Return as DER what :func:`joined` returned; refuse what has another length."""
+def ecdsa_to_der(session: Session, handle: int, signature: bytes) -> bytes:
+    """Convert an ECDSA signature from r and s to DER; refuse a wrong length."""
     size = _order_bytes(session, handle)
     if len(signature) != 2 * size:
-        raise HsmError(
-            ReturnCode.SIGNATURE_LEN_RANGE, f"A signature with this key has {2 * size} bytes, not {len(signature)}."
-        )
+        why = f"A signature with this key has {2 * size} bytes, not {len(signature)}."
+        raise HsmError(ReturnCode.SIGNATURE_LEN_RANGE, why)
     return signature_encodings.ecdsa_to_der(signature)
 
 
 def _order_bytes(session: Session, handle: int) -> int:
     params = session.attributes(handle).get(Attribute.EC_PARAMS)
     if not isinstance(params, bytes):
-        raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, "ECDSA works with EC keys; this is another.")
+        raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, "ECDSA works with EC keys only.")
     return curve_of(params).order_bytes

@@ -1,4 +1,4 @@
-"""The mechanisms of wrapping by their names in cloudhsm-cli, and the options that their parameters need."""
+"""The wrapping mechanisms of cloudhsm-cli, and the options for their parameters."""
 
 from __future__ import annotations
 
@@ -36,61 +36,39 @@ def _rsa_aes(hash_name: str, mgf: str) -> RsaAesKeyWrap:
 
 
 class Wrapping(NamedTuple):
-    """A way to wrap keys; help says ``how``, that is with what, and a ``fact`` on what is wrapped.
-
-    ``options`` adds the options from which ``parameter`` makes the parameter. The first ``iv_bytes`` of what was
-    wrapped are answered on their own, and given with ``--iv`` to unwrap.
-    """
+    """A wrapping mechanism. ``title`` and ``note`` are for help; ``parameter`` gets the values of ``options``."""
 
     mechanism: MechanismType
-    how: str
-    fact: str
+    title: str
+    note: str
     options: Decorator = _NO_OPTIONS
     parameter: Callable[..., Parameter | None] = _no_parameter
-    iv_bytes: int = 0
+    iv_bytes: int = 0  # this prefix of the result is printed separately, and passed to unwrap with --iv
 
 
-_GCM = (
-    options(
-        click.option("--tag-length-bits", type=int, metavar="N", required=True, help="Length of the tag: 64 to 128."),
-        click.option("--aad", metavar="HEX", help="Additional authenticated data."),
-    ),
-    _gcm,
+_GCM = options(
+    click.option("--tag-length-bits", type=int, metavar="N", required=True, help="Length of the tag: 64 to 128."),
+    click.option("--aad", metavar="HEX", help="Additional authenticated data."),
 )
 _OAEP = options(hash_option(), mgf_option)
 
 _ANY_LENGTH = "The wrapped key can have any length."
+_WHOLE_BLOCKS = "The length of the wrapped key must be a multiple of 8 bytes."
+_OWN_IV = "The HSM generates the IV."
 _SHORT = "The wrapped key must be short, such as an AES key."
 
 WRAPPINGS = {
-    "aes-gcm": Wrapping(
-        MechanismType.AES_GCM,
-        "an AES key (AES-GCM)",
-        "The HSM makes the IV.",
-        *_GCM,
-        iv_bytes=IV_BYTES,
-    ),
-    "aes-no-pad": Wrapping(
-        MechanismType.CLOUDHSM_AES_KEY_WRAP_NO_PAD,
-        "an AES key (RFC 3394)",
-        "The length of the wrapped key must be a multiple of 8 bytes.",
-    ),
+    "aes-gcm": Wrapping(MechanismType.AES_GCM, "an AES key (AES-GCM)", _OWN_IV, _GCM, _gcm, iv_bytes=IV_BYTES),
+    "aes-no-pad": Wrapping(MechanismType.CLOUDHSM_AES_KEY_WRAP_NO_PAD, "an AES key (RFC 3394)", _WHOLE_BLOCKS),
     "aes-pkcs5-pad": Wrapping(
         MechanismType.CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD, "an AES key (PKCS#5 padding, then RFC 3394)", _ANY_LENGTH
     ),
     "aes-zero-pad": Wrapping(MechanismType.CLOUDHSM_AES_KEY_WRAP_ZERO_PAD, "an AES key (RFC 5649)", _ANY_LENGTH),
     "cloudhsm-aes-gcm": Wrapping(
-        MechanismType.CLOUDHSM_AES_GCM,
-        "an AES key (AES-GCM, the IV in the data)",
-        "The HSM makes the IV.",
-        *_GCM,
+        MechanismType.CLOUDHSM_AES_GCM, "an AES key (AES-GCM, IV included)", _OWN_IV, _GCM, _gcm
     ),
     "rsa-aes": Wrapping(
-        MechanismType.RSA_AES_KEY_WRAP,
-        "an RSA key (RSA-OAEP for a temporary AES key, then RFC 5649)",
-        _ANY_LENGTH,
-        _OAEP,
-        _rsa_aes,
+        MechanismType.RSA_AES_KEY_WRAP, "an RSA key (OAEP and a temporary AES key)", _ANY_LENGTH, _OAEP, _rsa_aes
     ),
     "rsa-oaep": Wrapping(MechanismType.RSA_PKCS_OAEP, "an RSA key (OAEP)", _SHORT, _OAEP, _oaep),
     "rsa-pkcs": Wrapping(MechanismType.RSA_PKCS, "an RSA key (PKCS#1 v1.5)", _SHORT),
@@ -98,7 +76,7 @@ WRAPPINGS = {
 
 
 def share_with(session: Session, handle: int, users: Sequence[str]) -> None:
-    """Share a key that was just made with all of these, or delete it again."""
+    """Share a new key with all of these users. If that fails, delete the key."""
     try:
         for user in users:
             session.share(handle, user)

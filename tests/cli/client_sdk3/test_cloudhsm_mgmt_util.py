@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 from conftest import PASSWORDS
 
-from bridge.cli.client_sdk3.attributes import written
-from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import OF_SCRIPTS
+from bridge.cli.client_sdk3.attributes import format_attributes
+from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import DEFAULT_CONFIG
 from bridge.cluster import Cluster
 from bridge.cluster.faults import order
 from bridge.cluster.identifiers import cluster_identifier
@@ -241,8 +241,8 @@ def test_no_name_of_a_key_controls_the_terminal() -> None:
     """Whoever shares a key chose its label and its ID."""
     attributes = {Attribute.LABEL: "a\x1b]0;b\x07", Attribute.ID: b"c\nOBJ_ATTR_TRUSTED\n0x00000001"}
     key = KeyInfo(1, "bob", frozenset(), attributes, 0)
-    assert written(key, Attribute.LABEL) == "OBJ_ATTR_LABEL\na\\u001b]0;b\\u0007\n"
-    assert written(key, Attribute.ID) == "OBJ_ATTR_ID\nc\\nOBJ_ATTR_TRUSTED\\n0x00000001\n"
+    assert format_attributes(key, Attribute.LABEL) == "OBJ_ATTR_LABEL\na\\u001b]0;b\\u0007\n"
+    assert format_attributes(key, Attribute.ID) == "OBJ_ATTR_ID\nc\\nOBJ_ATTR_TRUSTED\\n0x00000001\n"
 
 
 @pytest.mark.parametrize("fails", [partial(stop, identifier="0"), partial(order, hsm="0", unreachable=True)])
@@ -278,8 +278,8 @@ def test_what_only_the_original_has_is_named_with_what_takes_its_place(manage: T
     said = manage(
         "registerQuorumPubKey CO admin a b c", "createUser CO x password1 -2fa file", "help registerQuorumPubKey"
     )
-    assert said.count("registerQuorumPubKey is not there: use registerMofnPubKey") == 2
-    assert "-2fa is not there: set the second factor with changePswd" in said
+    assert said.count("registerQuorumPubKey is not supported: use registerMofnPubKey") == 2
+    assert "-2fa is not supported: set the second factor with changePswd" in said
 
 
 def test_what_is_written_wrongly_is_explained(manage: Tool) -> None:
@@ -318,7 +318,7 @@ def test_a_configuration_file_that_names_no_hsm(pair: Path, tmp_path: Path, cont
 
 
 def test_the_configuration_file_of_scripts_need_not_exist(manage: Tool) -> None:
-    assert "success on server 1" in manage("enable_e2e", ADMIN, config=OF_SCRIPTS)
+    assert "success on server 1" in manage("enable_e2e", ADMIN, config=DEFAULT_CONFIG)
 
 
 def test_not_through_a_daemon(pair: Path) -> None:

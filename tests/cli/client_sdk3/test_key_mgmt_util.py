@@ -141,7 +141,7 @@ def test_a_wrapped_key_keeps_its_attributes(script: Script, tmp_path: Path) -> N
         assert attributes(script, copy, tmp_path / "after") == {**before, "LOCAL": "0x00"}
     damaged = tmp_path / "damaged"
     damaged.write_bytes((tmp_path / "4.key").read_bytes()[:-30])
-    assert "or a damaged one; for keys of other programs there is -noheader" in script(f"unWrapKey -f {damaged} -w 1")
+    assert "or a damaged one; for keys of other programs, use -noheader" in script(f"unWrapKey -f {damaged} -w 1")
 
 
 def test_an_rsa_key_wraps(script: Script, tmp_path: Path) -> None:
@@ -295,7 +295,12 @@ def test_it_describes_the_hsm(script: Script, tmp_path: Path) -> None:
 
 def test_what_only_the_original_has_is_named_with_what_takes_its_place(script: Script) -> None:
     said = script("createPublicKey -l x", "listTokens", "genDSAKeyPair -m 2048", "wrapKey -k 1 -w 2 -out x -i A6A6")
-    for text in ("use importPubKey", "quorum token-sign", "genRSAKeyPair", "-i is not there: a key is always wrapped"):
+    for text in (
+        "use importPubKey",
+        "quorum token-sign",
+        "genRSAKeyPair",
+        "-i is not supported: a key is always wrapped",
+    ):
         assert text in said
 
 
@@ -350,7 +355,7 @@ def test_only_crypto_users_log_in(script: Script) -> None:
 
 def test_nothing_is_done_for_a_command_that_says_too_much(script: Script) -> None:
     said = script("genSymKey -t 31 -s 32 -l my key", "genSymKey -t 31", "findKey")
-    assert "It says more than the command takes. Usage: genSymKey -t <key-type>" in said
+    assert "Too many arguments. Usage: genSymKey -t <key-type>" in said
     assert "-s is missing." in said
     assert "present: 0" in said
 

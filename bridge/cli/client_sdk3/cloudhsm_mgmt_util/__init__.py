@@ -8,9 +8,9 @@ import click
 
 from bridge.cli.additions import note_sdk3
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util import approvals, hsms, keys, users
-from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import connected, entries
-from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import Management
-from bridge.cli.client_sdk3.syntax import Table, Terminal, converse
+from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import connect, read_config
+from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import ManagementTool
+from bridge.cli.client_sdk3.syntax import Table, Terminal, run_prompt
 from bridge.cli.connection import hsm_options, require_local_hsm, strict_options
 from bridge.cli.help import environment
 from bridge.engine.users import PasswordHasher
@@ -18,7 +18,7 @@ from bridge.engine.users import PasswordHasher
 _TABLE = Table(
     {**users.COMMANDS, **keys.COMMANDS, **approvals.COMMANDS, **hsms.COMMANDS},
     {
-        "registerQuorumPubKey": "use registerMofnPubKey, which signs by itself what the HSM asks for",
+        "registerQuorumPubKey": "use registerMofnPubKey, which signs the HSM's challenge itself",
         "-2fa": "set the second factor with changePswd when the user exists",
         "1FA": "leave it out",
         "2FA": "use `changePswd … -2fa FILE`",
@@ -31,11 +31,10 @@ _TABLE = Table(
 @strict_options
 @click.argument("config", required=False, type=click.Path(path_type=Path))
 def cloudhsm_mgmt_util(config: Path | None) -> None:
-    """Manage the HSMs of a cluster as with AWS's tool of that name, of client SDK 3.
+    """Manage the HSMs of a cluster with the commands of AWS's client SDK 3 tool.
 
-    Commands go to all HSMs, or after `server N` to one. They come from the terminal or from standard input; `help`
-    lists them. CONFIG is AWS's configuration file, which names HSMs by their addresses. Without it the tool
-    connects to all HSMs of the home.
+    Commands go to all HSMs, or to one after `server N`. Type them or pipe them in; `help` lists them. CONFIG is
+    AWS's configuration file, which lists HSMs by address. Without it the tool connects to all HSMs of the home.
 
     Example:
       hsmbridge cloudhsm_mgmt_util
@@ -43,8 +42,8 @@ def cloudhsm_mgmt_util(config: Path | None) -> None:
     """
     require_local_hsm()
     hasher = PasswordHasher()
-    with connected(entries(config), hasher) as servers:
+    with connect(read_config(config), hasher) as servers:
         note_sdk3(servers[0].cluster)
-        tool = Management(servers, Terminal(), hasher)
-        converse(tool.terminal, tool.prompt, _TABLE, tool)
+        tool = ManagementTool(servers, Terminal(), hasher)
+        run_prompt(tool.terminal, tool.prompt, _TABLE, tool)
         click.echo("\ndisconnecting from servers, please wait...\n")

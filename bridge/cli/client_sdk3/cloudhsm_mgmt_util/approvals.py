@@ -1,4 +1,4 @@
-"""Commands of ``cloudhsm_mgmt_util`` for what several COs must approve (user guide, "quorum-authentication")."""
+"""Quorum commands of ``cloudhsm_mgmt_util`` (user guide, "quorum-authentication")."""
 
 from __future__ import annotations
 
@@ -16,10 +16,10 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import Server
-from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import Management
+from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import ManagementTool
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.users import NAME, TYPE
-from bridge.cli.client_sdk3.syntax import Command, Given, Misused, text_in
-from bridge.cli.file_io import read, write
+from bridge.cli.client_sdk3.syntax import Arguments, Command, CommandError, read_text
+from bridge.cli.file_io import read
 from bridge.engine import Role
 from bridge.engine.private_key_parsing import load_key_file
 from bridge.engine.quorum import Approval, Service, Signature
@@ -27,48 +27,46 @@ from bridge.engine.quorum import Approval, Service, Signature
 _SERVICES = {3: (Service.USER, "USER_MGMT"), 4: (Service.QUORUM, "MISC_CO")}
 _SERVICE, _VALUE, _FILE = "service", "value", "file"
 
+_RULE = "=" * 21
 _COMMENT = re.compile(r"#.*")
 _LINE = re.compile(r"([A-Za-z ]+?)\s*=([^;\n]*);")
-"""A name and a value in an approval file."""
+"""A ``name = value;`` entry in an approval file."""
 
 
-def _service(given: Given) -> Service:
-    number = given.number(_SERVICE)
+def _service(args: Arguments) -> Service:
+    number = args.number(_SERVICE)
     if number not in _SERVICES:
-        raise Misused(f"There is no service {number}: 3 is for users, 4 for the values themselves.")
+        raise CommandError(f"There is no service {number}: 3 is for users, 4 for the values themselves.")
     return _SERVICES[number][0]
 
 
-def _get_value(tool: Management, given: Given) -> None:
-    service, number = _service(given), given.number(_SERVICE)
+def _get_value(tool: ManagementTool, args: Arguments) -> None:
+    service, number = _service(args), args.number(_SERVICE)
     name = f"MValue of service {number}[{_SERVICES[number][1]}]"
-    tool.report(
-        "getMValue",
-        lambda server: f"{name} on server {server.number} : [{server.session.quorum_values()[service]}]\n",
-    )
+    tool.report("getMValue", lambda hsm: f"{name} on server {hsm.number} : [{hsm.session.quorum_values()[service]}]\n")
 
 
-def _set_value(tool: Management, given: Given) -> None:
-    service, value = _service(given), given.number(_VALUE)
-    if tool.confirmed():
-        click.echo(f"Setting M Value({value}) for {given[_SERVICE]} on {len(tool.targets())} nodes")
+def _set_value(tool: ManagementTool, args: Arguments) -> None:
+    service, value = _service(args), args.number(_VALUE)
+    if tool.confirm():
+        click.echo(f"Setting M Value({value}) for {args[_SERVICE]} on {len(tool.targets())} nodes")
         approval = tool.approvals.get(Service.QUORUM)
-        tool.each("setMValue", lambda server: server.session.set_quorum_value(service, value, approval))
+        tool.run_on_each("setMValue", lambda server: server.session.set_quorum_value(service, value, approval))
 
 
-def _register(tool: Management, given: Given) -> None:
+def _register(tool: ManagementTool, args: Arguments) -> None:
     password = None
-    content = read(Path(given["key-file"]))
+    content = args.read("key-file")
     if b"ENCRYPTED" in content:
         password = tool.terminal.secret("Enter PEM pass phrase:").encode()
     try:
         found = load_key_file(content, password)
-        # This tests the numbers, since the key signs here and never comes into the HSM.
+        # Validate the key here, since the HSM never sees it.
         key = found.private_numbers().private_key() if isinstance(found, RSAPrivateKey) else None
     except (ValueError, TypeError, UnsupportedAlgorithm):
         key = None
     if key is None:
-        raise Misused(f"{given['key-file']} holds no RSA key in PEM, or the pass phrase is wrong.")
+        raise CommandError(f"{args['key-file']} holds no RSA key in PEM, or the pass phrase is wrong.")
     public = key.public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo)
 
     def register(server: Server) -> None:
@@ -76,32 +74,31 @@ def _register(tool: Management, given: Given) -> None:
         signature = key.sign(hashlib.sha256(token).digest(), PKCS1v15(), Prehashed(SHA256()))
         server.session.register_approver_key(public, token, signature)
 
-    if tool.confirmed():
-        tool.each("registerMofnPubKey", register)
+    if tool.confirm():
+        tool.run_on_each("registerMofnPubKey", register)
 
 
-def _get_token(tool: Management, given: Given) -> None:
-    service = _service(given)
-    # In global mode, the HSMs of a cluster give the token to each other: one signature is good for all.
-    session = tool.servers[0].replicating_session if tool.alone is None else tool.alone.session
+def _get_token(tool: ManagementTool, args: Arguments) -> None:
+    service = _service(args)
+    # In global mode the HSMs of a cluster share the token, so one signature is valid on all.
+    session = tool.servers[0].replicating_session if tool.selected is None else tool.selected.session
     token = session.generate_token(service)
-    write(Path(given[_FILE]), token, private=True)
+    args.write(_FILE, token, private=True)
     for server in tool.targets():
-        described = _described(server, token, tool.targets()[0].session.user_name)
-        click.echo(f"getToken success on server {server}\n{described}", nl=False)
+        description = _describe_token(server, token, tool.targets()[0].session.user_name)
+        click.echo(f"getToken success on server {server}\n{description}", nl=False)
 
 
-def _described(server: Server, token: bytes, user: str) -> str:
-    """Return what an HSM's token is for, as its approval data say."""
+def _describe_token(server: Server, token: bytes, user: str) -> str:
     service, number, key = (int.from_bytes(token[start:end]) for start, end in ((2, 4), (4, 8), (8, 16)))
     return f"Token:\nId:{number}\nService:{service}\nNode:{server.number}\nKey Handle:{key}\nUser:{user}\n"
 
 
-def _approve(tool: Management, given: Given) -> None:
-    path = Path(given[_FILE])
+def _approve(tool: ManagementTool, args: Arguments) -> None:
+    path = Path(args[_FILE])
     token, signatures = b"", list[Signature]()
     role, name = Role.ADMIN, ""
-    lines = _LINE.findall(_COMMENT.sub("", text_in(path)))
+    lines = _LINE.findall(_COMMENT.sub("", read_text(path)))
     for field, value in ((field.strip(), value.strip()) for field, value in lines):
         if field.endswith("Token File Path") and value:
             token = read(path.parent / value)
@@ -113,23 +110,23 @@ def _approve(tool: Management, given: Given) -> None:
             signatures.append(Signature(name, role, read(path.parent / value)))
     number = int.from_bytes(token[2:4])
     if number not in _SERVICES:
-        raise Misused(f"{path} names no token that getToken wrote.")
+        raise CommandError(f"{path} names no token that getToken wrote.")
     tool.approvals[_SERVICES[number][0]] = Approval(token, tuple(signatures))
     for server in tool.targets():
         click.echo(f"approveToken success on server {server}")
 
 
-def _list(tool: Management, given: Given) -> None:
+def _list(tool: ManagementTool, args: Arguments) -> None:
     def tokens(server: Server) -> str:
         text = f"\n{_RULE}\n    Server {server}\n{_RULE}\n"
         found = server.session.tokens()
         data = {(each.name, each.service, each.key or None): each.approval_data for each in server.hsm.tokens()}
         for index, token in enumerate(found):
             signatures = tool.approvals.get(token.service, Approval(b"")).signatures
-            approvers = "".join(f"Approver-{each}: {given.username}\n" for each, given in enumerate(signatures))
+            approvers = "".join(f"Approver-{each}: {entry.username}\n" for each, entry in enumerate(signatures))
             text += (
                 f"-------- Token - {index} ----------\n"
-                f"{_described(server, data[token.name, token.service, token.key], token.name)}"
+                f"{_describe_token(server, data[token.name, token.service, token.key], token.name)}"
                 f"Token Validity: {token.expires_in} sec\nRequired num of approvers : {token.required}\n"
                 f"Current num of approvals : {len(signatures)}\n{approvers}"
             )
@@ -139,17 +136,12 @@ def _list(tool: Management, given: Given) -> None:
     click.echo("\nlistTokens success")
 
 
-_RULE = "=" * 21
+def _delete(tool: ManagementTool, args: Arguments) -> None:
+    tool.run_on_each("deleteToken", lambda server: server.session.delete_tokens())
 
 
-def _delete(tool: Management, given: Given) -> None:
-    tool.each("deleteToken", lambda server: server.session.delete_tokens())
-
-
-COMMANDS: Mapping[str, Command[Management]] = {
-    "getMValue": Command(
-        _get_value, "Show how many COs must approve: users (3), or these values (4).", f"<{_SERVICE}>"
-    ),
+COMMANDS: Mapping[str, Command[ManagementTool]] = {
+    "getMValue": Command(_get_value, "Show the quorum for users (3) or for quorums (4).", f"<{_SERVICE}>"),
     "setMValue": Command(_set_value, "Set how many COs must approve.", f"<{_SERVICE}> <{_VALUE}>"),
     "registerMofnPubKey": Command(
         _register,
@@ -157,7 +149,7 @@ COMMANDS: Mapping[str, Command[Management]] = {
         f"<{TYPE}> <match-string> <{NAME}> <key-file>",
     ),
     "getToken": Command(_get_token, "Write a token that COs sign.", f"<{_SERVICE}> <{NAME}> <{_FILE}>"),
-    "approveToken": Command(_approve, "Take the signatures that an approval file names.", f"<{_FILE}>"),
+    "approveToken": Command(_approve, "Load the signatures that an approval file lists.", f"<{_FILE}>"),
     "listTokens": Command(_list, "List tokens, and who signed them."),
     "deleteToken": Command(_delete, "Delete your tokens."),
 }

@@ -1,4 +1,4 @@
-"""The HSMs that ``cloudhsm_mgmt_util`` connects to, each by itself."""
+"""The connections of ``cloudhsm_mgmt_util``: one session for each HSM."""
 
 from __future__ import annotations
 
@@ -28,20 +28,19 @@ from bridge.text import absolute_path, json_value
 
 PORT = 2225
 
-OF_SCRIPTS = Path("/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg")
-"""The configuration file that scripts name. AWS's configure writes it, and here nobody has to."""
+DEFAULT_CONFIG = Path("/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg")
+"""The configuration file that scripts name. AWS's configure writes it; here it need not exist."""
 
 
 Entry = tuple[str, Path]
-"""One of the ``servers`` of a configuration file: the address of an HSM, empty for all, and the home of its cluster."""
+"""An entry of ``servers`` in a configuration file: an HSM's address (empty for all), and its cluster's home."""
 
 
 @dataclass
 class Server:
-    """An HSM with a session of its own, which commands name by its number.
+    """An HSM with its own session. ``login`` is the logged-in user with the type, or empty.
 
-    ``login`` says who is logged in, with the type; it is empty if nobody is. Changes through ``session`` stay on this
-    HSM; those through ``replicating_session``, which has the same login, are copied to the others.
+    Changes through ``session`` stay on this HSM. ``replicating_session`` shares its login, and copies them to all.
     """
 
     number: int
@@ -52,19 +51,16 @@ class Server:
     login: str = ""
 
     def __str__(self) -> str:
-        """Name it as AWS's tool does."""
         return f"{self.number}({membership_of(self.hsm).address})"
 
 
-def entries(path: Path | None) -> Sequence[Entry]:
-    """Return the HSMs that a configuration file names, or else all of the home; a wrong file is ``ARGUMENTS_BAD``."""
+def read_config(path: Path | None) -> Sequence[Entry]:
+    """Return the HSMs that a configuration file lists, or else all of the home."""
     home = hsm_home()
-    if path is None or (path == OF_SCRIPTS and not path.exists()):
+    if path is None or (path == DEFAULT_CONFIG and not path.exists()):
         return [("", home)]
     if not path.exists():
-        raise HsmError(
-            ReturnCode.ARGUMENTS_BAD, f"There is no file {path}: leave it out to connect to all HSMs of the home."
-        )
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no file {path}: leave it out to connect to all HSMs.")
     try:
         content = json_value(read(path))
         servers = content.get("servers", [{}]) if isinstance(content, dict) else None
@@ -79,20 +75,20 @@ def entries(path: Path | None) -> Sequence[Entry]:
 
 
 @contextmanager
-def connected(wanted: Sequence[Entry], hasher: PasswordHasher) -> Iterator[Sequence[Server]]:
-    """Connect to HSMs for the block, and say so."""
+def connect(wanted: Sequence[Entry], hasher: PasswordHasher) -> Iterator[Sequence[Server]]:
+    """Connect to the HSMs for a block, and print the progress."""
     click.echo("Connecting to the server(s), it may take time\ndepending on the server(s) load, please wait...")
     servers: list[Server] = []
     ask = cache(ask_passphrase)
     with ExitStack() as stack:
 
         @cache
-        def opened(home: Path) -> tuple[Cluster, OneLogin]:
+        def open_home(home: Path) -> tuple[Cluster, SharedLogin]:
             cluster = stack.enter_context(closing(Cluster(home, partial(ask, home))))
-            return cluster, stack.enter_context(closing(OneLogin(home)))
+            return cluster, stack.enter_context(closing(SharedLogin(home)))
 
         for wanted_address, home in wanted:
-            cluster, logins = opened(home_at(wanted_address, home, partial(ask, home)) if wanted_address else home)
+            cluster, logins = open_home(home_at(wanted_address, home, partial(ask, home)) if wanted_address else home)
             for hsm in [find(cluster, wanted_address)] if wanted_address else existing_hsms(cluster):
                 address = membership_of(hsm).address
                 name = f"server '{address}': hostname '{address}', port {PORT}"
@@ -102,7 +98,7 @@ def connected(wanted: Sequence[Entry], hasher: PasswordHasher) -> Iterator[Seque
                 except HsmError as error:
                     click.echo(f"Failed to connect to {name}: {error.message}")
                     continue
-                # Client SDK 3 is content with a key that one HSM has.
+                # Client SDK 3 accepts a key that only one HSM has.
                 rules, state = SessionRules(min_hsms=1), _State(logins)
                 session = hsm.open_session(replace(rules, local=True, hasher=hasher), state)
                 servers.append(Server(len(servers), hsm, cluster, session, hsm.open_session(rules, state)))
@@ -113,11 +109,8 @@ def connected(wanted: Sequence[Entry], hasher: PasswordHasher) -> Iterator[Seque
         yield servers
 
 
-class OneLogin(HomePresence):
-    """Takes a user's logins to several HSMs for one.
-
-    Otherwise nobody could change their own password, since they would be logged in elsewhere.
-    """
+class SharedLogin(HomePresence):
+    """Counts a user's logins on several HSMs as one, so that users can change their own password."""
 
     def __init__(self, home: Path) -> None:
         super().__init__(home)
@@ -136,18 +129,16 @@ class OneLogin(HomePresence):
         if not self._logins[user[:2]]:
             super().leave(user)
 
-    def named(self, user: Actor) -> Actor:
-        """Return a user with the login that all sessions share until the last one ends: quorum tokens belong to it."""
+    def with_shared_id(self, user: Actor) -> Actor:
+        """Give a user the login ID that all sessions share until the last one ends. Quorum tokens belong to it."""
         if not self._logins.total():
             self._name = secrets.token_hex(8)
         return user._replace(login=self._name)
 
 
 class _State(SessionState):
-    """The state of a session with one of the HSMs."""
-
-    _presence: OneLogin
+    _presence: SharedLogin
 
     @override
     def log_in(self, user: Actor) -> None:
-        super().log_in(self._presence.named(user))
+        super().log_in(self._presence.with_shared_id(user))

@@ -1,4 +1,4 @@
-"""``cloudhsm_mgmt_util`` while it runs: its HSMs, and whether commands go to all of them or to one."""
+"""The state of ``cloudhsm_mgmt_util``: its HSMs, and whether commands go to all of them or to one."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from pathlib import Path
 import click
 
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import Server
-from bridge.cli.client_sdk3.syntax import Misused, Terminal
+from bridge.cli.client_sdk3.syntax import CommandError, Terminal
 from bridge.cli.file_io import write
 from bridge.cluster.key_sync import using_up_tokens
 from bridge.engine import HsmError, ReturnCode
@@ -26,58 +26,53 @@ ensure this operation is executed on all nodes in the cluster.
 """
 
 
-class Management:
-    """The tool, with its HSMs by number.
-
-    In server mode commands go to the HSM ``alone``; in global mode that is None. ``approvals`` has what COs signed for
-    the next operation of each service.
-    """
+class ManagementTool:
+    """``selected`` is the HSM of server mode. ``approvals`` holds signatures for each service's next operation."""
 
     def __init__(self, servers: Sequence[Server], terminal: Terminal, hasher: PasswordHasher) -> None:
         self.servers = servers
         self.terminal = terminal
         self._hasher = hasher
-        self.alone: Server | None = None
+        self.selected: Server | None = None
         self.approvals: dict[Service, Approval] = {}
 
     def prompt(self) -> str:
-        """Return the prompt, which tells the mode."""
-        return "aws-cloudhsm>" if self.alone is None else f"server{self.alone.number}>"
+        """Return the prompt, which shows the mode."""
+        return "aws-cloudhsm>" if self.selected is None else f"server{self.selected.number}>"
 
     def targets(self) -> Sequence[Server]:
         """Return the HSMs that commands go to."""
-        return self.servers if self.alone is None else [self.alone]
+        return self.servers if self.selected is None else [self.selected]
 
     def server(self, number: int) -> Server:
         """Return an HSM by its number."""
         if number not in range(len(self.servers)):
-            raise Misused(f"There is no server {number}; there are 0 to {len(self.servers) - 1}.")
+            raise CommandError(f"There is no server {number}; there are 0 to {len(self.servers) - 1}.")
         return self.servers[number]
 
-    def only(self, what: str) -> Server:
-        """Return the HSM of server mode, without which a command does nothing."""
-        if self.alone is None:
-            raise Misused(f"{what} works in server mode only: `server <number>` enters it, `exit` leaves it.")
-        return self.alone
+    def require_server_mode(self, command: str) -> Server:
+        """Return the selected HSM; refuse the command in global mode."""
+        if self.selected is None:
+            raise CommandError(f"{command} works in server mode only: `server <number>` enters it, `exit` leaves it.")
+        return self.selected
 
-    def confirmed(self) -> bool:
-        """Ask whether to go on with what is not synchronised."""
+    def confirm(self) -> bool:
+        """Warn that the change is not synchronised, and ask whether to continue."""
         click.echo(_CAUTION)
         return self.terminal.choose("Do you want to continue(y/n)?", "YN") == "Y"
 
-    def each(
+    def run_on_each(
         self,
         name: str,
         work: Callable[[Server], object],
         undo: Callable[[Server], object] | None = None,
         *,
-        asks: bool = False,
+        prompt_on_error: bool = False,
         failed: str = "{name} failed on server {server}",
     ) -> None:
-        """Do the work of a named command at each HSM, and say how it went; ``failed`` says where it did not.
+        """Run a command on each target HSM, and print the result; ``failed`` is the format of a failure.
 
-        With ``asks``, the user chooses how to go on where it fails; otherwise the next HSM follows. ``undo`` undoes the
-        work at an HSM where it was done; without it, the user may abort.
+        With ``prompt_on_error`` the user can retry or ignore a failure, and roll back with ``undo`` or else abort.
         """
         question, answers = "Retry/Ignore/Abort?(R/I/A):", "RIA"
         if undo is not None:
@@ -91,8 +86,8 @@ class Management:
                     work(server)
                 except HsmError as error:
                     where = failed.format(name=name, server=server)
-                    click.echo(f"{name} failed: {reason(error)}\n{where}" + "\n" * asks)
-                    answer = self.terminal.choose(question, answers) if asks else "I"
+                    click.echo(f"{name} failed: {error_text(error)}\n{where}" + "\n" * prompt_on_error)
+                    answer = self.terminal.choose(question, answers) if prompt_on_error else "I"
                     if answer == "R":
                         continue
                     if answer == "B" and undo is not None:
@@ -106,20 +101,20 @@ class Management:
                 del waiting[0]
 
     def report(self, name: str, body: Callable[[Server], str], path: str | None = None) -> None:
-        """Print what there is to say of each HSM, or write it to a file."""
+        """Print a text for each target HSM, or write them to a file."""
         texts = []
         for server in self.targets():
             try:
                 texts.append(body(server))
             except HsmError as error:
-                texts.append(f"{name} failed: {reason(error)}\n{name} failed on server {server}\n")
+                texts.append(f"{name} failed: {error_text(error)}\n{name} failed on server {server}\n")
         if path is None:
             click.echo("".join(texts), nl=False)
         else:
             write(Path(path), "".join(texts).encode())
 
 
-def reason(error: HsmError) -> str:
-    """Say why an HSM refused, as AWS's tool does where that is known."""
+def error_text(error: HsmError) -> str:
+    """Format a refusal as AWS's tool does, where its format is known."""
     refused = error.code in (ReturnCode.QUORUM_REQUIRED, ReturnCode.QUORUM_FAILED)
     return "RET_MXN_AUTH_FAILED" if refused else f"HSM Error: {error.message}"

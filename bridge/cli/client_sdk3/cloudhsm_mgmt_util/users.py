@@ -9,10 +9,10 @@ from pathlib import Path
 import click
 
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import Server
-from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import Management
-from bridge.cli.client_sdk3.hsm_info import numbered, role_of, type_of, yes
-from bridge.cli.client_sdk3.syntax import Command, Given, Misused
-from bridge.cli.file_io import base64_text, read, write
+from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import ManagementTool
+from bridge.cli.client_sdk3.hsm_info import parse_user_type, user_type_name, users_by_number, yes_or_no
+from bridge.cli.client_sdk3.syntax import Arguments, Command, CommandError
+from bridge.cli.file_io import base64_text, read
 from bridge.cli.login_file import renew_login
 from bridge.cli.prompts import encode_password
 from bridge.cluster.login_checks import require_initialized
@@ -28,29 +28,25 @@ signatures in Base64 and, if it is to be registered, the public key.
 Enter filename (empty for the same file): """
 
 
-def _ask_second_factor(tool: Management, given: Given) -> tuple[bytes, Mapping[int, bytes]]:
-    """Write digests to the file that a command names, if any, and read it when the user has added signatures.
-
-    Returns the public key in PEM, if the file has it, and the signatures by number of the HSM.
-    """
-    if _FACTOR not in given:
+def _ask_second_factor(tool: ManagementTool, args: Arguments) -> tuple[bytes, Mapping[int, bytes]]:
+    """Write digests to the ``-2fa`` file, if any, and return the public key and signatures that the user adds."""
+    if _FACTOR not in args:
         return b"", {}
-    path = given[_FACTOR]
     servers = tool.targets()
     data = [
         {"HsmId": membership_of(each.hsm).identifier, "Digest": base64_text(each.session.mfa_token()), "Signature": ""}
         for each in servers
     ]
     content = json.dumps({"Version": "1.0", "PublicKey": "", "Data": data}, indent=4)
-    write(Path(path), f"{content}\n".encode(), private=True)
-    signed = tool.terminal.ask(_QUESTION).strip() or path
+    args.write(_FACTOR, f"{content}\n".encode(), private=True)
+    signed = tool.terminal.ask(_QUESTION).strip() or args[_FACTOR]
     try:
         file = json_value(read(Path(signed)))
         signatures = [base64_bytes(entry["Signature"]) for entry in file["Data"]]
         by_number = {each.number: signature for each, signature in zip(servers, signatures, strict=True)}
         return file["PublicKey"].encode(), by_number
     except (ValueError, KeyError, TypeError, AttributeError):
-        raise Misused(f"{signed} is not the file that the tool wrote, with a signature for each HSM.") from None
+        raise CommandError(f"{signed} is not the file that the tool wrote, with a signature for each HSM.") from None
 
 
 TYPE, NAME, PASSWORD = "user-type", "user-name", "password|-hpswd"
@@ -62,81 +58,85 @@ _WITH_FACTOR = f"{_USER} <{PASSWORD}> [{_FACTOR} <file>]"
 _TITLES = f"{'User Id':>11}{'':13}{'User Type':<16}{'User Name':<35}{'MofnPubKey':<14}{'LoginFailureCnt':<24}2FA"
 
 
-def _log_in(tool: Management, given: Given) -> None:
-    role = role_of(given[TYPE])
-    password = given[PASSWORD]
+def _log_in(tool: ManagementTool, args: Arguments) -> None:
+    role = parse_user_type(args[TYPE])
+    password = args[PASSWORD]
     if password == _HIDDEN:
         password = tool.terminal.secret("Enter password: ")
-    _, signatures = _ask_second_factor(tool, given)
+    _, signatures = _ask_second_factor(tool, args)
 
     def log_in(server: Server) -> None:
         if role is not Role.UNACTIVATED_ADMIN:
-            server.session.login(role, given[NAME], encode_password(password), signatures.get(server.number))
+            server.session.login(role, args[NAME], encode_password(password), signatures.get(server.number))
         elif not any(user.role is role for user in server.session.users()):
             raise HsmError(ReturnCode.PIN_INCORRECT, "This HSM has been activated: its admin is a CO with a password.")
-        # The admin of an HSM that nobody has activated has no password, and sets one with changePswd.
-        server.login = _named(given)
+        # The admin of an unactivated HSM has no password, and sets one with changePswd.
+        server.login = _name_and_type(args)
 
-    tool.each("loginHSM", log_in)
+    tool.run_on_each("loginHSM", log_in)
 
 
-def _log_out(tool: Management, given: Given) -> None:
+def _log_out(tool: ManagementTool, args: Arguments) -> None:
     def log_out(server: Server) -> None:
         if server.session.logged_in or not server.login:
             server.session.logout()
         server.login = ""
 
-    tool.each("logoutHSM", log_out)
+    tool.run_on_each("logoutHSM", log_out)
 
 
-def _new_password(tool: Management, given: Given) -> bytes:
-    """Return the new password that a command gives, or that is typed twice."""
-    if given[PASSWORD] != _HIDDEN:
-        return encode_password(given[PASSWORD])
+def _new_password(tool: ManagementTool, args: Arguments) -> bytes:
+    if args[PASSWORD] != _HIDDEN:
+        return encode_password(args[PASSWORD])
     password = tool.terminal.secret("Enter new password: ")
     if tool.terminal.secret("Re-enter new password: ") != password:
-        raise Misused("The passwords differ.")
+        raise CommandError("The passwords differ.")
     return encode_password(password)
 
 
-def _create(tool: Management, given: Given) -> None:
-    role, password = role_of(given[TYPE]), _new_password(tool, given)
+def _create(tool: ManagementTool, args: Arguments) -> None:
+    role, password = parse_user_type(args[TYPE]), _new_password(tool, args)
     approval = tool.approvals.get(Service.USER)
 
     def create(server: Server) -> None:
-        server.session.create_user(role, given[NAME], password, approval)
-        renew_login(server.cluster.home, role, given[NAME], password)
+        server.session.create_user(role, args[NAME], password, approval)
+        renew_login(server.cluster.home, role, args[NAME], password)
 
-    if tool.confirmed():
-        click.echo(f"Creating User {_named(given)} on {len(tool.targets())} nodes")
-        tool.each("createUser", create, asks=True, failed="creating user on server {server} failed")
+    if tool.confirm():
+        click.echo(f"Creating User {_name_and_type(args)} on {len(tool.targets())} nodes")
+        tool.run_on_each("createUser", create, prompt_on_error=True, failed="creating user on server {server} failed")
 
 
-def _delete(tool: Management, given: Given) -> None:
-    role, approval = role_of(given[TYPE]), tool.approvals.get(Service.USER)
+def _delete(tool: ManagementTool, args: Arguments) -> None:
+    role, approval = parse_user_type(args[TYPE]), tool.approvals.get(Service.USER)
     masked: dict[int, bytes] = {}
 
     def delete(server: Server) -> None:
-        masked[server.number] = server.session.extract_masked_user(role, given[NAME])
-        server.session.delete_user(role, given[NAME], approval)
+        masked[server.number] = server.session.extract_masked_user(role, args[NAME])
+        server.session.delete_user(role, args[NAME], approval)
 
-    click.echo(f"Deleting user {_named(given)} on {len(tool.targets())} nodes")
-    tool.each("deleteUser", delete, lambda server: server.session.insert_masked_user(masked[server.number]), asks=True)
+    click.echo(f"Deleting user {_name_and_type(args)} on {len(tool.targets())} nodes")
+    tool.run_on_each(
+        "deleteUser",
+        delete,
+        lambda server: server.session.insert_masked_user(masked[server.number]),
+        prompt_on_error=True,
+    )
 
 
-def _change_password(tool: Management, given: Given) -> None:
-    role, password = role_of(given[TYPE]), _new_password(tool, given)
+def _change_password(tool: ManagementTool, args: Arguments) -> None:
+    role, password = parse_user_type(args[TYPE]), _new_password(tool, args)
     approval = tool.approvals.get(Service.USER)
-    public_key, signatures = _ask_second_factor(tool, given)
+    public_key, signatures = _ask_second_factor(tool, args)
 
     def change(server: Server) -> None:
         if signatures:
             signature = signatures[server.number]
-            server.session.change_mfa(role, given[NAME], password, public_key, signature, approval)
+            server.session.change_mfa(role, args[NAME], password, public_key, signature, approval)
         elif role is not Role.UNACTIVATED_ADMIN:
-            server.session.change_password(role, given[NAME], password, approval)
+            server.session.change_password(role, args[NAME], password, approval)
         if role is not Role.UNACTIVATED_ADMIN:
-            renew_login(server.cluster.home, role, given[NAME], password)
+            renew_login(server.cluster.home, role, args[NAME], password)
             return
         require_initialized(server.cluster.home)
         server.session.activate(password)
@@ -144,17 +144,17 @@ def _change_password(tool: Management, given: Given) -> None:
             server.session.login(Role.ADMIN, FIRST_ADMIN, password)
             server.login = f"{FIRST_ADMIN}(PCO)"
 
-    if tool.confirmed():
-        click.echo(f"Changing password for {_named(given)} on {len(tool.targets())} nodes")
-        tool.each("changePswd", change, asks=True)
+    if tool.confirm():
+        click.echo(f"Changing password for {_name_and_type(args)} on {len(tool.targets())} nodes")
+        tool.run_on_each("changePswd", change, prompt_on_error=True)
 
 
-def _list(tool: Management, given: Given) -> None:
+def _list(tool: ManagementTool, args: Arguments) -> None:
     def users(server: Server) -> str:
-        found = numbered(server.session)
+        found = users_by_number(server.session)
         rows = [
-            f"{number:>10}{'':14}{type_of(user):<16}{user.name:<40}{yes(user.quorum):>3}{user.failures:>16}"
-            f"{yes(user.mfa):>17}\n"
+            f"{number:>10}{'':14}{user_type_name(user):<16}{user.name:<40}{yes_or_no(user.quorum):>3}{user.failures:>16}"
+            f"{yes_or_no(user.mfa):>17}\n"
             for number, user in found.items()
         ]
         return f"Users on server {server}:\nNumber of users found:{len(rows)}\n\n{_TITLES}\n{''.join(rows)}"
@@ -162,17 +162,15 @@ def _list(tool: Management, given: Given) -> None:
     tool.report("listUsers", users)
 
 
-def _named(given: Given) -> str:
-    return f"{given[NAME]}({given[TYPE]})"
+def _name_and_type(args: Arguments) -> str:
+    return f"{args[NAME]}({args[TYPE]})"
 
 
-COMMANDS: Mapping[str, Command[Management]] = {
+COMMANDS: Mapping[str, Command[ManagementTool]] = {
     "loginHSM": Command(_log_in, "Log in.", _WITH_FACTOR),
     "logoutHSM": Command(_log_out, "Log out."),
     "createUser": Command(_create, "Create a user. You must be a CO.", f"{_USER} <{PASSWORD}>"),
     "deleteUser": Command(_delete, "Delete a user. You must be a CO.", _USER),
-    "changePswd": Command(
-        _change_password, "Set your password or, as a CO, anybody's; this unlocks the account.", _WITH_FACTOR
-    ),
+    "changePswd": Command(_change_password, "Set your password or, as a CO, anybody's; also unlocks.", _WITH_FACTOR),
     "listUsers": Command(_list, "List the users. No login is needed."),
 }

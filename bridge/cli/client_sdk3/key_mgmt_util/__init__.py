@@ -3,28 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from contextlib import closing
-from functools import partial
 
 import click
 
 from bridge.cli.additions import note_sdk3
 from bridge.cli.client_sdk3.key_mgmt_util import generating, import_export, keys, signing, users, wrapping
 from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool
-from bridge.cli.client_sdk3.syntax import End, Misused, Table, Terminal, converse
+from bridge.cli.client_sdk3.syntax import CommandError, Quit, Table, Terminal, run_prompt
 from bridge.cli.connection import hsm_home, hsm_options, require_local_hsm, strict_options
 from bridge.cli.help import environment
-from bridge.cli.prompts import ask_passphrase
-from bridge.cluster import Cluster
+from bridge.cli.sessions import open_cluster
 
 TABLE = Table(
     {
-        **users.COMMANDS,
-        **generating.COMMANDS,
-        **keys.COMMANDS,
-        **wrapping.COMMANDS,
-        **import_export.COMMANDS,
-        **signing.COMMANDS,
+        name: command
+        for module in (users, generating, keys, wrapping, import_export, signing)
+        for name, command in module.COMMANDS.items()
     },
     {
         **dict.fromkeys(
@@ -33,7 +27,7 @@ TABLE = Table(
         ),
         "createPublicKey": "use importPubKey",
         "genDSAKeyPair": "the HSM has no DSA keys; use genRSAKeyPair or genECCKeyPair",
-        "genPBEKey": "the HSM makes no keys of passwords; use genSymKey",
+        "genPBEKey": "the HSM cannot derive keys from passwords; use genSymKey",
         "aesWrapUnwrap": "import the file with imSymKey, and use wrapKey; or unWrapKey and then exSymKey",
         "-i": "a key is always wrapped with the standard IV; leave it out",
         "-m_value": "only generated keys can need approvals; leave it out",
@@ -53,10 +47,10 @@ _ONE_LINE = "singlecmd"
 @click.argument("words", metavar="[singlecmd COMMAND...]", nargs=-1, type=click.UNPROCESSED)
 @click.pass_context
 def key_mgmt_util(context: click.Context, words: tuple[str, ...]) -> None:
-    """Make and use keys as with AWS's tool of that name, of client SDK 3.
+    """Make and use keys with the commands of AWS's client SDK 3 tool.
 
-    Commands come from the terminal or from standard input; `help` lists them. After singlecmd they stand on the command
-    line, a login first; the exit code is then 1 if one is refused. Other users of the computer see a password there.
+    Type commands or pipe them in; `help` lists them. Or put them after singlecmd, starting with a login; the exit code
+    is then 1 if one is refused. Other users of this computer can see a password on the command line.
 
     Example:
       hsmbridge key_mgmt_util
@@ -66,20 +60,19 @@ def key_mgmt_util(context: click.Context, words: tuple[str, ...]) -> None:
     # AWS's guide has an example with the name of another program in front.
     words = words[words[:1] == ("Cfm3Util",) :]
     if words and words[0] != _ONE_LINE:
-        raise click.UsageError(f"{words[0]!r} is not {_ONE_LINE}, after which commands follow.")
-    home = hsm_home()
-    with closing(Cluster(home, partial(ask_passphrase, home))) as cluster:
+        raise click.UsageError(f"{words[0]!r} is not allowed here: put {_ONE_LINE} before the commands.")
+    with open_cluster(hsm_home()) as cluster:
         note_sdk3(cluster)
         tool = KeyTool(cluster, Terminal())
         if not words:
-            converse(tool.terminal, lambda: "Command:  ", TABLE, tool)
+            run_prompt(tool.terminal, lambda: "Command:  ", TABLE, tool)
             return
         rest: Sequence[str] = words[1:]
         try:
             while rest and not tool.failed:
                 rest = TABLE.run(tool, rest, several=True)
-        except Misused as error:
+        except CommandError as error:
             raise click.UsageError(str(error)) from None
-        except End:
+        except Quit:
             raise click.Abort from None
         context.exit(tool.failed)

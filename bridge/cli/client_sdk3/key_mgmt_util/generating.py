@@ -7,9 +7,9 @@ from collections.abc import Mapping
 
 import click
 
-from bridge.cli.client_sdk3.hsm_info import user_of
-from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool, call
-from bridge.cli.client_sdk3.syntax import Command, Given
+from bridge.cli.client_sdk3.hsm_info import user_by_number
+from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool, with_status
+from bridge.cli.client_sdk3.syntax import Arguments, Command
 from bridge.cli.key_defaults import template
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.attributes import Attributes, Value
@@ -21,7 +21,7 @@ _AES: Attributes = {
     **dict.fromkeys((Attribute.ENCRYPT, Attribute.DECRYPT, Attribute.WRAP, Attribute.UNWRAP), True),
     **dict.fromkeys((Attribute.SIGN, Attribute.VERIFY), False),
 }
-USES: Mapping[tuple[ObjectClass, KeyType], Attributes] = {
+KEY_USAGE: Mapping[tuple[ObjectClass, KeyType], Attributes] = {
     (ObjectClass.SECRET_KEY, KeyType.AES): _AES,
     (ObjectClass.SECRET_KEY, KeyType.DES3): _AES,
     (ObjectClass.SECRET_KEY, KeyType.GENERIC_SECRET): {},
@@ -30,9 +30,9 @@ USES: Mapping[tuple[ObjectClass, KeyType], Attributes] = {
     (ObjectClass.PUBLIC_KEY, KeyType.EC): {Attribute.VERIFY: True},
     (ObjectClass.PRIVATE_KEY, KeyType.EC): {Attribute.SIGN: True},
 }
-"""What keys may do."""
+"""The operations that each kind of key allows."""
 
-_GENERATED = {
+_GENERATION_MECHANISMS = {
     KeyType.GENERIC_SECRET: MechanismType.GENERIC_SECRET_KEY_GEN,
     KeyType.DES3: MechanismType.DES3_KEY_GEN,
     KeyType.AES: MechanismType.AES_KEY_GEN,
@@ -42,93 +42,94 @@ _CURVES = {
     14: ("secp384r1", "NID_secp384r1"),
     16: ("secp256k1", "NID_secp256k1"),
 }
-"""By number: the name, and that of AWS's tool."""
+"""By number: the curve's name here and in AWS's tool."""
 
-PLACE = "[-sess] [-id <key-id>] [-min_srv <number>] [-timeout <seconds>] [-attest]"
-SHARING = "[-u <user-ids>] [-m_value <0..8>]"
-_NEW = f"-l <label> [-nex] {PLACE} {SHARING}"
+STORAGE_OPTIONS = "[-sess] [-id <key-id>] [-min_srv <number>] [-timeout <seconds>] [-attest]"
+
+_NEW = f"-l <label> [-nex] {STORAGE_OPTIONS} [-u <user-ids>] [-m_value <0..8>]"
 
 
-def new_key(
-    tool: KeyTool, given: Given, object_class: ObjectClass, key_type: KeyType, more: Attributes
+def key_template(
+    tool: KeyTool, args: Arguments, object_class: ObjectClass, key_type: KeyType, value: Attributes
 ) -> dict[Attribute, Value]:
-    """Return the template of a new key, with what the options say, what it may do, and more that its value needs."""
-    if "-min_srv" in given:
-        require_room_for_copies(given.number("-min_srv"), len(tool.cluster.reachable_hsms()))
-    chosen = {**USES[object_class, key_type], Attribute.ID: os.fsencode(given.get("-id", ""))}
+    """Return the template of a new key, from the options, its usage, and the attributes of its ``value``."""
+    if "-min_srv" in args:
+        require_room_for_copies(args.number("-min_srv"), len(tool.cluster.reachable_hsms()))
+    chosen = {**KEY_USAGE[object_class, key_type], Attribute.ID: os.fsencode(args.get("-id", ""))}
     if object_class is not ObjectClass.PUBLIC_KEY:
-        chosen[Attribute.EXTRACTABLE] = "-nex" not in given
-    return template(object_class, key_type, given["-l"], chosen, session="-sess" in given, more=more)
+        chosen[Attribute.EXTRACTABLE] = "-nex" not in args
+    return template(object_class, key_type, args["-l"], {**value, **chosen}, session="-sess" in args)
 
 
-def users(tool: KeyTool, given: Given) -> list[str]:
-    """Return with whom a new key is shared."""
-    return [user_of(tool.session, number).name for number in given.numbers("-u")]
+def shared_users(tool: KeyTool, args: Arguments) -> list[str]:
+    """Return the names of the users that a new key is shared with."""
+    return [user_by_number(tool.session, number).name for number in args.numbers("-u")]
 
 
-def sharing(tool: KeyTool, given: Given) -> tuple[list[str], KeyQuorum]:
-    """Return with whom a new key is shared, and how many must approve its use."""
-    approvals = given.number("-m_value") if "-m_value" in given else 0
-    return users(tool, given), KeyQuorum(approvals, approvals) if approvals else NO_QUORUM
+def _sharing(tool: KeyTool, args: Arguments) -> tuple[list[str], KeyQuorum]:
+    approvals = args.number("-m_value")
+    return shared_users(tool, args), KeyQuorum(approvals, approvals) if approvals else NO_QUORUM
 
 
-def _secret(tool: KeyTool, given: Given) -> str:
-    number = given.number("-t")
-    if number not in _GENERATED:
-        raise HsmError(
-            ReturnCode.MECHANISM_INVALID, f"The HSM generates no keys of the type {number}, but 16, 21 and 31."
-        )
+def _generate_secret(tool: KeyTool, args: Arguments) -> str:
+    number = args.number("-t")
+    if number not in _GENERATION_MECHANISMS:
+        raise HsmError(ReturnCode.MECHANISM_INVALID, f"genSymKey supports the types 16, 21 and 31, not {number}.")
     key_type = KeyType(number)
-    size: Attributes = {} if key_type is KeyType.DES3 else {Attribute.VALUE_LEN: given.number("-s")}
-    new = new_key(tool, given, ObjectClass.SECRET_KEY, key_type, size)
-    handle = tool.session.generate_key(_GENERATED[key_type], new, *sharing(tool, given))
-    return f"\n\tSymmetric Key Created.  Key Handle: {tool.about(handle)}\n"
+    size: Attributes = {} if key_type is KeyType.DES3 else {Attribute.VALUE_LEN: args.number("-s")}
+    new = key_template(tool, args, ObjectClass.SECRET_KEY, key_type, size)
+    handle = tool.session.generate_key(_GENERATION_MECHANISMS[key_type], new, *_sharing(tool, args))
+    return f"\n\tSymmetric Key Created.  Key Handle: {tool.report_for(handle)}\n"
 
 
-def _rsa(tool: KeyTool, given: Given) -> str:
-    exponent = given.number("-e")
+def _generate_rsa(tool: KeyTool, args: Arguments) -> str:
+    exponent = args.number("-e")
     size: Attributes = {
-        Attribute.MODULUS_BITS: given.number("-m"),
+        Attribute.MODULUS_BITS: args.number("-m"),
         Attribute.PUBLIC_EXPONENT: exponent.to_bytes(exponent.bit_length() // 8 + 1).lstrip(b"\0"),
     }
-    return _pair(tool, given, MechanismType.RSA_PKCS_KEY_PAIR_GEN, KeyType.RSA, size)
+    return _generate_pair(tool, args, MechanismType.RSA_PKCS_KEY_PAIR_GEN, KeyType.RSA, size)
 
 
-def _ec(tool: KeyTool, given: Given) -> str:
-    number = given.number("-i")
+def _generate_ec(tool: KeyTool, args: Arguments) -> str:
+    number = args.number("-i")
     if number not in _CURVES:
         raise HsmError(ReturnCode.CURVE_NOT_SUPPORTED, f"The HSM has no curve {number}; it has 2, 14 and 16.")
     curve: Attributes = {Attribute.EC_PARAMS: curve_named(_CURVES[number][0]).params}
-    return _pair(tool, given, MechanismType.EC_KEY_PAIR_GEN, KeyType.EC, curve)
+    return _generate_pair(tool, args, MechanismType.EC_KEY_PAIR_GEN, KeyType.EC, curve)
 
 
-def _pair(tool: KeyTool, given: Given, mechanism: MechanismType, key_type: KeyType, size: Attributes) -> str:
+def _generate_pair(
+    tool: KeyTool, args: Arguments, mechanism: MechanismType, key_type: KeyType, size: Attributes
+) -> str:
     public, private = tool.session.generate_key_pair(
         mechanism,
-        new_key(tool, given, ObjectClass.PUBLIC_KEY, key_type, size),
-        new_key(tool, given, ObjectClass.PRIVATE_KEY, key_type, {}),
-        *sharing(tool, given),
+        key_template(tool, args, ObjectClass.PUBLIC_KEY, key_type, size),
+        key_template(tool, args, ObjectClass.PRIVATE_KEY, key_type, {}),
+        *_sharing(tool, args),
     )
-    tool.about(private)
+    tool.report_for(private)
     return f"\n\tCfm3GenerateKeyPair:    public key handle: {public}    private key handle: {private}\n"
 
 
-def _list_curves(tool: KeyTool, given: Given) -> None:
+def _list_curves(tool: KeyTool, args: Arguments) -> None:
     rows = "".join(f"\n      {name:<25}- {number}" for number, (_, name) in _CURVES.items())
     click.echo(f"\nThe following are the HSM supported ECC Curves\n{rows}\n")
 
 
 COMMANDS: Mapping[str, Command[KeyTool]] = {
     "genSymKey": Command(
-        call("Cfm3GenerateSymmetricKey", _secret),
+        with_status("Cfm3GenerateSymmetricKey", _generate_secret),
         "Generate a secret key: AES (-t 31), 3DES (21) or a generic secret (16).",
         f"-t <key-type> -s <bytes> {_NEW}",
     ),
     "genRSAKeyPair": Command(
-        call("Cfm3GenerateKeyPair", _rsa), "Generate an RSA key pair.", f"-m <bits> -e <public-exponent> {_NEW}"
+        with_status("Cfm3GenerateKeyPair", _generate_rsa),
+        "Generate an RSA key pair.",
+        f"-m <bits> -e <public-exponent> {_NEW}",
     ),
     "genECCKeyPair": Command(
-        call("Cfm3GenerateKeyPair", _ec),
+        with_status("Cfm3GenerateKeyPair", _generate_ec),
         "Generate an EC key pair: P-256 (-i 2), P-384 (14) or secp256k1 (16).",
         f"-i <curve> {_NEW}",
     ),

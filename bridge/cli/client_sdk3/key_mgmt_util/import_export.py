@@ -1,10 +1,9 @@
-"""Commands of ``key_mgmt_util`` that take keys from files, or write them to files."""
+"""Commands of ``key_mgmt_util`` that import keys from files and export them."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from functools import partial
-from pathlib import Path
 
 import click
 from cryptography.exceptions import UnsupportedAlgorithm
@@ -15,176 +14,173 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.keywrap import aes_key_unwrap_with_padding
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
 
-from bridge.cli.client_sdk3.key_mgmt_util.generating import PLACE, USES, new_key, users
-from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool, answer, call
-from bridge.cli.client_sdk3.syntax import Command, Given
-from bridge.cli.file_io import base64_text, read, write
+from bridge.cli.client_sdk3.key_mgmt_util.generating import KEY_USAGE, STORAGE_OPTIONS, key_template, shared_users
+from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool, with_status, without_status
+from bridge.cli.client_sdk3.syntax import Arguments, Command
 from bridge.cli.mechanisms.wrapping import WRAPPINGS, share_with
-from bridge.cli.reference_pem import MARK, reference_pem
+from bridge.cli.reference_pem import MARK, encode_pem, reference_pem
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
 from bridge.engine.attributes import Attributes
 from bridge.engine.private_key_parsing import UnusableKey, load_key_file
-from bridge.pem import Block, blocks, public_key
+from bridge.pem import blocks, public_key
 
 _FILE, _OUT = "-f", "-out"
-_IMPORTED = f"-f <file> -l <label> {PLACE}"
-_WRAPPED = f"-w <wrapping-key> [-wk <file>] [-u <user-ids>] {_IMPORTED}"
-_IN_CLEAR = "-k <key-handle> -w <wrapping-key> -out <file> [-m <mechanism>] [-wk <file>]"
+_IMPORT_SYNTAX = f"-f <file> -l <label> {STORAGE_OPTIONS}"
+_WRAPPED_SYNTAX = f"-w <wrapping-key> [-wk <file>] [-u <user-ids>] {_IMPORT_SYNTAX}"
+_EXPORT_SYNTAX = "-k <key-handle> -w <wrapping-key> -out <file> [-m <mechanism>] [-wk <file>]"
+_KEY_TO_FILE = "-k <key-handle> -out <file>"
 _STEPS = ("Cfm3WrapHostKey", "Cfm3CreateUnwrapTemplate")
 _BITS = 2048
 
 
-def _import_secret(tool: KeyTool, given: Given) -> str:
-    number = given.number("-t")
-    if (ObjectClass.SECRET_KEY, number) not in USES:
-        raise HsmError(ReturnCode.MECHANISM_INVALID, f"imSymKey takes keys of the types 16, 21 and 31, not {number}.")
-    value: Attributes = {Attribute.VALUE: read(Path(given[_FILE]))}
-    handle = _import(tool, given, ObjectClass.SECRET_KEY, KeyType(number), value)
+def _import_secret(tool: KeyTool, args: Arguments) -> str:
+    number = args.number("-t")
+    if (ObjectClass.SECRET_KEY, number) not in KEY_USAGE:
+        raise HsmError(ReturnCode.MECHANISM_INVALID, f"imSymKey supports the types 16, 21 and 31, not {number}.")
+    value: Attributes = {Attribute.VALUE: args.read(_FILE)}
+    handle = _import(tool, args, ObjectClass.SECRET_KEY, KeyType(number), value)
     return f"\n\tSymmetric Key Unwrapped.  Key Handle: {handle}\n"
 
 
-def _import_private(tool: KeyTool, given: Given) -> str:
+def _import_private(tool: KeyTool, args: Arguments) -> str:
     try:
-        key = load_key_file(read(Path(given[_FILE])))
+        key = load_key_file(args.read(_FILE))
     except (ValueError, UnsupportedAlgorithm) as error:
-        why = f" {error}" if isinstance(error, UnusableKey) else " `openssl pkey -in FILE -out NEW` writes one so."
-        raise _wrong(given, "private key in PEM without a password", why) from None
+        why = f" {error}" if isinstance(error, UnusableKey) else " `openssl pkey -in FILE -out NEW` converts it."
+        raise _content_error(args, "private key in PEM without a password", why) from None
     info = key.private_bytes(Encoding.DER, PrivateFormat.PKCS8, NoEncryption())
     click.echo(f"BER encoded key length is {len(info)}")
     value: Attributes = {Attribute.PRIVATE_KEY_INFO: info}
-    handle = _import(tool, given, ObjectClass.PRIVATE_KEY, _type(given, key), value)
+    handle = _import(tool, args, ObjectClass.PRIVATE_KEY, _key_type(args, key), value)
     return f"\n\tPrivate Key Unwrapped.  Key Handle: {handle}\n"
 
 
-def _import_public(tool: KeyTool, given: Given) -> str:
+def _import_public(tool: KeyTool, args: Arguments) -> str:
     try:
-        key = public_key(read(Path(given[_FILE])))
+        key = public_key(args.read(_FILE))
     except UnsupportedAlgorithm:
-        raise _wrong(given, "RSA or EC key") from None
+        raise _content_error(args, "RSA or EC key") from None
     except ValueError as error:
-        raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"{given[_FILE]}: {error}.") from None
+        raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"{args[_FILE]}: {error}.") from None
     value: Attributes = {Attribute.PUBLIC_KEY_INFO: key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)}
-    handle = _import(tool, given, ObjectClass.PUBLIC_KEY, _type(given, key), value)
+    handle = _import(tool, args, ObjectClass.PUBLIC_KEY, _key_type(args, key), value)
     return f"\nPublic Key Handle: {handle}\n"
 
 
-def _type(given: Given, key: object) -> KeyType:
+def _key_type(args: Arguments, key: object) -> KeyType:
     if isinstance(key, (RSAPrivateKey, RSAPublicKey)):
         return KeyType.RSA
     if isinstance(key, (EllipticCurvePrivateKey, EllipticCurvePublicKey)):
         return KeyType.EC
-    raise _wrong(given, "RSA or EC key")
+    raise _content_error(args, "RSA or EC key")
 
 
-def _import(tool: KeyTool, given: Given, object_class: ObjectClass, key_type: KeyType, value: Attributes) -> int:
-    names = users(tool, given)
-    new = new_key(tool, given, object_class, key_type, {Attribute.KEY_TYPE: key_type, **value})
-    handle = tool.about(tool.session.import_key(new))
+def _import(tool: KeyTool, args: Arguments, object_class: ObjectClass, key_type: KeyType, value: Attributes) -> int:
+    names = shared_users(tool, args)
+    new = key_template(tool, args, object_class, key_type, {Attribute.KEY_TYPE: key_type, **value})
+    handle = tool.report_for(tool.session.import_key(new))
     share_with(tool.session, handle, names)
     return handle
 
 
-def _wrong(given: Given, what: str, why: str = "") -> HsmError:
-    return HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"{given[_FILE]} holds no {what}.{why}")
+def _content_error(args: Arguments, what: str, why: str = "") -> HsmError:
+    return HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"{args[_FILE]} holds no {what}.{why}")
 
 
-def _export_public(tool: KeyTool, given: Given) -> str:
-    key = tool.session.info(given.number("-k"))
+def _export_public(tool: KeyTool, args: Arguments) -> str:
+    key = tool.session.info(args.number("-k"))
     info = key.attributes.get(Attribute.PUBLIC_KEY_INFO)
     if not isinstance(info, bytes):
         raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, "A secret key has no public half.")
-    write(Path(given[_OUT]), Block("PUBLIC KEY", "", base64_text(info)).text.encode())
-    return f"\nPEM formatted public key is written to {given[_OUT]}\n"
+    args.write(_OUT, encode_pem("PUBLIC KEY", info))
+    return f"\nPEM formatted public key is written to {args[_OUT]}\n"
 
 
-def _refer(tool: KeyTool, given: Given) -> str:
-    write(Path(given[_OUT]), reference_pem(tool.session.info(given.number("-k"))), private=True)
-    return f"\nPrivate Key Handle is written to {given[_OUT]} in fake PEM format\n"
+def _write_reference(tool: KeyTool, args: Arguments) -> str:
+    args.write(_OUT, reference_pem(tool.session.info(args.number("-k"))), private=True)
+    return f"\nPrivate Key Handle is written to {args[_OUT]} in fake PEM format\n"
 
 
-def _is_reference(tool: KeyTool, given: Given) -> str:
-    for block in blocks(read(Path(given[_FILE]))):
+def _check_reference(tool: KeyTool, args: Arguments) -> str:
+    for block in blocks(args.read(_FILE)):
         _, mark, rest = block.content.partition(MARK)
         if mark:
             return f"\nInput file has invalid key handle: {int.from_bytes(rest[:8])}\n"
     return "\nInput key file has real private key\n"
 
 
-def _extract(tool: KeyTool, given: Given) -> str:
-    write(Path(given[_OUT]), tool.session.extract_masked(given.number("-o")), private=True)
-    return f'\nObject was masked and written to file "{given[_OUT]}"\n'
+def _extract(tool: KeyTool, args: Arguments) -> str:
+    args.write(_OUT, tool.session.extract_masked(args.number("-o")), private=True)
+    return f'\nObject was masked and written to file "{args[_OUT]}"\n'
 
 
-def _insert(tool: KeyTool, given: Given) -> str:
-    return f"\tNew Key Handle: {tool.session.insert_masked(read(Path(given[_FILE])))}\n"
+def _insert(tool: KeyTool, args: Arguments) -> str:
+    return f"\tNew Key Handle: {tool.session.insert_masked(args.read(_FILE))}\n"
 
 
-def _in_clear(tool: KeyTool, handle: int, expected: ObjectClass) -> bytes:
-    """Return the bytes of a secret key, or PKCS#8 DER of a private one.
-
-    The HSM gives no key in clear. It wraps one for an RSA key that is made here for this purpose.
-    """
+def _export_in_clear(tool: KeyTool, handle: int, expected: ObjectClass) -> bytes:
+    """Return a secret key's bytes or a private key's PKCS#8, by wrapping it for a temporary RSA key."""
     if tool.session.attributes(handle)[Attribute.CLASS] != expected:
-        raise HsmError(
-            ReturnCode.KEY_TYPE_INCONSISTENT, "exSymKey is for secret keys, exportPrivateKey for private ones."
-        )
-    ours, wrapping = generate_private_key(65537, _BITS), WRAPPINGS["rsa-aes"]
-    info = ours.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
-    by = tool.session.import_key({Attribute.PUBLIC_KEY_INFO: info, Attribute.WRAP: True, Attribute.TOKEN: False})
+        raise HsmError(ReturnCode.KEY_TYPE_INCONSISTENT, "exSymKey is for secret, exportPrivateKey for private keys.")
+    rsa_key, wrapping = generate_private_key(65537, _BITS), WRAPPINGS["rsa-aes"]
+    info = rsa_key.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
+    wrapping_key = tool.session.import_key(
+        {Attribute.PUBLIC_KEY_INFO: info, Attribute.WRAP: True, Attribute.TOKEN: False}
+    )
     try:
-        wrapped = tool.session.wrap(by, wrapping.mechanism, handle, wrapping.parameter("sha256", "mgf1-sha256"))
+        wrapped = tool.session.wrap(
+            wrapping_key, wrapping.mechanism, handle, wrapping.parameter("sha256", "mgf1-sha256")
+        )
     finally:
-        tool.session.destroy(by)
-    temporary = ours.decrypt(wrapped[: _BITS // 8], OAEP(MGF1(SHA256()), SHA256(), None))
+        tool.session.destroy(wrapping_key)
+    temporary = rsa_key.decrypt(wrapped[: _BITS // 8], OAEP(MGF1(SHA256()), SHA256(), None))
     return aes_key_unwrap_with_padding(temporary, wrapped[_BITS // 8 :])
 
 
-def _secret(tool: KeyTool, given: Given) -> str:
-    write(Path(given["-out"]), _in_clear(tool, given.number("-k"), ObjectClass.SECRET_KEY), private=True)
-    return f'\n\nWrapped Symmetric Key written to file "{given["-out"]}"\n'
+def _export_secret(tool: KeyTool, args: Arguments) -> str:
+    args.write(_OUT, _export_in_clear(tool, args.number("-k"), ObjectClass.SECRET_KEY), private=True)
+    return f'\n\nWrapped Symmetric Key written to file "{args["-out"]}"\n'
 
 
-def _private(tool: KeyTool, given: Given) -> str:
-    info = _in_clear(tool, given.number("-k"), ObjectClass.PRIVATE_KEY)
-    write(Path(given["-out"]), Block("PRIVATE KEY", "", base64_text(info)).text.encode(), private=True)
-    return f"\nPEM formatted private key is written to {given['-out']}\n"
+def _export_private(tool: KeyTool, args: Arguments) -> str:
+    info = _export_in_clear(tool, args.number("-k"), ObjectClass.PRIVATE_KEY)
+    args.write(_OUT, encode_pem("PRIVATE KEY", info), private=True)
+    return f"\nPEM formatted private key is written to {args['-out']}\n"
 
 
-_export = partial(call, "Cfm3WrapKey", after=("Cfm3UnWrapHostKey",), status=False)
+_export = partial(with_status, "Cfm3WrapKey", after=("Cfm3UnWrapHostKey",), status=False)
 
 COMMANDS: Mapping[str, Command[KeyTool]] = {
     "imSymKey": Command(
-        call("Cfm3UnWrapKey", _import_secret, before=_STEPS),
+        with_status("Cfm3UnWrapKey", _import_secret, before=_STEPS),
         "Import a secret key from a file that holds its bytes.",
-        f"-t <key-type> {_WRAPPED}",
+        f"-t <key-type> {_WRAPPED_SYNTAX}",
     ),
     "importPrivateKey": Command(
-        call("Cfm3UnWrapKey", _import_private, before=_STEPS), "Import a private key from PEM.", _WRAPPED
+        with_status("Cfm3UnWrapKey", _import_private, before=_STEPS), "Import a private key from PEM.", _WRAPPED_SYNTAX
     ),
-    "importPubKey": Command(call("Cfm3CreatePublicKey", _import_public), "Import a public key from PEM.", _IMPORTED),
-    "exportPubKey": Command(
-        answer("Cfm3ExportPubKey", _export_public), "Write a public key to a file.", "-k <key-handle> -out <file>"
+    "importPubKey": Command(
+        with_status("Cfm3CreatePublicKey", _import_public), "Import a public key from PEM.", _IMPORT_SYNTAX
     ),
+    "exportPubKey": Command(without_status("Cfm3ExportPubKey", _export_public), "Export a public key.", _KEY_TO_FILE),
     "getCaviumPrivKey": Command(
-        answer("getCaviumPrivKey", _refer),
-        "Write a file for OpenSSL that refers to a private key.",
-        "-k <key-handle> -out <file>",
+        without_status("getCaviumPrivKey", _write_reference), "Write a key reference for OpenSSL.", _KEY_TO_FILE
     ),
     "IsValidKeyHandlefile": Command(
-        answer("IsValidKeyHandlefile", _is_reference),
-        "Tell whether a file holds a private key, or refers to one.",
+        without_status("IsValidKeyHandlefile", _check_reference),
+        "Check whether a key file is a reference.",
         "-f <file>",
     ),
     "extractMaskedObject": Command(
-        answer("Cfm3ExtractMaskedObject", _extract),
-        "Write a key to a file that clones of the cluster read.",
+        without_status("Cfm3ExtractMaskedObject", _extract),
+        "Export a key for clones of the cluster.",
         "-o <key-handle> -out <file>",
     ),
     "insertMaskedObject": Command(
-        call("Cfm3InsertMaskedObject", _insert),
-        "Add a key from such a file.",
+        with_status("Cfm3InsertMaskedObject", _insert),
+        "Import a key that extractMaskedObject wrote.",
         "-f <file> [-min_srv <number>] [-timeout <seconds>]",
     ),
-    "exSymKey": Command(_export(_secret), "Write a secret key to a file, in clear.", _IN_CLEAR),
-    "exportPrivateKey": Command(_export(_private), "Write a private key to a file, in clear.", _IN_CLEAR),
+    "exSymKey": Command(_export(_export_secret), "Write a secret key to a file, in clear.", _EXPORT_SYNTAX),
+    "exportPrivateKey": Command(_export(_export_private), "Write a private key to a file, in clear.", _EXPORT_SYNTAX),
 }

@@ -1,4 +1,4 @@
-"""``key_mgmt_util`` while it runs: a session with the cluster, and how its commands answer."""
+"""The state of ``key_mgmt_util``, and the status lines that its commands print."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from functools import partial
 
 import click
 
-from bridge.cli.client_sdk3.syntax import Given, Terminal
+from bridge.cli.client_sdk3.syntax import Arguments, Terminal
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode, SessionRules
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES_SDK3
@@ -26,17 +26,17 @@ _PUBLISHED: Mapping[ReturnCode, tuple[int, str]] = {
 }
 """User guide, pages of deleteKey, genECCKeyPair, verify and Error2String."""
 
-Work = Callable[["KeyTool", Given], str | None]
-"""Carries out a command and returns what it has to say, if anything."""
+Handler = Callable[["KeyTool", Arguments], str | None]
+"""Runs a command and returns its output, if any."""
 
 
 class KeyTool:
-    """The running tool; ``failed`` tells whether a command was refused."""
+    """The running tool. ``failed`` is set once a command is refused."""
 
     def __init__(self, cluster: Cluster, terminal: Terminal) -> None:
         self.cluster = cluster
         self.terminal = terminal
-        # Client SDK 3 is content with a key that one HSM has, and makes longer secrets (user guide, "genSymKey").
+        # Client SDK 3 accepts a key that only one HSM has, and generates longer secrets (user guide, "genSymKey").
         rules = SessionRules(
             min_hsms=1,
             max_secret_bytes=MAX_GENERIC_SECRET_BYTES_SDK3,
@@ -48,74 +48,72 @@ class KeyTool:
         self._nodes: Collection[int] | None = None
 
     def holders(self, handle: int) -> Collection[int]:
-        """Return which HSMs have a key, by their places; a session key is on that which gave it its handle."""
+        """Return the indexes of the HSMs that have a key. A session key is on the HSM that issued its handle."""
         hsms = self.cluster.reachable_hsms()
         found = [node for node, hsm in enumerate(hsms) if hsm.version(handle) >= 0]
         return found or [node for node, hsm in enumerate(hsms) if hsm.membership.number == handle // HANDLES_PER_HSM]
 
-    def about(self, handle: int) -> int:
-        """Return the handle of the key that a command is about: only the HSMs that have it answer."""
+    def report_for(self, handle: int) -> int:
+        """Limit the next status to the HSMs that have this key, and return its handle."""
         self._nodes = self.holders(handle)
         return handle
 
     def status(self, code: int = 0, text: str = SUCCESS) -> str:
-        """Say that all HSMs that a command went to answered the same."""
-        nodes, self._nodes = self._nodes, None
-        return cluster_status(
-            dict.fromkeys(range(len(self.cluster.reachable_hsms())) if nodes is None else nodes, (code, text))
-        )
+        """Return the same status for every HSM that took part in the command."""
+        nodes = range(len(self.cluster.reachable_hsms())) if self._nodes is None else self._nodes
+        self._nodes = None
+        return cluster_status(dict.fromkeys(nodes, (code, text)))
 
 
 def cluster_status(answers: Mapping[int, tuple[int, str]]) -> str:
-    """Say what each HSM answered."""
+    """Format each HSM's status."""
     rows = (f"\tNode id {node} status: 0x{code:08x} : {text}\n" for node, (code, text) in answers.items())
     return f"\n\tCluster Status:\n{''.join(rows)}"
 
 
-def call(
+def with_status(
     name: str,
-    work: Work,
+    handler: Handler,
     *,
     before: Sequence[str] = (),
     after: Sequence[str] = (),
     status: bool = True,
     at_end: bool = False,
-) -> Callable[[KeyTool, Given], None]:
-    """Return what carries out a command and prints how it went.
+) -> Callable[[KeyTool, Arguments], None]:
+    """Wrap a handler so that it prints return codes as AWS's tool does.
 
-    AWS's tool prints the ``name`` of the function that it calls with its return code, which may come ``at_end``. If all
-    went well, it prints the functions that it calls ``before`` and ``after`` too. With ``status`` it prints each HSM's
-    answer.
+    ``name`` is the function that AWS's tool calls; its return code comes first, or ``at_end``. On success the functions
+    ``before`` and ``after`` it are printed too. With ``status``, each HSM's status follows.
     """
 
-    def run(tool: KeyTool, given: Given) -> None:
-        said, code, text, names = "", 0, SUCCESS, [*before, name, *after]
+    def run(tool: KeyTool, args: Arguments) -> None:
+        output, code, text, names = "", 0, SUCCESS, [*before, name, *after]
         try:
-            said = work(tool, given) or ""
+            output = handler(tool, args) or ""
         except HsmError as error:
             tool.failed = True
-            (code, text), names = shown(error), [name]
+            (code, text), names = error_status(error), [name]
             if error.message not in text:
                 click.echo(f"hsmbridge: {error.message}", err=True)
-        if "-attest" in given and not code:
-            said += "\n\tAttestation Check : [PASS]\n"
+        if "-attest" in args and not code:
+            output += "\n\tAttestation Check : [PASS]\n"
         nodes = tool.status(code, text) if status else ""
         returned = "".join(f"\n\t{each} returned: 0x{code:02x} : {text}\n" for each in names)
-        click.echo(f"{said}{nodes}{returned}" if at_end else f"{returned}{said}{nodes}")
+        click.echo(f"{output}{nodes}{returned}" if at_end else f"{returned}{output}{nodes}")
 
     return run
 
 
-answer = partial(call, status=False, at_end=True)
+without_status = partial(with_status, status=False, at_end=True)
 """For a command that goes to one HSM: the return code comes last."""
 
 
-def shown(error: HsmError) -> tuple[int, str]:
-    """Return the number and the text of a refusal; those that AWS did not publish are the HSM's own."""
+def error_status(error: HsmError) -> tuple[int, str]:
+    """Return the code and text of a refusal: AWS's if it has published them, otherwise the HSM's own."""
     return _PUBLISHED.get(error.code, (int(error.code), f"HSM Error: {error.message}"))
 
 
-def text_of(number: int) -> str:
-    """Return what a number means."""
+def return_code_text(number: int) -> str:
+    """Return the text of a return code."""
     own = {int(code): f"HSM Error: {code.name}" for code in ReturnCode}
     return (own | {0: SUCCESS} | dict(_PUBLISHED.values())).get(number, "HSM Error: Unknown")

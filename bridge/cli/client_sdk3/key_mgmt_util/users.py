@@ -1,16 +1,21 @@
-"""Commands of ``key_mgmt_util`` for logins, those that describe the HSM, and those that explain."""
+"""Commands of ``key_mgmt_util`` for logins, users and information about the HSM."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from pathlib import Path
 
 import click
 
-from bridge.cli.client_sdk3.hsm_info import certificate, described, numbered, role_of, type_of, yes
-from bridge.cli.client_sdk3.key_mgmt_util.tool import SUCCESS, KeyTool, answer, call, text_of
-from bridge.cli.client_sdk3.syntax import Command, Given, Misused, end
-from bridge.cli.file_io import write
+from bridge.cli.client_sdk3.hsm_info import (
+    certificate,
+    hsm_info_text,
+    parse_user_type,
+    user_type_name,
+    users_by_number,
+    yes_or_no,
+)
+from bridge.cli.client_sdk3.key_mgmt_util.tool import SUCCESS, KeyTool, return_code_text, with_status, without_status
+from bridge.cli.client_sdk3.syntax import Arguments, Command, CommandError, quit_tool
 from bridge.cli.prompts import encode_password
 from bridge.cluster.members import membership_of
 from bridge.engine import HsmError, ReturnCode, Role
@@ -20,36 +25,36 @@ from bridge.engine.quorum import Service
 _TITLES = f"{'Index':<12}{'User ID':<12}{'User Type':<16}{'User Name':<20}{'MofnPubKey':<14}{'LoginFailureCnt':<24}2FA"
 
 
-def _log_in(tool: KeyTool, given: Given) -> None:
-    if role_of(given["-u"]) is not Role.CRYPTO_USER:
+def _log_in(tool: KeyTool, args: Arguments) -> None:
+    if parse_user_type(args["-u"]) is not Role.CRYPTO_USER:
         raise HsmError(ReturnCode.USER_TYPE_INVALID, "Only a CU uses keys.")
-    password = tool.terminal.secret("Enter password: ") if "-hpswd" in given else given.get("-p", "")
-    tool.session.login(Role.CRYPTO_USER, given["-s"], encode_password(password))
+    password = tool.terminal.secret("Enter password: ") if "-hpswd" in args else args.get("-p", "")
+    tool.session.login(Role.CRYPTO_USER, args["-s"], encode_password(password))
 
 
-def _log_out(tool: KeyTool, given: Given) -> None:
+def _log_out(tool: KeyTool, args: Arguments) -> None:
     tool.session.logout()
 
 
-def _list(tool: KeyTool, given: Given) -> str:
-    users = numbered(tool.session)
+def _list(tool: KeyTool, args: Arguments) -> str:
+    users = users_by_number(tool.session)
     rows = "".join(
-        f"\t{index:<9}{number:>9}{'':6}{type_of(user):<16}{user.name:<26}{yes(user.quorum):<3}{user.failures:>15}"
-        f"{yes(user.mfa):>17}\n"
+        f"\t{index:<9}{number:>9}{'':6}{user_type_name(user):<16}{user.name:<26}{yes_or_no(user.quorum):<3}{user.failures:>15}"
+        f"{yes_or_no(user.mfa):>17}\n"
         for index, (number, user) in enumerate(users.items(), 1)
     )
     return f"\n\tNumber Of Users found {len(users)}\n\n\t{_TITLES}\n{rows}"
 
 
-def _log_in_status(tool: KeyTool, given: Given) -> None:
+def _log_in_status(tool: KeyTool, args: Arguments) -> None:
     click.echo(f"\n\t{'CU' if tool.session.logged_in else 'No user'} has logged-in\n")
 
 
-def _describe(tool: KeyTool, given: Given) -> None:
-    click.echo(described(tool.session), nl=False)
+def _describe(tool: KeyTool, args: Arguments) -> None:
+    click.echo(hsm_info_text(tool.session), nl=False)
 
 
-def _describe_partition(tool: KeyTool, given: Given) -> None:
+def _describe_partition(tool: KeyTool, args: Arguments) -> None:
     hsm, values = tool.cluster.first(), tool.session.quorum_values()
     users = len(hsm.users())
     rows = {
@@ -69,33 +74,35 @@ def _describe_partition(tool: KeyTool, given: Given) -> None:
     click.echo(f"\n\tGetting Partition Info\n{text}")
 
 
-def _certificate(tool: KeyTool, given: Given) -> None:
-    kind = next((option for option in ("-s", "-t") if option in given), None)
+def _certificate(tool: KeyTool, args: Arguments) -> None:
+    kind = next((option for option in ("-s", "-t") if option in args), None)
     if kind is None:
-        raise Misused("-s is missing.")
-    write(Path(given["-f"]), certificate(tool.cluster.home, given.number(kind)))
+        raise CommandError("-s is missing.")
+    args.write("-f", certificate(tool.cluster.home, args.number(kind)))
     click.echo(f"\nCfm3GetCert() returned 0 :{SUCCESS}")
 
 
-def _explain(tool: KeyTool, given: Given) -> None:
-    number = given.number("-r")
-    click.echo(f"\n\tError Code {number:x} maps to {text_of(number)}\n")
+def _explain(tool: KeyTool, args: Arguments) -> None:
+    number = args.number("-r")
+    click.echo(f"\n\tError Code {number:x} maps to {return_code_text(number)}\n")
 
 
 COMMANDS: Mapping[str, Command[KeyTool]] = {
     "loginHSM": Command(
-        call("Cfm3LoginHSM", _log_in), "Log in as a CU.", "-u <user-type> -s <user-name> [-p <password>] [-hpswd]"
+        with_status("Cfm3LoginHSM", _log_in),
+        "Log in as a CU.",
+        "-u <user-type> -s <user-name> [-p <password>] [-hpswd]",
     ),
-    "logoutHSM": Command(call("Cfm3LogoutHSM", _log_out), "Log out."),
-    "listUsers": Command(answer("Cfm3ListUsers", _list), "List the users."),
-    "loginStatus": Command(_log_in_status, "Tell whether a CU is logged in."),
+    "logoutHSM": Command(with_status("Cfm3LogoutHSM", _log_out), "Log out."),
+    "listUsers": Command(without_status("Cfm3ListUsers", _list), "List the users."),
+    "loginStatus": Command(_log_in_status, "Show whether a CU is logged in."),
     "getHSMInfo": Command(_describe, "Describe the HSM. No login is needed."),
-    "getPartitionInfo": Command(_describe_partition, "Tell how much the HSM holds, and of whom it wants approvals."),
+    "getPartitionInfo": Command(_describe_partition, "Show the HSM's capacity and quorum values."),
     "getCert": Command(
         _certificate,
-        "Save a certificate: the customer's root is 4, the cluster's certificate 8.",
+        "Save the customer's root (4) or cluster certificate (8).",
         "-f <file> [-s <certificate-type>] [-t <certificate-type>]",
     ),
-    **dict.fromkeys(("exit", "quit"), Command(end, "End the tool.")),
+    **dict.fromkeys(("exit", "quit"), Command(quit_tool, "End the tool.")),
     "Error2String": Command(_explain, "Explain a return code.", "-r <code>"),
 }
