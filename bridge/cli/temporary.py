@@ -56,8 +56,8 @@ def temporary(aws: bool, **values: Any) -> None:
     """
     from bridge.testing.hsm import parse_shape
 
-    parse_shape = partial(_parse_shape, _shape(**values))
-    parse_shape(parse_shape([]))
+    parse_options = partial(_parse_shape, _shape(**values))
+    parse_shape(parse_options([]))
     with exit_on_signals():
         if aws:
             from bridge.cli.aws import require_extra
@@ -65,12 +65,12 @@ def temporary(aws: bool, **values: Any) -> None:
             require_extra()
             from bridge.testing.aws_server import serve
 
-            serve(lines(sys.stdin.buffer), sys.stdout, parse_shape)
+            serve(lines(sys.stdin.buffer), sys.stdout, parse_options)
         else:
             from bridge.cli.fault import parse_fault_options
             from bridge.testing.hsm_server import serve_hsms
 
-            serve_hsms(lines(sys.stdin.buffer), sys.stdout, parse_fault_options, parse_shape)
+            serve_hsms(lines(sys.stdin.buffer), sys.stdout, parse_fault_options, parse_options)
 
 
 @_shape_options
