@@ -1,1 +1,1 @@
-"""The private CA of a home, which gives servers and clients their certificates for TLS."""
+"""The private CA of a home, which issues TLS certificates for servers and clients."""

@@ -3,8 +3,8 @@
     ca.crt  ca.key          the CA
     server.crt  server.key  the server's certificate
     crl.pem                 the certificates that were revoked, signed by the CA
-    issued/SERIAL.crt       every client certificate that the CA gave
-    clients/NAME/           what a client needs: client.crt, client.key, ca.crt; unless it was put elsewhere
+    issued/SERIAL.crt       every client certificate that the CA issued
+    clients/NAME/           a client's client.crt, client.key and ca.crt, unless --out names another folder
 
 Private keys are in PKCS#8, PEM, and every file has the mode 0600.
 """
@@ -46,7 +46,7 @@ _NAME = re.compile(r"[A-Za-z0-9_][A-Za-z0-9._-]{0,63}")
 
 @dataclass(frozen=True)
 class Client:
-    """A client certificate that the CA gave; serial number and SHA-256 fingerprint are in hexadecimal digits."""
+    """A client certificate that the CA issued; serial number and SHA-256 fingerprint are in hexadecimal digits."""
 
     name: str
     serial: str
@@ -57,22 +57,15 @@ class Client:
 
 @dataclass(frozen=True)
 class Authority:
-    """The CA of a home.
-
-    Methods that need a CA raise ``TOKEN_NOT_PRESENT`` if there is none, and ``DEVICE_ERROR`` if one of its files is
-    damaged. All raise OSError if a file of the CA cannot be read or written.
-    """
+    """The CA of a home. Methods raise ``TOKEN_NOT_PRESENT`` without one, ``DEVICE_ERROR`` if damaged, or OSError."""
 
     folder: Path
 
     def create(self, hosts: Sequence[str], now: datetime) -> x509.Certificate:
-        """Make the CA and the server's certificate, both or neither, and return that certificate.
-
-        Raises ``ACTION_PROHIBITED`` if there is a CA, and as :func:`subject_names`.
-        """
+        """Create the CA and return the server's certificate; raises ``ACTION_PROHIBITED`` if there is a CA."""
         names = subject_names(hosts)
         if os.path.lexists(self.folder):
-            raise self._exists()
+            raise self._exists_error()
         issuer, key = Issuer.new(now), new_key()
         certificate = issuer.issue(_SERVER_NAME, key.public_key(), now, names)
         with draft_folder(self.folder) as draft:
@@ -88,14 +81,14 @@ class Authority:
                 draft.rename(self.folder)
             except OSError as error:
                 if error.errno in (errno.EEXIST, errno.ENOTEMPTY, errno.ENOTDIR):
-                    raise self._exists() from None
+                    raise self._exists_error() from None
                 raise
         sync(self.folder.parent)
         return certificate
 
     def renew(self, hosts: Sequence[str], now: datetime) -> x509.Certificate:
-        """Give the server a new certificate for its old key, and for the hosts of :meth:`create` or its old ones."""
-        with self._locked():
+        """Issue a new server certificate for the old key; without ``hosts``, for the old hosts."""
+        with self._lock():
             if hosts:
                 names = subject_names(hosts)
             else:
@@ -112,14 +105,14 @@ class Authority:
         if not _NAME.fullmatch(name):
             raise HsmError(
                 ReturnCode.ARGUMENTS_BAD,
-                f"{name!r} is no name for a client: use 1 to 64 letters, digits, '.', '_' and '-', of which the first "
-                "is neither '.' nor '-'.",
+                f"{name!r} is not a valid client name: use 1 to 64 letters, digits, '.', '_' and '-', of which the "
+                "first is neither '.' nor '-'.",
             )
-        with self._locked():
+        with self._lock():
             self._require_unused(name, now)
             key = new_key()
             certificate = self._issuer().issue(name, key.public_key(), now)
-            # A certificate without a record could not be revoked, so that the record comes first.
+            # Write the record first: a certificate without one could not be revoked.
             record = self.folder / _ISSUED / f"{certificate.serial_number:x}.crt"
             write_new(record, certificate.public_bytes(Encoding.PEM))
             sync(record.parent)
@@ -133,13 +126,13 @@ class Authority:
             except HsmError:
                 record.unlink()
                 raise
-            return _described(certificate, {}), folder
+            return _describe(certificate, {}), folder
 
     def clients(self) -> list[Client]:
         """Return every client certificate that the CA issued, sorted by name and expiry."""
-        revoked = {entry.serial_number: entry.revocation_date_utc for entry in self._revoked()}
+        revoked = {entry.serial_number: entry.revocation_date_utc for entry in self._revocation_list()}
         records = (self.folder / _ISSUED).glob("*.crt")
-        found = [_described(_load(record, x509.load_pem_x509_certificate), revoked) for record in records]
+        found = [_describe(_load(record, x509.load_pem_x509_certificate), revoked) for record in records]
         return sorted(found, key=lambda client: (client.name, client.expires))
 
     def revoke(self, name: str, now: datetime) -> list[Client]:
@@ -147,17 +140,19 @@ class Authority:
 
         Raises ``ARGUMENTS_BAD`` if there is no such client, or all its certificates are revoked.
         """
-        with self._locked():
-            of_name = [client for client in self.clients() if client.name == name]
-            wanted = {client.serial for client in of_name if client.revoked is None}
+        with self._lock():
+            certificates_of_client = [client for client in self.clients() if client.name == name]
+            wanted = {client.serial for client in certificates_of_client if client.revoked is None}
             if not wanted:
                 raise HsmError(
                     ReturnCode.ARGUMENTS_BAD,
                     f"The certificate of the client {name!r} is revoked already."
-                    if of_name
-                    else f"There is no client {name!r}: `hsmbridge certs list` shows those that there are.",
+                    if certificates_of_client
+                    else f"There is no client {name!r}: `hsmbridge certs list` lists the clients.",
                 )
-            revoked = self._issuer().revocations(self._revoked(), (int(serial, 16) for serial in sorted(wanted)), now)
+            revoked = self._issuer().revocations(
+                self._revocation_list(), (int(serial, 16) for serial in sorted(wanted)), now
+            )
             replace_file(self.folder / REVOKED, revoked.public_bytes(Encoding.PEM))
             return [client for client in self.clients() if client.serial in wanted]
 
@@ -181,27 +176,26 @@ class Authority:
         key = _load(self.folder / name, load_key_file)
         if not isinstance(key, ec.EllipticCurvePrivateKey):
             raise HsmError(
-                ReturnCode.DEVICE_ERROR, f"{self.folder / name} is not the EC key that was made there: bring that back."
+                ReturnCode.DEVICE_ERROR, f"{self.folder / name} is not the original EC key: restore that key."
             )
         return key
 
-    def _revoked(self) -> x509.CertificateRevocationList:
-        self._require_there()
+    def _revocation_list(self) -> x509.CertificateRevocationList:
+        self._require_exists()
         return _load(self.folder / REVOKED, x509.load_pem_x509_crl)
 
-    def _locked(self) -> InterProcessLock:
-        """Keep other processes from changing the certificates meanwhile."""
-        self._require_there()
+    def _lock(self) -> InterProcessLock:
+        self._require_exists()
         return InterProcessLock(self.folder)
 
-    def _require_there(self) -> None:
+    def _require_exists(self) -> None:
         if not self.folder.is_dir():
             raise HsmError(
                 ReturnCode.TOKEN_NOT_PRESENT,
                 f"There are no certificates in {self.folder}: make them with `hsmbridge certs create`.",
             )
 
-    def _exists(self) -> HsmError:
+    def _exists_error(self) -> HsmError:
         return HsmError(
             ReturnCode.ACTION_PROHIBITED,
             f"There is a CA in {self.folder} already, and under a new one its clients would no longer get in: "
@@ -209,7 +203,7 @@ class Authority:
         )
 
 
-def _described(certificate: x509.Certificate, revoked: Mapping[int, datetime]) -> Client:
+def _describe(certificate: x509.Certificate, revoked: Mapping[int, datetime]) -> Client:
     (name,) = certificate.subject.get_attributes_for_oid(NameOID.COMMON_NAME)
     return Client(
         str(name.value),
@@ -227,16 +221,13 @@ def _load(path: Path, load: Callable[[bytes], _T]) -> _T:
     except (ValueError, TypeError):
         raise HsmError(
             ReturnCode.DEVICE_ERROR,
-            f"{path} does not hold what was made there: bring it back from a copy of the home, or move the CA's folder "
+            f"{path} is damaged: restore it from a copy of the home, or move the CA's folder "
             "away and make a new CA with `hsmbridge certs create`.",
         ) from None
 
 
 def _write_all(folder: Path, files: Mapping[str, bytes]) -> None:
-    """Create files in a folder, all or none, and the folder if need be.
-
-    Raises ``ACTION_PROHIBITED`` if one is there already, and ``FUNCTION_FAILED`` if the folder cannot be written.
-    """
+    """Create all files or none; raises ``ACTION_PROHIBITED`` if one exists, ``FUNCTION_FAILED`` for other errors."""
     written: list[Path] = []
     try:
         folder.mkdir(mode=0o700, parents=True, exist_ok=True)

@@ -1,7 +1,4 @@
-"""The certificates of a private CA: what is in them, and how they are signed.
-
-Keys are EC P-256. No clock is read here, and no file.
-"""
+"""Build and sign the certificates of the private CA, with EC P-256 keys; it reads no clock and no file."""
 
 from __future__ import annotations
 
@@ -23,8 +20,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 
 _CA_LIFE = timedelta(days=3652)
 _LEAF_LIFE = timedelta(days=825)
-_SKEW = timedelta(minutes=5)
-"""How far the clock of another host may be behind."""
+_SKEW = timedelta(minutes=5)  # for hosts whose clock is behind
 
 _LOCAL = ("localhost", "127.0.0.1", "::1")
 _HOST = re.compile(r"(?=.{1,253}\Z)[A-Za-z0-9_]([A-Za-z0-9_-]{0,62})(\.[A-Za-z0-9_][A-Za-z0-9_-]{0,62})*")
@@ -39,7 +35,7 @@ class Issuer:
 
     @classmethod
     def new(cls, now: datetime) -> Issuer:
-        """Make a CA that lasts for ten years."""
+        """Create a CA that is valid for ten years."""
         key = new_key()
         # Clients could mistake two CAs of one name for each other.
         name = f"hsmbridge CA {secrets.token_hex(4)}"
@@ -49,7 +45,7 @@ class Issuer:
     def issue(
         self, name: str, key: ec.EllipticCurvePublicKey, now: datetime, hosts: x509.SubjectAlternativeName | None = None
     ) -> x509.Certificate:
-        """Sign a certificate of a client, or that of the server, which has hosts."""
+        """Sign a client certificate, or a server certificate if there are ``hosts``."""
         # OpenSSL would blame the wrong certificate, if one were valid for longer than its CA.
         end = min(now + _LEAF_LIFE, self.certificate.not_valid_after_utc)
         purpose = ExtendedKeyUsageOID.SERVER_AUTH if hosts else ExtendedKeyUsageOID.CLIENT_AUTH
@@ -66,13 +62,13 @@ class Issuer:
     def revocations(
         self, old: x509.CertificateRevocationList | None, serials: Iterable[int], now: datetime
     ) -> x509.CertificateRevocationList:
-        """Sign a list of revoked certificates: those of the old one, and others that are revoked now."""
+        """Sign a revocation list with the entries of the old one and new serial numbers."""
         number = 1 if old is None else old.extensions.get_extension_for_class(x509.CRLNumber).value.crl_number + 1
         builder = (
             x509.CertificateRevocationListBuilder()
             .issuer_name(self.certificate.subject)
             .last_update(now - _SKEW)
-            # The daemon reads only this file, so that the list is good until it is replaced.
+            # The daemon reads only this file, so the list stays valid until it is replaced.
             .next_update(self.certificate.not_valid_after_utc)
             .add_extension(x509.CRLNumber(number), critical=False)
             .add_extension(self._identifier(), critical=False)
@@ -89,7 +85,7 @@ class Issuer:
 
 
 def new_key() -> ec.EllipticCurvePrivateKey:
-    """Make an EC P-256 key."""
+    """Generate an EC P-256 key."""
     return ec.generate_private_key(ec.SECP256R1())
 
 
@@ -104,14 +100,14 @@ def subject_names(hosts: Sequence[str]) -> x509.SubjectAlternativeName:
 
 
 def subject_name(host: str) -> x509.GeneralName:
-    """Return a host as a certificate names it; raises ``ARGUMENTS_BAD`` if it is neither a name nor an address."""
+    """Return a host as a name for a certificate; raises ``ARGUMENTS_BAD`` unless it is a name or an address."""
     try:
         return x509.IPAddress(ip_address(host))
     except ValueError:
         if _HOST.fullmatch(host):
             return x509.DNSName(host.lower())
         raise HsmError(
-            ReturnCode.ARGUMENTS_BAD, f"{host!r} is neither the name nor the address of a host: say it without a port."
+            ReturnCode.ARGUMENTS_BAD, f"{host!r} is neither the name nor the address of a host: give it without a port."
         ) from None
 
 

@@ -1,4 +1,4 @@
-"""Several HSMs as one, and which ones a cluster's identifier means."""
+"""Use several HSMs as one, and find a cluster by its identifier."""
 
 from bridge.cluster.cluster import Cluster
 from bridge.cluster.clusters import VARIABLE, Clusters, clusters_from_environment, home_of

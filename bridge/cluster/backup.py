@@ -1,4 +1,4 @@
-"""Backups of a cluster that works meanwhile, and clones that are made of them (user guide, "backups")."""
+"""Back up a running cluster, and restore a backup as a clone (user guide, "backups")."""
 
 from __future__ import annotations
 
@@ -20,17 +20,14 @@ from bridge.store.home import CERTIFICATES
 
 
 def take(cluster: Cluster) -> Backup:
-    """Return what one HSM of the cluster has, all as of one moment: the one with the most keys.
-
-    Raises ``DEVICE_ERROR`` if a key was tampered with, and as :meth:`Cluster.first`.
-    """
+    """Take a snapshot of the HSM with the most keys; raises ``DEVICE_ERROR`` if a key was tampered with."""
     with cluster.exclusive_access():
         synchronise(cluster.reachable_hsms())
         cluster.first()
         hsm = max(cluster.running, key=lambda hsm: len(hsm.versions()))
-        made = datetime.fromtimestamp(hsm.now_ms() // 1000, UTC)
+        created = datetime.fromtimestamp(hsm.now_ms() // 1000, UTC)
         return Backup(
-            made.strftime("%Y-%m-%dT%H:%M:%SZ"),
+            created.strftime("%Y-%m-%dT%H:%M:%SZ"),
             hsm.masker,
             hsm.encoded(),
             Membership(next_number(cluster), clustered=hsm.membership.clustered),
@@ -47,29 +44,27 @@ def restore(
     identifier: str = "",
     address: str = "",
 ) -> None:
-    """Make a clone: a new home whose HSM has what the backup has.
+    """Create a home from a backup; see :func:`bridge.store.create_home` for folder, passphrase and errors.
 
-    The folder must not exist, or be empty. Without a passphrase the master key is kept in a file of mode 0600. Without
-    an identifier the HSM gets a new one, without an address one that tells it from other clones here. Raises as
-    :func:`bridge.store.create_home`.
+    By default the HSM gets a new identifier, and an address that no other clone on this machine has.
     """
-    known = backup.membership
-    address = address or free_address(home, backup.masking.lineage, known.number)
+    membership = backup.membership
+    address = address or free_address(home, backup.masking.lineage, membership.number)
     restore_home(
         home,
         masking=backup.masking,
         records=with_progress(backup.records, "Restoring", progress),
-        membership=replace(known, identifier=identifier or new_identifier(), address=address),
+        membership=replace(membership, identifier=identifier or new_identifier(), address=address),
         files=backup.files,
         passphrase=passphrase,
     )
 
 
 def _certificates(home: Path) -> dict[str, bytes]:
-    """Return the files with which clients and the daemon know each other."""
+    """Return the certificates of the daemon, its clients and the cluster."""
     with translate_errors(home):
         folders = [home / name for name in (CERTIFICATES, IDENTITY) if (home / name).is_dir()]
-        # What begins with a dot is being written just now.
+        # Files that begin with a dot are still being written.
         paths = sorted(path for folder in folders for path in (folder, *folder.rglob("[!.]*")))
         return {
             f"{path.relative_to(home).as_posix()}{'/' * path.is_dir()}": b"" if path.is_dir() else path.read_bytes()

@@ -1,7 +1,4 @@
-"""The clones of a cluster on this machine, which addresses lead to.
-
-They are looked for beside its home, in the default home, and where ``$HSMBRIDGE_CLUSTERS`` says.
-"""
+"""Find clones on this machine by address: beside the home, in the default home, and in ``$HSMBRIDGE_CLUSTERS``."""
 
 from __future__ import annotations
 
@@ -21,16 +18,16 @@ from bridge.store.sqlite import DATABASE
 
 
 def free_address(home: Path, lineage: bytes, number: int, taken: Iterable[str] = ()) -> str:
-    """Return an address for a new HSM that is not taken and that no clone has; clones have the same lineage."""
+    """Return an address for a new HSM that neither ``taken`` nor any clone has."""
     clones = (hsms for _, hsms in _homes(home) if lineage in {hsm.lineage for hsm in hsms})
     known = {*taken, *(hsm.membership.address for hsms in clones for hsm in hsms)}
     return next(address for address in map(address_of, count(number)) if address not in known)
 
 
 def home_at(address: str, home: Path, passphrase: Passphrase) -> Path:
-    """Return the home of the cluster that has an HSM with an address; the given one if there is none.
+    """Return the home that has an HSM with an address, or else ``home``.
 
-    The given home counts first, then its clones and the clusters of the default home. Clones have its passphrase.
+    ``home`` comes first, then its clones, which have its passphrase, and the clusters of the default home.
     """
     known = {home.absolute(), *local_clusters().values()}
     for folder, hsms in _homes(home):
@@ -43,7 +40,7 @@ def home_at(address: str, home: Path, passphrase: Passphrase) -> Path:
 
 
 def _homes(home: Path) -> Iterator[tuple[Path, Sequence[Device]]]:
-    """Return a home and those that may be clones, with their HSMs."""
+    """Yield a home and its possible clones, each with its HSMs."""
     beside = {file.parent for file in home.absolute().parent.glob(f"*/{DATABASE}")}
     named = {*local_clusters().values(), *(clusters_from_environment() or {}).values()}
     for folder in (home.absolute(), *sorted((beside | named) - {home.absolute()})):

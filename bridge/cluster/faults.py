@@ -1,4 +1,4 @@
-"""Order faults of HSMs, for tests."""
+"""Order, list and clear faults of HSMs, for tests."""
 
 from __future__ import annotations
 
@@ -17,9 +17,9 @@ KINDS = (
     *(ALL, "login", "find", "generate", "import", "derive", "destroy"),
     *("sign", "verify", "encrypt", "decrypt", "wrap", "unwrap", "export", "random"),
 )
-"""Kinds of operations, as :attr:`Faults.fail` names them."""
+"""The values of :attr:`Faults.fail`."""
 
-_OF_FAILURES = ("code", "times", "percent", "seed")
+_FAIL_OPTIONS = ("code", "times", "percent", "seed")
 
 
 class Order(TypedDict, total=False):
@@ -39,31 +39,30 @@ class Order(TypedDict, total=False):
 
 
 def order(cluster: Cluster, hsm: str = "", **faults: Unpack[Order]) -> None:
-    """Order faults, which all programs meet with their next operation; without any, end those that there are.
+    """Replace the faults of one HSM (by identifier, address or number) or of all; without faults, clear them.
 
-    They replace the earlier faults of the HSM with that identifier, address or number; of all if ``hsm`` is empty.
-    Raises ``ARGUMENTS_BAD`` for an unknown HSM, kind or code, and as :class:`bridge.engine.storage.Storage`.
+    They apply to the next operation of every program. Raises ``ARGUMENTS_BAD`` for an unknown HSM, kind or code.
     """
-    ordered = _faults(faults)
+    ordered = _parse_order(faults)
     with cluster.exclusive_access():
-        there, chosen = members.existing_hsms(cluster), _chosen(cluster, hsm)
-        # Before programs look for keys on an HSM that could not be reached.
-        synchronise([each for each in there if each.membership.power is Power.ON])
-        for each in there:
+        existing, selected = members.existing_hsms(cluster), _select_hsms(cluster, hsm)
+        # Copy keys first: programs will look for them on an HSM that was unreachable.
+        synchronise([each for each in existing if each.membership.power is Power.ON])
+        for each in existing:
             replace_tokens(each, cluster.reachable_hsms())
-        members.update_membership(chosen, faults=ordered)
-        members.update_membership(each for each in there if each not in chosen)
-        # An HSM that was full takes them only now.
+        members.update_membership(selected, faults=ordered)
+        members.update_membership(each for each in existing if each not in selected)
+        # An HSM that was full accepts keys only now.
         synchronise(cluster.reachable_hsms())
 
 
-def _faults(given: Order) -> Faults:
-    if given.pop("busy", False):
-        given = {"fail": ALL, "code": ReturnCode.DEVICE_BUSY.name, **given}
-    if not given:
+def _parse_order(options: Order) -> Faults:
+    if options.pop("busy", False):
+        options = {"fail": ALL, "code": ReturnCode.DEVICE_BUSY.name, **options}
+    if not options:
         return NO_FAULTS
-    faults = Faults(secrets.randbits(63), **given)  # type: ignore[misc] # busy is gone
-    if faults.fail not in KINDS and (faults.fail or any(name in given for name in _OF_FAILURES)):
+    faults = Faults(secrets.randbits(63), **options)  # type: ignore[misc] # busy is gone
+    if faults.fail not in KINDS and (faults.fail or any(name in options for name in _FAIL_OPTIONS)):
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"Say which operations fail: {', '.join(KINDS)}.")
     if faults.code not in ReturnCode.__members__:
         raise HsmError(
@@ -74,25 +73,25 @@ def _faults(given: Order) -> Faults:
 
 
 def current_faults(cluster: Cluster, hsm: str = "") -> dict[str, dict[str, object]]:
-    """Return what is ordered for the HSMs that have faults, by identifier; see :func:`order` for the arguments."""
+    """Return the faults of each HSM that has any, by identifier."""
     return {
         each.membership.identifier: {"address": each.membership.address, **faults}
-        for each in _chosen(cluster, hsm)
+        for each in _select_hsms(cluster, hsm)
         if (faults := describe_faults(each.membership.faults))
     }
 
 
 def count_operations(cluster: Cluster) -> int:
-    """Return how many operations of the kind that is ordered to fail there were since, at the HSM that had most."""
+    """Return the highest number of operations of the failing kind that an HSM has received."""
     return max((operations_since_order(hsm, cluster.home) for hsm in members.existing_hsms(cluster)), default=0)
 
 
 def describe_faults(faults: Faults) -> dict[str, object]:
-    """Return what is ordered, by the names of the options of ``hsmbridge fault``."""
-    usual, given = asdict(NO_FAULTS), asdict(faults)
-    del given["order"]
-    return {name.replace("_", "-"): value for name, value in given.items() if value != usual[name]}
+    """Return faults by the option names of ``hsmbridge fault``."""
+    defaults, options = asdict(NO_FAULTS), asdict(faults)
+    del options["order"]
+    return {name.replace("_", "-"): value for name, value in options.items() if value != defaults[name]}
 
 
-def _chosen(cluster: Cluster, hsm: str) -> list[Hsm]:
+def _select_hsms(cluster: Cluster, hsm: str) -> list[Hsm]:
     return [members.find(cluster, hsm)] if hsm else members.existing_hsms(cluster)

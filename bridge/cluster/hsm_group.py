@@ -1,4 +1,4 @@
-"""The HSMs of one home, used as one."""
+"""The open HSMs of a home: keep their list current, and replicate changes between them."""
 
 from __future__ import annotations
 
@@ -29,22 +29,16 @@ from bridge.store.use_counts import Uses
 
 _log = logging.getLogger(__name__)
 
-_SYNCHRONISE_SECONDS = 10.0
-"""How often to look for HSMs that a killed program added or started, and to try a failed copy again."""
+_SYNCHRONISE_SECONDS = 10.0  # to find HSMs that a killed program added or started, and to retry failed copies
 
 
 class HsmGroup(Locking):
-    """The HSMs of one home.
-
-    Its sessions are used as those of one HSM. What one process changes about the cluster, others see with the next use
-    of a key, because it is written into each HSM.
+    """The HSMs of one home. Changes of the cluster are written to each, so other processes see them on the next use.
 
     Attributes:
-        running: the HSMs that can be reached, as last seen; the order is that of their numbers.
-        lock: keeps others from changing keys.
-        presence: who is logged in.
-        uses: counts what programs use.
-        last_change: another object whenever it becomes known that HSMs came, went or changed.
+        running: the reachable HSMs as of the last reload, in the order of their numbers.
+        lock: blocks other changes of keys.
+        last_change: a new object whenever this process learns that HSMs were added, removed or changed.
     """
 
     def __init__(
@@ -54,7 +48,7 @@ class HsmGroup(Locking):
         clock: Callable[[], float] = time.time,
         profiles: Mapping[HsmType, Profile] = PROFILES,
     ) -> None:
-        """Open a home; see :func:`bridge.store.open_home` for the arguments and refusals."""
+        """Open a home; see :func:`bridge.store.open_home` for the arguments and errors."""
         with translate_errors(home):
             require_home(home)
             warn_unless_local(home)
@@ -67,89 +61,88 @@ class HsmGroup(Locking):
         self.presence = HomePresence(home)
         self.uses = Uses(home)
         self._hsms: dict[Path, Hsm] = {}
-        self._refused: set[str] = set()
-        self._last_seen: object = None
-        self._looked = -math.inf
-        self._settled: object = None
+        self._warnings: set[str] = set()
+        self._loaded_change: object = None
+        self._last_scan = -math.inf
+        self._last_synchronised: object = None
         renew_locks_in_forks(self)
         self.reachable_hsms()
 
     @override
     def renew_locks(self) -> None:
-        self._looking = threading.Lock()
-        # A thread that the fork does not have may have been looking.
+        self._reload_lock = threading.Lock()
+        # A thread of the parent may have been in the middle of a reload.
         self.last_change = object()
 
     def reachable_hsms(self) -> Sequence[Hsm]:
-        """Look which HSMs there are, if that may have changed, and return those that can be reached.
-
-        Nobody calls it inside a transaction. Raises as :func:`bridge.store.open_home` if none can be opened.
-        """
+        """Return the reachable HSMs, after a reload if a change is known. Never call it inside a transaction."""
         if not self.is_current():
-            with self._looking:
-                # Another thread may have looked meanwhile.
+            with self._reload_lock:
+                # Another thread may have reloaded meanwhile.
                 if not self.is_current():
                     change = self.last_change
-                    while self._look():
+                    while self._reload():
                         pass
-                    self._last_seen = change
+                    self._loaded_change = change
         return self.running
 
     def is_current(self) -> bool:
-        """Tell whether nothing is known of HSMs that came, went or changed since the last look."""
-        # Where no HSM can be reached, nobody uses one and learns that it is back.
-        return self._last_seen is self.last_change and bool(self.running)
+        """Return whether no change of the cluster is known since the last reload."""
+        # Without a reachable HSM, no operation would notice that one is back.
+        return self._loaded_change is self.last_change and bool(self.running)
 
-    def _look(self) -> bool:
-        """Return whether an HSM was opened: what it says of the cluster may be newer than the list of folders."""
-        folders, refusals, opened = hsm_folders(self.home), dict[Path, HsmError](), False
+    def _reload(self) -> bool:
+        """Return whether a new HSM was opened: its membership may be newer than the list of folders."""
+        folders, errors, opened = hsm_folders(self.home), dict[Path, HsmError](), False
         for folder in self._hsms.keys() - set(folders):
             del self._hsms[folder]
         for folder in folders:
             try:
                 if folder not in self._hsms:
-                    self._hsms[folder] = self._opened(folder)
+                    self._hsms[folder] = self._open(folder)
                     opened = True
                 else:
                     self._hsms[folder].catch_up()
             except HsmError as error:
-                refusals[folder] = error
+                errors[folder] = error
         if not self._hsms:
-            raise refusals[self.home]
+            raise errors[self.home]
         # Another process may have removed one just now.
-        refused = {refusal.message for folder, refusal in refusals.items() if (folder / DATABASE).exists()}
-        for message in refused - self._refused:
+        warnings = {error.message for folder, error in errors.items() if (folder / DATABASE).exists()}
+        for message in warnings - self._warnings:
             _log.warning("The cluster goes on without one of its HSMs. %s", message)
-        self._refused = refused
+        self._warnings = warnings
         running = [hsm for hsm in self._hsms.values() if hsm.membership.reachable]
         self.running = sorted(running, key=lambda hsm: hsm.membership.number)
         return opened
 
-    def _opened(self, folder: Path) -> Hsm:
+    def _open(self, folder: Path) -> Hsm:
         hsm = open_hsm(folder, self.master_key, self.presence, self._clock, self._profiles)
         if folder != self.home and folder.name != hsm.membership.identifier:
             # Both would give the same handles to different keys.
             raise tampering_error(folder, f"it is a copy of {hsm.membership.identifier}, and copies belong elsewhere")
         hsm.notify, hsm.tally = self.invalidate, self.uses
-        hsm.peers = _Others(self, hsm)
+        hsm.peers = _OtherHsms(self, hsm)
         return hsm
 
     def invalidate(self) -> None:
-        """Look anew at the next operation of each session."""
+        """Make the next operation of each session reload the cluster."""
         self.last_change = object()
 
     def finish_copies(self, hsms: Sequence[Hsm]) -> None:
-        """Finish the changes that a killed program left half-copied, and bring HSMs the keys that they missed."""
-        if time.monotonic() - self._looked > _SYNCHRONISE_SECONDS and len(hsm_folders(self.home)) > 1:
-            self._looked, self.last_change = time.monotonic(), object()
-        if not have_same_keys(hsms) and (seen := (self.last_change, [hsm.generation for hsm in hsms])) != self._settled:
-            # Whoever has the lock is alive, and finishes the copy. Whoever cannot write still uses what there is.
+        """Finish the copies that a killed program left half done, and give HSMs the keys that they missed."""
+        if time.monotonic() - self._last_scan > _SYNCHRONISE_SECONDS and len(hsm_folders(self.home)) > 1:
+            self._last_scan, self.last_change = time.monotonic(), object()
+        if have_same_keys(hsms):
+            return
+        if (state := (self.last_change, [hsm.generation for hsm in hsms])) != self._last_synchronised:
+            # If the lock is held, its living owner finishes the copy. A read-only home is used as it is.
             with suppress(HsmError), self.lock.if_free():
-                self._settled = seen
+                self._last_synchronised = state
                 synchronise(self.refreshed_hsms())
 
     def refreshed_hsms(self) -> Sequence[Hsm]:
-        """Return the running HSMs as other processes have left them; one that cannot be read stays as it was."""
+        """Read the changes of other processes, and return the reachable HSMs; unreadable ones keep their state."""
         for hsm in self.running:
             with suppress(HsmError):
                 hsm.refresh()
@@ -157,27 +150,24 @@ class HsmGroup(Locking):
 
     @contextmanager
     def exclusive_access(self) -> Iterator[None]:
-        """Keep others from changing keys and HSMs in a block that begins with a look at what they did.
-
-        Nobody may have told this process: who did it may have been killed before.
-        """
+        """Lock the cluster and reload it: a process that changed it may have been killed before announcing that."""
         with self.lock:
             self.last_change = object()
             self.reachable_hsms()
             yield
 
     def refresh(self) -> None:
-        """Read what other processes committed; raises as :meth:`first`."""
+        """Read the changes of other processes; raises as :meth:`first`."""
         for hsm in self.reachable_hsms():
             hsm.refresh()
 
     @property
     def settings(self) -> Settings:
-        """Those of the first HSM that can be reached."""
+        """The settings of the first reachable HSM."""
         return self.first().settings
 
     def first(self) -> Hsm:
-        """Return the first HSM that can be reached; raises ``DEVICE_REMOVED`` if there is none."""
+        """Return the first reachable HSM; raises ``DEVICE_REMOVED`` if hsms is none."""
         for hsm in self.reachable_hsms():
             return hsm
         raise HsmError(
@@ -187,7 +177,7 @@ class HsmGroup(Locking):
         )
 
     def all(self) -> Sequence[Hsm]:
-        """Return all HSMs that there are or were, in the order of their numbers."""
+        """Return all HSMs, also stopped and removed ones, in the order of their numbers."""
         self.reachable_hsms()
         return sorted(self._hsms.values(), key=lambda hsm: hsm.membership.number)
 
@@ -203,8 +193,8 @@ class HsmGroup(Locking):
             self._hsms.popitem()[1].close()
 
 
-class _Others(Peers):
-    """All but one of the HSMs of a cluster that can be reached."""
+class _OtherHsms(Peers):
+    """The peers of one HSM."""
 
     def __init__(self, cluster: HsmGroup, hsm: Hsm) -> None:
         self._cluster = cluster
@@ -215,7 +205,7 @@ class _Others(Peers):
 
     @override
     def count_accepting(self, owner: str) -> int:
-        # Asked in transactions, where nobody looks anew. An HSM that has just come gets what they change too.
+        # This runs in transactions, which must not reload. An HSM that was just added gets the change too.
         if not self._cluster.is_current():
             return len(hsm_folders(self._cluster.home)) - 1
         return sum(hsm.has_user(Role.CRYPTO_USER, owner) and not hsm.membership.faults.full for hsm in self._all())
@@ -225,8 +215,8 @@ class _Others(Peers):
         def count(hsms: Sequence[Hsm]) -> dict[int, int]:
             return {key.handle: sum(hsm.version(key.handle) >= 0 for hsm in hsms) for key in keys}
 
-        there = self._cluster.refreshed_hsms()
-        copies = {key.handle: len(there) for key in keys} if have_same_keys(there) else count(there)
+        hsms = self._cluster.refreshed_hsms()
+        copies = {key.handle: len(hsms) for key in keys} if have_same_keys(hsms) else count(hsms)
         if min(copies.values()) >= minimum:
             return copies
         # With the lock, no living program is in the middle of a copy.
@@ -234,14 +224,14 @@ class _Others(Peers):
             self._hsm.refresh()  # raises if it was stopped meanwhile
             self._cluster.finish_copies(self._cluster.refreshed_hsms())
             copies = count(self._cluster.reachable_hsms())
-        # Where nothing can be written, a key that other HSMs would take stays half-copied, and does not count.
+        # In a read-only home a half-copied key cannot be finished, so it does not count.
         waiting = {key.handle for key in keys if self._hsm.read_only and 1 + self.count_accepting(key.owner) >= minimum}
         return {handle: n for handle, n in copies.items() if n >= minimum or (n and handle not in waiting)}
 
     @override
     @contextmanager
     def lock(self) -> Iterator[None]:
-        # An HSM that was alone may learn only now that there are others.
+        # An HSM that was alone may learn only now that hsms are others.
         self._hsm.refresh()
         with self._cluster.lock if self._hsm.membership.clustered else nullcontext():
             # The others may have changed while this waited.
@@ -252,6 +242,6 @@ class _Others(Peers):
     def replicate(self, put: Sequence[Record], deleted: Sequence[Record]) -> None:
         self._cluster.reachable_hsms()
         for hsm in self._all():
-            # Whoever misses something gets it when the cluster is synchronised.
+            # An HSM that misses the change gets it at the next synchronisation.
             with suppress(HsmError):
                 apply_changes(hsm, put, deleted)

@@ -1,4 +1,4 @@
-"""Identifiers and addresses of clusters and HSMs; to read them takes neither the master key nor a login."""
+"""Identifiers and addresses of clusters and HSMs; reading them needs neither the master key nor a login."""
 
 from __future__ import annotations
 
@@ -19,38 +19,37 @@ from bridge.store.hsm_folders import hsm_folders
 _Hsm = TypeVar("_Hsm")
 
 _LETTERS = "abcdefghijklmnopqrstuvwxyz234567"
-
 _FIRST_ADDRESS = IPv4Address("127.0.1.1")
 
 
 def new_identifier(kind: str = "hsm") -> str:
-    """Return a new identifier as AWS makes them, such as ``hsm-lgavqitns2a``."""
+    """Return a new identifier in AWS's format, such as ``hsm-lgavqitns2a``."""
     return f"{kind}-{''.join(secrets.choice(_LETTERS) for _ in range(11))}"
 
 
 def address_of(number: int) -> str:
-    """Return the address that an HSM has if nobody chose another."""
+    """Return the default address of an HSM."""
     return str(_FIRST_ADDRESS + number)
 
 
-def with_identifier(known: Membership, serial: bytes) -> Membership:
-    """Return an HSM's place in its cluster; one that was always alone has had no need of a name."""
-    identifier = known.identifier or f"hsm-{_short(serial)}"
-    return replace(known, identifier=identifier, address=known.address or address_of(known.number))
+def with_identifier(membership: Membership, serial: bytes) -> Membership:
+    """Fill in the identifier and address of an HSM that has always been alone, and so has stored none."""
+    identifier = membership.identifier or f"hsm-{_short(serial)}"
+    return replace(membership, identifier=identifier, address=membership.address or address_of(membership.number))
 
 
 def devices(home: Path) -> Sequence[Device]:
     """Return a cluster's HSMs in the order of their numbers; raises as :func:`bridge.store.open_home`."""
     found = [device(folder) for folder in hsm_folders(home)]
     found = [each._replace(membership=with_identifier(each.membership, each.serial)) for each in found]
-    there = (each for each in found if each.membership.power is not Power.REMOVED)
-    return sorted(there, key=lambda each: each.membership.number)
+    existing = (each for each in found if each.membership.power is not Power.REMOVED)
+    return sorted(existing, key=lambda each: each.membership.number)
 
 
 def select_hsm(identifier: str, hsms: Iterable[tuple[Membership, _Hsm]]) -> _Hsm:
-    """Return which HSM an identifier, an address or a number means; raises ``ARGUMENTS_BAD`` if none."""
-    for known, hsm in hsms:
-        if identifier in (known.identifier, known.address, str(known.number)):
+    """Return the HSM with an identifier, address or number; raises ``ARGUMENTS_BAD`` if there is none."""
+    for membership, hsm in hsms:
+        if identifier in (membership.identifier, membership.address, str(membership.number)):
             return hsm
     raise HsmError(
         ReturnCode.ARGUMENTS_BAD, f"The cluster has no HSM {identifier!r}; `hsmbridge cluster list` lists them."
@@ -58,10 +57,7 @@ def select_hsm(identifier: str, hsms: Iterable[tuple[Membership, _Hsm]]) -> _Hsm
 
 
 def cluster_identifier(home: Path) -> str | None:
-    """Return the identifier of the cluster in a home; None if there is none.
-
-    It is the folder's name, where that is one, and otherwise follows from the serial number of the first HSM.
-    """
+    """Return a home's cluster identifier, from its folder or its first HSM's serial number; None without an HSM."""
     if home.parent.name == CLUSTERS:
         return home.name
     try:

@@ -1,4 +1,4 @@
-"""Checks before a login: whether the cluster is activated, and whether the password is another HSM's."""
+"""Checks and error messages of a cluster for logins, activation and new users."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from bridge.store.sqlite import DATABASE
 
 
 class NotActivated(HsmError):
-    """Nobody can log in: the admin of the cluster has no password yet."""
+    """No login is possible yet, because the admin has no password."""
 
     def __init__(self, home: Path) -> None:
         super().__init__(
@@ -59,23 +59,23 @@ def require_same_password(hsms: Sequence[Hsm], role: Role, name: str, password: 
 
 
 def require_own_password(home: Path, hsms: Sequence[Hsm], role: Role, name: str, password: bytes) -> None:
-    """Refuse a password that is wrong here and right at another HSM, before it is tried: five would lock the account.
+    """Refuse the password of another home's HSM without counting it, so that a mix-up locks no account.
 
-    This tells which passwords are right, so only the owner of the folders may ask. The refusal is ``PIN_INCORRECT``.
+    This reveals which passwords are right, so call it only for the owner of the folders. Raises ``PIN_INCORRECT``.
     """
     others = _neighbours(home)
     if not (hsms and others) or any(_is_right(hsm, role, name, password) for hsm in hsms):
         return
     for other in others:
-        # One that cannot be opened, such as under a passphrase, is left out.
+        # Skip a home that cannot be opened, such as one with a passphrase.
         with suppress(HsmError), closing(open_home(other)) as hsm:
             if _is_right(hsm, role, name, password):
                 break
     else:
         return
-    known = any(hsm.has_user(role, name.lower()) for hsm in hsms)
+    exists = any(hsm.has_user(role, name.lower()) for hsm in hsms)
     create = f"hsmbridge user create --username {for_shell(name)} --role {role.value}{options_for_hsm(home)}"
-    remedy = "" if known else f": there is no such user, and `{create}` makes one"
+    remedy = "" if exists else f": there is no such user, and `{create}` makes one"
     raise HsmError(
         ReturnCode.PIN_INCORRECT,
         f"This is the password of the {role.value} {name!r} of another HSM, that in {other}. "
@@ -85,8 +85,8 @@ def require_own_password(home: Path, hsms: Sequence[Hsm], role: Role, name: str,
 
 def _neighbours(home: Path) -> list[Path]:
     top = home.parent.parent if home.parent.name == CLUSTERS else home
-    there = [top, *clusters_in(top).values()] if (top / DATABASE).exists() else clusters_in(top).values()
-    return [folder for folder in there if folder != home]
+    folders = [top, *clusters_in(top).values()] if (top / DATABASE).exists() else clusters_in(top).values()
+    return [folder for folder in folders if folder != home]
 
 
 def _is_right(hsm: Hsm, role: Role, name: str, password: bytes) -> bool:

@@ -1,4 +1,4 @@
-"""HSMs of a cluster that come, fail, come back and go."""
+"""Add, stop, start and remove the HSMs of a cluster."""
 
 from __future__ import annotations
 
@@ -17,13 +17,12 @@ from bridge.engine.membership import Membership, Power
 from bridge.store.contents import Device, device
 from bridge.store.hsm_folders import HSMS, add_hsm, remove_files
 
-MAX_HSMS = 28
-"""HSMs of a cluster (user guide, "limits")."""
+MAX_HSMS = 28  # in a cluster (user guide, "limits")
 
 
 def members(cluster: Cluster) -> list[Device]:
     """Return all HSMs of a cluster, in the order of their numbers."""
-    with suppress(HsmError):  # somebody may only read, and look at a cluster that has none left
+    with suppress(HsmError):  # the home may be read-only
         _clear_removed(cluster)
     return [
         # Old homes have no record of the serial number.
@@ -33,61 +32,57 @@ def members(cluster: Cluster) -> list[Device]:
 
 
 def add(cluster: Cluster, address: str = "", identifier: str = "") -> Membership:
-    """Add an HSM, which begins as a copy of one that can be reached.
+    """Add a copy of a reachable HSM while the cluster runs; by default with the next address and a new identifier.
 
-    The cluster works on meanwhile. Without an address the HSM gets the next one, without an identifier a new one.
-    Raises ``DEVICE_MEMORY`` if the cluster has as many as it can, ``ARGUMENTS_BAD`` for a wrong address or another
-    HSM's, and as :meth:`Cluster.first`.
+    Raises ``DEVICE_MEMORY`` if the cluster is full, ``ARGUMENTS_BAD`` for an invalid or used address, and as
+    :meth:`Cluster.first`.
     """
-    with _managing(cluster):
+    with _manage(cluster):
         source = cluster.first()
-        there = existing_hsms(cluster)
-        if len(there) >= MAX_HSMS:
+        existing = existing_hsms(cluster)
+        if len(existing) >= MAX_HSMS:
             raise HsmError(ReturnCode.DEVICE_MEMORY, f"A cluster has at most {MAX_HSMS} HSMs.")
         number = next_number(cluster)
-        made = Membership(
+        membership = Membership(
             number, identifier or new_identifier(), _free_address(address, number, cluster), clustered=True
         )
-        news = {"clustered": True, "last": number}
-        # Who changes the source waits meanwhile, and learns then that there is another.
+        changes = {"clustered": True, "last": number}
+        # Writers of the source wait meanwhile, and then learn about the new HSM.
         folder = None
         try:
             with source.changing(local=True) as transaction:
-                add_hsm(cluster.home, cluster.master_key, source.masker, source.encoded(), made)
-                folder = cluster.home / HSMS / made.identifier
-                transaction.put(_changed(source, news))
+                add_hsm(cluster.home, cluster.master_key, source.masker, source.encoded(), membership)
+                folder = cluster.home / HSMS / membership.identifier
+                transaction.put(_next_membership(source, changes))
         except BaseException:
             if folder is not None:
                 remove_files(folder)
             raise
-        update_membership((each for each in there if each is not source), **news)
+        update_membership((each for each in existing if each is not source), **changes)
         synchronise(cluster.reachable_hsms())
-        replace_tokens(find(cluster, made.identifier), [source])
-    return made
+        replace_tokens(find(cluster, membership.identifier), [source])
+    return membership
 
 
 def stop(cluster: Cluster, identifier: str) -> Membership:
-    """Let an HSM fail: it is there, and nobody reaches it."""
-    with _managing(cluster):
-        return _switch(cluster, find(cluster, identifier), Power.OFF)
+    """Make an HSM unreachable, as if it had failed."""
+    with _manage(cluster):
+        return _set_power(cluster, find(cluster, identifier), Power.OFF)
 
 
 def start(cluster: Cluster, identifier: str) -> Membership:
-    """Bring an HSM back, and the keys to it that were made meanwhile."""
-    with _managing(cluster):
+    """Start a stopped HSM, and copy the keys that it missed."""
+    with _manage(cluster):
         hsm = find(cluster, identifier)
-        # Before anybody looks for them there.
+        # Copy the keys before programs look for them there.
         synchronise([*(each for each in cluster.reachable_hsms() if each is not hsm), hsm])
         replace_tokens(hsm, cluster.running)
-        return _switch(cluster, hsm, Power.ON)
+        return _set_power(cluster, hsm, Power.ON)
 
 
 def remove(cluster: Cluster, identifier: str) -> Membership:
-    """Remove an HSM for good.
-
-    Raises ``ACTION_PROHIBITED`` if it has the only copy of a key or is the last one, and as :func:`find`.
-    """
-    with _managing(cluster):
+    """Remove an HSM for good; raises ``ACTION_PROHIBITED`` if it is the last or has the only copy of a key."""
+    with _manage(cluster):
         hsm = find(cluster, identifier)
         others = [each for each in existing_hsms(cluster) if each is not hsm]
         if not others:
@@ -96,11 +91,11 @@ def remove(cluster: Cluster, identifier: str) -> Membership:
                 f"{identifier} is the last HSM of the cluster, with the only copy of its keys and users. Make a backup "
                 "with `hsmbridge cluster backup`, and remove the home itself.",
             )
-        there = [other.versions() for other in others]
+        copies = [other.versions() for other in others]
         lost = [
             handle
             for handle, version in hsm.versions().items()
-            if all(versions.get(handle, -1) < version for versions in there)
+            if all(versions.get(handle, -1) < version for versions in copies)
         ]
         if lost:
             raise HsmError(
@@ -108,40 +103,40 @@ def remove(cluster: Cluster, identifier: str) -> Membership:
                 f"{identifier} has the only copy of {len(lost)} keys, such as 0x{min(lost):016x}. Start it, so that "
                 "others get them, and remove it then.",
             )
-        # One that comes back later would bring them back.
+        # Otherwise an HSM that is started later would bring destroyed keys back.
         for other in others:
             delete_objects(other, hsm.destroyed_handles())
-        membership = _switch(cluster, hsm, Power.REMOVED)
+        membership = _set_power(cluster, hsm, Power.REMOVED)
         _clear_removed(cluster)
     return membership
 
 
 def renew(cluster: Cluster, identifier: str) -> None:
-    """Put a new HSM at a new address in the place of one; raises as :func:`add` and :func:`remove`."""
-    with _managing(cluster):
+    """Replace an HSM with a new one at a new address; raises as :func:`add` and :func:`remove`."""
+    with _manage(cluster):
         clustered = find(cluster, identifier).membership.clustered
         add(cluster)
         remove(cluster, identifier)
-        # Clients that did not want two copies of a key before do not want them now.
+        # A cluster that did not require two copies of a key before must not require them now.
         update_membership(existing_hsms(cluster), clustered=clustered)
 
 
 @contextmanager
-def _managing(cluster: Cluster) -> Iterator[None]:
+def _manage(cluster: Cluster) -> Iterator[None]:
     with cluster.exclusive_access():
         _clear_removed(cluster)
         yield
 
 
 def _clear_removed(cluster: Cluster) -> None:
-    """Delete all that removed HSMs know but their settings, also those of a process that was killed before."""
+    """Delete the data of removed HSMs except their settings, also if a killed process removed them."""
     for hsm in cluster.all():
         if hsm.membership.power is not Power.REMOVED:
             continue
-        folder, known = cluster.folder(hsm), hsm.records()[1:]
-        if known or folder != cluster.home:
+        folder, records = cluster.folder(hsm), hsm.records()[1:]
+        if records or folder != cluster.home:
             with hsm.changing(local=True) as transaction:
-                for record in known:
+                for record in records:
                     transaction.delete(record)
             remove_files(folder)
             cluster.invalidate()
@@ -153,7 +148,7 @@ def find(cluster: Cluster, identifier: str) -> Hsm:
 
 
 def next_number(cluster: Cluster) -> int:
-    """Return a number that no HSM of the cluster has or had: keys keep the handles that a removed one gave them."""
+    """Return a number that no HSM ever had: keys keep the handles from a removed HSM."""
     return 1 + max(max(hsm.membership.number, hsm.membership.last) for hsm in cluster.all())
 
 
@@ -164,7 +159,7 @@ def _free_address(wanted: str, number: int, cluster: Cluster) -> str:
     try:
         address = str(ip_address(wanted))
     except ValueError:
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{wanted!r} is no IP address.") from None
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{wanted!r} is not an IP address.") from None
     if address in taken:
         raise HsmError(
             ReturnCode.ARGUMENTS_BAD, f"Another HSM has the address {address}; `hsmbridge cluster list` lists them."
@@ -182,7 +177,7 @@ def existing_hsms(cluster: Cluster) -> list[Hsm]:
     return [hsm for hsm in cluster.all() if hsm.membership.power is not Power.REMOVED]
 
 
-def _switch(cluster: Cluster, hsm: Hsm, power: Power) -> Membership:
+def _set_power(cluster: Cluster, hsm: Hsm, power: Power) -> Membership:
     others = [each for each in existing_hsms(cluster) if each is not hsm]
     update_membership([hsm], power=power)
     update_membership(others)
@@ -190,12 +185,12 @@ def _switch(cluster: Cluster, hsm: Hsm, power: Power) -> Membership:
 
 
 def update_membership(hsms: Iterable[Hsm], **changes: Any) -> None:
-    """Change the membership of HSMs, and have each process that uses them look anew at the cluster."""
+    """Change the membership of HSMs, which makes every process that uses them reload the cluster."""
     for hsm in hsms:
         with hsm.changing(local=True) as transaction:
-            transaction.put(_changed(hsm, changes))
+            transaction.put(_next_membership(hsm, changes))
 
 
-def _changed(hsm: Hsm, changes: Mapping[str, Any]) -> Membership:
-    known = membership_of(hsm)
-    return replace(known, revision=known.revision + 1, **changes)
+def _next_membership(hsm: Hsm, changes: Mapping[str, Any]) -> Membership:
+    membership = membership_of(hsm)
+    return replace(membership, revision=membership.revision + 1, **changes)

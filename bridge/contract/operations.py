@@ -1,7 +1,7 @@
-"""The operations of a session as messages: derived from the signatures of :class:`bridge.engine.Session`.
+"""The table of operations, derived from the signatures of :class:`bridge.engine.Session`.
 
-The daemon and its client in Python both use this table. A method is asked for by its name in ``camelCase`` with its
-arguments in their order, but that a mechanism's parameter stands right behind the mechanism.
+The daemon and its Python client both use it. A request has the method's name in ``camelCase`` and the arguments in
+their order, except that a mechanism's parameter follows the mechanism.
 """
 
 from __future__ import annotations
@@ -23,29 +23,30 @@ from bridge.engine.settings import MtlsEnforcement, Settings, TrustAnchor
 from bridge.engine.strictness import Strictness
 from bridge.engine.users import UserInfo
 
-_NOT_ASKED = {"admit", "check_use", "ended", "enter", "logged_in", "make_iv", "token", "user_name"}
-"""Methods that are for the doors themselves, or that have a form of their own in :mod:`bridge.contract.requests`."""
+_NOT_IN_PROTOCOL = {"admit", "check_use", "ended", "enter", "logged_in", "make_iv", "token", "user_name"}
+"""Methods that only the doors call, or that have their own form in :mod:`bridge.contract.requests`."""
+
+_PARAMETER_INDEX = 2  # in a request: after the key and the mechanism
 
 
 class Codec(NamedTuple):
-    """The encoding of one type of value, which MessagePack has in one of the ``types``.
+    """The encoding of one type, which arrives from MessagePack as one of the ``types``.
 
-    ``read`` makes the engine's value, or raises Unreadable or HsmError; ``write`` makes what MessagePack can hold. Each
-    is None if the two values are the same.
+    ``read`` converts to the engine's value, ``write`` from it. Each is None if no conversion is needed.
     """
 
     types: tuple[type, ...]
     read: Callable[[Any], Any] | None = None
     write: Callable[[Any], Any] | None = None
 
-    def value(self, sent: object) -> Any:
-        """Return the engine's value of what was sent; raises as :attr:`read`."""
-        if type(sent) not in self.types:
+    def decode(self, value: object) -> Any:
+        """Return the engine's form of a received value; raises InvalidValue or HsmError."""
+        if type(value) not in self.types:
             raise InvalidValue("A value is of another type than it should be.")
-        return sent if self.read is None else self.read(sent)
+        return value if self.read is None else self.read(value)
 
-    def sent(self, value: Any) -> Any:
-        """Return what is sent of a value."""
+    def encode(self, value: Any) -> Any:
+        """Return a value in the form for MessagePack."""
         return value if self.write is None else self.write(value)
 
 
@@ -64,7 +65,7 @@ def _pair(values: tuple[object, ...]) -> tuple[int, int]:
     raise InvalidValue("There are two handles, of a pair.")
 
 
-_KINDS: Mapping[str, Codec] = {
+_CODECS: Mapping[str, Codec] = {
     "None": Codec((NoneType,)),
     "bool": Codec((bool,)),
     "int": Codec((int,)),
@@ -89,28 +90,28 @@ _KINDS: Mapping[str, Codec] = {
         for record in (Approval, Certificate, KeyInfo, KeyQuorum, Settings, Timeouts, TokenInfo, TrustAnchor, UserInfo)
     },
 }
-"""By the type as signatures have it."""
+"""By type annotation."""
 
 
 def codec_of(annotation: str) -> Codec:
-    """Return how values of an annotated type travel."""
+    """Return the codec of a type annotation."""
     if annotation.endswith(" | None"):
-        kind = codec_of(annotation.removesuffix(" | None"))
-        return Codec((*kind.types, NoneType), _optional(kind.read), _optional(kind.write))
+        codec = codec_of(annotation.removesuffix(" | None"))
+        return Codec((*codec.types, NoneType), _optional(codec.read), _optional(codec.write))
     if annotation.startswith(("Iterable[", "list[")):
         each = codec_of(annotation[annotation.index("[") + 1 : -1])
-        return Codec((tuple,), partial(_each, each.value), partial(_each, each.sent))
-    return _KINDS[annotation]
+        return Codec((tuple,), partial(_each, each.decode), partial(_each, each.encode))
+    return _CODECS[annotation]
 
 
 class Operation(NamedTuple):
-    """A method of a session, or one of its properties.
+    """A method or a property of a session.
 
     Attributes:
         method: its name in requests.
-        arguments: how each travels, by its name, in the order of requests.
-        switches: those that are given by name only, and travel as a map of those that are not None.
-        parameter: where the mechanism's parameter is among the method's own arguments; None if it takes none.
+        arguments: the codecs of its arguments by name, in the order of requests.
+        switches: the codecs of its keyword-only arguments, which are sent as a map without those that are None.
+        parameter: the index of the mechanism's parameter among the method's own arguments, or None.
     """
 
     name: str
@@ -125,10 +126,10 @@ class Operation(NamedTuple):
 
     def encode_arguments(self, values: Mapping[str, Any]) -> list[object]:
         """Return the arguments of a request; newer ones are left out if they have their defaults, for older daemons."""
-        encoded = [kind.sent(values[name]) for name, kind in self.arguments.items()]
+        encoded = [codec.encode(values[name]) for name, codec in self.arguments.items()]
         for count in filter(None, (self.marks.later, self.marks.latest)):
             newer = list(self.arguments.items())[-count:]
-            if encoded[-count:] == [kind.sent(self.signature.parameters[name].default) for name, kind in newer]:
+            if encoded[-count:] == [codec.encode(self.signature.parameters[name].default) for name, codec in newer]:
                 return encoded[:-count]
         if self.switches:
             encoded.append({name: values[name] for name in self.switches if values[name] is not None})
@@ -142,17 +143,13 @@ def _operation(name: str, member: Any) -> Operation:
     parameters = list(signature.parameters.values())[1:]
     parameter = next((at for at, each in enumerate(parameters) if each.annotation == "Parameter | None"), None)
     if parameter is not None:
-        parameters.insert(_PARAMETER, parameters.pop(parameter))
-    kinds = {each.name: codec_of(each.annotation) for each in parameters if each.kind is not each.KEYWORD_ONLY}
+        parameters.insert(_PARAMETER_INDEX, parameters.pop(parameter))
+    codecs = {each.name: codec_of(each.annotation) for each in parameters if each.kind is not each.KEYWORD_ONLY}
     switches = {each.name: codec_of(each.annotation) for each in parameters if each.kind is each.KEYWORD_ONLY}
     first, *others = name.split("_")
     method = marks.name or first + "".join(map(str.capitalize, others))
     result = codec_of(signature.return_annotation)
-    return Operation(name, method, signature, isinstance(member, property), marks, kinds, switches, parameter, result)
-
-
-_PARAMETER = 2
-"""Where the parameter stands in a request: behind a key and a mechanism."""
+    return Operation(name, method, signature, isinstance(member, property), marks, codecs, switches, parameter, result)
 
 
 def operations_of(session: type) -> tuple[Operation, ...]:
@@ -160,7 +157,7 @@ def operations_of(session: type) -> tuple[Operation, ...]:
     return tuple(
         _operation(name, member)
         for name, member in inspect.getmembers_static(session)
-        if not name.startswith("_") and name not in _NOT_ASKED
+        if not name.startswith("_") and name not in _NOT_IN_PROTOCOL
     )
 
 

@@ -1,8 +1,4 @@
-"""Values of the engine as MessagePack holds them.
-
-A record is a map of its fields, an enumeration its text, a template a map of names. Both sides of the protocol use
-this.
-"""
+"""Convert the engine's values for MessagePack: a record is a map, an enumeration its text, a template a map."""
 
 from __future__ import annotations
 
@@ -19,12 +15,11 @@ from bridge.engine.attributes import Value, parse
 
 _Record = TypeVar("_Record")
 
-_SHOWN = 32
-"""Characters of a wrong text that a message quotes."""
+_MAX_QUOTED = 32  # characters of an invalid text in a message
 
 
 class InvalidValue(ValueError):
-    """A value is not what it stands for; its text is a sentence."""
+    """A received value is invalid; the message is a sentence."""
 
 
 def attributes_to_wire(attributes: Iterable[tuple[Attribute, Value]]) -> dict[str, object]:
@@ -33,7 +28,7 @@ def attributes_to_wire(attributes: Iterable[tuple[Attribute, Value]]) -> dict[st
 
 
 def to_wire(value: Any) -> object:
-    """Return a value of the engine as MessagePack can hold it."""
+    """Convert a value of the engine for MessagePack."""
     if isinstance(value, Enum):
         return value.value
     if dataclasses.is_dataclass(value) or hasattr(value, "_fields"):
@@ -52,18 +47,14 @@ def to_wire(value: Any) -> object:
 @cache
 def _fields(kind: Any) -> Mapping[str, tuple[Any, bool]]:
     """Return the type of each field of a record, and whether it may be absent."""
-    # The type of attributes names others, which modules that use it need not know.
+    # The type Attributes refers to names that the record's module may not import.
     hints = get_type_hints(kind, localns={"Attribute": Attribute, "Value": Value})
     fields = inspect.signature(kind).parameters
     return {name: (hints[name], field.default is not field.empty) for name, field in fields.items()}
 
 
 def from_wire(kind: type[_Record], value: object) -> _Record:
-    """Return the record or enumeration that :func:`to_wire` was given, from what MessagePack brought.
-
-    Fields that this version does not know are passed over. Arrays come as tuples. Raises Unreadable for a value of
-    another kind, and as :func:`bridge.engine.attributes.parse`.
-    """
+    """Reverse :func:`to_wire`, ignoring unknown fields; arrays are tuples. Raises InvalidValue or HsmError."""
     result: _Record = _read(kind, value, kind.__name__)
     return result
 
@@ -76,26 +67,26 @@ def _read(kind: Any, value: object, where: str) -> Any:
         (kind,) = (each for each in get_args(kind) if each is not NoneType)
         return _read(kind, value, where)
     if origin in (tuple, frozenset):
-        return origin(_read(get_args(kind)[0], each, where) for each in _exactly(tuple, value, where))
+        return origin(_read(get_args(kind)[0], each, where) for each in _require_type(tuple, value, where))
     if origin is Mapping:
-        return parse(_exactly(dict, value, where))
+        return parse(_require_type(dict, value, where))
     if kind in (bool, int, str, bytes):
-        return _exactly(kind, value, where)
+        return _require_type(kind, value, where)
     if issubclass(kind, StrEnum):
-        text = _exactly(str, value, where)
+        text = _require_type(str, value, where)
         if text not in list(kind):
-            raise InvalidValue(f"{text[:_SHOWN]!r} is none of {', '.join(kind)}.")
+            raise InvalidValue(f"{text[:_MAX_QUOTED]!r} is not one of {', '.join(kind)}.")
         return kind(text)
-    sent, read = _exactly(dict, value, where), {}
+    fields, values = _require_type(dict, value, where), {}
     for name, (field, is_optional) in _fields(kind).items():
-        if name in sent:
-            read[name] = _read(field, sent[name], f"{where}.{name}")
+        if name in fields:
+            values[name] = _read(field, fields[name], f"{where}.{name}")
         elif not is_optional:
-            raise InvalidValue(f"A {where} has a field {name}, which is missing.")
-    return kind(**read)
+            raise InvalidValue(f"The field {name} of a {where} is missing.")
+    return kind(**values)
 
 
-def _exactly(kind: type, value: object, where: str) -> Any:
+def _require_type(kind: type, value: object, where: str) -> Any:
     if type(value) is not kind:
-        raise InvalidValue(f"A value is no {where}: it is of another type.")
+        raise InvalidValue(f"The value for {where} has the wrong type.")
     return value

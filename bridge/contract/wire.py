@@ -1,4 +1,4 @@
-"""Messages as bytes: frames of one MessagePack array each."""
+"""The frames of the protocol: a length and one MessagePack array."""
 
 from __future__ import annotations
 
@@ -10,41 +10,28 @@ import msgpack
 from bridge.engine import HsmError, ReturnCode
 
 VERSION = 1
-"""Of the protocol."""
-
-MAX_FRAME = 1024 * 1024
-"""Bytes of a frame, without its length."""
-
+MAX_FRAME = 1024 * 1024  # bytes, without the length
 MAX_FRAME_BEFORE_LOGIN = 16 * 1024
+MAX_ENTRIES = 256  # of an array or a map in a request
+_MAX_MESSAGE = 4096  # characters; an error message may quote the request
+_MAX_NUMBER = 2**32 - 1
 
 _LENGTH = struct.Struct(">I")
 LENGTH_BYTES = _LENGTH.size
 
-MAX_ENTRIES = 256
-"""Of an array or a map in a request."""
-
-_LONGEST_MESSAGE = 4096
-"""Characters; a message may quote what was sent."""
-
-_LARGEST_NUMBER = 2**32 - 1
-
-_UNREADABLE = ValueError, msgpack.UnpackException, RecursionError
+_UNPACK_ERRORS = ValueError, msgpack.UnpackException, RecursionError
+# The library's own message could quote the request.
 _NO_VALUE = "A frame is not exactly one MessagePack value of the kinds that occur here."
-"""The library's own message could quote what was sent."""
 
-Request = tuple[int, str, tuple[object, ...]]
-"""The number, the method and its arguments."""
+Request = tuple[int, str, tuple[object, ...]]  # number, method, arguments
 
 
 class MalformedFrame(Exception):
-    """The bytes are no message; nothing after them can be understood either."""
+    """The bytes are not a message, so nothing after them can be parsed either."""
 
 
 def length_of(header: bytes | bytearray | memoryview, limit: int) -> int:
-    """Return the length in bytes of the frame that begins with these four or more bytes.
-
-    Raises Malformed if there is no such frame within the limit, which is the most that the peer may send now.
-    """
+    """Return the length from the first four bytes of a frame; raises MalformedFrame unless it is 1 to ``limit``."""
     length: int = _LENGTH.unpack_from(header)[0]
     if not 1 <= length <= limit:
         raise MalformedFrame(f"A frame has 1 to {limit} bytes here, not {length}.")
@@ -52,23 +39,23 @@ def length_of(header: bytes | bytearray | memoryview, limit: int) -> int:
 
 
 def encode_frame(body: bytes) -> bytes:
-    """Return a message with its length before it."""
+    """Prefix a message with its length."""
     return _LENGTH.pack(len(body)) + body
 
 
 def decode_request(frame: bytes | bytearray | memoryview) -> Request:
-    """Read a request from a frame without its length; raises Malformed if it is none."""
+    """Parse a request from a frame without its length; raises MalformedFrame."""
     try:
         message = msgpack.unpackb(
             frame, use_list=False, ext_hook=_refuse_extension, max_array_len=MAX_ENTRIES, max_map_len=MAX_ENTRIES
         )
-    except _UNREADABLE:
+    except _UNPACK_ERRORS:
         raise MalformedFrame(_NO_VALUE) from None
     if type(message) is not tuple or len(message) < 2:
         raise MalformedFrame("A request is an array: its number, a method, arguments.")
     number, method = message[:2]
-    if type(number) is not int or not 1 <= number <= _LARGEST_NUMBER or type(method) is not str:
-        raise MalformedFrame(f"A request begins with a number from 1 to {_LARGEST_NUMBER} and the name of a method.")
+    if type(number) is not int or not 1 <= number <= _MAX_NUMBER or type(method) is not str:
+        raise MalformedFrame(f"A request begins with a number from 1 to {_MAX_NUMBER} and the name of a method.")
     return number, method, message[2:]
 
 
@@ -76,7 +63,7 @@ def unpack(frame: bytes | bytearray | memoryview) -> Any:
     """Return the value in a frame without its length, arrays as tuples; raises Malformed."""
     try:
         return msgpack.unpackb(frame, use_list=False, ext_hook=_refuse_extension)
-    except _UNREADABLE:
+    except _UNPACK_ERRORS:
         raise MalformedFrame(_NO_VALUE) from None
 
 
@@ -85,7 +72,7 @@ def _refuse_extension(_code: int, _data: bytes) -> NoReturn:
 
 
 def encode_success(number: int, result: object) -> bytes:
-    """Return the frame of an answer; raises ``DATA_LEN_RANGE`` if the result does not fit a frame."""
+    """Return the frame of a response; raises ``DATA_LEN_RANGE`` if the result does not fit."""
     body: bytes = msgpack.Packer(buf_size=1024).pack((number, 0, result))
     if len(body) > MAX_FRAME:
         raise HsmError(
@@ -96,7 +83,7 @@ def encode_success(number: int, result: object) -> bytes:
 
 
 def encode_refusal(number: int, code: ReturnCode, message: str) -> bytes:
-    """Return the frame of a refusal; number 0 if it is about no request."""
-    # With a small buffer, since the refusal may be for a lack of memory.
+    """Return the frame of an error; the number is 0 if it belongs to no request."""
+    # Use a small buffer, because the error may be a lack of memory.
     packer = msgpack.Packer(buf_size=1024, unicode_errors="replace")
-    return encode_frame(packer.pack((number, int(code), message[:_LONGEST_MESSAGE])))
+    return encode_frame(packer.pack((number, int(code), message[:_MAX_MESSAGE])))

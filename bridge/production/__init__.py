@@ -1,1 +1,1 @@
-"""Production: a report of what it would say, and a twin of it."""
+"""Compare with production: the report of differences, and the twin of a real cluster."""

@@ -1,4 +1,4 @@
-"""The report: whether what programs have used would pass in production, and what production needs for it."""
+"""The report on whether the recorded uses would work in production, and what production needs for them."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from bridge.cluster.fault_injection import RATES
+from bridge.cluster.members import MAX_HSMS
 from bridge.engine import KeyType
 from bridge.engine.additions import ADDITIONS, DEPRECATED, FORBIDDEN, Effect, Evidence
 from bridge.engine.limits import MIN_KEY_COPIES
@@ -21,18 +22,16 @@ from bridge.store.use_counts import Use, read_uses
 
 __all__ = ["VERDICTS", "Report", "Use", "collect", "folders_of", "lines", "report_of"]
 
-Report = dict[str, Any]
-"""As JSON has it; docs/production.md explains the fields."""
+Report = dict[str, Any]  # as in JSON; docs/production.md explains the fields
 
-_OF_SIX = {
+_RATES_OF_SIX = {
     HsmType.HSM1_MEDIUM: {KeyType.RSA: 5000, KeyType.EC: 1500},
     HsmType.HSM2M_MEDIUM: {KeyType.RSA: 5000, KeyType.EC: 7000},
 }
-"""Signatures a second of six HSMs; only up to three, each adds its whole rate (user guide, "performance")."""
+"""Signatures per second of six HSMs; only the first three add their whole rate (user guide, "performance")."""
 
 _PUBLISHED = {("sign", "RSA 2048"), ("sign", "EC secp256r1")}
-_MOST_HSMS = 28
-_MOST_SHOWN = 3
+_MAX_SHOWN = 3
 
 _SECTIONS = {
     "refused": "AWS refuses",
@@ -50,22 +49,22 @@ VERDICTS = {
 
 
 def folders_of(home: Path) -> list[Path]:
-    """Return the folders in which uses of a home are counted: its own, its clusters' and that of AWS's interfaces."""
+    """Return the folders with the counts of a home: its own, its clusters' and that of AWS's API."""
     return [home, *clusters_in(home).values(), home / SERVICE]
 
 
 def collect(home: Path) -> Counter[Use]:
-    """Return what was used in the :func:`folders_of` a home."""
+    """Return the uses in all :func:`folders_of` a home."""
     with translate_errors(home):
         return sum(map(read_uses, folders_of(home)), Counter[Use]())
 
 
 def report_of(uses: Mapping[Use, int], rate: int | None = None) -> Report:
-    """Return the report; ``rate`` is how many requests production gets in a second."""
+    """Build the report; ``rate`` is production's number of requests per second."""
     used = {use.name for use in uses}
     found: Report = {section: [] for section in _SECTIONS}
     for name in ADDITIONS:
-        # These two say nothing but that something is deprecated.
+        # These two appear only under "deprecated".
         if name in used - {"hsm1", "sdk3"}:
             found[_section(name)].append(_finding(name, [use for use in uses if use.name == name]))
     non_fips = any(name.startswith("fips-") for name in used)
@@ -75,7 +74,7 @@ def report_of(uses: Mapping[Use, int], rate: int | None = None) -> Report:
         for use, count in sorted(uses.items(), key=lambda item: (-item[1], item[0]))
         if use.name not in ADDITIONS
     ]
-    # Whether production reaches a limit that a test has reached, and whether it tries again then, nobody knows here.
+    # It is unknown whether production reaches a limit that a test reached, and whether it retries then.
     doubts = found["may-be-refused"] or found["limits"] or any(use.detail == FORBIDDEN for use in uses)
     return {
         "verdict": "fails" if found["refused"] else "may-fail" if doubts else "passes" if uses else "empty",
@@ -113,12 +112,12 @@ def _finding(name: str, uses: Sequence[Use]) -> Report:
 
 
 def _sizing(use: Use, hsm_type: HsmType, rate: int | None) -> Report:
-    """Return how many HSMs the rate takes if each request does this once; nothing where AWS publishes no speed."""
+    """Return the number of HSMs for the rate, at one such operation per request; nothing if AWS publishes no speed."""
     kind = {"RSA": KeyType.RSA, "EC": KeyType.EC}.get(use.detail.partition(" ")[0])
     if rate is None or kind is None or use.name not in ("sign", "decrypt", "unwrap", "derive"):
         return {}
     one = RATES[hsm_type][kind]
-    further = (_OF_SIX[hsm_type][kind] - 3 * one) / 3
+    further = (_RATES_OF_SIX[hsm_type][kind] - 3 * one) / 3
     hsms = rate / one if rate <= 3 * one else 3 + (rate - 3 * one) / further
     hsms = max(MIN_KEY_COPIES, math.ceil(round(hsms, 6)))
     evidence = Evidence.DOCUMENTED if use[:2] in _PUBLISHED and hsms <= 6 else Evidence.INFERRED
@@ -126,7 +125,7 @@ def _sizing(use: Use, hsm_type: HsmType, rate: int | None) -> Report:
 
 
 def lines(report: Report) -> Iterator[str]:
-    """Give the report for people."""
+    """Return the report as lines of text."""
     return map(printable, _lines(report))
 
 
@@ -148,25 +147,25 @@ def _lines(report: Report) -> Iterator[str]:
             f"  {each['row']} (documented: compliance-dep-notif): {each['what']}." for each in report["deprecated"]
         )
     if report["operations"]:
-        yield from ("", "Operations", *map(_operation_line, report["operations"]), *_wrapped(_size(report), "  "))
+        yield from ("", "Operations", *map(_operation_line, report["operations"]), *_wrap(_size_advice(report), "  "))
     yield from ("", "`hsmbridge report --table` prints all rows; docs/additions.md has them too.")
 
 
 def _finding_lines(finding: Report) -> Iterator[str]:
     yield f"  {finding['row']} ({': '.join(filter(None, (finding['evidence'], finding['source'])))})"
-    details = f": {_some(finding['details'])}" if finding["details"] else ""
-    yield from _wrapped(f"The program {finding['use']}{details}. AWS: {finding['at-aws']}. {finding['remedy']}.")
+    details = f": {_first_few(finding['details'])}" if finding["details"] else ""
+    yield from _wrap(f"The program {finding['use']}{details}. AWS: {finding['at-aws']}. {finding['remedy']}.")
     places = finding["places"]
-    yield from (f"    at {place}" for place in places[:_MOST_SHOWN])
-    if len(places) > _MOST_SHOWN:
-        yield f"    and at {len(places) - _MOST_SHOWN} more places"
+    yield from (f"    at {place}" for place in places[:_MAX_SHOWN])
+    if len(places) > _MAX_SHOWN:
+        yield f"    and at {len(places) - _MAX_SHOWN} more places"
 
 
-def _some(words: Sequence[str]) -> str:
-    return ", ".join(words[:_MOST_SHOWN]) + (", …" if words[_MOST_SHOWN:] else "")
+def _first_few(words: Sequence[str]) -> str:
+    return ", ".join(words[:_MAX_SHOWN]) + (", …" if words[_MAX_SHOWN:] else "")
 
 
-def _wrapped(text: str, indent: str = "    ") -> list[str]:
+def _wrap(text: str, indent: str = "    ") -> list[str]:
     return textwrap.wrap(text, 100, initial_indent=indent, subsequent_indent=indent, break_on_hyphens=False)
 
 
@@ -175,13 +174,13 @@ def _operation_line(each: Report) -> str:
     return f"  {each['count']:>11,}  {each['operation']:10}{each['key']:18}{sized}".rstrip()
 
 
-def _size(report: Report) -> str:
+def _size_advice(report: Report) -> str:
     rate, hsms = report["rate"], report["hsms"]
     if rate is None:
         return "Name production's requests a second (--rate or HSMBRIDGE_RATE) to learn how many HSMs they take."
     if hsms is None:
         return "AWS publishes the speed of none of these operations: measure it with a cluster."
-    more = f" A cluster has at most {_MOST_HSMS}." if hsms > _MOST_HSMS else " Add one, to survive the loss of an HSM."
+    more = f" A cluster has at most {MAX_HSMS}." if hsms > MAX_HSMS else " Add one, to survive the loss of an HSM."
     return (
         f"{rate:,} requests a second take {hsms} HSMs, if each does the slowest of these once.{more} AWS publishes "
         "the speed of signatures with RSA 2048 and secp256r1 only; longer keys take more HSMs."

@@ -1,10 +1,10 @@
-"""A cluster as production has it: type, mode, number of HSMs, users and keys."""
+"""Create a twin of a production cluster, with its type, mode, number of HSMs, users and keys."""
 
 from __future__ import annotations
 
 import logging
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Iterable, Sequence
 from contextlib import closing, nullcontext
 from dataclasses import dataclass, replace
 from pathlib import Path
@@ -16,32 +16,30 @@ from bridge.engine.attributes import PUBLIC
 from bridge.engine.audit import Event, Opcode
 from bridge.engine.settings import PROFILES, HsmType, Mode
 from bridge.engine.users import Actor, PasswordHasher, new_user, require_name
-from bridge.production.twin_files import Node, answers
-from bridge.production.twin_keys import Listed, Note, generated, listed, users_of
+from bridge.production.twin_files import Node, read_outputs
+from bridge.production.twin_keys import Note, PlannedKey, generate_keys, planned_keys, users_of
 from bridge.quoting import message_line
+from bridge.store.backup import Progress
 from bridge.store.creating import create_home, staged_home
 
 _log = logging.getLogger(__name__)
 
-Progress = Callable[[str, int, int], None]
-"""Takes what is being done, how many are done, and how many there are."""
-
-_OF_CLUSTERS = (
+_CLUSTER_FIELDS = (
     *("Mode", "HsmType", "Hsms", "ClusterId", "State", "StateMessage", "CreateTimestamp", "Certificates", "TagList"),
     *("BackupPolicy", "BackupRetentionPolicy", "SourceBackupId", "HsmTypeRollbackExpiration"),
     *("SecurityGroup", "SubnetMapping", "VpcId", "NetworkType"),
 )
-"""All fields, so that a misspelt mode does not give a twin that allows more than production."""
+"""All fields, so that a misspelt one cannot give a twin that allows more than production."""
 
 
 @dataclass(frozen=True)
 class Plan:
-    """What a new cluster is to have.
+    """The description of a new cluster.
 
     Attributes:
-        hsms: how many; None if nobody said.
-        user: the crypto user to log in as by default, who owns the most keys; None if the files name none.
-        notes: what cannot be the same as in the files.
+        hsms: their number; None if it is not specified.
+        user: the default login, the crypto user who owns the most keys; None if the files name none.
+        notes: the differences from the files that cannot be avoided.
     """
 
     hsm_type: HsmType
@@ -49,44 +47,43 @@ class Plan:
     hsms: int | None
     user: str | None = None
     users: Sequence[Actor] = ()
-    keys: Sequence[Listed] = ()
+    keys: Sequence[PlannedKey] = ()
     notes: Sequence[str] = ()
 
 
 def plan_of(
     files: Iterable[Path | str] = (), *, hsm_type: str | None = None, mode: str | None = None, hsms: int | None = None
 ) -> Plan:
-    """Read and check what a cluster is to have, and make nothing; the options count more than the files.
-
-    Raises:
-        HsmError: ``ARGUMENTS_BAD``, with the place of a mistake in a file.
-    """
-    found = [answer for file in files for answer in answers(Path(file))]
+    """Read and check a plan; options override the files. Raises ``ARGUMENTS_BAD`` with the place of a mistake."""
+    found = [output for file in files for output in read_outputs(Path(file))]
     differences = defaultdict[str, list[str]](list)
 
-    def note(what: str, name: str) -> None:
-        differences[what].append(repr(name))
+    def note(difference: str, name: str) -> None:
+        differences[difference].append(repr(name))
 
-    cluster = _cluster([answer for answer in found if "Clusters" in answer])
-    said = [cluster.field(name, str) if cluster else "" for name in ("HsmType", "Mode")]
+    cluster = _cluster([output for output in found if "Clusters" in output])
+    from_file = [cluster.field(name, str) if cluster else "" for name in ("HsmType", "Mode")]
     if cluster and hsms is None:
         hsms = sum("DELETE" not in hsm.field("State", str) for hsm in cluster.field("Hsms", list)) or None
-    with cluster.checking() if cluster else nullcontext():
-        kind = _one_of(HsmType, hsm_type or said[0] or HsmType.HSM2M_MEDIUM)
-        chosen = policy.mode_of(kind, _one_of(Mode, mode or said[1]) if mode or said[1] else None)
+    with cluster.locate_errors() if cluster else nullcontext():
+        kind = _one_of(HsmType, hsm_type or from_file[0] or HsmType.HSM2M_MEDIUM)
+        chosen_mode = policy.mode_of(kind, _one_of(Mode, mode or from_file[1]) if mode or from_file[1] else None)
         if hsms is not None and not 1 <= hsms <= members.MAX_HSMS:
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A cluster has 1 to {members.MAX_HSMS} HSMs, not {hsms}.")
-    keys = listed([answer for answer in found if "matched_keys" in answer], chosen, PROFILES[kind], note)
-    users = _users([user for answer in found for user in answer.field("users", list)], keys, note)
+    keys = planned_keys([output for output in found if "matched_keys" in output], chosen_mode, PROFILES[kind], note)
+    users = _users([user for output in found for user in output.field("users", list)], keys, note)
     _require_labels(keys, "")
     owned = Counter(each.key.owner for each in keys if each.key.owner != "kmsuser")
     user = max((user.name for user in users if user.role is Role.CRYPTO_USER), key=owned.__getitem__, default=None)
-    notes = [f"{what}: {', '.join(names[:5])}{' and more' * (len(names) > 5)}" for what, names in differences.items()]
-    return Plan(kind, chosen, hsms, user, tuple(users), tuple(keys), tuple(notes))
+    notes = [
+        f"{difference}: {', '.join(names[:5])}{' and more' * (len(names) > 5)}"
+        for difference, names in differences.items()
+    ]
+    return Plan(kind, chosen_mode, hsms, user, tuple(users), tuple(keys), tuple(notes))
 
 
 def _one_of(names: Iterable[Any], text: str) -> Any:
-    """Return a type, a mode or a role, as hsmbridge or AWS writes it."""
+    """Parse a type, a mode or a role in hsmbridge's or AWS's spelling."""
     for name in names:
         if name == text or name == text.strip().lower().replace("_", "-"):
             return name
@@ -94,47 +91,47 @@ def _one_of(names: Iterable[Any], text: str) -> Any:
 
 
 def _cluster(found: Sequence[Node]) -> Node | None:
-    there = [each for answer in found for each in answer.field("Clusters", list) if each.get("State") != "DELETED"]
-    if found and len(there) != 1:
-        raise (there or found)[-1].mistake(
-            f"The files describe {len(there)} clusters, and a twin is one: save what "
+    existing = [each for output in found for each in output.field("Clusters", list) if each.get("State") != "DELETED"]
+    if found and len(existing) != 1:
+        raise (existing or found)[-1].error_at(
+            f"The files describe {len(existing)} clusters, and a twin is one: save what "
             "`aws cloudhsmv2 describe-clusters --filters clusterIds=ID` prints in the cluster's region."
         )
-    return there[0].only(*_OF_CLUSTERS) if there else None
+    return existing[0].allow_only(*_CLUSTER_FIELDS) if existing else None
 
 
-def _users(nodes: Sequence[Node], keys: Sequence[Listed], note: Note) -> dict[Actor, None]:
-    """Return the users of a list in its order; without a list, those whom the keys name."""
+def _users(nodes: Sequence[Node], keys: Sequence[PlannedKey], note: Note) -> dict[Actor, None]:
+    """Return the users of a list in its order; without a list, the users that the keys name."""
     users: dict[Actor, None] = {}
     named = {name: node for each in keys for name, node in users_of(each.node).items()}
     for node in nodes or named.values():
-        node.only("username", "role", "locked", "mfa", "quorum", "cluster-coverage", "key-coverage")
+        node.allow_only("username", "role", "locked", "mfa", "quorum", "cluster-coverage", "key-coverage")
         name, role = node.field("username", str), node.field("role", str) or Role.CRYPTO_USER
-        with node.checking():
+        with node.locate_errors():
             user = Actor(_one_of(Role, role), require_name(name))
-        for differs, what in (
+        for differs, difference in (
             (user.role is Role.UNACTIVATED_ADMIN, "the admin is activated"),
             (str(node.get("locked")).lower() == "true", "users are not locked"),
             (node.get("mfa"), "users log in without MFA"),
             (node.get("quorum"), "users have yet to register their keys for quorum"),
         ):
             if differs:
-                note(what, name)
+                note(difference, name)
         if user.role in (Role.ADMIN, Role.CRYPTO_USER):
             users[user] = None
     for name, node in named.items():
         if Actor(Role.CRYPTO_USER, name) not in users:
-            raise node.mistake(f"The list of users has no crypto user {name!r}: add that user, or list them again.")
+            raise node.error_at(f"The list of users has no crypto user {name!r}: add that user, or list them again.")
     return users
 
 
-def _require_labels(keys: Sequence[Listed], first_user: str) -> None:
+def _require_labels(keys: Sequence[PlannedKey], first_user: str) -> None:
     seen: dict[tuple[str, str], Node] = {}
     for node, key, _ in keys:
         if key.label and key.object_class is not PUBLIC:
             first = seen.setdefault((key.owner or first_user, key.label), node)
             if first is not node:
-                raise node["attributes"].mistake(
+                raise node["attributes"].error_at(
                     f"The owner has another private or secret key with the label {key.label!r}, at "
                     f"{first['attributes'].place('label')}: change one of the labels.",
                     "label",
@@ -142,11 +139,9 @@ def _require_labels(keys: Sequence[Listed], first_user: str) -> None:
 
 
 def create(home: Path, plan: Plan, *, progress: Progress | None = None, **login: Any) -> None:
-    """Create a home with all of a plan, or nothing.
+    """Create a home from a plan, completely or not at all.
 
-    Args:
-        login: ``admin_password``, ``user``, ``password``, ``passphrase`` and ``random_passwords``, as for
-            :func:`create_home`, whose refusals it has too. The user is added if the plan has none of that name.
+    ``login`` has the user, passwords and passphrase for :func:`create_home`. The user is added if the plan lacks it.
     """
     plain = not (plan.users or plan.keys or plan.notes or (plan.hsms or 1) > 1)
     with nullcontext(home) if plain else staged_home(home) as new:
@@ -168,16 +163,16 @@ def fill(
 ) -> None:
     """Add the users and keys of a plan to an activated cluster, all or none, and log the plan's notes as warnings.
 
-    Users who are there stay as they are. Keys without an owner go to the first crypto user.
+    Existing users stay as they are. Keys without an owner go to the first crypto user.
     """
     hsm = cluster.first()
-    there = {Actor(user.role, user.name): user for user in sorted(hsm.users(), key=lambda user: user.number)}
-    first_user = next((user.name for user in (*there, *plan.users) if user.role is Role.CRYPTO_USER), "")
+    existing = {Actor(user.role, user.name): user for user in sorted(hsm.users(), key=lambda user: user.number)}
+    first_user = next((user.name for user in (*existing, *plan.users) if user.role is Role.CRYPTO_USER), "")
     if plan.keys and not first_user:
-        raise plan.keys[0].node.mistake("The key needs an owner, and the cluster has no crypto user: create one.")
+        raise plan.keys[0].node.error_at("The key needs an owner, and the cluster has no crypto user: create one.")
     _require_labels(plan.keys, first_user)
-    new = [user for user in plan.users if user not in there]
-    if len(there) + len(new) > hsm.profile.users:
+    new = [user for user in plan.users if user not in existing]
+    if len(existing) + len(new) > hsm.profile.users:
         raise HsmError(ReturnCode.DEVICE_MEMORY, f"An {plan.hsm_type} has at most {hsm.profile.users:,} users.")
     with closing(PasswordHasher()) as hasher:
         users = [
@@ -185,14 +180,14 @@ def fill(
             for role, name, _ in new
         ]
     keys = []
-    for key in generated(plan.keys, hsm.now_ms()):
+    for key in generate_keys(plan.keys, hsm.now_ms()):
         owner = key.owner or first_user
         keys.append(replace(key, handle=hsm.next_handle(), owner=owner, shared_with=key.shared_with - {owner}))
         if progress:
             progress("Making keys", len(keys), len(plan.keys))
     with hsm.changing() as transaction:
         policy.require_room(keys, hsm.count, hsm.profile)
-        for number, user in enumerate(users, 1 + max(user.number for user in there.values())):
+        for number, user in enumerate(users, 1 + max(user.number for user in existing.values())):
             transaction.put(replace(user, number=number))
             opcode = Opcode.CREATE_CO if user.role is Role.ADMIN else Opcode.CREATE_USER
             transaction.audit(Event(opcode, hsm.now_us(), user=Actor(user.role, user.name)))

@@ -1,4 +1,4 @@
-"""The keys of a twin: as ``key list --verbose`` describes them, with new values."""
+"""Plan the keys of a twin from the output of ``key list --verbose``, and generate new values for them."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from bridge.engine.templates import Provenance, complete
 from bridge.production.twin_files import Node
 
 Note = Callable[[str, str], None]
-"""Takes what cannot be the same in a twin, and the name of the user or the key."""
+"""Receives an unavoidable difference, and the name of the user or the key."""
 
 _GENERATORS: dict[KeyType, Any] = {kind: row for row in MECHANISMS.values() if row.check for kind in row.key_types}
 _SIZES = {
@@ -39,7 +39,7 @@ _HISTORY = (Attribute.LOCAL, Attribute.ALWAYS_SENSITIVE, Attribute.NEVER_EXTRACT
 _QUORUM = ("manage-key-quorum-value", "use-key-quorum-value")
 
 
-class Listed(NamedTuple):
+class PlannedKey(NamedTuple):
     """A key without handle and value; the owner may be empty. Only the halves of a pair have an equal ``pair``."""
 
     node: Node
@@ -47,31 +47,33 @@ class Listed(NamedTuple):
     pair: object
 
 
-def listed(pages: Sequence[Node], mode: Mode, profile: Profile, note: Note) -> list[Listed]:
+def planned_keys(pages: Sequence[Node], mode: Mode, profile: Profile, note: Note) -> list[PlannedKey]:
     """Return the token keys of all pages, each once; refuse a missing page, and keys that the HSM cannot have."""
     entries: dict[object, Node] = {}
     for node in (node for page in pages for node in page.field("matched_keys", list)):
         known = entries.setdefault(node.field("key-reference", str) or id(node), node)
         if known.get("attributes") != node.get("attributes"):
-            raise node.mistake(f"Another key has this reference, at {known.place()}: list one cluster, at one time.")
+            raise node.error_at(f"Another key has this reference, at {known.place()}: list one cluster, at one time.")
     keys = [key for node in entries.values() for key in _keys(node, mode, profile, note)]
     for total in {page.field("total_key_count", int) for page in pages}:
         _require_all([page for page in pages if page.field("total_key_count", int) == total], total)
     halves = [each for each in keys if each.key.object_class is not SECRET]
-    for some, most, what in ((keys, profile.keys, "keys"), (halves, profile.asymmetric_keys, "halves of key pairs")):
-        if len(some) > most:
-            raise some[most].node.mistake(f"An {profile.hsm_type} holds {most:,} {what}; the files have {len(some):,}.")
+    for some, limit, kind in ((keys, profile.keys, "keys"), (halves, profile.asymmetric_keys, "halves of key pairs")):
+        if len(some) > limit:
+            raise some[limit].node.error_at(
+                f"An {profile.hsm_type} holds {limit:,} {kind}; the files have {len(some):,}."
+            )
     return keys
 
 
 def users_of(key: Node, fields: Sequence[str] = ("key-owners", "shared-users")) -> dict[str, Node]:
-    """Return the owner of a key and those who share it, by name."""
+    """Return the owner of a key and the users who share it, by name."""
     users = (user for name in fields for user in key.field("key-info", dict).field(name, list))
     return {user.field("username", str).lower(): user for user in users}
 
 
 def _require_all(pages: Sequence[Node], total: int) -> None:
-    """Refuse a page unless a user who sees its keys sees as many in all pages as the list has."""
+    """Refuse an incomplete list: some user who sees a page's keys must see ``total`` keys in all pages."""
     keys, viewers = dict[object, set[str]](), list[list[set[str]]]()
     for page in pages:
         viewers.append([])
@@ -82,81 +84,85 @@ def _require_all(pages: Sequence[Node], total: int) -> None:
     seen = Counter(user for users in keys.values() for user in users)
     public = seen.pop("", 0)
     for page, each in zip(pages, viewers, strict=True):
-        there = public + max(map(seen.__getitem__, set(seen).intersection(*each) or seen), default=0)
-        if there < total or all(page.get("next_token") for page in pages):
-            raise page.mistake(
-                f"A page of this list is missing; the files have {there} of its keys. List all at once with "
+        present = public + max(map(seen.__getitem__, set(seen).intersection(*each) or seen), default=0)
+        if present < total or all(page.get("next_token") for page in pages):
+            raise page.error_at(
+                f"A page of this list is missing; the files have {present} of its keys. List all at once with "
                 "`--max-items 20000`. To do without the others, take 'total_key_count' and 'next_token' out.",
                 "next_token" if "next_token" in page else "total_key_count",
             )
 
 
 def _attributes(node: Node) -> Iterator[tuple[Attribute, Value]]:
-    for name, value in node.only(*FIELDS).items():
+    for name, value in node.allow_only(*FIELDS).items():
         field = FIELDS[name]
         if field.parse is None:
             yield field.attribute, tuple(sorted(_attributes(node.field(name, dict))))
         else:
             text = json.dumps(value).removesuffix(".0") if isinstance(value, int | float) else node.field(name, str)
-            with node.checking(name):
+            with node.locate_errors(name):
                 yield field.attribute, field.parse(text)
 
 
-def _keys(node: Node, mode: Mode, profile: Profile, note: Note) -> Iterator[Listed]:
+def _keys(node: Node, mode: Mode, profile: Profile, note: Note) -> Iterator[PlannedKey]:
     """Return the key of an entry; both halves of a pair if it has no class, and nothing for a session key."""
-    given = dict(_attributes(node.only("key-reference", "key-info", "attributes").field("attributes", dict)))
-    if Attribute.KEY_TYPE not in given:
-        raise node.mistake("The key has no 'key-type' in 'attributes': run `key list --verbose` as a crypto user.")
-    if given[Attribute.KEY_TYPE] == KeyType.EC and given.get(Attribute.EC_PARAMS) == ED25519_PARAMS:
-        given[Attribute.KEY_TYPE] = KeyType.EC_EDWARDS
-    kind, label = key_type_of(given), str(given.get(Attribute.LABEL, ""))
+    fields = dict(_attributes(node.allow_only("key-reference", "key-info", "attributes").field("attributes", dict)))
+    if Attribute.KEY_TYPE not in fields:
+        raise node.error_at("The key has no 'key-type' in 'attributes': run `key list --verbose` as a crypto user.")
+    if fields[Attribute.KEY_TYPE] == KeyType.EC and fields.get(Attribute.EC_PARAMS) == ED25519_PARAMS:
+        fields[Attribute.KEY_TYPE] = KeyType.EC_EDWARDS
+    kind, label = key_type_of(fields), str(fields.get(Attribute.LABEL, ""))
     classes = [PUBLIC, PRIVATE] if kind in _SIZES else [SECRET]
-    classes = [each for each in classes if given.get(Attribute.CLASS, each) == each]
+    classes = [each for each in classes if fields.get(Attribute.CLASS, each) == each]
     owner, *others = users_of(node, ["key-owners"]) or [""]
     if others or not classes:
-        raise node.mistake("A key has one owner." if others else f"No key of the type {kind.title} has this class.")
-    info = node.field("key-info", dict).only("key-owners", "shared-users", "key-quorum-values", "cluster-coverage")
-    quorum = KeyQuorum(*(info.field("key-quorum-values", dict).only(*_QUORUM).field(name, int) for name in _QUORUM))
+        raise node.error_at("A key has one owner." if others else f"No key of the type {kind.title} has this class.")
+    info = node.field("key-info", dict).allow_only(
+        "key-owners", "shared-users", "key-quorum-values", "cluster-coverage"
+    )
+    quorum = KeyQuorum(
+        *(info.field("key-quorum-values", dict).allow_only(*_QUORUM).field(name, int) for name in _QUORUM)
+    )
     shared = frozenset(users_of(node)) - {owner}
-    sizes = {name: given[name] for name in _SIZES.get(kind, [Attribute.VALUE_LEN]) if name in given}
-    mark = next(filter(None, map(given.get, _PAIR_MARKS)), label and (owner, label))
-    pair = (kind, mark, *sizes.items()) if mark and Attribute.CLASS in given and SECRET not in classes else id(node)
-    if not given.setdefault(Attribute.TOKEN, True):
+    sizes = {name: fields[name] for name in _SIZES.get(kind, [Attribute.VALUE_LEN]) if name in fields}
+    mark = next(filter(None, map(fields.get, _PAIR_MARKS)), label and (owner, label))
+    pair = (kind, mark, *sizes.items()) if mark and Attribute.CLASS in fields and SECRET not in classes else id(node)
+    if not fields.setdefault(Attribute.TOKEN, True):
         note("session keys are left out", label)
         return
     for half in classes:
         # AWS's keystore refuses a label that two keys have, so AWS's samples name public keys like this.
         own = {Attribute.LABEL: f"{label}:Public"} if half is PUBLIC and PRIVATE in classes and label else {}
-        with node.checking():
+        with node.locate_errors():
             _GENERATORS[kind].check(sizes)
             if kind is KeyType.GENERIC_SECRET:
                 requested_length(sizes, MAX_GENERIC_SECRET_BYTES)
             require_key_quorum(quorum, 1 + len(shared))
-            attributes = _completed(given | own, sizes | {Attribute.KEY_TYPE: kind, Attribute.CLASS: half})
+            attributes = _complete_attributes(fields | own, sizes | {Attribute.KEY_TYPE: kind, Attribute.CLASS: half})
             require_kind(attributes, mode, profile)
-        for name, value in given.items() if len(classes) == 1 else ():
+        for name, value in fields.items() if len(classes) == 1 else ():
             # cloudhsm-cli shows flags that a class does not have as false, but a public key as extractable.
             if isinstance(value, bool) and attributes.get(name, name is Attribute.EXTRACTABLE) != value:
                 note(with_cli_names(f"{name.name} cannot be {json.dumps(value)}"), label)
         key = HsmObject(0, owner, attributes, b"")
-        yield Listed(node, key if half is PUBLIC else replace(key, shared_with=shared, quorum=quorum), pair)
+        yield PlannedKey(node, key if half is PUBLIC else replace(key, shared_with=shared, quorum=quorum), pair)
 
 
-def _completed(given: Attributes, facts: Attributes) -> Attributes:
-    """Return all attributes but those of the value: the given ones that the key can have, and defaults."""
+def _complete_attributes(fields: Attributes, facts: Attributes) -> Attributes:
+    """Return all attributes that do not depend on the value: the applicable ones from the file, and defaults."""
     half = facts[Attribute.CLASS]
     fixed = (Attribute.PRIVATE, Attribute.DERIVE) if half is PUBLIC else (Attribute.PRIVATE,)
     chosen = (name for name, rule in RULES.items() if rule.origin is Origin.CALLER and rule.default is not None)
-    asked = {
-        name: given[name] for name in chosen if name in given and half in RULES[name].classes and name not in fixed
+    template = {
+        name: fields[name] for name in chosen if name in fields and half in RULES[name].classes and name not in fixed
     }
-    history = Provenance(*(bool(given.get(name, given.get(Attribute.LOCAL, True))) for name in _HISTORY))
-    attributes = complete(asked, facts, defaults={}, provenance=history, now_ms=0)
-    return attributes | {Attribute.TRUSTED: given.get(Attribute.TRUSTED, False)}
+    history = Provenance(*(bool(fields.get(name, fields.get(Attribute.LOCAL, True))) for name in _HISTORY))
+    attributes = complete(template, facts, defaults={}, provenance=history, now_ms=0)
+    return attributes | {Attribute.TRUSTED: fields.get(Attribute.TRUSTED, False)}
 
 
-def generated(keys: Sequence[Listed], now_ms: int) -> Iterator[HsmObject]:
-    """Return the keys with new values, one after the other; all processors make them."""
+def generate_keys(keys: Sequence[PlannedKey], now_ms: int) -> Iterator[HsmObject]:
+    """Yield the keys with new values, which are generated on all processors."""
     pool = ThreadPoolExecutor(processor_count())
     try:
         rows = {each.pair: (_GENERATORS[each.key.key_type], each.key.attributes) for each in keys}

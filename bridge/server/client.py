@@ -91,7 +91,7 @@ class RemoteSession(ForwardingSession):
                 return []  # an older daemon does not report what some of its HSMs lack
             raise
         try:
-            return operation.result.value(response)
+            return operation.result.decode(response)
         except (InvalidValue, HsmError):
             raise self._link.invalid_answer(operation.method) from None
 
@@ -107,7 +107,7 @@ def connect(
     min_hsms: int | None = None,
     rules: Mapping[str, bool | str] | None = None,
 ) -> RemoteSession:
-    """Open a session, that nobody has logged in to, in a daemon.
+    """Open a session in a daemon, without a login.
 
     Args:
         endpoint: ``unix:PATH`` of its socket, or ``HOST:PORT`` where it listens for TLS.
@@ -115,22 +115,22 @@ def connect(
         certificate: PEM file with the client's certificate; None for ``$HSMBRIDGE_TLS_CERT``.
         key: PEM file with its private key, mode 0600; None for ``$HSMBRIDGE_TLS_KEY``.
         cluster: identifier of a cluster that the daemon's ``HSMBRIDGE_CLUSTERS`` names; None for its own home.
-        timeout: seconds for connecting, and for each request with its answer.
+        timeout: seconds for connecting, and for each request with its response.
         min_hsms: see :class:`bridge.engine.SessionRules`.
         rules: further options of ``hello``, which the daemon must apply; ``$HSMBRIDGE_AS_AWS`` adds ``as_aws``.
 
     Raises:
-        HsmError: as :func:`bridge.server.endpoint.dial`, and as ``hello`` is refused; ``FUNCTION_NOT_SUPPORTED`` if
-            the daemon does not know one of the rules.
+        HsmError: as :func:`bridge.server.endpoint.dial`, or if the daemon refuses ``hello``;
+            ``FUNCTION_NOT_SUPPORTED`` if it does not support one of the rules.
     """
     if (as_aws := strictness_from_env()) is not Strictness.OFF:
         rules = {"as_aws": as_aws.value, **(rules or {})}
     link = Link(dial(endpoint, ca, certificate, key, timeout), endpoint, timeout)
     try:
         options = {"cluster": cluster, "min_hsms": min_hsms, **(rules or {})}
-        named = {name: value for name, value in options.items() if value is not None}
-        answer = link.call(HELLO, [VERSION], {"client": f"hsmbridge {__version__}", **named})
-        if rules and not (isinstance(answer, dict) and rules.items() <= answer.items()):
+        chosen_options = {name: value for name, value in options.items() if value is not None}
+        response = link.call(HELLO, [VERSION], {"client": f"hsmbridge {__version__}", **chosen_options})
+        if rules and not (isinstance(response, dict) and rules.items() <= response.items()):
             remedy = "test without --as-aws" if "as_aws" in rules else "make the key with `hsmbridge key`"
             raise HsmError(
                 ReturnCode.FUNCTION_NOT_SUPPORTED,

@@ -3,13 +3,7 @@
 from bridge.store.audit_reading import read_audit, verify_audit
 from bridge.store.contents import Contents, contents
 from bridge.store.creating import create_home, create_unactivated_home
-from bridge.store.home import (
-    Passphrase,
-    default_home,
-    passphrase_from_environment,
-    require_home,
-    require_no_home,
-)
+from bridge.store.home import Passphrase, default_home, passphrase_from_environment, require_home, require_no_home
 from bridge.store.logged_in_users import HomePresence
 from bridge.store.opening import open_home
 

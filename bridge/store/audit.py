@@ -1,13 +1,12 @@
-"""The audit log on disk: records in a chain, and a sealed head that knows how many there are.
+"""Write the audit log: a hash chain of records, and a sealed head with its length and last link.
 
-The link of a record is a keyed hash of the link before it, the record's sequence number and its content; the head holds
-the last one, sealed. So no record is changed, removed, put in between, moved or cut off the end without the chain, or
-the head, telling. Each change of the HSM's state binds the head to the ledger, so that an older head does not fit the
-rest of the home. What cannot be told is an older head, together with the records of then, if the state has not changed
-since; and an older copy of the whole home.
+A record's link is a keyed hash of the previous link, its sequence number and its content. So a changed, removed,
+inserted or moved record is detected, and so is a truncated log. Each change of the HSM's state binds the head to the
+ledger, so an older head does not fit the home. Two rollbacks are not detected: of the log alone while the state has not
+changed, and of the whole home.
 
-Every function takes a connection on which a transaction has begun. Appending holds the database's write lock, whoever
-does it: sequence numbers have no gaps.
+Every function takes a connection inside a transaction. Appending holds the write lock, so sequence numbers have no
+gaps.
 """
 
 from __future__ import annotations
@@ -24,11 +23,8 @@ from bridge.engine.users import Actor, Role
 from bridge.store.errors import tampering_error
 from bridge.store.seal import SealBroken, Sealer
 
-AUDIT_NAME = b"audit log"
-"""The name of the head in the ledger."""
-
-FIRST_LINK = bytes(32)
-"""What comes before the link of the first record."""
+AUDIT_NAME = b"audit log"  # the head's name in the ledger
+FIRST_LINK = bytes(32)  # precedes the link of the first record
 
 _READ_HEAD = "SELECT length, reboots, generation, sealed FROM audit_head"
 _INSERT_HEAD = "INSERT INTO audit_head (length, reboots, generation, sealed) VALUES (?, ?, ?, ?)"
@@ -37,11 +33,7 @@ _INSERT_RECORD = "INSERT INTO audit (sequence, content, link) VALUES (?, ?, ?)"
 
 
 class Head(NamedTuple):
-    """The end of the log.
-
-    It tells how many records there are, how often the HSM was switched on, the generation of the last change of the
-    state, and the link of the last record.
-    """
+    """The end of the log: number of records and of starts, generation of the last state change, and last link."""
 
     length: int
     reboots: int
@@ -50,37 +42,29 @@ class Head(NamedTuple):
 
 
 class AuditLog:
-    """The log of one home."""
+    """The audit log of one HSM."""
 
     def __init__(self, home: Path, sealer: Sealer) -> None:
-        """Take the home's folder, for messages, and the seal of its records."""
         self._home = home
         self._sealer = sealer
-        self._written: tuple[tuple[object, ...], Head] | None = None
-        """The row that this process wrote last, and what it says; its seal is random, so no other row equals it."""
+        # The last row that this process wrote, with its head. Seals are random, so no other row equals it.
+        self._cached: tuple[tuple[object, ...], Head] | None = None
 
-    def begin(self, connection: Connection, generation: int) -> bool:
-        """Make the head of a log without records, if there is none; return whether it was made.
-
-        The caller adds it to the ledger. If one had been removed it does not fit there.
-        """
+    def create_head(self, connection: Connection, generation: int) -> bool:
+        """Create the head if there is none, and return whether it did; the caller adds it to the ledger."""
         if connection.execute(_READ_HEAD).fetchone() is not None:
             return False
-        head = Head(0, 0, generation, FIRST_LINK)
-        connection.execute(_INSERT_HEAD, self._row(head))
+        connection.execute(_INSERT_HEAD, self._row(Head(0, 0, generation, FIRST_LINK)))
         return True
 
-    def opened(self, connection: Connection, *, first: bool) -> None:
-        """Look at the head, which raises as :meth:`head`; count the first use of the HSM after nobody used it."""
+    def check_head(self, connection: Connection, *, first: bool) -> None:
+        """Verify the head; count a start of the HSM if this is the ``first`` process that has it open."""
         head = self.head(connection)
         if first:
             self._put(connection, head._replace(reboots=head.reboots + 1))
 
     def append(self, connection: Connection, events: Sequence[Event], generation: int | None = None) -> None:
-        """Append records; ``generation`` is that of the transaction's new state, None if only the log changes.
-
-        Raises ``DEVICE_ERROR`` if the head is not what was written.
-        """
+        """Append records; ``generation`` is that of the new state, or None if only the log changes."""
         if not events and generation is None:
             return
         count, reboots, bound, link = self.head(connection)
@@ -92,45 +76,39 @@ class AuditLog:
         self._put(connection, Head(count, reboots, bound if generation is None else generation, link))
 
     def head(self, connection: Connection) -> Head:
-        """Return the end of the log; raises ``DEVICE_ERROR`` unless there is exactly one, as it was written."""
+        """Return the end of the log; raises ``DEVICE_ERROR`` unless there is exactly one intact head."""
         rows = connection.execute(_READ_HEAD).fetchall()
-        if self._written is not None and [self._written[0]] == rows:
-            return self._written[1]
+        if self._cached is not None and [self._cached[0]] == rows:
+            return self._cached[1]
         try:
             ((length, reboots, generation, sealed),) = rows
             head = Head(length, reboots, generation, b"")
-            return head._replace(link=self._sealer.open(AUDIT_NAME, length, _bound(head), sealed))
+            return head._replace(link=self._sealer.open(AUDIT_NAME, length, _authenticated_part(head), sealed))
         except (SealBroken, TypeError, AttributeError, OverflowError, ValueError):
             raise tampering_error(self._home, "the head of its audit log fails its integrity check") from None
 
     def _put(self, connection: Connection, head: Head) -> None:
         row = self._row(head)
-        self._written = row, head
+        self._cached = row, head
         connection.execute(_UPDATE_HEAD, row)
 
     def _row(self, head: Head) -> tuple[object, ...]:
-        return *head[:3], self._sealer.seal(AUDIT_NAME, head.length, _bound(head), head.link)
+        return *head[:3], self._sealer.seal(AUDIT_NAME, head.length, _authenticated_part(head), head.link)
 
 
-def _bound(head: Head) -> bytes:
+def _authenticated_part(head: Head) -> bytes:
     return b"".join(number.to_bytes(8, "big") for number in head[:3])
 
 
 def head_version(connection: Connection) -> dict[bytes, int | None]:
-    """Return what the ledger knows of the log: the generation that the head is bound to, under its name."""
+    """Return the head's entry for the ledger."""
     rows = connection.execute("SELECT generation FROM audit_head").fetchall()
     return {AUDIT_NAME: rows[0][0]} if len(rows) == 1 else {}
 
 
 def encode_event(event: Event, reboots: int) -> bytes:
-    """Return the content of a record."""
-    content: dict[str, object] = {
-        "opcode": int(event.opcode),
-        "time": event.time,
-        "reboots": reboots,
-        "session": event.session,
-        "response": int(event.response),
-    }
+    """Encode an event as the content of a record."""
+    content = {"opcode": int(event.opcode), "time": event.time, "reboots": reboots, "session": event.session}
     optional: dict[str, object] = {
         "actor": event.actor and [event.actor.role.value, event.actor.name],
         "key": event.key,
@@ -138,31 +116,27 @@ def encode_event(event: Event, reboots: int) -> bytes:
         "by": event.by,
         "user": event.user and [event.user.role.value, event.user.name],
     }
-    content |= {name: value for name, value in optional.items() if value}
-    return json.dumps(content, separators=(",", ":")).encode()
+    present = {name: value for name, value in optional.items() if value}
+    return json.dumps({**content, "response": int(event.response), **present}, separators=(",", ":")).encode()
 
 
 def decode_record(home: Path, sequence: int, content: bytes) -> Record:
-    """Return a record without checking that it is what was written; raises ``DEVICE_ERROR`` if it is unreadable."""
+    """Decode a record without verifying it; raises ``DEVICE_ERROR`` if it is unreadable."""
     try:
-        given: dict[str, Any] = json.loads(content)
-        for name in ("actor", "user"):
-            if name in given:
-                role, user = given[name]
-                given[name] = Actor(Role(role), user)
-        response = given.pop("response")
-        reboots = given.pop("reboots")
-        event = Event(
-            **given | {"opcode": Opcode(given["opcode"]), "response": ReturnCode(response) if response else 0}
-        )
-        return Record(sequence, reboots, event)
+        fields: dict[str, Any] = json.loads(content)
+        for name in {"actor", "user"}.intersection(fields):
+            role, user = fields[name]
+            fields[name] = Actor(Role(role), user)
+        response, reboots = fields.pop("response"), fields.pop("reboots")
+        fields |= {"opcode": Opcode(fields["opcode"]), "response": ReturnCode(response) if response else 0}
+        return Record(sequence, reboots, Event(**fields))
     except (ValueError, KeyError, TypeError, AttributeError):
-        raise wrong_record(home, sequence, "is not what was written") from None
+        raise wrong_record_error(home, sequence, "is not what was written") from None
 
 
-def wrong_record(home: Path, sequence: int, what: str) -> HsmError:
-    """Return the refusal for a log that the HSM did not write so, from a record on; ``what`` ends the sentence."""
+def wrong_record_error(home: Path, sequence: int, problem: str) -> HsmError:
+    """Return the error for a log that was tampered with; ``problem`` ends the sentence."""
     return HsmError(
         ReturnCode.DEVICE_ERROR,
-        f"The audit log of {home} was changed outside the HSM: record {sequence} (0x{sequence:x}) {what}.",
+        f"The audit log of {home} was changed outside the HSM: record {sequence} (0x{sequence:x}) {problem}.",
     )

@@ -1,4 +1,4 @@
-"""Reading a home's audit log, and finding out whether it is what the HSM wrote."""
+"""Read and verify the audit log of a home."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from typing import Any
 
 from bridge.engine.audit import Record
 from bridge.engine.errors import HsmError
-from bridge.store.audit import FIRST_LINK, AuditLog, decode_record, wrong_record
+from bridge.store.audit import FIRST_LINK, AuditLog, decode_record, wrong_record_error
 from bridge.store.errors import tampering_error, translate_errors
 from bridge.store.files import draft_of, make_folder, write_new
 from bridge.store.home import Passphrase, require_home
@@ -23,64 +23,53 @@ from bridge.store.schema import migrate
 from bridge.store.seal import Sealer
 from bridge.store.sqlite import DATABASE
 
-_AT_ONCE = 1000
-
-_PART = "SELECT sequence, content FROM audit WHERE sequence >= ? ORDER BY sequence LIMIT ?"
-_LENGTH = "SELECT coalesce(max(sequence) + 1, 0) FROM audit"
-_WHOLE = "SELECT sequence, content, link FROM audit ORDER BY sequence"
-
-_ANY = "SELECT sequence FROM audit UNION SELECT length FROM audit_head"
-
-_BROKEN = (TypeError, ValueError, OverflowError)
+_BATCH = 1000
+_SELECT_BATCH = "SELECT sequence, content FROM audit WHERE sequence >= ? ORDER BY sequence LIMIT ?"
+_SELECT_LENGTH = "SELECT coalesce(max(sequence) + 1, 0) FROM audit"
+_SELECT_ALL = "SELECT sequence, content, link FROM audit ORDER BY sequence"
+_SELECT_ANY = "SELECT sequence FROM audit UNION SELECT length FROM audit_head"
 
 
 def read_audit(
     home: Path, since: int = 0, pause: Callable[[], object] | None = None, folder: Path | None = None
 ) -> Iterator[Record]:
-    """Read the log of an HSM, which needs neither a login nor the passphrase; nothing is verified.
+    """Read the log of the HSM in ``folder``, or of the home's first, from the sequence number ``since`` on.
 
-    It reads the HSM in ``folder``, or else the home's first, from the sequence number ``since`` on. At the end of the
-    log it calls ``pause`` to wait for more, or ends if that is None. Raises ``DEVICE_ERROR`` for a record that cannot
-    be read, and as :func:`bridge.store.open_home`.
+    At the end of the log it calls ``pause`` to wait for more, or returns if that is None. Raises ``DEVICE_ERROR`` for
+    an unreadable record, and as :func:`bridge.store.open_home`. See :class:`AuditReader`.
     """
     require_home(home)
-    with closing(AuditReader(folder or home)) as parts:
+    with closing(AuditReader(folder or home)) as reader:
         while True:
-            rows = parts.rows(_PART, since, _AT_ONCE)
+            rows = reader.query(_SELECT_BATCH, since, _BATCH)
             for sequence, content in rows:
-                yield decode_record(parts.folder, sequence, content)
+                yield decode_record(reader.folder, sequence, content)
                 since = sequence + 1
-            if len(rows) == _AT_ONCE:
-                continue
-            if pause is None:
-                return
-            pause()
-            # In a read-only home, a connection may see only what was there before it.
-            parts.database.disconnect()
+            if len(rows) < _BATCH:
+                if pause is None:
+                    return
+                pause()
+                # In a read-only home, a connection may see only the data that was there when it was opened.
+                reader.database.disconnect()
 
 
 class AuditReader:
-    """The log of one HSM, read in parts; it needs neither a login nor the passphrase, and nothing is verified.
-
-    Each method raises HsmError as :func:`read_audit`.
-    """
+    """Reads the log of the HSM in a folder. It needs neither a login nor the passphrase, and verifies nothing."""
 
     def __init__(self, folder: Path) -> None:
-        """Take the folder of the HSM, which is the home's or lies in it."""
         self.folder = folder
         self.database = open_for_reading(folder / DATABASE)
 
     def length(self) -> int:
-        """Return how many records there are."""
-        ((length,),) = self.rows(_LENGTH)
-        return int(length)
+        """Return the number of records."""
+        return int(self.query(_SELECT_LENGTH)[0][0])
 
-    def read(self, first: int, most: int) -> list[Record]:
+    def read(self, first: int, limit: int) -> list[Record]:
         """Return records from a sequence number on."""
-        return [decode_record(self.folder, *row) for row in self.rows(_PART, first, most)]
+        return [decode_record(self.folder, *row) for row in self.query(_SELECT_BATCH, first, limit)]
 
-    def rows(self, query: str, *values: int) -> list[Any]:
-        """Return what the database answers."""
+    def query(self, query: str, *values: int) -> list[Any]:
+        """Run a query, and return its rows."""
 
         def read() -> list[Any]:
             with self.database.reading() as connection:
@@ -95,7 +84,7 @@ class AuditReader:
 
 
 def copy_audit(folder: Path, target: Path) -> None:
-    """Write the log of an HSM, and nothing else of it, into another folder, for :class:`AuditReader` to read."""
+    """Copy only the log of an HSM to another folder, for :class:`AuditReader`."""
     with translate_errors(folder):
         make_folder(target)
         draft = draft_of(target / DATABASE)
@@ -104,7 +93,7 @@ def copy_audit(folder: Path, target: Path) -> None:
             with closing(open_for_reading(folder / DATABASE)) as database, closing(sqlite3.connect(draft)) as copy:
                 migrate(copy, target)
                 with database.reading() as connection:
-                    copy.executemany("INSERT INTO audit VALUES (?, ?, ?)", connection.execute(_WHOLE))
+                    copy.executemany("INSERT INTO audit VALUES (?, ?, ?)", connection.execute(_SELECT_ALL))
                 copy.commit()
             draft.replace(target / DATABASE)
         finally:
@@ -112,11 +101,9 @@ def copy_audit(folder: Path, target: Path) -> None:
 
 
 def verify_audit(home: Path, passphrase: Passphrase) -> int:
-    """Find out whether the log of each HSM of a home is what the HSM wrote, and return the number of records.
+    """Verify the logs of all HSMs of a home, which may be in use, and return the number of records.
 
-    Others may use the home meanwhile. The passphrase is asked for only if the master key is sealed. Raises
-    ``DEVICE_ERROR`` for the first wrong record, or a head that is wrong or does not fit the rest of the home; and as
-    :func:`bridge.store.open_home`.
+    Raises ``DEVICE_ERROR`` for the first wrong record or for a wrong head, and as :func:`bridge.store.open_home`.
     """
     with translate_errors(home):
         require_home(home)
@@ -128,8 +115,8 @@ def _verify(home: Path, key: bytes) -> int:
     with closing(open_read_only(home, key)) as storage, closing(open_for_reading(home / DATABASE)) as database:
         with database.reading() as connection:
             # Homes that are older than the log have none.
-            count = _verify_chain(connection, home, storage.sealer) if connection.execute(_ANY).fetchone() else 0
-        # An older head, or none, does not fit the ledger, which is checked with the whole state.
+            count = _verify_chain(connection, home, storage.sealer) if connection.execute(_SELECT_ANY).fetchone() else 0
+        # Reading the whole state checks the ledger, which detects an older or a missing head.
         storage.changes_since(0)
     return count
 
@@ -139,30 +126,29 @@ def _verify_chain(connection: Connection, home: Path, sealer: Sealer) -> int:
     problem: HsmError | None = None
     length, last = None, FIRST_LINK
     try:
-        head = AuditLog(home, sealer).head(connection)
-        length, last = head.length, head.link
+        length, _, _, last = AuditLog(home, sealer).head(connection)
     except HsmError as error:
-        # Which record is wrong, if any, is more useful to know.
+        # Report a wrong record first, if there is one: that is more useful.
         problem = error
     expected, link = 0, FIRST_LINK
-    # Closed, so that no snapshot of the database is kept if this ends in the middle.
-    with closing(connection.execute(_WHOLE)) as rows:
+    # Close the cursor, or an early exit would keep a snapshot of the database.
+    with closing(connection.execute(_SELECT_ALL)) as rows:
         for sequence, content, stored in rows:
             if sequence != expected:
-                raise wrong_record(home, expected, "is missing")
+                raise wrong_record_error(home, expected, "is missing")
             if length is not None and expected >= length:
-                raise wrong_record(home, expected, "was not written by the HSM")
+                raise wrong_record_error(home, expected, "was not written by the HSM")
             try:
                 link = sealer.link(link, sequence, content)
-            except _BROKEN:
+            except (TypeError, ValueError, OverflowError):
                 link = FIRST_LINK
             if link != stored:
-                raise wrong_record(home, expected, "is not what was written, or one was put in its place")
+                raise wrong_record_error(home, expected, "is not what was written, or one was put in its place")
             expected += 1
     if problem is not None:
         raise problem
     if length is not None and expected < length:
-        raise wrong_record(home, expected, "is missing, as are those after it")
+        raise wrong_record_error(home, expected, "is missing, as are those after it")
     if link != last:
         raise tampering_error(home, "the head of its audit log belongs to other records")
     return expected

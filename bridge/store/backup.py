@@ -1,7 +1,4 @@
-"""Backups: all that a clone of a cluster begins with, in one file that a passphrase seals.
-
-The page docs/backups.md describes the format. Every later version reads it.
-"""
+"""The backup file, sealed with a passphrase; docs/backups.md describes the format, which all later versions read."""
 
 from __future__ import annotations
 
@@ -11,6 +8,7 @@ import secrets
 import struct
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
+from io import BytesIO
 from pathlib import Path, PurePosixPath
 
 from cryptography.exceptions import InvalidTag
@@ -28,28 +26,23 @@ from bridge.store.passphrase import KEY_BYTES, seal_key, unseal_key
 from bridge.text import json_value
 
 MAX_BYTES = 2**31 - 1
-"""Bytes of a backup."""
-
 _FORMAT = b"hsmbridge backup 1"
 _FILE = b"file "
 _LENGTHS = struct.Struct(">III")
 _NONCE = 12
 _CHECKSUM = hashlib.sha256().digest_size
-
+_PROGRESS_STEP = 500
 
 Progress = Callable[[str, int, int], None]
-"""Takes what is being done, how many are done, and how many there are."""
-
-_SHOW_EVERY = 500
+"""Receives the name of the activity, the number of finished items, and the total."""
 
 
 @dataclass(frozen=True)
 class Backup:
-    """All that a clone begins with; it was ``created`` at a time such as ``2026-12-21T15:00:00Z``.
+    """The content of a backup, ``created`` at a time such as ``2026-12-21T15:00:00Z``.
 
-    The clone has ``masking`` in common with the cluster. ``records`` are settings, users, keys, and the certificates
-    among the keys. ``membership`` is that of its first HSM, but for name and address. ``files`` are the home's
-    certificates by their paths in it; those that end with a slash are folders.
+    ``records`` are settings, users, keys and stored certificates. ``membership`` is for the clone's first HSM, without
+    name and address. ``files`` are the home's certificates by relative path; paths of folders end with a slash.
     """
 
     created: str
@@ -65,28 +58,25 @@ class Backup:
 
     @property
     def keys(self) -> int:
-        """How many token keys it has."""
+        """The number of token keys."""
         return sum(name.startswith(KEY) for name, _, _ in self.records)
 
     @property
     def users(self) -> int:
-        """How many users it has."""
+        """The number of users."""
         return sum(name.startswith(USER) for name, _, _ in self.records)
 
 
-def with_progress(records: Sequence[Encoded], what: str, progress: Progress) -> Iterator[Encoded]:
-    """Give records, and tell now and then how many of them are done."""
+def with_progress(records: Sequence[Encoded], activity: str, progress: Progress) -> Iterator[Encoded]:
+    """Yield records, and report the progress."""
     for done, record in enumerate(records):
-        if done % _SHOW_EVERY == 0:
-            progress(what, done, len(records))
+        if done % _PROGRESS_STEP == 0:
+            progress(activity, done, len(records))
         yield record
 
 
 def seal(backup: Backup, passphrase: str, progress: Progress, *, random: bool = False) -> bytes:
-    """Return the file of a backup; ``random`` is as for :func:`seal_key`.
-
-    Raises ``PIN_INVALID`` if the passphrase is empty or no text.
-    """
+    """Return the content of the backup file; see :func:`seal_key` for ``random`` and the errors."""
     key, nonce = secrets.token_bytes(KEY_BYTES), secrets.token_bytes(_NONCE)
     about = {"created": backup.created, **seal_key(key, passphrase, _FORMAT.decode(), random=random)}
     header = b"%s\n%s\n" % (_FORMAT, json.dumps(about).encode())
@@ -104,77 +94,65 @@ def _parts(backup: Backup, progress: Progress) -> Iterator[Encoded]:
 
 
 def unseal(path: Path, data: bytes, passphrase: str) -> Backup:
-    """Return a backup from the data of its file; the path is for messages.
+    """Decrypt and parse a backup file; the path is for messages.
 
-    Raises ``PIN_INCORRECT`` for a wrong passphrase, and ``ENCRYPTED_DATA_INVALID`` if it is no backup, was changed or
-    cut, or is newer than this hsmbridge.
+    Raises ``PIN_INCORRECT`` for a wrong passphrase, and ``ENCRYPTED_DATA_INVALID`` for a damaged, foreign or newer
+    file.
     """
     sealed, checksum = data[:-_CHECKSUM], data[-_CHECKSUM:]
     if hashlib.sha256(sealed).digest() != checksum:
-        raise _changed(path)
-    known, about, rest = (*sealed.split(b"\n", 2), b"", b"")[:3]
-    if known != _FORMAT:
-        raise _newer(path)
+        raise _changed_error(path)
+    version, about, rest = (*sealed.split(b"\n", 2), b"", b"")[:3]
+    if version != _FORMAT:
+        raise _newer_error(path)
     try:
         content = json_value(about)
         key = unseal_key(content, passphrase, _FORMAT.decode())
         if key is None:
             raise HsmError(ReturnCode.PIN_INCORRECT, f"Wrong passphrase for the backup {path}.")
-        header = sealed[: -len(rest)]
-        opened = AESGCM(key).decrypt(rest[:_NONCE], rest[_NONCE:], header)
+        plaintext = AESGCM(key).decrypt(rest[:_NONCE], rest[_NONCE:], sealed[: -len(rest)])
     except (InvalidTag, KeyError, TypeError, ValueError):
-        raise _changed(path) from None
+        raise _changed_error(path) from None
     try:
-        return _backup(content["created"], opened)
+        return _parse(content["created"], plaintext)
     except (KeyError, TypeError, ValueError, struct.error):
-        raise _newer(path) from None
+        raise _newer_error(path) from None
 
 
-def _backup(created: str, content: bytes) -> Backup:
-    start, end = 0, len(content)
-    masking: Masker | None = None
-    membership = Membership()
-    records: list[Encoded] = []
-    files: dict[str, bytes] = {}
-    while start < end:
-        lengths = _LENGTHS.unpack_from(content, start)
-        start += _LENGTHS.size
-        part = []
-        for length in lengths:
-            part.append(content[start : start + length])
-            start += length
-        name, readable, secret = part
+def _parse(created: str, content: bytes) -> Backup:
+    stream = BytesIO(content)
+    masking, membership, records, files = None, Membership(), list[Encoded](), dict[str, bytes]()
+    while lengths := stream.read(_LENGTHS.size):
+        name, readable, secret = map(stream.read, _LENGTHS.unpack(lengths))
         if name == CLUSTER_NAME:
             masking = MaskingKey(secret, readable)
         elif name.startswith(_FILE):
-            files[_inside(name[len(_FILE) :].decode())] = secret
+            files[_checked_path(name[len(_FILE) :].decode())] = secret
+        elif isinstance(record := decode(name, readable, secret), Membership):
+            membership = record
         else:
-            record = decode(name, readable, secret)
-            if isinstance(record, Membership):
-                membership = record
-            else:
-                records.append((name, readable, secret))
+            records.append((name, readable, secret))
     if masking is None:
         raise KeyError(CLUSTER_NAME)
     return Backup(created, masking, records, membership, files)
 
 
-def _inside(name: str) -> str:
-    """Return the path of a file, which must be among the certificates: others say what programs run."""
+def _checked_path(name: str) -> str:
+    """Refuse a path outside the folders of certificates: other files of a home decide which programs run."""
     parts = PurePosixPath(name).parts or ("",)
     if parts[0] not in (CERTIFICATES, IDENTITY) or ".." in parts:
         raise ValueError(name)
     return name
 
 
-def _changed(path: Path) -> HsmError:
+def _changed_error(path: Path) -> HsmError:
     return HsmError(
         ReturnCode.ENCRYPTED_DATA_INVALID,
-        f"The backup {path} was changed or cut, or the file is none: copy it again from where it was made.",
+        f"The backup {path} was changed or cut, or the file is not a backup: copy it again from where it was made.",
     )
 
 
-def _newer(path: Path) -> HsmError:
+def _newer_error(path: Path) -> HsmError:
     return HsmError(
         ReturnCode.ENCRYPTED_DATA_INVALID,
         f"The backup {path} was made by a newer hsmbridge: restore it with that version, or a later one.",

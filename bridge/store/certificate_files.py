@@ -1,15 +1,13 @@
-"""File names of the certificates by which clients know a daemon or a cluster."""
+"""File names of the certificates that identify a daemon or a cluster."""
 
 from bridge.locate.rules import RULES
 
+# The daemon's files, in the folder of `hsmbridge certs`.
 CA, SERVER, SERVER_KEY, REVOKED = RULES["file.ca"], "server.crt", "server.key", "crl.pem"
-"""What a daemon reads in the folder of `hsmbridge certs`."""
 
+# The folder of the cluster's own certificate, which backups include, and its files.
 IDENTITY = "identity"
-"""The folder of a cluster's own certificate in a home; backups have it."""
-
 KEY, CERTIFICATE, CUSTOMER_CA = "cluster.key", "cluster.crt", "customerCA.crt"
-"""Its files."""
 
+# The manufacturer's chain, by which a customer verifies the HSM before initializing the cluster.
 MAKER, HARDWARE, HSM = "maker.crt", "hardware.crt", "hsm.crt"
-"""By what the customer knew the HSM before: the root of its maker, and the certificates that follow from it."""

@@ -1,4 +1,4 @@
-"""Facts about a home that need neither its master key nor a login: how full it is, and what its HSMs are."""
+"""Describe a home without its master key or a login: the numbers of keys and users, and its HSMs."""
 
 from __future__ import annotations
 
@@ -11,29 +11,16 @@ from typing import NamedTuple
 from bridge.engine.membership import Membership
 from bridge.engine.settings import PROFILES, Settings
 from bridge.engine.users import Role
-from bridge.store.codec import (
-    CLUSTER_NAME,
-    KEY,
-    MEMBERSHIP_NAME,
-    SERIAL_NAME,
-    SETTINGS_NAME,
-    USER,
-    decode_membership,
-    decode_settings,
-)
+from bridge.store import codec
 from bridge.store.errors import tampering_error, translate_errors
 from bridge.store.home import require_home
 from bridge.store.hsm_folders import hsm_folders
 from bridge.store.read_only import open_for_reading
 from bridge.store.sqlite import DATABASE
 
-_COUNT = "SELECT count(*) FROM records WHERE sealed IS NOT NULL AND name BETWEEN ? AND ?"
-_SETTINGS = "SELECT readable FROM records WHERE name = ?"
-_UNACTIVATED = USER + f"{Role.UNACTIVATED_ADMIN} ".encode()
-
 
 class Contents(NamedTuple):
-    """The numbers of token keys and users in a home, and how many users there can be."""
+    """The numbers of token keys and users, and the limit for users."""
 
     keys: int
     users: int
@@ -41,24 +28,23 @@ class Contents(NamedTuple):
 
 
 def contents(home: Path) -> Contents:
-    """Count what lies in a home: in that of its HSMs which has the most keys."""
+    """Count the keys and users of the home's HSM that has the most keys."""
     require_home(home)
     return max(map(count_contents, hsm_folders(home)), key=lambda each: (each.keys, each.users))
 
 
 def count_contents(folder: Path) -> Contents:
-    """Count what lies in the HSM in a folder, which is the home's or lies in it."""
-    with _reading(folder) as connection:
-        (keys,), (users,) = (connection.execute(_COUNT, (kind, kind + b"\xff")).fetchone() for kind in (KEY, USER))
-        row = connection.execute(_SETTINGS, (SETTINGS_NAME,)).fetchone()
-        return Contents(keys, users, PROFILES[decode_settings(*row or ()).hsm_type].users)
+    """Count the keys and users of the HSM in a folder."""
+    with _read_unverified(folder) as connection:
+        max_users = PROFILES[_settings(connection).hsm_type].users
+        return Contents(_count(connection, codec.KEY), _count(connection, codec.USER), max_users)
 
 
 class Device(NamedTuple):
-    """The description of an HSM, with its place in the cluster as it is written, and the folder of its files.
+    """The description of an HSM.
 
-    The settings have its type and mode. It is ``activated`` if its admin has a password. ``lineage`` is as in
-    :class:`bridge.store.masking.MaskingKey`; empty where only the master key tells it.
+    It is ``activated`` if its admin has a password. ``lineage`` is that of :class:`bridge.store.masking.MaskingKey`; it
+    is empty for old homes, which derive it from the master key.
     """
 
     serial: bytes
@@ -70,26 +56,31 @@ class Device(NamedTuple):
 
 
 def device(folder: Path) -> Device:
-    """Return what the HSM in a folder is."""
-    with _reading(folder) as connection:
-        serial, membership, settings, lineage = (
-            (connection.execute(_SETTINGS, (name,)).fetchone() or (b"",))[0]
-            for name in (SERIAL_NAME, MEMBERSHIP_NAME, SETTINGS_NAME, CLUSTER_NAME)
-        )
-        (waiting,) = connection.execute(_COUNT, (_UNACTIVATED, _UNACTIVATED + b"\xff")).fetchone()
-        return Device(
-            serial,
-            decode_membership(membership) if membership else Membership(),
-            decode_settings(settings or b"{}"),
-            not waiting,
-            folder,
-            lineage,
-        )
+    """Describe the HSM in a folder."""
+    with _read_unverified(folder) as connection:
+        serial, lineage = _readable(connection, codec.SERIAL_NAME), _readable(connection, codec.CLUSTER_NAME)
+        record = _readable(connection, codec.MEMBERSHIP_NAME)
+        membership = codec.decode_membership(record) if record else Membership()
+        activated = not _count(connection, codec.user_name(Role.UNACTIVATED_ADMIN, ""))
+        return Device(serial, membership, _settings(connection), activated, folder, lineage)
+
+
+def _count(connection: Connection, prefix: bytes) -> int:
+    query = "SELECT count(*) FROM records WHERE sealed IS NOT NULL AND name BETWEEN ? AND ?"
+    return int(connection.execute(query, (prefix, prefix + b"\xff")).fetchone()[0])
+
+
+def _readable(connection: Connection, name: bytes) -> bytes:
+    row = connection.execute("SELECT readable FROM records WHERE name = ?", (name,)).fetchone()
+    return row[0] if row else b""
+
+
+def _settings(connection: Connection) -> Settings:
+    return codec.decode_settings(_readable(connection, codec.SETTINGS_NAME) or b"{}")
 
 
 @contextmanager
-def _reading(folder: Path) -> Iterator[Connection]:
-    """Begin to read records whose seal nobody verifies here."""
+def _read_unverified(folder: Path) -> Iterator[Connection]:
     with (
         translate_errors(folder),
         closing(open_for_reading(folder / DATABASE)) as database,

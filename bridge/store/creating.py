@@ -1,4 +1,4 @@
-"""Creating homes and HSMs, as a whole or not at all."""
+"""Create homes and HSMs, completely or not at all."""
 
 from __future__ import annotations
 
@@ -30,8 +30,7 @@ from bridge.store.schema import INSERT, migrate
 from bridge.store.seal import Sealer
 from bridge.store.sqlite import DATABASE
 
-_FIRST_HANDLE = 0x40000
-"""Below are the numbers of the HSM itself; CloudHSM's own handles begin there too."""
+_FIRST_HANDLE = 0x40000  # as in CloudHSM; lower numbers belong to the HSM itself
 
 
 def create_home(
@@ -45,15 +44,13 @@ def create_home(
     hsm_type: HsmType = HsmType.HSM2M_MEDIUM,
     random_passwords: bool = False,
 ) -> None:
-    """Create a home with an HSM, its admin and its first crypto user; either all of it is created or nothing.
+    """Create a home with an HSM, its admin and its first crypto user.
 
-    The folder must not exist, or be empty. Without a passphrase the master key is kept in a file of mode 0600.
-    Passwords are UTF-8; see :meth:`Hsm.initialize` for them, the users, the mode and the type.
-
-    Raises ``DEVICE_MEMORY`` or ``TOKEN_NOT_PRESENT`` if the folder cannot be written, and as :func:`require_no_home`
-    and :meth:`Hsm.initialize`.
+    The folder must be missing or empty. Without a passphrase, only the file mode 0600 protects the master key. Raises
+    ``DEVICE_MEMORY`` or ``TOKEN_NOT_PRESENT`` if the folder cannot be written, and as :func:`require_no_home` and
+    :meth:`Hsm.initialize`, which explains the other arguments.
     """
-    with _drafting(home, passphrase) as new, _new_hsm(*new) as hsm:
+    with _new_home(home, passphrase) as new, _new_hsm(*new) as hsm:
         hsm.initialize(admin_password, user, password, mode, hsm_type, random_passwords=random_passwords)
 
 
@@ -66,12 +63,11 @@ def create_unactivated_home(
     membership: Membership | None = None,
     files: Mapping[str, bytes] = MappingProxyType({}),
 ) -> None:
-    """Create a home with an HSM as AWS hands it out: its admin has no password before ``cluster activate``.
+    """Create a home with an HSM as AWS delivers it: its admin has no password before ``cluster activate``.
 
-    ``membership`` is None for an HSM that is alone, and ``files`` are as for :func:`restore_home`. The other arguments
-    and the errors are those of :func:`create_home`.
+    ``membership`` is None for a single HSM. See :func:`restore_home` for ``files``, :func:`create_home` for the rest.
     """
-    with _drafting(home, passphrase, files) as new, _new_hsm(*new) as hsm:
+    with _new_home(home, passphrase, files) as new, _new_hsm(*new) as hsm:
         hsm.initialize_unactivated(mode, hsm_type)
         if membership is not None:
             with hsm.changing() as transaction:
@@ -79,8 +75,7 @@ def create_unactivated_home(
 
 
 def _new_hsm(folder: Path, key: bytes, home_id: bytes) -> closing[Hsm]:
-    """Open a new HSM without users, for a block."""
-    write_hsm(folder, Sealer(key, home_id), MaskingKey.new())
+    _write_empty_hsm(folder, Sealer(key, home_id), MaskingKey.new())
     warn_unless_local(folder)
     return closing(open_hsm(folder, key, HomePresence(folder)))
 
@@ -94,56 +89,48 @@ def restore_home(
     files: Mapping[str, bytes],
     passphrase: str | None,
 ) -> None:
-    """Create a home with an HSM that has what another one had; either all of it is created or nothing.
+    """Create a home with a copy of another HSM; see :func:`write_copy` and :func:`create_home`.
 
-    The HSM is as for :func:`write_copy`. ``files`` are others of the home, by their paths in it; those that end with a
-    slash are folders. Folder, passphrase and errors are those of :func:`create_home`.
+    ``files`` are further files of the home by relative path; paths of folders end with a slash.
     """
-    with _drafting(home, passphrase, files) as new:
+    with _new_home(home, passphrase, files) as new:
         write_copy(*new, masking, records, membership)
 
 
 @contextmanager
-def _drafting(
+def _new_home(
     home: Path, passphrase: str | None, files: Mapping[str, bytes] = MappingProxyType({})
 ) -> Iterator[tuple[Path, bytes, bytes]]:
-    """Give an empty folder, which becomes the home with the end of the block; if that raises there is none.
-
-    The new home's master key and identifier come with the folder.
-    """
-    require_no_home(home)
-    with translate_errors(home):
-        home = home.resolve()
-        home.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-        with draft_folder(home) as draft:
-            key, home_id = secrets.token_bytes(KEY_BYTES), secrets.token_bytes(16)
-            yield draft, key, home_id
-            # What a process leaves behind that is killed before is encrypted.
-            for name, content in files.items():
-                if name.endswith("/"):
-                    (draft / name).mkdir(mode=0o700)
-                else:
-                    write_new(draft / name, content)
-            master_key.write(draft / MASTER_KEY, key, home_id, passphrase)
-            sync(draft)
-            _put_in_place(draft, home)
+    """Yield an empty folder, a new master key and a new identifier; the folder becomes the home after the block."""
+    with staged_home(home) as draft:
+        draft.mkdir(mode=0o700)
+        key, home_id = secrets.token_bytes(KEY_BYTES), secrets.token_bytes(16)
+        yield draft, key, home_id
+        # Secrets come last: a process that is killed earlier leaves only encrypted data.
+        for name, content in files.items():
+            if name.endswith("/"):
+                (draft / name).mkdir(mode=0o700)
+            else:
+                write_new(draft / name, content)
+        master_key.write(draft / MASTER_KEY, key, home_id, passphrase)
+        sync(draft)
 
 
 @contextmanager
 def staged_home(home: Path) -> Iterator[Path]:
-    """Give a path at which a block creates a home and adds to it; that becomes ``home``, unless the block raises."""
+    """Yield a temporary path at which the block creates a home; move it to ``home`` unless the block raises."""
     require_no_home(home)
     with translate_errors(home):
         home = home.resolve()
         home.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
         with draft_folder(home) as draft:
-            # Not the draft itself: its lock would be that of the cluster too.
+            # Not the draft itself, which is locked: a cluster locks its folder too.
             yield draft / "home"
-            _put_in_place(draft / "home", home)
+            _move_home(draft / "home", home)
             draft.rmdir()
 
 
-def _put_in_place(draft: Path, home: Path) -> None:
+def _move_home(draft: Path, home: Path) -> None:
     try:
         draft.replace(home)
         sync(home.parent)
@@ -153,11 +140,11 @@ def _put_in_place(draft: Path, home: Path) -> None:
                 raise not_empty_error(home) from None
         elif error.errno not in (errno.EBUSY, errno.EXDEV):
             raise
-        _fill_in(draft, home)
+        _copy_home(draft, home)
 
 
-def _fill_in(draft: Path, home: Path) -> None:
-    """Move a home into a folder that cannot be replaced; it is none until the master key is there, which comes last."""
+def _copy_home(draft: Path, home: Path) -> None:
+    """Copy a home into a folder that cannot be replaced; the master key, which makes it a home, comes last."""
     home.chmod(0o700)
     written: list[Path] = []
     try:
@@ -168,14 +155,14 @@ def _fill_in(draft: Path, home: Path) -> None:
             else:
                 write_new(written[-1], entry.read_bytes())
     except OSError as error:
-        taken = isinstance(error, FileExistsError)
-        # Keep what somebody else has made there meanwhile.
-        for path in written[: -1 if taken else None]:
+        is_taken = isinstance(error, FileExistsError)
+        # Keep a file that another process has created meanwhile.
+        for path in written[: -1 if is_taken else None]:
             if path.is_dir():
                 shutil.rmtree(path)
             else:
                 path.unlink(missing_ok=True)
-        if taken:
+        if is_taken:
             raise not_empty_error(home) from None
         raise
     sync(home)
@@ -185,12 +172,8 @@ def _fill_in(draft: Path, home: Path) -> None:
 def write_copy(
     folder: Path, key: bytes, home_id: bytes, masking: Masker, records: Iterable[Encoded], membership: Membership
 ) -> None:
-    """Write the files of an HSM that begins with another one's masking key, settings, users and keys.
-
-    ``key`` is the home's master key, and ``home_id`` identifies the HSM's own records. Raises as
-    :class:`bridge.engine.storage.Storage`.
-    """
-    write_hsm(folder, Sealer(key, home_id), masking, membership.number)
+    """Write an HSM with another one's masking key, settings, users and keys; ``key`` is the home's master key."""
+    _write_empty_hsm(folder, Sealer(key, home_id), masking, membership.number)
     with closing(open_storage(folder, key)) as storage:
         storage.changes_since(0)
         with storage.transaction() as transaction:
@@ -199,11 +182,7 @@ def write_copy(
             transaction.put(membership)
 
 
-def write_hsm(folder: Path, sealer: Sealer, masking: Masker, number: int = 0) -> None:
-    """Write the files of a new HSM without users, which has a number and the masking key of its cluster.
-
-    Raises OSError if a file cannot be written, and sqlite3.Error if the database cannot.
-    """
+def _write_empty_hsm(folder: Path, sealer: Sealer, masking: Masker, number: int = 0) -> None:
     file, first = folder / DATABASE, number * HANDLES_PER_HSM + _FIRST_HANDLE
     # SQLite gives its other files the mode of this one.
     write_new(file, b"")

@@ -1,4 +1,4 @@
-"""Transactions on a database, and the connections they have."""
+"""Database transactions and their pool of connections, safe for threads and forks."""
 
 from __future__ import annotations
 
@@ -14,61 +14,53 @@ from weakref import WeakSet
 
 from bridge.store import sqlite
 
-_MOST_IDLE = 5
-_PATIENCE_SECONDS = 30.0
-
-_LOOK_EVERY = 100
-"""Check the length of the log once in so many writing transactions: opening a file costs as much as several of them."""
+_MAX_IDLE = 5
+_FORK_WAIT_SECONDS = 30.0
+_LOG_CHECK_INTERVAL = 100  # in write transactions: opening the log costs as much as several of them
 
 
 class Database:
-    """One database, for any number of threads, and for forks of this process.
+    """An existing SQLite file, for any number of threads and forks.
 
-    Each transaction has a connection to itself; afterwards the connection is kept for another one. A fork waits for the
-    transactions of other threads, opens connections of its own, and leaves those of its parent alone. What is done in a
-    transaction does not fork.
+    Each transaction has its own connection, which is reused afterwards. A fork waits for the transactions of other
+    threads, opens its own connections, and leaves its parent's alone. Do not fork inside a transaction.
     """
 
     def __init__(self, path: Path, connect: Callable[[Path], sqlite3.Connection] = sqlite.connect) -> None:
-        """Take the database's file, which exists, and what opens a connection to it; none is opened before its use."""
         self._path = path.absolute()
         self._connect = connect
         self._lock = threading.Lock()
         self._idle: list[sqlite3.Connection] = []
-        self._lent: set[sqlite3.Connection] = set()
+        self._in_use: set[sqlite3.Connection] = set()
         self._closed = False
-        self._log: int | None = None
-        """The number of the log's file, as the connections have it open."""
-        self._written = count()
+        self._log: int | None = None  # the inode of the log that the connections have open
+        self._write_count = count()
         _DATABASES.add(self)
 
     def reading(self) -> AbstractContextManager[sqlite3.Connection]:
-        """Begin a transaction that sees one state of the database, whatever others commit meanwhile."""
+        """Begin a transaction that sees one snapshot of the database."""
         return self._transaction("BEGIN")
 
     @contextmanager
     def writing(self) -> Iterator[sqlite3.Connection]:
-        """Begin a transaction that has the write lock; it is undone if the block raises.
-
-        If the log has become long it is brought into the database first. If it is gone, this raises OSError.
-        """
+        """Begin a transaction with the write lock; checkpoint first if the log is long, OSError if it is gone."""
         with self._transaction("BEGIN IMMEDIATE") as connection:
-            if next(self._written) % _LOOK_EVERY == 0 and sqlite.has_long_log(self._path):
+            if next(self._write_count) % _LOG_CHECK_INTERVAL == 0 and sqlite.has_long_log(self._path):
                 self._checkpoint()
-                # Only a transaction that begins after this can begin the log anew.
+                # Only a transaction that begins after the checkpoint can restart the log.
                 connection.execute("ROLLBACK")
                 connection.execute("BEGIN IMMEDIATE")
             yield connection
 
     def disconnect(self) -> None:
-        """Close the connections that are not in use; the next use opens others."""
+        """Close the idle connections; the next use opens new ones."""
         with self._lock:
             idle, self._idle = self._idle, []
         for connection in idle:
             connection.close()
 
     def close(self) -> None:
-        """Close the connections; those in use when their transactions end."""
+        """Close the connections; those in use are closed when their transactions end."""
         self._closed = True
         _GATES[-1].enter()
         try:
@@ -78,85 +70,82 @@ class Database:
 
     @contextmanager
     def _transaction(self, begin: str) -> Iterator[sqlite3.Connection]:
-        with self._borrowed() as connection:
+        with self._borrow() as connection:
             try:
                 connection.execute(begin)
                 yield connection
                 connection.execute("COMMIT")
             except BaseException:
                 if connection.in_transaction:
-                    # The first error is more useful, and closing the connection undoes the rest too.
+                    # The first error is more useful, and closing the connection rolls back too.
                     with suppress(sqlite3.Error):
                         connection.execute("ROLLBACK")
                 raise
 
     def _checkpoint(self) -> None:
-        """Bring the log into the database, while this thread has the write lock on another connection.
+        """Copy the log into the database, while this thread holds the write lock on another connection.
 
-        SQLite before 3.51.3 can lose commits if somebody begins the log anew while a checkpoint starts
-        (https://sqlite.org/wal.html#walresetbug). Only a writer does that, so that no checkpoint may meet one. The
-        checkpoint that SQLite makes when the last connection is closed never does.
+        SQLite before 3.51.3 can lose commits if a writer restarts the log while a checkpoint starts
+        (https://sqlite.org/wal.html#walresetbug); the lock prevents that. The checkpoint on closing the last connection
+        is safe.
         """
-        # If this fails, as on a full disk, the log stays as it is, and a later transaction tries again.
-        with suppress(sqlite3.Error), self._borrowed() as connection:
+        # If this fails, as on a full disk, a later transaction tries again.
+        with suppress(sqlite3.Error), self._borrow() as connection:
             connection.execute("PRAGMA wal_checkpoint").fetchall()
 
     @contextmanager
-    def _borrowed(self) -> Iterator[sqlite3.Connection]:
+    def _borrow(self) -> Iterator[sqlite3.Connection]:
         gate = _GATES[-1]
         gate.enter()
         connection = None
         try:
-            connection = self._connected()
+            connection = self._acquire()
             yield connection
         finally:
-            # In a fork both are the parent's.
+            # In a fork, both belong to the parent.
             if gate is _GATES[-1]:
                 try:
                     if connection is not None:
-                        self._take_back(connection)
+                        self._release(connection)
                 finally:
                     gate.leave()
 
-    def _connected(self) -> sqlite3.Connection:
+    def _acquire(self) -> sqlite3.Connection:
         log = sqlite.log_number(self._path)
         if self._log not in (log, None) and self._path.exists():
-            # Nobody removes a log that is in use, unless somebody removes files, or locks fail. What is written there
-            # is lost: https://sqlite.org/howtocorrupt.html, section 2.3
+            # The log was removed while in use, by hand or because locks failed. Further writes to it would be lost:
+            # https://sqlite.org/howtocorrupt.html, section 2.3
             self.disconnect()
         self._log = log
         with self._lock:
             connection = self._idle.pop() if self._idle else None
             if connection is not None:
-                self._lent.add(connection)
+                self._in_use.add(connection)
         if connection is None:
             connection = self._connect(self._path)
             with self._lock:
-                self._lent.add(connection)
+                self._in_use.add(connection)
                 self._log = sqlite.log_number(self._path)
         return connection
 
-    def _take_back(self, connection: sqlite3.Connection) -> None:
+    def _release(self, connection: sqlite3.Connection) -> None:
         with self._lock:
-            self._lent.remove(connection)
-            keep = not (self._closed or connection.in_transaction or len(self._idle) >= _MOST_IDLE)
+            self._in_use.remove(connection)
+            keep = not (self._closed or connection.in_transaction or len(self._idle) >= _MAX_IDLE)
             if keep:
                 self._idle.append(connection)
         if not keep:
             connection.close()
 
-    def _forget(self) -> None:
-        """Begin anew in a fork, whose parent's threads may have had connections, or the lock, at that moment."""
+    def _reset(self) -> None:
+        """Start over in a fork: threads of the parent may have held connections or the lock."""
         self._lock = threading.Lock()
-        _INHERITED.extend((*self._idle, *self._lent))
-        self._idle, self._lent = [], set()
+        _INHERITED.extend((*self._idle, *self._in_use))
+        self._idle, self._in_use = [], set()
 
 
-class _Gate:
-    """A gate that transactions pass, and that a fork closes for a moment.
-
-    SQLite in a fork of a process that is in a transaction would believe that the transaction, and its lock, goes on.
-    """
+class _ForkGate:
+    """Keeps transactions and forks apart: SQLite in a fork would believe that it holds the transaction's lock."""
 
     def __init__(self) -> None:
         self._fork = threading.Lock()
@@ -165,7 +154,7 @@ class _Gate:
         self._closed = False
 
     def enter(self) -> None:
-        """Begin a transaction of this thread; a thread that is in one may begin another even while a fork waits."""
+        """Begin a transaction; a thread that is in one may begin another even while a fork waits."""
         thread = threading.get_ident()
         with self._condition:
             while self._closed and not self._inside[thread]:
@@ -178,25 +167,22 @@ class _Gate:
         with self._condition:
             self._inside[thread] -= 1
             if not self._inside[thread]:
-                # Garbage that is collected here may close another database, which is a transaction of this thread too.
+                # The garbage collector may close another database here, which enters the gate in this thread too.
                 self._inside.pop(thread, None)
                 self._condition.notify_all()
 
     def close(self) -> None:
-        """Wait for the transactions of other threads, as long as these may wait for others, and let none begin.
-
-        Threads that fork do so one after the other: each closes the gate until it has forked.
-        """
+        """Block new transactions and other forks, and wait for the transactions of other threads."""
         self._fork.acquire()
         own = {threading.get_ident()}
         with self._condition:
             self._closed = True
-            self._condition.wait_for(lambda: not self._inside.keys() - own, _PATIENCE_SECONDS)
-            # Garbage that is collected before the fork may close a database in this thread.
+            self._condition.wait_for(lambda: not self._inside.keys() - own, _FORK_WAIT_SECONDS)
+            # The garbage collector may close a database in this thread before the fork.
             self._inside[threading.get_ident()] += 1
 
     def open(self) -> None:
-        """Let transactions begin."""
+        """Allow transactions again."""
         self.leave()
         with self._condition:
             self._closed = False
@@ -204,16 +190,12 @@ class _Gate:
         self._fork.release()
 
 
-_GATES = [_Gate()]
-"""The last one counts; a fork has one more, because threads that it does not have may have held its parent's."""
-
+_GATES = [_ForkGate()]  # the last one counts: a fork adds one, because its parent's threads may have held the old one
 _DATABASES: WeakSet[Database] = WeakSet()
-
-_INHERITED: list[sqlite3.Connection] = []
-"""The parent's, in a fork: kept, because a connection that nothing refers to is closed."""
+_INHERITED: list[sqlite3.Connection] = []  # the parent's connections in a fork, kept so that they are never closed
 
 
-def _all() -> list[Database]:
+def _all_databases() -> list[Database]:
     while True:
         try:
             return list(_DATABASES)
@@ -224,23 +206,18 @@ def _all() -> list[Database]:
 def _disconnect_all() -> None:
     """Close all connections before a fork.
 
-    SQLite in the child would believe that it holds the locks that its parent took. When the parent has ended nobody
-    holds them, so that the next process which closes the database takes itself for the last one and removes the log
-    that the child still writes.
+    SQLite in the child would believe that it holds its parent's locks. Once the parent ends, nobody holds them, and the
+    next process to close the database would remove the log that the child still writes.
     """
     _GATES[-1].close()
-    for database in _all():
+    for database in _all_databases():
         database.disconnect()
 
 
-def _go_on() -> None:
-    _GATES[-1].open()
+def _reset_all() -> None:
+    _GATES.append(_ForkGate())
+    for database in _all_databases():
+        database._reset()
 
 
-def _forget_all() -> None:
-    _GATES.append(_Gate())
-    for database in _all():
-        database._forget()
-
-
-os.register_at_fork(before=_disconnect_all, after_in_parent=_go_on, after_in_child=_forget_all)
+os.register_at_fork(before=_disconnect_all, after_in_parent=lambda: _GATES[-1].open(), after_in_child=_reset_all)

@@ -1,4 +1,4 @@
-"""Turns the errors of disks and databases into the HSM's; the one place for it."""
+"""Translate errors of the disk and the database into HsmError."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _BUSY = {"SQLITE_BUSY", "SQLITE_LOCKED"}
 
 @contextmanager
 def translate_errors(home: Path) -> Iterator[None]:
-    """Turn failures of the database or the file system inside the block into :class:`HsmError`, naming the home."""
+    """Turn errors of the database or the file system in the block into an HsmError that names the home."""
     try:
         yield
     except sqlite3.Error as error:
@@ -26,7 +26,7 @@ def translate_errors(home: Path) -> Iterator[None]:
     except OSError as error:
         raise _from_os(home, error) from None
     except UnicodeDecodeError:
-        raise tampering_error(home, "its database holds text that is none") from None
+        raise tampering_error(home, "its database contains invalid text") from None
 
 
 def _from_sqlite(home: Path, error: sqlite3.Error) -> HsmError:
@@ -34,7 +34,7 @@ def _from_sqlite(home: Path, error: sqlite3.Error) -> HsmError:
     name = getattr(error, "sqlite_errorname", "")
     family = "_".join(name.split("_")[:2])
     if name in _FULL:
-        return _disk_full(home)
+        return _disk_full_error(home)
     if family in _CORRUPT:
         return tampering_error(home, "its database is damaged")
     if name == "SQLITE_CANTOPEN" and not home.exists():
@@ -55,21 +55,21 @@ def _from_sqlite(home: Path, error: sqlite3.Error) -> HsmError:
 
 def _from_os(home: Path, error: OSError) -> HsmError:
     if error.errno in (errno.ENOSPC, errno.EDQUOT):
-        return _disk_full(home)
+        return _disk_full_error(home)
     code = ReturnCode.TOKEN_NOT_PRESENT
     return HsmError(code, f"The home {home} cannot be used: {error.strerror} ({error.filename or home}).")
 
 
-def _disk_full(home: Path) -> HsmError:
+def _disk_full_error(home: Path) -> HsmError:
     return HsmError(
         ReturnCode.DEVICE_MEMORY,
         f"The disk that holds the home {home} is full: nothing was changed. Make room and try again.",
     )
 
 
-def tampering_error(home: Path, what: str) -> HsmError:
-    """Return the refusal for a home that is not what the HSM wrote; ``what`` is a clause."""
+def tampering_error(home: Path, problem: str) -> HsmError:
+    """Return the error for a home that was changed from outside; ``problem`` is a clause."""
     return HsmError(
         ReturnCode.DEVICE_ERROR,
-        f"The home {home} was changed outside the HSM: {what}. Restore it from a copy that is intact.",
+        f"The home {home} was changed outside the HSM: {problem}. Restore it from a copy that is intact.",
     )

@@ -1,4 +1,4 @@
-"""Writing files as a whole or not at all, whatever fails; secret ones so that nobody else reads them."""
+"""Write files atomically, keep secret files private, and lock files."""
 
 from __future__ import annotations
 
@@ -23,16 +23,15 @@ _log = logging.getLogger(__name__)
 OWNER_ONLY = 0o600
 _OTHERS = stat.S_IRWXG | stat.S_IRWXO
 
+# A writable file cannot be replaced if its folder is read-only or another user's, or if the file is a mount point.
 _ONLY_IN_PLACE = (errno.EACCES, errno.EPERM, errno.EROFS, errno.EBUSY)
-"""Why a file that can be written may not be replaced: its folder is somebody else's or read-only, or it is mounted by
-itself."""
+# Abandoned drafts are removed, so they have names that no user would choose.
+_DRAFT = ".hsmbridge-unfinished-"
+_DRAFTS = _DRAFT + "[0-9a-f]" * 16
 
 
 def write_new(path: Path, content: bytes, mode: int = OWNER_ONLY) -> None:
-    """Create a file and bring it to disk; if that fails, there is none. The umask applies to the mode.
-
-    Raises FileExistsError if there is such a file, and OSError if it cannot be written.
-    """
+    """Create a file and sync it, or leave none. The umask applies. Raises FileExistsError or another OSError."""
     descriptor = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_NOFOLLOW, mode)
     try:
         with os.fdopen(descriptor, "wb") as file:
@@ -45,43 +44,35 @@ def write_new(path: Path, content: bytes, mode: int = OWNER_ONLY) -> None:
 
 
 def make_folder(path: Path) -> None:
-    """Make a folder, and those above it that are missing, for their owner only; ``mkdir`` says so of the last alone."""
+    """Create a folder and its missing parents, all private; ``mkdir`` applies a mode to the last one only."""
     for folder in (*reversed(path.parents), path):
         if not folder.exists():
             folder.mkdir(mode=0o700, exist_ok=True)
 
 
 def is_device(path: Path) -> bool:
-    """Tell whether a path names no file that could be replaced, but something such as a pipe or ``/dev/stdout``."""
+    """Return whether a path is a device, a pipe or the like, which cannot be replaced."""
     return os.path.abspath(path).startswith(("/dev/std", "/dev/fd/", "/proc/")) or (
         os.path.exists(path) and not os.path.isfile(path)
     )
 
 
 def draft_of(path: Path) -> Path:
-    """Return the path of a new file beside another, whose place it is to take."""
+    """Return a temporary path beside a file."""
     return path.with_name(f".hsmbridge-{secrets.token_hex(4)}")
-
-
-_DRAFT = ".hsmbridge-unfinished-"
-_DRAFTS = _DRAFT + "[0-9a-f]" * 16
-"""Names that no user gives a folder, since those that are left are removed."""
 
 
 @contextmanager
 def draft_folder(path: Path) -> Iterator[Path]:
-    """Make a folder beside another, whose place it is to take; if the block raises it is removed.
-
-    Those that killed processes have left there are removed too. Raises OSError if it cannot be made.
-    """
+    """Create a temporary folder beside a path; remove it if the block raises, and those of killed processes."""
     for left in path.parent.glob(f"{_DRAFTS}/"):
-        # A process has the lock as long as there is something in its own.
-        with suppress(OSError), _locked(left):
+        # A living process holds the lock as long as its draft is not empty.
+        with suppress(OSError), _lock_folder(left):
             if any(left.iterdir()):
                 shutil.rmtree(left)
     draft = path.with_name(f"{_DRAFT}{secrets.token_hex(8)}")
     draft.mkdir(mode=0o700)
-    with _locked(draft):
+    with _lock_folder(draft):
         try:
             yield draft
         except BaseException:
@@ -90,8 +81,8 @@ def draft_folder(path: Path) -> Iterator[Path]:
 
 
 @contextmanager
-def _locked(folder: Path) -> Iterator[None]:
-    """Lock a folder; raises OSError if another process has it."""
+def _lock_folder(folder: Path) -> Iterator[None]:
+    """Lock a folder; raises OSError if another process holds the lock."""
     descriptor = os.open(folder, os.O_RDONLY | os.O_CLOEXEC)
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -105,34 +96,37 @@ def open_shared(path: Path, flags: int = 0) -> int:
     return os.open(path, os.O_RDWR | os.O_NOFOLLOW | os.O_CLOEXEC | flags, OWNER_ONLY)
 
 
-def is_alone(descriptor: int) -> bool:
-    """Tell whether nobody else shares a file's lock; afterwards it is shared through this descriptor.
-
-    An attempt to have it alone gives up the share first, and so does the return to it. Nobody else asks meanwhile:
-    who does holds the database's write lock.
-    """
+def try_lock(descriptor: int) -> bool:
+    """Lock a file exclusively without waiting, and return whether that worked."""
     try:
         fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        alone = True
     except BlockingIOError:
-        alone = False
+        return False
+    return True
+
+
+def is_alone(descriptor: int) -> bool:
+    """Return whether no other process shares a file's lock; afterwards this descriptor shares it.
+
+    The shared lock is briefly dropped. The caller holds the database's write lock, so no other process checks then.
+    """
+    alone = try_lock(descriptor)
     fcntl.flock(descriptor, fcntl.LOCK_SH)
     return alone
 
 
 @contextmanager
 def staged_replacement(path: Path, content: bytes, *, private: bool = True) -> Iterator[Callable[[], None]]:
-    """Bring the new content of a file to disk beside it, to be gone after the block.
+    """Write new content beside a file, and yield a function that puts it in place; both can raise OSError.
 
-    Gives a function that puts it in the place of the file, which need not exist. Both steps can raise OSError. Only its
-    owner may read a ``private`` file; otherwise its mode stays, and is the umask's for a new one.
+    Only the owner may read a ``private`` file. Other files keep their mode, or get the umask's if they are new.
     """
     draft = draft_of(path)
     try:
         try:
             write_new(draft, content, OWNER_ONLY if private else 0o666)
             if path.exists():
-                _take_after(draft, path.stat(), private=private)
+                _copy_owner_and_mode(draft, path.stat(), private=private)
         except OSError as error:
             if error.errno not in _ONLY_IN_PLACE or not os.access(path, os.W_OK):
                 raise
@@ -143,7 +137,7 @@ def staged_replacement(path: Path, content: bytes, *, private: bool = True) -> I
             draft.unlink()
 
 
-def _take_after(draft: Path, old: os.stat_result, *, private: bool) -> None:
+def _copy_owner_and_mode(draft: Path, old: os.stat_result, *, private: bool) -> None:
     new = draft.stat()
     if (new.st_uid, new.st_gid) != (old.st_uid, old.st_gid):
         os.chown(draft, old.st_uid, old.st_gid)
@@ -164,7 +158,7 @@ def _publish(draft: Path, path: Path, content: bytes, *, private: bool) -> None:
         path.chmod(OWNER_ONLY)
     size = path.stat().st_size
     try:
-        # Make sure of the room before overwriting anything.
+        # Reserve the space before overwriting anything.
         with path.open("ab", buffering=0) as file:
             while file.tell() < len(content):
                 file.write(bytes(len(content) - file.tell()))
@@ -177,13 +171,13 @@ def _publish(draft: Path, path: Path, content: bytes, *, private: bool) -> None:
 
 
 def replace_file(path: Path, content: bytes, *, private: bool = True) -> None:
-    """Put a new file in the place of an old one, if there is one; see :func:`staged_replacement`."""
+    """Create or replace a file; see :func:`staged_replacement`."""
     with staged_replacement(path, content, private=private) as publish:
         publish()
 
 
 def sync(path: Path) -> None:
-    """Bring a file, or a folder's entries, to disk."""
+    """Flush a file, or a folder's entries, to disk."""
     descriptor = os.open(path, os.O_RDONLY)
     try:
         _sync(descriptor)
@@ -192,9 +186,9 @@ def sync(path: Path) -> None:
 
 
 def _sync(descriptor: int) -> None:
-    """Bring a file to disk; on macOS ``fsync`` alone leaves it in the disk's own memory."""
+    """Flush a file to disk; on macOS, ``fsync`` alone leaves it in the disk's cache."""
     if sys.platform == "darwin":
-        # Not every file system has it.
+        # Not every file system supports it.
         with suppress(OSError):
             fcntl.fcntl(descriptor, fcntl.F_FULLFSYNC)
             return
@@ -202,10 +196,10 @@ def _sync(descriptor: int) -> None:
 
 
 def require_private(path: Path) -> None:
-    """Make a secret file private as :func:`make_private` does, or refuse it.
+    """Make a secret file private, or refuse it.
 
-    Where this user cannot change its mode, its group may read it: that is how Kubernetes gives a Secret to a pod.
-    Raises ``TOKEN_NOT_PRESENT`` if everybody can read it or its group can write it, and OSError if it is not there.
+    If this user cannot change the mode, the group may read it: that is how Kubernetes mounts a Secret. Raises
+    ``TOKEN_NOT_PRESENT`` if everybody has access or the group can write, and OSError if the file is missing.
     """
     make_private(path)
     mode = stat.S_IMODE(path.stat().st_mode)
@@ -219,17 +213,16 @@ def require_private(path: Path) -> None:
 
 
 def make_private(path: Path) -> None:
-    """Take all rights to a file of this user from everybody else, and log a warning if they had any.
+    """Remove other users' access to a file, and log a warning if they had any.
 
-    What has opened a home's master key or database, such as Kubernetes' ``fsGroup``, has opened all: all are mended.
-    Raises OSError if the file is not there.
+    For a master key or a database, fix the whole home: Kubernetes' ``fsGroup``, for example, opens all its files.
     """
     mode = path.stat().st_mode
     # Devices, such as a terminal, are left as they are.
     if not (mode & _OTHERS and stat.S_ISREG(mode)):
         return
     home = home_around(path)
-    if sum(map(_close_to_others, [*(own_parts(home) if home else ()), path.resolve()])):
+    if sum(map(_restrict, [*(own_parts(home) if home else ()), path.resolve()])):
         _log.warning(
             "%s had mode %04o, which is too open for a secret. Now only its owner has access to %s. Make new keys and "
             "passwords if somebody else may have read them.",
@@ -237,14 +230,14 @@ def make_private(path: Path) -> None:
         )
 
 
-def _close_to_others(path: Path) -> int:
-    """Make this user's file private, or a folder and all in it; follow no link, and return how many modes changed."""
+def _restrict(path: Path) -> int:
+    """Make this user's file or folder tree private, without following links; return the number of changes."""
     changed = 0
     with suppress(OSError):  # on a read-only mount, or removed meanwhile
         found = path.lstat()
         if found.st_mode & _OTHERS and found.st_uid == os.geteuid() and not stat.S_ISLNK(found.st_mode):
             path.chmod(found.st_mode & stat.S_IRWXU)
-            changed += path.stat().st_mode != found.st_mode  # some file systems take any mode, and keep theirs
+            changed += path.stat().st_mode != found.st_mode  # some file systems ignore chmod
         if stat.S_ISDIR(found.st_mode):
-            changed += sum(map(_close_to_others, path.iterdir()))
+            changed += sum(map(_restrict, path.iterdir()))
     return changed

@@ -1,4 +1,4 @@
-"""A home: the folder that holds a cluster of one HSM or more."""
+"""The layout of a home, the folder that holds a cluster, and checks of it."""
 
 from __future__ import annotations
 
@@ -19,46 +19,31 @@ from bridge.store.mounts import require_local
 from bridge.store.sqlite import DATABASE
 from bridge.text import path_setting, setting
 
-CONFIG_FILE, C_FILE = RULES["file.java_config"], RULES["file.c_config"]
-"""The configuration files of Java and of C programs in a home; ``hsmbridge configure`` writes them."""
-
 MASTER_KEY = "master.key"
-"""The file of the master key."""
-
-CERTIFICATES = RULES["file.certificates"]
-"""The folder with the certificates of the daemon and its clients, and their CA."""
-
-CLUSTERS = RULES["file.clusters"]
-"""The folder in the default home whose folders are the homes of clusters, found whenever a program names one."""
-
-LOGIN = "env.sh"
-"""The file that ``hsmbridge init --keep-login`` writes, with the passwords of the HSM for a shell."""
-
-SERVICE = "aws"
-"""The folder in the default home with what AWS's interfaces keep."""
+GENERATION = "generation"  # the change counter
+CONFIG_FILE, C_FILE = RULES["file.java_config"], RULES["file.c_config"]  # `hsmbridge configure` writes them
+LOGIN = "env.sh"  # the passwords for a shell, from `hsmbridge init --keep-login`
+AS_AWS = "as-aws"  # turns on the strict mode for all clients
+CERTIFICATES = RULES["file.certificates"]  # the folder of the CA, with the certificates of the daemon and its clients
+CLUSTERS = RULES["file.clusters"]  # the folder of the default home with the homes of named clusters
+SERVICE = "aws"  # the folder of the default home with the state of AWS's API
 
 _WITHOUT_HSM = CONFIG_FILE, C_FILE, CLUSTERS, SERVICE
 
-GENERATION = "generation"
-"""The file of the announced generation."""
-
-AS_AWS = "as-aws"
-"""The file that makes a home strict with all its clients."""
-
 Passphrase = Callable[[], str | None]
-"""Asks for the passphrase of a home, or returns None if there is nobody to ask."""
+"""Asks for the passphrase of a home; returns None if it cannot ask."""
 
 
 def option_for_home(home: Path) -> str:
-    """Return the option by which a command finds a home from any shell, with a space in front; empty if it needs none.
+    """Return `` --home PATH`` for a command in a message, or nothing for the platform's default home.
 
-    ``$HSMBRIDGE_HOME`` may be another's there: ``--home`` sets it for one command only.
+    The user's shell may have another ``$HSMBRIDGE_HOME``, because ``--home`` sets it for one command only.
     """
     return "" if home == platform_home() and not path_setting("HSMBRIDGE_HOME") else f" --home {for_shell(home)}"
 
 
 def options_for_hsm(home: Path) -> str:
-    """Return the same for commands that know clusters."""
+    """Return the same, with ``--cluster-id`` for a named cluster."""
     if home.parent.name != CLUSTERS:
         return option_for_home(home)
     return f"{option_for_home(home.parent.parent)} --cluster-id {for_shell(home.name)}"
@@ -70,7 +55,7 @@ def passphrase_from_environment() -> str | None:
 
 
 def set_strictness(home: Path, strictness: Strictness) -> None:
-    """Make a home strict for all sessions that begin from now on, or end that; raises OSError."""
+    """Set the strict mode of a home for new sessions; raises OSError."""
     if strictness is Strictness.OFF:
         (home / AS_AWS).unlink(missing_ok=True)
     else:
@@ -79,7 +64,7 @@ def set_strictness(home: Path, strictness: Strictness) -> None:
 
 
 def home_strictness(home: Path) -> Strictness:
-    """Return how strict a home is with all its clients."""
+    """Return the strict mode that a home sets for all its clients."""
     with translate_errors(home):
         try:
             return Strictness.LIMITS if b"limits" in (home / AS_AWS).read_bytes().lower() else Strictness.ON
@@ -88,11 +73,7 @@ def home_strictness(home: Path) -> Strictness:
 
 
 def require_no_home(home: Path) -> None:
-    """Refuse a folder that a new home cannot have.
-
-    Raises ``ACTION_PROHIBITED`` if it is not empty, no folder, or on a network file system, and ``TOKEN_NOT_PRESENT``
-    if that cannot be told.
-    """
+    """Refuse a path for a new home unless it is a local, empty or missing folder: ``ACTION_PROHIBITED``."""
     with translate_errors(home):
         require_local(home)
         if home.exists() and not (home.is_dir() and is_free(home)):
@@ -100,17 +81,17 @@ def require_no_home(home: Path) -> None:
 
 
 def is_free(folder: Path) -> bool:
-    """Tell whether a folder holds nothing but what may come before its HSM: a provider's file, and other clusters."""
+    """Return whether a folder holds only files that may precede its HSM: configuration, and other clusters."""
     return all(entry.name in _WITHOUT_HSM for entry in folder.iterdir())
 
 
 def has_hsm(folder: Path) -> bool:
-    """Tell whether a folder is the home of an HSM."""
+    """Return whether a folder is the home of an HSM."""
     return (folder / DATABASE).is_file() and (folder / MASTER_KEY).is_file()
 
 
 def home_around(file: Path) -> Path | None:
-    """Return the outermost home around a master key, an HSM's database or the state of AWS's interfaces; or None."""
+    """Return the outermost home around a master key, an HSM's database or the database of AWS's API; or None."""
     if file.name not in (MASTER_KEY, DATABASE, "state.db"):
         return None
     above = reversed((file.parent.resolve() / file.name).parents)
@@ -118,19 +99,19 @@ def home_around(file: Path) -> Path | None:
 
 
 def own_parts(home: Path) -> list[Path]:
-    """Return what is hsmbridge's own of a home: AWS's interfaces also take a folder that has other files."""
+    """Return the paths of a home that belong to hsmbridge: AWS's API also accepts a folder with other files."""
     return [home] if has_hsm(home) or is_free(home) else [home / name for name in _WITHOUT_HSM]
 
 
 def not_empty_error(home: Path) -> HsmError:
-    """Return the refusal of a folder that holds something."""
-    what = "it may hold an HSM already"
+    """Return the error for a folder that is not empty."""
+    hint = "it may hold an HSM already"
     if (home / LOGIN).is_file():
-        what = f"it holds an HSM already. To go on with that, type `. {for_shell(home / LOGIN)}`"
+        hint = f"it holds an HSM already. To go on with that, type `. {for_shell(home / LOGIN)}`"
     elif (home / DATABASE).exists():
-        what = "it holds an HSM already. To go on with that, use the passwords that you gave it"
+        hint = "it holds an HSM already. To go on with that, use the passwords that you gave it"
     return HsmError(
-        ReturnCode.ACTION_PROHIBITED, f"{home} is not empty: {what}. For a new HSM choose another folder with --home."
+        ReturnCode.ACTION_PROHIBITED, f"{home} is not empty: {hint}. For a new HSM choose another folder with --home."
     )
 
 

@@ -1,4 +1,4 @@
-"""The HSMs of a home: the first in the home's own folder, each other in a folder of its own below it."""
+"""The folders of a home's HSMs: the first uses the home itself, the others a subfolder each."""
 
 from __future__ import annotations
 
@@ -20,15 +20,11 @@ HSMS = "hsms"
 def hsm_folders(home: Path) -> Sequence[Path]:
     """Return the folders of a home's HSMs, the home itself first."""
     with translate_errors(home):
-        others = home / HSMS
-        return [home, *sorted(path.parent for path in others.glob(f"[!.]*/{DATABASE}"))]
+        return [home, *sorted(path.parent for path in (home / HSMS).glob(f"[!.]*/{DATABASE}"))]
 
 
 def add_hsm(home: Path, key: bytes, masking: Masker, records: Iterable[Encoded], membership: Membership) -> None:
-    """Add an HSM with users, settings and keys to a home, or none if that fails.
-
-    ``key`` is the home's master key, and ``masking`` the cluster's. The HSM's folder has its identifier as name.
-    """
+    """Add an HSM in a folder named after its identifier, completely or not at all; see :func:`write_copy`."""
     with translate_errors(home):
         (home / HSMS).mkdir(mode=0o700, exist_ok=True)
         with draft_folder(home / HSMS / membership.identifier) as draft:
@@ -39,6 +35,6 @@ def add_hsm(home: Path, key: bytes, masking: Masker, records: Iterable[Encoded],
 
 
 def remove_files(folder: Path) -> None:
-    """Remove the files of an HSM that its cluster goes on without; the home's own folder keeps them, empty."""
+    """Delete the folder of a removed HSM; the first HSM's emptied database stays in the home."""
     if folder.parent.name == HSMS:
         shutil.rmtree(folder, ignore_errors=True)

@@ -1,8 +1,7 @@
-"""The HSM's own row, and in it the ledger, so that no record vanishes or goes back in time.
+"""The ledger, which detects removed records and rollbacks, and the table row that holds it.
 
-The ledger is one sealed number that stands for the whole set of records: the exclusive or of a keyed hash of every
-record's name and generation. Each transaction updates it in time proportional to the change; who removes a record, or
-puts an older version back, cannot make the number fit.
+The ledger is one sealed number: the XOR of a keyed hash of each record's name and generation. A transaction updates it
+in time proportional to the change. Without the key, nobody can adjust it to a removed or older record.
 """
 
 from __future__ import annotations
@@ -18,14 +17,11 @@ from bridge.store.seal import SealBroken, Sealer
 _NAME = b"ledger"
 
 Versions = Mapping[bytes, int | None]
-"""The generations of records by name; None for one that is gone."""
+"""The generations of records by name; None for a deleted one."""
 
 
 class HsmRow(NamedTuple):
-    """The one row of the table ``hsm``, with the generation of the last change of the state.
-
-    ``next_handle`` is the first that nobody has got. It is bound to the ``ledger``, which is sealed.
-    """
+    """The only row of the table ``hsm``; the ledger's seal covers the generation and the next free handle."""
 
     home_id: bytes
     generation: int
@@ -34,29 +30,23 @@ class HsmRow(NamedTuple):
 
 
 def read_hsm(connection: Connection, home: Path) -> HsmRow:
-    """Return the row of the HSM itself.
-
-    Raises ``DEVICE_ERROR`` if there is not exactly one, or a column holds what was never written there.
-    """
+    """Return the HSM's row; raises ``DEVICE_ERROR`` unless there is exactly one, with the right types."""
     rows = connection.execute("SELECT home_id, generation, next_handle, ledger FROM hsm").fetchall()
     if len(rows) == 1:
         row = HsmRow(*rows[0])
-        numbers = (row.generation, row.next_handle)
-        if (
-            all(type(number) is int and number > 0 for number in numbers)
-            and type(row.home_id) is type(row.ledger) is bytes
-        ):
+        has_numbers = all(type(number) is int and number > 0 for number in (row.generation, row.next_handle))
+        if has_numbers and type(row.home_id) is type(row.ledger) is bytes:
             return row
-    raise tampering_error(home, "the record of the HSM itself is no such record")
+    raise tampering_error(home, "the record of the HSM itself is invalid")
 
 
 def update_hsm(connection: Connection, row: HsmRow) -> None:
-    """Replace the row, but for the home's identifier, which stays."""
+    """Update the row, except for the home's identifier."""
     connection.execute("UPDATE hsm SET generation = ?, next_handle = ?, ledger = ?", row[1:])
 
 
 class Ledger:
-    """The set of records as last seen: the generation of each, and their number."""
+    """The generation of each known record, and the ledger's number for them."""
 
     def __init__(self, sealer: Sealer) -> None:
         self._sealer = sealer
@@ -64,7 +54,7 @@ class Ledger:
         self._total = 0
 
     def record(self, changes: Versions) -> None:
-        """Take note of records' new generations."""
+        """Apply new generations of records."""
         self._total = self._total_after(changes)
         for name, generation in changes.items():
             if generation is None:
@@ -85,22 +75,16 @@ class Ledger:
         return total
 
     def seal(self, generation: int, next_handle: int, changes: Versions) -> bytes:
-        """Return the sealed number for the state of a generation, which comes about by changes."""
+        """Return the sealed number after the changes."""
         return _seal(self._sealer, generation, next_handle, self._total_after(changes))
 
     def matches(self, hsm: HsmRow) -> bool:
-        """Tell whether the records seen are the ones that a stored number stands for.
-
-        Raises SealBroken if the number itself, or what is bound to it, was changed.
-        """
+        """Return whether the known records match the stored number; raises SealBroken if that was changed."""
         return _open(self._sealer, hsm) == self._total
 
 
-def resealed(home: Path, sealer: Sealer, hsm: HsmRow, *, handles: int = 0, record: bytes | None = None) -> HsmRow:
-    """Return the row after so many handles were given out, or with one more record, of the present generation.
-
-    Raises ``DEVICE_ERROR`` if the stored number, or what is bound to it, was changed.
-    """
+def reseal(home: Path, sealer: Sealer, hsm: HsmRow, *, handles: int = 0, record: bytes | None = None) -> HsmRow:
+    """Return the row after allocating handles or adding a record; raises ``DEVICE_ERROR`` if it was changed."""
     try:
         total = _open(sealer, hsm) ^ (sealer.entry(record, hsm.generation) if record else 0)
     except SealBroken:
@@ -114,5 +98,5 @@ def _seal(sealer: Sealer, generation: int, next_handle: int, total: int) -> byte
 
 
 def _open(sealer: Sealer, hsm: HsmRow) -> int:
-    opened = sealer.open(_NAME, hsm.generation, hsm.next_handle.to_bytes(8, "big"), hsm.ledger)
-    return int.from_bytes(opened, "big")
+    total = sealer.open(_NAME, hsm.generation, hsm.next_handle.to_bytes(8, "big"), hsm.ledger)
+    return int.from_bytes(total, "big")

@@ -1,6 +1,6 @@
-"""The users who are logged in to an HSM: a lock file for each, shared by the processes with logins of the user.
+"""Track logins across processes: each user has a lock file, which processes with a login of that user share.
 
-The operating system releases the locks of a process that ends, however it ends. The files stay; they are empty.
+The operating system releases the locks of a process however it ends. The empty files stay.
 """
 
 from __future__ import annotations
@@ -20,12 +20,11 @@ from bridge.store.errors import translate_errors
 from bridge.store.files import is_alone, open_shared
 from bridge.store.sqlite import DATABASE, is_read_only
 
-LOGINS = "logins"
-"""The folder of the lock files in a home."""
+LOGINS = "logins"  # the folder of the lock files
 
 
 @dataclass
-class _Held:
+class _UserLock:
     """This process's share of a user's lock, and its number of logins; a read-only home has no descriptor."""
 
     descriptor: int | None
@@ -36,70 +35,66 @@ class HomePresence(Presence, Locking):
     """The logins of one home."""
 
     def __init__(self, home: Path) -> None:
-        """Take the home's folder; nothing is opened before somebody logs in."""
         self._home = home
-        self._held: dict[tuple[Role, str], _Held] = {}
+        self._locks: dict[tuple[Role, str], _UserLock] = {}
         renew_locks_in_forks(self)
 
     @override
     def enter(self, user: Actor) -> None:
         with translate_errors(self._home), self._lock:
-            held = self._held.get(user[:2])
-            if held is None:
-                held = self._held[user[:2]] = _Held(self._share(user[:2]))
-            held.logins += 1
+            lock = self._locks.get(user[:2])
+            if lock is None:
+                lock = self._locks[user[:2]] = _UserLock(self._share(user[:2]))
+            lock.logins += 1
 
     @override
     def leave(self, user: Actor) -> None:
         with self._lock:
-            held = self._held.get(user[:2])
-            if held is not None:
-                held.logins -= 1
-                if not held.logins:
-                    del self._held[user[:2]]
-                    _release(held)
+            lock = self._locks.get(user[:2])
+            if lock is not None:
+                lock.logins -= 1
+                if not lock.logins:
+                    del self._locks[user[:2]]
+                    _release(lock)
 
     @override
     def others(self, user: Actor, asking: Actor | None) -> bool:
         with translate_errors(self._home), self._lock:
-            held = self._held.get(user[:2])
-            if held is None:
-                return self._somebody_shares(user[:2])
-            if held.logins > (asking is not None and asking[:2] == user[:2]):
+            lock = self._locks.get(user[:2])
+            if lock is None:
+                return self._is_shared_by_others(user[:2])
+            if lock.logins > (asking is not None and asking[:2] == user[:2]):
                 return True
-            return held.descriptor is not None and not is_alone(held.descriptor)
+            return lock.descriptor is not None and not is_alone(lock.descriptor)
 
     @override
     def close(self) -> None:
         with self._lock:
-            while self._held:
-                _release(self._held.popitem()[1])
+            while self._locks:
+                _release(self._locks.popitem()[1])
 
     @override
     def renew_locks(self) -> None:
         self._lock = threading.Lock()
-        # A fork is logged in too, for as long as it likes: what its parent lets go is the parent's share only.
-        for user, held in self._held.items():
+        # A fork stays logged in when its parent logs out, so it needs its own share of each lock.
+        for user, lock in self._locks.items():
             with suppress(OSError):  # the home was removed
-                inherited, held.descriptor = held.descriptor, self._share(user)
+                inherited, lock.descriptor = lock.descriptor, self._share(user)
                 if inherited is not None:
                     os.close(inherited)
 
     def _share(self, user: tuple[Role, str]) -> int | None:
-        """Take part in a user's lock, and return its descriptor.
-
-        It keeps the user from being changed, which nobody does in a home that is read-only: there is None.
-        """
+        """Take a user's shared lock and return its descriptor; None in a read-only home, where no user can change."""
         if is_read_only(self._home / DATABASE):
             return None
         path = self._path(user)
         path.parent.mkdir(mode=0o700, exist_ok=True)
         descriptor = open_shared(path, os.O_CREAT)
-        # Whoever checks holds the lock alone for the length of two system calls.
+        # A check holds the exclusive lock only for two system calls.
         fcntl.flock(descriptor, fcntl.LOCK_SH)
         return descriptor
 
-    def _somebody_shares(self, user: tuple[Role, str]) -> bool:
+    def _is_shared_by_others(self, user: tuple[Role, str]) -> bool:
         try:
             descriptor = open_shared(self._path(user))
         except FileNotFoundError:
@@ -114,8 +109,8 @@ class HomePresence(Presence, Locking):
         return self._home / LOGINS / f"{role.value}.{name}"
 
 
-def _release(held: _Held) -> None:
-    if held.descriptor is not None:
-        # A program that is being started may have the same descriptor for a moment longer.
-        fcntl.flock(held.descriptor, fcntl.LOCK_UN)
-        os.close(held.descriptor)
+def _release(lock: _UserLock) -> None:
+    if lock.descriptor is not None:
+        # A child process that is starting may still have this descriptor, so closing it is not enough.
+        fcntl.flock(lock.descriptor, fcntl.LOCK_UN)
+        os.close(lock.descriptor)

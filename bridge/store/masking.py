@@ -1,8 +1,7 @@
-"""Masked objects: whole keys and users, encrypted for the clones of the HSM that they come from.
+"""Masked objects: keys and users, encrypted for the clones of their HSM.
 
-A masked object is a header (4 bytes that mark it, version, kind, 16 bytes of the lineage), a nonce (12 bytes), and the
-ciphertext with its tag (16 bytes): AES-256-GCM under the masking key, with the header as associated data. The format is
-this HSM's own, as AWS's is not published.
+The format is our own, because AWS's is not published: a header (4 magic bytes, version, kind, 16 bytes of lineage), a
+nonce (12 bytes), then ciphertext and tag of AES-256-GCM under the masking key, with the header as associated data.
 """
 
 from __future__ import annotations
@@ -25,18 +24,15 @@ from bridge.store.codec import decode_object, decode_user, encode_object, encode
 from bridge.store.seal import Sealer
 
 _HEADER = struct.Struct(">4sBB16s")
-_MARK, _VERSION = b"HSMM", 1
+_MAGIC, _VERSION = b"HSMM", 1
 _KEY, _USER = 1, 2
 _NONCE = 12
-# The number of a key, or 0, and the length of the readable part, before that part and the secret one.
+# The plaintext begins with the key's handle or 0, and the length of the readable part. The secret part is last.
 _CONTENT = struct.Struct(">QI")
 
 
 class MaskingKey(Masker):
-    """The masking key of a cluster, 32 bytes: its HSMs have it in common.
-
-    ``lineage`` is 16 bytes that are equal exactly where the keys are, and tell nothing of them.
-    """
+    """The 32-byte key that a cluster's HSMs share, with ``lineage``, its public identifier of 16 bytes."""
 
     key = b""
     lineage = b""
@@ -47,22 +43,22 @@ class MaskingKey(Masker):
 
     @classmethod
     def new(cls) -> Self:
-        """Make the key of a new cluster."""
+        """Generate the key of a new cluster."""
         return cls(secrets.token_bytes(32), secrets.token_bytes(16))
 
     @classmethod
     def of_home(cls, sealer: Sealer) -> Self:
-        """Return the key of a home without a record of it, which every copy of the home has too."""
+        """Derive the key of an old home, which has no record of it; copies of the home get the same."""
         return cls(sealer.derive(b"masking key"), sealer.derive(b"lineage")[:16])
 
     @override
-    def mask(self, what: HsmObject | User, /) -> bytes:
-        if isinstance(what, HsmObject):
-            kind, content = _KEY, _content(what.handle, encode_object(what), what.material)
+    def mask(self, item: HsmObject | User, /) -> bytes:
+        if isinstance(item, HsmObject):
+            kind, handle, readable, secret = _KEY, item.handle, encode_object(item), item.material
         else:
-            readable = json.dumps([what.role.value, what.name]).encode()
-            kind, content = _USER, _content(0, readable, encode_user(what))
-        header = _HEADER.pack(_MARK, _VERSION, kind, self.lineage)
+            kind, handle, readable, secret = _USER, 0, json.dumps([item.role, item.name]).encode(), encode_user(item)
+        content = _CONTENT.pack(handle, len(readable)) + readable + secret
+        header = _HEADER.pack(_MAGIC, _VERSION, kind, self.lineage)
         # Random nonces are good for 2^32 masked objects (NIST SP 800-38D, section 8.3).
         nonce = secrets.token_bytes(_NONCE)
         return header + nonce + AESGCM(self.key).encrypt(nonce, content, header)
@@ -71,10 +67,10 @@ class MaskingKey(Masker):
     def unmask(self, blob: bytes, /) -> HsmObject | User:
         header, masked = blob[: _HEADER.size], blob[_HEADER.size :]
         if len(header) < _HEADER.size:
-            raise _unreadable()
-        mark, version, kind, lineage = _HEADER.unpack(header)
-        if (mark, version) != (_MARK, _VERSION):
-            raise _unreadable()
+            raise _unreadable_error()
+        magic, version, kind, lineage = _HEADER.unpack(header)
+        if (magic, version) != (_MAGIC, _VERSION):
+            raise _unreadable_error()
         if lineage != self.lineage:
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,
@@ -88,11 +84,7 @@ class MaskingKey(Masker):
             return _DECODERS[kind](number, content[start : start + length], content[start + length :])
         except (InvalidTag, struct.error, KeyError, TypeError, ValueError):
             # A newer hsmbridge may have masked attributes or roles that this one does not know.
-            raise _unreadable() from None
-
-
-def _content(number: int, readable: bytes, secret: bytes) -> bytes:
-    return _CONTENT.pack(number, len(readable)) + readable + secret
+            raise _unreadable_error() from None
 
 
 def _decode_user(_number: int, readable: bytes, record: bytes) -> User:
@@ -103,9 +95,9 @@ def _decode_user(_number: int, readable: bytes, record: bytes) -> User:
 _DECODERS: Mapping[int, Callable[[int, bytes, bytes], HsmObject | User]] = {_KEY: decode_object, _USER: _decode_user}
 
 
-def _unreadable() -> HsmError:
+def _unreadable_error() -> HsmError:
     return HsmError(
         ReturnCode.ENCRYPTED_DATA_INVALID,
-        "This is no masked object that this HSM can open: it was changed or cut, or a newer hsmbridge made it. "
+        "Found no masked object that this HSM can open: it was changed or cut, or a newer hsmbridge made it. "
         "Extract it again, with the same version on both sides.",
     )

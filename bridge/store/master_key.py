@@ -8,24 +8,20 @@ from pathlib import Path
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.store.errors import tampering_error
 from bridge.store.files import require_private, write_new
-from bridge.store.passphrase import KEY_BYTES, as_bytes, as_text, seal_key, unseal_key
+from bridge.store.passphrase import KEY_BYTES, from_base64, seal_key, to_base64, unseal_key
 from bridge.text import json_value
 
 _FORMAT = "hsmbridge master key 1"
 
 
 def write(path: Path, key: bytes, home_id: bytes, passphrase: str | None) -> None:
-    """Write the new file of a home's master key, of 32 bytes.
-
-    Without a passphrase the key is kept in clear, protected by the file's mode only. Raises ``PIN_INVALID`` if the
-    passphrase is empty or no text, and OSError if the file cannot be written.
-    """
-    kept = {"key": as_text(key)} if passphrase is None else seal_key(key, passphrase, _FORMAT)
-    write_new(path, json.dumps({"format": _FORMAT, "home": home_id.hex(), **kept}, indent=1).encode() + b"\n")
+    """Create the file of a master key; without a passphrase, only its mode protects it. See :func:`seal_key`."""
+    fields = {"key": to_base64(key)} if passphrase is None else seal_key(key, passphrase, _FORMAT)
+    write_new(path, json.dumps({"format": _FORMAT, "home": home_id.hex(), **fields}, indent=1).encode() + b"\n")
 
 
 def needs_passphrase(path: Path) -> bool:
-    """Tell whether the master key is sealed under a passphrase; raises as :func:`read`."""
+    """Return whether the master key is sealed under a passphrase; raises as :func:`read`."""
     return "sealed" in _load(path)
 
 
@@ -35,15 +31,15 @@ def home_of(path: Path) -> str:
 
 
 def read(path: Path, passphrase: str | None) -> bytes:
-    """Read a master key, of 32 bytes; the passphrase is needed if it is sealed under one.
+    """Read a master key.
 
-    Raises ``PIN_INCORRECT`` if the passphrase is missing or wrong, ``TOKEN_NOT_PRESENT`` as :func:`require_private`,
-    ``DEVICE_ERROR`` for a file of another kind, and OSError if it cannot be read.
+    Raises ``PIN_INCORRECT`` for a missing or wrong passphrase, ``DEVICE_ERROR`` for a damaged file, OSError for an
+    unreadable one, and as :func:`require_private`.
     """
     require_private(path)
     content = _load(path)
     try:
-        key = _unseal(path, content, passphrase) if "sealed" in content else as_bytes(content["key"])
+        key = _unseal(path, content, passphrase) if "sealed" in content else from_base64(content["key"])
     except (KeyError, TypeError, ValueError):
         raise tampering_error(path.parent, f"{path.name} is not a master key") from None
     if len(key) != KEY_BYTES:

@@ -1,7 +1,7 @@
-"""File systems on which a home can lose keys.
+"""Detect file systems on which a home can lose keys.
 
-SQLite's processes share their locks, and memory that a file is mapped to (https://sqlite.org/wal.html). Over a network
-they do not, and between a virtual machine and its host neither.
+SQLite's processes must share locks and mapped memory (https://sqlite.org/wal.html). That does not work over a network,
+or between a virtual machine and its host.
 """
 
 from __future__ import annotations
@@ -22,8 +22,8 @@ _NETWORK = re.compile(
     "lustre|mountpoint-s3|ncpfs|nfs4?|orangefs|rclone|s3fs|smb[23]|smbfs|smbnetfs|sshfs|webdav"
 )
 
-_OF_THE_HOST = re.compile("fakeowner|grpcfuse|osxfs|prl_fs|vboxsf|virtiofs|vmhgfs|vmhgfs-fuse")
-"""What a virtual machine, such as Docker Desktop's, shares with its host: good enough for a try in a container."""
+_SHARED_WITH_HOST = re.compile("fakeowner|grpcfuse|osxfs|prl_fs|vboxsf|virtiofs|vmhgfs|vmhgfs-fuse")
+"""Folders that a virtual machine, such as Docker Desktop's, shares with its host: good enough for trying it out."""
 
 # 36 35 98:0 /root /mount\\040point rw,noatime master:1 - ext4 /dev/sda1 rw
 _LINUX = re.compile(r"(?:\S+ ){4}(?P<folder>\S+) .*?- (?P<kind>\S+) (?P<source>\S+)")
@@ -32,7 +32,7 @@ _MACOS = re.compile(r"(?P<source>.+?) on (?P<folder>/.*) \((?P<kind>[^,)]+)")
 
 
 def require_local(home: Path) -> None:
-    """Refuse a folder on a network file system for a new home, where that can be told: ``ACTION_PROHIBITED``."""
+    """Refuse a network file system for a new home: ``ACTION_PROHIBITED``."""
     _, kind = _mount_of(home)
     if _NETWORK.fullmatch(kind):
         raise HsmError(
@@ -46,7 +46,7 @@ def require_local(home: Path) -> None:
 def warn_unless_local(home: Path) -> None:
     """Log a warning if a home is on a file system on which it can lose keys."""
     at, kind = _mount_of(home)
-    if _NETWORK.fullmatch(kind) or _OF_THE_HOST.fullmatch(kind):
+    if _NETWORK.fullmatch(kind) or _SHARED_WITH_HOST.fullmatch(kind):
         _log.warning(
             "An HSM can lose keys on the file system at %s (%s), which does not give all processes of its database "
             "the same memory (https://sqlite.org/wal.html): move its home to a disk of this machine, and set "
@@ -56,7 +56,7 @@ def warn_unless_local(home: Path) -> None:
 
 
 def _mount_of(folder: Path) -> tuple[str, str]:
-    """Return mount point and kind of the file system of a folder, which need not exist yet; empty without a table."""
+    """Return the mount point and file system type of a folder, which need not exist; empty texts if unknown."""
     resolved = Path(os.path.realpath(folder))
     above = {str(resolved), *map(str, resolved.parents)}
     found = "", ""
@@ -65,16 +65,16 @@ def _mount_of(folder: Path) -> tuple[str, str]:
         if match is None:
             continue
         at = re.sub(r"\\([0-7]{3})", lambda code: chr(int(code[1], 8)), match["folder"])
-        # Of two on one folder the later one hides the other.
+        # A later mount on the same folder hides the earlier one.
         if at in above and len(at) >= len(found[0]):
-            # sshfs calls itself so on Linux only.
+            # Only on Linux does sshfs have its own type.
             remote = re.match(r"[^/]+@[^/]+:", match["source"])
             found = at, "sshfs" if remote else match["kind"].removeprefix("fuse.")
     return found
 
 
 def mount_table() -> str:
-    """Return the system's table of mounted file systems, or nothing where it cannot be read."""
+    """Return the system's table of mounts; empty if it cannot be read."""
     try:
         if sys.platform == "darwin":
             return subprocess.run(["/sbin/mount"], capture_output=True, check=False).stdout.decode(errors="replace")

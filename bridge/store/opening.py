@@ -1,4 +1,4 @@
-"""Opening the HSMs of a home."""
+"""Open the HSMs of a home."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ from bridge.store.read_only import ReadOnlyStorage, open_for_reading, retry_if_m
 from bridge.store.schema import VERSION, migrate, version_of
 from bridge.store.seal import Sealer
 from bridge.store.sql_storage import SqlStorage
-from bridge.store.sqlite import DATABASE, connect, connect_without_sync, is_read_only
+from bridge.store.sqlite import DATABASE, close_on_error, connect_without_sync, is_read_only
 
 
 def open_home(
@@ -42,13 +42,11 @@ def open_home(
     clock: Callable[[], float] = time.time,
     profiles: Mapping[HsmType, Profile] = PROFILES,
 ) -> Hsm:
-    """Open a home's first HSM, as if it were alone; other processes may have it open too.
+    """Open a home's first HSM, without its cluster; other processes may have it open too.
 
-    The passphrase is asked only if the master key is sealed; by default it is ``HSMBRIDGE_PASSPHRASE``. The clock
-    returns seconds since 1970, and the profiles say what each type of HSM holds.
-
-    Raises ``TOKEN_NOT_PRESENT`` if there is no home, it cannot be read, or has another schema version;
-    ``PIN_INCORRECT`` for the passphrase; ``DEVICE_ERROR`` if what is stored was changed.
+    The passphrase is asked for only if the master key is sealed. The clock returns seconds since 1970. Raises
+    ``TOKEN_NOT_PRESENT`` for a missing, unreadable or newer home, ``PIN_INCORRECT`` for the passphrase, and
+    ``DEVICE_ERROR`` if the stored data was changed.
     """
     with translate_errors(home):
         require_home(home)
@@ -57,7 +55,7 @@ def open_home(
 
 
 def read_master_key(home: Path, passphrase: Passphrase) -> bytes:
-    """Return the key of a home's records; raises as :func:`open_home`."""
+    """Return the master key of a home; raises as :func:`open_home`."""
     file = home / MASTER_KEY
     return master_key.read(file, passphrase() if master_key.needs_passphrase(file) else None)
 
@@ -69,24 +67,21 @@ def open_hsm(
     clock: Callable[[], float] = time.time,
     profiles: Mapping[HsmType, Profile] = PROFILES,
 ) -> Hsm:
-    """Open one HSM of a home with the home's master key; the folder of the first HSM is the home itself."""
+    """Open the HSM in a folder with the home's master key."""
     with translate_errors(folder):
         make_private(folder / DATABASE)
         storage = open_read_only(folder, key) if is_read_only(folder / DATABASE) else open_storage(folder, key)
-        try:
+        with close_on_error(storage):
             hsm = Hsm(storage, presence, clock, profiles)
-        except BaseException:
-            storage.close()
-            raise
-        # That of a cluster is let go, and not closed, when it is removed: other threads may be using it.
+        # A cluster drops a removed HSM without closing it, because other threads may be using it.
         finalize(hsm, storage.close).atexit = False
         return hsm
 
 
 def open_storage(home: Path, key: bytes) -> SqlStorage:
-    """Open what an HSM stores; raises as :func:`open_home`."""
-    database, light = (Database(home / DATABASE, way) for way in (connect, connect_without_sync))
-    try:
+    """Open the storage of an HSM, and migrate it if it is old; raises as :func:`open_home`."""
+    database, unsynced = Database(home / DATABASE), Database(home / DATABASE, connect_without_sync)
+    with close_on_error(database), close_on_error(unsynced):
         with database.writing() as connection:
             if 0 < version_of(connection, home) < VERSION and in_use(home / GENERATION):
                 raise HsmError(
@@ -96,21 +91,13 @@ def open_storage(home: Path, key: bytes) -> SqlStorage:
                 )
             migrate(connection, home)
             home_id = _home_id(connection, home)
-        storage = SqlStorage(home, database, light, Sealer(key, home_id))
-    except BaseException:
-        light.close()
-        database.close()
-        raise
-    try:
-        storage.switch_on()
-    except BaseException:
-        storage.close()
-        raise
+        with close_on_error(SqlStorage(home, database, unsynced, Sealer(key, home_id))) as storage:
+            storage.count_start()
     return storage
 
 
 def open_read_only(home: Path, key: bytes) -> ReadOnlyStorage:
-    """Open what a home stores, and change nothing; raises as :func:`open_home`."""
+    """Open the storage of an HSM without changing it; raises as :func:`open_home`."""
 
     def read_home_id() -> bytes:
         with closing(open_for_reading(home / DATABASE)) as database, database.reading() as connection:

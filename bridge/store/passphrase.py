@@ -1,4 +1,4 @@
-"""Keys sealed under a passphrase (scrypt, RFC 7914), as the JSON of the files that hold them has them."""
+"""Seal a key under a passphrase with scrypt (RFC 7914), as fields of a JSON file."""
 
 from __future__ import annotations
 
@@ -17,15 +17,14 @@ from bridge.text import strip_bom_and_newline
 KEY_BYTES = 32
 # OWASP's Password Storage Cheat Sheet; 128 MiB and about a third of a second.
 _SCRYPT = {"n": 2**17, "r": 8, "p": 1}
-# What a changed file could ask for at most: 1 GiB and a few seconds.
+# The most that a manipulated file can demand: 1 GiB and a few seconds.
 _SCRYPT_LIMITS = {"n": [2**power for power in range(1, 21)], "r": range(1, 9), "p": range(1, 9)}
 
 
 def seal_key(key: bytes, passphrase: str, purpose: str, *, random: bool = False) -> dict[str, object]:
-    """Return a key of 32 bytes sealed under a passphrase, as a part of a file's JSON.
+    """Seal a key; :func:`unseal_key` needs the same ``purpose``. A ``random`` passphrase needs no stretching.
 
-    ``purpose`` says what the file is; :func:`unseal_key` needs the same. A ``random`` passphrase is a key itself, which
-    stretching makes no harder to guess. Raises ``PIN_INVALID`` if it is empty or no text in UTF-8.
+    Raises ``PIN_INVALID`` if the passphrase is empty or not valid UTF-8.
     """
     if not passphrase or any("\ud800" <= character <= "\udfff" for character in passphrase):
         raise HsmError(ReturnCode.PIN_INVALID, "A passphrase is text in UTF-8 and not empty.")
@@ -33,21 +32,18 @@ def seal_key(key: bytes, passphrase: str, purpose: str, *, random: bool = False)
     cost = _SCRYPT | {"n": 2} if random else _SCRYPT
     kek = _stretch(passphrase, salt, **cost)
     sealed = nonce + AESGCM(kek).encrypt(nonce, key, purpose.encode())
-    return {"scrypt": {**cost, "salt": as_text(salt)}, "sealed": as_text(sealed)}
+    return {"scrypt": {**cost, "salt": to_base64(salt)}, "sealed": to_base64(sealed)}
 
 
 def unseal_key(content: Mapping[str, object], passphrase: str, purpose: str) -> bytes | None:
-    """Return the key that a file's JSON has sealed; None if the passphrase is wrong, or the sealed key was changed.
-
-    Raises KeyError if something is missing, TypeError for another type, and ValueError for a value never written.
-    """
+    """Return the key; None for a wrong passphrase. Invalid fields raise KeyError, TypeError or ValueError."""
     scrypt = content["scrypt"]
     if not isinstance(scrypt, dict) or not all(scrypt[name] in limit for name, limit in _SCRYPT_LIMITS.items()):
         raise ValueError
-    sealed, plain = as_bytes(content["sealed"]), strip_bom_and_newline(passphrase)
-    # A file or a variable adds a line break, or did so when the passphrase was set.
+    sealed, plain = from_base64(content["sealed"]), strip_bom_and_newline(passphrase)
+    # A file or a variable may add a line break, now or when the passphrase was set.
     for form in (passphrase, plain if plain != passphrase else f"{plain}\n"):
-        kek = _stretch(form, as_bytes(scrypt["salt"]), scrypt["n"], scrypt["r"], scrypt["p"])
+        kek = _stretch(form, from_base64(scrypt["salt"]), scrypt["n"], scrypt["r"], scrypt["p"])
         with suppress(InvalidTag):
             return AESGCM(kek).decrypt(sealed[:12], sealed[12:], purpose.encode())
     return None
@@ -57,13 +53,13 @@ def _stretch(passphrase: str, salt: bytes, n: int, r: int, p: int) -> bytes:
     return Scrypt(salt=salt, length=KEY_BYTES, n=n, r=r, p=p).derive(passphrase.encode("utf-8", "surrogatepass"))
 
 
-def as_text(data: bytes) -> str:
-    """Return bytes in Base64."""
+def to_base64(data: bytes) -> str:
+    """Encode bytes in Base64."""
     return base64.b64encode(data).decode()
 
 
-def as_bytes(text: object) -> bytes:
-    """Return the bytes of Base64; raises TypeError and ValueError."""
+def from_base64(text: object) -> bytes:
+    """Decode Base64; raises TypeError or ValueError."""
     if not isinstance(text, str):
         raise TypeError
     return base64.b64decode(text, validate=True)

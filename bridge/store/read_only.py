@@ -1,4 +1,4 @@
-"""A home that can only be read: on a read-only mount, or in a copy without the right to write."""
+"""Storage for a read-only home: on a read-only mount, or without write permission."""
 
 from __future__ import annotations
 
@@ -20,19 +20,16 @@ from bridge.store.schema import VERSION, migrate, version_of
 from bridge.store.seal import Sealer
 from bridge.store.sqlite import DATABASE, close_on_error, connect, log_of
 
-_Stamp = tuple[tuple[int, int, int], ...]
-"""Of each file its number, its size and when it was written."""
+_Stamp = tuple[tuple[int, int, int], ...]  # the inode, size and modification time of each file
+_Result = TypeVar("_Result")
 
-_TICK_NS = 20_000_000
-"""Linux before 6.13 gives all that is written within 10 ms the same time."""
-
-_Read = TypeVar("_Read")
+_TICK_NS = 20_000_000  # Linux before 6.13 gives all writes within 10 ms the same time
 
 
-def retry_if_modified(file: Path, read: Callable[[], _Read], tries: int = 5) -> _Read:
-    """Read from a database, and again if that fails while others write it.
+def retry_if_modified(file: Path, read: Callable[[], _Result], tries: int = 5) -> _Result:
+    """Read from a database, and retry if that fails while another process writes it.
 
-    Where SQLite can write nothing, it may have no lock that keeps them away: https://sqlite.org/wal.html#readonly
+    Without write access SQLite may be unable to lock it: https://sqlite.org/wal.html#readonly
     """
     files = file, log_of(file)
     before = _stamp(files)
@@ -54,7 +51,7 @@ def _stamp(files: Sequence[Path]) -> _Stamp:
 
 
 def open_for_reading(file: Path) -> Database:
-    """Return a database to read from; what an older hsmbridge wrote is read in a copy in memory, of this schema."""
+    """Open a database for reading; one with an older schema is migrated in a copy in memory."""
     return Database(file, _connect)
 
 
@@ -70,10 +67,7 @@ def _connect(file: Path) -> sqlite3.Connection:
 
 
 class ReadOnlyStorage(Storage):
-    """The storage of such a home.
-
-    Others may be able to write it, such as the host of a container that has it mounted.
-    """
+    """The storage of a read-only home. Others may still write it, such as the host of a container."""
 
     read_only = True
 
@@ -84,11 +78,11 @@ class ReadOnlyStorage(Storage):
         self._database = open_for_reading(self._file)
         self._records = Records(home, sealer)
         self._files = self._file, log_of(self._file)
-        self._seen: _Stamp = ()
+        self._last_stamp: _Stamp = ()
 
     @override
     def is_current(self, generation: int) -> bool:
-        return self._seen == _stamp(self._files)
+        return self._last_stamp == _stamp(self._files)
 
     @override
     def changes_since(self, generation: int) -> Changes:
@@ -100,16 +94,16 @@ class ReadOnlyStorage(Storage):
             with translate_errors(self._home), self._database.reading() as connection:
                 changes = self._records.changes(connection, generation)
         finally:
-            # How a connection reads depends on the files that there were when it was opened, and those of the same
-            # process that write would get its memory, which cannot be written.
+            # A connection's way of reading depends on the files that existed when it was opened. Also, writing
+            # connections of this process would share its read-only memory.
             self._database.disconnect()
-        # What is written in the same tick would look the same.
-        self._seen = stamp if time.time_ns() > max(written for _, _, written in stamp) + _TICK_NS else ()
+        # Another write within the same tick would leave the same stamp.
+        self._last_stamp = stamp if time.time_ns() > max(written for _, _, written in stamp) + _TICK_NS else ()
         return changes
 
     @override
     def destroyed_handles(self) -> set[int]:
-        return set()  # asked by who writes
+        return set()  # only writers need it
 
     @override
     def encoded(self) -> list[Encoded]:
@@ -118,22 +112,22 @@ class ReadOnlyStorage(Storage):
 
     @override
     def allocate_handles(self) -> range:
-        raise self._refusal()
+        raise self._read_only_error()
 
     @override
     def transaction(self) -> AbstractContextManager[Transaction]:
-        raise self._refusal()
+        raise self._read_only_error()
 
     @override
     def audit(self, events: Sequence[Event]) -> None:
         if events:
-            raise self._refusal()
+            raise self._read_only_error()
 
     @override
     def close(self) -> None:
         self._database.close()
 
-    def _refusal(self) -> HsmError:
+    def _read_only_error(self) -> HsmError:
         return HsmError(
             ReturnCode.TOKEN_WRITE_PROTECTED,
             f"The home {self._home} is read-only here: changes, and whatever its audit log has to record, need one "

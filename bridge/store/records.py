@@ -1,4 +1,4 @@
-"""The records of a home: each is what the HSM wrote, and together they are all that it wrote."""
+"""Read the records of an HSM, and verify each one's seal and that none is missing."""
 
 from __future__ import annotations
 
@@ -12,24 +12,9 @@ from bridge.engine.objects import HsmObject
 from bridge.engine.storage import Changes, Encoded, StoredKey
 from bridge.engine.users import Role
 from bridge.overriding import override
+from bridge.store import codec
 from bridge.store.audit import AUDIT_NAME, head_version
-from bridge.store.codec import (
-    CERTIFICATE,
-    CLUSTER_NAME,
-    KEY,
-    MEMBERSHIP_NAME,
-    SERIAL_NAME,
-    SETTINGS_NAME,
-    TOKEN,
-    USER,
-    as_label,
-    decode,
-    decode_membership,
-    decode_object,
-    decode_settings,
-    label_and_class,
-    version_of,
-)
+from bridge.store.codec import CERTIFICATE, CLUSTER_NAME, KEY, MEMBERSHIP_NAME, SERIAL_NAME, SETTINGS_NAME, TOKEN, USER
 from bridge.store.errors import tampering_error
 from bridge.store.ledger import HsmRow, Ledger, Versions, read_hsm
 from bridge.store.masking import MaskingKey
@@ -37,14 +22,14 @@ from bridge.store.seal import SealBroken, Sealer
 
 _RECORDS = "SELECT name, generation, readable, sealed FROM records"
 _ALL = f"{_RECORDS} WHERE sealed IS NOT NULL"
-# The settings are read each time: they say what is allowed, and nobody switches them unseen.
+# The settings decide about permissions, so they are verified on every read.
 _NEWER = f"{_RECORDS} WHERE generation > ? OR name = ?"
-_GONE = "SELECT name FROM records WHERE sealed IS NULL AND name BETWEEN ? AND ?"
+_DELETED = "SELECT name FROM records WHERE sealed IS NULL AND name BETWEEN ? AND ?"
 
-# A column that holds another type than was written is as broken as one that holds other bytes.
+# A value of the wrong type counts as a broken seal.
 _BROKEN = (SealBroken, TypeError, AttributeError, OverflowError, ValueError)
 
-_OWN = frozenset({CLUSTER_NAME, MEMBERSHIP_NAME, SERIAL_NAME})
+_NOT_COPIED = frozenset({CLUSTER_NAME, MEMBERSHIP_NAME, SERIAL_NAME})
 
 _Row = tuple[bytes, int, Any, Any]
 
@@ -61,20 +46,20 @@ class SealedKey(StoredKey):
     def label_and_class(self) -> tuple[str, int]:
         """See :class:`StoredKey`."""
         try:
-            return label_and_class(self._row[2])
+            return codec.label_and_class(self._row[2])
         except _BROKEN:
-            return "", 0  # the seal shows it too
+            return "", 0  # the seal is broken too
 
     @override
     def has_label(self, label: str) -> bool:
         readable = self._row[2]
-        # That is a tenth of the work.
-        return isinstance(readable, bytes) and as_label(label) in readable and super().has_label(label)
+        # Searching the bytes first is ten times as fast.
+        return isinstance(readable, bytes) and codec.label_marker(label) in readable and super().has_label(label)
 
     @lazy_property
     def version(self) -> int:
         """See :class:`StoredKey`."""
-        return version_of(self._row[2])
+        return codec.version_of(self._row[2])
 
     @lazy_property
     def _material(self) -> bytes | None:
@@ -93,45 +78,46 @@ class SealedKey(StoredKey):
         """See :class:`StoredKey`."""
         if self._material is None:
             raise AssertionError("it is not intact")
-        return decode_object(self._handle, self._row[2], self._material)
+        return codec.decode_object(self._handle, self._row[2], self._material)
 
 
 class Records:
-    """The records of one home, and what was last seen of them, for which the ledger stands."""
+    """The records of one HSM, and the ledger of those read so far."""
 
     def __init__(self, home: Path, sealer: Sealer) -> None:
-        """Take the home's folder, for messages, and the seal of its records."""
         self._home = home
         self._sealer = sealer
         self.ledger = Ledger(sealer)
-        self._seen = 0
-        # Of homes that have no record of them.
+        self._generation = 0
+        # Defaults for old homes, which have no records of these.
         self._masking_key = MaskingKey.of_home(sealer)
         self._serial = sealer.home_id
 
     def changes(self, connection: Connection, since: int) -> Changes:
-        """Return what happened after a generation, or for 0 everything; the connection has a transaction begun.
+        """Return the changes after a generation, or everything for 0; the connection is in a transaction.
 
-        Raises ``DEVICE_ERROR`` if a record other than a key's is not what was written, or one is gone.
+        Raises ``DEVICE_ERROR`` if a record is missing or was changed; a changed key raises when it is used.
         """
         hsm = read_hsm(connection, self._home)
-        complete = since == 0 or since != self._seen
+        complete = since == 0 or since != self._generation
         rows = connection.execute(_ALL if complete else _NEWER, () if complete else (since, SETTINGS_NAME)).fetchall()
-        changes = Changes(hsm.generation, complete, decode_settings(), self._serial, self._masking_key)
+        changes = Changes(hsm.generation, complete, codec.decode_settings(), self._serial, self._masking_key)
         try:
             for row in rows:
                 self._read(row, changes)
-            intact = self._follow(complete, hsm, rows, head_version(connection))
+            intact = self._update_ledger(complete, hsm, rows, head_version(connection))
         except _BROKEN:
             intact = False
         if not intact:
-            self._seen = 0
-            raise tampering_error(self._home, f"a record was removed, or replaced by an older one{_broken(changes)}")
-        self._seen = hsm.generation
+            self._generation = 0
+            raise tampering_error(
+                self._home, f"a record was removed, or replaced by an older one{_broken_keys_clause(changes)}"
+            )
+        self._generation = hsm.generation
         return changes
 
-    def _follow(self, complete: bool, hsm: HsmRow, rows: Sequence[_Row], audit_head: Versions) -> bool:
-        """Take note of new generations; tell whether the records are what was written."""
+    def _update_ledger(self, complete: bool, hsm: HsmRow, rows: Sequence[_Row], audit_head: Versions) -> bool:
+        """Apply the new generations, and return whether the ledger matches."""
         if complete:
             self.ledger = Ledger(self._sealer)
         versions = {name: None if sealed is None else generation for name, generation, _, sealed in rows}
@@ -139,58 +125,58 @@ class Records:
         return self.ledger.matches(hsm)
 
     def destroyed_handles(self, connection: Connection) -> set[int]:
-        """Return the handles of keys and certificates that are gone; no other has them again."""
+        """Return the handles of deleted keys and certificates; handles are never reused."""
         keys, certificates = (
-            [name.removeprefix(kind) for (name,) in connection.execute(_GONE, (kind, kind + b"\xff" * 20))]
+            [name.removeprefix(kind) for (name,) in connection.execute(_DELETED, (kind, kind + b"\xff" * 20))]
             for kind in (KEY, CERTIFICATE)
         )
         return {*(int.from_bytes(name, "big") for name in keys), *map(int, certificates)}
 
     def encoded(self, connection: Connection) -> list[Encoded]:
-        """Return all records but those that are an HSM's own: its serial number, its place in the cluster, tokens."""
+        """Return the records for a copy of the HSM: all but serial number, cluster, membership and tokens."""
         return [
             (row[0], row[2], self._open(row, "a record"))
             for row in connection.execute(_ALL).fetchall()
-            if row[0] not in _OWN and not row[0].startswith(TOKEN)
+            if row[0] not in _NOT_COPIED and not row[0].startswith(TOKEN)
         ]
 
     def _read(self, row: _Row, changes: Changes) -> None:
-        """Open a record, and add it to the changes; those of kinds that a newer hsmbridge has stay as they are."""
+        """Open a record and add it to the changes; ignore kinds that only a newer hsmbridge has."""
         name, _, readable, sealed = row
         if name.startswith(KEY):
             handle = int.from_bytes(name[len(KEY) :], "big")
             changes.keys[handle] = None if sealed is None else SealedKey(self._sealer, handle, row)
         elif name.startswith(USER):
             role, user = name[len(USER) :].decode().split(" ")
-            changes.users[Role(role), user] = self._decoded(row, f"the record of {role} {user!r}")
+            changes.users[Role(role), user] = self._decode(row, f"the record of {role} {user!r}")
         elif name.startswith(TOKEN):
-            changes.tokens[int(name[len(TOKEN) :])] = self._decoded(row, "the record of a quorum token")
+            changes.tokens[int(name[len(TOKEN) :])] = self._decode(row, "the record of a quorum token")
         elif name.startswith(CERTIFICATE):
-            changes.certificates[int(name[len(CERTIFICATE) :])] = self._decoded(row, "the record of a certificate")
+            changes.certificates[int(name[len(CERTIFICATE) :])] = self._decode(row, "the record of a certificate")
         elif name == SETTINGS_NAME:
-            changes.settings = decode_settings(readable, self._open(row, "the record of its settings"))
+            changes.settings = codec.decode_settings(readable, self._open(row, "the record of its settings"))
         elif name == MEMBERSHIP_NAME:
             self._open(row, "the record of its cluster")
-            changes.membership = decode_membership(readable)
+            changes.membership = codec.decode_membership(readable)
         elif name == CLUSTER_NAME:
             changes.masker = self._masking_key = MaskingKey(self._open(row, "the record of its cluster"), readable)
         elif name == SERIAL_NAME:
             self._open(row, "the record of its serial number")
             changes.identity = self._serial = readable
 
-    def _decoded(self, row: _Row, what: str) -> Any:
+    def _decode(self, row: _Row, description: str) -> Any:
         name, _, readable, sealed = row
-        return None if sealed is None else decode(name, readable, self._open(row, what))
+        return None if sealed is None else codec.decode(name, readable, self._open(row, description))
 
-    def _open(self, row: _Row, what: str) -> bytes:
+    def _open(self, row: _Row, description: str) -> bytes:
         try:
             return self._sealer.open(*row)
         except _BROKEN:
-            raise tampering_error(self._home, f"{what} fails its integrity check") from None
+            raise tampering_error(self._home, f"{description} fails its integrity check") from None
 
 
-def _broken(changes: Changes) -> str:
-    """Name broken records of keys, whose handle may itself be what was changed, for the end of a sentence."""
+def _broken_keys_clause(changes: Changes) -> str:
+    """Name the broken keys, whose handles may themselves be the change, at the end of a message."""
     handles = [handle for handle, key in changes.keys.items() if key is not None and not key.is_intact]
     names = ", ".join(f"0x{handle:016x}" for handle in handles)
     return f", and the record of key {names} is not what was written" if handles else ""

@@ -1,4 +1,4 @@
-"""Users, settings and token keys in a database, sealed; implements :class:`bridge.engine.storage.Storage`."""
+"""The engine's :class:`bridge.engine.storage.Storage` in SQLite, with sealed records."""
 
 from __future__ import annotations
 
@@ -15,28 +15,23 @@ from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.engine.storage import Changes, Encoded, Record, Storage, Transaction
 from bridge.overriding import override
 from bridge.store.audit import AUDIT_NAME, AuditLog
-from bridge.store.change_counter import LOOK_SECONDS, ChangeCounter
+from bridge.store.change_counter import REMOVAL_CHECK_SECONDS, ChangeCounter
 from bridge.store.codec import SETTINGS_NAME, encode
 from bridge.store.database import Database
 from bridge.store.errors import translate_errors
 from bridge.store.home import GENERATION
-from bridge.store.ledger import read_hsm, resealed, update_hsm
+from bridge.store.ledger import read_hsm, reseal, update_hsm
 from bridge.store.records import Records
 from bridge.store.schema import INSERT
 from bridge.store.seal import Sealer
 
-_HANDLES_AT_ONCE = 1024
+_HANDLE_BATCH = 1024
 
 
 class SqlTransaction(Transaction):
-    """The changes of one transaction, which the connection has begun.
-
-    ``generation`` is that of the state after it. ``versions`` has the new generation of each record that it changed, or
-    None if it removed it. ``events`` go to the audit log.
-    """
+    """The changes that lead to a generation; ``versions`` has them for the ledger, ``events`` for the audit log."""
 
     def __init__(self, sealer: Sealer, connection: Connection, generation: int) -> None:
-        """Begin changes that make the state of a generation."""
         self._sealer = sealer
         self.connection = connection
         self.generation = generation
@@ -48,7 +43,7 @@ class SqlTransaction(Transaction):
         self.put_encoded(*encode(record))
 
     def put_encoded(self, name: bytes, readable: bytes, secret: bytes) -> None:
-        """Add a record that was encoded before."""
+        """Add a record that is encoded already."""
         sealed = self._sealer.seal(name, self.generation, readable, secret)
         self.connection.execute(INSERT, (name, self.generation, readable, sealed))
         self.versions[name] = self.generation
@@ -65,52 +60,52 @@ class SqlTransaction(Transaction):
 
 
 class SqlStorage(Storage, Locking):
-    """The storage of one home; one HSM in one process uses it."""
+    """The storage of one HSM in one process."""
 
     read_only = False
 
-    def __init__(self, home: Path, database: Database, light: Database, sealer: Sealer) -> None:
-        """Take over a home's database; ``light`` is the same one, with commits that do not wait for the disk."""
+    def __init__(self, home: Path, database: Database, unsynced: Database, sealer: Sealer) -> None:
+        """Take over a database; ``unsynced`` is the same file, with commits that do not wait for the disk."""
         self._home = home
         self._database = database
-        self._light = light
+        self._unsynced = unsynced
         self._log = AuditLog(home, sealer)
-        # Threads of one process wait for each other here, since SQLite would have them sleep and try again.
         renew_locks_in_forks(self)
         self._closed = False
         self._sealer = sealer
         self._records = Records(home, sealer)
-        self._left_behind: list[ChangeCounter] = []
+        self._old_counters: list[ChangeCounter] = []
         with translate_errors(home):
-            self._announced = ChangeCounter(home / GENERATION)
+            self._counter = ChangeCounter(home / GENERATION)
         with self._writing() as connection:
-            # After a power loss the announced number may be behind; here nobody else is committing.
+            # After a power loss the counter may be behind. No other process can commit now.
             hsm = read_hsm(connection, home)
-            self._announced.set(max(self._announced.get(), hsm.generation))
-            if self._log.begin(connection, hsm.generation):
-                update_hsm(connection, resealed(home, sealer, hsm, record=AUDIT_NAME))
+            self._counter.set(max(self._counter.get(), hsm.generation))
+            if self._log.create_head(connection, hsm.generation):
+                update_hsm(connection, reseal(home, sealer, hsm, record=AUDIT_NAME))
 
     @override
     def renew_locks(self) -> None:
-        self.turn = threading.RLock()
+        # Threads wait for each other here, because SQLite would make them sleep and retry.
+        self._write_lock = threading.RLock()
 
-    def switch_on(self) -> None:
-        """Count in the audit log that the HSM is in use again, if no other process has it open."""
-        with self._writing(self._light) as connection:
-            self._log.opened(connection, first=self._announced.is_first())
+    def count_start(self) -> None:
+        """Count a start of the HSM in the audit log, if no other process has it open."""
+        with self._writing(self._unsynced) as connection:
+            self._log.check_head(connection, first=self._counter.is_first())
 
     @override
     def audit(self, events: Sequence[Event]) -> None:
-        with self._writing(self._light) as connection:
+        with self._writing(self._unsynced) as connection:
             self._log.append(connection, events)
 
     @override
     def is_current(self, generation: int) -> bool:
         try:
-            if not self._closed and self._announced.is_newest(generation):
+            if not self._closed and self._counter.is_newest(generation):
                 return True
         except (ValueError, OSError):
-            # Its file and memory are gone if another thread has closed the home just now.
+            # Another thread may have closed the counter just now.
             self._require_open()
             raise
         with self._reading() as connection:
@@ -135,8 +130,8 @@ class SqlStorage(Storage, Locking):
     def allocate_handles(self) -> range:
         with self._writing() as connection:
             hsm = read_hsm(connection, self._home)
-            update_hsm(connection, resealed(self._home, self._sealer, hsm, handles=_HANDLES_AT_ONCE))
-        return range(hsm.next_handle, hsm.next_handle + _HANDLES_AT_ONCE)
+            update_hsm(connection, reseal(self._home, self._sealer, hsm, handles=_HANDLE_BATCH))
+        return range(hsm.next_handle, hsm.next_handle + _HANDLE_BATCH)
 
     @override
     @contextmanager
@@ -151,38 +146,37 @@ class SqlStorage(Storage, Locking):
                 transaction.versions[AUDIT_NAME] = generation
                 self._finish(transaction)
         if SETTINGS_NAME in transaction.versions:
-            # They are in clear, and the old ones stay on the disk until the log is written back: when nobody is
-            # connected any more.
+            # Settings are in clear, and the old ones stay on disk until the checkpoint that follows the last
+            # disconnect.
             self._database.disconnect()
-            self._light.disconnect()
+            self._unsynced.disconnect()
 
     @override
     def close(self) -> None:
         if not self._closed:
             self._closed = True
-            # Who is writing may end that first.
-            with self.turn:
-                self._light.close()
+            # Let a write in progress finish.
+            with self._write_lock:
+                self._unsynced.close()
                 self._database.close()
-            for announced in (self._announced, *self._left_behind):
-                announced.close()
+            for counter in (self._counter, *self._old_counters):
+                counter.close()
 
     def _finish(self, transaction: SqlTransaction) -> None:
-        """Write and announce the new generation and ledger, last before the commit."""
+        """Write the new generation and ledger, and announce it; this is the last step before the commit."""
         hsm = read_hsm(transaction.connection, self._home)
         ledger = self._records.ledger.seal(transaction.generation, hsm.next_handle, transaction.versions)
         update_hsm(transaction.connection, hsm._replace(generation=transaction.generation, ledger=ledger))
-        self._follow_removal()
-        self._announced.set(transaction.generation)
+        self._replace_removed_counter()
+        self._counter.set(transaction.generation)
 
-    def _follow_removal(self) -> None:
-        """Share the file that other processes share, after somebody removed the one that is open."""
-        if self._announced.removed:
+    def _replace_removed_counter(self) -> None:
+        if self._counter.is_removed:
             # Other threads may be reading the old one.
-            self._left_behind.append(self._announced)
-            self._announced = ChangeCounter(self._home / GENERATION)
-            # By then all processes have seen that the old one is gone.
-            time.sleep(LOOK_SECONDS)
+            self._old_counters.append(self._counter)
+            self._counter = ChangeCounter(self._home / GENERATION)
+            # Give all processes the time to notice that the old file is gone.
+            time.sleep(REMOVAL_CHECK_SECONDS)
 
     @contextmanager
     def _reading(self) -> Iterator[Connection]:
@@ -192,7 +186,7 @@ class SqlStorage(Storage, Locking):
 
     @contextmanager
     def _writing(self, database: Database | None = None) -> Iterator[Connection]:
-        with translate_errors(self._home), self.turn:
+        with translate_errors(self._home), self._write_lock:
             self._require_open()
             with (database or self._database).writing() as connection:
                 yield connection

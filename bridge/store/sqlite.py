@@ -1,4 +1,4 @@
-"""Opening a connection with the settings that durability and privacy need."""
+"""Open SQLite connections with the settings for durability and privacy, and inspect the write-ahead log."""
 
 from __future__ import annotations
 
@@ -7,40 +7,39 @@ import sqlite3
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from typing import Protocol, TypeVar
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.rules import RULES
 
 DATABASE = RULES["file.database"]
-"""The database in a home."""
 
 _WAIT_SECONDS = 30
-
-_LONG = 1000
-"""Pages; SQLite's own limit before it brings a log into the database."""
-
-_FULL = 2
-"""The level of ``synchronous``."""
-
+_MAX_LOG_PAGES = 1000  # SQLite's own threshold for a checkpoint
+_SYNCHRONOUS_FULL = 2
 _LOG_HEADER, _PAGE_HEADER = 32, 24
 
 _PRAGMAS = (
     "PRAGMA journal_mode = WAL",
-    # Database.writing sees to it.
-    "PRAGMA wal_autocheckpoint = 0",
-    # A commit that returned is on disk, power loss included; without the second one not on macOS.
-    "PRAGMA synchronous = FULL",
-    "PRAGMA fullfsync = ON",
+    "PRAGMA wal_autocheckpoint = 0",  # Database.writing makes the checkpoints
+    "PRAGMA synchronous = FULL",  # a commit survives a power loss
+    "PRAGMA fullfsync = ON",  # on macOS too
     "PRAGMA secure_delete = ON",
     "PRAGMA trusted_schema = OFF",
 )
 
 
-def connect(path: Path) -> sqlite3.Connection:
-    """Connect to a database that exists; a transaction begins when the caller says ``BEGIN``.
+class _Closable(Protocol):
+    def close(self) -> None: ...
 
-    Any thread may use the connection, one at a time. If the file is read-only, it only reads. Raises sqlite3.Error if
-    the file cannot be opened or is no database, and as :func:`_reading_mode`.
+
+_Resource = TypeVar("_Resource", bound=_Closable)
+
+
+def connect(path: Path) -> sqlite3.Connection:
+    """Connect to an existing database, without implicit transactions, for one thread at a time.
+
+    The connection to a read-only file only reads. Raises sqlite3.Error, and as :func:`_reading_mode`.
     """
     if is_read_only(path):
         return _connect(f"{path.absolute().as_uri()}?{_reading_mode(path)}")
@@ -51,26 +50,25 @@ def connect(path: Path) -> sqlite3.Connection:
 
 
 def connect_without_sync(path: Path) -> sqlite3.Connection:
-    """Open a connection whose commits do not wait for the disk, for what is written often; raises as :func:`connect`.
+    """Open a connection whose commits do not wait for the disk, for frequent writes.
 
-    A commit goes to the operating system, and stays if this process is killed in the next moment. If the machine itself
-    fails, the last commits may be lost, but nothing else, and not in part: a commit that follows and does wait for the
-    disk, as every change of keys and users does, brings all before it there too.
+    Its commits survive a killed process. A crash of the machine may lose the last ones, but never part of one. The next
+    synced commit, such as any change of keys or users, flushes them too.
     """
     with close_on_error(connect(path)) as connection:
         (level,) = connection.execute("PRAGMA synchronous").fetchone()
-        if level == _FULL:
+        if level == _SYNCHRONOUS_FULL:
             connection.execute("PRAGMA synchronous = NORMAL")
     return connection
 
 
 @contextmanager
-def close_on_error(connection: sqlite3.Connection) -> Iterator[sqlite3.Connection]:
-    """Close a new connection if the block fails."""
+def close_on_error(resource: _Resource) -> Iterator[_Resource]:
+    """Close a new connection, database or storage if the block fails."""
     try:
-        yield connection
+        yield resource
     except BaseException:
-        connection.close()
+        resource.close()
         raise
 
 
@@ -79,14 +77,14 @@ def _connect(uri: str) -> sqlite3.Connection:
 
 
 def is_read_only(path: Path) -> bool:
-    """Tell whether a database can be read and not written, for which SQLite makes files beside it."""
+    """Return whether a database is readable but not writable; SQLite needs to write its folder too."""
     return os.access(path, os.R_OK) and not (os.access(path, os.W_OK) and os.access(path.resolve().parent, os.W_OK))
 
 
 def _reading_mode(path: Path) -> str:
-    """Return how SQLite reads a database that it cannot write: https://sqlite.org/wal.html#readonly.
+    """Return the URI option for a read-only database: https://sqlite.org/wal.html#readonly.
 
-    Raises ``TOKEN_WRITE_PROTECTED`` if the last changes are in its log, where only a writer finds them.
+    Raises ``TOKEN_WRITE_PROTECTED`` if the last changes are in a log that only a writer can recover.
     """
     log = log_of(path)
     if not log.exists():
@@ -108,7 +106,7 @@ def log_of(path: Path) -> Path:
 
 
 def log_number(path: Path) -> int | None:
-    """Return the number of the file of a database's log; None if there is none."""
+    """Return the inode of a database's log; None if there is none."""
     try:
         return os.stat(f"{path}-wal").st_ino
     except FileNotFoundError:
@@ -116,17 +114,17 @@ def log_number(path: Path) -> int | None:
 
 
 def has_long_log(path: Path) -> bool:
-    """Tell whether a database's log is due to be brought into the database; raises OSError if it is unreadable.
+    """Return whether a checkpoint is due; the caller holds the write lock. Raises OSError.
 
-    SQLite begins a log anew without shortening its file. Pages left of the old one differ from the header in their
-    salt: https://sqlite.org/fileformat2.html#walformat The caller's connection has the write lock.
+    SQLite restarts a log without truncating the file. Old pages have another salt than the header:
+    https://sqlite.org/fileformat2.html#walformat
     """
     file = log_of(path)
     if path.exists() and not file.exists():
-        return False  # there is no room for it, as the next statement finds out
+        return False  # the disk is full, which the next statement reports
     with file.open("rb", buffering=0) as log:
         header = log.read(_LOG_HEADER)
         page_size = int.from_bytes(header[8:12])
-        log.seek(_LOG_HEADER + (_LONG - 1) * (_PAGE_HEADER + page_size))
+        log.seek(_LOG_HEADER + (_MAX_LOG_PAGES - 1) * (_PAGE_HEADER + page_size))
         page = log.read(_PAGE_HEADER)
     return len(page) == _PAGE_HEADER and page[8:16] == header[16:24]

@@ -1,8 +1,8 @@
-"""What programs have used of an HSM: counts of operations and of additions, for the report.
+"""Count the operations and additions that programs use, for the report.
 
-They are counted in mapped files, which costs no call and outlives a killed process. Each process has a file to itself,
-and leaves it to a later one. A file is a row of slots: a count of 8 bytes, then name, detail and place with tabs
-between them, in UTF-8 and filled with zeros.
+The counts are in memory-mapped files, which costs no system call and survives a killed process. Each process has its
+own file, which a later one reuses. A file is a row of slots: a count of 8 bytes, then name, detail and place in UTF-8,
+separated by tabs and padded with zeros.
 """
 
 from __future__ import annotations
@@ -28,11 +28,11 @@ FOLDER = "uses"
 
 _SLOT, _COUNT, _SIZE = 256, 8, 128 * 1024
 _FREE_FOR_DETAILS, _FREE_FOR_PLACES = 128, 256
-"""With fewer free slots, uses are counted without these. So there is always room for every name."""
+"""With fewer free slots, uses are counted without details or places, so that there is room for every name."""
 
 
 class Use(NamedTuple):
-    """An operation and its kind of key, or a row of the additions with what :func:`use_addition` takes."""
+    """An operation with its kind of key, or the arguments of :func:`use_addition`."""
 
     name: str
     detail: str = ""
@@ -40,7 +40,7 @@ class Use(NamedTuple):
 
 
 class Uses(Tally, Locking):
-    """The tally of this process in a home. Where nothing can be written, nothing is kept."""
+    """The counters of this process in a home; in a read-only home they are not saved."""
 
     def __init__(self, home: Path) -> None:
         self._folder = home / FOLDER
@@ -59,11 +59,11 @@ class Uses(Tally, Locking):
         with self._lock:
             memory = self._memory or self._open()
             for parts, room in ((name, detail, place), _FREE_FOR_PLACES), ((name, detail), _FREE_FOR_DETAILS):
-                key = _encoded(*parts)
+                key = _slot_key(*parts)
                 if key in self._counters or len(self._free) > room:
                     break
             else:
-                key = _encoded(name)
+                key = _slot_key(name)
             if key not in self._counters:
                 if not self._free:  # closed, or a damaged file
                     return super().counter(name)
@@ -74,7 +74,7 @@ class Uses(Tally, Locking):
 
     def _open(self) -> mmap.mmap:
         try:
-            memory = _free_file(self._folder)
+            memory = _map_free_file(self._folder)
         except OSError:
             memory = mmap.mmap(-1, _SIZE)
         for at in range(_SIZE - _SLOT, -1, -_SLOT):
@@ -86,7 +86,7 @@ class Uses(Tally, Locking):
         return memory
 
     def close(self) -> None:
-        """Count no more. Other threads may still hold counters: the file is free when the last one is gone."""
+        """Stop counting. Other threads may still hold counters: the file is free when the last one is gone."""
         with self._lock:
             self._memory, self._counters, self._free = mmap.mmap(-1, _SLOT), {}, []
 
@@ -97,13 +97,13 @@ def _count(slot: bytes) -> int:
     return count if count < 2**56 else 0
 
 
-def _encoded(name: str, detail: str = "", place: str = "") -> bytes:
+def _slot_key(name: str, detail: str = "", place: str = "") -> bytes:
     text = "\t".join(" ".join(part.split()) for part in (name, detail[:64], place[-180:]))
     return text.encode(errors="replace")[: _SLOT - _COUNT].ljust(_SLOT - _COUNT, b"\0")
 
 
-def _free_file(folder: Path) -> mmap.mmap:
-    """Map the first file that no process has; the lock lasts as long as the mapping."""
+def _map_free_file(folder: Path) -> mmap.mmap:
+    """Map the first file that no process has locked; the lock lasts as long as the mapping."""
     folder.mkdir(mode=0o700, exist_ok=True)
     for number in itertools.count():
         with open(open_shared(folder / str(number), os.O_CREAT), "r+b") as file, suppress(BlockingIOError):
@@ -116,7 +116,7 @@ def _free_file(folder: Path) -> mmap.mmap:
 
 
 def read_uses(home: Path) -> Counter[Use]:
-    """Return what all processes have counted in a home; raises OSError."""
+    """Return the counts of all processes in a home; raises OSError."""
     found = Counter[Use]()
     for _, _, slot in _slots(home):
         parts = slot[_COUNT:].rstrip(b"\0").decode(errors="ignore").split("\t")
@@ -125,7 +125,7 @@ def read_uses(home: Path) -> Counter[Use]:
 
 
 def clear_uses(home: Path) -> None:
-    """Set all counts to zero, in place, since processes go on counting there; raises OSError."""
+    """Set all counts to zero, in place, because processes keep counting there; raises OSError."""
     for path, at, _ in _slots(home):
         with open(open_shared(path), "r+b") as file:
             file.seek(at)

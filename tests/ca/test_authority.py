@@ -167,7 +167,7 @@ def test_never_writes_over_a_file(authority: Authority, tmp_path: Path) -> None:
 
 @pytest.mark.parametrize("name", ["", ".", "../x", "a/b", "-x", "a b", "x" * 65, "ü", "a\n"])
 def test_refuses_names_that_are_no_file_names(authority: Authority, name: str) -> None:
-    with refused(ReturnCode.ARGUMENTS_BAD, "is no name for a client"):
+    with refused(ReturnCode.ARGUMENTS_BAD, "is not a valid client name"):
         authority.issue(name, None, NOW)
     assert authority.clients() == []
 
@@ -247,6 +247,6 @@ def test_a_file_that_holds_something_else_is_named(authority: Authority) -> None
         path.write_text(content, encoding="utf-16")
         authority.issue(f"{name}-in-UTF-16", None, NOW)
         path.write_text("words")
-        with refused(ReturnCode.DEVICE_ERROR, f"{name} does not hold what was made there"):
+        with refused(ReturnCode.DEVICE_ERROR, f"{name} is damaged"):
             authority.issue("alice", None, NOW)
         path.write_text(content)

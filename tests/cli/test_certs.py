@@ -76,7 +76,7 @@ def test_overwrites_nothing(home: Path) -> None:
 def test_says_what_is_wrong_with_a_name(home: Path) -> None:
     assert "is neither the name nor the address of a host" in refusal(home, "create", "--host", "a b")
     certs(home, "create")
-    assert "is no name for a client" in refusal(home, "client", "../x")
+    assert "is not a valid client name" in refusal(home, "client", "../x")
     assert "There is no client 'nobody'" in refusal(home, "revoke", "nobody")
     certs(home, "client", "x")
     certs(home, "revoke", "x")

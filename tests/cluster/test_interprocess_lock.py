@@ -73,7 +73,7 @@ def test_a_fork_has_no_lock_of_its_parent(tmp_path: Path) -> None:
 
 def test_nobody_waits_for_ever(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A process may be suspended while it has the lock."""
-    monkeypatch.setattr(interprocess_lock, "_PATIENCE_SECONDS", 0.01)
+    monkeypatch.setattr(interprocess_lock, "_TIMEOUT_SECONDS", 0.01)
     with InterProcessLock(tmp_path), refused(ReturnCode.FUNCTION_FAILED, "too long"), InterProcessLock(tmp_path):
         pass
     with InterProcessLock(tmp_path):

@@ -65,7 +65,7 @@ def connect(path: Path) -> sqlite3.Connection:
 def commit(path: Path, name: int) -> None:
     rng = random.Random(name)
     _slow = slow_checkpoints(rng)
-    sqlite._LONG, bridge.store.database._LOOK_EVERY = 5, 1
+    sqlite._MAX_LOG_PAGES, bridge.store.database._LOG_CHECK_INTERVAL = 5, 1
     database, last = Database(path, connect), 0
     while True:
         first, last = last + 1, last + rng.randrange(1, 8)

@@ -17,7 +17,6 @@ from bridge.engine.settings import HsmType, Mode, MtlsEnforcement, QuorumValues,
 from bridge.engine.users import PasswordHash
 from bridge.store.codec import (
     SETTINGS_NAME,
-    as_label,
     decode,
     decode_object,
     decode_settings,
@@ -27,6 +26,7 @@ from bridge.store.codec import (
     encode_settings,
     encode_user,
     label_and_class,
+    label_marker,
     object_name,
     token_name,
     user_name,
@@ -65,8 +65,8 @@ TOKENS = st.builds(
 def test_a_key_is_found_by_its_record(obj: HsmObject) -> None:
     readable = encode_object(obj)
     assert label_and_class(readable) == (obj.label, obj.object_class)
-    assert as_label(obj.label) in readable
-    assert as_label("\ud800") not in readable  # no key has such a label, and somebody may look for it
+    assert label_marker(obj.label) in readable
+    assert label_marker("\ud800") not in readable  # no key has such a label, and somebody may look for it
     assert version_of(readable) == obj.version
 
 

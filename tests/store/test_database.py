@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from bridge.store.database import _GATES, Database, _Gate
+from bridge.store.database import _GATES, Database, _ForkGate
 from bridge.store.sqlite import connect
 
 COUNT = "SELECT count(*) FROM numbers"
@@ -227,10 +227,10 @@ os.register_at_fork(before=lambda: database._lock.acquire(), after_in_parent=lam
 
 from store.test_database import COUNT, INSERT, Connections
 import bridge.store.database
-from bridge.store.database import _GATES, Database, _Gate
+from bridge.store.database import _GATES, Database, _ForkGate
 
 # The fork does not wait for the other thread's transaction.
-bridge.store.database._PATIENCE_SECONDS = 0.1
+bridge.store.database._FORK_WAIT_SECONDS = 0.1
 connections = Connections()
 database = Database(Path(sys.argv[1]), connections)
 with database.writing() as connection:
@@ -322,7 +322,7 @@ def test_a_log_that_was_removed_takes_no_changes_with_it(database: Database, pat
 
 
 def test_garbage_that_is_collected_at_a_fork_may_close_a_database() -> None:
-    gate = _Gate()
+    gate = _ForkGate()
     gate.close()
     gate.enter()
     gate.leave()
