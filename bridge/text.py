@@ -155,7 +155,7 @@ def json_value(data: bytes, of_object: Callable[[list[tuple[str, Any]]], Any] = 
     for token in _BRACKETS.finditer(text):
         depth += _STEPS.get(token[0], 0)
         if depth > _DEEPEST:
-            raise ValueError(f"its lists and objects are more than {_DEEPEST} deep in each other")
+            raise ValueError(f"its lists and objects are nested more than {_DEEPEST} deep")
     try:
         return json.loads(
             text,
@@ -171,7 +171,7 @@ def json_value(data: bytes, of_object: Callable[[list[tuple[str, Any]]], Any] = 
 
 def _number(text: str) -> str:
     if not _NUMBER.fullmatch(text):
-        raise ValueError(f"it has the number {text[:20]}, which is none or too long")
+        raise ValueError(f"it has a number that is invalid or too long: {text[:20]}")
     return text
 
 

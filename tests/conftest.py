@@ -5,6 +5,7 @@ import gc
 import os
 import shutil
 from collections.abc import Callable, Generator, Iterator
+from contextlib import ExitStack, closing
 from pathlib import Path
 
 import pytest
@@ -13,18 +14,17 @@ from jdk_choice import tests_for_other_jdks
 from stretching import use_quick_hashes
 from transport import Transport, choose, over_socket
 
-from bridge.engine import Hsm, Role, Session, users
+from bridge.engine import Hsm, Role, Session, SessionRules, users
 from bridge.store import create_home, open_home, sqlite
 
 PASSWORDS = {"admin": b"admin-password", "alice": b"alice-password", "bob": b"bobs-password"}
 
 
 _SHORT = ("tests/engine/", "tests/provider/test_", "tests/store/")
-"""Where most files take a few seconds at most."""
+"""Folders whose files take a few seconds at most."""
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Let the way to the engine be chosen."""
     parser.addoption(
         "--transport",
         type=Transport,
@@ -36,7 +36,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Note the choice where tests find it, and let Hypothesis try less, unless the run is a thorough one."""
+    """Store the chosen transport, and give Hypothesis fewer examples unless the run is thorough."""
     choose(config.getoption("--transport"))
     settings.register_profile("quick", max_examples=30)
     if not config.getoption("--every-jdk"):
@@ -45,7 +45,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 @pytest.hookimpl(wrapper=True)
 def pytest_collection() -> Generator[None, object, object]:
-    """Search no garbage among thousands of tests, which all stay."""
+    """Pause garbage collection while thousands of tests are collected."""
     gc.disable()
     try:
         return (yield)
@@ -55,30 +55,24 @@ def pytest_collection() -> Generator[None, object, object]:
 
 
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
-    """Leave out what does not go over a socket, what runs on another JDK this time, and soak tests.
+    """Deselect tests for the other transport or another JDK, and soak tests unless ``-m`` or HSMBRIDGE_SOAK=1 asks."""
 
-    ``-m`` or ``HSMBRIDGE_SOAK=1`` asks for soak tests.
-    """
+    def deselect(unwanted: set[pytest.Item]) -> None:
+        config.hook.pytest_deselected(items=list(unwanted))
+        items[:] = [item for item in items if item not in unwanted]
+
     if over_socket():
-        hosted = [item for item in items if item.get_closest_marker("in_process")]
-        config.hook.pytest_deselected(items=hosted)
-        items[:] = [item for item in items if item not in hosted]
+        deselect({item for item in items if item.get_closest_marker("in_process")})
     if not config.getoption("--every-jdk"):
-        elsewhere = set(tests_for_other_jdks(items))
-        config.hook.pytest_deselected(items=list(elsewhere))
-        items[:] = [item for item in items if item not in elsewhere]
+        deselect(set(tests_for_other_jdks(items)))
+    if not config.option.markexpr and os.environ.get("HSMBRIDGE_SOAK") != "1":
+        deselect({item for item in items if item.get_closest_marker("soak")})
     # A long file that begins late would run alone at the end.
     items.sort(key=lambda item: item.nodeid.startswith(_SHORT))
-    if config.option.markexpr or os.environ.get("HSMBRIDGE_SOAK") == "1":
-        return
-    soak = [item for item in items if item.get_closest_marker("soak")]
-    config.hook.pytest_deselected(items=soak)
-    items[:] = [item for item in items if item not in soak]
 
 
 @pytest.fixture(scope="session", autouse=True)
 def quick_passwords() -> None:
-    """Stretch passwords and passphrases little."""
     use_quick_hashes()
 
 
@@ -95,76 +89,58 @@ def pristine_home(tmp_path_factory: pytest.TempPathFactory, quick_passwords: Non
     """A home that nobody has open, with the users of PASSWORDS and no keys; copy it, never open it."""
     home = tmp_path_factory.mktemp("pristine") / "home"
     create_home(home, admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"])
-    hsm = open_home(home)
-    with hsm.changing() as transaction:
+    with closing(open_home(home)) as hsm, hsm.changing() as transaction:
         transaction.put(users.new_user(Role.CRYPTO_USER, "bob", PASSWORDS["bob"]))
-    hsm.close()
     return home
 
 
 @pytest.fixture
 def home(pristine_home: Path, tmp_path: Path) -> Path:
-    """A home of its own for one test."""
-    copy = tmp_path / "home"
-    shutil.copytree(pristine_home, copy)
-    return copy
+    return shutil.copytree(pristine_home, tmp_path / "home")
 
 
 @pytest.fixture
 def clone_home(pristine_home: Path, tmp_path: Path) -> Path:
-    """A second copy of the home that the test's is a copy of: each is a clone of the other."""
-    copy = tmp_path / "clone"
-    shutil.copytree(pristine_home, copy)
-    return copy
+    """A clone of the test's home."""
+    return shutil.copytree(pristine_home, tmp_path / "clone")
 
 
 @pytest.fixture
 def open_hsm(home: Path) -> Iterator[Callable[[], Hsm]]:
-    """Open the test's home as one more process would; all are closed at the end."""
-    opened: list[Hsm] = []
-
-    def opener() -> Hsm:
-        opened.append(open_home(home))
-        return opened[-1]
-
-    yield opener
-    for hsm in opened:
-        hsm.close()
+    """Open the test's home as another process would; all are closed at the end."""
+    with ExitStack() as stack:
+        yield lambda: stack.enter_context(closing(open_home(home)))
 
 
 @pytest.fixture
 def hsm(open_hsm: Callable[[], Hsm]) -> Hsm:
-    """The HSM of the test's home."""
     return open_hsm()
 
 
 def set_old_password(hsm: Hsm, password: bytes) -> None:
-    """Give alice a password that somebody may have, though the rules of today let nobody set it."""
+    """Give alice a password that older versions accepted."""
     with hsm.changing() as transaction:
         alice = hsm.user(Role.CRYPTO_USER, "alice")
         transaction.put(dataclasses.replace(alice, password=users.hash_password(password)))
 
 
-def log_in(hsm: Hsm, name: str) -> Session:
-    """Open a session and log one of the users of PASSWORDS in."""
-    session = hsm.open_session()
+def log_in(hsm: Hsm, name: str, rules: SessionRules | None = None) -> Session:
+    """Open a session and log in one of the users of PASSWORDS."""
+    session = hsm.open_session(rules)
     session.login(Role.ADMIN if name == "admin" else Role.CRYPTO_USER, name, PASSWORDS[name])
     return session
 
 
 @pytest.fixture
 def session(hsm: Hsm) -> Session:
-    """A session of crypto user alice."""
     return log_in(hsm, "alice")
 
 
 @pytest.fixture
 def bob(hsm: Hsm) -> Session:
-    """A session of crypto user bob."""
     return log_in(hsm, "bob")
 
 
 @pytest.fixture
 def admin(hsm: Hsm) -> Session:
-    """A session of the admin."""
     return log_in(hsm, "admin")

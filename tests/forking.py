@@ -1,7 +1,7 @@
-"""Python programs in processes of their own, forked from one that has imported hsmbridge already.
+"""Run Python programs in processes that are forked from one that has already imported hsmbridge.
 
-Each is what a new interpreter would be after its imports, which take 0.3 s of the processor, but stretches passwords
-little. Tests of what an interpreter does at its start, or of its options, start one.
+That saves the 0.3 s of imports, and passwords are hashed quickly. To test the interpreter's start or its options, start
+a real one.
 """
 
 from __future__ import annotations
@@ -43,42 +43,36 @@ _NUMBER = struct.Struct(">i")
 _SET_CHILD_SUBREAPER = 36
 """For prctl(2)."""
 _ENDINGS = signal.SIGINT, signal.SIGTERM, signal.SIGHUP
-_TURN = threading.Lock()
+_LOCK = threading.Lock()
 
 Stream = int | None
 """A descriptor; None is the null device."""
 
 
 class Process:
-    """One of the processes; has what tests need of :class:`subprocess.Popen`."""
+    """A forked process, with the part of :class:`subprocess.Popen` that tests need."""
 
     def __init__(self, pid: int, status: int) -> None:
-        """Take the process id, and the descriptor from which its exit code is read."""
+        """Store the process id, and the descriptor that delivers the exit code."""
         self.pid = pid
         self.returncode: int | None = None
         self._status = status
 
     def __del__(self) -> None:
-        """Close what tells the exit code."""
         if self.returncode is None:
             os.close(self._status)
 
     def poll(self) -> int | None:
-        """Return the exit code, or None if it runs."""
-        return self._ended(0)
+        return self._exit_code(0)
 
     def wait(self, timeout: float | None = None) -> int:
-        """Wait for the end and return the exit code, negative if a signal ended it.
-
-        Raises:
-            subprocess.TimeoutExpired: it runs longer.
-        """
-        code = self._ended(timeout)
+        """Return the exit code, negative for a signal; raises TimeoutExpired."""
+        code = self._exit_code(timeout)
         if code is None:
             raise subprocess.TimeoutExpired(f"process {self.pid}", timeout or 0)
         return code
 
-    def _ended(self, timeout: float | None) -> int | None:
+    def _exit_code(self, timeout: float | None) -> int | None:
         if self.returncode is None and select.select([self._status], [], [], timeout)[0]:
             code = os.read(self._status, _NUMBER.size)
             if not code:
@@ -88,17 +82,14 @@ class Process:
         return self.returncode
 
     def send_signal(self, number: int) -> None:
-        """Send a signal, if it runs."""
         if self.poll() is None:
             with contextlib.suppress(ProcessLookupError):  # it has just ended
                 os.kill(self.pid, number)
 
     def terminate(self) -> None:
-        """Ask it to end."""
         self.send_signal(signal.SIGTERM)
 
     def kill(self) -> None:
-        """End it."""
         self.send_signal(signal.SIGKILL)
 
 
@@ -111,15 +102,9 @@ def start(
     stdout: Stream = None,
     stderr: Stream = None,
 ) -> Process:
-    """Start a process.
+    """Start a process with exactly this environment.
 
-    Args:
-        arguments: of ``python``: ``-m MODULE``, ``-c CODE`` or a file, and the program's own.
-        environment: all of its variables.
-        cwd: where; by default as this process.
-        stdin: its standard input.
-        stdout: its standard output.
-        stderr: its standard error.
+    The arguments are those of ``python``: ``-m MODULE``, ``-c CODE`` or a file, then the program's own.
     """
     request = {"arguments": list(arguments), "environment": dict(environment), "cwd": str(cwd or Path.cwd())}
     content = json.dumps(request).encode()
@@ -127,7 +112,7 @@ def start(
     null = os.open(os.devnull, os.O_RDWR)
     try:
         streams = [null if stream is None else stream for stream in (stdin, stdout, stderr)]
-        with _TURN:
+        with _LOCK:
             socket.send_fds(_parent(), [_LENGTH.pack(len(content))], [*streams, report])
             _parent().sendall(content)
             pid = _parent().recv(_NUMBER.size, socket.MSG_WAITALL)
@@ -152,18 +137,10 @@ def run(
     together: bool = False,
     timeout: float = 60,
 ) -> subprocess.CompletedProcess[str]:
-    """Run a process to its end, and that of everything it has left running with its standard output or error.
+    """Run a process until it and all children that hold its output have ended; see :func:`start`.
 
-    Args:
-        arguments: see :func:`start`.
-        environment: see :func:`start`.
-        cwd: see :func:`start`.
-        text: its standard input.
-        together: whether standard error goes where standard output goes.
-        timeout: seconds that it has.
-
-    Raises:
-        subprocess.TimeoutExpired: it took longer, and was killed with all that it had started.
+    ``text`` is its input. ``together`` sends errors to the output. After the timeout, it is killed with its children,
+    and TimeoutExpired is raised.
     """
     end = time.monotonic() + timeout
     with tempfile.TemporaryFile() as given, contextlib.ExitStack() as stack:
@@ -190,25 +167,21 @@ def run(
 
 
 def _read(pipes: Sequence[io.FileIO], end: float, timeout: float) -> list[str]:
-    """Read pipes until nobody holds their other ends.
-
-    Raises:
-        subprocess.TimeoutExpired: somebody does when the monotonic clock has come to the end, after so many seconds.
-    """
-    said = {pipe: bytearray() for pipe in pipes}
+    """Read pipes to their end; raises TimeoutExpired at the monotonic time ``end``."""
+    output = {pipe: bytearray() for pipe in pipes}
     with selectors.DefaultSelector() as selector:
         for pipe in pipes:
             selector.register(pipe, selectors.EVENT_READ)
         while selector.get_map():
             ready = selector.select(end - time.monotonic())
             if time.monotonic() >= end:
-                raise subprocess.TimeoutExpired("a forked process", timeout, b"".join(said.values()))
+                raise subprocess.TimeoutExpired("a forked process", timeout, b"".join(output.values()))
             for key, _ in ready:
                 if part := os.read(key.fd, 1 << 16):
-                    said[cast(io.FileIO, key.fileobj)] += part
+                    output[cast(io.FileIO, key.fileobj)] += part
                 else:
                     selector.unregister(key.fileobj)
-    return [content.decode().replace("\r\n", "\n") for content in said.values()]
+    return [content.decode().replace("\r\n", "\n") for content in output.values()]
 
 
 @functools.cache
@@ -228,9 +201,9 @@ def _parent() -> socket.socket:
 
 
 def serve(descriptor: int) -> None:
-    """Fork, whenever the test process asks for it, until that is gone; then end all that is left.
+    """Fork on request until the test process is gone, then kill all children.
 
-    Ctrl-C reaches this process too. It goes on, so that the test process can still stop what it has started.
+    This process ignores Ctrl-C, so that the test process can still stop what it started.
     """
     for number in _ENDINGS:
         signal.signal(number, signal.SIG_IGN)
@@ -269,7 +242,7 @@ def serve(descriptor: int) -> None:
             if not pid:
                 for own in (control, bell, button, selector):
                     own.close()
-                _become(request, descriptors[:3])
+                _run_program(request, descriptors[:3])
                 return
             *streams, reports[pid] = descriptors
             for stream in streams:
@@ -278,7 +251,7 @@ def serve(descriptor: int) -> None:
 
 
 def _end_children() -> None:
-    """End all children, and theirs: whoever loses its parent becomes a child of this process."""
+    """Kill all children, and the orphans that this process adopts."""
     children = Path(f"/proc/self/task/{os.getpid()}/children")
     with contextlib.suppress(ChildProcessError, FileNotFoundError):
         while True:
@@ -303,8 +276,8 @@ def _report_ended(reports: dict[int, int]) -> None:
         os.close(report)
 
 
-def _become(request: dict[str, Any], streams: Sequence[int]) -> None:
-    """Be what an interpreter is for a program, in a process group of its own, and run that."""
+def _run_program(request: dict[str, Any], streams: Sequence[int]) -> None:
+    """Set this process up like a new interpreter in its own process group, and run the program."""
     os.setsid()
     signal.set_wakeup_fd(-1)
     for number in (*_ENDINGS, signal.SIGCHLD):

@@ -1,9 +1,9 @@
-"""Measure what ten times as much costs: the ratio of the processor times of commands, and of calls of AWS's API.
+"""Measure how the processor time of commands and AWS calls grows with ten times as many keys, users or HSMs.
 
     python tests/growth.py
 
-Each row is usual work that neither returns more then nor writes to more HSMs. A command counts from its start to its
-end, a call what the server does for it.
+Each row is common work that returns no more data and writes to no more HSMs in the larger setup. A command is measured
+from start to end, a call in the server only.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ COMMANDS = {
 
 
 def costs_of_commands(place: MeasuredHsm) -> dict[str, float]:
-    """Return how many seconds of a processor each command takes, at least."""
+    """Return the lowest processor time of each command, in seconds."""
     name, password = place.credentials
     environment = {**place.environment, "CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"{name}:{password.decode()}"}
 
@@ -53,13 +53,13 @@ def costs_of_commands(place: MeasuredHsm) -> dict[str, float]:
 
 
 def with_keys(number: int) -> dict[str, float]:
-    """Measure commands in an HSM with so many keys."""
+    """Measure commands in an HSM with this many keys."""
     with measured_hsm(number) as place:
         return costs_of_commands(place)
 
 
 def with_users(number: int) -> dict[str, float]:
-    """Measure commands in an HSM with so many more users."""
+    """Measure commands in an HSM with this many more users."""
     with measured_hsm(PAGE) as place:
         with closing(open_home(place.home)) as hsm:
             (known,) = (user for user in hsm.users() if user.role is Role.CRYPTO_USER)
@@ -70,7 +70,7 @@ def with_users(number: int) -> dict[str, float]:
 
 
 def with_hsms(number: int) -> dict[str, float]:
-    """Measure commands in a cluster of so many HSMs."""
+    """Measure commands in a cluster of this many HSMs."""
     with measured_hsm(PAGE) as place:
         with closing(Cluster(place.home)) as cluster:
             while len(members.members(cluster)) < number:
@@ -80,7 +80,7 @@ def with_hsms(number: int) -> dict[str, float]:
 
 
 def with_kms_keys(number: int) -> dict[str, float]:
-    """Measure calls of KMS with so many keys, each with an alias."""
+    """Measure KMS calls with this many keys, each with an alias."""
     with tempfile.TemporaryDirectory() as folder:
         served = Served(Path(folder) / "home")
         try:
@@ -103,14 +103,14 @@ def with_kms_keys(number: int) -> dict[str, float]:
 
 
 def _cost(pid: int, call: Callable[[], Any]) -> float:
-    before = _worked(pid)
+    before = _processor_seconds(pid)
     for _ in range(CALLS):
         call()
-    return (_worked(pid) - before) / CALLS
+    return (_processor_seconds(pid) - before) / CALLS
 
 
-def _worked(pid: int) -> float:
-    """Return the seconds of a processor that a process has had: schedstat has nanoseconds, for each thread."""
+def _processor_seconds(pid: int) -> float:
+    """Return the processor time of a process in seconds; schedstat has nanoseconds for each thread."""
     tasks = Path(f"/proc/{pid}/task").iterdir()
     return sum(int((task / "schedstat").read_text().split()[0]) for task in tasks) / 1e9
 

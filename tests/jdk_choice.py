@@ -1,8 +1,7 @@
-"""Which JDKs a test runs on: all that it is written for, or, so that a run stays short, one of them.
+"""Choose the JDKs that a test runs on: all, or one to keep the run short.
 
-Those that show how our provider and the JDK's own get on run on every JDK. Other tests take turns, always the same
-ones, so that in each file some run on the oldest JDK and some on the newest. ``--every-jdk``, which ``make soak``
-gives, runs all of them on all.
+Tests of how our provider works with the JDK's own run on every JDK. Each other test gets one fixed JDK, so that every
+file covers the oldest and the newest. ``--every-jdk``, which ``make soak`` passes, runs all tests on all.
 """
 
 from __future__ import annotations
@@ -37,7 +36,7 @@ def jdks() -> Sequence[Path]:
 
 
 def tests_for_other_jdks(items: Sequence[pytest.Item]) -> list[pytest.Item]:
-    """Return the tests that run on another JDK this time."""
+    """Return the variants of tests that this run skips."""
     groups: dict[str, list[pytest.Item]] = defaultdict(list)
     for item in items:
         jdk = _jdk(item)

@@ -9,7 +9,7 @@ import pytest
 
 
 def mount_namespace() -> list[str]:
-    """Return how a command begins that may mount; needs root or user namespaces."""
+    """Return the prefix of a command that may mount; needs root or user namespaces."""
     namespace = ["unshare", "-m"] if os.geteuid() == 0 else ["unshare", "-rm"]
     if subprocess.run([*namespace, "true"], capture_output=True, check=False).returncode:
         pytest.skip("this machine allows no mount namespaces")

@@ -13,7 +13,7 @@ if TYPE_CHECKING:  # programs that import this have no use for it
 
 
 def make_once(factory: pytest.TempPathFactory, name: str, make: Callable[[Path], object]) -> Path:
-    """Return a folder that the first process to ask for it makes; copy its files before you change them."""
+    """Return a folder that the first caller in any process fills; copy its files before you change them."""
     own = factory.getbasetemp()
     folder = (own.parent if "PYTEST_XDIST_WORKER" in os.environ else own) / name
     with open(f"{folder}.lock", "w") as lock:

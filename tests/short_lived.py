@@ -1,4 +1,4 @@
-"""Java programs that live for a second, or for a few tests: how they start quickly, and how they are compiled."""
+"""Compile short-lived Java programs, and start them quickly."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ if TYPE_CHECKING:  # the programs that import this have no use for it
     import pytest
 
 QUICK_START = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
-"""Options of a JVM: what it runs is not worth much compiling, and its heap stays small."""
+"""JVM options: little compiling, and a small heap."""
 
 QUICK_KEYSTORES = (
     *(f"-Dkeystore.pkcs12.{purpose}IterationCount=2" for purpose in ("mac", "certPbe", "keyPbe")),
@@ -25,21 +25,14 @@ QUICK_KEYSTORES = (
 
 
 def for_tool(*options: str) -> tuple[str, ...]:
-    """Return options of a JVM as keytool, jarsigner and javac take them."""
+    """Return JVM options in the form that keytool, jarsigner and javac accept."""
     return tuple(f"-J{option}" for option in options)
 
 
 def compile_java(sources: Path | Iterable[Path], folder: Path, *options: str, libraries: Iterable[Path] = ()) -> Path:
-    """Compile programs against the provider's jar, without a warning.
+    """Compile files, or all in a folder, against the provider's jar; return the folder of the classes.
 
-    Args:
-        sources: the programs; of a folder, all in it.
-        folder: for the classes.
-        options: of javac; by default for the oldest Java that the project supports, and with every warning.
-        libraries: further jars that they need.
-
-    Returns:
-        The folder of the classes.
+    The javac options default to the oldest supported Java. Every warning is an error.
     """
     files = sources.glob("*.java") if isinstance(sources, Path) else sources
     given = options or ("--release", "17", "-Xlint:all")

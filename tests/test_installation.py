@@ -15,7 +15,7 @@ from bridge.installation import command_to_add
 PIP = [sys.executable, "-m", "pip", "install"]
 
 
-def added(extra: str) -> list[str]:
+def packages_of(extra: str) -> list[str]:
     """Return the packages that the command adds."""
     return [word for word in shlex.split(command_to_add(extra)) if "<" in word]
 
@@ -24,7 +24,7 @@ def test_all_packages_of_each_extra_are_named() -> None:
     project = tomllib.loads((Path(__file__).parents[1] / "pyproject.toml").read_text())["project"]
     for extra in ("aws", "jks", "plot"):
         wanted = [line.partition(">=")[0] for line in project["optional-dependencies"][extra]]
-        assert [package.partition("<")[0] for package in added(extra)] == wanted
+        assert [package.partition("<")[0] for package in packages_of(extra)] == wanted
 
 
 @pytest.mark.parametrize(
@@ -49,4 +49,4 @@ def test_the_command_suits_the_environment(
     monkeypatch.setattr(sys, "base_prefix", str(prefix))
     monkeypatch.setattr(installation, "get_path", lambda _: str(prefix / "lib"))
     monkeypatch.setattr(installation, "find_spec", lambda name: name if name in modules else None)
-    assert shlex.split(command_to_add("plot")) == [*command, *added("plot")]
+    assert shlex.split(command_to_add("plot")) == [*command, *packages_of("plot")]

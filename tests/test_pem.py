@@ -13,7 +13,7 @@ import pytest
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
-from engine.keys import public_info, software_rsa
+from engine.keys import openssl, public_info, software_rsa
 from engine.odd_encodings import NULL, P256, PSS, RSA, SHORT_EC, certificate, der, in_pem, integer
 
 from bridge import pem
@@ -47,13 +47,13 @@ def test_headers_stay_with_their_block():
     assert (block.content, block.text) == (CONTENT, text)
 
 
-def test_what_is_no_base64_is_named():
+def test_damaged_base64_is_refused():
     (block,) = pem.blocks(BLOCK.replace("AAEC", "AA?C").replace("/wAB", "/w?B").encode())
     with pytest.raises(ValueError, match="BEGIN PRIVATE KEY is damaged: it is not Base64"):
         _ = block.content
 
 
-def test_certificates_come_without_the_rest():
+def test_certificates_are_extracted_without_private_keys():
     old, new = (BLOCK.replace("PRIVATE KEY", kind) for kind in ("X509 CERTIFICATE", "CERTIFICATE"))
     assert pem.certificates(f"words\n{BLOCK}{old}{BLOCK}{new}".encode()) == new + new
 
@@ -62,11 +62,7 @@ def test_a_public_key_may_be_in_a_certificate_or_in_der():
     key = ec.generate_private_key(ec.SECP256R1())
     public = key.public_key()
     info = public.public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo)
-    for saved in (
-        info,
-        info.decode().encode("utf-16"),
-        public.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo),
-    ):
+    for saved in (info, info.decode().encode("utf-16"), public_info(public)):
         assert pem.public_key(saved) == public
     certificate = Issuer.new(datetime.now(UTC)).issue("c", public, datetime.now(UTC))
     assert pem.public_key(certificate.public_bytes(Encoding.PEM)) == public
@@ -75,31 +71,25 @@ def test_a_public_key_may_be_in_a_certificate_or_in_der():
 
 
 @pytest.mark.parametrize("saved", [b"", b"words", BLOCK.replace("PRIVATE", "PUBLIC").encode(), BLOCK[:-20].encode()])
-def test_what_is_no_public_key(saved):
+def test_file_without_a_public_key_is_refused(saved):
     with pytest.raises(ValueError, match="no public key"):
         pem.public_key(saved)
 
 
-def openssl(line, given):
-    return subprocess.run(["openssl", *line.split()], input=given, capture_output=True, check=True).stdout
-
-
-def test_certificates_that_cryptography_refuses():
+def test_old_certificates_that_cryptography_refuses_are_read():
     old = certificate(public_info(P256.public_key()))
     text = openssl("x509 -inform DER", old)
     for saved in (old, old + b"\n", text, b64encode(old), openssl("x509 -addtrust serverAuth", text)):
         assert pem.public_key(saved) == P256.public_key()
 
 
-def test_rsa_keys_as_programs_write_them():
+def test_unusual_encodings_of_rsa_keys_are_read():
     public = software_rsa().public_key()
     negative = der(0x30, der(2, public.public_numbers().n.to_bytes(256)), integer(65537))
     for algorithm in (RSA + NULL, RSA, PSS):
         info = der(0x30, der(0x30, algorithm), der(3, b"\0", negative))
-        assert (
-            openssl("x509 -inform DER -noout -modulus", certificate(info))
-            == b"Modulus=%X\n" % public.public_numbers().n
-        )
+        modulus = openssl("x509 -inform DER -noout -modulus", certificate(info))
+        assert modulus == b"Modulus=%X\n" % public.public_numbers().n
         assert pem.public_key(info) == pem.public_key(certificate(info)) == public
     for encoding in (Encoding.PEM, Encoding.DER):
         assert pem.public_key(public.public_bytes(encoding, PublicFormat.PKCS1)) == public

@@ -1,4 +1,4 @@
-"""Every exception of the package gets from a worker of ``multiprocessing`` to the program."""
+"""Every exception of the package can be pickled, as ``multiprocessing`` requires."""
 
 import copy
 import importlib
@@ -31,7 +31,7 @@ def exceptions() -> set[type[BaseException]]:
     return {kind for kind in kinds if issubclass(kind, BaseException) and kind.__module__.startswith("bridge.")}
 
 
-def test_exceptions_come_back_as_they_were() -> None:
+def test_exceptions_survive_pickling_and_copying() -> None:
     kinds = exceptions()
     assert {"HsmError", "NotActivated", "NoJdk", "InvalidInput"} <= {kind.__name__ for kind in kinds}
     for kind in kinds:

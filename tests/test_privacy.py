@@ -1,4 +1,4 @@
-"""Variables and memory of a process, which other programs of the same user cannot see."""
+"""Other programs of the same user cannot read a server's variables or memory."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ def test_a_server_and_its_children_have_no_secret_of_the_shell(monkeypatch: pyte
         assert "HSMBRIDGE_HOME" in os.environ
 
 
-def test_programs_that_a_command_starts_have_the_variables_that_it_hides() -> None:
+def test_child_programs_still_get_the_hidden_variables() -> None:
     code = "import os, bridge.privacy as p; p.hide_variables(); os.system('cat /proc/$PPID/environ; echo; env')"
     given = {"HSM_PASSWORD": "sesame", "MYSQL_PWD": "secret", "EMPTY": "", "LONG": "x" * 100_000, "LANG": "C.UTF-8"}
     twice: dict[str | bytes, str] = {"TWICE": "one-secret", b"TWICE": "another-secret"}
@@ -90,8 +90,8 @@ def home() -> Iterator[Path]:
 
 
 @contextmanager
-def adopted() -> Iterator[Callable[[], set[int]]]:
-    """Give what returns the processes that this one starts in the block, and that those leave running; end them all."""
+def track_descendants() -> Iterator[Callable[[], set[int]]]:
+    """Yield a function that lists the live descendants started in the block; kill them at the end."""
     before = set(descendants(os.getpid()))
     LIBC.prctl(SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     try:
@@ -106,8 +106,8 @@ def adopted() -> Iterator[Callable[[], set[int]]]:
         LIBC.prctl(SET_CHILD_SUBREAPER, 0, 0, 0, 0)
 
 
-def see_little() -> None:
-    """Let a program that root starts see no more of root's processes than other users' programs see of theirs."""
+def drop_capabilities() -> None:
+    """Drop the capabilities that let root inspect other processes."""
     for capability in SEES_ALL.values():
         LIBC.prctl(DROP_CAPABILITY, capability, 0, 0, 0)
 
@@ -116,11 +116,13 @@ def test_no_server_shows_a_secret_or_its_memory(home: Path) -> None:
     environment = clean_environment(home, {**SECRETS, "HSM_USER": "alice", "TMPDIR": str(home)})
     reader, writer = os.pipe()
     os.write(writer, b"\n")  # asks for a temporary HSM
-    with open(reader) as given, open(writer), ExitStack() as stack, adopted() as living:
+    with open(reader) as given, open(writer), ExitStack() as stack, track_descendants() as living:
 
         def start(*command: str) -> subprocess.Popen[bytes]:
             streams = {"stdin": given, "stdout": subprocess.PIPE, "stderr": subprocess.DEVNULL}
-            return stack.enter_context(subprocess.Popen(command, env=environment, preexec_fn=see_little, **streams))
+            return stack.enter_context(
+                subprocess.Popen(command, env=environment, preexec_fn=drop_capabilities, **streams)
+            )
 
         def can_be_opened() -> list[str]:
             files = [f"/proc/{pid}/{name}" for pid in living() for name in ("environ", "mem")]
@@ -135,5 +137,5 @@ def test_no_server_shows_a_secret_or_its_memory(home: Path) -> None:
         assert {int(lock.read_text()) for lock in home.rglob("serve.lock")} < servers
         until(lambda: {Path(file).parent.name for file in can_be_opened()} == {str(ordinary.pid)}, "none can be opened")
         shown = [f"/proc/{pid}/{name}" for pid in servers for name in ("environ", "cmdline")]
-        said = subprocess.run(["cat", *shown], capture_output=True).stdout
-        assert not [value for value in SECRETS.values() if value.encode() in said]
+        content = subprocess.run(["cat", *shown], capture_output=True).stdout
+        assert not [value for value in SECRETS.values() if value.encode() in content]

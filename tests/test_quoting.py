@@ -18,11 +18,11 @@ def test_a_quoted_value_is_one_printable_line_that_a_shell_reads_back(value):
     assert read == value.encode("utf-8", "surrogateescape")
 
 
-def test_what_steers_a_terminal_is_written_out():
+def test_control_characters_are_escaped():
     assert printable("a\x1b[31m\n\x9b\u00e9") == "a\\u001b[31m\\n\\u009b\u00e9"
 
 
-def test_a_refusal_is_one_line_of_a_length_that_people_read():
+def test_refusal_is_one_short_printable_line():
     error = HsmError(ReturnCode.ARGUMENTS_BAD, f"{NASTY} {'x' * 1_000_000} is refused: do that.")
     assert str(error) == error.message
     assert error.message.isprintable()

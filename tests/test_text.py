@@ -27,7 +27,7 @@ def test_a_code_page_is_refused_with_its_remedy():
 
 @pytest.mark.parametrize("end", ["", "\n", "\r\n", "\r"])
 @pytest.mark.parametrize("begin", ["", "\ufeff"])
-def test_a_value_is_what_was_typed(begin, end):
+def test_byte_order_mark_and_line_break_are_stripped(begin, end):
     assert text.strip_bom_and_newline(f"{begin} a b {end}") == " a b "
 
 
@@ -37,7 +37,7 @@ def test_base64_may_have_line_breaks(typed):
 
 
 @pytest.mark.parametrize("typed", ["aGVsbG8", "a-Vs", "aGVsbG8=!"])
-def test_what_is_no_base64_is_refused(typed):
+def test_invalid_base64_is_refused(typed):
     with pytest.raises(ValueError, match="not Base64"):
         text.base64_bytes(typed)
 
@@ -48,7 +48,7 @@ def test_hexadecimal_is_read_as_tools_print_it(typed):
 
 
 @pytest.mark.parametrize("typed", ["0x1", "0g", "0x0x01"])
-def test_what_is_no_hexadecimal_is_refused(typed):
+def test_invalid_hexadecimal_is_refused(typed):
     with pytest.raises(ValueError, match="not hexadecimal"):
         text.hex_bytes(typed)
 
@@ -66,7 +66,7 @@ def test_a_line_of_a_pipe_does_not_wait_for_the_next():
         assert next(text.lines(pipe)) == "first"
 
 
-def test_a_line_that_is_no_text_or_too_long_does_not_end_the_others():
+def test_binary_or_long_line_does_not_affect_the_others():
     _, odd, long, last = text.lines(io.BytesIO(b"a\n\xe4\n" + b"x" * (text.MAX_TEXT_BYTES + 5_000_000) + b"\nlast"))
     assert (odd, last) == ("\ufffd", "last")
     assert text.MAX_TEXT_BYTES < len(long) < text.MAX_TEXT_BYTES + 5_000_000
@@ -86,7 +86,7 @@ def test_a_line_is_split_as_a_shell_does(line, words):
 
 
 @pytest.mark.parametrize("line", ["a 'b", 'a "b', '"a\\"', "a\\"])
-def test_a_line_that_goes_on_is_refused(line):
+def test_unfinished_line_is_refused(line):
     with pytest.raises(ValueError, match=r"missing|backslash"):
         text.words(line)
 
@@ -101,7 +101,7 @@ def test_a_file_is_refused_by_its_size_before_it_is_read(tmp_path):
         text.file_bytes(large)
 
 
-def test_what_is_no_regular_file_is_read_or_refused(tmp_path, monkeypatch):
+def test_pipes_and_devices_are_read_or_refused(tmp_path, monkeypatch):
     monkeypatch.setattr(text, "_PIPE_SECONDS", 0.1)
     pipe = tmp_path / "pipe"
     os.mkfifo(pipe)
@@ -130,16 +130,16 @@ def test_brackets_in_strings_of_json_do_not_count():
 @pytest.mark.parametrize(
     ("saved", "why"),
     [
-        (b"[NaN]", "NaN, which is none"),
-        (b"1e9999", "none or too long"),
-        (b"1" * 5000, "which is none or too long"),
+        (b"[NaN]", "invalid or too long: NaN"),
+        (b"1e9999", "invalid or too long"),
+        (b"1" * 5000, "invalid or too long"),
         (b'{\n"a" 1}', "line 2"),
         (b"\xff", "0xff"),
-        (b"[" * 100_000, "deep in each other"),
+        (b"[" * 100_000, "nested more than 100"),
         (b"\n", "empty"),
     ],
 )
-def test_what_is_no_json_says_why(saved, why):
+def test_invalid_json_is_refused_with_the_reason(saved, why):
     with pytest.raises(ValueError, match=why):
         text.json_value(saved)
 

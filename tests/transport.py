@@ -1,7 +1,7 @@
-"""The two ways on which a Java program of the tests reaches the HSM: in its own process, and through a daemon's socket.
+"""The two transports from a test's Java program to the HSM: in process, and through a daemon's socket.
 
-``pytest --transport socket`` runs the tests of the provider on the second one. Those that cannot be run on it, because
-they look into the engine's objects or change them, are marked ``in_process`` with the reason.
+``pytest --transport socket`` runs the provider's tests through the daemon. Tests that inspect or change the engine's
+objects are marked ``in_process``, with the reason.
 """
 
 from __future__ import annotations
@@ -23,12 +23,10 @@ from bridge.jvm import jar_path
 PROVIDER = "com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider"
 
 VARIABLE = "HSMBRIDGE_TEST_TRANSPORT"
-"""Tells the Python programs of the tests which way theirs is."""
+"""Passes the transport to the tests' Python programs."""
 
 
 class Transport(StrEnum):
-    """A way to the engine."""
-
     IN_PROCESS = "in-process"
     SOCKET = "socket"
 
@@ -38,39 +36,28 @@ class _Choice:
 
 
 def choose(transport: Transport) -> None:
-    """Say which way the tests of this run take."""
     _Choice.transport = transport
 
 
 def transport() -> Transport:
-    """Return the way that the tests of this run take."""
     return _Choice.transport
 
 
 def over_socket() -> bool:
-    """Tell whether the tests of this run go through a daemon."""
     return _Choice.transport is Transport.SOCKET
 
 
 def java_command(jdk: Path, arguments: Sequence[str]) -> list[str]:
-    """Return the command that runs a Java program with the provider registered behind all others.
+    """Return the command that runs a Java program with the provider registered last.
 
-    Args:
-        jdk: with which, if the program is not hosted by Python.
-        arguments: of ``java``, beginning with ``-cp``.
+    The arguments of ``java`` begin with ``-cp``. The JDK matters only if Python does not host the program.
     """
     if not over_socket():
         return [sys.executable, "-m", "bridge.cli", "java", *QUICK_START, *arguments]
     option, path, *rest = arguments
     assert option == "-cp", arguments
-    return [
-        str(jdk / "bin" / "java"),
-        *QUICK_START,
-        f"-Djava.security.properties={security_properties(jdk)}",
-        option,
-        f"{jar_path()}:{path}",
-        *rest,
-    ]
+    properties = f"-Djava.security.properties={security_properties(jdk)}"
+    return [str(jdk / "bin" / "java"), *QUICK_START, properties, option, f"{jar_path()}:{path}", *rest]
 
 
 @functools.cache

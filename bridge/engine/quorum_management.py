@@ -102,7 +102,7 @@ class Approvals(Part):
             if (key is not None) is not (service in KEY_SERVICES):
                 raise HsmError(
                     ReturnCode.ARGUMENTS_BAD,
-                    f"A token for {service} {'names' if service in KEY_SERVICES else 'is for no'} key.",
+                    f"A token for {service} {'needs a' if service in KEY_SERVICES else 'takes no'} key.",
                 )
             _require_role(actor, service)
             if service in ADMIN_SERVICES and service not in self._hsm.profile.services:

@@ -290,7 +290,7 @@ def test_a_refused_password_leaves_the_file_as_it_was(home: Path) -> None:
     [
         ('{\n"clusters": [}\n', "is not JSON (line 2"),
         ("\xff", "it is not text in UTF-8 (byte 0xff at 0)"),
-        ("[" * 100_000, "deep in each other"),
+        ("[" * 100_000, "nested more than 100"),
         (
             '{"clusters": [{"cluster": {"servers": [], "Servers": []}}]}',
             '"servers" and "Servers" in it are the same key',

@@ -1,4 +1,4 @@
-"""Approvers with their keys, and approvals as they give them."""
+"""Approvers, their keys, and their approvals."""
 
 from __future__ import annotations
 
@@ -14,7 +14,8 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from bridge.engine import Hsm, Role, Session
 from bridge.engine.quorum import Approval, Service, Signature
-from engine import openssl
+from bridge.engine.users import UserInfo
+from engine.keys import openssl, private_info
 
 PASSWORD = b"approver-password"
 
@@ -34,8 +35,9 @@ def signed(key: rsa.RSAPrivateKey, digest: bytes) -> bytes:
 
 
 def signed_by_openssl(folder: Path, key: rsa.RSAPrivateKey, digest: bytes) -> bytes:
-    """Sign as the user guide does."""
-    return openssl.sign(folder, key, digest, "-pkeyopt", "digest:sha256")
+    """Sign with the command of the user guide."""
+    (folder / "key").write_bytes(private_info(key))
+    return openssl("pkeyutl -sign -keyform DER -inkey key -pkeyopt digest:sha256", digest, folder)
 
 
 def register(session: Session, name: str) -> None:
@@ -45,7 +47,7 @@ def register(session: Session, name: str) -> None:
 
 
 def approvers(hsm: Hsm, role: Role, *names: str) -> dict[str, Session]:
-    """Make users that are not there yet, and log them in; each has registered a key."""
+    """Create the users that are missing, log them all in, and register their keys."""
     admin = hsm.open_session()
     admin.login(Role.ADMIN, "admin", PASSWORDS["admin"])
     known = {user.name for user in admin.users() if user.role is role}
@@ -61,6 +63,32 @@ def approvers(hsm: Hsm, role: Role, *names: str) -> dict[str, Session]:
 
 
 def approval(data: bytes, *names: str, role: Role | None = None) -> Approval:
-    """Return a token's approvals by so many."""
+    """Return an approval of a token, signed by these users."""
     digest = hashlib.sha256(data).digest()
     return Approval(data, tuple(Signature(name, role, signed(key_of(name), digest)) for name in names))
+
+
+def approved(session: Session, service: Service, *names: str, key: int | None = None) -> Approval:
+    """Generate a token, and return its approval by these users."""
+    return approval(session.generate_token(service, key), *names)
+
+
+def require_two(hsm: Hsm, service: Service) -> Session:
+    """Make a service need the approvals of the admins "admin" and "officer"; return the first one's session."""
+    admin = approvers(hsm, Role.ADMIN, "admin", "officer")["admin"]
+    admin.set_quorum_value(Service.QUORUM, 2)
+    admin.set_quorum_value(service, 2, approved(admin, Service.QUORUM, "admin", "officer"))
+    return admin
+
+
+def set_mfa(session: Session, name: str, password: bytes, given: Approval | None = None) -> UserInfo:
+    """Give a crypto user a password and a second factor."""
+    key = key_of(name)
+    return session.change_mfa(Role.CRYPTO_USER, name, password, pem(key), signed(key, session.mfa_token()), given)
+
+
+def log_in_as(hsm: Hsm, name: str, password: bytes, role: Role = Role.CRYPTO_USER, mfa: bool = False) -> Session:
+    """Open a session and log any user in, with the second factor if asked."""
+    session = hsm.open_session()
+    session.login(role, name, password, signed(key_of(name), session.mfa_token()) if mfa else None)
+    return session

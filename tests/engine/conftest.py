@@ -1,8 +1,9 @@
-"""The test's HSM, in memory unless it needs a home; clones of it, and one that is none."""
+"""The test's HSM, in memory unless the test needs a home; its clone; and an unrelated HSM."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 
 import pytest
@@ -16,7 +17,7 @@ from engine.memory import Memory, in_memory
 
 @pytest.fixture(scope="session")
 def pristine_memory(quick_passwords: None) -> Memory:
-    """What an HSM with the users of PASSWORDS and no keys stores; copy it."""
+    """The storage of an HSM with the users of PASSWORDS and no keys; copy it."""
     storage = Memory()
     hsm = in_memory(storage)
     hsm.initialize(PASSWORDS["admin"], "alice", PASSWORDS["alice"])
@@ -27,18 +28,16 @@ def pristine_memory(quick_passwords: None) -> Memory:
 
 @pytest.fixture
 def hsm(request: pytest.FixtureRequest, pristine_memory: Memory) -> Hsm:
-    """An HSM of its own for one test; that of the test's home if the test asks for one, or for a clone."""
+    """The test's own HSM; on disk if the test uses a home or a clone."""
     if "pristine_home" in request.fixturenames:
-        opened: Hsm = request.getfixturevalue("open_hsm")()
-        return opened
+        return request.getfixturevalue("open_hsm")()
     return in_memory(pristine_memory.copy())
 
 
 @pytest.fixture
 def clone(clone_home: Path) -> Iterator[Hsm]:
-    hsm = open_home(clone_home)
-    yield hsm
-    hsm.close()
+    with closing(open_home(clone_home)) as hsm:
+        yield hsm
 
 
 @pytest.fixture
@@ -49,9 +48,8 @@ def there(clone: Hsm) -> Session:
 
 @pytest.fixture
 def stranger(tmp_path: Path) -> Iterator[Hsm]:
-    """An HSM with the same users that is no clone."""
+    """An HSM with the same users that is not a clone."""
     home = tmp_path / "stranger"
     create_home(home, admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"])
-    hsm = open_home(home)
-    yield hsm
-    hsm.close()
+    with closing(open_home(home)) as hsm:
+        yield hsm

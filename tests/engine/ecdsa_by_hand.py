@@ -1,7 +1,7 @@
-"""ECDSA in plain integers, straight from FIPS 186-5, section 6.4; of a library it uses only the multiples of the base.
+"""ECDSA in plain integers (FIPS 186-5, section 6.4); a library only multiplies the base point.
 
-Whoever knows the private key d can recover the nonce of a signature (r, s) over the number e: k = (e + r·d) / s. The
-signature is right if and only if the point k·G has r as its x-coordinate modulo n.
+The private key d gives the nonce of a signature (r, s) over the number e: k = (e + r·d) / s. The signature is valid if
+and only if the x-coordinate of k·G is r modulo n.
 """
 
 from __future__ import annotations
@@ -30,8 +30,8 @@ def _x(curve: str, factor: int) -> int:
     return ec.derive_private_key(factor, _CURVES[curve]).public_key().public_numbers().x % ORDERS[curve]
 
 
-def holds(curve: str, private: int, digest: bytes, r: int, s: int) -> bool:
-    """Tell whether r and s are what this private key signs a digest with."""
+def is_valid(curve: str, private: int, digest: bytes, r: int, s: int) -> bool:
+    """Return whether r and s are a signature of the digest by this private key."""
     n = ORDERS[curve]
     if not (0 < r < n and 0 < s < n):
         return False

@@ -1,8 +1,11 @@
-"""Keys and expectations that many tests use."""
+"""Keys, assertions and small helpers that many tests use."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+import subprocess
+import threading
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass
 from functools import cache
@@ -10,6 +13,7 @@ from pathlib import Path
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric import rsa
+from cryptography.hazmat.primitives.keywrap import aes_key_unwrap_with_padding
 from cryptography.hazmat.primitives.serialization import (
     Encoding,
     NoEncryption,
@@ -18,7 +22,7 @@ from cryptography.hazmat.primitives.serialization import (
     load_pem_private_key,
 )
 
-from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Session
+from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode, Session
 from bridge.engine.attributes import Value
 from bridge.engine.curves import curve_named
 from bridge.engine.key_material import PrivateKey, PublicKey
@@ -26,11 +30,14 @@ from bridge.engine.key_material import PrivateKey, PublicKey
 P256 = curve_named("secp256r1").params
 Template = dict[Attribute, Value]
 _RSA_KEYS = Path(__file__).with_name("rsa")
+AES_KEY: Template = {Attribute.CLASS: ObjectClass.SECRET_KEY, Attribute.KEY_TYPE: KeyType.AES}
+GENERIC_KEY: Template = {**AES_KEY, Attribute.KEY_TYPE: KeyType.GENERIC_SECRET}
+NO_PAD, ZERO_PAD = MechanismType.CLOUDHSM_AES_KEY_WRAP_NO_PAD, MechanismType.CLOUDHSM_AES_KEY_WRAP_ZERO_PAD
 
 
 @dataclass
 class Refusal:
-    """The error that a block ended with."""
+    """The error that ended a block."""
 
     error: HsmError | None = None
 
@@ -88,27 +95,68 @@ def private_info(key: PrivateKey) -> bytes:
     return key.private_bytes(Encoding.DER, PrivateFormat.PKCS8, NoEncryption())
 
 
-def software_rsa(bits: int = 2048) -> rsa.RSAPrivateKey:
-    """An RSA key of the tests, made outside the HSM; of the usual sizes always the same, as making one takes long."""
-    return _software_rsa(bits)
-
-
 @cache
-def _software_rsa(bits: int) -> rsa.RSAPrivateKey:
+def software_rsa(bits: int = 2048) -> rsa.RSAPrivateKey:
+    """Return a software RSA key; the usual sizes come from files, because generating is slow."""
     file = _RSA_KEYS / f"{bits}.pem"
     if file.exists():
-        key = load_pem_private_key(file.read_bytes(), None, unsafe_skip_rsa_key_validation=True)
-        assert isinstance(key, rsa.RSAPrivateKey)
-        return key
+        return load_pem_private_key(file.read_bytes(), None, unsafe_skip_rsa_key_validation=True)
     return rsa.generate_private_key(65537, bits)
 
 
 def import_both(session: Session, key: PrivateKey) -> tuple[int, int]:
     """Import both halves of a key pair."""
-    public, private = session.import_keys(
-        [
-            {Attribute.PUBLIC_KEY_INFO: public_info(key.public_key())},
-            {Attribute.PRIVATE_KEY_INFO: private_info(key)},
-        ]
-    )
-    return public, private
+    public = session.import_key({Attribute.PUBLIC_KEY_INFO: public_info(key.public_key())})
+    return public, session.import_key({Attribute.PRIVATE_KEY_INFO: private_info(key)})
+
+
+def value_of(session: Session, handle: int) -> bytes:
+    """Return a key's value, by having the engine wrap it."""
+    return aes_key_unwrap_with_padding(bytes(32), session.wrap(import_secret(session, bytes(32)), ZERO_PAD, handle))
+
+
+def flipped(data: bytes, at: int = -1) -> bytes:
+    """Return the data with one bit changed."""
+    changed = bytearray(data)
+    changed[at] ^= 1
+    return bytes(changed)
+
+
+def code_of(call: Callable[[], object]) -> ReturnCode | None:
+    """Return the code of a call's refusal, or None if it succeeds."""
+    try:
+        call()
+    except HsmError as error:
+        return error.code
+    return None
+
+
+def in_threads(*calls: Callable[[], object]) -> list[ReturnCode | None]:
+    """Start all calls at the same moment, and return their codes."""
+    start = threading.Barrier(len(calls))
+
+    def run(call: Callable[[], object]) -> ReturnCode | None:
+        start.wait()
+        return code_of(call)
+
+    with ThreadPoolExecutor(len(calls)) as pool:
+        return list(pool.map(run, calls))
+
+
+def openssl(line: str, data: bytes = b"", cwd: Path | None = None) -> bytes:
+    """Run the openssl program with the data as input, and return its output."""
+    return subprocess.run(["openssl", *line.split()], input=data, cwd=cwd, capture_output=True, check=True).stdout
+
+
+def run_after(monkeypatch: pytest.MonkeyPatch, owner: object, name: str, *actions: Callable[[], object]) -> None:
+    """Run actions right after the next call of a function, as another thread might."""
+    original = getattr(owner, name)
+
+    def patched(*arguments: object, **keywords: object) -> object:
+        result = original(*arguments, **keywords)
+        monkeypatch.setattr(owner, name, original)
+        for action in actions:
+            action()
+        return result
+
+    monkeypatch.setattr(owner, name, patched)

@@ -19,11 +19,10 @@ from bridge.engine.session_state import Presence
 from bridge.engine.settings import Settings
 from bridge.engine.storage import Changes, Record, Storage, Transaction
 from bridge.engine.users import Actor, Role, User
-from bridge.overriding import override
 from bridge.store.masking import MaskingKey
 
 
-class Kept(NamedTuple):
+class MemoryKey(NamedTuple):
     """A token key in memory; see :class:`bridge.engine.storage.StoredKey`."""
 
     key: HsmObject
@@ -51,11 +50,9 @@ class Memory(Storage, Transaction):
         """Return a storage that begins with the same records; no handle is given in both."""
         return copy.copy(self)
 
-    @override
     def is_current(self, generation: int) -> bool:
         return generation == self._generation
 
-    @override
     def changes_since(self, generation: int) -> Changes:
         records = self._records.values()
         settings = next((record for record in records if isinstance(record, Settings)), Settings())
@@ -68,7 +65,7 @@ class Memory(Storage, Transaction):
             identity=self._identity,
             masker=self._masker,
             keys={
-                record.handle: Kept(record, (record.label, record.object_class), record.version)
+                record.handle: MemoryKey(record, (record.label, record.object_class), record.version)
                 for record in records
                 if isinstance(record, HsmObject)
             },
@@ -77,11 +74,9 @@ class Memory(Storage, Transaction):
             certificates={record.handle: record for record in records if isinstance(record, Certificate)},
         )
 
-    @override
     def allocate_handles(self) -> range:
         return range(number := next(self._numbers), number + 1)
 
-    @override
     @contextmanager
     def transaction(self) -> Iterator[Transaction]:
         before = self._records
@@ -92,19 +87,15 @@ class Memory(Storage, Transaction):
             raise
         self._generation += self._records is not before
 
-    @override
     def put(self, record: Record) -> None:
         self._records = {**self._records, _name(record): record}
 
-    @override
     def delete(self, record: Record) -> None:
         self._records = {name: kept for name, kept in self._records.items() if name != _name(record)}
 
-    @override
     def audit(self, events: Event | Sequence[Event]) -> None:
         pass
 
-    @override
     def close(self) -> None:
         pass
 
@@ -122,24 +113,20 @@ def _name(record: Record) -> object:
 
 
 class Logins(Presence):
-    """Who is logged in to the HSM of one process."""
+    """The logins to the HSM of one process."""
 
     def __init__(self) -> None:
         self._count: Counter[tuple[Role, str]] = Counter()
 
-    @override
     def enter(self, user: Actor) -> None:
         self._count[user[:2]] += 1
 
-    @override
     def leave(self, user: Actor) -> None:
         self._count[user[:2]] -= 1
 
-    @override
     def others(self, user: Actor, asking: Actor | None) -> bool:
         return self._count[user[:2]] > (asking is not None and asking[:2] == user[:2])
 
-    @override
     def close(self) -> None:
         self._count.clear()
 

@@ -65,7 +65,7 @@ SHORT_EC = pkcs8(EC + PARAMS["secp256r1"], sec1(P256, 31))
 
 
 def odd_keys() -> Iterator[tuple[str, bytes, Key]]:
-    """Return a name, PKCS#8, and the key that it means."""
+    """Yield a name, an unusual PKCS#8 encoding, and the key that it stands for."""
     for known in CURVES:
         size = known.order_bytes
         key = ec.derive_private_key(int.from_bytes(b"\x77" * (size - 2)), known.curve)

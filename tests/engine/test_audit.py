@@ -3,29 +3,23 @@
 from __future__ import annotations
 
 import itertools
-import threading
 from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS, log_in
 
-from bridge.engine import Attribute, Hsm, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode, Role, Session
+from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Role, Session
 from bridge.engine.audit import CommandType, Event, LogType, Opcode, Record
 from bridge.engine.users import Actor
 from bridge.store import open_home, read_audit, verify_audit
-from engine.keys import Template, import_secret, new_aes, new_pair, refused
+from engine.keys import AES_KEY, NO_PAD, code_of, import_secret, in_threads, new_aes, new_pair, refused
 
-ALICE, BOB, ADMIN = (
-    Actor(Role.CRYPTO_USER, "alice"),
-    Actor(Role.CRYPTO_USER, "bob"),
-    Actor(Role.ADMIN, "admin"),
-)
-WRAP = MechanismType.CLOUDHSM_AES_KEY_WRAP_NO_PAD
+ALICE, BOB, ADMIN = Actor(Role.CRYPTO_USER, "alice"), Actor(Role.CRYPTO_USER, "bob"), Actor(Role.ADMIN, "admin")
 
 
 class Log:
-    """The log of a home, read bit by bit."""
+    """Reads the new records of a home's log."""
 
     def __init__(self, home: Path) -> None:
         self._home = home
@@ -52,11 +46,11 @@ def log(home: Path, session: Session) -> Log:
     return Log(home)
 
 
-def facts(event: Event) -> tuple[object, ...]:
+def fields(event: Event) -> tuple[object, ...]:
     return event.opcode, event.actor, event.key, event.public_key, event.by, event.user, event.response
 
 
-def test_an_hsm_begins_with_its_users(pristine_home: Path) -> None:
+def test_log_begins_with_the_first_users(pristine_home: Path) -> None:
     begun = [(record.event.opcode, record.event.user) for record in read_audit(pristine_home)]
     assert begun == [
         (Opcode.INIT_TOKEN, None),
@@ -67,16 +61,19 @@ def test_an_hsm_begins_with_its_users(pristine_home: Path) -> None:
     ]
 
 
-def test_a_login_and_its_end(hsm: Hsm, home: Path) -> None:
+def test_login_logout_and_close_are_recorded_once(hsm: Hsm, home: Path) -> None:
     log = Log(home)
     session = hsm.open_session()
     session.login(Role.CRYPTO_USER, "ALICE", PASSWORDS["alice"])
+    with refused(ReturnCode.USER_ALREADY_LOGGED_IN):
+        session.login(Role.CRYPTO_USER, "bob", PASSWORDS["bob"])
     session.logout()
     session.close()
     session.close()
     events = log.new()
-    assert [facts(event) for event in events] == [
+    assert [fields(event) for event in events] == [
         (Opcode.LOGIN, None, 0, 0, 0, ALICE, 0),
+        (Opcode.LOGIN, ALICE, 0, 0, 0, BOB, ReturnCode.USER_ALREADY_LOGGED_IN),
         (Opcode.LOGOUT, ALICE, 0, 0, 0, None, 0),
         (Opcode.CLOSE_SESSION, None, 0, 0, 0, None, 0),
     ]
@@ -96,71 +93,62 @@ def test_a_login_and_its_end(hsm: Hsm, home: Path) -> None:
         (Role.CRYPTO_USER, "\ud800", None),
     ],
 )
-def test_a_refused_login_names_nobody_who_is_not_there(
+def test_refused_login_names_only_existing_users(
     hsm: Hsm, home: Path, role: Role, name: str, user: Actor | None
 ) -> None:
     log = Log(home)
     with refused(ReturnCode.PIN_INCORRECT):
         hsm.open_session().login(role, name, b"wrong-password")
-    assert facts(log.one()) == (Opcode.LOGIN, None, 0, 0, 0, user, ReturnCode.PIN_INCORRECT)
+    assert fields(log.one()) == (Opcode.LOGIN, None, 0, 0, 0, user, ReturnCode.PIN_INCORRECT)
 
 
-def test_a_lock_and_what_ends_it(hsm: Hsm, log: Log, admin: Session) -> None:
+def test_lockout_and_unlock_are_recorded(hsm: Hsm, log: Log, admin: Session) -> None:
     log.new()
     for code in [ReturnCode.PIN_INCORRECT] * 5 + [ReturnCode.PIN_LOCKED]:
         with refused(code):
             hsm.open_session().login(Role.CRYPTO_USER, "bob", b"wrong-password")
-        assert facts(log.one()) == (Opcode.LOGIN, None, 0, 0, 0, BOB, code)
+        assert fields(log.one()) == (Opcode.LOGIN, None, 0, 0, 0, BOB, code)
     admin.change_password(Role.CRYPTO_USER, "bob", b"a-new-password")
-    assert facts(log.one()) == (Opcode.CHANGE_PSWD, ADMIN, 0, 0, 0, BOB, 0)
+    assert fields(log.one()) == (Opcode.CHANGE_PSWD, ADMIN, 0, 0, 0, BOB, 0)
 
 
-def test_a_second_login_is_refused_and_recorded_once(session: Session, log: Log) -> None:
-    with refused(ReturnCode.USER_ALREADY_LOGGED_IN):
-        session.login(Role.CRYPTO_USER, "bob", PASSWORDS["bob"])
-    assert facts(log.one()) == (Opcode.LOGIN, ALICE, 0, 0, 0, BOB, ReturnCode.USER_ALREADY_LOGGED_IN)
-
-
-def test_every_way_to_make_and_change_a_key(hsm: Hsm, session: Session, log: Log) -> None:
+def test_key_operations_are_recorded_with_their_handles(hsm: Hsm, session: Session, log: Log) -> None:
     for token in (False, True):
         public, private = new_pair(session, TOKEN=token)
-        assert facts(log.one()) == (Opcode.GENERATE_KEY_PAIR, ALICE, private, public, 0, None, 0)
+        assert fields(log.one()) == (Opcode.GENERATE_KEY_PAIR, ALICE, private, public, 0, None, 0)
         aes = new_aes(session, TOKEN=token)
-        assert facts(log.one()) == (Opcode.GENERATE_KEY, ALICE, aes, 0, 0, None, 0)
+        assert fields(log.one()) == (Opcode.GENERATE_KEY, ALICE, aes, 0, 0, None, 0)
         imported = import_secret(session, bytes(16), TOKEN=token)
-        assert facts(log.one()) == (Opcode.CREATE_OBJECT, ALICE, imported, 0, 0, None, 0)
-        wrapped = session.wrap(aes, WRAP, imported)
-        assert facts(log.one()) == (Opcode.WRAP_KEY, ALICE, imported, 0, aes, None, 0)
-        given = {Attribute.CLASS: ObjectClass.SECRET_KEY, Attribute.KEY_TYPE: KeyType.AES, Attribute.TOKEN: token}
-        unwrapped = session.unwrap(aes, WRAP, wrapped, given)
-        assert facts(log.one()) == (Opcode.UNWRAP_KEY, ALICE, unwrapped, 0, aes, None, 0)
+        assert fields(log.one()) == (Opcode.CREATE_OBJECT, ALICE, imported, 0, 0, None, 0)
+        wrapped = session.wrap(aes, NO_PAD, imported)
+        assert fields(log.one()) == (Opcode.WRAP_KEY, ALICE, imported, 0, aes, None, 0)
+        unwrapped = session.unwrap(aes, NO_PAD, wrapped, {**AES_KEY, Attribute.TOKEN: token})
+        assert fields(log.one()) == (Opcode.UNWRAP_KEY, ALICE, unwrapped, 0, aes, None, 0)
         session.set_attributes(aes, {Attribute.LABEL: "renamed"})
-        assert facts(log.one()) == (Opcode.MODIFY_OBJECT, ALICE, aes, 0, 0, None, 0)
+        assert fields(log.one()) == (Opcode.MODIFY_OBJECT, ALICE, aes, 0, 0, None, 0)
         session.set_attributes(public, {Attribute.LABEL: "renamed"})
-        assert facts(log.one()) == (Opcode.MODIFY_OBJECT, ALICE, 0, public, 0, None, 0)
+        assert fields(log.one()) == (Opcode.MODIFY_OBJECT, ALICE, 0, public, 0, None, 0)
         session.destroy(aes)
         destroyed = Opcode.TOMBSTONE_OBJECT if token else Opcode.DESTROY_OBJECT
-        assert facts(log.one()) == (destroyed, ALICE, aes, 0, 0, None, 0)
+        assert fields(log.one()) == (destroyed, ALICE, aes, 0, 0, None, 0)
         with refused(ReturnCode.OBJECT_HANDLE_INVALID):
             session.destroy(aes)
-        assert facts(log.one()) == (Opcode.TOMBSTONE_OBJECT, ALICE, aes, 0, 0, None, ReturnCode.OBJECT_HANDLE_INVALID)
+        assert fields(log.one()) == (Opcode.TOMBSTONE_OBJECT, ALICE, aes, 0, 0, None, ReturnCode.OBJECT_HANDLE_INVALID)
     kept = new_aes(session)
     session.set_attributes(kept, {Attribute.TOKEN: True})
     assert [event.opcode for event in log.new()] == [Opcode.GENERATE_KEY, Opcode.MODIFY_OBJECT]
 
 
-def test_keys_that_are_imported_at_once_have_a_record_each(session: Session, log: Log) -> None:
-    templates: list[Template] = [
-        {Attribute.VALUE: bytes([number]) * 16, Attribute.TOKEN: number > 1} for number in range(1, 4)
-    ]
+def test_each_imported_key_has_its_own_record(session: Session, log: Log) -> None:
+    templates = [{Attribute.VALUE: bytes([number]) * 16, Attribute.TOKEN: number > 1} for number in range(1, 4)]
     handles = session.import_keys(templates)
     assert [(event.opcode, event.key) for event in log.new()] == [(Opcode.CREATE_OBJECT, key) for key in handles]
     with refused(ReturnCode.KEY_SIZE_RANGE):
         session.import_keys([*templates, {Attribute.VALUE: bytes(5)}])
-    assert facts(log.one()) == (Opcode.CREATE_OBJECT, ALICE, 0, 0, 0, None, ReturnCode.KEY_SIZE_RANGE)
+    assert fields(log.one()) == (Opcode.CREATE_OBJECT, ALICE, 0, 0, 0, None, ReturnCode.KEY_SIZE_RANGE)
 
 
-def test_a_key_in_clear(hsm: Hsm, session: Session, log: Log) -> None:
+def test_export_of_a_private_key_is_recorded(hsm: Hsm, session: Session, log: Log) -> None:
     public, private = new_pair(session)
     log.new()
     session.export(public)
@@ -168,13 +156,13 @@ def test_a_key_in_clear(hsm: Hsm, session: Session, log: Log) -> None:
         session.export(private)
     hsm.configure(clear_extraction=True)
     session.export(private)
-    assert [facts(event) for event in log.new()] == [
+    assert [fields(event) for event in log.new()] == [
         (Opcode.NIST_AES_WRAP, ALICE, private, 0, 0, None, ReturnCode.KEY_UNEXTRACTABLE),
         (Opcode.NIST_AES_WRAP, ALICE, private, 0, 0, None, 0),
     ]
 
 
-def test_the_settings(session: Session, admin: Session, log: Log) -> None:
+def test_changes_of_settings_are_recorded(session: Session, admin: Session, log: Log) -> None:
     log.new()
     admin.configure(implicit_import=False)
     with refused(ReturnCode.ACTION_PROHIBITED):
@@ -188,7 +176,7 @@ def test_the_settings(session: Session, admin: Session, log: Log) -> None:
     ]
 
 
-def test_uses_are_recorded_if_the_settings_say_so(session: Session, admin: Session, log: Log) -> None:
+def test_key_uses_are_recorded_only_if_enabled(session: Session, admin: Session, log: Log) -> None:
     public, private = new_pair(session, TOKEN=True)
     aes = new_aes(session, TOKEN=True)
     log.new()
@@ -222,9 +210,7 @@ def test_uses_are_recorded_if_the_settings_say_so(session: Session, admin: Sessi
     assert log.new() == []
 
 
-def operations(session: Session, handle: int) -> dict[Opcode, list[Callable[[], object]]]:
-    """Everything that can be asked of a session, with a key by its handle."""
-    given = {Attribute.CLASS: ObjectClass.SECRET_KEY, Attribute.KEY_TYPE: KeyType.AES}
+def operations(session: Session) -> dict[Opcode, list[Callable[[], object]]]:
     return {
         Opcode.LOGOUT: [session.logout],
         Opcode.GET_MFA_TOKEN: [session.mfa_token],
@@ -240,45 +226,24 @@ def operations(session: Session, handle: int) -> dict[Opcode, list[Callable[[], 
             lambda: session.import_for_use({Attribute.VALUE: bytes(16)}),
         ],
         Opcode.FIND_OBJECTS: [lambda: session.find({})],
-        Opcode.GET_ATTRIBUTES: [lambda: session.attributes(handle), lambda: session.info(handle)],
-        Opcode.MODIFY_OBJECT: [lambda: session.set_attributes(handle, {Attribute.LABEL: "x"})],
-        Opcode.TOMBSTONE_OBJECT: [lambda: session.destroy(handle)],
-        Opcode.NIST_AES_WRAP: [lambda: session.export(handle)],
-        Opcode.WRAP_KEY: [lambda: session.wrap(handle, WRAP, handle)],
-        Opcode.UNWRAP_KEY: [lambda: session.unwrap(handle, WRAP, bytes(24), given)],
-        Opcode.DERIVE_KEY: [lambda: session.derive(handle, MechanismType.HKDF_DERIVE, given)],
-        Opcode.SIGN: [lambda: session.sign(handle, MechanismType.ECDSA, bytes(32))],
-        Opcode.VERIFY: [lambda: session.verify(handle, MechanismType.ECDSA, bytes(32), bytes(8))],
-        Opcode.ENCRYPT: [lambda: session.encrypt(handle, MechanismType.AES_ECB, bytes(16))],
-        Opcode.DECRYPT: [lambda: session.decrypt(handle, MechanismType.AES_ECB, bytes(16))],
         Opcode.GENERATE_RANDOM: [lambda: session.random(8)],
     }
 
 
-ON_KEYS = frozenset(
-    {
-        Opcode.GET_ATTRIBUTES,
-        Opcode.MODIFY_OBJECT,
-        Opcode.TOMBSTONE_OBJECT,
-        Opcode.NIST_AES_WRAP,
-        Opcode.WRAP_KEY,
-        Opcode.UNWRAP_KEY,
-        Opcode.DERIVE_KEY,
-        Opcode.SIGN,
-        Opcode.VERIFY,
-        Opcode.ENCRYPT,
-        Opcode.DECRYPT,
+def operations_on_key(session: Session, handle: int) -> dict[Opcode, list[Callable[[], object]]]:
+    return {
+        Opcode.GET_ATTRIBUTES: [lambda: session.attributes(handle), lambda: session.info(handle)],
+        Opcode.MODIFY_OBJECT: [lambda: session.set_attributes(handle, {Attribute.LABEL: "x"})],
+        Opcode.TOMBSTONE_OBJECT: [lambda: session.destroy(handle)],
+        Opcode.NIST_AES_WRAP: [lambda: session.export(handle)],
+        Opcode.WRAP_KEY: [lambda: session.wrap(handle, NO_PAD, handle)],
+        Opcode.UNWRAP_KEY: [lambda: session.unwrap(handle, NO_PAD, bytes(24), AES_KEY)],
+        Opcode.DERIVE_KEY: [lambda: session.derive(handle, MechanismType.HKDF_DERIVE, AES_KEY)],
+        Opcode.SIGN: [lambda: session.sign(handle, MechanismType.ECDSA, bytes(32))],
+        Opcode.VERIFY: [lambda: session.verify(handle, MechanismType.ECDSA, bytes(32), bytes(8))],
+        Opcode.ENCRYPT: [lambda: session.encrypt(handle, MechanismType.AES_ECB, bytes(16))],
+        Opcode.DECRYPT: [lambda: session.decrypt(handle, MechanismType.AES_ECB, bytes(16))],
     }
-)
-
-
-def outcome(call: Callable[[], object]) -> ReturnCode | None:
-    """Return the code that a call is refused with, or None."""
-    try:
-        call()
-    except HsmError as error:
-        return error.code
-    return None
 
 
 @pytest.mark.parametrize("who", ["nobody", "bob", "admin", "closed"])
@@ -289,21 +254,21 @@ def test_every_refusal_is_recorded_once(hsm: Hsm, session: Session, log: Log, wh
         stranger.close()
     log.new()
     refusals = 0
-    for opcode, calls in operations(stranger, handle).items():
+    for opcode, calls in (operations(stranger) | operations_on_key(stranger, handle)).items():
         if opcode is Opcode.LOGOUT and who in PASSWORDS:
             continue
         for call in calls:
-            code = outcome(call)
+            code = code_of(call)
             events = log.new()
             if code is not None:
                 refusals += 1
                 ((event_code, response, handles),) = [(e.opcode, e.response, {e.key, e.by}) for e in events]
                 assert (event_code, response) == (opcode, code)
-                assert handle in handles or opcode not in ON_KEYS
+                assert handle in handles or opcode not in operations_on_key(stranger, handle)
     assert refusals >= (11 if who in PASSWORDS else 21)
 
 
-def test_a_defect_is_recorded_as_the_doors_report_it(
+def test_unexpected_error_is_recorded_as_general_error(
     session: Session, log: Log, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def broken(*_: object) -> None:
@@ -312,10 +277,10 @@ def test_a_defect_is_recorded_as_the_doors_report_it(
     monkeypatch.setattr("bridge.engine.key_creation.describe", broken)
     with pytest.raises(ZeroDivisionError):
         new_aes(session)
-    assert facts(log.one()) == (Opcode.GENERATE_KEY, ALICE, 0, 0, 0, None, ReturnCode.GENERAL_ERROR)
+    assert fields(log.one()) == (Opcode.GENERATE_KEY, ALICE, 0, 0, 0, None, ReturnCode.GENERAL_ERROR)
 
 
-def test_what_cannot_be_recorded_does_not_happen(
+def test_operation_fails_if_it_cannot_be_recorded(
     hsm: Hsm, session: Session, log: Log, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     own, token = new_aes(session, LABEL="old"), new_aes(session, TOKEN=True)
@@ -334,7 +299,7 @@ def test_what_cannot_be_recorded_does_not_happen(
             lambda: new_pair(session),
             lambda: session.destroy(own),
             lambda: session.set_attributes(own, {Attribute.LABEL: "new"}),
-            lambda: session.wrap(token, WRAP, own),
+            lambda: session.wrap(token, NO_PAD, own),
             lambda: session.sign(token, MechanismType.ECDSA, b""),
         ):
             with refused(ReturnCode.DEVICE_MEMORY):
@@ -351,11 +316,7 @@ def test_records_of_threads_have_no_gaps(hsm: Hsm, home: Path, log: Log) -> None
         for token in (True, False) * 5:
             session.destroy(new_aes(session, TOKEN=token))
 
-    threads = [threading.Thread(target=work) for _ in range(8)]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
+    assert in_threads(*[work] * 8) == [None] * 8
     by_session = itertools.groupby(sorted(log.new(), key=lambda event: event.session), lambda event: event.session)
     for _, events in by_session:
         assert [event.opcode for event in events] == [
@@ -365,7 +326,7 @@ def test_records_of_threads_have_no_gaps(hsm: Hsm, home: Path, log: Log) -> None
     assert verify_audit(home, lambda: None) == log.next
 
 
-def test_time_and_reboots(home: Path) -> None:
+def test_records_have_the_time_and_the_number_of_reboots(home: Path) -> None:
     log = Log(home)
     now = 1_784_900_000.123456
     for expected in (3, 4):
@@ -382,11 +343,10 @@ def test_time_and_reboots(home: Path) -> None:
         assert [(record.reboots, record.event.time) for record in records] == [(expected, 1_784_900_000_123_456)] * 3
 
 
-def test_kinds_of_records() -> None:
-    kinds = {opcode: opcode.log_type for opcode in Opcode}
-    assert kinds[Opcode.LOGIN] is kinds[Opcode.CREATE_USER] is LogType.MGMT_USER_DETAILS_LOG
-    assert kinds[Opcode.GENERATE_KEY] is kinds[Opcode.TOMBSTONE_OBJECT] is LogType.MGMT_KEY_DETAILS_LOG
-    assert kinds[Opcode.CLOSE_SESSION] is LogType.MINIMAL_LOG_ENTRY
-    assert kinds[Opcode.SHARE_OBJECT] is LogType.UNKNOWN_LOG_TYPE
+def test_opcodes_have_the_log_and_command_types_of_aws() -> None:
+    assert Opcode.LOGIN.log_type is Opcode.CREATE_USER.log_type is LogType.MGMT_USER_DETAILS_LOG
+    assert Opcode.GENERATE_KEY.log_type is Opcode.TOMBSTONE_OBJECT.log_type is LogType.MGMT_KEY_DETAILS_LOG
+    assert Opcode.CLOSE_SESSION.log_type is LogType.MINIMAL_LOG_ENTRY
+    assert Opcode.SHARE_OBJECT.log_type is LogType.UNKNOWN_LOG_TYPE
     assert Event(Opcode.CERT_AUTH_STORE_CERT, 0).command_type is CommandType.CERT_AUTH_CMD
     assert Event(Opcode.LOGIN, 0).command_type is CommandType.MGMT_CMD

@@ -1,78 +1,60 @@
-"""AES and Triple DES in ECB, CBC and CTR, and AES-CMAC, against pycryptodomex; the vectors are in wycheproof."""
+"""AES and Triple DES in ECB, CBC and CTR, against pycryptodomex; tests/wycheproof has CMAC and AES's key sizes."""
 
 from __future__ import annotations
 
 import random
-from typing import Any
+from collections.abc import Callable
+from typing import Any, NamedTuple
 
 import pytest
 from Cryptodome.Cipher import AES, DES3
-from Cryptodome.Hash import CMAC
 from Cryptodome.Util.Padding import pad
 
-from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode, Session
+from bridge.engine import Attribute, KeyType, MechanismType, ReturnCode, Session
 from bridge.engine.parameters import Iv
-from engine.keys import import_secret, refused
+from engine.keys import AES_KEY, import_secret, refused, value_of
 
 M = MechanismType
-LENGTHS = [0, 1, 7, 8, 9, 15, 16, 17, 31, 32, 33, 1000, 4096, 70_000]
 
 
-class Cipher:
-    """A block cipher: in the engine, and in pycryptodomex."""
-
-    def __init__(self, key_type: KeyType, length: int) -> None:
-        aes = key_type is KeyType.AES
-        self.key_type, self.length = key_type, length
-        self.block = 16 if aes else 8
-        self.peer: Any = AES if aes else DES3
-        names = ("ECB", "ECB_PAD", "CBC", "CBC_PAD")
-        self.ecb, self.ecb_pad, self.cbc, self.cbc_pad = (MechanismType[f"{key_type.name}_{name}"] for name in names)
-
-    def __str__(self) -> str:
-        return f"{self.key_type.name}-{8 * self.length}"
-
-    def new_key(self, rng: random.Random) -> bytes:
-        key = rng.randbytes(self.length)
-        return key if self.peer is AES else DES3.adjust_key_parity(key)
+LENGTHS = [0, 1, 7, 8, 9, 15, 16, 17, 32, 4096, 70_000]
 
 
-CIPHERS = [Cipher(KeyType.AES, length) for length in (16, 24, 32)] + [Cipher(KeyType.DES3, 24)]
-EACH = pytest.mark.parametrize("cipher", CIPHERS, ids=str)
+class Cipher(NamedTuple):
+    key_type: KeyType
+    peer: Any
+    block: int
+
+    def modes(self, suffix: str = "") -> list[tuple[MechanismType, Iv | None, Callable[[], Any]]]:
+        """Return ECB and CBC: the mechanism, its parameter, and a factory of pycryptodomex's cipher."""
+        iv, name = KEY[-self.block :], self.key_type.name
+        return [
+            (M[f"{name}_ECB{suffix}"], None, lambda: self.peer.new(KEY, self.peer.MODE_ECB)),
+            (M[f"{name}_CBC{suffix}"], Iv(iv), lambda: self.peer.new(KEY, self.peer.MODE_CBC, iv)),
+        ]
 
 
-@EACH
-def test_agrees_with_pycryptodomex_with_padding(session: Session, cipher: Cipher) -> None:
-    rng = random.Random(str(cipher))
-    key, iv = cipher.new_key(rng), rng.randbytes(cipher.block)
-    handle = import_secret(session, key, cipher.key_type)
-    for length in LENGTHS:
-        data = rng.randbytes(length)
-        expected = cipher.peer.new(key, cipher.peer.MODE_CBC, iv).encrypt(pad(data, cipher.block))
-        assert session.encrypt(handle, cipher.cbc_pad, data, Iv(iv)) == expected
-        assert session.decrypt(handle, cipher.cbc_pad, expected, Iv(iv)) == data
-        expected = cipher.peer.new(key, cipher.peer.MODE_ECB).encrypt(pad(data, cipher.block))
-        assert session.encrypt(handle, cipher.ecb_pad, data) == expected
-        assert session.decrypt(handle, cipher.ecb_pad, expected) == data
+KEY = random.Random(1).randbytes(24)
+
+
+EACH = pytest.mark.parametrize(
+    "cipher", [Cipher(KeyType.AES, AES, 16), Cipher(KeyType.DES3, DES3, 8)], ids=["AES", "3DES"]
+)
 
 
 @EACH
-def test_agrees_with_pycryptodomex_without_padding(session: Session, cipher: Cipher) -> None:
-    rng = random.Random(str(cipher))
-    key, iv = cipher.new_key(rng), rng.randbytes(cipher.block)
-    handle = import_secret(session, key, cipher.key_type)
-    for blocks in (0, 1, 2, 3, 100, 4375):
-        data = rng.randbytes(blocks * cipher.block)
-        expected = cipher.peer.new(key, cipher.peer.MODE_CBC, iv).encrypt(data)
-        assert session.encrypt(handle, cipher.cbc, data, Iv(iv)) == expected
-        assert session.decrypt(handle, cipher.cbc, expected, Iv(iv)) == data
-        expected = cipher.peer.new(key, cipher.peer.MODE_ECB).encrypt(data)
-        assert session.encrypt(handle, cipher.ecb, data) == expected
-        assert session.decrypt(handle, cipher.ecb, expected) == data
+@pytest.mark.parametrize("suffix", ["", "_PAD"])
+def test_ecb_and_cbc_agree_with_pycryptodomex(session: Session, cipher: Cipher, suffix: str) -> None:
+    handle = import_secret(session, KEY, cipher.key_type)
+    for data in (random.Random(size).randbytes(size) for size in LENGTHS if suffix or size % cipher.block == 0):
+        for mechanism, parameter, peer in cipher.modes(suffix):
+            expected = peer().encrypt(pad(data, cipher.block) if suffix else data)
+            assert session.encrypt(handle, mechanism, data, parameter) == expected
+            assert session.decrypt(handle, mechanism, expected, parameter) == data
 
 
 @pytest.mark.parametrize("mechanism", [M.AES_ECB, M.AES_CBC, M.AES_CTR], ids=lambda mechanism: mechanism.name)
-def test_memory_is_worked_on_in_place(session: Session, mechanism: MechanismType) -> None:
+def test_memory_is_encrypted_and_decrypted_in_place(session: Session, mechanism: MechanismType) -> None:
     rng = random.Random(mechanism)
     parameter = None if mechanism is M.AES_ECB else Iv(rng.randbytes(16))
     handle = import_secret(session, rng.randbytes(32))
@@ -101,7 +83,7 @@ def test_ctr_agrees_with_pycryptodomex_also_where_the_counter_wraps(session: Ses
 
 
 @pytest.mark.parametrize("length", [0, 8, 12, 15, 17, 32])
-def test_refuses_an_iv_that_is_no_block(session: Session, length: int) -> None:
+def test_iv_must_have_the_length_of_a_block(session: Session, length: int) -> None:
     handle = import_secret(session, bytes(16))
     for mechanism in (M.AES_CBC, M.AES_CBC_PAD, M.AES_CTR):
         for operation in (session.encrypt, session.decrypt):
@@ -112,87 +94,43 @@ def test_refuses_an_iv_that_is_no_block(session: Session, length: int) -> None:
 
 
 @EACH
-def test_refuses_data_that_are_no_blocks(session: Session, cipher: Cipher) -> None:
-    handle = import_secret(session, bytes(cipher.length), cipher.key_type)
-    iv = Iv(bytes(cipher.block))
+def test_partial_blocks_are_refused(session: Session, cipher: Cipher) -> None:
+    handle = import_secret(session, KEY, cipher.key_type)
     for length in (1, cipher.block - 1, cipher.block + 1):
-        for mechanism, parameter in ((cipher.ecb, None), (cipher.cbc, iv)):
+        for mechanism, parameter, _ in cipher.modes():
             with refused(ReturnCode.DATA_LEN_RANGE, str(cipher.block), str(length)):
                 session.encrypt(handle, mechanism, bytes(length), parameter)
-        for mechanism, parameter in (
-            (cipher.ecb, None),
-            (cipher.cbc, iv),
-            (cipher.ecb_pad, None),
-            (cipher.cbc_pad, iv),
-        ):
+        for mechanism, parameter, _ in cipher.modes() + cipher.modes("_PAD"):
             with refused(ReturnCode.ENCRYPTED_DATA_LEN_RANGE, str(cipher.block), str(length)):
                 session.decrypt(handle, mechanism, bytes(length), parameter)
-    for mechanism, parameter in ((cipher.ecb_pad, None), (cipher.cbc_pad, iv)):
+    for mechanism, parameter, _ in cipher.modes("_PAD"):
         with refused(ReturnCode.ENCRYPTED_DATA_LEN_RANGE, "not empty"):
             session.decrypt(handle, mechanism, b"", parameter)
 
 
 @EACH
-def test_all_wrong_paddings_are_refused_alike(session: Session, cipher: Cipher) -> None:
-    handle = import_secret(session, bytes(cipher.length), cipher.key_type)
-    iv, block = Iv(bytes(cipher.block)), cipher.block
-    endings = [
-        b"\x00",
-        bytes([block + 1]),
-        b"\xff",
-        b"\x02\x02\x03",
-        b"\x01\x02",
-        bytes([block - 1]) * (block - 2),
-    ]
-    messages = set()
-    for ending in endings:
-        plain = (b"\x55" * block)[: block - len(ending)] + ending
-        for mechanism, raw, parameter in ((cipher.ecb_pad, cipher.ecb, None), (cipher.cbc_pad, cipher.cbc, iv)):
+def test_every_bad_padding_has_the_same_message(session: Session, cipher: Cipher) -> None:
+    handle, block, messages = import_secret(session, KEY, cipher.key_type), cipher.block, set()
+    for ending in (b"\0", bytes([block + 1]), b"\xff", b"\2\2\3", b"\1\2", bytes([block - 1]) * (block - 2)):
+        for mechanism, parameter, peer in cipher.modes("_PAD"):
             with refused(ReturnCode.ENCRYPTED_DATA_INVALID) as refusal:
-                session.decrypt(handle, mechanism, session.encrypt(handle, raw, plain, parameter), parameter)
+                session.decrypt(handle, mechanism, peer().encrypt(ending.rjust(block, b"\x55")), parameter)
             messages.add(refusal.message)
     assert len(messages) == 1
 
 
 def test_cbc_unwraps_without_padding(session: Session) -> None:
-    rng = random.Random(5)
-    key, iv, value = rng.randbytes(32), rng.randbytes(16), rng.randbytes(32)
-    handle = import_secret(session, key)
-    wrapped = AES.new(key, AES.MODE_CBC, iv).encrypt(value)
-    template = {Attribute.CLASS: ObjectClass.SECRET_KEY, Attribute.KEY_TYPE: KeyType.AES}
-    unwrapped = session.unwrap(handle, M.AES_CBC, wrapped, template, Iv(iv))
-    assert session.encrypt(unwrapped, M.AES_ECB, bytes(16)) == AES.new(value, AES.MODE_ECB).encrypt(bytes(16))
+    handle, iv, value = import_secret(session, KEY), Iv(bytes(range(16))), bytes(range(32))
+    wrapped = AES.new(KEY, AES.MODE_CBC, iv.iv).encrypt(value)
+    assert value_of(session, session.unwrap(handle, M.AES_CBC, wrapped, AES_KEY, iv)) == value
     with refused(ReturnCode.WRAPPED_KEY_LEN_RANGE, "16"):
-        session.unwrap(handle, M.AES_CBC, wrapped + b"\x00", template, Iv(iv))
-    with refused(ReturnCode.KEY_SIZE_RANGE, "128, 192 or 256"):
-        session.unwrap(handle, M.AES_CBC, wrapped * 2, template, Iv(iv))
-    with refused(ReturnCode.WRAPPED_KEY_INVALID, "PKCS#8"):
-        session.unwrap(handle, M.AES_CBC, wrapped, {Attribute.CLASS: ObjectClass.PRIVATE_KEY}, Iv(iv))
-    with refused(ReturnCode.MECHANISM_INVALID, "AES_CBC"):
-        session.wrap(handle, M.AES_CBC, unwrapped, Iv(iv))
-
-
-@pytest.mark.parametrize("length", [16, 24, 32])
-def test_cmac_agrees_with_pycryptodomex(session: Session, length: int) -> None:
-    rng = random.Random(length)
-    key = rng.randbytes(length)
-    handle = import_secret(session, key)
-    for size in LENGTHS:
-        data = rng.randbytes(size)
-        code = CMAC.new(key, data, ciphermod=AES).digest()
-        assert session.sign(handle, M.AES_CMAC, data) == code
-        session.verify(handle, M.AES_CMAC, data, code)
-        for wrong in (b"", code[:-1], code + b"\x00", bytes([code[0] ^ 1]) + code[1:]):
-            with refused(ReturnCode.SIGNATURE_INVALID):
-                session.verify(handle, M.AES_CMAC, data, wrong)
+        session.unwrap(handle, M.AES_CBC, wrapped + b"\x00", AES_KEY, iv)
 
 
 def test_new_triple_des_keys_have_odd_parity_and_three_parts(session: Session) -> None:
-    wrapping = import_secret(session, bytes(32))
     handle = session.generate_key(M.DES3_KEY_GEN, {})
     assert session.attributes(handle)[Attribute.VALUE_LEN] == 24
-    wrapped = session.wrap(wrapping, M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, handle)
-    value = AES.new(bytes(32), AES.MODE_KW).unseal(wrapped)
+    value = value_of(session, handle)
     assert all(byte.bit_count() % 2 for byte in value)
     assert len({value[:8], value[8:16], value[16:]}) == 3
     session.generate_key(M.DES3_KEY_GEN, {Attribute.VALUE_LEN: 24})

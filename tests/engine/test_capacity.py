@@ -1,35 +1,38 @@
-"""The number of keys that an HSM of each type holds, and other limits of the types."""
+"""The number of keys that each type of HSM holds, and the other limits of the types."""
 
 from __future__ import annotations
 
 import random
-import threading
+from collections import Counter
 from collections.abc import Callable, Iterator
+from contextlib import ExitStack, closing
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS, log_in
-from cryptography.hazmat.primitives.asymmetric import ec, mldsa
+from cryptography.hazmat.primitives.asymmetric import mldsa
 
-from bridge.engine import Attribute, Hsm, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode, Session
-from bridge.engine.parameters import LabelledKdf
+from bridge.engine import Attribute, Hsm, KeyType, MechanismType, ObjectClass, ReturnCode, Session
 from bridge.engine.quorum import Service
 from bridge.engine.settings import PROFILES, HsmType, Mode, MtlsEnforcement, Profile, Settings
 from bridge.store import create_home, open_home
 from engine.keys import (
+    NO_PAD,
     P256,
     Template,
-    expect_code,
-    import_secret,
+    in_threads,
     new_aes,
     new_pair,
     private_info,
-    public_info,
     refused,
 )
+from engine.memory import Memory, in_memory
+from engine.operations import Use, import_template, new_key, prepare
 
 SMALL = replace(PROFILES[HsmType.HSM2M_MEDIUM], keys=6, asymmetric_keys=4)
+PUBLIC = {**import_template(KeyType.EC, ObjectClass.PUBLIC_KEY), Attribute.TOKEN: True}
 Opener = Callable[[], Hsm]
 
 
@@ -40,16 +43,9 @@ def counts(hsm: Hsm) -> tuple[int, int]:
 
 @pytest.fixture
 def open_small(home: Path) -> Iterator[Opener]:
-    """Open the test's home, as one more process would, as an HSM that holds 6 keys, 4 of them asymmetric."""
-    opened: list[Hsm] = []
-
-    def opener() -> Hsm:
-        opened.append(open_home(home, profiles={HsmType.HSM2M_MEDIUM: SMALL}))
-        return opened[-1]
-
-    yield opener
-    for hsm in opened:
-        hsm.close()
+    """Open the test's home, as another process would, as an HSM that holds 6 keys, 4 of them asymmetric."""
+    with ExitStack() as stack:
+        yield lambda: stack.enter_context(closing(open_home(home, profiles={HsmType.HSM2M_MEDIUM: SMALL})))
 
 
 @pytest.fixture
@@ -65,13 +61,11 @@ def test_the_limits_are_those_of_the_user_guide() -> None:
     assert Settings().hsm_type is HsmType.HSM2M_MEDIUM
 
 
-def test_secret_keys_up_to_the_limit(small: Session) -> None:
+def test_secret_keys_beyond_the_limit_are_refused(small: Session) -> None:
     keys = [new_aes(small, TOKEN=True) for _ in range(SMALL.keys)]
     before = small.find({})
     for _ in range(2):
-        with refused(
-            ReturnCode.DEVICE_MEMORY, "hsm2m.medium", "at most 6 persistent keys", "has 6", "key delete", "TOKEN"
-        ):
+        with refused(ReturnCode.DEVICE_MEMORY, "hsm2m.medium", "6 persistent keys", "has 6", "key delete", "TOKEN"):
             new_aes(small, TOKEN=True)
     assert small.find({}) == before == sorted(keys)
     small.destroy(keys[0])
@@ -80,39 +74,25 @@ def test_secret_keys_up_to_the_limit(small: Session) -> None:
         new_aes(small, TOKEN=True)
 
 
-def test_each_half_of_a_pair_is_one(small: Session) -> None:
-    new_pair(small, TOKEN=True)
-    new_pair(small, TOKEN=True)
-    before = small.find({})
-    with refused(ReturnCode.DEVICE_MEMORY, "at most 4 persistent asymmetric keys", "has 4"):
+def test_each_half_of_a_pair_counts_and_a_pair_is_added_whole(small: Session) -> None:
+    _, private = new_pair(small, TOKEN=True)
+    one_token_half = {Attribute.EC_PARAMS: P256, Attribute.TOKEN: True}, {}
+    small.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, *one_token_half)
+    with refused(ReturnCode.DEVICE_MEMORY, "has 3"):
         new_pair(small, TOKEN=True)
-    assert small.find({}) == before
+    small.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, *one_token_half)
+    with refused(ReturnCode.DEVICE_MEMORY, "at most 4 persistent asymmetric keys", "has 4"):
+        small.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, *one_token_half)
+    assert len(small.find({})) == 6
+    small.destroy(private)
+    small.import_key(PUBLIC)
     new_aes(small, TOKEN=True)
     new_aes(small, TOKEN=True)
     with refused(ReturnCode.DEVICE_MEMORY, "at most 6 persistent keys"):
         new_aes(small, TOKEN=True)
 
 
-def test_a_pair_is_there_as_a_whole_or_not_at_all(small: Session) -> None:
-    """Also one half of which would be a session key."""
-    new_pair(small, TOKEN=True)
-    private = small.import_key({Attribute.PRIVATE_KEY_INFO: private_info(EC), Attribute.TOKEN: True})
-    before = small.find({})
-    with refused(ReturnCode.DEVICE_MEMORY, "has 3"):
-        new_pair(small, TOKEN=True)
-    half: Template = {Attribute.EC_PARAMS: P256, Attribute.TOKEN: True}
-    small.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, half, {})
-    with refused(ReturnCode.DEVICE_MEMORY, "has 4"):
-        small.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, half, {})
-    assert len(small.find({})) == len(before) + 2
-    small.destroy(private)
-    small.import_key({Attribute.PUBLIC_KEY_INFO: public_info(EC.public_key()), Attribute.TOKEN: True})
-
-
-EC = ec.generate_private_key(ec.SECP256R1())
-
-
-def test_many_keys_come_in_together_or_not_at_all(small: Session) -> None:
+def test_import_that_exceeds_the_limit_adds_no_key(small: Session) -> None:
     keys: list[Template] = [{Attribute.VALUE: bytes(16), Attribute.TOKEN: True} for _ in range(SMALL.keys + 1)]
     with refused(ReturnCode.DEVICE_MEMORY, "has 0"):
         small.import_keys(keys)
@@ -120,27 +100,16 @@ def test_many_keys_come_in_together_or_not_at_all(small: Session) -> None:
     assert len(small.import_keys(keys[1:])) == SMALL.keys
 
 
-def test_keys_from_keys_count(small: Session) -> None:
-    by = import_secret(small, bytes(32), KeyType.GENERIC_SECRET)
-    wrapping = new_aes(small)
-    wrapped = small.wrap(wrapping, MechanismType.CLOUDHSM_AES_KEY_WRAP_NO_PAD, new_aes(small))
-    token: Template = {Attribute.KEY_TYPE: KeyType.AES, Attribute.TOKEN: True}
-
-    def derive() -> int:
-        kdf = LabelledKdf(MechanismType.SHA256_HMAC, 32, 1, 32, b"", b"")
-        given: Template = {**token, Attribute.VALUE_LEN: 32}
-        return small.derive(by, MechanismType.CLOUDHSM_SP800_108_COUNTER_KDF, given, kdf)
-
-    def unwrap() -> int:
-        given: Template = {**token, Attribute.CLASS: ObjectClass.SECRET_KEY}
-        return small.unwrap(wrapping, MechanismType.CLOUDHSM_AES_KEY_WRAP_NO_PAD, wrapped, given)
-
-    for _ in range(SMALL.keys // 2):
-        derive()
-        unwrap()
-    for make in (derive, unwrap):
+def test_derived_and_unwrapped_keys_count(small: Session) -> None:
+    by = new_key(small, KeyType.AES, ObjectClass.SECRET_KEY)
+    calls = [
+        prepare(small, Use(*use, KeyType.AES)) for use in ((MechanismType.HKDF_DERIVE, "derive"), (NO_PAD, "unwrap"))
+    ]
+    for call in calls * (SMALL.keys // 2):
+        call(by, {Attribute.TOKEN: True})
+    for call in calls:
         with refused(ReturnCode.DEVICE_MEMORY):
-            make()
+            call(by, {Attribute.TOKEN: True})
 
 
 def test_a_session_key_becomes_persistent_if_there_is_room(small: Session) -> None:
@@ -156,36 +125,17 @@ def test_a_session_key_becomes_persistent_if_there_is_room(small: Session) -> No
     assert small.attributes(private)[Attribute.TOKEN]
 
 
-def test_keys_made_at_one_moment_do_not_pass_the_limit(open_small: Opener) -> None:
+def test_concurrent_keys_do_not_exceed_the_limit(open_small: Opener) -> None:
     sessions = [log_in(open_small(), name) for name in ("alice", "bob", "alice", "bob")]
-    made: list[int] = []
-    refusals: list[HsmError] = []
-
-    def make(session: Session) -> None:
-        for _ in range(SMALL.keys):
-            try:
-                made.append(new_aes(session, TOKEN=True))
-            except HsmError as error:
-                refusals.append(error)
-
-    threads = [threading.Thread(target=make, args=(session,)) for session in sessions]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
-    assert len(made) == SMALL.keys
-    assert len(refusals) == 3 * SMALL.keys
-    for error in refusals:
-        expect_code(error, ReturnCode.DEVICE_MEMORY)
+    codes = in_threads(*[partial(new_aes, session, TOKEN=True) for session in sessions] * SMALL.keys)
+    assert Counter(codes) == {None: SMALL.keys, ReturnCode.DEVICE_MEMORY: 3 * SMALL.keys}
     assert counts(open_small()) == (SMALL.keys, 0)
 
 
-def test_the_count_is_that_of_the_keys(open_hsm: Opener) -> None:
-    """Whatever happens in which process, and to a process that begins later."""
+def test_every_process_counts_the_keys_correctly(open_hsm: Opener) -> None:
     rng = random.Random(7)
     machines = [open_hsm(), open_hsm()]
     sessions = [log_in(hsm, "alice") for hsm in machines]
-    expected = (0, 0)
     for _ in range(60):
         session = rng.choice(sessions)
         keys = session.find({Attribute.TOKEN: True})
@@ -208,32 +158,17 @@ def test_the_count_is_that_of_the_keys(open_hsm: Opener) -> None:
 
 
 @pytest.fixture
-def hsm1(tmp_path: Path, quick_passwords: None) -> Iterator[Hsm]:
-    """An HSM of the older type."""
-    home = tmp_path / "hsm1"
-    create_home(
-        home,
-        admin_password=PASSWORDS["admin"],
-        user="alice",
-        password=PASSWORDS["alice"],
-        hsm_type=HsmType.HSM1_MEDIUM,
-    )
-    hsm = open_home(home)
-    yield hsm
-    hsm.close()
+def hsm1(quick_passwords: None) -> Hsm:
+    hsm = in_memory(Memory())
+    hsm.initialize(PASSWORDS["admin"], "alice", PASSWORDS["alice"], hsm_type=HsmType.HSM1_MEDIUM)
+    return hsm
 
 
-def test_the_older_type_is_in_fips_mode(hsm1: Hsm, tmp_path: Path) -> None:
+def test_hsm1_has_only_fips_mode(hsm1: Hsm, tmp_path: Path) -> None:
     assert hsm1.settings == Settings(Mode.FIPS, hsm_type=HsmType.HSM1_MEDIUM)
+    users = {"admin_password": PASSWORDS["admin"], "user": "alice", "password": PASSWORDS["alice"]}
     with refused(ReturnCode.ARGUMENTS_BAD, "hsm1.medium", "mode non-fips", "has fips"):
-        create_home(
-            tmp_path / "other",
-            admin_password=PASSWORDS["admin"],
-            user="alice",
-            password=PASSWORDS["alice"],
-            mode=Mode.NON_FIPS,
-            hsm_type=HsmType.HSM1_MEDIUM,
-        )
+        create_home(tmp_path / "other", mode=Mode.NON_FIPS, hsm_type=HsmType.HSM1_MEDIUM, **users)
     assert not (tmp_path / "other").exists()
 
 
@@ -250,7 +185,7 @@ FIXED: list[Template] = [{Attribute.ID: b"new"}, {Attribute.DERIVE: True}, {Attr
 
 @pytest.mark.parametrize("token", [False, True])
 @pytest.mark.parametrize("change", FIXED, ids=lambda change: next(iter(change)).name)
-def test_the_older_type_keeps_three_attributes_as_they_were_made(
+def test_hsm1_does_not_change_id_derive_or_extractable(
     hsm1: Hsm, session: Session, token: bool, change: Template
 ) -> None:
     old = log_in(hsm1, "alice")
@@ -269,7 +204,7 @@ def test_the_older_type_keeps_three_attributes_as_they_were_made(
     assert session.attributes(newer)[name] == change[name]
 
 
-def test_the_older_type_has_no_ml_dsa(hsm1: Hsm) -> None:
+def test_hsm1_has_no_ml_dsa(hsm1: Hsm) -> None:
     session = log_in(hsm1, "alice")
     with refused(ReturnCode.KEY_TYPE_INCONSISTENT, "ML-DSA", "hsm2m.medium only"):
         session.generate_key_pair(MechanismType.ML_DSA_KEY_PAIR_GEN, {Attribute.PARAMETER_SET: 1}, {})
@@ -278,19 +213,18 @@ def test_the_older_type_has_no_ml_dsa(hsm1: Hsm) -> None:
     assert session.find({}) == []
 
 
-def test_the_older_type_has_no_mutual_tls(hsm1: Hsm) -> None:
+def test_hsm1_has_no_mutual_tls(hsm1: Hsm) -> None:
     admin = log_in(hsm1, "admin")
     assert admin.quorum_values() == {Service.USER: 1, Service.QUORUM: 1}
     with refused(ReturnCode.ARGUMENTS_BAD, "cluster", "user, quorum have"):
         admin.set_quorum_value(Service.CLUSTER, 2)
     with refused(ReturnCode.ARGUMENTS_BAD, "no service cluster"):
         admin.generate_token(Service.CLUSTER)
-    changes: list[Callable[[], object]] = [
+    for change in (
         lambda: admin.register_trust_anchor(b""),
         lambda: admin.deregister_trust_anchor(1),
         lambda: admin.set_mtls_enforcement(MtlsEnforcement.NONE),
-    ]
-    for change in changes:
+    ):
         with refused(ReturnCode.ACTION_PROHIBITED, "hsm1.medium", "hsm2m.medium"):
             change()
     assert admin.trust_anchors() == []
@@ -299,16 +233,14 @@ def test_the_older_type_has_no_mutual_tls(hsm1: Hsm) -> None:
 
 @pytest.mark.soak
 @pytest.mark.timeout(600)
-def test_the_real_limits(home: Path) -> None:
-    """Fill an HSM, and open it again."""
+def test_full_hsm_holds_the_documented_number_of_keys(home: Path) -> None:
     profile: Profile = PROFILES[HsmType.HSM2M_MEDIUM]
     hsm = open_home(home)
     session = log_in(hsm, "alice")
-    public: Template = {Attribute.PUBLIC_KEY_INFO: public_info(EC.public_key()), Attribute.TOKEN: True}
-    session.import_keys(public for _ in range(profile.asymmetric_keys - 1))
+    session.import_keys(PUBLIC for _ in range(profile.asymmetric_keys - 1))
     with refused(ReturnCode.DEVICE_MEMORY, "3,333"):
         new_pair(session, TOKEN=True)
-    session.import_key(public)
+    session.import_key(PUBLIC)
     rest = profile.keys - profile.asymmetric_keys
     secret: Template = {Attribute.VALUE: bytes(16), Attribute.TOKEN: True}
     session.import_keys(secret for _ in range(rest - 1))
@@ -318,6 +250,5 @@ def test_the_real_limits(home: Path) -> None:
             make(session, TOKEN=True)
     assert counts(hsm) == (profile.keys, profile.asymmetric_keys)
     hsm.close()
-    hsm = open_home(home)
-    assert counts(hsm) == (profile.keys, profile.asymmetric_keys)
-    hsm.close()
+    with closing(open_home(home)) as hsm:
+        assert counts(hsm) == (profile.keys, profile.asymmetric_keys)

@@ -13,7 +13,9 @@ from engine.keys import refused
 NEW = Certificate(0, b"value", b"subject", label="first", id=b"\x01")
 
 
-def test_it_lasts_and_everybody_reads_it(session: Session, bob: Session, open_hsm: Callable[[], Hsm]) -> None:
+def test_certificates_persist_and_are_read_without_login(
+    session: Session, bob: Session, open_hsm: Callable[[], Hsm]
+) -> None:
     handle = session.put_certificate(NEW)
     bob.put_certificate(Certificate(handle, b"value", b"subject", label="second"))
     expected = [Certificate(handle, b"value", b"subject", label="second")]
@@ -37,7 +39,7 @@ def test_it_lasts_and_everybody_reads_it(session: Session, bob: Session, open_hs
     ],
     ids=["no value", "no subject", "long value", "long id", "long label"],
 )
-def test_what_the_hsm_does_not_hold_is_refused(session: Session, wrong: Certificate, code: ReturnCode) -> None:
+def test_missing_or_long_fields_are_refused(session: Session, wrong: Certificate, code: ReturnCode) -> None:
     with refused(code):
         session.put_certificate(wrong)
 

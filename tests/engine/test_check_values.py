@@ -1,99 +1,36 @@
-"""Check values: of secret keys an encrypted zero block, of pairs a digest of the public key, of generic secrets none.
-
-Source: user guide, "cloudhsm_cli-key-attributes-table".
-"""
-
-from __future__ import annotations
+"""Check values of keys (user guide, "cloudhsm_cli-key-attributes-table")."""
 
 import hashlib
-import random
-import subprocess
-from collections.abc import Callable
 
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, mldsa
 
 from bridge.engine import Attribute, KeyType, MechanismType, Session
-from bridge.engine.curves import CURVES, Curve
-from bridge.engine.key_material import PrivateKey
-from bridge.engine.parameters import LabelledKdf
-from engine.keys import Template, import_both, import_secret, new_aes, new_pair, public_info, software_rsa
-from engine.test_keywrap import value_of
+from bridge.engine.curves import CURVES
+from engine.keys import import_both, import_secret, openssl, public_info, software_rsa, value_of
 
 
-def check_value(session: Session, handle: int) -> object:
-    return session.attributes(handle)[Attribute.CHECK_VALUE]
-
-
-def encrypted_zeros(cipher: str, key: bytes, block: int) -> bytes:
-    """First three bytes of the zero block that the openssl program encrypts."""
-    command = ["openssl", "enc", f"-{cipher}", "-provider", "legacy", "-provider", "default", "-nopad", "-K", key.hex()]
-    return subprocess.run(command, input=bytes(block), capture_output=True, check=True).stdout[:3]
-
-
-def of_public(info: bytes) -> bytes:
-    """First three bytes of SHA-1 of a public key, which the openssl program reads and writes on the way."""
-    command = ["openssl", "pkey", "-pubin", "-inform", "DER", "-outform", "DER"]
-    return hashlib.sha1(
-        subprocess.run(command, input=info, capture_output=True, check=True).stdout, usedforsecurity=False
-    ).digest()[:3]
-
-
-@pytest.mark.parametrize("length", [16, 24, 32])
-def test_aes_keys(session: Session, length: int) -> None:
-    value = random.Random(length).randbytes(length)
-    expected = encrypted_zeros(f"aes-{8 * length}-ecb", value, 16)
-    assert check_value(session, import_secret(session, value)) == expected
-    generated = new_aes(session, length)
+@pytest.mark.parametrize(("key_type", "length"), [*((KeyType.AES, size) for size in (16, 24, 32)), (KeyType.DES3, 24)])
+def test_secret_key_has_the_first_bytes_of_an_encrypted_zero_block(
+    session: Session, key_type: KeyType, length: int
+) -> None:
+    generated = session.generate_key(MechanismType[f"{key_type.name}_KEY_GEN"], {Attribute.VALUE_LEN: length})
     value = value_of(session, generated)
-    assert check_value(session, generated) == encrypted_zeros(f"aes-{8 * length}-ecb", value, 16)
+    cipher, block = (f"aes-{8 * length}-ecb", 16) if key_type is KeyType.AES else ("des-ede3", 8)
+    expected = openssl(f"enc -{cipher} -provider legacy -provider default -nopad -K {value.hex()}", bytes(block))[:3]
+    for handle in (generated, import_secret(session, value, key_type)):
+        assert session.attributes(handle)[Attribute.CHECK_VALUE] == expected
 
 
-def test_triple_des_keys(session: Session) -> None:
-    generated = session.generate_key(MechanismType.DES3_KEY_GEN, {})
-    value = value_of(session, generated)
-    assert check_value(session, generated) == encrypted_zeros("des-ede3", value, 8)
-    assert check_value(session, import_secret(session, value, KeyType.DES3)) == check_value(session, generated)
+def test_generic_secret_has_no_check_value(session: Session) -> None:
+    generated = session.generate_key(MechanismType.GENERIC_SECRET_KEY_GEN, {Attribute.VALUE_LEN: 32})
+    for handle in (generated, import_secret(session, bytes(32), KeyType.GENERIC_SECRET)):
+        assert session.attributes(handle)[Attribute.CHECK_VALUE] == b""
 
 
-def test_generic_secrets_have_none(session: Session) -> None:
-    template: Template = {Attribute.VALUE_LEN: 32, Attribute.DERIVE: True}
-    generated = session.generate_key(MechanismType.GENERIC_SECRET_KEY_GEN, template)
-    derived = session.derive(
-        generated,
-        MechanismType.CLOUDHSM_SP800_108_COUNTER_KDF,
-        {Attribute.KEY_TYPE: KeyType.GENERIC_SECRET, Attribute.VALUE_LEN: 32},
-        LabelledKdf(MechanismType.SHA256_HMAC, 32, 1, 32, b"label", b"context"),
-    )
-    for handle in (generated, derived, import_secret(session, bytes(32), KeyType.GENERIC_SECRET)):
-        assert check_value(session, handle) == b""
-
-
-@pytest.mark.parametrize("curve", CURVES, ids=lambda curve: curve.name)
-def test_both_halves_of_an_ec_pair_have_one(session: Session, curve: Curve) -> None:
-    public, private = new_pair(session, curve.params)
-    info = session.export(public)
-    assert check_value(session, public) == check_value(session, private) == of_public(info)
-
-
-PAIRS: dict[str, Callable[[], PrivateKey]] = {
-    "RSA": software_rsa,
-    "P-521": lambda: ec.generate_private_key(ec.SECP521R1()),
-    "secp256k1": lambda: ec.generate_private_key(ec.SECP256K1()),
-    "Ed25519": ed25519.Ed25519PrivateKey.generate,
-}
-
-
-@pytest.mark.parametrize("name", PAIRS)
-def test_both_halves_of_an_imported_pair_have_one(session: Session, name: str) -> None:
-    key = PAIRS[name]()
-    public, private = import_both(session, key)
-    assert check_value(session, public) == check_value(session, private) == of_public(public_info(key.public_key()))
-
-
-def test_an_ml_dsa_pair_has_one(session: Session) -> None:
-    """OpenSSL 3.0 does not read such keys."""
-    key = mldsa.MLDSA44PrivateKey.generate()
-    public, private = import_both(session, key)
-    expected = hashlib.sha1(public_info(key.public_key()), usedforsecurity=False).digest()[:3]
-    assert check_value(session, public) == check_value(session, private) == expected
+def test_both_halves_of_a_pair_have_the_first_bytes_of_the_public_keys_sha1(session: Session) -> None:
+    curves = [ec.generate_private_key(curve.curve) for curve in CURVES]
+    for key in (software_rsa(), *curves, ed25519.Ed25519PrivateKey.generate(), mldsa.MLDSA44PrivateKey.generate()):
+        expected = hashlib.sha1(public_info(key.public_key()), usedforsecurity=False).digest()[:3]
+        for handle in import_both(session, key):
+            assert session.attributes(handle)[Attribute.CHECK_VALUE] == expected

@@ -1,34 +1,26 @@
-"""Keys from keys: ECDH with and without a KDF, the AES-CMAC counter KDF, HKDF."""
+"""Key derivation: ECDH with and without a KDF, and the AES-CMAC counter KDF; tests/wycheproof has HKDF."""
 
 from __future__ import annotations
 
 import hashlib
 import random
-import subprocess
-from pathlib import Path
-from typing import Any
 
 import pytest
 from Cryptodome.Cipher import AES
-from Cryptodome.Hash import CMAC, SHA1, SHA224, SHA256, SHA384, SHA512
-from Cryptodome.Protocol.KDF import HKDF
-from cryptography.hazmat.primitives.asymmetric import ec, x25519
+from Cryptodome.Hash import CMAC
+from cryptography.hazmat.primitives.asymmetric import ec
 
 from bridge.engine import Attribute, KeyType, MechanismType, ReturnCode, Session
 from bridge.engine.curves import CURVES, Curve
 from bridge.engine.parameters import CounterKdf, Ecdh, Hkdf, Parameter
-from engine.keys import Template, import_secret, private_info, public_info, refused, software_rsa
-from engine.test_keywrap import value_of
+from engine.keys import Template, flipped, import_secret, private_info, public_info, refused, software_rsa, value_of
+from engine.operations import parameter_of
 
-ECDH, COUNTER_KDF, HKDF_DERIVE = (
-    MechanismType.ECDH1_DERIVE,
-    MechanismType.SP800_108_COUNTER_KDF,
-    MechanismType.HKDF_DERIVE,
-)
+ECDH, COUNTER_KDF = MechanismType.ECDH1_DERIVE, MechanismType.SP800_108_COUNTER_KDF
+LABELLED_KDF = MechanismType.CLOUDHSM_SP800_108_COUNTER_KDF
 NO_KDF = 1
 KDFS = {2: "sha1", 5: "sha224", 6: "sha256", 7: "sha384", 8: "sha512"}
 P256 = ec.generate_private_key(ec.SECP256R1())
-CURVE = pytest.mark.parametrize("curve", CURVES, ids=lambda curve: curve.name)
 
 
 def template(length: int | None) -> Template:
@@ -37,7 +29,7 @@ def template(length: int | None) -> Template:
     return given if length is None else {**given, Attribute.VALUE_LEN: length}
 
 
-def derived(session: Session, base: int, number: int, parameter: Parameter, length: int | None) -> bytes:
+def derive(session: Session, base: int, number: int, parameter: Parameter, length: int | None) -> bytes:
     return value_of(session, session.derive(base, number, template(length), parameter))
 
 
@@ -51,50 +43,29 @@ def x963(name: str, shared: bytes, info: bytes, length: int) -> bytes:
     return b"".join(blocks)[:length]
 
 
-@CURVE
-def test_ecdh_agrees_with_openssl(session: Session, curve: Curve, tmp_path: Path) -> None:
+@pytest.mark.parametrize("curve", CURVES, ids=lambda curve: curve.name)
+def test_ecdh_returns_the_end_of_the_secret_or_its_x963_derivation(session: Session, curve: Curve) -> None:
     mine, theirs = (ec.generate_private_key(curve.curve) for _ in range(2))
-    (tmp_path / "theirs").write_bytes(private_info(theirs))
-    (tmp_path / "mine").write_bytes(public_info(mine.public_key()))
-    command = ["openssl", "pkeyutl", "-derive", "-keyform", "DER", "-inkey", "theirs", "-peerform", "DER"]
-    done = subprocess.run([*command, "-peerkey", "mine"], cwd=tmp_path, capture_output=True, check=True)
-    shared = done.stdout
+    shared = theirs.exchange(ec.ECDH(), mine.public_key())
     base, peer = import_base(session, mine), public_info(theirs.public_key())
-    assert derived(session, base, ECDH, Ecdh(NO_KDF, b"", peer), None) == shared
+    assert derive(session, base, ECDH, Ecdh(NO_KDF, b"", peer), None) == shared
     for length in (1, 16, len(shared)):
-        assert derived(session, base, ECDH, Ecdh(NO_KDF, b"", peer), length) == shared[-length:]
+        assert derive(session, base, ECDH, Ecdh(NO_KDF, b"", peer), length) == shared[-length:]
     with refused(ReturnCode.KEY_SIZE_RANGE, str(len(shared)), "KDF"):
         session.derive(base, ECDH, template(len(shared) + 1), Ecdh(NO_KDF, b"", peer))
     for number, name in KDFS.items():
         for length, info in ((1, b""), (32, b"shared info"), (800, bytes(100))):
-            expected = x963(name, shared, info, length)
-            assert derived(session, base, ECDH, Ecdh(number, info, peer), length) == expected
+            assert derive(session, base, ECDH, Ecdh(number, info, peer), length) == x963(name, shared, info, length)
 
 
-def off_curve() -> bytes:
-    info = bytearray(public_info(P256.public_key()))
-    info[-1] ^= 1
-    return bytes(info)
-
-
-@pytest.mark.parametrize(
-    "peer",
-    [
-        b"",
-        b"text",
-        off_curve(),
-        public_info(ec.generate_private_key(ec.SECP384R1()).public_key()),
-        public_info(ec.generate_private_key(ec.SECP256K1()).public_key()),
-        public_info(software_rsa().public_key()),
-        x25519.X25519PrivateKey.generate().public_key().public_bytes_raw(),
-    ],
-    ids=["empty", "text", "off the curve", "P-384", "secp256k1", "RSA", "X25519"],
-)
-def test_ecdh_takes_public_keys_of_its_own_curve_only(session: Session, peer: bytes) -> None:
+def test_ecdh_requires_a_public_key_on_its_own_curve(session: Session) -> None:
     base = import_base(session, P256)
-    for number in (NO_KDF, *KDFS):
-        with refused(ReturnCode.PUBLIC_KEY_INVALID, "public key"):
-            session.derive(base, ECDH, template(16), Ecdh(number, b"", peer))
+    others = ec.generate_private_key(ec.SECP384R1()), ec.generate_private_key(ec.SECP256K1()), software_rsa()
+    off_curve = flipped(public_info(P256.public_key()))
+    for peer in (b"", b"text", bytes(32), off_curve, *(public_info(key.public_key()) for key in others)):
+        for number in (NO_KDF, *KDFS):
+            with refused(ReturnCode.PUBLIC_KEY_INVALID, "public key"):
+                session.derive(base, ECDH, template(16), Ecdh(number, b"", peer))
 
 
 def test_ecdh_refuses_other_parameters(session: Session) -> None:
@@ -107,12 +78,9 @@ def test_ecdh_refuses_other_parameters(session: Session) -> None:
 
 
 def counter_kdf(key: bytes, bits: int, prefix: bytes, suffix: bytes, length: int) -> bytes:
-    """NIST SP 800-108, section 4.1, with pycryptodomex's CMAC."""
-    result = b""
-    for counter in range(1, (length + 15) // 16 + 1):
-        data = prefix + counter.to_bytes(bits // 8, "big") + suffix
-        result += CMAC.new(key, data, ciphermod=AES).digest()
-    return result[:length]
+    """Derive as in NIST SP 800-108, section 4.1, with pycryptodomex's CMAC."""
+    inputs = (prefix + counter.to_bytes(bits // 8) + suffix for counter in range(1, (length + 15) // 16 + 1))
+    return b"".join(CMAC.new(key, data, ciphermod=AES).digest() for data in inputs)[:length]
 
 
 @pytest.mark.parametrize(("key_length", "bits"), [(16, 8), (24, 16), (32, 24), (16, 32)])
@@ -123,22 +91,22 @@ def test_counter_kdf_agrees_with_pycryptodomex(session: Session, key_length: int
     for prefix, suffix in ((b"", b""), (b"prefix", b""), (b"", b"suffix"), (rng.randbytes(50), rng.randbytes(70))):
         for length in (1, 16, 24, 32, 33, 800):
             expected = counter_kdf(key, bits, prefix, suffix, length)
-            assert derived(session, base, COUNTER_KDF, CounterKdf(bits, prefix, suffix), length) == expected
+            assert derive(session, base, COUNTER_KDF, CounterKdf(bits, prefix, suffix), length) == expected
 
 
-def test_counter_kdf_has_the_answer_of_nist(session: Session) -> None:
+def test_counter_kdf_matches_the_nist_vector(session: Session) -> None:
     """CAVS 14.4, KDF SP 800-108, CMAC_AES128, counter of 8 bits before the fixed input, count 10."""
     base = import_secret(session, bytes.fromhex("682e814d872397eba71170a693514904"))
     fixed = (
         "e323cdfa7873a0d72cd86ffb4468744f097db60498f7d0e3a43bafd2"
         "d1af675e4a88338723b1236199705357c47bf1d89b2f4617a340980e6331625c"
     )
-    output = derived(session, base, COUNTER_KDF, CounterKdf(8, b"", bytes.fromhex(fixed)), 32)
+    output = derive(session, base, COUNTER_KDF, CounterKdf(8, b"", bytes.fromhex(fixed)), 32)
     assert output.hex() == "dac9b6ca405749cfb065a0f1e42c7c4224d3d5db32fdafe9dee6ca193316f2c7"
 
 
 @pytest.mark.parametrize(("key_type", "length"), [(KeyType.AES, 32), (KeyType.DES3, 24), (KeyType.GENERIC_SECRET, 5)])
-def test_derives_every_type_of_secret(session: Session, key_type: KeyType, length: int) -> None:
+def test_every_type_of_secret_key_can_be_derived(session: Session, key_type: KeyType, length: int) -> None:
     base = import_secret(session, bytes(16))
     given: Template = {Attribute.KEY_TYPE: key_type, Attribute.VALUE_LEN: length}
     handle = session.derive(base, COUNTER_KDF, given, CounterKdf(8, b"a", b"b"))
@@ -153,48 +121,28 @@ def test_counter_kdf_refuses_other_counters(session: Session, bits: int) -> None
 
 
 @pytest.mark.parametrize(
-    ("number", "peer"),
-    [
-        (MechanismType.SHA_1, SHA1),
-        (MechanismType.SHA224, SHA224),
-        (MechanismType.SHA256, SHA256),
-        (MechanismType.SHA384, SHA384),
-        (MechanismType.SHA512, SHA512),
-    ],
-)
-def test_hkdf_agrees_with_pycryptodomex(session: Session, number: int, peer: Any) -> None:
-    rng = random.Random(number)
-    for key_type, key_length in ((KeyType.AES, 32), (KeyType.GENERIC_SECRET, 1), (KeyType.GENERIC_SECRET, 200)):
-        key = rng.randbytes(key_length)
-        base = import_secret(session, key, key_type)
-        for length, salt, info in (
-            (1, b"", b""),
-            (16, rng.randbytes(200), b"info"),
-            (800, b"salt", rng.randbytes(300)),
-        ):
-            expected = HKDF(key, length, salt, peer, 1, info)
-            assert derived(session, base, HKDF_DERIVE, Hkdf(number, salt, info), length) == expected
-
-
-def test_hkdf_refuses_hashes_that_it_does_not_have(session: Session) -> None:
-    base = import_secret(session, bytes(16))
-    with refused(ReturnCode.MECHANISM_PARAM_INVALID, "SHA-512"):
-        session.derive(base, HKDF_DERIVE, template(16), Hkdf(0x2B0, b"", b""))
-
-
-@pytest.mark.parametrize(
     ("number", "parameter"),
     [
         (ECDH, Ecdh(6, b"", public_info(P256.public_key()))),
         (COUNTER_KDF, CounterKdf(8, b"", b"")),
-        (HKDF_DERIVE, Hkdf(MechanismType.SHA256, b"", b"")),
+        (MechanismType.HKDF_DERIVE, Hkdf(MechanismType.SHA256, b"", b"")),
+        (LABELLED_KDF, parameter_of(LABELLED_KDF)),
     ],
-    ids=["ECDH", "counter KDF", "HKDF"],
+    ids=["ECDH", "counter KDF", "HKDF", "labelled KDF"],
 )
 def test_kdfs_make_1_to_800_bytes(session: Session, number: int, parameter: Parameter) -> None:
     base = import_base(session, P256) if number == ECDH else import_secret(session, bytes(16))
     for length in (0, 801, 2**40):
         with refused(ReturnCode.KEY_SIZE_RANGE, "800", str(length)):
             session.derive(base, number, template(length), parameter)
+    with refused(ReturnCode.KEY_SIZE_RANGE, "128, 192 or 256"):
+        session.derive(base, number, {**template(17), Attribute.KEY_TYPE: KeyType.AES}, parameter)
     with refused(ReturnCode.TEMPLATE_INCOMPLETE, "VALUE_LEN"):
         session.derive(base, number, template(None), parameter)
+
+
+def test_hkdf_refuses_unknown_hashes(session: Session) -> None:
+    with refused(ReturnCode.MECHANISM_PARAM_INVALID, "SHA-512"):
+        session.derive(
+            import_secret(session, bytes(16)), MechanismType.HKDF_DERIVE, template(16), Hkdf(0x2B0, b"", b"")
+        )

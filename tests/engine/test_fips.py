@@ -1,49 +1,39 @@
-"""FIPS mode: what it bans, each refusal with the rule, and what it leaves alone."""
+"""FIPS mode: the operations and keys that it bans, and those that it allows."""
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from dataclasses import replace
 
 import pytest
-from conftest import log_in
+from conftest import PASSWORDS, log_in
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from bridge.engine import Attribute, Hsm, KeyType, MechanismType, ObjectClass, ReturnCode, Role, Session
+from bridge.engine import Attribute, Hsm, KeyType, MechanismType, ObjectClass, ReturnCode, Session
+from bridge.engine.curves import CURVES, Curve
 from bridge.engine.parameters import Ecdh
 from bridge.engine.settings import Mode
-from bridge.store import create_home, open_home
-from engine.keys import Template, private_info, public_info, refused, software_rsa
-from engine.operations import (
-    SECRET,
-    Use,
-    derived_template,
-    new_key,
-    new_payload,
-    parameter_of,
-    prepare,
-    unwrapped_template,
-    uses,
-)
+from engine.keys import NO_PAD, import_both, private_info, refused, software_rsa
+from engine.memory import Memory, in_memory
+from engine.operations import SECRET, Use, derived_template, new_key, parameter_of, perform, prepare, uses
 
 RSA_PKCS = MechanismType.RSA_PKCS
-BANNED_TYPES = {KeyType.EC_EDWARDS: "Ed25519"}
 
 
 @pytest.fixture(scope="module")
-def fips(tmp_path_factory: pytest.TempPathFactory, quick_passwords: None) -> Session:
-    """A session of an HSM in FIPS mode, with ECDH without a KDF."""
-    home = tmp_path_factory.mktemp("fips") / "home"
-    create_home(home, admin_password=b"password-of-admin", user="alice", password=b"password-of-alice", mode=Mode.FIPS)
-    hsm = open_home(home)
+def fips(quick_passwords: None) -> Session:
+    """A session of an HSM in FIPS mode, with ECDH without a KDF enabled."""
+    hsm = in_memory(Memory())
+    hsm.initialize(PASSWORDS["admin"], "alice", PASSWORDS["alice"], Mode.FIPS)
     hsm.configure(ecdh_without_kdf=True)
-    session = hsm.open_session()
-    session.login(Role.CRYPTO_USER, "alice", b"password-of-alice")
-    return session
+    return log_in(hsm, "alice")
 
 
-def test_the_mode_is_told_in_the_original_s_words(fips: Session) -> None:
+def test_hsm_info_reports_the_mode_and_that_it_is_emulated(fips: Session, session: Session) -> None:
     assert fips.hsm_info()["fips-state"] == "2 [FIPS mode with single factor authentication]"
+    info = session.hsm_info()
+    assert info["fips-state"] == "0 [non-FIPS mode with single factor authentication]"
+    assert "emulated" in info["vendor"]
+    assert "not validated" in info["model"]
 
 
 def is_banned(use: Use) -> bool:
@@ -56,42 +46,27 @@ DECRYPT_DES3 = [use for use in uses() if (use.operation, use.key_type) == ("decr
 
 
 @pytest.mark.parametrize("use", [use for use in uses() if use not in DECRYPT_DES3], ids=str)
-def test_every_operation(fips: Session, use: Use) -> None:
-    if use.key_type in BANNED_TYPES:
-        with refused(ReturnCode.KEY_TYPE_INCONSISTENT, "FIPS mode", BANNED_TYPES[use.key_type]):
+def test_only_banned_operations_are_refused(fips: Session, use: Use) -> None:
+    if use.key_type is KeyType.EC_EDWARDS:
+        with refused(ReturnCode.KEY_TYPE_INCONSISTENT, "FIPS mode", "Ed25519"):
             new_key(fips, use.key_type, use.object_class)
-        return
-    if not is_banned(use):
+    elif is_banned(use):
+        key = new_key(fips, use.key_type, use.object_class)
+        with refused(ReturnCode.MECHANISM_INVALID, "FIPS mode", use.mechanism.name, use.operation):
+            perform(fips, use, key, parameter_of(use.mechanism))
+    else:
         prepare(fips, use)(new_key(fips, use.key_type, use.object_class), {})
-        return
-    key = new_key(fips, use.key_type, use.object_class)
-    calls: dict[str, Callable[[], object]] = {
-        "encrypt": lambda: fips.encrypt(key, use.mechanism, b"data", parameter_of(use.mechanism)),
-        "decrypt": lambda: fips.decrypt(key, use.mechanism, bytes(256), parameter_of(use.mechanism)),
-        "wrap": lambda: fips.wrap(key, use.mechanism, new_payload(fips), parameter_of(use.mechanism)),
-        "unwrap": lambda: fips.unwrap(key, use.mechanism, bytes(256), unwrapped_template()),
-    }
-    with refused(ReturnCode.MECHANISM_INVALID, "FIPS mode", use.mechanism.name, use.operation):
-        calls[use.operation]()
 
 
-@pytest.mark.parametrize(
-    ("mechanism", "template"),
-    [(MechanismType.DES3_KEY_GEN, {}), (MechanismType.EC_EDWARDS_KEY_PAIR_GEN, {})],
-    ids=["DES3", "Ed25519"],
-)
-def test_banned_keys_are_not_generated(fips: Session, mechanism: MechanismType, template: Template) -> None:
-    before = fips.find({})
-    with refused(ReturnCode.MECHANISM_INVALID, "FIPS mode", mechanism.name):
-        if mechanism is MechanismType.DES3_KEY_GEN:
-            fips.generate_key(mechanism, template)
-        else:
-            fips.generate_key_pair(mechanism, template, template)
-    assert fips.find({}) == before
+def test_banned_keys_are_not_generated(fips: Session) -> None:
+    with refused(ReturnCode.MECHANISM_INVALID, "FIPS mode", "DES3_KEY_GEN"):
+        fips.generate_key(MechanismType.DES3_KEY_GEN, {})
+    with refused(ReturnCode.MECHANISM_INVALID, "FIPS mode", "EC_EDWARDS_KEY_PAIR_GEN"):
+        fips.generate_key_pair(MechanismType.EC_EDWARDS_KEY_PAIR_GEN, {}, {})
 
 
 @pytest.mark.parametrize("use", DECRYPT_DES3, ids=str)
-def test_triple_des_decrypts_what_there_is(fips: Session, session: Session, use: Use) -> None:
+def test_triple_des_still_decrypts(fips: Session, session: Session, use: Use) -> None:
     data, parameter = bytes(range(32)), parameter_of(use.mechanism)
     encrypted = session.encrypt(new_key(session, use.key_type, SECRET), use.mechanism, data, parameter)
     assert fips.decrypt(new_key(fips, use.key_type, SECRET), use.mechanism, encrypted, parameter) == data
@@ -99,27 +74,16 @@ def test_triple_des_decrypts_what_there_is(fips: Session, session: Session, use:
 
 def test_triple_des_keys_are_unwrapped(fips: Session) -> None:
     wrapping = new_key(fips, KeyType.AES, SECRET)
-    mechanism = MechanismType.CLOUDHSM_AES_KEY_WRAP_NO_PAD
-    wrapped = fips.wrap(wrapping, mechanism, new_key(fips, KeyType.DES3, SECRET))
-    key = fips.unwrap(wrapping, mechanism, wrapped, {Attribute.CLASS: SECRET, Attribute.KEY_TYPE: KeyType.DES3})
+    wrapped = fips.wrap(wrapping, NO_PAD, new_key(fips, KeyType.DES3, SECRET))
+    key = fips.unwrap(wrapping, NO_PAD, wrapped, {Attribute.CLASS: SECRET, Attribute.KEY_TYPE: KeyType.DES3})
     with refused(ReturnCode.MECHANISM_INVALID, "FIPS mode", "Triple DES"):
         fips.encrypt(key, MechanismType.DES3_ECB, bytes(8))
 
 
-@pytest.mark.parametrize(
-    ("curve", "bits"),
-    [(ec.SECP224R1(), 224), (ec.SECP256R1(), 256), (ec.SECP256K1(), 256), (ec.SECP384R1(), 384), (ec.SECP521R1(), 512)],
-    ids=lambda value: getattr(value, "name", str(value)),
-)
-def test_ecdsa_signs_no_hash_that_is_weaker_than_the_key(
-    fips: Session, session: Session, curve: ec.EllipticCurve, bits: int
-) -> None:
-    key = ec.generate_private_key(curve)
-    templates = (
-        {Attribute.PRIVATE_KEY_INFO: private_info(key)},
-        {Attribute.PUBLIC_KEY_INFO: public_info(key.public_key())},
-    )
-    (private, public), elsewhere = fips.import_keys(templates), session.import_key(templates[0])
+@pytest.mark.parametrize("curve", CURVES, ids=lambda curve: curve.name)
+def test_ecdsa_does_not_sign_a_hash_that_is_weaker_than_the_key(fips: Session, session: Session, curve: Curve) -> None:
+    key, bits = ec.generate_private_key(curve.curve), min(curve.curve.key_size, 512)
+    (public, private), (_, elsewhere) = import_both(fips, key), import_both(session, key)
     for hash_bits in (160, 224, 256, 384, 512, 160):
         digest = bytes(range(hash_bits // 8))
         if hash_bits < bits:
@@ -127,22 +91,21 @@ def test_ecdsa_signs_no_hash_that_is_weaker_than_the_key(
                 fips.sign(private, MechanismType.ECDSA, digest)
         else:
             fips.verify(public, MechanismType.ECDSA, digest, fips.sign(private, MechanismType.ECDSA, digest))
-        # What was signed before the rule is verified, and outside of FIPS mode there is none.
+        # Old signatures still verify, and non-FIPS mode has no such rule.
         fips.verify(public, MechanismType.ECDSA, digest, session.sign(elsewhere, MechanismType.ECDSA, digest))
 
 
-def test_short_keys(fips: Session, session: Session) -> None:
+def test_short_secrets_and_small_rsa_keys_are_refused(fips: Session, session: Session) -> None:
     generic = MechanismType.GENERIC_SECRET_KEY_GEN
     with refused(ReturnCode.MECHANISM_INVALID, "FIPS mode", "112 bits"):
         fips.generate_key(generic, {Attribute.VALUE_LEN: 13})
     fips.generate_key(generic, {Attribute.VALUE_LEN: 14})
     session.generate_key(generic, {Attribute.VALUE_LEN: 1})
-    bits = 1536
-    with refused(ReturnCode.KEY_SIZE_RANGE, "FIPS mode", str(bits)):
-        fips.import_key({Attribute.PRIVATE_KEY_INFO: private_info(software_rsa(bits))})
+    with refused(ReturnCode.KEY_SIZE_RANGE, "FIPS mode", "1536"):
+        fips.import_key({Attribute.PRIVATE_KEY_INFO: private_info(software_rsa(1536))})
 
 
-def test_ecdh_without_a_kdf_is_there_once_it_is_switched_on(hsm: Hsm, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_ecdh_without_a_kdf_must_be_enabled(hsm: Hsm, monkeypatch: pytest.MonkeyPatch) -> None:
     session = log_in(hsm, "alice")
     ecdh = MechanismType.ECDH1_DERIVE
     key = new_key(session, KeyType.EC, ObjectClass.PRIVATE_KEY, {Attribute.EXTRACTABLE: False})

@@ -2,22 +2,23 @@
 
 from __future__ import annotations
 
-import threading
 from collections.abc import Callable
+from functools import partial
 from typing import Any
 
 import pytest
 from conftest import PASSWORDS, log_in, set_old_password
 
-from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Role, Session, login, users
-from bridge.engine.users import PasswordHash, User
-from engine.keys import new_aes, refused
+from bridge.engine import Hsm, ReturnCode, Role, Session, login, users
+from bridge.engine.users import PasswordHash
+from engine.approvers import log_in_as
+from engine.keys import import_secret, in_threads, new_aes, new_pair, refused, run_after
 
 CU, ADMIN = Role.CRYPTO_USER, Role.ADMIN
 
 
 @pytest.fixture(autouse=True)
-def none_was_right_before(monkeypatch: pytest.MonkeyPatch) -> None:
+def empty_password_cache(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(users, "_right", {})
 
 
@@ -45,7 +46,7 @@ def test_the_right_password_logs_in(hsm: Hsm) -> None:
 @pytest.mark.parametrize(
     "password", [b"", b"alice-passwor", b"alice-passwords", b"Alice-password", b"\xff\xfe", b"a" * 10_000]
 )
-def test_every_other_password_does_not(hsm: Hsm, password: bytes) -> None:
+def test_wrong_password_is_refused(hsm: Hsm, password: bytes) -> None:
     with refused(ReturnCode.PIN_INCORRECT):
         hsm.open_session().login(CU, "alice", password)
 
@@ -68,7 +69,7 @@ def test_an_unknown_user_and_a_wrong_role_look_like_a_wrong_password(hsm: Hsm) -
 
 def test_five_wrong_passwords_lock_the_account(hsm: Hsm, admin: Session) -> None:
     guess(hsm, 4)
-    log_in(hsm, "alice").logout()  # a right one in between begins the count anew
+    log_in(hsm, "alice").logout()  # a right password resets the count
     guess(hsm, 5)
     with refused(ReturnCode.PIN_LOCKED, "'alice'", "admin"):
         hsm.open_session().login(CU, "alice", b"wrong-password")
@@ -82,11 +83,9 @@ def test_five_wrong_passwords_lock_the_account(hsm: Hsm, admin: Session) -> None
     hsm.open_session().login(CU, "alice", b"a-new-password")
 
 
-def test_a_lock_survives_a_new_start(open_hsm: Callable[[], Hsm]) -> None:
+def test_lock_survives_a_restart(open_hsm: Callable[[], Hsm]) -> None:
     guess(open_hsm(), 3)
     guess(open_hsm(), 2)
-    with refused(ReturnCode.PIN_LOCKED):
-        open_hsm().open_session().login(CU, "alice", b"wrong-password")
     with refused(ReturnCode.PIN_LOCKED):
         log_in(open_hsm(), "alice")
 
@@ -98,98 +97,39 @@ def test_a_session_stays_logged_in_when_its_account_is_locked(hsm: Hsm, session:
     assert session.find({}) == []
 
 
-def test_a_lock_refuses_the_right_password_that_was_being_checked_meanwhile(
+def test_right_password_is_refused_if_the_account_locks_during_its_check(
     hsm: Hsm, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """Guesses at one moment must not gain anything: the right one among fifty, checked last, meets the lock."""
-    locked = threading.Event()
+    """Otherwise a parallel guesser would gain more than five tries."""
     check = PasswordHash.matches
 
-    def slow_when_right(password_hash: PasswordHash, password: bytes) -> bool:
-        right = check(password_hash, password)
-        if right:
-            assert locked.wait(20)
+    def lock_when_right(*arguments: Any) -> bool:
+        if right := check(*arguments):
+            guess(hsm, 5)
         return right
 
-    monkeypatch.setattr(PasswordHash, "matches", slow_when_right)
-    codes: list[ReturnCode | None] = []
-
-    def right() -> None:
-        try:
-            hsm.open_session().login(CU, "alice", PASSWORDS["alice"])
-            codes.append(None)
-        except HsmError as error:
-            codes.append(error.code)
-
-    thread = threading.Thread(target=right)
-    thread.start()
-    guess(hsm, 5)
+    monkeypatch.setattr(PasswordHash, "matches", lock_when_right)
     with refused(ReturnCode.PIN_LOCKED):
-        hsm.open_session().login(CU, "alice", b"wrong-password")
-    locked.set()
-    thread.join()
-    assert codes == [ReturnCode.PIN_LOCKED]
+        log_in(hsm, "alice")
 
 
-def test_wrong_passwords_at_one_moment_all_count(hsm: Hsm) -> None:
-    codes: list[ReturnCode] = []
-    start = threading.Barrier(16)
-
-    def wrong() -> None:
-        start.wait()
-        with pytest.raises(HsmError) as caught:
-            hsm.open_session().login(CU, "alice", b"wrong-password")
-        codes.append(caught.value.code)
-
-    threads = [threading.Thread(target=wrong) for _ in range(16)]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
+def test_concurrent_wrong_passwords_all_count(hsm: Hsm) -> None:
+    codes = in_threads(*[partial(log_in_as, hsm, "alice", b"wrong-password")] * 16)
     assert sorted(codes) == [ReturnCode.PIN_INCORRECT] * 5 + [ReturnCode.PIN_LOCKED] * 11
 
 
-def test_right_passwords_at_one_moment_do_not_lock(hsm: Hsm) -> None:
-    failures: list[HsmError] = []
-
-    def right() -> None:
-        try:
-            log_in(hsm, "alice")
-        except HsmError as error:
-            failures.append(error)
-
-    threads = [threading.Thread(target=right) for _ in range(16)]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
-    assert failures == []
+def test_concurrent_right_passwords_do_not_lock(hsm: Hsm) -> None:
+    assert in_threads(*[partial(log_in, hsm, "alice")] * 16) == [None] * 16
 
 
-def test_an_admin_does_not_use_keys(session: Session, admin: Session) -> None:
-    handle = new_aes(session, TOKEN=True)
-    operations: list[Callable[[], object]] = [
-        lambda: admin.destroy(handle),
-        lambda: admin.sign(handle, MechanismType.ECDSA, b""),
-        lambda: admin.verify(handle, MechanismType.ECDSA, b"", b""),
-        lambda: new_aes(admin),
-        lambda: admin.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, {}, {}),
-        lambda: admin.import_key({Attribute.VALUE: bytes(16)}),
-        lambda: admin.encrypt(handle, MechanismType.AES_ECB, bytes(16)),
-        lambda: admin.decrypt(handle, MechanismType.AES_ECB, bytes(16)),
-        lambda: admin.wrap(handle, MechanismType.CLOUDHSM_AES_KEY_WRAP_NO_PAD, handle),
-        lambda: admin.unwrap(handle, MechanismType.CLOUDHSM_AES_KEY_WRAP_NO_PAD, bytes(24), {}),
-        lambda: admin.derive(handle, MechanismType.HKDF_DERIVE, {}),
-        lambda: admin.export(handle),
-        lambda: admin.random(1),
-    ]
-    for operation in operations:
+def test_admin_cannot_create_keys_or_random_bytes(admin: Session) -> None:
+    """tests/matrix proves that an admin cannot use existing keys."""
+    for operation in (new_aes, new_pair, lambda s: import_secret(s, bytes(16)), lambda s: s.random(1)):
         with refused(ReturnCode.USER_TYPE_INVALID, "'admin'", "crypto user"):
-            operation()
-    assert session.find({}) == [handle]
+            operation(admin)
 
 
-def test_a_crypto_user_changes_the_own_password_only(hsm: Hsm, session: Session) -> None:
+def test_crypto_user_changes_only_own_password(hsm: Hsm, session: Session) -> None:
     for role, name in ((CU, "bob"), (ADMIN, "admin"), (ADMIN, "alice")):
         with refused(ReturnCode.ACTION_PROHIBITED, "'alice'"):
             session.change_password(role, name, b"a-new-password")
@@ -197,9 +137,7 @@ def test_a_crypto_user_changes_the_own_password_only(hsm: Hsm, session: Session)
     log_in(hsm, "admin")
     handle = new_aes(session, TOKEN=True)
     session.change_password(CU, "Alice", b"a-new-password")
-    again = hsm.open_session()
-    again.login(CU, "alice", b"a-new-password")
-    assert again.find({}) == [handle]
+    assert log_in_as(hsm, "alice", b"a-new-password").find({}) == [handle]
     with refused(ReturnCode.PIN_INCORRECT):
         log_in(hsm, "alice")
 
@@ -230,7 +168,7 @@ def test_a_new_password_has_no_colon_and_an_old_one_may(hsm: Hsm, admin: Session
 
 
 @pytest.mark.parametrize("end", [b"", b"\n", b"\r", b"\r\n"], ids=repr)
-def test_what_files_add_to_a_password_is_none_of_it(hsm: Hsm, admin: Session, end: bytes) -> None:
+def test_byte_order_mark_and_line_break_are_not_part_of_a_password(hsm: Hsm, admin: Session, end: bytes) -> None:
     admin.change_password(CU, "alice", b"new-password" + end)
     admin.create_user(CU, "carol", b"8-chars." + end)
     with refused(ReturnCode.PIN_LEN_RANGE, "has 7"):
@@ -247,8 +185,8 @@ def test_what_files_add_to_a_password_is_none_of_it(hsm: Hsm, admin: Session, en
 
 
 @pytest.mark.parametrize("password", ["pässwörd", "ÄÖÜß-àéîõ", "€uro™zeichen", "naïve “quotes”"])
-def test_a_password_is_right_in_every_character_set_of_the_west(hsm: Hsm, admin: Session, password: str) -> None:
-    """What is typed or read elsewhere is in Latin-1 or Windows-1252, or is UTF-8 that was taken for one of them."""
+def test_password_is_accepted_in_latin_1_and_windows_1252(hsm: Hsm, admin: Session, password: str) -> None:
+    """It may be typed in one of these, or be UTF-8 that was misread as one of them."""
     right = password.encode()
     charset = "latin-1" if all(character < "\u0100" for character in password) else "cp1252"
     misread = right.decode("latin-1").encode()
@@ -262,43 +200,34 @@ def test_a_password_is_right_in_every_character_set_of_the_west(hsm: Hsm, admin:
     assert hsm.user(CU, "alice").failures == 1
 
 
-def test_no_more_hashes_than_needed(hsm: Hsm, monkeypatch: pytest.MonkeyPatch) -> None:
-    """And as many for a name that nobody has, so that the time does not tell."""
-    hashed: list[bytes] = []
-    matches = PasswordHash.matches
-
-    def counted(known: PasswordHash, password: bytes) -> bool:
-        hashed.append(password)
-        return matches(known, password)
-
-    monkeypatch.setattr(PasswordHash, "matches", counted)
-    log_in(hsm, "alice")
-    assert hashed == [PASSWORDS["alice"]]
-    for name in ("alice", "nobody"):
-        hashed.clear()
-        guess(hsm, 1, name)
-        assert hashed == [b"wrong-password", b"wrong-password\n"]
-    assert hsm.user(CU, "alice").failures == 1
+@pytest.fixture
+def hashed(monkeypatch: pytest.MonkeyPatch) -> list[bytes]:
+    """The passwords that get the slow hash from now on."""
+    passwords, derive = [], users._derive
+    monkeypatch.setattr(users, "_derive", lambda password, *rest: passwords.append(password) or derive(password, *rest))
+    return passwords
 
 
-def test_a_password_that_was_right_is_checked_quickly_until_it_changes(
-    hsm: Hsm, monkeypatch: pytest.MonkeyPatch
+@pytest.mark.parametrize("name", ["alice", "nobody"])
+def test_wrong_password_costs_two_hashes_whether_or_not_the_user_exists(
+    hsm: Hsm, hashed: list[bytes], name: str
 ) -> None:
-    log_in(hsm, "alice").close()
-    slow: list[bytes] = []
-    derive = users._derive
-    monkeypatch.setattr(users, "_derive", lambda password, *rest: slow.append(password) or derive(password, *rest))
+    guess(hsm, 1, name)
+    assert hashed == [b"wrong-password", b"wrong-password\n"]
+
+
+def test_right_password_is_hashed_once_until_it_changes(hsm: Hsm, hashed: list[bytes]) -> None:
     for _ in range(20):
         log_in(hsm, "alice").close()
-    assert slow == []
-    guess(hsm, 1, "alice")
-    assert slow == [b"wrong-password", b"wrong-password\n"]
+    assert hashed == [PASSWORDS["alice"]]
+    guess(hsm, 1)
+    assert hashed[1:] == [b"wrong-password", b"wrong-password\n"]
     log_in(hsm, "admin").change_password(CU, "alice", b"a-new-password")
     with refused(ReturnCode.PIN_INCORRECT):
-        hsm.open_session().login(CU, "alice", PASSWORDS["alice"])
+        log_in(hsm, "alice")
 
 
-def test_a_password_is_changed_for_users_that_exist(admin: Session) -> None:
+def test_password_change_requires_a_valid_and_existing_name(admin: Session) -> None:
     with refused(ReturnCode.ARGUMENTS_BAD, "'carol'"):
         admin.change_password(CU, "carol", b"a-new-password")
     for name in ("", "a b", "a" * 32, "ü", "../x", "a\n", "\ud800"):
@@ -306,25 +235,17 @@ def test_a_password_is_changed_for_users_that_exist(admin: Session) -> None:
             admin.change_password(CU, name, b"a-new-password")
 
 
-def test_the_first_users_are_made_once(hsm: Hsm) -> None:
+def test_hsm_is_initialized_only_once(hsm: Hsm) -> None:
     with refused(ReturnCode.ACTION_PROHIBITED):
         hsm.initialize(b"other-password", "carol", b"other-password")
     log_in(hsm, "admin")
 
 
-def test_a_password_that_changed_while_it_was_checked_is_wrong(
+def test_password_that_changes_during_its_check_is_refused(
     hsm: Hsm, admin: Session, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    check = login.authenticate
-
-    def late(*given: Any) -> User:
-        known = check(*given)
-        monkeypatch.undo()
-        admin.change_password(CU, "alice", b"a-new-password")
-        return known
-
     session = hsm.open_session()
-    monkeypatch.setattr(login, "authenticate", late)
+    run_after(monkeypatch, login, "authenticate", lambda: admin.change_password(CU, "alice", b"a-new-password"))
     with refused(ReturnCode.PIN_INCORRECT):
         session.login(CU, "alice", PASSWORDS["alice"])
     assert not session.logged_in

@@ -1,4 +1,4 @@
-"""Users between clones: what of them comes along, and who may bring them."""
+"""Replicating users between clones."""
 
 from __future__ import annotations
 
@@ -10,24 +10,20 @@ from conftest import log_in
 from bridge.engine import Hsm, ReturnCode, Role, Session
 from bridge.engine.limits import MAX_FAILED_LOGINS
 from bridge.engine.quorum import Service
-from engine.approvers import approval, approvers, key_of, pem, signed
+from engine.approvers import approved, log_in_as, require_two, set_mfa
 from engine.keys import refused
 
 CRYPTO_USER, ADMIN = Role.CRYPTO_USER, Role.ADMIN
 CAROL = b"carols-password"
 
 
-def test_a_user_comes_with_password_approvers_key_and_second_factor(hsm: Hsm, clone: Hsm, admin: Session) -> None:
+def test_replicated_user_keeps_password_key_and_second_factor(clone: Hsm, admin: Session) -> None:
     admin.create_user(CRYPTO_USER, "carol", CAROL)
-    key = key_of("carol")
-    token = admin.mfa_token()
-    before = admin.change_mfa(CRYPTO_USER, "carol", CAROL, pem(key), signed(key, token))
-    made = log_in(clone, "admin").insert_masked_user(admin.extract_masked_user(CRYPTO_USER, "Carol"))
-    assert made == before
-    there = clone.open_session()
+    before = set_mfa(admin, "carol", CAROL)
+    assert log_in(clone, "admin").insert_masked_user(admin.extract_masked_user(CRYPTO_USER, "Carol")) == before
     with refused(ReturnCode.PIN_INCORRECT):
-        there.login(CRYPTO_USER, "carol", CAROL)
-    there.login(CRYPTO_USER, "carol", CAROL, signed(key, there.mfa_token()))
+        log_in_as(clone, "carol", CAROL)
+    log_in_as(clone, "carol", CAROL, mfa=True)
 
 
 def test_a_users_number_is_kept_if_it_is_free(hsm: Hsm, clone: Hsm, admin: Session) -> None:
@@ -51,9 +47,7 @@ def test_wrong_passwords_are_counted_by_each_hsm(hsm: Hsm, clone: Hsm, admin: Se
     clone.open_session().login(CRYPTO_USER, "carol", CAROL)
 
 
-def test_a_password_that_was_changed_elsewhere_comes_to_the_user_who_is_there(
-    clone: Hsm, admin: Session, there: Session
-) -> None:
+def test_replication_can_replace_an_existing_user(clone: Hsm, admin: Session, there: Session) -> None:
     known = next(user for user in there.users() if user.name == "alice")
     admin.change_password(CRYPTO_USER, "alice", b"another-password")
     blob = admin.extract_masked_user(CRYPTO_USER, "alice")
@@ -65,7 +59,9 @@ def test_a_password_that_was_changed_elsewhere_comes_to_the_user_who_is_there(
     there.login(CRYPTO_USER, "alice", b"another-password")
 
 
-def test_who_may_replicate_users(hsm: Hsm, clone: Hsm, session: Session, admin: Session, there: Session) -> None:
+def test_only_admins_replicate_and_only_real_users(
+    hsm: Hsm, clone: Hsm, session: Session, admin: Session, there: Session
+) -> None:
     with refused(ReturnCode.USER_NOT_LOGGED_IN):
         hsm.open_session().extract_masked_user(CRYPTO_USER, "bob")
     with refused(ReturnCode.ACTION_PROHIBITED, "Only an admin"):
@@ -82,24 +78,20 @@ def test_who_may_replicate_users(hsm: Hsm, clone: Hsm, session: Session, admin: 
         log_in(clone, "admin").insert_masked_user(blob)
 
 
-def test_a_clone_with_no_room_for_users(clone: Hsm, admin: Session, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_full_clone_refuses_a_user(clone: Hsm, admin: Session, monkeypatch: pytest.MonkeyPatch) -> None:
     admin.create_user(CRYPTO_USER, "carol", CAROL)
     there = log_in(clone, "admin")
     monkeypatch.setattr(clone, "_profiles", {clone.profile.hsm_type: replace(clone.profile, users=len(there.users()))})
-    with refused(ReturnCode.DEVICE_MEMORY, "as many as it has room for"):
+    with refused(ReturnCode.DEVICE_MEMORY, "delete others"):
         there.insert_masked_user(admin.extract_masked_user(CRYPTO_USER, "carol"))
 
 
-def test_a_user_comes_to_a_clone_as_by_creation_with_approvals(hsm: Hsm, clone: Hsm, admin: Session) -> None:
+def test_replication_needs_the_same_approval_as_creation(hsm: Hsm, clone: Hsm, admin: Session) -> None:
     """Otherwise one admin of a clone without a quorum could make officers for one that has it."""
     admin.create_user(ADMIN, "carol", CAROL)
     blob = admin.extract_masked_user(ADMIN, "carol")
-    officers = approvers(clone, ADMIN, "admin", "officer")
-    there = officers["admin"]
-    there.set_quorum_value(Service.QUORUM, 2)
-    there.set_quorum_value(Service.USER, 2, approval(there.generate_token(Service.QUORUM), "admin", "officer"))
+    there = require_two(clone, Service.USER)
     with refused(ReturnCode.QUORUM_REQUIRED):
         there.insert_masked_user(blob)
     assert "carol" not in {user.name for user in there.users()}
-    given = approval(there.generate_token(Service.USER), "admin", "officer")
-    assert there.insert_masked_user(blob, given).name == "carol"
+    assert there.insert_masked_user(blob, approved(there, Service.USER, "admin", "officer")).name == "carol"

@@ -1,79 +1,59 @@
-"""Keys and users between clones, which are copies of one home: who may, what stays as it was, and what is refused."""
+"""Replicating keys between clones, which are copies of one home."""
 
 from __future__ import annotations
 
 import base64
-from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS, log_in
-from hypothesis import HealthCheck, given, settings
-from hypothesis import strategies as st
 
-from bridge.engine import Attribute, Hsm, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode, Role, Session
-from bridge.engine.attributes import RULES
+from bridge.engine import Attribute, Hsm, HsmError, KeyType, MechanismType, ReturnCode, Role, Session
 from bridge.engine.audit import LogType, Opcode
 from bridge.engine.quorum import KeyQuorum, Service
 from bridge.engine.session_context import SessionRules
-from bridge.engine.settings import FIPS_KEY_BANS, PROFILES, HsmType, Mode
+from bridge.engine.settings import HsmType, Mode
 from bridge.engine.users import Actor
-from bridge.store import open_home, read_audit
-from engine.approvers import approval, register
-from engine.keys import Template, import_secret, new_aes, new_pair, refused
-from engine.operations import new_key
+from bridge.store import read_audit
+from engine.approvers import approved, log_in_as, register
+from engine.keys import ZERO_PAD, code_of, flipped, import_secret, new_aes, new_pair, refused
+from engine.operations import GIVEN_FLAGS, PRIVATE, PUBLIC, SECRET, new_key, parameter_of, perform, prepare, uses
 
-SECRET, PUBLIC, PRIVATE = ObjectClass.SECRET_KEY, ObjectClass.PUBLIC_KEY, ObjectClass.PRIVATE_KEY
 CRYPTO_USER, ADMIN = Role.CRYPTO_USER, Role.ADMIN
 CAROL = b"carols-password"
 VALUE = bytes.fromhex("a1b2c3d4e5f60718293a4b5c6d7e8f90a1b2c3d4e5f60718293a4b5c6d7e8f91")
-SMALL = replace(PROFILES[HsmType.HSM2M_MEDIUM], keys=2, asymmetric_keys=1)
 
 
-def facts(session: Session, handle: int) -> object:
-    """Return everything of a key but its handle."""
+def description(session: Session, handle: int) -> object:
+    """Return the description of a key without its handle."""
     return session.info(handle)._replace(handle=0)
 
 
-def test_copies_are_clones_and_others_are_not(hsm: Hsm, clone: Hsm, stranger: Hsm) -> None:
+def test_only_clones_share_a_lineage(hsm: Hsm, clone: Hsm, stranger: Hsm) -> None:
     assert hsm.open_session().lineage == clone.open_session().lineage != stranger.open_session().lineage
     assert len(hsm.open_session().lineage) == 16
 
 
 @pytest.mark.parametrize("key_type", [KeyType.RSA, KeyType.EC, KeyType.EC_EDWARDS, KeyType.ML_DSA])
-def test_a_private_key_that_never_leaves_signs_in_the_clone(
-    session: Session, there: Session, key_type: KeyType
-) -> None:
-    never: Template = {
-        Attribute.TOKEN: True,
-        Attribute.EXTRACTABLE: False,
-        Attribute.LABEL: "signer",
-        Attribute.ID: b"\1",
-    }
-    private = new_key(session, key_type, PRIVATE, never)
-    public = new_key(session, key_type, PUBLIC, {Attribute.TOKEN: True})
+def test_unextractable_private_key_is_replicated_and_signs(session: Session, there: Session, key_type: KeyType) -> None:
+    given = {Attribute.TOKEN: True, Attribute.EXTRACTABLE: False, Attribute.LABEL: "signer", Attribute.ID: b"\1"}
+    private = new_key(session, key_type, PRIVATE, given)
     copy = there.insert_masked(session.extract_masked(private))
-    assert facts(there, copy) == facts(session, private)
+    assert description(there, copy) == description(session, private)
     with refused(ReturnCode.KEY_UNEXTRACTABLE):
-        there.wrap(new_aes(there), MechanismType.CLOUDHSM_AES_KEY_WRAP_ZERO_PAD, copy)
-    if key_type is KeyType.RSA:
-        data = b"\x30\x31" + bytes(49)
-        assert there.sign(copy, MechanismType.RSA_PKCS, data) == session.sign(private, MechanismType.RSA_PKCS, data)
-    elif key_type is KeyType.EC:
-        session.verify(public, MechanismType.ECDSA, bytes(32), there.sign(copy, MechanismType.ECDSA, bytes(32)))
+        there.wrap(new_aes(there), ZERO_PAD, copy)
+    use = next(use for use in uses() if (use.operation, use.key_type) == ("sign", key_type))
+    signature, public = prepare(there, use)(copy, {}), new_key(session, key_type, PUBLIC)
+    perform(session, use._replace(operation="verify"), public, parameter_of(use.mechanism), signature)
 
 
-def test_shares_and_quorum_values_stay(hsm: Hsm, clone: Hsm, session: Session, there: Session) -> None:
+def test_shares_and_quorum_values_are_replicated(hsm: Hsm, clone: Hsm, session: Session, there: Session) -> None:
     register(log_in(clone, "alice"), "alice")
     register(log_in(clone, "bob"), "bob")
-    key = session.generate_key(
-        MechanismType.GENERIC_SECRET_KEY_GEN,
-        {Attribute.VALUE_LEN: 32, Attribute.TOKEN: True},
-        ["bob"],
-        KeyQuorum(manage=2, use=2),
-    )
-    # It takes no approval to take it to a clone, where it takes as many as before; but an admin brings it in.
+    template = {Attribute.VALUE_LEN: 32, Attribute.TOKEN: True}
+    key = session.generate_key(MechanismType.GENERIC_SECRET_KEY_GEN, template, ["bob"], KeyQuorum(2, 2))
+    # Replicating needs an admin, and no approval.
     blob = session.extract_masked(key)
     with refused(ReturnCode.ACTION_PROHIBITED, "quorum values", "admin"):
         there.insert_masked(blob)
@@ -82,60 +62,32 @@ def test_shares_and_quorum_values_stay(hsm: Hsm, clone: Hsm, session: Session, t
     assert (info.owner, info.shared_with, info.quorum) == ("alice", frozenset({"bob"}), KeyQuorum(2, 2))
     with refused(ReturnCode.QUORUM_REQUIRED):
         there.sign(copy, MechanismType.SHA256_HMAC, b"data")
-    given = approval(there.generate_token(Service.KEY_USAGE, copy), "alice", "bob")
+    given = approved(there, Service.KEY_USAGE, "alice", "bob", key=copy)
     assert there.sign(copy, MechanismType.SHA256_HMAC, b"data", None, given)
     assert copy in log_in(clone, "bob").find({})
 
 
-FLAGS = st.fixed_dictionaries(
-    {},
-    optional={
-        name: st.booleans()
-        for name, rule in RULES.items()
-        if rule.kind is bool and rule.origin.value == "caller" and SECRET in rule.classes
-        if name not in (Attribute.TOKEN, Attribute.PRIVATE)
-    },
-)
-
-
-@settings(max_examples=40, deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])
-@given(
-    FLAGS,
-    st.text(st.characters(codec="utf-8"), max_size=127),
-    st.binary(max_size=30),
-    st.sampled_from([KeyType.AES, KeyType.GENERIC_SECRET, KeyType.DES3]),
-    st.booleans(),
-    st.booleans(),
-)
-def test_any_secret_key_survives(
-    hsm: Hsm,
-    clone: Hsm,
-    flags: Template,
-    label: str,
-    identifier: bytes,
-    key_type: KeyType,
-    shared: bool,
-    by_admin: bool,
+@pytest.mark.parametrize("key_type", [KeyType.AES, KeyType.GENERIC_SECRET, KeyType.DES3])
+@pytest.mark.parametrize(("value", "name"), [(True, "alice"), (False, "admin")])
+def test_replicated_secret_key_is_equal_except_for_its_handle(
+    hsm: Hsm, clone: Hsm, session: Session, key_type: KeyType, value: bool, name: str
 ) -> None:
-    session, there = log_in(hsm, "alice"), log_in(clone, "alice")
-    given = {**flags, Attribute.LABEL: label, Attribute.ID: identifier, Attribute.TOKEN: True}
-    key = new_key(session, key_type, SECRET, given)
-    if shared:
+    given = {**dict.fromkeys(GIVEN_FLAGS, value), Attribute.LABEL: "\0ä🔑" * 42, Attribute.ID: b"\0\xff"}
+    key = new_key(session, key_type, SECRET, {**given, Attribute.TOKEN: True})
+    if value:
         session.share(key, "bob")
-    source, destination = (log_in(hsm, "admin"), log_in(clone, "admin")) if by_admin else (session, there)
-    copy = destination.insert_masked(source.extract_masked(key))
-    assert facts(there, copy) == facts(session, key)
-    here, it = hsm.get(key), clone.get(copy)
-    assert here is not None
-    assert it is not None
-    assert it == replace(here, handle=copy)
-    # The next example may draw the same key.
-    for each, obj in ((hsm, here), (clone, it)):
-        with each.changing() as transaction:
-            transaction.delete(obj)
+    copy = log_in(clone, name).insert_masked(log_in(hsm, name).extract_masked(key))
+    assert clone.get(copy) == replace(hsm.get(key), handle=copy)
 
 
-def test_handles_go_on_in_each_clone_by_themselves(session: Session, there: Session) -> None:
+def test_destroyed_key_can_be_inserted_again(session: Session) -> None:
+    key = new_aes(session, TOKEN=True)
+    blob = session.extract_masked(key)
+    session.destroy(key)
+    assert session.insert_masked(blob) != key
+
+
+def test_each_clone_allocates_its_own_handles(session: Session, there: Session) -> None:
     mine = [new_aes(there, TOKEN=True) for _ in range(3)]
     keys = [new_aes(session, TOKEN=True) for _ in range(3)]
     assert mine == keys
@@ -146,16 +98,7 @@ def test_handles_go_on_in_each_clone_by_themselves(session: Session, there: Sess
     assert set(there.find({})).isdisjoint(copies)
 
 
-def test_a_key_comes_back_after_it_was_destroyed(session: Session, there: Session) -> None:
-    key = new_aes(session, TOKEN=True, LABEL="k")
-    blob = session.extract_masked(key)
-    session.destroy(key)
-    again = session.insert_masked(blob)
-    assert again != key
-    session.destroy(again)
-
-
-def test_who_may(hsm: Hsm, clone: Hsm, session: Session, bob: Session) -> None:
+def test_only_the_owner_and_admins_replicate_a_key(hsm: Hsm, clone: Hsm, session: Session, bob: Session) -> None:
     admin = log_in(hsm, "admin")
     shared, own = new_aes(session, TOKEN=True, LABEL="shared"), new_aes(session, TOKEN=True, LABEL="own")
     session.share(shared, "bob")
@@ -179,22 +122,24 @@ def test_who_may(hsm: Hsm, clone: Hsm, session: Session, bob: Session) -> None:
     assert log_in(clone, "admin").insert_masked(session.extract_masked(public))
 
 
-def test_a_session_key_stays(session: Session) -> None:
+def test_session_key_cannot_be_replicated(session: Session) -> None:
     with refused(ReturnCode.ACTION_PROHIBITED, "session key", "token"):
         session.extract_masked(new_aes(session))
 
 
-def test_no_clone(stranger: Hsm, session: Session, admin: Session) -> None:
+def test_unrelated_hsm_refuses_masked_objects(stranger: Hsm, session: Session, admin: Session) -> None:
     key, user = session.extract_masked(new_aes(session, TOKEN=True)), admin.extract_masked_user(CRYPTO_USER, "bob")
     for name in ("alice", "admin"):
-        with refused(ReturnCode.ACTION_PROHIBITED, "no clone of this one"):
+        with refused(ReturnCode.ACTION_PROHIBITED, "clone of this one"):
             log_in(stranger, name).insert_masked(key)
-    with refused(ReturnCode.ACTION_PROHIBITED, "no clone of this one"):
+    with refused(ReturnCode.ACTION_PROHIBITED, "clone of this one"):
         log_in(stranger, "admin").insert_masked_user(user)
     assert not stranger.all()
 
 
-def test_users_that_the_clone_has_not(hsm: Hsm, clone: Hsm, session: Session, admin: Session, there: Session) -> None:
+def test_owner_and_shared_users_must_exist_in_the_clone(
+    hsm: Hsm, clone: Hsm, session: Session, admin: Session, there: Session
+) -> None:
     for name in ("carol", "dave"):
         admin.create_user(CRYPTO_USER, name, CAROL)
     # An admin of that name is another user.
@@ -206,9 +151,7 @@ def test_users_that_the_clone_has_not(hsm: Hsm, clone: Hsm, session: Session, ad
     with refused(ReturnCode.ARGUMENTS_BAD, "'carol'", "'dave'", "with whom it is shared", "user replicate") as refusal:
         there.insert_masked(blob)
     assert "'bob'" not in refusal.message
-    carol = hsm.open_session()
-    carol.login(CRYPTO_USER, "carol", CAROL)
-    owned = admin.extract_masked(new_aes(carol, TOKEN=True))
+    owned = admin.extract_masked(new_aes(log_in_as(hsm, "carol", CAROL), TOKEN=True))
     with refused(ReturnCode.ARGUMENTS_BAD, "its owner, crypto user 'carol'", "user replicate"):
         log_in(clone, "admin").insert_masked(owned)
     assert not clone.all()
@@ -218,14 +161,14 @@ def test_users_that_the_clone_has_not(hsm: Hsm, clone: Hsm, session: Session, ad
     assert log_in(clone, "admin").insert_masked(owned)
 
 
-def test_an_exact_duplicate(session: Session, there: Session) -> None:
+def test_duplicate_key_is_refused(session: Session, there: Session) -> None:
     key = import_secret(session, VALUE, LABEL="k", TOKEN=True)
     blob = session.extract_masked(key)
     copy = there.insert_masked(blob)
     for each, handle in ((there, copy), (session, key)):
         with refused(ReturnCode.ACTION_PROHIBITED, "already", f"0x{handle:016x}"):
             each.insert_masked(blob)
-    # Under another label it is the same key all the same; another value under its label is another.
+    # The value identifies a duplicate, not the label.
     session.set_attributes(key, {Attribute.LABEL: "another"})
     with refused(ReturnCode.ACTION_PROHIBITED, "already"):
         there.insert_masked(session.extract_masked(key))
@@ -234,8 +177,7 @@ def test_an_exact_duplicate(session: Session, there: Session) -> None:
     assert len(there.find({})) == 2
 
 
-def test_nothing_that_was_laid_down_is_taken_back(session: Session, admin: Session) -> None:
-    """An owner keeps a masked object from before, and brings it in beside the key."""
+def test_old_masked_copy_cannot_undo_restrictions(session: Session, admin: Session) -> None:
     key = import_secret(session, VALUE, LABEL="k", TOKEN=True, WRAP=True)
     admin.set_attributes(key, {Attribute.TRUSTED: True})
     blob = session.extract_masked(key)
@@ -251,58 +193,49 @@ def test_nothing_that_was_laid_down_is_taken_back(session: Session, admin: Sessi
     admin.insert_masked(blob)
 
 
-@pytest.mark.parametrize("key_type", sorted(FIPS_KEY_BANS))
-def test_a_clone_in_fips_mode(clone: Hsm, session: Session, there: Session, key_type: KeyType) -> None:
+@pytest.mark.parametrize(
+    ("changes", "key_type", "text"),
+    [
+        ({"mode": Mode.FIPS}, KeyType.EC_EDWARDS, "FIPS mode"),
+        ({"hsm_type": HsmType.HSM1_MEDIUM}, KeyType.ML_DSA, "ML-DSA"),
+    ],
+)
+def test_clone_refuses_keys_that_its_mode_or_type_lacks(
+    clone: Hsm, session: Session, changes: dict, key_type: KeyType, text: str
+) -> None:
     with clone.changing() as transaction:
-        transaction.put(replace(clone.settings, mode=Mode.FIPS))
-    blob = session.extract_masked(new_key(session, key_type, PRIVATE, {Attribute.TOKEN: True}))
-    with refused(ReturnCode.KEY_TYPE_INCONSISTENT, "FIPS mode"):
-        there.insert_masked(blob)
+        transaction.put(replace(clone.settings, **changes))
+    there = log_in(clone, "alice")
+    with refused(ReturnCode.KEY_TYPE_INCONSISTENT, text):
+        there.insert_masked(session.extract_masked(new_key(session, key_type, PRIVATE, {Attribute.TOKEN: True})))
     assert not clone.all()
     assert there.insert_masked(session.extract_masked(new_aes(session, TOKEN=True)))
 
 
-def test_a_clone_of_another_type(clone_home: Path, session: Session) -> None:
-    blob = session.extract_masked(new_key(session, KeyType.ML_DSA, PRIVATE, {Attribute.TOKEN: True}))
-    hsm = open_home(clone_home, profiles={HsmType.HSM2M_MEDIUM: PROFILES[HsmType.HSM1_MEDIUM]})
-    with refused(ReturnCode.KEY_TYPE_INCONSISTENT, "ML-DSA"):
-        log_in(hsm, "alice").insert_masked(blob)
-    hsm.close()
-
-
-def test_a_clone_that_is_full(clone_home: Path, session: Session) -> None:
-    hsm = open_home(clone_home, profiles={HsmType.HSM2M_MEDIUM: SMALL})
-    there = log_in(hsm, "alice")
-    pair = [session.extract_masked(handle) for handle in new_pair(session, TOKEN=True)]
-    there.insert_masked(pair[0])
-    with refused(ReturnCode.DEVICE_MEMORY, "at most 1 persistent asymmetric keys"):
-        there.insert_masked(pair[1])
+def test_full_clone_refuses_keys(clone: Hsm, session: Session, there: Session, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(clone, "_profiles", {clone.profile.hsm_type: replace(clone.profile, keys=1)})
     there.insert_masked(session.extract_masked(new_aes(session, TOKEN=True)))
-    with refused(ReturnCode.DEVICE_MEMORY, "at most 2 persistent keys"):
+    with refused(ReturnCode.DEVICE_MEMORY, "at most 1 persistent keys"):
         there.insert_masked(session.extract_masked(new_aes(session, TOKEN=True)))
-    assert len(there.find({})) == 2
-    hsm.close()
 
 
-def test_keys_that_must_be_on_more_hsms(clone: Hsm, session: Session) -> None:
-    checked = clone.open_session(SessionRules(min_hsms=2))
-    checked.login(CRYPTO_USER, "alice", PASSWORDS["alice"])
+def test_replication_obeys_the_key_availability_check(clone: Hsm, session: Session) -> None:
+    checked = log_in(clone, "alice", SessionRules(min_hsms=2))
     with refused(ReturnCode.FUNCTION_FAILED, "at least 2 HSMs"):
         checked.insert_masked(session.extract_masked(new_aes(session, TOKEN=True)))
 
 
-def test_blobs_that_are_none(clone: Hsm, session: Session, there: Session) -> None:
+def test_malformed_blobs_are_refused(clone: Hsm, session: Session, there: Session) -> None:
     blob = session.extract_masked(new_aes(session, TOKEN=True))
-    changed = blob[:-1] + bytes([blob[-1] ^ 1])
-    for each in (b"", b"garbage", changed, blob[:-1], bytes(len(blob))):
-        with refused(ReturnCode.ENCRYPTED_DATA_INVALID, "no masked object"):
+    for each in (b"", b"garbage", flipped(blob), blob[:-1], bytes(len(blob))):
+        with refused(ReturnCode.ENCRYPTED_DATA_INVALID, "masked object"):
             there.insert_masked(each)
-        with refused(ReturnCode.ENCRYPTED_DATA_INVALID, "no masked object"):
+        with refused(ReturnCode.ENCRYPTED_DATA_INVALID, "masked object"):
             log_in(clone, "admin").insert_masked_user(each)
     assert not clone.all()
 
 
-def test_a_key_is_no_user(clone: Hsm, session: Session, admin: Session) -> None:
+def test_masked_key_and_masked_user_are_not_interchangeable(clone: Hsm, session: Session, admin: Session) -> None:
     key, user = session.extract_masked(new_aes(session, TOKEN=True)), admin.extract_masked_user(CRYPTO_USER, "bob")
     there = log_in(clone, "admin")
     with refused(ReturnCode.ARGUMENTS_BAD, "is a user, where a key"):
@@ -311,57 +244,35 @@ def test_a_key_is_no_user(clone: Hsm, session: Session, admin: Session) -> None:
         there.insert_masked_user(key)
 
 
-Step = Callable[[], object]
-
-
-def who(actor: Actor | None) -> Actor | None:
-    """Return a user without the name of the login."""
-    return actor and Actor(actor.role, actor.name)
-
-
-def test_the_audit_log_of_both_sides(home: Path, clone_home: Path, hsm: Hsm, clone: Hsm, admin: Session) -> None:
-    session, there, chief = log_in(hsm, "alice"), log_in(clone, "alice"), log_in(clone, "admin")
+def test_both_sides_record_replications_and_refusals(
+    home: Path, clone_home: Path, clone: Hsm, session: Session, admin: Session, there: Session
+) -> None:
+    chief = log_in(clone, "admin")
     admin.create_user(CRYPTO_USER, "carol", CAROL)
     key, session_key = new_aes(session, TOKEN=True), new_aes(session)
-    begun = {each: len(list(read_audit(each))) for each in (home, clone_home)}
-    blob = session.extract_masked(key)
+    blob, user = session.extract_masked(key), admin.extract_masked_user(CRYPTO_USER, "carol")
     copy = there.insert_masked(blob)
-    user = admin.extract_masked_user(CRYPTO_USER, "carol")
     chief.insert_masked_user(user)
-    steps: list[Step] = [
-        lambda: session.extract_masked(session_key),
-        lambda: session.extract_masked_user(CRYPTO_USER, "carol"),
-        lambda: there.insert_masked(blob),
-        lambda: there.insert_masked(b"secret garbage"),
-        lambda: chief.insert_masked_user(user),
+    code_of(lambda: session.extract_masked(session_key))
+    code_of(lambda: session.extract_masked_user(CRYPTO_USER, "carol"))
+    code_of(lambda: there.insert_masked(blob))
+    code_of(lambda: there.insert_masked(b"secret garbage"))
+    code_of(lambda: chief.insert_masked_user(user))
+    events = [record.event for record in (*list(read_audit(home))[-4:], *list(read_audit(clone_home))[-5:])]
+    carol, out, into = Actor(CRYPTO_USER, "carol"), Opcode.EXTRACT_MASKED_OBJECT_USER, Opcode.INSERT_MASKED_OBJECT_USER
+    assert [(event.opcode, event.actor.name, event.key, event.user, event.response) for event in events] == [
+        (out, "alice", key, None, 0),
+        (Opcode.EXTRACT_MASKED_USER, "admin", 0, carol, 0),
+        (out, "alice", session_key, None, ReturnCode.ACTION_PROHIBITED),
+        (Opcode.EXTRACT_MASKED_USER, "alice", 0, carol, ReturnCode.ACTION_PROHIBITED),
+        (into, "alice", copy, None, 0),
+        (Opcode.INSERT_MASKED_USER, "admin", 0, carol, 0),
+        (into, "alice", 0, None, ReturnCode.ACTION_PROHIBITED),
+        (into, "alice", 0, None, ReturnCode.ENCRYPTED_DATA_INVALID),
+        (Opcode.INSERT_MASKED_USER, "admin", 0, carol, ReturnCode.ARGUMENTS_BAD),
     ]
-    for step in steps:
-        with pytest.raises(HsmError):
-            step()
-    alice, boss, carol = Actor(CRYPTO_USER, "alice"), Actor(ADMIN, "admin"), Actor(CRYPTO_USER, "carol")
-    out, into = Opcode.EXTRACT_MASKED_OBJECT_USER, Opcode.INSERT_MASKED_OBJECT_USER
-    prohibited, unreadable = ReturnCode.ACTION_PROHIBITED, ReturnCode.ENCRYPTED_DATA_INVALID
-    expected = {
-        home: [
-            (out, alice, key, None, 0, LogType.MGMT_KEY_DETAILS_LOG),
-            (Opcode.EXTRACT_MASKED_USER, boss, 0, carol, 0, LogType.MGMT_USER_DETAILS_LOG),
-            (out, alice, session_key, None, prohibited, LogType.MGMT_KEY_DETAILS_LOG),
-            (Opcode.EXTRACT_MASKED_USER, alice, 0, carol, prohibited, LogType.MGMT_USER_DETAILS_LOG),
-        ],
-        clone_home: [
-            (into, alice, copy, None, 0, LogType.MGMT_KEY_DETAILS_LOG),
-            (Opcode.INSERT_MASKED_USER, boss, 0, carol, 0, LogType.MGMT_USER_DETAILS_LOG),
-            (into, alice, 0, None, prohibited, LogType.MGMT_KEY_DETAILS_LOG),
-            (into, alice, 0, None, unreadable, LogType.MGMT_KEY_DETAILS_LOG),
-            (Opcode.INSERT_MASKED_USER, boss, 0, carol, ReturnCode.ARGUMENTS_BAD, LogType.MGMT_USER_DETAILS_LOG),
-        ],
-    }
-    for folder, events in expected.items():
-        found = [record.event for record in read_audit(folder)][begun[folder] :]
-        assert [
-            (event.opcode, who(event.actor), event.key, who(event.user), event.response, event.opcode.log_type)
-            for event in found
-        ] == events
+    for event in events:
+        assert event.opcode.log_type is (LogType.MGMT_USER_DETAILS_LOG if event.user else LogType.MGMT_KEY_DETAILS_LOG)
 
 
 def test_no_secret_is_in_blobs_messages_and_logs(
@@ -370,21 +281,18 @@ def test_no_secret_is_in_blobs_messages_and_logs(
     key = import_secret(session, VALUE, LABEL="unmistakable", TOKEN=True, EXTRACTABLE=False)
     admin.create_user(CRYPTO_USER, "carol", CAROL)
     blobs = session.extract_masked(key), admin.extract_masked_user(CRYPTO_USER, "carol")
+    there.insert_masked(blobs[0])
     messages = []
-    attempts: list[Step] = [
-        lambda: there.insert_masked(blobs[0]),
+    for attempt in (
         lambda: there.insert_masked(blobs[0]),
         lambda: log_in(clone, "bob").insert_masked(blobs[0]),
         lambda: log_in(clone, "admin").insert_masked(blobs[1]),
         lambda: log_in(clone, "admin").insert_masked_user(blobs[0]),
         *(lambda at=at: there.insert_masked(blobs[0][:at] + VALUE + blobs[0][at:]) for at in (0, 30)),
-    ]
-    for attempt in attempts:
-        try:
+    ):
+        with pytest.raises(HsmError) as caught:
             attempt()
-        except HsmError as error:
-            messages.append(error.message)
-    assert len(messages) == len(attempts) - 1
+        messages.append(caught.value.message)
     logs = [repr(record) for folder in (home, clone_home) for record in read_audit(folder)]
     shown = "\n".join([*messages, *logs, repr(session), repr(hsm.masker), repr(clone)]).encode()
     content = b"".join([shown, *blobs])

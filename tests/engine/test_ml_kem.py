@@ -18,12 +18,11 @@ VECTORS = json.loads((Path(__file__).parents[1] / "vectors/wycheproof/excerpts/m
 
 
 @pytest.mark.parametrize("vector", VECTORS, ids=lambda vector: f"{vector['parameterSet']}-{vector['tcId']}")
-def test_wycheproof(vector: dict[str, str]) -> None:
+def test_decapsulation_matches_wycheproof(vector: dict[str, str]) -> None:
     """No HSM imports such keys, so the vectors go to the mechanism itself."""
     kind = mlkem.MLKEM768PrivateKey if vector["parameterSet"] == "ML-KEM-768" else mlkem.MLKEM1024PrivateKey
     key, ciphertext = kind.from_seed_bytes(bytes.fromhex(vector["seed"])), bytes.fromhex(vector["c"])
     decapsulate = mechanism(MechanismType.ML_KEM).decrypt
-    assert decapsulate is not None
     if vector["result"] == "valid":
         assert decapsulate(key, None, ciphertext).hex() == vector["K"]
     else:
@@ -31,9 +30,8 @@ def test_wycheproof(vector: dict[str, str]) -> None:
             decapsulate(key, None, ciphertext)
 
 
-def test_it_encrypts_no_data() -> None:
+def test_encapsulation_refuses_data() -> None:
     encapsulate = mechanism(MechanismType.ML_KEM).encrypt
-    assert encapsulate is not None
     with refused(ReturnCode.DATA_LEN_RANGE, "no data"):
         encapsulate(mlkem.MLKEM768PrivateKey.generate().public_key(), None, b"x")
 
@@ -49,8 +47,7 @@ def test_a_cluster_neither_makes_nor_imports_such_keys(session: Session) -> None
             session.import_key({name: encode(half)})
 
 
-def test_commands_do_not_know_the_type() -> None:
+def test_commands_do_not_accept_the_key_type() -> None:
     parse = FIELDS["key-type"].parse
-    assert parse is not None
     with pytest.raises(ValueError, match=r"ec-edwards, ml-dsa$"):
         parse("ml-kem")

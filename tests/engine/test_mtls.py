@@ -5,7 +5,7 @@ from __future__ import annotations
 import datetime
 import ssl
 
-import pytest
+from conftest import log_in
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.hashes import SHA256
@@ -16,7 +16,7 @@ from bridge.engine.door_permissions import Door
 from bridge.engine.quorum import Service
 from bridge.engine.settings import MtlsEnforcement
 from engine import odd_encodings
-from engine.approvers import PASSWORD, approval, approvers
+from engine.approvers import PASSWORD, approved, log_in_as, require_two
 from engine.keys import public_info, refused
 
 
@@ -28,7 +28,7 @@ def authority(name: str) -> bytes:
     return builder.not_valid_after(now.replace(year=2036)).sign(key, SHA256()).public_bytes(Encoding.PEM)
 
 
-def test_two_anchors_come_and_go(hsm: Hsm, admin: Session) -> None:
+def test_at_most_two_anchors_are_registered(hsm: Hsm, admin: Session) -> None:
     first, second = authority("one"), authority("two")
     assert [admin.register_trust_anchor(each).reference for each in (first, second)] == [1, 2]
     assert [anchor.certificate.encode() for anchor in hsm.open_session().trust_anchors()] == [first, second]
@@ -43,46 +43,43 @@ def test_two_anchors_come_and_go(hsm: Hsm, admin: Session) -> None:
     assert admin.register_trust_anchor(first).reference == 1
 
 
-def test_certificates_alone_are_kept(admin: Session) -> None:
+def test_only_the_certificates_of_a_file_are_stored(admin: Session) -> None:
     key = ec.generate_private_key(ec.SECP256R1()).private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
     first, second = authority("one"), authority("two")
     saved = (b"Friendly name: caf\xe9\n" + key + first + key + second).replace(b"\n", b"\r\n")
     assert admin.register_trust_anchor(saved).certificate.encode() == first + second
     with refused(ReturnCode.DATA_INVALID, "already exists"):
         admin.register_trust_anchor((first + second).decode().encode("utf-16"))
-    with refused(ReturnCode.DATA_INVALID, "no X.509 certificate"):
+    with refused(ReturnCode.DATA_INVALID, "X.509 certificate"):
         admin.register_trust_anchor(key)
     der = x509.load_pem_x509_certificate(first).public_bytes(Encoding.DER)
     assert admin.register_trust_anchor(der).certificate.encode() == first
 
 
-def test_an_anchor_may_be_one_that_older_java_wrote(admin: Session) -> None:
+def test_certificate_of_older_java_is_accepted(admin: Session) -> None:
     old = odd_encodings.certificate(public_info(odd_encodings.P256.public_key()))
     assert ssl.PEM_cert_to_DER_cert(admin.register_trust_anchor(old).certificate) == old
     with refused(ReturnCode.DATA_INVALID, "already exists"):
         admin.register_trust_anchor(odd_encodings.in_pem("CERTIFICATE", old))
-    for damaged in (old[:-9], old + b"\x30\0", public_info(odd_encodings.P256.public_key())):
-        with refused(ReturnCode.DATA_INVALID, "no X.509 certificate"):
-            admin.register_trust_anchor(damaged)
 
 
-@pytest.mark.parametrize("certificate", [b"", b"no certificate", b"\xff" * 100])
-def test_what_is_no_certificate(admin: Session, certificate: bytes) -> None:
-    with refused(ReturnCode.DATA_INVALID, "Invalid Certificate"):
-        admin.register_trust_anchor(certificate)
+def test_malformed_certificate_is_refused(admin: Session) -> None:
+    key = public_info(odd_encodings.P256.public_key())
+    whole = odd_encodings.certificate(key)
+    for wrong in (b"", b"no certificate", b"\xff" * 100, whole[:-9], whole + b"\x30\0", key):
+        with refused(ReturnCode.DATA_INVALID, "Invalid Certificate", "X.509 certificate"):
+            admin.register_trust_anchor(wrong)
 
 
-def test_a_chain_that_is_too_long(admin: Session) -> None:
+def test_oversized_chain_is_refused(admin: Session) -> None:
     with refused(ReturnCode.DATA_LEN_RANGE, "Oversized Certificate: Certificate is too long"):
         admin.register_trust_anchor(b"".join(authority(f"number {number}") for number in range(20)))
     assert admin.trust_anchors() == []
 
 
-def test_the_first_admin_alone_decides(hsm: Hsm, admin: Session, session: Session) -> None:
+def test_only_the_first_admin_manages_mutual_tls(hsm: Hsm, admin: Session, session: Session) -> None:
     admin.create_user(Role.ADMIN, "officer1", PASSWORD)
-    officer = hsm.open_session()
-    officer.login(Role.ADMIN, "officer1", PASSWORD)
-    for each in (officer, session):
+    for each in (log_in_as(hsm, "officer1", PASSWORD, Role.ADMIN), session):
         with refused(ReturnCode.ACTION_PROHIBITED, "admin"):
             each.register_trust_anchor(authority("one"))
         with refused(ReturnCode.ACTION_PROHIBITED, "admin"):
@@ -91,24 +88,19 @@ def test_the_first_admin_alone_decides(hsm: Hsm, admin: Session, session: Sessio
             each.set_mtls_enforcement(MtlsEnforcement.NONE)
 
 
-def test_enforcement_comes_over_mutual_tls(hsm: Hsm, admin: Session) -> None:
+def test_enforcement_is_enabled_only_over_mutual_tls(hsm: Hsm, admin: Session) -> None:
     with refused(ReturnCode.ACTION_PROHIBITED, "Current connection must be mtls to set this enforcement."):
         admin.set_mtls_enforcement(MtlsEnforcement.CLUSTER)
-    over_tls = hsm.open_session(SessionRules(door=Door.CERTIFICATE))
-    over_tls.login(Role.ADMIN, "admin", b"admin-password")
-    over_tls.set_mtls_enforcement(MtlsEnforcement.CLUSTER)
+    log_in(hsm, "admin", SessionRules(door=Door.CERTIFICATE)).set_mtls_enforcement(MtlsEnforcement.CLUSTER)
     assert hsm.open_session().mtls_enforcement() is MtlsEnforcement.CLUSTER
     admin.set_mtls_enforcement(MtlsEnforcement.NONE)
 
 
-def test_what_is_decided_about_the_cluster_is_approved(hsm: Hsm) -> None:
-    admin = approvers(hsm, Role.ADMIN, "admin", "officer1")["admin"]
-    admin.set_quorum_value(Service.QUORUM, 2)
-    admin.set_quorum_value(Service.CLUSTER, 2, approval(admin.generate_token(Service.QUORUM), "admin", "officer1"))
-    certificate = authority("one")
+def test_mutual_tls_changes_need_the_cluster_quorum(hsm: Hsm) -> None:
+    admin, certificate = require_two(hsm, Service.CLUSTER), authority("one")
     with refused(ReturnCode.QUORUM_REQUIRED):
         admin.register_trust_anchor(certificate)
-    given = approval(admin.generate_token(Service.CLUSTER), "admin", "officer1")
+    given = approved(admin, Service.CLUSTER, "admin", "officer")
     reference = admin.register_trust_anchor(certificate, given).reference
     with refused(ReturnCode.QUORUM_REQUIRED):
         admin.deregister_trust_anchor(reference)

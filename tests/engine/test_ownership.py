@@ -1,15 +1,14 @@
-"""Whose keys are seen, used, changed and destroyed by whom."""
+"""Who sees which keys, beyond the table of tests/matrix: handles, admins and trusted keys."""
 
 from __future__ import annotations
 
-import itertools
 from collections.abc import Callable
 
 import pytest
 from conftest import log_in
 
-from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Session
-from engine.keys import new_aes, new_pair, refused
+from bridge.engine import Attribute, Hsm, MechanismType, ReturnCode, Session
+from engine.keys import NO_PAD, new_aes, new_pair, refused
 
 ECDSA = MechanismType.ECDSA
 NOWHERE = 0x7FFF_FFFF_FFFF_FFFF
@@ -25,19 +24,14 @@ def operations(session: Session, handle: int) -> dict[str, Callable[[], object]]
     }
 
 
-def test_the_private_key_of_another_is_as_if_it_were_not_there(session: Session, bob: Session) -> None:
-    _, private = new_pair(session, TOKEN=True, LABEL="alice's")
-    secret = new_aes(session, TOKEN=True, LABEL="alice's")
-    for handle, operation in itertools.product((private, secret), operations(bob, NOWHERE)):
-        with pytest.raises(HsmError) as there:
-            operations(bob, handle)[operation]()
-        with pytest.raises(HsmError) as not_there:
-            operations(bob, NOWHERE)[operation]()
-        assert there.value.code is not_there.value.code is ReturnCode.OBJECT_HANDLE_INVALID
-        assert there.value.message.replace(f"{handle:016x}", "…") == not_there.value.message.replace(
-            f"{NOWHERE:016x}", "…"
-        )
-        assert session.attributes(handle)[Attribute.LABEL] == "alice's"
+def test_foreign_key_is_indistinguishable_from_a_missing_one(session: Session, bob: Session) -> None:
+    for handle in (new_pair(session, TOKEN=True)[1], new_aes(session, TOKEN=True)):
+        for name, operation in operations(bob, handle).items():
+            with refused(ReturnCode.OBJECT_HANDLE_INVALID) as foreign:
+                operation()
+            with refused(ReturnCode.OBJECT_HANDLE_INVALID) as missing:
+                operations(bob, NOWHERE)[name]()
+            assert foreign.message.replace(f"{handle:016x}", f"{NOWHERE:016x}") == missing.message
 
 
 def test_a_key_is_seen_by_every_session_of_its_owner(hsm: Hsm, session: Session) -> None:
@@ -50,13 +44,13 @@ def test_a_key_is_seen_by_every_session_of_its_owner(hsm: Hsm, session: Session)
 
 
 @pytest.mark.parametrize("handle", [0, -1, 1, 2**63, 2**64, -(2**63) - 1, 2**200])
-def test_handles_that_name_nothing(session: Session, handle: int) -> None:
+def test_unknown_handles_are_refused(session: Session, handle: int) -> None:
     for operation in operations(session, handle).values():
         with refused(ReturnCode.OBJECT_HANDLE_INVALID):
             operation()
 
 
-def test_a_handle_is_never_used_again(open_hsm: Callable[[], Hsm]) -> None:
+def test_handle_is_never_reused(open_hsm: Callable[[], Hsm]) -> None:
     seen: set[int] = set()
     for _ in range(3):
         session = log_in(open_hsm(), "alice")
@@ -65,3 +59,22 @@ def test_a_handle_is_never_used_again(open_hsm: Callable[[], Hsm]) -> None:
             session.destroy(handle)
             assert handle not in seen
             seen.add(handle)
+
+
+def test_only_a_key_that_an_admin_trusts_wraps_protected_keys(session: Session, admin: Session) -> None:
+    wrapping, payload = new_aes(session, TOKEN=True, LABEL="wrapping"), new_aes(session, WRAP_WITH_TRUSTED=True)
+    assert admin.info(wrapping).owner == "alice"
+    admin.set_attributes(wrapping, {Attribute.TRUSTED: True})
+    assert len(session.wrap(wrapping, NO_PAD, payload)) == 40
+    admin.set_attributes(wrapping, {Attribute.TRUSTED: False})
+    with refused(ReturnCode.KEY_NOT_WRAPPABLE, "WRAP_WITH_TRUSTED", "'wrapping'", "admin"):
+        session.wrap(wrapping, NO_PAD, payload)
+
+
+def test_only_an_admin_changes_settings(hsm: Hsm, session: Session, admin: Session) -> None:
+    with refused(ReturnCode.ACTION_PROHIBITED, "admin", "'alice'"):
+        session.configure(clear_extraction=True)
+    with refused(ReturnCode.USER_NOT_LOGGED_IN):
+        hsm.open_session().configure(clear_extraction=True)
+    assert session.settings.clear_extraction is False
+    assert admin.configure(clear_extraction=True).clear_extraction is session.settings.clear_extraction is True

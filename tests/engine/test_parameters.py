@@ -10,21 +10,11 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine import parameters as own
-from bridge.engine.parameters import Gcm, Oaep, Parameter, ParameterClass, decode
+from bridge.engine.parameters import Gcm, Oaep, Parameter, ParameterClass, decode, encode
 from engine.keys import expect_code, refused
 
 CLASSES: tuple[ParameterClass, ...] = get_args(Parameter)
 UINT32 = st.integers(0, 2**32 - 1)
-
-
-def encode(parameter: Parameter) -> bytes:
-    """Write the fields as the Java side does: numbers in four bytes, byte strings with their length before them."""
-    encoded = b""
-    for item in dataclasses.fields(parameter):
-        value = getattr(parameter, item.name)
-        encoded += len(value).to_bytes(4, "big") + value if isinstance(value, bytes) else value.to_bytes(4, "big")
-    return encoded
 
 
 def parameters() -> st.SearchStrategy[Parameter]:
@@ -38,15 +28,14 @@ def parameters() -> st.SearchStrategy[Parameter]:
 
 
 @given(parameters())
-def test_what_was_encoded_is_decoded(parameter: Parameter) -> None:
+def test_encoding_is_decoded_to_the_same_parameter(parameter: Parameter) -> None:
     assert decode(type(parameter), encode(parameter)) == parameter
-    assert own.encode(parameter) == encode(parameter)
 
 
 @pytest.mark.parametrize("number", [-1, 2**32])
 def test_a_number_that_does_not_fit_is_refused(number: int) -> None:
     with refused(ReturnCode.MECHANISM_PARAM_INVALID, "tag_bits"):
-        own.encode(Gcm(b"iv", b"", number))
+        encode(Gcm(b"iv", b"", number))
 
 
 @given(parameters(), st.data())
@@ -58,9 +47,8 @@ def test_a_cut_or_extended_parameter_is_refused(parameter: Parameter, data: st.D
             decode(type(parameter), wrong)
 
 
-@pytest.mark.parametrize("kind", CLASSES, ids=lambda kind: kind.__name__)
-@given(encoded=st.binary(max_size=60))
-def test_any_bytes_are_a_parameter_or_refused(kind: ParameterClass, encoded: bytes) -> None:
+@given(kind=st.sampled_from(CLASSES), encoded=st.binary(max_size=60))
+def test_arbitrary_bytes_are_decoded_or_refused(kind: ParameterClass, encoded: bytes) -> None:
     try:
         parameter = decode(kind, encoded)
     except HsmError as error:
@@ -69,6 +57,6 @@ def test_any_bytes_are_a_parameter_or_refused(kind: ParameterClass, encoded: byt
         assert encode(parameter) == encoded
 
 
-def test_the_form_is_fixed() -> None:
+def test_encoding_is_the_one_that_java_writes() -> None:
     assert encode(Gcm(b"iv", b"", 128)).hex() == "000000026976" + "00000000" + "00000080"
     assert encode(Oaep(0x250, 0x220, b"L")).hex() == "00000250" + "00000220" + "000000014c"

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import random
 import re
-import subprocess
 from contextlib import suppress
 from pathlib import Path
 
@@ -14,10 +13,10 @@ from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.asymmetric import ec, mldsa, rsa
 from cryptography.hazmat.primitives.keywrap import aes_key_wrap_with_padding
 
-from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode, Session
+from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode, Session
 from bridge.engine.key_import import import_private
 from bridge.engine.private_key_parsing import UnusableKey, load_key_file, load_private_key
-from engine.keys import public_info, refused, software_rsa
+from engine.keys import ZERO_PAD, openssl, public_info, refused, software_rsa
 from engine.odd_encodings import (
     EC,
     NO_PRIMES,
@@ -40,18 +39,14 @@ ROOT = Path(__file__).parents[2]
 CURVE = PARAMS["secp256r1"]
 
 
-def openssl(line: str, given: bytes = b"") -> bytes:
-    return subprocess.run(["openssl", *line.split()], input=given, capture_output=True, check=True).stdout
-
-
-def test_odd_keys_are_the_keys_that_they_mean(session: Session) -> None:
+def test_unusual_encodings_give_the_intended_key(session: Session) -> None:
     for name, encoded, key in odd_keys():
         handle = session.import_key({Attribute.PRIVATE_KEY_INFO: encoded})
         assert session.attributes(handle)[Attribute.PUBLIC_KEY_INFO] == public_info(key.public_key()), name
 
 
-def test_openssl_takes_them_for_the_same_keys() -> None:
-    # It keeps the form of a point and of an algorithm. The JDK alone reads the others.
+def test_openssl_reads_the_same_keys() -> None:
+    # OpenSSL keeps the form of a point and of an algorithm; only the JDK reads the rest.
     others = re.compile("compressed|hybrid|PSS|version 2|no public exponent|Ed25519 with NULL")
     for name, encoded, key in odd_keys():
         if not others.search(name):
@@ -60,18 +55,17 @@ def test_openssl_takes_them_for_the_same_keys() -> None:
 
 
 @pytest.mark.parametrize("name", ["secp224r1", "prime256v1", "secp256k1", "secp384r1", "secp521r1"])
-def test_curves_may_be_spelled_out(name: str) -> None:
+def test_curves_may_have_explicit_parameters(name: str) -> None:
     named = openssl(f"ecparam -genkey -noout -name {name}")
     public = openssl("pkey -pubout -outform DER", named)
     for form in ("uncompressed", "compressed", "hybrid"):
         explicit = openssl(f"ec -param_enc explicit -conv_form {form}", named)
         assert public_info(load_key_file(explicit).public_key()) == public
-        assert (
-            public_info(import_private(openssl("pkcs8 -topk8 -nocrypt -outform DER", explicit)).public_key()) == public
-        )
+        key = import_private(openssl("pkcs8 -topk8 -nocrypt -outform DER", explicit))
+        assert public_info(key.public_key()) == public
 
 
-def test_a_curve_with_another_base_point_is_not_the_named_one() -> None:
+def test_curve_with_another_base_point_is_refused() -> None:
     explicit = openssl("ecparam -name prime256v1 -param_enc explicit -outform DER")
     changed = explicit.replace(point(ec.derive_private_key(1, ec.SECP256R1())), point(P256))
     assert changed != explicit
@@ -80,22 +74,22 @@ def test_a_curve_with_another_base_point_is_not_the_named_one() -> None:
 
 
 @pytest.mark.parametrize("curve", ["1.3.36.3.3.2.8.1.1.7", "1.2.250.1.223.101.256.1"])
-def test_a_short_key_on_another_curve_is_not_called_damaged(curve: str) -> None:
+def test_short_key_on_an_unknown_curve_reports_the_curve(curve: str) -> None:
     with refused(ReturnCode.CURVE_NOT_SUPPORTED):
         import_private(pkcs8(EC + DerObjectId(curve).encode(), sec1(P256, 31)))
 
 
-def test_old_forms_are_read_too() -> None:
+def test_sec1_and_pkcs1_are_parsed() -> None:
     assert load_private_key(sec1(P256, 31, der(0xA0, CURVE))).public_key() == P256.public_key()
     assert load_private_key(pkcs1(software_rsa(), **NO_PRIMES)).public_key() == software_rsa().public_key()
 
 
-def test_other_usual_exponents_are_found() -> None:
+def test_missing_exponent_3_is_recovered() -> None:
     key = rsa.generate_private_key(3, 2048)
     assert load_private_key(pkcs1(key, **NO_PRIMES, e=0)).public_key() == key.public_key()
 
 
-def test_the_seed_of_ml_dsa_in_each_form() -> None:
+def test_ml_dsa_seed_is_read_in_every_form() -> None:
     seed, name = bytes(range(32)), DerObjectId("2.16.840.1.101.3.4.3.17").encode()
     public = mldsa.MLDSA44PrivateKey.from_seed_bytes(seed).public_key()
     for value in (seed, der(4, seed), der(0x80, seed)):
@@ -105,7 +99,7 @@ def test_the_seed_of_ml_dsa_in_each_form() -> None:
             import_private(pkcs8(name, expanded))
 
 
-def test_parts_that_disagree_or_are_missing() -> None:
+def test_inconsistent_or_incomplete_keys_are_refused() -> None:
     key, other = software_rsa(), point(ec.derive_private_key(5, ec.SECP256R1()))
     has = key.private_numbers()
     beyond = der(0x30, b"\2\1\1", der(4, (ec.SECP256R1().group_order + 5).to_bytes(33)))
@@ -129,7 +123,7 @@ def test_parts_that_disagree_or_are_missing() -> None:
             import_private(encoded)
 
 
-def test_damaged_and_hostile_keys_are_refused_or_the_same() -> None:
+def test_damaged_and_hostile_keys_do_not_crash_the_parser() -> None:
     chance = random.Random(9)
     for name, encoded, _ in odd_keys():
         for _ in range(60):
@@ -144,17 +138,15 @@ def test_damaged_and_hostile_keys_are_refused_or_the_same() -> None:
             import_private(pkcs8(RSA + NULL, pkcs1(software_rsa(), **given)))
 
 
-def test_a_wrapped_key_is_read_in_the_same_way(session: Session) -> None:
+def test_unwrapping_accepts_unusual_encodings(session: Session) -> None:
     secret = bytes(range(32))
     by = session.import_key({Attribute.VALUE: secret, Attribute.UNWRAP: True})
     template = {Attribute.CLASS: ObjectClass.PRIVATE_KEY, Attribute.KEY_TYPE: KeyType.EC}
-    handle = session.unwrap(
-        by, MechanismType.CLOUDHSM_AES_KEY_WRAP_ZERO_PAD, aes_key_wrap_with_padding(secret, SHORT_EC), template
-    )
+    handle = session.unwrap(by, ZERO_PAD, aes_key_wrap_with_padding(secret, SHORT_EC), template)
     assert session.attributes(handle)[Attribute.PUBLIC_KEY_INFO] == public_info(P256.public_key())
 
 
-def test_a_file_has_one_key() -> None:
+def test_key_file_must_have_exactly_one_key() -> None:
     one = in_pem("PRIVATE KEY", SHORT_EC)
     for saved in (SHORT_EC, one, one + one, (in_pem("EC PARAMETERS", CURVE) + one).decode().encode("utf-16")):
         assert load_key_file(saved).public_key() == P256.public_key()
@@ -162,7 +154,7 @@ def test_a_file_has_one_key() -> None:
         load_key_file(one + in_pem("RSA PRIVATE KEY", pkcs1(software_rsa())))
 
 
-def test_no_other_module_reads_private_keys_of_others() -> None:
+def test_only_one_module_parses_foreign_private_keys() -> None:
     readers = {
         source.relative_to(ROOT / "bridge").as_posix()
         for source in (ROOT / "bridge").rglob("*.py")

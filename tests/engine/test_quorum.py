@@ -1,20 +1,34 @@
-"""Quorum authentication of admins: values, tokens, approvals, and what is refused."""
+"""Quorum authentication of admins: values, tokens and approvals."""
 
 from __future__ import annotations
 
 import hashlib
 import struct
 from collections.abc import Callable
+from contextlib import closing
+from functools import partial
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS, log_in
+from conftest import PASSWORDS
 
 from bridge.engine import Hsm, ReturnCode, Role, Session
 from bridge.engine.limits import MAX_TOKENS
 from bridge.engine.quorum import Approval, Service, Signature, Timeouts, approval_of
 from bridge.store import open_home
-from engine.approvers import PASSWORD, approval, approvers, key_of, pem, register, signed, signed_by_openssl
+from engine.approvers import (
+    PASSWORD,
+    approval,
+    approved,
+    approvers,
+    key_of,
+    log_in_as,
+    pem,
+    register,
+    set_mfa,
+    signed,
+    signed_by_openssl,
+)
 from engine.keys import refused
 
 ADMIN, CRYPTO_USER = Role.ADMIN, Role.CRYPTO_USER
@@ -32,9 +46,12 @@ def two(officers: dict[str, Session]) -> Session:
     """The first of three admins; two approvals are needed for quorum values and for users."""
     session = officers["admin"]
     session.set_quorum_value(Service.QUORUM, 2)
-    data = session.generate_token(Service.QUORUM)
-    session.set_quorum_value(Service.USER, 2, approval(data, "officer1", "officer2"))
+    session.set_quorum_value(Service.USER, 2, officers_approve(session, Service.QUORUM))
     return session
+
+
+def officers_approve(session: Session, service: Service = Service.USER) -> Approval:
+    return approved(session, service, "officer1", "officer2")
 
 
 def create(session: Session, name: str, given: Approval | None) -> None:
@@ -45,12 +62,7 @@ def names(session: Session) -> set[str]:
     return {user.name for user in session.users()}
 
 
-def test_nothing_needs_approval_at_first(hsm: Hsm, admin: Session) -> None:
-    assert hsm.open_session().quorum_values() == {Service.USER: 1, Service.QUORUM: 1, Service.CLUSTER: 1}
-    create(admin, "carol", None)
-
-
-def test_the_values_have_an_order(officers: dict[str, Session]) -> None:
+def test_invalid_quorum_values_are_refused(officers: dict[str, Session]) -> None:
     session = officers["admin"]
     for value in (-1, 0, 9):
         with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "Invalid quorum value provided."):
@@ -61,44 +73,29 @@ def test_the_values_have_an_order(officers: dict[str, Session]) -> None:
         session.set_quorum_value(Service.QUORUM, 4)
     session.set_quorum_value(Service.QUORUM, 2)
     with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "Invalid quorum value provided."):
-        session.set_quorum_value(Service.USER, 3, approval(session.generate_token(Service.QUORUM), *NAMES))
+        session.set_quorum_value(Service.USER, 3, approved(session, Service.QUORUM, *NAMES))
     for service in (Service.REGISTRATION, Service.KEY_USAGE, Service.KEY_MANAGEMENT):
         with refused(ReturnCode.ARGUMENTS_BAD, service.value):
             session.set_quorum_value(service, 2)
     assert session.quorum_values() == {Service.USER: 1, Service.QUORUM: 2, Service.CLUSTER: 1}
 
 
-def test_the_value_of_quorum_stays_the_largest(two: Session) -> None:
-    raise_to_three = approval(two.generate_token(Service.QUORUM), "officer1", "officer2")
-    two.set_quorum_value(Service.QUORUM, 3, raise_to_three)
-    two.set_quorum_value(Service.USER, 3, approval(two.generate_token(Service.QUORUM), *NAMES))
+def test_value_of_the_quorum_service_stays_the_largest(two: Session) -> None:
+    two.set_quorum_value(Service.QUORUM, 3, officers_approve(two, Service.QUORUM))
+    two.set_quorum_value(Service.USER, 3, approved(two, Service.QUORUM, *NAMES))
     with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "Invalid quorum value provided."):
-        two.set_quorum_value(Service.QUORUM, 2, approval(two.generate_token(Service.QUORUM), *NAMES))
+        two.set_quorum_value(Service.QUORUM, 2, approved(two, Service.QUORUM, *NAMES))
 
 
 def test_a_quorum_is_switched_off_with_approval(two: Session) -> None:
-    two.set_quorum_value(Service.USER, 2, approval(two.generate_token(Service.QUORUM), "officer1", "officer2"))
     with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "no other may be larger"):
-        two.set_quorum_value(Service.QUORUM, 1, approval(two.generate_token(Service.QUORUM), "officer1", "officer2"))
+        two.set_quorum_value(Service.QUORUM, 1, officers_approve(two, Service.QUORUM))
     with refused(ReturnCode.QUORUM_REQUIRED):
         two.set_quorum_value(Service.USER, 1)
     for service in (Service.USER, Service.QUORUM):
-        two.set_quorum_value(service, 1, approval(two.generate_token(Service.QUORUM), "officer1", "officer2"))
+        two.set_quorum_value(service, 1, officers_approve(two, Service.QUORUM))
     assert set(two.quorum_values().values()) == {1}
     create(two, "carol", None)
-
-
-def test_another_users_second_factor_needs_approval(two: Session) -> None:
-    two.set_quorum_value(Service.USER, 2, approval(two.generate_token(Service.QUORUM), "officer1", "officer2"))
-    key = key_of("bob")
-
-    def change(given: Approval | None) -> None:
-        two.change_mfa(Role.CRYPTO_USER, "bob", PASSWORD, pem(key), signed(key, two.mfa_token()), given)
-
-    with refused(ReturnCode.QUORUM_REQUIRED):
-        change(None)
-    change(approval(two.generate_token(Service.USER), "officer1", "officer2"))
-    assert next(user for user in two.users() if user.name == "bob").mfa
 
 
 def test_tokens_end_with_their_login(two: Session) -> None:
@@ -112,33 +109,30 @@ def test_tokens_end_with_their_login(two: Session) -> None:
         two.token(Service.USER)
 
 
-def test_what_the_values_cover(two: Session, hsm: Hsm) -> None:
-    for covered in (
-        lambda: create(two, "carol", None),
-        lambda: two.delete_user(CRYPTO_USER, "bob"),
-        lambda: two.change_password(CRYPTO_USER, "bob", PASSWORD),
-        lambda: two.change_password(ADMIN, "officer1", PASSWORD),
+def test_nothing_needs_approval_at_first(hsm: Hsm) -> None:
+    assert hsm.open_session().quorum_values() == {Service.USER: 1, Service.QUORUM: 1, Service.CLUSTER: 1}
+
+
+def test_changes_of_other_users_need_approval(two: Session, officers: dict[str, Session]) -> None:
+    officers["officer2"].logout()
+    for change in (
+        partial(create, two, "carol"),
+        partial(two.change_password, CRYPTO_USER, "carol", b"another-password"),
+        partial(two.change_password, ADMIN, "officer2", PASSWORD),
+        partial(set_mfa, two, "bob", PASSWORD),
+        partial(two.delete_user, CRYPTO_USER, "carol"),
     ):
         with refused(ReturnCode.QUORUM_REQUIRED):
-            covered()
-    two.change_password(ADMIN, "admin", PASSWORD)  # the own one is not covered
-    log_in(hsm, "bob")
+            change(None)
+        change(officers_approve(two))
+    assert [(user.name, user.mfa) for user in two.users() if user.name in ("bob", "carol")] == [("bob", True)]
+    two.change_password(ADMIN, "admin", PASSWORD)  # the own password needs no approval
 
 
-def test_approved_operations_of_each_kind(two: Session) -> None:
-    def approved() -> Approval:
-        return approval(two.generate_token(Service.USER), "officer1", "officer2")
-
-    create(two, "carol", approved())
-    two.change_password(CRYPTO_USER, "carol", b"another-password", approved())
-    two.delete_user(CRYPTO_USER, "carol", approved())
-    assert "carol" not in names(two)
-
-
-def test_as_many_admins_stay_as_must_approve(two: Session, officers: dict[str, Session]) -> None:
+def test_admin_needed_for_the_quorum_cannot_be_deleted(two: Session, officers: dict[str, Session]) -> None:
     for name in ("officer1", "officer2"):
         officers[name].logout()
-    two.delete_user(ADMIN, "officer1", approval(two.generate_token(Service.USER), "officer1", "officer2"))
+    two.delete_user(ADMIN, "officer1", officers_approve(two))
     with refused(ReturnCode.ACTION_PROHIBITED, "Without the admin 'officer2'"):
         two.delete_user(ADMIN, "officer2", approval(two.generate_token(Service.USER), "admin", "officer2"))
 
@@ -154,7 +148,7 @@ def test_the_requester_may_sign_and_openssl_signs_as_in_the_user_guide(two: Sess
     assert "carol" in names(two)
 
 
-def test_the_approval_data_is_the_originals(hsm: Hsm, officers: dict[str, Session]) -> None:
+def test_approval_data_has_the_layout_of_aws(hsm: Hsm, officers: dict[str, Session]) -> None:
     version, service, number, key, nonce, name, created, zero = struct.unpack(
         ">HHIQ16s32sQQ", officers["officer1"].generate_token(Service.USER)
     )
@@ -164,22 +158,17 @@ def test_the_approval_data_is_the_originals(hsm: Hsm, officers: dict[str, Sessio
     assert nonce != bytes(16)
 
 
-def test_a_token_is_used_once(two: Session) -> None:
-    given = approval(two.generate_token(Service.USER), "officer1", "officer2")
+def test_token_is_consumed_only_by_a_successful_operation(two: Session) -> None:
+    given = officers_approve(two)
+    with refused(ReturnCode.ARGUMENTS_BAD):
+        create(two, "alice", given)
     create(two, "carol", given)
     with refused(ReturnCode.QUORUM_FAILED, "Invalid username-signature pair for quorum authorization"):
         create(two, "dave", given)
     assert "dave" not in names(two)
 
 
-def test_an_operation_that_fails_leaves_the_token(two: Session) -> None:
-    given = approval(two.generate_token(Service.USER), "officer1", "officer2")
-    with refused(ReturnCode.ARGUMENTS_BAD):
-        create(two, "alice", given)
-    create(two, "carol", given)
-
-
-def test_too_few_approvals(two: Session) -> None:
+def test_too_few_approvals_are_refused(two: Session) -> None:
     data = two.generate_token(Service.USER)
     with refused(ReturnCode.QUORUM_FAILED, "No token signatures provided"):
         create(two, "carol", Approval(data))
@@ -190,7 +179,7 @@ def test_too_few_approvals(two: Session) -> None:
     create(two, "carol", approval(data, "officer1", "officer2"))
 
 
-def test_signatures_of_others(two: Session, hsm: Hsm, session: Session) -> None:
+def test_invalid_signatures_are_refused(two: Session, hsm: Hsm, session: Session) -> None:
     register(session, "alice")
     data = two.generate_token(Service.USER)
     digest = hashlib.sha256(data).digest()
@@ -199,24 +188,24 @@ def test_signatures_of_others(two: Session, hsm: Hsm, session: Session) -> None:
         Signature("alice", None, signed(key_of("alice"), digest)),
         Signature("alice", CRYPTO_USER, signed(key_of("alice"), digest)),
         Signature("officer2", CRYPTO_USER, signed(key_of("officer2"), digest)),
-        Signature("officer2", None, signed(key_of("nobody"), digest)),
+        Signature("officer2", None, signed(key_of("bob"), digest)),
         Signature("officer2", None, signed(key_of("officer2"), bytes(32))),
         Signature("officer2", None, b""),
-        Signature("nobody", None, signed(key_of("nobody"), digest)),
+        Signature("nobody", None, signed(key_of("bob"), digest)),
     ):
         with refused(ReturnCode.QUORUM_FAILED, "Invalid username-signature pair for quorum authorization"):
             create(two, "carol", Approval(data, (good, bad)))
     assert "carol" not in names(two)
 
 
-def test_an_admin_without_a_key_approves_nothing(two: Session) -> None:
-    given = approval(two.generate_token(Service.USER), "officer1", "officer2")
-    two.create_user(ADMIN, "officer3", PASSWORD, given)
+def test_admin_without_a_key_cannot_approve(two: Session) -> None:
+    given = officers_approve(two)
+    two.create_user(ADMIN, "bob", PASSWORD, given)
     with refused(ReturnCode.QUORUM_FAILED, "Invalid username-signature pair"):
-        create(two, "carol", approval(two.generate_token(Service.USER), "officer1", "officer3"))
+        create(two, "carol", approval(two.generate_token(Service.USER), "officer1", "bob"))
 
 
-def test_a_token_of_another_login(two: Session, officers: dict[str, Session], hsm: Hsm) -> None:
+def test_token_of_another_login_is_refused(two: Session, officers: dict[str, Session], hsm: Hsm) -> None:
     given = approval(officers["officer1"].generate_token(Service.USER), "officer1", "officer2")
     with refused(ReturnCode.QUORUM_FAILED, "Quorum Failed", "another login session"):
         create(two, "carol", given)
@@ -226,17 +215,17 @@ def test_a_token_of_another_login(two: Session, officers: dict[str, Session], hs
         create(officers["officer1"], "carol", given)
 
 
-def test_a_token_for_something_else(two: Session) -> None:
+def test_token_for_another_service_is_refused(two: Session) -> None:
     for service in (Service.QUORUM, Service.CLUSTER, Service.REGISTRATION):
-        given = approval(two.generate_token(service), "officer1", "officer2")
+        given = officers_approve(two, service)
         with refused(ReturnCode.QUORUM_FAILED, "Quorum Failed", f"for the service {service}"):
             create(two, "carol", given)
 
 
 def test_a_new_token_replaces_the_old_one(two: Session, officers: dict[str, Session]) -> None:
-    old = approval(two.generate_token(Service.USER), "officer1", "officer2")
+    old = officers_approve(two)
     others = approval(officers["officer1"].generate_token(Service.USER), "admin", "officer2")
-    new = approval(two.generate_token(Service.USER), "officer1", "officer2")
+    new = officers_approve(two)
     with refused(ReturnCode.QUORUM_FAILED, "Invalid username-signature pair"):
         create(two, "carol", old)
     create(two, "carol", new)
@@ -247,13 +236,7 @@ def test_tokens_are_listed_and_deleted(two: Session, officers: dict[str, Session
     mine = two.generate_token(Service.USER)
     officers["officer1"].generate_token(Service.USER)
     (first, second) = two.tokens()
-    assert (first.name, first.service, first.key, first.required, first.approvals) == (
-        "admin",
-        Service.USER,
-        None,
-        2,
-        0,
-    )
+    assert first[:-1] == (ADMIN, "admin", Service.USER, None, 2, 0)
     assert 590 < first.expires_in <= 600
     assert second.name == "officer1"
     assert two.delete_tokens() == 1
@@ -263,7 +246,7 @@ def test_tokens_are_listed_and_deleted(two: Session, officers: dict[str, Session
     assert two.tokens() == []
 
 
-def test_a_crypto_user_sees_and_deletes_the_own_tokens_only(two: Session, session: Session) -> None:
+def test_crypto_user_sees_and_deletes_only_own_tokens(two: Session, session: Session) -> None:
     two.generate_token(Service.USER)
     session.generate_token(Service.REGISTRATION)
     assert [token.name for token in session.tokens()] == ["alice"]
@@ -276,13 +259,12 @@ def test_a_crypto_user_sees_and_deletes_the_own_tokens_only(two: Session, sessio
 
 def test_a_token_expires(home: Path) -> None:
     now = [1_700_000_000.0]
-    hsm = open_home(home, clock=lambda: now[0])
-    try:
+    with closing(open_home(home, clock=lambda: now[0])) as hsm:
         session = approvers(hsm, ADMIN, *NAMES)["admin"]
         session.set_quorum_value(Service.QUORUM, 2)
         assert session.set_timeouts(60) == hsm.open_session().timeouts() == Timeouts(60, 600)
         for seconds, works in ((60, True), (61, False), (-1, False)):
-            given = approval(session.generate_token(Service.QUORUM), "officer1", "officer2")
+            given = officers_approve(session, Service.QUORUM)
             now[0] += seconds
             if works:
                 session.set_quorum_value(Service.CLUSTER, 2, given)
@@ -290,19 +272,17 @@ def test_a_token_expires(home: Path) -> None:
             else:
                 with refused(ReturnCode.QUORUM_FAILED, "Quorum Failed", "expired"):
                     session.set_quorum_value(Service.CLUSTER, 2, given)
-    finally:
-        hsm.close()
 
 
 @pytest.mark.parametrize("seconds", [-1, 0, 86_401, 10**9])
-def test_a_timeout_that_is_none(admin: Session, seconds: int) -> None:
+def test_timeout_out_of_range_is_refused(admin: Session, seconds: int) -> None:
     for given in ({"generated": seconds}, {"approved": seconds}):
         with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "1 to 86400 seconds"):
             admin.set_timeouts(**given)
     assert admin.timeouts() == Timeouts(600, 600)
 
 
-def test_there_are_no_more_tokens_than_the_hsm_keeps(
+def test_tokens_beyond_the_limit_are_refused(
     admin: Session, session: Session, bob: Session, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     assert MAX_TOKENS == 1024
@@ -326,20 +306,16 @@ def test_a_key_is_registered_with_proof_of_possession(session: Session, hsm: Hsm
 
 
 def test_the_second_factor_is_not_replaced_by_a_registration(session: Session) -> None:
-    key = key_of("alice")
-    session.change_mfa(CRYPTO_USER, "alice", PASSWORD, pem(key), signed(key, session.mfa_token()))
+    set_mfa(session, "alice", PASSWORD)
     register(session, "alice")  # the same key
     data = session.generate_token(Service.REGISTRATION)
-    proof = signed(key_of("other"), hashlib.sha256(data).digest())
+    proof = signed(key_of("bob"), hashlib.sha256(data).digest())
     with refused(ReturnCode.ACTION_PROHIBITED, "second factor"):
-        session.register_approver_key(pem(key_of("other")), data, proof)
+        session.register_approver_key(pem(key_of("bob")), data, proof)
 
 
-def test_another_process_knows_values_and_tokens_but_takes_no_foreign_ones(
-    two: Session, open_hsm: Callable[[], Hsm]
-) -> None:
-    other = open_hsm().open_session()
-    other.login(ADMIN, "officer1", PASSWORD)
+def test_another_process_sees_values_and_tokens_but_cannot_use_them(two: Session, open_hsm: Callable[[], Hsm]) -> None:
+    other = log_in_as(open_hsm(), "officer1", PASSWORD, ADMIN)
     data = two.generate_token(Service.USER)
     assert other.quorum_values()[Service.USER] == 2
     assert [token.name for token in other.tokens()] == ["admin"]
@@ -351,7 +327,7 @@ def test_another_process_knows_values_and_tokens_but_takes_no_foreign_ones(
     assert "carol" in names(two)
 
 
-def test_a_user_asks_for_its_own_token(two: Session, officers: dict[str, Session]) -> None:
+def test_token_returns_only_the_callers_token(two: Session, officers: dict[str, Session]) -> None:
     two.generate_token(Service.USER)
     other = officers["officer1"]
     with refused(ReturnCode.ARGUMENTS_BAD, "officer1", "no token for user"):
@@ -359,10 +335,9 @@ def test_a_user_asks_for_its_own_token(two: Session, officers: dict[str, Session
     other.generate_token(Service.USER)
     token = other.token(Service.USER)
     assert (token.name, token.service, token.key, token.required) == ("officer1", Service.USER, None, 2)
-    assert 595 <= token.expires_in <= 600
 
 
-def test_approvals_as_doors_are_given_them() -> None:
+def test_approvals_from_doors_are_parsed_or_refused() -> None:
     given = [("bob", None, b"one"), ("carol", "crypto-user", b"two"), ("admin", "admin", b"three")]
     roles = (None, CRYPTO_USER, ADMIN)
     signatures = tuple(Signature(name, role, data) for (name, _, data), role in zip(given, roles, strict=True))

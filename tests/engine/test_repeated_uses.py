@@ -1,12 +1,11 @@
-"""A use that was allowed before is not checked again, and yet no change goes unnoticed.
+"""The checks of a repeated use are cached, and every change invalidates the cache.
 
-tests/contract/test_ended_permissions.py has the changes that each door meets.
+tests/contract/test_ended_permissions.py has the changes that each door sees.
 """
 
 from __future__ import annotations
 
 import gc
-import threading
 from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
@@ -15,11 +14,11 @@ from weakref import ref
 import pytest
 from conftest import log_in
 
-from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Session, crypto
+from bridge.engine import Attribute, Hsm, MechanismType, ReturnCode, Session, crypto
 from bridge.engine.limits import MAX_DATA_BYTES
 from bridge.engine.parameters import Iv, Pss
 from bridge.store import read_audit
-from engine.keys import Template, new_aes, new_pair, refused
+from engine.keys import in_threads, new_aes, new_pair, refused
 
 M = MechanismType
 DIGEST = bytes(range(32))
@@ -27,26 +26,19 @@ IV = Iv(bytes(16))
 
 
 class Use(NamedTuple):
-    """A use that bob makes of a key that alice shares with him."""
+    """Bob's use of a key that alice shares with him."""
 
     bob: Session
     key: int
 
-    def again(self) -> None:
-        """Encrypt."""
+    def encrypt(self) -> None:
         self.bob.encrypt(self.key, M.AES_CBC_PAD, DIGEST, IV)
 
-    def refused(self, code: ReturnCode) -> None:
+    def expect_refusal(self, code: ReturnCode) -> None:
         """Expect that each further use is refused."""
         for _ in range(2):
             with refused(code):
-                self.again()
-
-
-@pytest.fixture
-def elsewhere(open_hsm: Callable[[], Hsm]) -> Hsm:
-    """The same HSM, opened as another process would."""
-    return open_hsm()
+                self.encrypt()
 
 
 @pytest.fixture
@@ -55,30 +47,26 @@ def use(session: Session, bob: Session) -> Use:
     key = new_aes(session, TOKEN=True)
     session.share(key, "bob")
     use = Use(bob, key)
-    use.again()
-    use.again()
+    use.encrypt()
+    use.encrypt()
     return use
 
 
-def owner(hsm: Hsm) -> Session:
-    return log_in(hsm, "alice")
-
-
-def test_the_end_of_a_session_ends_it(use: Use) -> None:
+def test_closed_session_refuses_a_cached_use(use: Use) -> None:
     use.bob.close()
-    use.refused(ReturnCode.SESSION_CLOSED)
+    use.expect_refusal(ReturnCode.SESSION_CLOSED)
 
 
-def test_a_refusal_of_what_was_allowed_is_audited(use: Use, elsewhere: Hsm, home: Path) -> None:
-    owner(elsewhere).destroy(use.key)
+def test_refusal_of_a_cached_use_is_audited(use: Use, open_hsm: Callable[[], Hsm], home: Path) -> None:
+    log_in(open_hsm(), "alice").destroy(use.key)
     before = len(list(read_audit(home)))
-    use.refused(ReturnCode.OBJECT_HANDLE_INVALID)
+    use.expect_refusal(ReturnCode.OBJECT_HANDLE_INVALID)
     assert len(list(read_audit(home))) == before + 2
 
 
-def test_a_key_that_is_gone_stays_in_no_session_s_memory(hsm: Hsm, session: Session, use: Use) -> None:
+def test_cache_does_not_keep_destroyed_keys_in_memory(hsm: Hsm, session: Session, use: Use) -> None:
     own = new_aes(session)
-    Use(session, own).again()
+    Use(session, own).encrypt()
     token_key, session_key = ref(hsm.get(use.key)), ref(session._context.session.get(own))
     session.destroy(use.key)
     session.logout()
@@ -86,17 +74,17 @@ def test_a_key_that_is_gone_stays_in_no_session_s_memory(hsm: Hsm, session: Sess
     assert (token_key(), session_key()) == (None, None)
 
 
-def test_session_keys_too(session: Session) -> None:
+def test_change_of_a_session_key_invalidates_the_cache(session: Session) -> None:
     key = new_aes(session)
     use = Use(session, key)
-    use.again()
-    use.again()
+    use.encrypt()
+    use.encrypt()
     session.set_attributes(key, {Attribute.ENCRYPT: False})
-    use.refused(ReturnCode.KEY_FUNCTION_NOT_PERMITTED)
+    use.expect_refusal(ReturnCode.KEY_FUNCTION_NOT_PERMITTED)
     session.set_attributes(key, {Attribute.ENCRYPT: True})
-    use.again()
+    use.encrypt()
     session.destroy(key)
-    use.refused(ReturnCode.OBJECT_HANDLE_INVALID)
+    use.expect_refusal(ReturnCode.OBJECT_HANDLE_INVALID)
 
 
 def test_parameters_and_data_are_checked_each_time(use: Use) -> None:
@@ -106,12 +94,11 @@ def test_parameters_and_data_are_checked_each_time(use: Use) -> None:
                 use.bob.encrypt(use.key, M.AES_CBC_PAD, DIGEST, wrong)
         with refused(ReturnCode.DATA_LEN_RANGE):
             use.bob.encrypt(use.key, M.AES_CBC_PAD, bytes(MAX_DATA_BYTES + 1), IV)
-        use.again()
+        use.encrypt()
 
 
-def test_one_use_says_nothing_of_another(session: Session) -> None:
-    given: Template = {Attribute.VALUE_LEN: 32, Attribute.DECRYPT: False}
-    key = session.generate_key(M.AES_KEY_GEN, given)
+def test_cached_use_does_not_allow_another_operation(session: Session) -> None:
+    key = new_aes(session, DECRYPT=False)
     for _ in range(2):
         data = session.encrypt(key, M.AES_CBC_PAD, DIGEST, IV)
         with refused(ReturnCode.KEY_FUNCTION_NOT_PERMITTED):
@@ -120,7 +107,7 @@ def test_one_use_says_nothing_of_another(session: Session) -> None:
             session.sign(key, M.ECDSA, DIGEST)
 
 
-def test_more_keys_than_are_remembered(session: Session, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_more_keys_than_the_cache_holds_still_work(session: Session, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(crypto, "_MOST_ALLOWED", 4)
     pairs = [new_pair(session) for _ in range(6)]
     for _ in range(2):
@@ -128,27 +115,17 @@ def test_more_keys_than_are_remembered(session: Session, monkeypatch: pytest.Mon
             session.verify(public, M.ECDSA, DIGEST, session.sign(private, M.ECDSA, DIGEST))
 
 
-def test_threads_see_a_destroyed_key_no_more(session: Session) -> None:
-    """Each thread that begins after the destruction is refused, whatever others did just before it."""
-    for _ in range(8):
-        key = new_aes(session)
-        use = Use(session, key)
-        stop = threading.Event()
-        refusals: list[ReturnCode] = []
+@pytest.mark.parametrize("attempt", range(4))
+def test_destroyed_key_is_refused_while_other_threads_use_it(session: Session, attempt: int) -> None:
+    use = Use(session, new_aes(session))
 
-        def work(use: Use = use, stop: threading.Event = stop, refusals: list[ReturnCode] = refusals) -> None:
-            while not stop.is_set():
-                try:
-                    use.again()
-                except HsmError as error:
-                    refusals.append(error.code)
+    def work() -> None:
+        while True:
+            use.encrypt()
 
-        threads = [threading.Thread(target=work) for _ in range(3)]
-        for thread in threads:
-            thread.start()
-        session.destroy(key)
-        use.refused(ReturnCode.OBJECT_HANDLE_INVALID)
-        stop.set()
-        for thread in threads:
-            thread.join()
-        assert set(refusals) <= {ReturnCode.OBJECT_HANDLE_INVALID}
+    def destroy() -> None:
+        use.encrypt()
+        session.destroy(use.key)
+        use.expect_refusal(ReturnCode.OBJECT_HANDLE_INVALID)
+
+    assert in_threads(destroy, work, work, work) == [None] + [ReturnCode.OBJECT_HANDLE_INVALID] * 3

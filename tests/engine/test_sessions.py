@@ -1,9 +1,9 @@
-"""Session keys, and the ends of sessions."""
+"""Session keys, searching, and the end of a session."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any
+from functools import partial
 
 import pytest
 from conftest import PASSWORDS, log_in
@@ -17,32 +17,33 @@ from bridge.engine import (
     Role,
     Session,
     SessionRules,
+    key_management,
     key_search,
     login,
 )
-from bridge.engine.key_material import describe
-from bridge.engine.templates import change
-from engine.keys import P256, new_aes, new_pair, refused
+from engine.keys import P256, code_of, new_aes, new_pair, refused, run_after
 
 ECDSA = MechanismType.ECDSA
 
 
-def test_a_session_key_is_seen_in_its_own_session_only(hsm: Hsm, session: Session, bob: Session) -> None:
+def test_session_key_is_visible_only_in_its_session(hsm: Hsm, session: Session) -> None:
     public, private = new_pair(session, LABEL="mine")
     assert session.find({}) == session.find({Attribute.LABEL: "mine"}) == [public, private]
-    for other in (log_in(hsm, "alice"), bob):
+    for other in (log_in(hsm, name) for name in ("alice", "bob", "admin")):
         assert other.find({}) == []
         for handle in (public, private):
             with refused(ReturnCode.OBJECT_HANDLE_INVALID):
                 other.attributes(handle)
-            with refused(ReturnCode.OBJECT_HANDLE_INVALID):
-                other.destroy(handle)
+            expected = ReturnCode.USER_TYPE_INVALID if other.user_name == "admin" else ReturnCode.OBJECT_HANDLE_INVALID
+            assert code_of(partial(other.destroy, handle)) is expected
             with refused(ReturnCode.OBJECT_HANDLE_INVALID):
                 other.set_attributes(handle, {Attribute.TOKEN: True})
     session.verify(public, ECDSA, bytes(32), session.sign(private, ECDSA, bytes(32)))
 
 
-def test_labels_come_in_order_and_in_parts(session: Session, bob: Session, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_labels_are_returned_sorted_and_in_pages(
+    session: Session, bob: Session, monkeypatch: pytest.MonkeyPatch
+) -> None:
     new_pair(session, LABEL="pair")
     session.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, {Attribute.EC_PARAMS: P256, Attribute.LABEL: "public"}, {})
     for label in ("\U0001f511", "twice", "twice", "", "a"):
@@ -97,10 +98,10 @@ def test_session_keys_end_with_the_session(open_hsm: Callable[[], Hsm]) -> None:
 
 
 @pytest.mark.parametrize("logged_in", [False, True])
-def test_a_closed_session_does_nothing(hsm: Hsm, logged_in: bool) -> None:
+def test_closed_session_refuses_every_operation(hsm: Hsm, logged_in: bool) -> None:
     session = log_in(hsm, "alice") if logged_in else hsm.open_session()
     session.close()
-    operations: list[Callable[[], object]] = [
+    for operation in (
         lambda: session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"]),
         session.logout,
         lambda: session.change_password(Role.CRYPTO_USER, "alice", PASSWORDS["alice"]),
@@ -113,63 +114,45 @@ def test_a_closed_session_does_nothing(hsm: Hsm, logged_in: bool) -> None:
         lambda: new_aes(session),
         lambda: new_pair(session),
         lambda: session.import_keys([]),
-    ]
-    for operation in operations:
+    ):
         with refused(ReturnCode.SESSION_CLOSED):
             operation()
 
 
-def test_a_session_closed_during_its_login_stays_closed(hsm: Hsm, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_session_closed_during_its_login_stays_closed(hsm: Hsm, monkeypatch: pytest.MonkeyPatch) -> None:
     session = hsm.open_session()
-    authenticate = login.authenticate
-
-    def slowly(*given: object) -> object:
-        user = authenticate(*given)  # type: ignore[arg-type]
-        session.close()
-        return user
-
-    monkeypatch.setattr(login, "authenticate", slowly)
+    run_after(monkeypatch, login, "authenticate", session.close)
     with refused(ReturnCode.SESSION_CLOSED):
         session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
     with refused(ReturnCode.SESSION_CLOSED):
         session.find({})
 
 
-def test_a_key_is_not_made_for_a_login_that_ended_meanwhile(hsm: Hsm, monkeypatch: pytest.MonkeyPatch) -> None:
-    """An operation that is refused has not happened: no token key stays behind."""
-    session = log_in(hsm, "alice")
-    next_handle = hsm.next_handle
-
-    def slowly() -> int:
-        if session._context.session.user is not None:
-            session.logout()
-        return next_handle()
-
-    monkeypatch.setattr(hsm, "next_handle", slowly)
-    for token in (False, True):
-        with refused(ReturnCode.USER_NOT_LOGGED_IN):
-            new_aes(session, TOKEN=token)
-        session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
-        assert session.find({}) == []
+@pytest.mark.parametrize("token", [False, True])
+@pytest.mark.parametrize("next_login", [False, True])
+def test_key_is_not_added_if_the_login_ends_meanwhile(
+    hsm: Hsm, session: Session, monkeypatch: pytest.MonkeyPatch, token: bool, next_login: bool
+) -> None:
+    log_in_bob = partial(session.login, Role.CRYPTO_USER, "bob", PASSWORDS["bob"])
+    run_after(monkeypatch, hsm, "next_handle", session.logout, *[log_in_bob] * next_login)
+    with refused(ReturnCode.USER_NOT_LOGGED_IN):
+        new_aes(session, TOKEN=token)
+    if not next_login:
+        log_in_bob()
+    assert session.find({}) == hsm.all() == []
 
 
-def test_no_session_key_becomes_a_token_key_of_a_user_who_is_gone(
-    hsm: Hsm, admin: Session, bob: Session, monkeypatch: pytest.MonkeyPatch
+def test_session_key_does_not_become_a_token_key_of_a_deleted_user(
+    admin: Session, bob: Session, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     handle = new_aes(bob)
-
-    def meanwhile(*arguments: Any, **named: Any) -> Any:
-        bob.logout()
-        admin.delete_user(Role.CRYPTO_USER, "bob")
-        return change(*arguments, **named)
-
-    monkeypatch.setattr("bridge.engine.key_management.change", meanwhile)
+    run_after(monkeypatch, key_management, "change", bob.logout, partial(admin.delete_user, Role.CRYPTO_USER, "bob"))
     with refused(ReturnCode.USER_NOT_LOGGED_IN):
         bob.set_attributes(handle, {Attribute.TOKEN: True})
     assert admin.find({}) == []
 
 
-def test_a_session_key_becomes_a_token_key_for_good(open_hsm: Callable[[], Hsm]) -> None:
+def test_session_key_can_become_a_token_key_but_not_back(open_hsm: Callable[[], Hsm]) -> None:
     session = log_in(open_hsm(), "alice")
     public, private = new_pair(session, LABEL="kept")
     signature = session.sign(private, ECDSA, bytes(32))
@@ -186,18 +169,15 @@ def test_a_session_key_becomes_a_token_key_for_good(open_hsm: Callable[[], Hsm])
     assert other.find({}) == [private]
 
 
-def test_halves_of_a_pair_live_as_long_as_each_was_asked_to(open_hsm: Callable[[], Hsm]) -> None:
+def test_each_half_of_a_pair_has_its_own_token_flag(open_hsm: Callable[[], Hsm]) -> None:
     session = log_in(open_hsm(), "alice")
-    pair = new_pair(session)
-    template = {Attribute.EC_PARAMS: session.attributes(pair[0])[Attribute.EC_PARAMS]}
-    public, private = session.generate_key_pair(
-        MechanismType.EC_KEY_PAIR_GEN, {**template, Attribute.TOKEN: False}, {Attribute.TOKEN: True}
-    )
-    assert session.find({}) == [*pair, public, private]
+    templates = {Attribute.EC_PARAMS: P256, Attribute.TOKEN: False}, {Attribute.TOKEN: True}
+    public, private = session.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, *templates)
+    assert session.find({}) == [public, private]
     assert log_in(open_hsm(), "alice").find({}) == [private]
 
 
-def test_find_matches_all_that_is_asked(session: Session) -> None:
+def test_find_matches_every_attribute_of_the_template(session: Session) -> None:
     one = new_aes(session, LABEL="one", ID=b"1")
     two = new_aes(session, 16, LABEL="two", ID=b"1", TOKEN=True)
     assert session.find({Attribute.ID: b"1"}) == [one, two]
@@ -208,10 +188,9 @@ def test_find_matches_all_that_is_asked(session: Session) -> None:
     assert session.find({Attribute.LABEL: ""}) == []
 
 
-def test_a_key_that_must_be_on_two_hsms_is_neither_made_nor_found(hsm: Hsm, session: Session) -> None:
+def test_availability_check_refuses_to_create_or_find_token_keys(hsm: Hsm, session: Session) -> None:
     key = new_aes(session, TOKEN=True)
-    checked = hsm.open_session(SessionRules(min_hsms=2))
-    checked.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
+    checked = log_in(hsm, "alice", SessionRules(min_hsms=2))
     with refused(ReturnCode.FUNCTION_FAILED, "at least 2 HSMs", "--disable-key-availability-check"):
         new_aes(checked, TOKEN=True)
     with refused(ReturnCode.FUNCTION_FAILED, "Key does not meet the availability requirements"):
@@ -220,7 +199,7 @@ def test_a_key_that_must_be_on_two_hsms_is_neither_made_nor_found(hsm: Hsm, sess
         assert checked.sign(known, MechanismType.AES_CMAC, b"data")
 
 
-def test_an_hsm_that_was_closed_refuses(open_hsm: Callable[[], Hsm]) -> None:
+def test_closed_hsm_refuses_operations(open_hsm: Callable[[], Hsm]) -> None:
     hsm = open_hsm()
     session = log_in(hsm, "alice")
     handle = new_aes(session, TOKEN=True)
@@ -233,18 +212,3 @@ def test_an_hsm_that_was_closed_refuses(open_hsm: Callable[[], Hsm]) -> None:
     ):
         with pytest.raises(HsmError):
             operation()
-
-
-def test_a_key_in_the_making_does_not_fall_to_the_next_login(
-    hsm: Hsm, session: Session, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    def meanwhile(*arguments: Any) -> Any:
-        session.logout()
-        session.login(Role.CRYPTO_USER, "bob", PASSWORDS["bob"])
-        return describe(*arguments)
-
-    monkeypatch.setattr("bridge.engine.key_creation.describe", meanwhile)
-    with refused(ReturnCode.USER_NOT_LOGGED_IN):
-        new_aes(session)
-    monkeypatch.undo()
-    assert session.find({}) == []

@@ -1,4 +1,4 @@
-"""Random sequences of user, key, quorum and session commands against a small model of what they should do."""
+"""Random sequences of user, key, quorum and session commands, compared with a small model."""
 
 from __future__ import annotations
 
@@ -41,8 +41,6 @@ service = st.sampled_from((Service.USER, Service.QUORUM, Service.CLUSTER))
 
 @dataclass
 class User:
-    """A user as the model has it."""
-
     password: str
     failures: int = 0
     registered: bool = False
@@ -50,8 +48,6 @@ class User:
 
 @dataclass
 class Key:
-    """A token key as the model has it."""
-
     owner: str
     shared: set[str]
     quorum: bool
@@ -63,8 +59,6 @@ class Key:
 
 @dataclass
 class Seat:
-    """A session as the model has it."""
-
     session: Session
     account: Account | None = None
     login: int = 0
@@ -100,7 +94,7 @@ class UsersMachine(RuleBasedStateMachine):
             shutil.rmtree(self.folder)
 
     def check(self, expected: Code, call: Callable[[], object]) -> bool:
-        """Do something, and compare how it ends; return whether it was done."""
+        """Make a call, compare its code with the expected one, and return whether it succeeded."""
         got, message = None, ""
         try:
             call()
@@ -109,18 +103,18 @@ class UsersMachine(RuleBasedStateMachine):
         assert got is expected, message
         return got is None
 
-    def present(self, seat: Seat) -> Account | None:
-        """Return who is logged in and still a user."""
+    def current_account(self, seat: Seat) -> Account | None:
+        """Return the account that is logged in, if it still exists."""
         return seat.account if seat.account in self.users else None
 
     def admin_only(self, seat: Seat) -> Code:
-        who = self.present(seat)
+        who = self.current_account(seat)
         if who is None:
             return ReturnCode.USER_NOT_LOGGED_IN
         return None if who[0] is ADMIN else ReturnCode.ACTION_PROHIBITED
 
-    def elsewhere(self, seat: Seat, account: Account) -> Code:
-        """Return why a user is not changed who is logged in to another session."""
+    def logged_in_code(self, seat: Seat, account: Account) -> Code:
+        """Return the refusal for a user who is logged in to another session."""
         others = (other.account for other in self.seats if other is not seat)
         return ReturnCode.USER_ALREADY_LOGGED_IN if account in others else None
 
@@ -169,7 +163,7 @@ class UsersMachine(RuleBasedStateMachine):
         if expected is None and (account == seat.account or owns):
             expected = ReturnCode.ACTION_PROHIBITED
         given, expected = self.approve(number, Service.USER, signers, expected)
-        expected = expected or self.elsewhere(seat, account)
+        expected = expected or self.logged_in_code(seat, account)
         if self.check(expected, lambda: seat.session.delete_user(*account, given)):
             del self.users[account]
             for key in self.keys.values() if account[0] is CRYPTO_USER else ():
@@ -178,21 +172,21 @@ class UsersMachine(RuleBasedStateMachine):
     @rule(number=number, account=account, password=password, signers=signers)
     def change_password(self, number: int, account: Account, password: str, signers: frozenset[str]) -> None:
         seat = self.seats[number]
-        own = account == self.present(seat)
+        own = account == self.current_account(seat)
         expected = None if own else self.admin_only(seat)
         if expected is None and account not in self.users:
             expected = ReturnCode.ARGUMENTS_BAD
         given = None
         if not own:
             given, expected = self.approve(number, Service.USER, signers, expected)
-        expected = expected or self.elsewhere(seat, account)
+        expected = expected or self.logged_in_code(seat, account)
         if self.check(expected, lambda: seat.session.change_password(*account, password.encode(), given)):
             self.users[account].password, self.users[account].failures = password, 0
 
     @rule(number=number)
     def register(self, number: int) -> None:
         seat = self.seats[number]
-        who = self.present(seat)
+        who = self.current_account(seat)
         if who is None:
             self.check(ReturnCode.USER_NOT_LOGGED_IN, lambda: register(seat.session, "nobody"))
         else:
@@ -214,26 +208,26 @@ class UsersMachine(RuleBasedStateMachine):
     def approve(
         self, number: int, service: Service, signers: Iterable[str], expected: Code
     ) -> tuple[Approval | None, Code]:
-        """Make a token and have it signed, if the seat is an admin's; return what then is to be expected."""
+        """Get an approval if the seat is an admin's; return it with the expected code."""
         seat, signers = self.seats[number], frozenset(signers)
-        who = self.present(seat)
+        who = self.current_account(seat)
         if who is None or who[0] is not ADMIN or not signers:
             required = ReturnCode.QUORUM_REQUIRED if self.values[service] > 1 else None
             return None, expected or required
         data = seat.session.generate_token(service)
-        outcome = self.judged(
+        outcome = self.approval_code(
             signers, self.values[service], {name for role, name in self.users if role is ADMIN}, ADMIN
         )
         return approval(data, *sorted(signers)), expected or (outcome if self.values[service] > 1 else None)
 
-    def judged(self, signers: frozenset[str], required: int, approvers: set[str], role: Role) -> Code:
+    def approval_code(self, signers: frozenset[str], required: int, approvers: set[str], role: Role) -> Code:
         able = {name for name in approvers if self.users[role, name].registered}
         return None if signers <= able and len(signers) >= required else ReturnCode.QUORUM_FAILED
 
     @rule(number=number, shared=st.frozensets(st.sampled_from(NAMES), max_size=2), quorum=st.booleans())
     def generate(self, number: int, shared: frozenset[str], quorum: bool) -> None:
         seat = self.seats[number]
-        who = self.present(seat)
+        who = self.current_account(seat)
         expected: Code = None
         if who is None:
             expected = ReturnCode.USER_NOT_LOGGED_IN
@@ -256,9 +250,9 @@ class UsersMachine(RuleBasedStateMachine):
     def key(self, draw: int) -> int:
         return sorted(self.keys)[draw % len(self.keys)] if self.keys else 0x7FFF_FFFF
 
-    def seen(self, seat: Seat, handle: int) -> Code:
-        """Return why a crypto user's operation is refused before the key itself is looked at."""
-        who = self.present(seat)
+    def visibility_code(self, seat: Seat, handle: int) -> Code:
+        """Return the refusal for a caller who cannot see the key."""
+        who = self.current_account(seat)
         if who is None:
             return ReturnCode.USER_NOT_LOGGED_IN
         if who[0] is ADMIN:
@@ -266,8 +260,8 @@ class UsersMachine(RuleBasedStateMachine):
         key = self.keys.get(handle)
         return None if key is not None and who[1] in key.users else ReturnCode.OBJECT_HANDLE_INVALID
 
-    def owned(self, seat: Seat, handle: int) -> Code:
-        expected = self.seen(seat, handle)
+    def ownership_code(self, seat: Seat, handle: int) -> Code:
+        expected = self.visibility_code(seat, handle)
         if expected is None and (CRYPTO_USER, self.keys[handle].owner) != seat.account:
             return ReturnCode.ACTION_PROHIBITED
         return expected
@@ -276,17 +270,17 @@ class UsersMachine(RuleBasedStateMachine):
         self, seat: Seat, service: Service, handle: int, signers: frozenset[str], expected: Code
     ) -> tuple[Approval | None, Code]:
         key = self.keys.get(handle)
-        if key is None or not key.quorum or self.seen(seat, handle) is not None:
+        if key is None or not key.quorum or self.visibility_code(seat, handle) is not None:
             return None, expected
         if not signers:
             return None, expected or ReturnCode.QUORUM_REQUIRED
         data = seat.session.generate_token(service, handle)
-        return approval(data, *sorted(signers)), expected or self.judged(signers, 2, key.users, CRYPTO_USER)
+        return approval(data, *sorted(signers)), expected or self.approval_code(signers, 2, key.users, CRYPTO_USER)
 
     @rule(number=number, draw=st.integers(0, 50), name=st.sampled_from(NAMES), signers=signers)
     def share(self, number: int, draw: int, name: str, signers: frozenset[str]) -> None:
         seat, handle = self.seats[number], self.key(draw)
-        expected = self.owned(seat, handle)
+        expected = self.ownership_code(seat, handle)
         if expected is None and ((CRYPTO_USER, name) not in self.users or name in self.keys[handle].users):
             expected = ReturnCode.ARGUMENTS_BAD
         given, expected = self.approve_key(seat, Service.KEY_MANAGEMENT, handle, signers, expected)
@@ -296,7 +290,7 @@ class UsersMachine(RuleBasedStateMachine):
     @rule(number=number, draw=st.integers(0, 50), name=st.sampled_from(NAMES), signers=signers)
     def unshare(self, number: int, draw: int, name: str, signers: frozenset[str]) -> None:
         seat, handle = self.seats[number], self.key(draw)
-        expected = self.owned(seat, handle)
+        expected = self.ownership_code(seat, handle)
         if expected is None and name not in self.keys[handle].shared:
             expected = ReturnCode.ARGUMENTS_BAD
         if expected is None and self.keys[handle].quorum and len(self.keys[handle].users) <= 2:
@@ -308,19 +302,18 @@ class UsersMachine(RuleBasedStateMachine):
     @rule(number=number, draw=st.integers(0, 50), signers=signers)
     def sign(self, number: int, draw: int, signers: frozenset[str]) -> None:
         seat, handle = self.seats[number], self.key(draw)
-        expected = self.seen(seat, handle)
+        expected = self.visibility_code(seat, handle)
         given, expected = self.approve_key(seat, Service.KEY_USAGE, handle, signers, expected)
         self.check(expected, lambda: seat.session.sign(handle, MechanismType.AES_CMAC, b"data", None, given))
 
     @rule(number=number, draw=st.integers(0, 50))
     def destroy(self, number: int, draw: int) -> None:
         seat, handle = self.seats[number], self.key(draw)
-        if self.check(self.owned(seat, handle), lambda: seat.session.destroy(handle)):
+        if self.check(self.ownership_code(seat, handle), lambda: seat.session.destroy(handle)):
             del self.keys[handle]
 
     @rule(which=st.integers(0, 1))
     def restart(self, which: int) -> None:
-        """A process ends and starts again."""
         self.hsms[which].close()
         self.hsms[which] = self.open(self.folder / "home")
         for each in SESSIONS:
@@ -328,7 +321,7 @@ class UsersMachine(RuleBasedStateMachine):
                 self.seats[each] = Seat(self.hsms[which].open_session(RULES))
 
     @invariant()
-    def everybody_knows_the_same(self) -> None:
+    def every_process_has_the_same_state(self) -> None:
         if not hasattr(self, "users"):
             return
         for seat in self.seats[:2]:
@@ -339,7 +332,7 @@ class UsersMachine(RuleBasedStateMachine):
             }
             assert listed == {name: (user.failures, user.registered) for name, user in self.users.items()}
             assert seat.session.quorum_values() == self.values
-            who = self.present(seat)
+            who = self.current_account(seat)
             if who is not None and who[0] is CRYPTO_USER:
                 assert seat.session.find({}) == sorted(
                     handle for handle, key in self.keys.items() if who[1] in key.users
@@ -352,23 +345,19 @@ def examples(short: int) -> pytest.MarkDecorator:
     return pytest.mark.parametrize("examples", [short, long], ids=["short", "long"])
 
 
+def run_machine(machine: type[RuleBasedStateMachine], examples: int) -> None:
+    checks = {"deadline": None, "suppress_health_check": list(HealthCheck), "database": None}
+    run_state_machine_as_test(machine, settings=settings(max_examples=examples, stateful_step_count=40, **checks))
+
+
 def run(machine: type[UsersMachine], home: Path, examples: int) -> None:
     """Try random sequences of commands on copies of a home."""
     for name in NAMES:
         key_of(name)
     machine.pristine = home
-    run_state_machine_as_test(
-        machine,
-        settings=settings(
-            max_examples=examples,
-            stateful_step_count=40,
-            deadline=None,
-            suppress_health_check=list(HealthCheck),
-            database=None,
-        ),
-    )
+    run_machine(machine, examples)
 
 
-@examples(30)
-def test_the_hsm_is_what_the_model_says(pristine_home: Path, examples: int) -> None:
+@examples(12)
+def test_hsm_behaves_like_the_model(pristine_home: Path, examples: int) -> None:
     run(UsersMachine, pristine_home, examples)

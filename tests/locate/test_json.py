@@ -114,5 +114,5 @@ def test_takes_100_levels_as_python_does(shared_probe: Probe) -> None:
     json_value(nested.encode())
     nested = "[" * 101 + "]" * 101
     shared_probe.refuses("json", nested, kind=IO_EXCEPTION)
-    with pytest.raises(ValueError, match="deep in each other"):
+    with pytest.raises(ValueError, match="nested more than 100"):
         json_value(nested.encode())

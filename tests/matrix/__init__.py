@@ -1,1 +1,1 @@
-"""The table of who may do what with which key, checked through every door."""
+"""The table of who may do what with which key."""

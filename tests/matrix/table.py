@@ -15,7 +15,7 @@ from bridge.engine import ReturnCode
 
 
 class Who(StrEnum):
-    """Who asks, seen from a key."""
+    """The caller's relation to the key."""
 
     NOBODY = "nobody"
     ADMIN = "admin"
@@ -25,15 +25,13 @@ class Who(StrEnum):
 
 
 class Kind(StrEnum):
-    """The classes of keys."""
-
     PRIVATE = "private"
     PUBLIC = "public"
     SECRET = "secret"
 
 
 class State(NamedTuple):
-    """The attributes that decide."""
+    """The attributes that affect the outcome."""
 
     usage: bool = True
     """All usage attributes that the class has: SIGN, VERIFY, ENCRYPT, DECRYPT, WRAP, UNWRAP, DERIVE."""
@@ -47,8 +45,6 @@ class State(NamedTuple):
 
 
 class Operation(StrEnum):
-    """What can be asked for."""
-
     FIND = "find"
     INFO = "info"
     SIGN = "sign"
@@ -74,18 +70,17 @@ USES = {
     _K.PUBLIC: {_O.VERIFY, _O.ENCRYPT, _O.WRAP},
     _K.SECRET: {_O.SIGN, _O.VERIFY, _O.ENCRYPT, _O.DECRYPT, _O.WRAP, _O.UNWRAP, _O.DERIVE},
 }
-"""What each class of keys can be used for."""
+"""The uses of each class of keys."""
 
 ALL_USES = set().union(*USES.values())
 
 CHANGES = {_O.LABEL, _O.TRUST, _O.SHARE, _O.UNSHARE, _O.DELETE}
-"""What leaves a key as another than it was, if it is done."""
+"""The operations that change a key."""
 
 Outcome = ReturnCode | None
-"""Why it is refused; None if it is done."""
+"""The code of the refusal; None for success."""
 
 STATES = [State(*flags) for flags in itertools.product((True, False), repeat=len(State._fields))]
-"""Every attribute state."""
 
 
 class Case(NamedTuple):
@@ -101,7 +96,7 @@ class Case(NamedTuple):
 
 
 def cases(states: list[State]) -> Iterator[Case]:
-    """Return all cells, with what only refuses or looks first, so that keys can be used again."""
+    """Return all cells; the changes of each key come last, so that the key can be reused."""
     for state in states:
         for kind in Kind:
             for operation in sorted(Operation, key=lambda each: each in CHANGES):
@@ -110,7 +105,7 @@ def cases(states: list[State]) -> Iterator[Case]:
 
 
 def expected(case: Case) -> Outcome:
-    """Return what the tables say."""
+    """Return the outcome that the tables prescribe."""
     who, operation, kind, _ = case
     if who is Who.NOBODY:
         return ReturnCode.USER_NOT_LOGGED_IN
@@ -123,7 +118,7 @@ def expected(case: Case) -> Outcome:
     if operation in ALL_USES:
         return _use(case)
     if operation is Operation.EXPORT:
-        # In clear only public keys come out, as long as nobody has switched clear extraction on.
+        # Only public keys are exported while clear extraction is off.
         return None if kind is Kind.PUBLIC else ReturnCode.KEY_UNEXTRACTABLE
     return _manage(case)
 

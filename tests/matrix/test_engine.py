@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 import pytest
+from engine.keys import code_of, new_aes
+from engine.operations import valid_input
 
 from bridge.engine import Session
-from matrix.doors import Inputs, as_before, calls, make, outcome
-from matrix.table import CHANGES, STATES, Kind, Operation, State, Who, cases, expected
+from matrix.operations import make_key, perform_case, undo_change, use_of
+from matrix.table import ALL_USES, CHANGES, STATES, Kind, Operation, State, Who, cases, expected
 
 
-def test_the_matrix_is_whole() -> None:
+def test_matrix_is_complete() -> None:
     table = list(cases(STATES))
     assert len(table) == len(set(table)) == len(Who) * len(Operation) * len(Kind) * 2 ** len(State._fields)
     outcomes = [expected(case) for case in table]
@@ -18,21 +22,19 @@ def test_the_matrix_is_whole() -> None:
 
 
 @pytest.mark.parametrize("kind", Kind)
-def test_every_cell(users: dict[Who, Session], kind: Kind) -> None:
-    owner = users[Who.OWNER]
-    inputs = Inputs(owner, users)
-    wrong = []
+def test_every_cell_has_the_documented_outcome(users: dict[Who, Session], kind: Kind) -> None:
+    owner, wrong = users[Who.OWNER], []
+    inputs = {operation: valid_input(owner, use_of(kind, operation)) for operation in ALL_USES}
+    own = {who: new_aes(users[who]) for who in (Who.OWNER, Who.SHARED, Who.FOREIGN)}
     for state in STATES:
-        handle = make(owner, kind, state)
-        for case in cases([state]):
-            if case.kind is not kind:
-                continue
+        handle = make_key(owner, kind, state)
+        for case in (case for case in cases([state]) if case.kind is kind):
             before = owner.info(handle)
-            got, message = outcome(calls(users[case.who], case, handle, inputs))
-            if got != expected(case):
-                wrong.append(f"{case}: {got!r} {message}, not {expected(case)!r}")
-            if got is not None or case.operation not in CHANGES:
+            code = code_of(partial(perform_case, users[case.who], case, handle, inputs, own.get(case.who, handle)))
+            if code != expected(case):
+                wrong.append(f"{case}: {code!r}, not {expected(case)!r}")
+            if code is not None or case.operation not in CHANGES:
                 assert owner.info(handle) == before, case
             else:
-                handle = as_before(owner, users[Who.ADMIN], case, handle)
+                handle = undo_change(owner, users[Who.ADMIN], case, handle)
     assert not wrong, "\n".join(wrong)

@@ -1,15 +1,13 @@
-"""Answers to a vector that is not accepted."""
+"""The two ways in which a vector is not accepted."""
 
 from __future__ import annotations
 
 
 class Refused(Exception):
-    """The door refused, or did not confirm.
+    """The door refused the vector, or did not confirm it.
 
-    Attributes:
-        how: of the provider, the simple name of the exception of the JDK that it threw, or the full name of any other;
-            of the module for C programs, the name of its code; or one of FALSE, OTHER and SUBSTITUTE.
-        why: the message.
+    ``how`` is FALSE, OTHER, SUBSTITUTE, the name of a PKCS#11 code, or the name of a Java exception: the simple name
+    for one of the JDK, else the full name. ``why`` is the message.
     """
 
     FALSE = "false from verify()"
@@ -23,19 +21,15 @@ class Refused(Exception):
 
 
 class Mismatch(Exception):
-    """The door answered, and the answer is wrong; the message says which answer."""
+    """The door returned a wrong result, which the message names."""
 
 
 def same(what: str, seen: bytes, wanted: bytes) -> None:
-    """Compare an answer.
-
-    Raises:
-        Mismatch: if it is another one than wanted.
-    """
+    """Raise Mismatch unless a result is the expected one."""
     if seen != wanted:
-        raise Mismatch(f"{what} is {shortened(seen)} instead of {shortened(wanted)}")
+        raise Mismatch(f"{what} is {_abbreviate(seen)} instead of {_abbreviate(wanted)}")
 
 
-def shortened(data: bytes) -> str:
-    """Return bytes as digits, cut after 16 bytes."""
+def _abbreviate(data: bytes) -> str:
+    """Return the first 16 bytes in hexadecimal, and the length."""
     return f"{data[:16].hex()}{'…' if len(data) > 16 else ''} ({len(data)} bytes)"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bridge.der import encode_value
 from wycheproof.limits import CURVES
 
 _BIT_STRING, _OCTET_STRING, _SEQUENCE, _SEED = 0x03, 0x04, 0x30, 0x80
@@ -13,7 +14,7 @@ _ML_DSA_NUMBERS = {"ML-DSA-44": 17, "ML-DSA-65": 18, "ML-DSA-87": 19}
 
 def ec_public_info(curve: str, point: bytes) -> bytes:
     """Return the SubjectPublicKeyInfo of an encoded point (RFC 5480), on the curve or not."""
-    algorithm = _tlv(_SEQUENCE, _EC_PUBLIC_KEY + bytes.fromhex(CURVES[curve]))
+    algorithm = encode_value(_SEQUENCE, _EC_PUBLIC_KEY + bytes.fromhex(CURVES[curve]))
     return _public_info(algorithm, point)
 
 
@@ -24,21 +25,13 @@ def ml_dsa_public_info(parameter_set: str, key: bytes) -> bytes:
 
 def ml_dsa_private_info(parameter_set: str, seed: bytes) -> bytes:
     """Return the PKCS#8 form of an ML-DSA key that is given as its seed (RFC 9881)."""
-    key = _tlv(_OCTET_STRING, _tlv(_SEED, seed))
-    return _tlv(_SEQUENCE, _VERSION_0 + _ml_dsa(parameter_set) + key)
+    key = encode_value(_OCTET_STRING, encode_value(_SEED, seed))
+    return encode_value(_SEQUENCE, _VERSION_0 + _ml_dsa(parameter_set) + key)
 
 
 def _ml_dsa(parameter_set: str) -> bytes:
-    return _tlv(_SEQUENCE, _ML_DSA + bytes([_ML_DSA_NUMBERS[parameter_set]]))
+    return encode_value(_SEQUENCE, _ML_DSA + bytes([_ML_DSA_NUMBERS[parameter_set]]))
 
 
 def _public_info(algorithm: bytes, key: bytes) -> bytes:
-    return _tlv(_SEQUENCE, algorithm + _tlv(_BIT_STRING, b"\0" + key))
-
-
-def _tlv(tag: int, content: bytes) -> bytes:
-    length = len(content)
-    if length < 0x80:
-        return bytes([tag, length]) + content
-    digits = length.to_bytes((length.bit_length() + 7) // 8, "big")
-    return bytes([tag, 0x80 | len(digits)]) + digits + content
+    return encode_value(_SEQUENCE, algorithm + encode_value(_BIT_STRING, b"\0" + key))

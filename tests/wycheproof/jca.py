@@ -1,4 +1,4 @@
-"""What the vectors ask of JCA: the provider's factories, its refusals, and keys that are destroyed after use."""
+"""JCA calls for the vectors. Each raises :class:`Refused` if the provider throws."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def java(name: str) -> Any:
 
 @contextmanager
 def refusals() -> Iterator[None]:
-    """Turn what Java throws inside into :class:`Refused`."""
+    """Turn Java exceptions in the block into :class:`Refused`."""
     try:
         yield
     except jpype.JException as error:
@@ -33,23 +33,11 @@ def refusals() -> Iterator[None]:
 
 
 def cipher(transformation: str, provider: str = HSM) -> Any:
-    """Return a ``Cipher``."""
     return java("javax.crypto.Cipher").getInstance(transformation, provider)
 
 
 def verify(algorithm: str, key: Any, message: bytes, signature: bytes, parameters: Any = None) -> None:
-    """Verify a signature.
-
-    Args:
-        algorithm: JCA's name.
-        key: of the provider.
-        message: what was signed.
-        signature: as the algorithm encodes it.
-        parameters: an ``AlgorithmParameterSpec``, None if the algorithm needs none.
-
-    Raises:
-        Refused: if it is wrong.
-    """
+    """Verify a signature, with an optional ``AlgorithmParameterSpec``; a wrong one raises Refused."""
     with refusals():
         verifier = java("java.security.Signature").getInstance(algorithm, HSM)
         if parameters is not None:
@@ -62,11 +50,6 @@ def verify(algorithm: str, key: Any, message: bytes, signature: bytes, parameter
 
 
 def sign(algorithm: str, key: Any, message: bytes) -> bytes:
-    """Sign with a key of the provider.
-
-    Raises:
-        Refused: if the provider does.
-    """
     with refusals():
         signer = java("java.security.Signature").getInstance(algorithm, HSM)
         signer.initSign(key)
@@ -75,11 +58,7 @@ def sign(algorithm: str, key: Any, message: bytes) -> bytes:
 
 
 def code(algorithm: str, key: Any, message: bytes) -> bytes:
-    """Compute a message authentication code with a key of the provider.
-
-    Raises:
-        Refused: if the provider does.
-    """
+    """Compute a MAC."""
     with refusals():
         mac = java("javax.crypto.Mac").getInstance(algorithm, HSM)
         mac.init(key)
@@ -87,12 +66,7 @@ def code(algorithm: str, key: Any, message: bytes) -> bytes:
 
 
 def same_secret(what: str, key: Any, wanted: bytes) -> None:
-    """Compare a secret key that stays in the HSM with bytes, by a code that both make over the same data.
-
-    Raises:
-        Mismatch: if the codes differ.
-        Refused: if the provider refuses to make its own.
-    """
+    """Compare a secret key in the HSM with bytes, by an HMAC that both compute; raises Mismatch."""
     if code("HmacSHA256", key, _PROBE) != hmac.digest(wanted, _PROBE, hashlib.sha256):
         raise Mismatch(f"{what} is not the expected secret of {len(wanted)} bytes")
 
@@ -111,39 +85,33 @@ class Keys:
             self._keys.pop().destroy()
 
     def keep(self, key: Any) -> Any:
-        """Take a key that an operation made into care, and return it."""
+        """Register a key to be destroyed at the end, and return it."""
         self._keys.append(key)
         return key
 
     def secret(self, algorithm: str, value: bytes) -> Any:
-        """Import a secret key; raise :class:`Refused` if the provider does."""
         if not value:
-            # The JDK makes no SecretKeySpec of nothing, so that the provider would not be asked.
+            # The JDK refuses an empty SecretKeySpec before the provider sees it.
             return self.secret_of(algorithm, {"VALUE": value})
-        with refusals():
-            specification = java("javax.crypto.spec.SecretKeySpec")(value, algorithm)
-            factory = java("javax.crypto.SecretKeyFactory").getInstance(algorithm, HSM)
-            return self.keep(factory.generateSecret(specification))
+        return self.generate_secret(algorithm, java("javax.crypto.spec.SecretKeySpec")(value, algorithm))
 
     def secret_of(self, algorithm: str, attributes: Mapping[str, Any]) -> Any:
-        """Import or derive a secret key by attributes; raise :class:`Refused` if the provider does."""
+        """Import or derive a secret key by attributes."""
         return self.generate_secret(algorithm, attribute_map(attributes))
 
     def generate_secret(self, algorithm: str, specification: Any) -> Any:
-        """Make a secret key of any ``KeySpec``; raise :class:`Refused` if the provider does."""
         with refusals():
             factory = java("javax.crypto.SecretKeyFactory").getInstance(algorithm, HSM)
             return self.keep(factory.generateSecret(specification))
 
     def public(self, algorithm: str, info: bytes) -> Any:
-        """Import a SubjectPublicKeyInfo; raise :class:`Refused` if the provider does."""
+        """Import a SubjectPublicKeyInfo."""
         with refusals():
             specification = java("java.security.spec.X509EncodedKeySpec")(info)
             factory = java("java.security.KeyFactory").getInstance(algorithm, HSM)
             return self.keep(factory.generatePublic(specification))
 
     def rsa_public(self, modulus: bytes, exponent: bytes) -> Any:
-        """Import the two numbers of an RSA public key; raise :class:`Refused` if the provider does."""
         with refusals():
             number = java("java.math.BigInteger")
             specification = java("java.security.spec.RSAPublicKeySpec")(number(1, modulus), number(1, exponent))
@@ -151,28 +119,20 @@ class Keys:
             return self.keep(factory.generatePublic(specification))
 
     def private(self, algorithm: str, info: bytes) -> Any:
-        """Import a PKCS#8 private key; raise :class:`Refused` if the provider does."""
-        with refusals():
-            specification = java("java.security.spec.PKCS8EncodedKeySpec")(info)
-            return self.generate_private(algorithm, specification)
+        """Import a PKCS#8 private key."""
+        return self.generate_private(algorithm, java("java.security.spec.PKCS8EncodedKeySpec")(info))
 
     def private_of(self, algorithm: str, attributes: Mapping[str, Any]) -> Any:
-        """Import a private key by attributes; raise :class:`Refused` if the provider does."""
         return self.generate_private(algorithm, attribute_map(attributes))
 
     def generate_private(self, algorithm: str, specification: Any) -> Any:
-        """Make a private key of any ``KeySpec``; raise :class:`Refused` if the provider does."""
         with refusals():
             factory = java("java.security.KeyFactory").getInstance(algorithm, HSM)
             return self.keep(factory.generatePrivate(specification))
 
 
 def attribute_map(attributes: Mapping[str, Any]) -> Any:
-    """Return a ``KeyAttributesMap``.
-
-    Args:
-        attributes: by the names of the enum ``KeyAttribute``; bool, int, bytes and Java objects.
-    """
+    """Return a ``KeyAttributesMap`` from names of ``KeyAttribute`` and Python or Java values."""
     package = "com.amazonaws.cloudhsm.jce.provider.attributes"
     names = java(f"{package}.KeyAttribute")
     filled = java(f"{package}.KeyAttributesMap")()

@@ -3,22 +3,19 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
+from functools import cached_property
 from typing import Any
 
-from wycheproof.jca import Keys
+from wycheproof.answers import Refused
+from wycheproof.jca import Keys, verify
 from wycheproof.vectors import Fields, Test
 
 
 class Kind(ABC):
-    """One group of vectors of one type, and how they run at one door: through the provider, if not said otherwise.
+    """Runs one group of vectors at one door, by default the provider.
 
-    Making one raises :class:`wycheproof.limits.NotApplicable` if the HSM does not have what the whole group is about.
-
-    Attributes:
-        algorithm: that the file names.
-        group: the group's fields.
-        keys: those that serve all tests of the group.
-        Keys: what a door keeps keys in.
+    The constructor raises NotApplicable if the whole group is beyond the HSM's limits. ``keys`` holds the keys that all
+    tests of the group share; ``Keys`` is the door's class for that.
     """
 
     Keys: type[Any] = Keys
@@ -29,21 +26,30 @@ class Kind(ABC):
         self.keys = self.Keys()
 
     def check(self, test: Test) -> None:  # noqa: B027 - most kinds have nothing to check
-        """Raise :class:`wycheproof.limits.NotApplicable` if the HSM does not have what one test is about."""
+        """Raise NotApplicable if one test is beyond the HSM's limits."""
 
     @abstractmethod
     def refusals(self, test: Test) -> set[str]:
-        """Return how a caller expects a test to be refused, as :attr:`wycheproof.answers.Refused.how` says it."""
+        """Return the refusals that a caller expects, as values of ``Refused.how``."""
 
     @abstractmethod
     def run(self, test: Test, keys: Keys) -> None:
-        """Run a test; return only if the door accepts with the bytes of the vector.
+        """Run a test, with ``keys`` for its own keys; raises Refused or Mismatch."""
 
-        Args:
-            test: to run.
-            keys: takes the keys that only this test needs.
 
-        Raises:
-            Refused: if the door refuses.
-            Mismatch: if it gives other bytes.
-        """
+class Verify(Kind):
+    """Verifies signatures with the group's public key."""
+
+    key_algorithm: str
+    jca_name: str
+
+    @cached_property
+    def _key(self) -> Any:
+        return self.keys.public(self.key_algorithm, self.group.hex("publicKeyDer"))
+
+    def refusals(self, test: Test) -> set[str]:
+        """Expect false for a wrong signature; a malformed one may throw."""
+        return {Refused.FALSE, "SignatureException"}
+
+    def run(self, test: Test, keys: Keys) -> None:
+        verify(self.jca_name, self._key, test.hex("msg"), test.hex("sig"))

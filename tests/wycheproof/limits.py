@@ -1,7 +1,6 @@
-"""The HSM's limits, which tell a vector beyond them from a vector that fails.
+"""The HSM's documented limits, to separate vectors beyond them from vectors that fail.
 
-Every reason names the documented limit. Whether one applies is decided from a vector's parameters alone, before
-anything runs.
+A vector's parameters alone decide this, before anything runs. The functions raise NotApplicable.
 """
 
 from __future__ import annotations
@@ -21,7 +20,7 @@ CURVES = {
 _CURVE_ALIASES = {"P-256": "secp256r1", "P-256K": "secp256k1", "P-384": "secp384r1", "P-521": "secp521r1"}
 
 HMAC_DATA = {"HmacSHA1": 16288, "HmacSHA224": 16256, "HmacSHA256": 16288, "HmacSHA384": 16224, "HmacSHA512": 16224}
-"""How many bytes the HSM takes, by algorithm."""
+"""The most bytes of data, by algorithm."""
 
 GCM_DATA = 16_000
 GCM_TAG_BITS = 128
@@ -30,26 +29,18 @@ RSA_BITS = range(2048, 4097, 256)
 
 
 class NotApplicable(Exception):
-    """The HSM does not have what a vector is about; the message is the limit."""
+    """A vector is beyond the HSM's limits; the message names the limit."""
 
 
 def hash_name(name: str) -> str:
-    """Return JCA's name of a hash.
-
-    Raises:
-        NotApplicable: if the HSM does not have it.
-    """
+    """Return JCA's name of a hash."""
     if name not in HASHES:
         raise NotApplicable(f"hash {name}")
     return HASHES[name]
 
 
 def curve_name(name: str) -> str:
-    """Return SEC 2's name of a curve.
-
-    Raises:
-        NotApplicable: if the HSM does not have it.
-    """
+    """Return SEC 2's name of a curve."""
     name = _CURVE_ALIASES.get(name, name)
     if name not in CURVES:
         raise NotApplicable(f"curve {name}")
@@ -57,30 +48,15 @@ def curve_name(name: str) -> str:
 
 
 def require_rsa(bits: int) -> None:
-    """Check the size of an RSA key.
-
-    Raises:
-        NotApplicable: if the HSM has no such keys.
-    """
     if bits not in RSA_BITS:
         raise NotApplicable(f"RSA key of {bits} bits, not {RSA_BITS[0]} to {RSA_BITS[-1]} in steps of {RSA_BITS.step}")
 
 
 def require_secret(what: str, length: int) -> None:
-    """Check the length of a generic secret in bytes.
-
-    Raises:
-        NotApplicable: if the HSM has no such secrets.
-    """
     if length not in SECRET_BYTES:
         raise NotApplicable(f"{what} of {length} bytes, not {SECRET_BYTES[0]} to {SECRET_BYTES[-1]}")
 
 
 def require_data(length: int, limit: int) -> None:
-    """Check the length of data in bytes.
-
-    Raises:
-        NotApplicable: if it is more than the HSM takes in one operation.
-    """
     if length > limit:
         raise NotApplicable(f"data of more than {limit} bytes")

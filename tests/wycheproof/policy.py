@@ -1,25 +1,7 @@
-"""The expected result of a vector.
+"""The expected result of a vector; CONTRIBUTING.md gives the reasons.
 
-``valid``: the provider accepts, with the vector's bytes. ``invalid``: it refuses, with one of the exceptions that the
-vector's kind names as those a caller expects (``refusals`` of each :class:`wycheproof.kind.Kind`); instead of refusing
-a wrong PKCS#1 v1.5 padding, RSA decryption gives other bytes, the same ones each time (implicit rejection).
-``acceptable``: as the table says, by kind and flag.
-
-=====================  =====================  ========  ==========================================================
-type of the group      flag                   expected  because
-=====================  =====================  ========  ==========================================================
-KeywrapTest            ShortKey               refuse    RFC 3394 wraps two blocks of 64 bits or more
-RsassaPkcs1Verify      MissingNull            refuse    RFC 8017, 8.2.2 compares encodings, and DER has one only
-RsassaPkcs1Generate    every flag             accept    what is old or small, but within the limits, works
-EcdhTest and the like  CompressedPublic,      either    the HSM need not read every encoding of a public key, and
-                       CompressedPoint,                 whoever reads one must come to the same secret
-                       InvalidAsn,
-                       UnnamedCurve
-every other            every other            either    nothing is promised
-=====================  =====================  ========  ==========================================================
-
-"Either" is no licence: who accepts must give the vector's bytes, and who refuses must throw what the kind names. Where
-flags disagree, "refuse" wins over "either".
+A ``valid`` vector must be accepted, with the vector's bytes. An ``invalid`` one must be refused in one of the ways that
+its kind names. The table below decides for an ``acceptable`` one; either result is right if it has no row.
 """
 
 from __future__ import annotations
@@ -30,7 +12,7 @@ from wycheproof.vectors import Test
 
 
 class Expected(Enum):
-    """What the provider has to do with a vector."""
+    """The required result of a vector."""
 
     ACCEPT = "accept"
     REFUSE = "refuse"
@@ -46,12 +28,7 @@ _ACCEPTABLE: dict[tuple[str, str], Expected] = {
 
 
 def expected(type_: str, test: Test) -> Expected:
-    """Tell what is expected of one vector.
-
-    Args:
-        type_: of its group.
-        test: the vector.
-    """
+    """Return the required result of a vector in a group of that type; a refusal wins if flags disagree."""
     if test.result != "acceptable":
         return Expected.ACCEPT if test.result == "valid" else Expected.REFUSE
     found = {_ACCEPTABLE.get((type_, flag)) for flag in (*test.flags, _EVERY_FLAG)}

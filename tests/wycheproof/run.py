@@ -45,7 +45,7 @@ def main() -> int:
     folder: Path = arguments.folder
     files = sorted(folder.glob("*.json"))
     if not files:
-        _complain(f"{folder}: there is no such folder, or no file named *.json in it")
+        _print_error(f"{folder}: there is no such folder, or no file named *.json in it")
         return UNREADABLE
     with (
         tempfile.TemporaryDirectory(prefix="hsmbridge-wycheproof-") as name,
@@ -56,15 +56,10 @@ def main() -> int:
 
 @contextmanager
 def hsm(home: Path, transport: Transport) -> Iterator[None]:
-    """Make an HSM that nobody needs again, and start a JVM with the provider."""
+    """Create a temporary HSM, and start a JVM with the provider."""
     password = secrets.token_urlsafe(12)
-    create_home(
-        home,
-        admin_password=secrets.token_hex(12).encode(),
-        user=_USER,
-        password=password.encode(),
-        random_passwords=True,
-    )
+    admin_password = secrets.token_hex(12).encode()
+    create_home(home, admin_password=admin_password, user=_USER, password=password.encode(), random_passwords=True)
     if transport is Transport.IN_PROCESS:
         start(home, _USER, password, jvm_options=QUICK_START)
         yield
@@ -91,26 +86,20 @@ def run(files: list[Path]) -> int:
             reports.append(run_file(path))
         except Malformed as error:
             unreadable = True
-            _complain(f"{path.name}: {error}")
+            _print_error(f"{path.name}: {error}")
         else:
-            _say(*reports[-1].lines())
+            print(*reports[-1].lines(), sep="\n", flush=True)
     passed = sum(report.passed for report in reports)
     failed = sum(len(report.failures) for report in reports)
     left_out = sum(report.left_out.total() for report in reports)
-    _say(f"{len(reports)} files: passed {passed}, failed {failed}, not applicable {left_out}")
+    print(f"{len(reports)} files: passed {passed}, failed {failed}, not applicable {left_out}", flush=True)
     if unreadable:
         return UNREADABLE
     return FAILED if failed else PASSED
 
 
-def _say(*lines: str) -> None:
-    sys.stdout.write("".join(f"{line}\n" for line in lines))
-    sys.stdout.flush()
-
-
-def _complain(message: str) -> None:
-    sys.stderr.write(f"error: {message}\n")
-    sys.stderr.flush()
+def _print_error(message: str) -> None:
+    print(f"error: {message}", file=sys.stderr, flush=True)
 
 
 if __name__ == "__main__":

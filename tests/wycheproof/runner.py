@@ -1,4 +1,4 @@
-"""Runs files of vectors and counts."""
+"""Run files of vectors, and count the results."""
 
 from __future__ import annotations
 
@@ -17,14 +17,9 @@ from wycheproof.vectors import Foreign, Group, Test, read
 
 @dataclass
 class FileReport:
-    """What became of one file.
+    """The results of one file.
 
-    Attributes:
-        name: of the file.
-        passed: how many vectors did.
-        failures: one message for each vector that did not.
-        left_out: how many were not applicable, by reason.
-        foreign: why the file as a whole is not applicable, if it has no vectors.
+    ``left_out`` counts inapplicable vectors by reason. ``foreign`` is the reason why the file has no vectors.
     """
 
     name: str
@@ -46,18 +41,7 @@ class FileReport:
 
 
 def run_file(path: Path, kinds: Mapping[str, type[Kind]] = KINDS) -> FileReport:
-    """Run all vectors of a file.
-
-    Args:
-        path: of the file.
-        kinds: how they run, by the type of a group; those of the provider, or of another door.
-
-    Returns:
-        The counts and failures.
-
-    Raises:
-        Malformed: if the file cannot be read as vectors.
-    """
+    """Run all vectors of a file with the kinds of a door; raises Malformed."""
     report = FileReport(path.name)
     try:
         vectors = read(path)
@@ -94,7 +78,7 @@ def _run_group(group: Group, algorithm: str, kinds: Mapping[str, type[Kind]], re
 
 
 def _run_test(kind: Kind, type_: str, test: Test) -> str | None:
-    """Return what is wrong, None if nothing is."""
+    """Return a description of the failure, or None."""
     wanted = expected(type_, test)
     refusals = kind.refusals(test)
     try:
@@ -103,13 +87,13 @@ def _run_test(kind: Kind, type_: str, test: Test) -> str | None:
     except Refused as seen:
         if wanted is Expected.ACCEPT:
             return f"is {test.result}, expected to be accepted, but refused by {seen}"
-        return None if seen.how in refusals else f"{_refusable(test, refusals)}, but refused by {seen}"
+        return None if seen.how in refusals else f"{_expectation(test, refusals)}, but refused by {seen}"
     except Mismatch as seen:
         if wanted is Expected.REFUSE:
-            return f"{_refusable(test, refusals)}, but {seen}"
+            return f"{_expectation(test, refusals)}, but {seen}"
         return f"is {test.result}, expected to be accepted, but {seen}"
-    return f"{_refusable(test, refusals)}, but accepted" if wanted is Expected.REFUSE else None
+    return f"{_expectation(test, refusals)}, but accepted" if wanted is Expected.REFUSE else None
 
 
-def _refusable(test: Test, refusals: set[str]) -> str:
+def _expectation(test: Test, refusals: set[str]) -> str:
     return f"is {test.result}, expected to be refused by {' or '.join(sorted(refusals))}"

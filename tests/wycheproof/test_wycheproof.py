@@ -41,14 +41,14 @@ COPIED = {
 
 @dataclass(frozen=True)
 class Run:
-    """What a run of the runner printed, and its exit code."""
+    """The runner's exit code and output."""
 
     code: int
     lines: list[str]
     errors: str
 
     def line(self, name: str) -> str:
-        """Return what follows the name of a file on its line."""
+        """Return the rest of a file's line."""
         found = [line.removeprefix(name).strip() for line in self.lines if line.startswith(f"{name} ")]
         assert len(found) == 1, (name, self.lines)
         return found[0]
@@ -63,7 +63,6 @@ def run(folder: Path) -> Run:
 
 
 def test_all_vectors_pass(tmp_path: Path) -> None:
-    """The copied ones and our own, beside which there are files without any."""
     copied = sorted(VECTORS.glob("*.json"))
     assert [path.name for path in copied] == sorted(COPIED)
     for path in copied:
@@ -98,7 +97,7 @@ def corrupt(name: str, change: Any) -> dict[str, Any]:
 
 
 def flip(field: str) -> Any:
-    """Return what changes the first byte of a field of the valid test."""
+    """Return a function that changes the first byte of a field of the valid test."""
 
     def change(tests: list[dict[str, Any]]) -> None:
         test = next(test for test in tests if test["result"] == "valid")
@@ -157,7 +156,7 @@ def test_a_wrong_vector_fails(tmp_path: Path) -> None:
         ("MacTest", "acceptable", [], Expected.EITHER),
     ],
 )
-def test_policy(type_: str, result: str, flags: list[str], wanted: Expected) -> None:
+def test_expected_result_follows_type_and_flags(type_: str, result: str, flags: list[str], wanted: Expected) -> None:
     assert expected(type_, Test("a test", {}, 1, "", frozenset(flags), result)) is wanted
 
 
@@ -182,7 +181,7 @@ def test_a_file_that_cannot_be_read_is_malformed(tmp_path: Path, content: bytes,
         read(path)
 
 
-def test_malformed_files_are_errors_beside_which_the_others_run(tmp_path: Path) -> None:
+def test_malformed_file_is_reported_and_the_others_still_run(tmp_path: Path) -> None:
     name = "hmac_sha256_test.json"
     (tmp_path / name).write_bytes((VECTORS / name).read_bytes())
     (tmp_path / "a_test.json").write_text("{")

@@ -10,47 +10,31 @@ from typing import Any
 
 
 class Malformed(Exception):
-    """A file is no JSON, or a group or test lacks what its type promises; the message says which and where."""
+    """A file is not JSON, or lacks a field; the message names the place."""
 
 
 class Foreign(Exception):
-    """A file is JSON, but holds no groups of vectors; the message says what it is instead."""
+    """A file is JSON, but has no vectors."""
 
 
 @dataclass(frozen=True)
 class Fields:
-    """The fields of a group or a test.
-
-    Attributes:
-        where: the group or test, for messages.
-        values: as JSON has them.
-    """
+    """The JSON fields of a group or a test, which ``where`` names in messages; the getters raise Malformed."""
 
     where: str
     values: dict[str, Any]
 
     def has(self, name: str) -> bool:
-        """Tell whether a field is there and not null."""
+        """Return whether a field exists and is not null."""
         return self.values.get(name) is not None
 
     def text(self, name: str, default: str | None = None) -> str:
-        """Return a string.
-
-        Args:
-            name: of the field.
-            default: for a field that is not there; None if it must be.
-
-        Raises:
-            Malformed: if it is not there, or no string.
-        """
         return str(self._value(str, name, default))
 
     def number(self, name: str) -> int:
-        """Return a number; raise as :meth:`text`."""
         return int(self._value(int, name, None))
 
     def hex(self, name: str, default: str | None = None) -> bytes:
-        """Return what a string has in hexadecimal digits; arguments and errors as of :meth:`text`."""
         digits = self.text(name, default)
         try:
             return bytes.fromhex(digits)
@@ -62,7 +46,6 @@ class Fields:
         return int.from_bytes(self.hex(name), "big")
 
     def inner(self, name: str) -> Fields:
-        """Return an object inside; raise as :meth:`text`."""
         return Fields(f"{self.where}, {name}", self._value(dict, name, None))
 
     def _value(self, kind: type[Any], name: str, default: Any) -> Any:
@@ -103,18 +86,7 @@ class VectorFile:
 
 
 def read(path: Path) -> VectorFile:
-    """Read a file of vectors.
-
-    Args:
-        path: of a JSON file, of whichever schema.
-
-    Returns:
-        Its content; fields that depend on the type are checked when they are asked for.
-
-    Raises:
-        Malformed: if it is no JSON, or its groups or tests lack what every schema has.
-        Foreign: if it is JSON without groups of vectors.
-    """
+    """Read a file of any schema; raises Malformed or Foreign. Other fields are checked when they are read."""
     try:
         content = json.loads(path.read_text(encoding="utf-8"))
     except (ValueError, RecursionError) as error:

@@ -21,13 +21,11 @@ class Cbc(Kind):
             raise NotApplicable(f"cipher {algorithm}")
 
     def refusals(self, test: Test) -> set[str]:
-        """Expect a broken length and a broken padding to show as such."""
         ciphertext = test.hex("ct")
         whole = bool(ciphertext) and len(ciphertext) % _BLOCK == 0
         return {"BadPaddingException"} if whole else {"IllegalBlockSizeException"}
 
     def run(self, test: Test, keys: Keys) -> None:
-        """Decrypt the ciphertext, encrypt the message."""
         key = keys.secret("AES", test.hex("key"))
         with refusals():
             iv = java("javax.crypto.spec.IvParameterSpec")(test.hex("iv"))

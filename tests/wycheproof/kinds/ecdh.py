@@ -1,7 +1,4 @@
-"""ECDH, with the other side's key in each of the encodings that vectors have.
-
-The shared secret stays in the HSM; a code made with it tells whether it is the right one.
-"""
+"""ECDH, with the peer's key in each encoding of the vectors; an HMAC checks the secret, which stays in the HSM."""
 
 from __future__ import annotations
 
@@ -28,11 +25,10 @@ class Ecdh(Kind):
         self._curve = curve_name(group.text("curve")) if group.has("curve") else ""
 
     def refusals(self, test: Test) -> set[str]:
-        """Expect a key that is none to be refused as such, and one of another curve by the agreement."""
+        """Expect the factory to refuse a malformed key, and the agreement one of another curve."""
         return {"InvalidKeySpecException", "InvalidKeyException"}
 
     def run(self, test: Test, keys: Keys) -> None:
-        """Agree, and use the secret."""
         curve, scalar = self.private(test)
         attributes = {"EC_PARAMS": bytes.fromhex(CURVES[curve]), "VALUE": scalar, "DERIVE": True}
         private = keys.private_of("EC", attributes)
@@ -52,7 +48,6 @@ class EcdhPoint(Ecdh):
     """The other side's key is an encoded point."""
 
     def public_info(self, test: Test) -> bytes:
-        """Put the curve of the group before the point."""
         return ec_public_info(self._curve, test.hex("public"))
 
 
@@ -60,11 +55,9 @@ class EcdhPem(Ecdh):
     """Both keys are PEM."""
 
     def check(self, test: Test) -> None:
-        """Leave out curves that the HSM does not have."""
         self.private(test)
 
     def private(self, test: Test) -> tuple[str, bytes]:
-        """Read the own key."""
         try:
             key = load_pem_private_key(test.text("private").encode(), None)
         except UnsupportedAlgorithm:
@@ -77,7 +70,6 @@ class EcdhPem(Ecdh):
         return curve_name(key.curve.name), key.private_numbers().private_value.to_bytes(size, "big")
 
     def public_info(self, test: Test) -> bytes:
-        """Take the lines around the other side's key off."""
         lines = test.text("public").strip().splitlines()
         try:
             return base64.b64decode("".join(line for line in lines if not line.startswith("-----")), validate=True)
@@ -89,19 +81,16 @@ class EcdhJwk(Ecdh):
     """Both keys are JSON web keys."""
 
     def check(self, test: Test) -> None:
-        """Leave out curves that the HSM does not have, and keys that are no points."""
         curve_name(test.inner("private").text("crv"))
         curve_name(test.inner("public").text("crv"))
         if not (test.inner("public").has("x") and test.inner("public").has("y")):
             raise NotApplicable("JSON web key without coordinates")
 
     def private(self, test: Test) -> tuple[str, bytes]:
-        """Read the own key."""
         key = test.inner("private")
         return curve_name(key.text("crv")), _from_base64url(key, "d")
 
     def public_info(self, test: Test) -> bytes:
-        """Put the coordinates together to an uncompressed point."""
         key = test.inner("public")
         point = b"\4" + _from_base64url(key, "x") + _from_base64url(key, "y")
         return ec_public_info(curve_name(key.text("crv")), point)

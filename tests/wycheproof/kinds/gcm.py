@@ -24,34 +24,32 @@ class Gcm(Kind):
             raise NotApplicable(f"tag of {group.number('tagSize')} bits, not {GCM_TAG_BITS}")
 
     def check(self, test: Test) -> None:
-        """Leave out data that is too long for one operation."""
         require_data(len(test.hex("ct")), GCM_DATA)
 
     def refusals(self, test: Test) -> set[str]:
-        """Expect a bad tag to show as such, and a bad IV at once."""
+        """Expect a bad tag, or an empty IV to be refused at once."""
         return {"AEADBadTagException"} if test.hex("iv") else {"InvalidAlgorithmParameterException"}
 
     def run(self, test: Test, keys: Keys) -> None:
-        """Decrypt; encrypt and have the JDK decrypt."""
         message, aad = test.hex("msg"), test.hex("aad")
         key = keys.secret("AES", test.hex("key"))
         with refusals():
             opener = cipher(_GCM)
             opener.init(opener.DECRYPT_MODE, key, _parameters(test.hex("iv")))
-            same("the plaintext", _finish(opener, aad, test.hex("ct") + test.hex("tag")), message)
+            same("the plaintext", _do_final(opener, aad, test.hex("ct") + test.hex("tag")), message)
             sealer = cipher(_GCM)
             sealer.init(sealer.ENCRYPT_MODE, key)
-            sealed = _finish(sealer, aad, message)
+            sealed = _do_final(sealer, aad, message)
             opener = cipher(_GCM, "SunJCE")
             software_key = java("javax.crypto.spec.SecretKeySpec")(test.hex("key"), "AES")
             opener.init(opener.DECRYPT_MODE, software_key, _parameters(bytes(sealer.getIV())))
-            same("what the JDK opens", _finish(opener, aad, sealed), message)
+            same("what the JDK opens", _do_final(opener, aad, sealed), message)
 
 
 def _parameters(iv: bytes) -> Any:
     return java("javax.crypto.spec.GCMParameterSpec")(GCM_TAG_BITS, iv)
 
 
-def _finish(initialised: Any, aad: bytes, data: bytes) -> bytes:
-    initialised.updateAAD(aad)
-    return bytes(initialised.doFinal(data))
+def _do_final(instance: Any, aad: bytes, data: bytes) -> bytes:
+    instance.updateAAD(aad)
+    return bytes(instance.doFinal(data))

@@ -1,4 +1,4 @@
-"""HKDF (RFC 5869). The derived key stays in the HSM; a code made with it tells whether it is the right one."""
+"""HKDF (RFC 5869); an HMAC checks the derived key, which stays in the HSM."""
 
 from __future__ import annotations
 
@@ -11,8 +11,6 @@ _PREFIX = "HKDF-"
 
 
 class Hkdf(Kind):
-    """Derives."""
-
     def __init__(self, algorithm: str, group: Fields) -> None:
         super().__init__(algorithm, group)
         if not algorithm.startswith(_PREFIX):
@@ -27,11 +25,9 @@ class Hkdf(Kind):
             require_secret("derived key", test.number("size"))
 
     def refusals(self, test: Test) -> set[str]:
-        """Expect a length that HKDF does not have to be refused as a specification."""
         return {"InvalidKeySpecException"}
 
     def run(self, test: Test, keys: Keys) -> None:
-        """Derive a key, and use it."""
         base = keys.secret_of("GenericSecret", {"VALUE": test.hex("ikm"), "DERIVE": True})
         specification = java("com.amazonaws.cloudhsm.jce.provider.spec.HkdfParameterSpec")(
             self._hash, test.hex("salt"), test.hex("info"), attribute_map({"SIZE": 8 * test.number("size")}), base

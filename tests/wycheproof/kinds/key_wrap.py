@@ -15,7 +15,7 @@ _SECRET = "GenericSecret"
 
 
 class KeyWrap(Kind):
-    """Unwraps a secret, tells by its use whether it is the right one, and wraps it again."""
+    """Unwraps a secret, checks it by using it, and wraps it again."""
 
     def __init__(self, algorithm: str, group: Fields) -> None:
         super().__init__(algorithm, group)
@@ -24,7 +24,6 @@ class KeyWrap(Kind):
         self._transformation = _TRANSFORMATIONS[algorithm]
 
     def refusals(self, test: Test) -> set[str]:
-        """Expect a secret of a wrong length to be refused as such, and a wrapped key that was changed as a key."""
         return {"IllegalBlockSizeException"} if _is_about_wrapping(test) else {"InvalidKeyException"}
 
     def run(self, test: Test, keys: Keys) -> None:

@@ -20,15 +20,12 @@ _LONGEST_CONTEXT = 255
 
 
 class MlDsaKind(Kind):
-    """What signing and verifying have in common."""
-
     def __init__(self, algorithm: str, group: Fields) -> None:
         super().__init__(algorithm, group)
         if algorithm not in _PARAMETER_SETS:
             raise NotApplicable(f"signature {algorithm}")
 
     def check(self, test: Test) -> None:
-        """Leave out contexts that the HSM never sees."""
         if len(test.hex("ctx", "")) > _LONGEST_CONTEXT:
             raise NotApplicable(
                 f"context of more than {_LONGEST_CONTEXT} bytes, which the caller of {_EXTERNAL_MU} checks"
@@ -40,7 +37,7 @@ class MlDsaKind(Kind):
         return self.keys.public(_FACTORY, info)
 
     def _input(self, test: Test) -> tuple[str, bytes]:
-        """Return the algorithm for a test and what it signs."""
+        """Return the algorithm and the data to sign."""
         if not test.has("msg"):
             return _EXTERNAL_MU, test.hex("mu")
         context, message = test.hex("ctx", ""), test.hex("msg")
@@ -52,8 +49,6 @@ class MlDsaKind(Kind):
 
 
 class MlDsaVerify(MlDsaKind):
-    """Verifies."""
-
     @cached_property
     def _public(self) -> Any:
         if not self.group.has("publicKeyDer"):
@@ -61,12 +56,10 @@ class MlDsaVerify(MlDsaKind):
         return self.keys.public(_FACTORY, self.group.hex("publicKeyDer"))
 
     def refusals(self, test: Test) -> set[str]:
-        """Expect false for a wrong signature; a key of a wrong length is none."""
         bad_key = "IncorrectPublicKeyLength" in test.flags
         return {"InvalidKeySpecException"} if bad_key else {Refused.FALSE, "SignatureException"}
 
     def run(self, test: Test, keys: Keys) -> None:
-        """Verify the signature."""
         algorithm, data = self._input(test)
         verify(algorithm, self._public, data, test.hex("sig"))
 
@@ -86,11 +79,9 @@ class MlDsaSign(MlDsaKind):
         return self.keys.private(_FACTORY, ml_dsa_private_info(self.algorithm, self.group.hex("privateSeed")))
 
     def refusals(self, test: Test) -> set[str]:
-        """Expect a seed of a wrong length to be refused as a key."""
         return {"InvalidKeySpecException"}
 
     def run(self, test: Test, keys: Keys) -> None:
-        """Sign; verify both signatures."""
         private = self._private
         algorithm, data = self._input(test)
         verify(algorithm, self._public, data, sign(algorithm, private, data))

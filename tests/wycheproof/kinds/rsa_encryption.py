@@ -56,21 +56,19 @@ class RsaDecrypt(Kind):
         return {"BadPaddingException"} if whole else {"BadPaddingException", "IllegalBlockSizeException"}
 
     def run(self, test: Test, keys: Keys) -> None:
-        """Decrypt; encrypt and have the JDK decrypt."""
         message, parameters = test.hex("msg"), self.parameters(test)
         with refusals():
-            same("the plaintext", self.decrypted(test), message)
+            same("the plaintext", self.decrypt(test), message)
             encrypter = cipher(self.transformation)
             encrypter.init(encrypter.ENCRYPT_MODE, self._public, *parameters)
             encrypted = bytes(encrypter.doFinal(message))
-            seen = self._decrypted(self._software_private, parameters, encrypted, "SunJCE")
+            seen = self._decrypt_with(self._software_private, parameters, encrypted, "SunJCE")
             same("what the JDK decrypts", seen, message)
 
-    def decrypted(self, test: Test) -> bytes:
-        """Decrypt the ciphertext of a test."""
-        return self._decrypted(self._private, self.parameters(test), test.hex("ct"))
+    def decrypt(self, test: Test) -> bytes:
+        return self._decrypt_with(self._private, self.parameters(test), test.hex("ct"))
 
-    def _decrypted(self, key: Any, parameters: tuple[Any, ...], data: bytes, provider: str = "CloudHSM") -> bytes:
+    def _decrypt_with(self, key: Any, parameters: tuple[Any, ...], data: bytes, provider: str = "CloudHSM") -> bytes:
         decrypter = cipher(self.transformation, provider)
         decrypter.init(decrypter.DECRYPT_MODE, key, *parameters)
         return bytes(decrypter.doFinal(data))
@@ -92,36 +90,30 @@ class Oaep(RsaDecrypt):
         return f"RSA/ECB/OAEPWith{self.group.text('sha')}AndMGF1Padding"
 
     def parameters(self, test: Test) -> tuple[Any, ...]:
-        """Name both hashes and the label."""
         mgf = java("java.security.spec.MGF1ParameterSpec")(self.group.text("mgfSha"))
         label = java("javax.crypto.spec.PSource").PSpecified(test.hex("label", ""))
         return (java("javax.crypto.spec.OAEPParameterSpec")(self.group.text("sha"), "MGF1", mgf, label),)
 
 
 class Pkcs1(RsaDecrypt):
-    """PKCS#1 v1.5.
+    """PKCS#1 v1.5 with implicit rejection.
 
-    The HSM does not tell which ciphertexts are padded wrongly: it answers with bytes that follow from key and
-    ciphertext and look random, so that nobody learns a message from its refusals (implicit rejection). For a test that
-    is a refusal, if the same ciphertext gives the same bytes again.
+    For bad padding the HSM returns random-looking bytes that depend on key and ciphertext. That counts as a refusal if
+    the same ciphertext gives the same bytes again.
     """
 
     def refusals(self, test: Test) -> set[str]:
-        """Expect other bytes where only the padding is wrong."""
         return {Refused.SUBSTITUTE, *super().refusals(test)}
 
-    def decrypted(self, test: Test) -> bytes:
-        """Take bytes that are not the message for the refusal that they are."""
-        seen = super().decrypted(test)
-        if seen != test.hex("msg") and seen == super().decrypted(test):
+    def decrypt(self, test: Test) -> bytes:
+        seen = super().decrypt(test)
+        if seen != test.hex("msg") and seen == super().decrypt(test):
             raise Refused(Refused.SUBSTITUTE)
         return seen
 
     @property
     def transformation(self) -> str:
-        """Name the cipher."""
         return "RSA/ECB/PKCS1Padding"
 
     def parameters(self, test: Test) -> tuple[Any, ...]:
-        """Return none."""
         return ()

@@ -5,39 +5,26 @@ from __future__ import annotations
 from functools import cached_property
 from typing import Any
 
-from wycheproof.answers import Refused, same
+from wycheproof.answers import same
 from wycheproof.jca import Keys, java, sign, verify
-from wycheproof.kind import Kind
+from wycheproof.kind import Verify
 from wycheproof.limits import NotApplicable, hash_name, require_rsa
 from wycheproof.vectors import Fields, Test
 
 
-class RsaKind(Kind):
-    """Checks what all of them have: key size and hash."""
+class RsaVerify(Verify):
+    """Verifies PKCS#1 v1.5."""
+
+    key_algorithm = "RSA"
 
     def __init__(self, algorithm: str, group: Fields) -> None:
         super().__init__(algorithm, group)
         require_rsa(group.number("keySize"))
         self.hash = hash_name(group.text("sha"))
+        self.jca_name = f"{self.hash}withRSA"
 
 
-class RsaVerify(RsaKind):
-    """Verifies PKCS#1 v1.5."""
-
-    @cached_property
-    def _key(self) -> Any:
-        return self.keys.public("RSA", self.group.hex("publicKeyDer"))
-
-    def refusals(self, test: Test) -> set[str]:
-        """Expect false for a wrong signature; one of a wrong length may be told apart."""
-        return {Refused.FALSE, "SignatureException"}
-
-    def run(self, test: Test, keys: Keys) -> None:
-        """Verify the signature."""
-        verify(f"{self.hash}withRSA", self._key, test.hex("msg"), test.hex("sig"))
-
-
-class RsaGenerate(RsaKind):
+class RsaGenerate(RsaVerify):
     """Signs with PKCS#1 v1.5, which has one right result."""
 
     @cached_property
@@ -45,17 +32,13 @@ class RsaGenerate(RsaKind):
         return self.keys.private("RSA", self.group.hex("privateKeyPkcs8"))
 
     def refusals(self, test: Test) -> set[str]:
-        """Expect a refusal of key or signature."""
         return {"InvalidKeySpecException", "SignatureException"}
 
     def run(self, test: Test, keys: Keys) -> None:
-        """Sign the message."""
-        same("the signature", sign(f"{self.hash}withRSA", self._key, test.hex("msg")), test.hex("sig"))
+        same("the signature", sign(self.jca_name, self._key, test.hex("msg")), test.hex("sig"))
 
 
 class PssVerify(RsaVerify):
-    """Verifies PSS."""
-
     def __init__(self, algorithm: str, group: Fields) -> None:
         super().__init__(algorithm, group)
         if group.text("mgf") != "MGF1":
@@ -63,7 +46,6 @@ class PssVerify(RsaVerify):
         hash_name(group.text("mgfSha"))
 
     def run(self, test: Test, keys: Keys) -> None:
-        """Verify the signature."""
         mgf = java("java.security.spec.MGF1ParameterSpec")(self.group.text("mgfSha"))
         parameters = java("java.security.spec.PSSParameterSpec")(
             self.group.text("sha"), "MGF1", mgf, self.group.number("sLen"), 1

@@ -8,14 +8,7 @@ from wycheproof.own import beyond, derivation, rsa, signatures, symmetric
 
 
 def write_all(folder: Path) -> dict[str, str]:
-    """Write all files.
-
-    Args:
-        folder: where to.
-
-    Returns:
-        The line that the runner has to print for each, by the file's name.
-    """
+    """Write all files, and return the line that the runner must print for each, by file name."""
     lines = {}
     for module in (symmetric, signatures, rsa, derivation, beyond):
         for file in module.files():

@@ -1,4 +1,4 @@
-"""Putting files of vectors together."""
+"""Build files of vectors."""
 
 from __future__ import annotations
 
@@ -10,13 +10,7 @@ from typing import Any
 
 @dataclass
 class OwnFile:
-    """A file of vectors, and what the runner has to say of it.
-
-    Attributes:
-        name: of the file.
-        algorithm: that it names.
-        reason: why none of it is applicable, empty if all of it is.
-    """
+    """A file of vectors; ``reason`` is set if none of them is applicable."""
 
     name: str
     algorithm: str
@@ -25,7 +19,7 @@ class OwnFile:
     _count: int = 0
 
     def group(self, type_: str, **fields: object) -> None:
-        """Begin a group; the tests that follow are its."""
+        """Begin a group for the tests that follow."""
         self._groups.append({"type": type_, "source": {"name": "own", "version": "1"}, **_hex(fields), "tests": []})
 
     def test(self, result: str, *flags: str, **fields: object) -> None:
@@ -35,33 +29,20 @@ class OwnFile:
         self._groups[-1]["tests"].append({**named, **_hex(fields)})
 
     def valid(self, **fields: object) -> None:
-        """Add a valid test."""
         self.test("valid", **fields)
 
     def invalid(self, **fields: object) -> None:
-        """Add an invalid test."""
         self.test("invalid", **fields)
 
-    def content(self) -> dict[str, Any]:
-        """Return the file as JSON has it."""
-        return {"algorithm": self.algorithm, "numberOfTests": self._count, "testGroups": self._groups}
-
     def write(self, folder: Path) -> None:
-        """Write the file."""
-        (folder / self.name).write_text(json.dumps(self.content()), encoding="utf-8")
+        content = {"algorithm": self.algorithm, "numberOfTests": self._count, "testGroups": self._groups}
+        (folder / self.name).write_text(json.dumps(content), encoding="utf-8")
 
     def line(self) -> str:
         """Return the line that the runner has to print."""
         if self.reason:
             return f"{self.name}  passed 0  failed 0  not applicable {self._count} ({self.reason}: {self._count})"
         return f"{self.name}  passed {self._count}  failed 0  not applicable 0"
-
-
-def flipped(data: bytes, index: int = -1) -> bytes:
-    """Return data with one bit changed."""
-    changed = bytearray(data)
-    changed[index] ^= 1
-    return bytes(changed)
 
 
 def _hex(fields: dict[str, object]) -> dict[str, object]:

@@ -9,10 +9,11 @@ from typing import Any
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
+from engine.keys import flipped, public_info
 
 from wycheproof.der import ec_public_info
-from wycheproof.own.build import OwnFile, flipped
-from wycheproof.own.signatures import CURVES, HASHES, spki
+from wycheproof.own.build import OwnFile
+from wycheproof.own.signatures import CURVES, HASHES
 
 _JWK_CURVES = {"secp256r1": "P-256", "secp256k1": "P-256K", "secp384r1": "P-384", "secp521r1": "P-521"}
 
@@ -24,7 +25,7 @@ def ecdh_asn() -> OwnFile:
         file.group("EcdhTest", curve=name, encoding="asn")
         for own, other, shared in _agreements(curve):
             private = "00" + _scalar(own).hex()
-            info = spki(other)
+            info = public_info(other)
             file.valid(public=info, private=private, shared=shared)
             file.invalid(public=flipped(info), private=private, shared=shared)
             file.invalid(public=info[:-1], private=private, shared=shared)
@@ -33,7 +34,7 @@ def ecdh_asn() -> OwnFile:
             point = ec_public_info(name, compressed)
             file.test("acceptable", "CompressedPoint", public=point, private=private, shared=shared)
             stranger = ec.generate_private_key(next(each for each in CURVES.values() if each.name != curve.name))
-            file.test("invalid", "WrongCurve", public=spki(stranger.public_key()), private=private, shared=b"")
+            file.test("invalid", "WrongCurve", public=public_info(stranger.public_key()), private=private, shared=b"")
     return file
 
 
@@ -61,7 +62,7 @@ def ecdh_pem() -> OwnFile:
             private = own.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()).decode()
             public = other.public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo).decode()
             file.valid(public=public, private=private, shared=shared)
-            cut = base64.b64encode(spki(other)[:-1]).decode()
+            cut = base64.b64encode(public_info(other)[:-1]).decode()
             pem = f"-----BEGIN PUBLIC KEY-----\n{cut}\n-----END PUBLIC KEY-----\n"
             file.invalid(public=pem, private=private, shared=shared)
     return file
@@ -117,9 +118,4 @@ def hkdf() -> Iterator[OwnFile]:
 
 
 def files() -> Iterator[OwnFile]:
-    """Return all files of this module."""
-    yield ecdh_asn()
-    yield ecdh_point()
-    yield ecdh_pem()
-    yield ecdh_jwk()
-    yield from hkdf()
+    yield from (ecdh_asn(), ecdh_point(), ecdh_pem(), ecdh_jwk(), *hkdf())

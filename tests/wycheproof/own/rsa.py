@@ -6,10 +6,9 @@ from collections.abc import Iterator
 from typing import Any
 
 from cryptography.hazmat.primitives.asymmetric import padding, rsa
-from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
-from engine.keys import software_rsa
+from engine.keys import flipped, private_info, public_info, software_rsa
 
-from wycheproof.own.build import OwnFile, flipped
+from wycheproof.own.build import OwnFile
 from wycheproof.own.signatures import HASHES, MESSAGE
 
 _Fields = dict[str, Any]
@@ -17,18 +16,16 @@ _Fields = dict[str, Any]
 
 def _public(key: rsa.RSAPrivateKey) -> _Fields:
     numbers = key.public_key().public_numbers()
-    info = key.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
     modulus = "00" + numbers.n.to_bytes(key.key_size // 8, "big").hex()
     return {
         "keySize": key.key_size,
         "publicKey": {"modulus": modulus, "publicExponent": f"{numbers.e:06x}"},
-        "publicKeyDer": info,
+        "publicKeyDer": public_info(key.public_key()),
     }
 
 
 def _private(key: rsa.RSAPrivateKey) -> _Fields:
-    info = key.private_bytes(Encoding.DER, PrivateFormat.PKCS8, NoEncryption())
-    return {"keySize": key.key_size, "privateKeyPkcs8": info}
+    return {"keySize": key.key_size, "privateKeyPkcs8": private_info(key)}
 
 
 def pkcs1_signatures(keys: list[rsa.RSAPrivateKey]) -> Iterator[OwnFile]:
@@ -94,7 +91,7 @@ def _oaep_tests(file: OwnFile, key: rsa.RSAPrivateKey, scheme: padding.OAEP, mes
 
 
 def pkcs1_encryption(keys: list[rsa.RSAPrivateKey]) -> OwnFile:
-    """Return ciphertexts, and some with a padding that is none."""
+    """Return ciphertexts, and some with invalid padding."""
     file = OwnFile("own_rsa_pkcs1_test.json", "RSAES-PKCS1-v1_5")
     for key in keys:
         file.group("RsaesPkcs1Decrypt", **_private(key))
@@ -121,7 +118,6 @@ def _bad_blocks(size: int) -> Iterator[bytes]:
 
 
 def files() -> Iterator[OwnFile]:
-    """Return all files of this module."""
     keys = [software_rsa(bits) for bits in (2048, 2304)]
     yield from pkcs1_signatures(keys)
     yield from pss(keys[1:])

@@ -8,14 +8,9 @@ from collections.abc import Callable, Iterator
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, mldsa
 from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature
-from cryptography.hazmat.primitives.serialization import (
-    Encoding,
-    NoEncryption,
-    PrivateFormat,
-    PublicFormat,
-)
+from engine.keys import flipped, private_info, public_info
 
-from wycheproof.own.build import OwnFile, flipped
+from wycheproof.own.build import OwnFile
 
 CURVES: dict[str, ec.EllipticCurve] = {
     "secp224r1": ec.SECP224R1(),
@@ -32,24 +27,7 @@ HASHES: dict[str, hashes.HashAlgorithm] = {
     "SHA-512": hashes.SHA512(),
 }
 MESSAGE = b"a message for every signature"
-_MlDsaKey = mldsa.MLDSA44PrivateKey | mldsa.MLDSA65PrivateKey | mldsa.MLDSA87PrivateKey
-_ML_DSA: dict[str, Callable[[], _MlDsaKey]] = {
-    "44": mldsa.MLDSA44PrivateKey.generate,
-    "65": mldsa.MLDSA65PrivateKey.generate,
-    "87": mldsa.MLDSA87PrivateKey.generate,
-}
-_PublicKey = (
-    ec.EllipticCurvePublicKey
-    | ed25519.Ed25519PublicKey
-    | mldsa.MLDSA44PublicKey
-    | mldsa.MLDSA65PublicKey
-    | mldsa.MLDSA87PublicKey
-)
-
-
-def spki(key: _PublicKey) -> bytes:
-    """Return a public key as X.509 has it."""
-    return key.public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
+_ML_DSA = {"44": mldsa.MLDSA44PrivateKey, "65": mldsa.MLDSA65PrivateKey, "87": mldsa.MLDSA87PrivateKey}
 
 
 def _ecdsa(type_: str, name: str, encode: Callable[[bytes, int], bytes]) -> OwnFile:
@@ -59,7 +37,7 @@ def _ecdsa(type_: str, name: str, encode: Callable[[bytes, int], bytes]) -> OwnF
         size = (curve.key_size + 7) // 8
         for hash_name, algorithm in HASHES.items():
             public = {"type": "EcPublicKey", "curve": curve_name, "keySize": curve.key_size}
-            file.group(type_, publicKey=public, publicKeyDer=spki(key.public_key()), sha=hash_name)
+            file.group(type_, publicKey=public, publicKeyDer=public_info(key.public_key()), sha=hash_name)
             signature = encode(key.sign(MESSAGE, ec.ECDSA(algorithm)), size)
             file.valid(msg=MESSAGE, sig=signature)
             file.invalid(msg=MESSAGE + b"!", sig=signature)
@@ -75,17 +53,12 @@ def _p1363(signature: bytes, size: int) -> bytes:
     return b"".join(number.to_bytes(size, "big") for number in decode_dss_signature(signature))
 
 
-def ecdsa_der() -> OwnFile:
-    """Return signatures in DER."""
-    return _ecdsa("EcdsaVerify", "own_ecdsa_test.json", lambda signature, size: signature)
-
-
 def ecdsa_p1363() -> OwnFile:
-    """Return signatures as two numbers; one in DER is none."""
+    """Return signatures as two numbers; one in DER is invalid."""
     file = _ecdsa("EcdsaP1363Verify", "own_ecdsa_p1363_test.json", _p1363)
     key = ec.generate_private_key(ec.SECP256R1())
     public = {"type": "EcPublicKey", "curve": "secp256r1", "keySize": 256}
-    file.group("EcdsaP1363Verify", publicKey=public, publicKeyDer=spki(key.public_key()), sha="SHA-256")
+    file.group("EcdsaP1363Verify", publicKey=public, publicKeyDer=public_info(key.public_key()), sha="SHA-256")
     file.invalid(msg=MESSAGE, sig=key.sign(MESSAGE, ec.ECDSA(hashes.SHA256())))
     return file
 
@@ -95,7 +68,7 @@ def eddsa() -> OwnFile:
     file = OwnFile("own_ed25519_test.json", "EDDSA")
     key = ed25519.Ed25519PrivateKey.generate()
     public = {"type": "EDDSAPublicKey", "curve": "edwards25519", "keySize": 255}
-    file.group("EddsaVerify", publicKey=public, publicKeyDer=spki(key.public_key()))
+    file.group("EddsaVerify", publicKey=public, publicKeyDer=public_info(key.public_key()))
     for length in (0, 1, 64, 5000):
         message = bytes(length)
         file.valid(msg=message, sig=key.sign(message))
@@ -106,9 +79,9 @@ def eddsa() -> OwnFile:
 
 def _ml_dsa_verify(name: str) -> OwnFile:
     file = OwnFile(f"own_mldsa_{name}_verify_test.json", f"ML-DSA-{name}")
-    key = _ML_DSA[name]()
+    key = _ML_DSA[name].generate()
     raw = key.public_key().public_bytes_raw()
-    for der in (spki(key.public_key()), None):
+    for der in (public_info(key.public_key()), None):
         file.group("MlDsaVerify", publicKey=raw, publicKeyDer=der)
         file.valid(msg=MESSAGE, sig=key.sign(MESSAGE))
         file.invalid(msg=MESSAGE + b"!", sig=key.sign(MESSAGE))
@@ -132,10 +105,9 @@ def _mu(public: bytes, message: bytes) -> bytes:
 
 def _ml_dsa_sign(name: str) -> OwnFile:
     file = OwnFile(f"own_mldsa_{name}_sign_seed_test.json", f"ML-DSA-{name}")
-    key = _ML_DSA[name]()
+    key = _ML_DSA[name].generate()
     raw = key.public_key().public_bytes_raw()
-    pkcs8 = key.private_bytes(Encoding.DER, PrivateFormat.PKCS8, NoEncryption())
-    for given in ({"privateKeyPkcs8": pkcs8}, {}):
+    for given in ({"privateKeyPkcs8": private_info(key)}, {}):
         file.group("MlDsaSign", privateSeed=key.private_bytes_raw(), publicKey=raw, **given)
         file.valid(msg=MESSAGE, sig=key.sign(MESSAGE))
         file.valid(msg=MESSAGE, ctx=b"context", sig=key.sign(MESSAGE, b"context"))
@@ -145,8 +117,7 @@ def _ml_dsa_sign(name: str) -> OwnFile:
 
 
 def files() -> Iterator[OwnFile]:
-    """Return all files of this module."""
-    yield ecdsa_der()
+    yield _ecdsa("EcdsaVerify", "own_ecdsa_test.json", lambda signature, size: signature)
     yield ecdsa_p1363()
     yield eddsa()
     for name in _ML_DSA:

@@ -12,14 +12,15 @@ from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.cmac import CMAC
 from cryptography.hazmat.primitives.padding import PKCS7
+from engine.keys import flipped
 
-from wycheproof.own.build import OwnFile, flipped
+from wycheproof.own.build import OwnFile
 
 _AES = (16, 24, 32)
 
 
 def hmacs() -> Iterator[OwnFile]:
-    """Return codes with each hash, whole and truncated, with keys and data up to the limits."""
+    """Return MACs with each hash, whole and truncated, with keys and data up to the limits."""
     limits = {"1": 16288, "224": 16256, "256": 16288, "384": 16224, "512": 16224}
     for name, limit in limits.items():
         file = OwnFile(f"own_hmac_sha{name}_test.json", f"HMACSHA{name}")
@@ -35,7 +36,7 @@ def hmacs() -> Iterator[OwnFile]:
 
 
 def cmac() -> OwnFile:
-    """Return codes of AES, whole and truncated, and keys that are none."""
+    """Return MACs of AES, whole and truncated, and keys of invalid sizes."""
     file = OwnFile("own_aes_cmac_test.json", "AES-CMAC")
     for key_length in _AES:
         for tag_length in (16, 8):
@@ -112,9 +113,4 @@ def key_wraps() -> list[OwnFile]:
 
 
 def files() -> Iterator[OwnFile]:
-    """Return all files of this module."""
-    yield from hmacs()
-    yield cmac()
-    yield gcm()
-    yield cbc()
-    yield from key_wraps()
+    yield from (*hmacs(), cmac(), gcm(), cbc(), *key_wraps())

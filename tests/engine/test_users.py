@@ -1,35 +1,27 @@
-"""Users: who makes, changes and deletes them, and what of them stays."""
+"""Creating, changing and deleting users; activation; second factors."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import closing
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS, log_in
 from cryptography.hazmat.primitives.asymmetric import ec
-from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from bridge.engine import Hsm, ReturnCode, Role, Session, users
 from bridge.store import create_unactivated_home, open_home
-from engine.approvers import key_of, pem, signed, signed_by_openssl
-from engine.keys import new_aes, refused, software_rsa
+from engine.approvers import key_of, log_in_as, pem, set_mfa, signed, signed_by_openssl
+from engine.keys import new_aes, public_info, refused, software_rsa
 
 NEW = b"new-password"
 CRYPTO_USER, ADMIN = Role.CRYPTO_USER, Role.ADMIN
 
 
-Calls = tuple[Callable[[], object], ...]
-
-
-def logged_in(hsm: Hsm, role: Role, name: str, password: bytes) -> Session:
-    session = hsm.open_session()
-    session.login(role, name, password)
-    return session
-
-
-def test_anybody_lists_the_users(hsm: Hsm) -> None:
+def test_users_are_listed_without_login(hsm: Hsm) -> None:
     listed = [(user.role.value, user.name, user.locked, user.mfa, user.quorum) for user in hsm.open_session().users()]
     assert sorted(listed) == [
         ("admin", "admin", False, False, False),
@@ -39,26 +31,24 @@ def test_anybody_lists_the_users(hsm: Hsm) -> None:
     ]
 
 
-def test_an_admin_makes_users_who_log_in_at_once(hsm: Hsm, admin: Session, open_hsm: Callable[[], Hsm]) -> None:
+def test_new_users_can_log_in_at_once(hsm: Hsm, admin: Session, open_hsm: Callable[[], Hsm]) -> None:
     other = open_hsm()
     made = admin.create_user(CRYPTO_USER, "Carol_1", NEW)
     assert (made.role, made.name) == (CRYPTO_USER, "carol_1")
     assert admin.create_user(ADMIN, "carol_1", b"another-password").number == made.number + 1
     for each in (hsm, other):
-        logged_in(each, CRYPTO_USER, "CAROL_1", NEW)
-        logged_in(each, ADMIN, "carol_1", b"another-password")
+        log_in_as(each, "CAROL_1", NEW)
+        log_in_as(each, "carol_1", b"another-password", ADMIN)
 
 
-def test_a_user_is_made_once(admin: Session) -> None:
+def test_duplicate_user_is_refused(admin: Session) -> None:
     before = admin.users()
     with refused(ReturnCode.ARGUMENTS_BAD, "'alice' already"):
         admin.create_user(CRYPTO_USER, "ALICE", NEW)
     assert admin.users() == before
 
 
-def test_there_are_as_many_users_as_there_is_room_for(
-    hsm: Hsm, admin: Session, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_users_beyond_the_limit_are_refused(hsm: Hsm, admin: Session, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(hsm, "_profiles", {hsm.profile.hsm_type: replace(hsm.profile, users=len(admin.users()) + 1)})
     admin.create_user(CRYPTO_USER, "carol", NEW)
     with refused(ReturnCode.DEVICE_MEMORY, "users", "delete others"):
@@ -66,7 +56,7 @@ def test_there_are_as_many_users_as_there_is_room_for(
 
 
 @pytest.mark.parametrize("role", [Role.APPLIANCE_USER, Role.UNACTIVATED_ADMIN])
-def test_the_other_roles_are_not_managed(admin: Session, role: Role) -> None:
+def test_internal_roles_cannot_be_managed(admin: Session, role: Role) -> None:
     for manage in (admin.create_user, admin.change_password):
         with refused(ReturnCode.ARGUMENTS_BAD, role.value):
             manage(role, "app_user", NEW)
@@ -74,38 +64,32 @@ def test_the_other_roles_are_not_managed(admin: Session, role: Role) -> None:
         admin.delete_user(role, "app_user")
 
 
-def test_nobody_logs_in_as_the_appliance_user(hsm: Hsm) -> None:
+def test_appliance_user_cannot_log_in(hsm: Hsm) -> None:
     with refused(ReturnCode.PIN_INCORRECT):
-        logged_in(hsm, Role.APPLIANCE_USER, "app_user", PASSWORDS["admin"])
+        log_in_as(hsm, "app_user", PASSWORDS["admin"], Role.APPLIANCE_USER)
 
 
-def test_a_crypto_user_manages_no_users(session: Session) -> None:
-    calls: Calls = (
-        lambda: session.create_user(CRYPTO_USER, "carol", NEW),
-        lambda: session.delete_user(CRYPTO_USER, "bob"),
-        lambda: session.change_password(CRYPTO_USER, "bob", NEW),
-        lambda: session.deregister_mfa(CRYPTO_USER, "bob"),
-    )
-    for manage in calls:
-        with refused(ReturnCode.ACTION_PROHIBITED, "Only an admin"):
-            manage()
+def test_only_admins_manage_users(hsm: Hsm, session: Session) -> None:
+    for caller, code in ((session, ReturnCode.ACTION_PROHIBITED), (hsm.open_session(), ReturnCode.USER_NOT_LOGGED_IN)):
+        for manage in (
+            partial(caller.create_user, CRYPTO_USER, "carol", NEW),
+            partial(caller.delete_user, CRYPTO_USER, "alice"),
+            partial(caller.change_password, CRYPTO_USER, "bob", NEW),
+            partial(caller.deregister_mfa, CRYPTO_USER, "bob"),
+        ):
+            with refused(code, "Only an admin" if caller is session else "No user"):
+                manage()
+    with refused(ReturnCode.USER_NOT_LOGGED_IN):
+        hsm.open_session().register_approver_key(b"", b"", b"")
 
 
-def test_without_login_nothing_is_managed(hsm: Hsm) -> None:
-    nobody = hsm.open_session()
-    calls: Calls = (
-        lambda: nobody.create_user(CRYPTO_USER, "carol", NEW),
-        lambda: nobody.delete_user(CRYPTO_USER, "bob"),
-        lambda: nobody.change_password(CRYPTO_USER, "bob", NEW),
-        lambda: nobody.register_approver_key(b"", b"", b""),
-    )
-    for manage in calls:
-        with refused(ReturnCode.USER_NOT_LOGGED_IN):
-            manage()
+def test_admin_cannot_delete_own_account(admin: Session) -> None:
+    with refused(ReturnCode.ACTION_PROHIBITED, "logged in"):
+        admin.delete_user(ADMIN, "admin")
 
 
-def test_a_login_that_met_a_deletion_is_of_no_use(hsm: Hsm, open_hsm: Callable[[], Hsm]) -> None:
-    """The deletion was allowed, since the password was still being checked."""
+def test_login_of_a_deleted_user_is_invalid(hsm: Hsm, open_hsm: Callable[[], Hsm]) -> None:
+    """The user can be deleted while the password is still being checked."""
     here, there = log_in(hsm, "bob"), log_in(open_hsm(), "bob")
     key = new_aes(here)
     with hsm.changing() as transaction:
@@ -117,7 +101,7 @@ def test_a_login_that_met_a_deletion_is_of_no_use(hsm: Hsm, open_hsm: Callable[[
         here.attributes(key)
 
 
-def test_who_owns_keys_is_not_deleted(admin: Session, session: Session) -> None:
+def test_owner_of_keys_cannot_be_deleted(admin: Session, session: Session) -> None:
     key = new_aes(session, TOKEN=True)
     with refused(ReturnCode.ACTION_PROHIBITED, "'alice' owns 1 keys", f"{key:016x}"):
         admin.delete_user(CRYPTO_USER, "alice")
@@ -126,7 +110,7 @@ def test_who_owns_keys_is_not_deleted(admin: Session, session: Session) -> None:
     admin.delete_user(CRYPTO_USER, "alice")
 
 
-def test_who_had_a_key_shared_has_it_no_more_after_coming_back(hsm: Hsm, admin: Session, session: Session) -> None:
+def test_recreated_user_does_not_get_old_shares(hsm: Hsm, admin: Session, session: Session) -> None:
     key = new_aes(session, TOKEN=True)
     session.share(key, "bob")
     admin.delete_user(CRYPTO_USER, "bob")
@@ -135,16 +119,10 @@ def test_who_had_a_key_shared_has_it_no_more_after_coming_back(hsm: Hsm, admin: 
     assert log_in(hsm, "bob").find({}) == []
 
 
-def test_an_admin_does_not_delete_the_own_account(admin: Session) -> None:
-    with refused(ReturnCode.ACTION_PROHIBITED, "logged in"):
-        admin.delete_user(ADMIN, "admin")
-
-
 def test_a_new_hsm_is_activated_once(tmp_path: Path) -> None:
     home = tmp_path / "home"
     create_unactivated_home(home)
-    hsm = open_home(home)
-    try:
+    with closing(open_home(home)) as hsm:
         session = hsm.open_session()
         assert [(user.role, user.name, user.number) for user in session.users()] == [
             (Role.UNACTIVATED_ADMIN, "admin", 1),
@@ -161,11 +139,9 @@ def test_a_new_hsm_is_activated_once(tmp_path: Path) -> None:
         session.login(ADMIN, "admin", NEW)
         assert [(user.role, user.number) for user in session.users()] == [(ADMIN, 1), (Role.APPLIANCE_USER, 2)]
         assert session.create_user(CRYPTO_USER, "alice", NEW).number == 3
-    finally:
-        hsm.close()
 
 
-def test_a_second_factor_is_asked_for(hsm: Hsm, admin: Session, session: Session, tmp_path: Path) -> None:
+def test_login_requires_the_second_factor(hsm: Hsm, admin: Session, session: Session, tmp_path: Path) -> None:
     key = key_of("alice")
     signature = signed_by_openssl(tmp_path, key, session.mfa_token())
     assert session.change_mfa(CRYPTO_USER, "alice", NEW, pem(key), signature).mfa
@@ -184,64 +160,43 @@ def test_a_second_factor_is_asked_for(hsm: Hsm, admin: Session, session: Session
     assert again.find({}) == []
 
 
-def test_a_second_factor_goes_with_the_next_password(hsm: Hsm, session: Session) -> None:
-    key = key_of("alice")
-    session.change_mfa(CRYPTO_USER, "alice", NEW, pem(key), signed(key, session.mfa_token()))
+def test_password_change_removes_the_second_factor(hsm: Hsm, session: Session) -> None:
+    set_mfa(session, "alice", NEW)
     assert not session.change_password(CRYPTO_USER, "alice", PASSWORDS["alice"]).quorum
     log_in(hsm, "alice")
 
 
 def test_a_second_factor_is_removed_by_its_user_or_an_admin(hsm: Hsm, admin: Session, session: Session) -> None:
-    key = key_of("alice")
     for remover in (session, admin):
-        session.change_mfa(CRYPTO_USER, "alice", NEW, pem(key), signed(key, session.mfa_token()))
+        set_mfa(session, "alice", NEW)
         if remover is admin:
             session.logout()
         changed = remover.deregister_mfa(CRYPTO_USER, "alice")
         assert (changed.mfa, changed.quorum) == (False, False)
-        logged_in(hsm, CRYPTO_USER, "alice", NEW).logout()
+        log_in_as(hsm, "alice", NEW).logout()
         assert remover.deregister_mfa(CRYPTO_USER, "alice") == changed
 
 
 def test_wrong_second_factors_lock_the_account(hsm: Hsm, session: Session) -> None:
-    key = key_of("alice")
-    session.change_mfa(CRYPTO_USER, "alice", NEW, pem(key), signed(key, session.mfa_token()))
+    set_mfa(session, "alice", NEW)
     for _ in range(users.MAX_FAILED_LOGINS):
         with refused(ReturnCode.PIN_INCORRECT):
-            logged_in(hsm, CRYPTO_USER, "alice", NEW)
-    again = hsm.open_session()
+            log_in_as(hsm, "alice", NEW)
     with refused(ReturnCode.PIN_LOCKED):
-        again.login(CRYPTO_USER, "alice", NEW, signed(key, again.mfa_token()))
+        log_in_as(hsm, "alice", NEW, mfa=True)
 
 
-def test_a_second_factor_is_proven_before_it_counts(hsm: Hsm, session: Session) -> None:
+def test_new_second_factor_requires_a_valid_signature(hsm: Hsm, session: Session) -> None:
     key = key_of("alice")
     with refused(ReturnCode.SIGNATURE_INVALID, "openssl pkeyutl"):
         session.change_mfa(CRYPTO_USER, "alice", NEW, pem(key), signed(key, bytes(32)))
-    session.mfa_token()
     with refused(ReturnCode.SIGNATURE_INVALID):
         session.change_mfa(CRYPTO_USER, "alice", NEW, pem(key), signed(key_of("bob"), session.mfa_token()))
     log_in(hsm, "alice")
 
 
-def test_a_key_that_no_approver_has(session: Session) -> None:
-    others = [software_rsa(3072).public_key(), ec.generate_private_key(ec.SECP256R1()).public_key()]
-    encoded = [
-        key.public_bytes(encoding, PublicFormat.SubjectPublicKeyInfo)
-        for key, encoding in zip(others, [Encoding.PEM, Encoding.DER], strict=True)
-    ]
-    for wrong in (
-        *encoded,
-        b"",
-        b"-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n",
-        b"-----BEGIN nonsense",
-    ):
+def test_second_factor_must_be_an_rsa_2048_key(session: Session) -> None:
+    others = pem(software_rsa(3072)), public_info(ec.generate_private_key(ec.SECP256R1()).public_key())
+    for wrong in (*others, b"", b"-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n", b"-----BEGIN x"):
         with refused(ReturnCode.PUBLIC_KEY_INVALID, "RSA key of 2048 bits", "openssl genrsa"):
             session.change_mfa(CRYPTO_USER, "alice", NEW, wrong, b"")
-
-
-def test_what_an_hsm_says_of_itself(hsm: Hsm) -> None:
-    info = hsm.open_session().hsm_info()
-    assert "emulated" in str(info["vendor"])
-    assert "not validated" in str(info["model"])
-    assert info["fips-state"] == "0 [non-FIPS mode with single factor authentication]"

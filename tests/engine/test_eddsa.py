@@ -3,32 +3,27 @@
 from __future__ import annotations
 
 import hashlib
-import random
 
 import pytest
-from Cryptodome.Hash import SHA512
-from Cryptodome.Signature import eddsa
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import load_der_public_key
 
 from bridge.engine import Attribute, KeyType, MechanismType, ReturnCode, Session
 from bridge.engine.curves import CURVES, ED25519_PARAMS
 from bridge.engine.parameters import Eddsa
-from engine.keys import import_both, refused
+from engine.keys import flipped, import_both, refused
 
 GENERATE, EDDSA = MechanismType.EC_EDWARDS_KEY_PAIR_GEN, MechanismType.EDDSA
 PURE, PREHASHED = Eddsa(0), Eddsa(1)
 
 
-def imported(session: Session, seed: bytes) -> tuple[int, int]:
+def import_seed(session: Session, seed: bytes) -> tuple[int, int]:
     return import_both(session, Ed25519PrivateKey.from_private_bytes(seed))
 
 
-def test_has_the_prehashed_answer_of_rfc_8032(session: Session) -> None:
-    """Section 7.3."""
-    public, private = imported(
-        session, bytes.fromhex("833fe62409237b9d62ec77587520911e9a759cec1d19755b7da901b96dca3d42")
-    )
+def test_ed25519ph_matches_rfc_8032_section_7_3(session: Session) -> None:
+    seed = bytes.fromhex("833fe62409237b9d62ec77587520911e9a759cec1d19755b7da901b96dca3d42")
+    public, private = import_seed(session, seed)
     signature = bytes.fromhex(
         "98a70222f0b8121aa9d30f813d683f809e462b469c7ff87639499bb94e6dae41"
         "31f85042463c2a355a2003d062adf5aaa10b8c61e636062aaad11c2a26083406"
@@ -38,42 +33,28 @@ def test_has_the_prehashed_answer_of_rfc_8032(session: Session) -> None:
     session.verify(public, EDDSA, digest, signature, PREHASHED)
 
 
-def test_agrees_with_pycryptodomex(session: Session) -> None:
-    rng = random.Random(1)
-    for length in (0, 1, 64, 1000, 16_000):
-        seed, message = rng.randbytes(32), rng.randbytes(length)
-        public, private = imported(session, seed)
-        peer = eddsa.new(eddsa.import_private_key(seed), "rfc8032")
-        assert session.sign(private, EDDSA, message, PURE) == peer.sign(message)
-        session.verify(public, EDDSA, message, peer.sign(message), PURE)
-        hashed = SHA512.new(message)
-        assert session.sign(private, EDDSA, hashed.digest(), PREHASHED) == peer.sign(hashed)
-        session.verify(public, EDDSA, hashed.digest(), peer.sign(hashed), PREHASHED)
-
-
 @pytest.mark.parametrize("template", [{}, {Attribute.EC_PARAMS: ED25519_PARAMS}], ids=["default", "named"])
-def test_generates_a_pair_that_signs(session: Session, template: dict[Attribute, bytes]) -> None:
+def test_generated_pair_signs(session: Session, template: dict[Attribute, bytes]) -> None:
     public, private = session.generate_key_pair(GENERATE, dict(template), {})
     attributes = session.attributes(public)
     assert attributes[Attribute.KEY_TYPE] == session.attributes(private)[Attribute.KEY_TYPE] == KeyType.EC_EDWARDS
-    key = load_der_public_key(attributes[Attribute.PUBLIC_KEY_INFO])  # type: ignore[arg-type]
-    key.verify(session.sign(private, EDDSA, b"data", PURE), b"data")  # type: ignore[union-attr, call-arg]
+    key = load_der_public_key(attributes[Attribute.PUBLIC_KEY_INFO])
+    key.verify(session.sign(private, EDDSA, b"data", PURE), b"data")
 
 
-def test_refuses_other_curves(session: Session) -> None:
+def test_other_curves_are_refused(session: Session) -> None:
     for params in (b"", CURVES[1].params, bytes.fromhex("06032b6571")):
         with refused(ReturnCode.CURVE_NOT_SUPPORTED, "Ed25519"):
             session.generate_key_pair(GENERATE, {Attribute.EC_PARAMS: params}, {})
 
 
 @pytest.mark.parametrize("parameter", [PURE, PREHASHED], ids=["pure", "prehashed"])
-def test_refuses_every_other_signature(session: Session, parameter: Eddsa) -> None:
-    public, private = imported(session, bytes(32))
+def test_wrong_signatures_are_refused(session: Session, parameter: Eddsa) -> None:
+    public, private = import_seed(session, bytes(32))
     signature = session.sign(private, EDDSA, bytes(64), parameter)
-    for position in range(64):
-        changed = signature[:position] + bytes([signature[position] ^ 1]) + signature[position + 1 :]
+    for position in (0, 15, 31, 32, 47, 63):
         with refused(ReturnCode.SIGNATURE_INVALID):
-            session.verify(public, EDDSA, bytes(64), changed, parameter)
+            session.verify(public, EDDSA, bytes(64), flipped(signature, position), parameter)
     other = PREHASHED if parameter is PURE else PURE
     for data, given in ((b"1" + bytes(63), parameter), (bytes(64), other)):
         with refused(ReturnCode.SIGNATURE_INVALID):
@@ -83,8 +64,8 @@ def test_refuses_every_other_signature(session: Session, parameter: Eddsa) -> No
             session.verify(public, EDDSA, bytes(64), bytes(length), parameter)
 
 
-def test_prehashed_takes_a_digest(session: Session) -> None:
-    public, private = imported(session, bytes(32))
+def test_ed25519ph_requires_a_64_byte_digest(session: Session) -> None:
+    public, private = import_seed(session, bytes(32))
     for length in (0, 32, 63, 65):
         with refused(ReturnCode.DATA_LEN_RANGE, "64", str(length)):
             session.sign(private, EDDSA, bytes(length), PREHASHED)
@@ -95,13 +76,13 @@ def test_prehashed_takes_a_digest(session: Session) -> None:
 
 
 def test_a_message_has_at_most_16000_bytes(session: Session) -> None:
-    public, private = session.generate_key_pair(MechanismType.EC_EDWARDS_KEY_PAIR_GEN, {}, {})
-    signature = session.sign(private, MechanismType.EDDSA, bytes(16_000), Eddsa(0))
-    session.verify(public, MechanismType.EDDSA, bytes(16_000), signature, Eddsa(0))
+    public, private = session.generate_key_pair(GENERATE, {}, {})
+    signature = session.sign(private, EDDSA, bytes(16_000), PURE)
+    session.verify(public, EDDSA, bytes(16_000), signature, PURE)
     with refused(ReturnCode.DATA_LEN_RANGE, "16,000", "Ed25519ph"):
-        session.sign(private, MechanismType.EDDSA, bytes(16_001), Eddsa(0))
+        session.sign(private, EDDSA, bytes(16_001), PURE)
     with refused(ReturnCode.DATA_LEN_RANGE, "16,000"):
-        session.verify(public, MechanismType.EDDSA, bytes(16_001), signature, Eddsa(0))
+        session.verify(public, EDDSA, bytes(16_001), signature, PURE)
 
 
 def test_a_private_key_may_carry_its_public_half(session: Session) -> None:

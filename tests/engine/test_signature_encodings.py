@@ -16,7 +16,7 @@ KEY = software_rsa()
 
 
 @pytest.mark.parametrize("kind", [hashes.SHA1, hashes.SHA224, hashes.SHA256, hashes.SHA384, hashes.SHA512])
-def test_a_digest_info_is_what_rsa_signs(kind: type[hashes.HashAlgorithm]) -> None:
+def test_digest_info_matches_what_rsa_signs(kind: type[hashes.HashAlgorithm]) -> None:
     signed = KEY.public_key().recover_data_from_signature(KEY.sign(b"data", PKCS1v15(), kind()), PKCS1v15(), None)
     assert digest_info(kind.name, hashlib.new(kind.name, b"data").digest()) == signed
 

@@ -1,11 +1,11 @@
-"""Attributes of new keys: defaults as the JCE's documentation has them, and what the caller may say."""
+"""Attributes of new keys: the defaults that the JCE documents, and the values that a caller may give."""
 
 from __future__ import annotations
 
 import pytest
-from conftest import PASSWORDS
+from conftest import log_in
 
-from bridge.engine import Attribute, Hsm, KeyType, MechanismType, ObjectClass, ReturnCode, Role, Session, SessionRules
+from bridge.engine import Attribute, Hsm, KeyType, MechanismType, ObjectClass, ReturnCode, Session, SessionRules
 from bridge.engine.attributes import RULES, SECRET_VALUES, Origin, Value, number
 from engine.keys import P256, Template, import_both, new_aes, new_pair, refused, software_rsa
 
@@ -41,8 +41,7 @@ def one_of_each(session: Session, **given: Value) -> dict[ObjectClass, int]:
     return dict(zip(CLASSES, (new_aes(session, **given), public, private), strict=True))
 
 
-def test_defaults(session: Session) -> None:
-    """Those of imported keys are the same as those of generated ones."""
+def test_generated_and_imported_keys_have_the_documented_defaults(session: Session) -> None:
     imported = (session.import_key({Attribute.VALUE: bytes(16)}), *import_both(session, software_rsa()))
     for handles in (tuple(one_of_each(session).values()), imported):
         keys = [session.attributes(handle) for handle in handles]
@@ -52,8 +51,7 @@ def test_defaults(session: Session) -> None:
 def test_every_key_has_exactly_the_attributes_of_its_class_and_type(session: Session) -> None:
     rsa_only = {Attribute.MODULUS, Attribute.MODULUS_BITS, Attribute.PUBLIC_EXPONENT}
     ec_only = {Attribute.EC_PARAMS, Attribute.EC_POINT}
-    rsa = session.generate_key_pair(MechanismType.RSA_PKCS_KEY_PAIR_GEN, {Attribute.MODULUS_BITS: 2048}, {})
-    for handle in (*one_of_each(session).values(), *rsa):
+    for handle in (*one_of_each(session).values(), *import_both(session, software_rsa())):
         attributes = session.attributes(handle)
         object_class = ObjectClass(number(attributes, Attribute.CLASS))
         other = ec_only if attributes[Attribute.KEY_TYPE] == KeyType.RSA else rsa_only
@@ -64,13 +62,10 @@ def test_every_key_has_exactly_the_attributes_of_its_class_and_type(session: Ses
 
 
 @pytest.mark.parametrize("attribute", list(Attribute), ids=lambda attribute: attribute.name)
-def test_what_may_be_given_at_creation(session: Session, attribute: Attribute) -> None:
-    """Every attribute on every class: taken, or refused with the right code; never ignored."""
-    for object_class in CLASSES:
-        give(session, attribute, object_class)
-
-
-def give(session: Session, attribute: Attribute, object_class: ObjectClass) -> None:
+@pytest.mark.parametrize("object_class", CLASSES, ids=lambda object_class: object_class.name)
+def test_every_given_attribute_is_applied_or_refused(
+    session: Session, attribute: Attribute, object_class: ObjectClass
+) -> None:
     rule = RULES[attribute]
     right: dict[Attribute, Value] = {
         Attribute.CLASS: object_class,
@@ -118,27 +113,21 @@ def give(session: Session, attribute: Attribute, object_class: ObjectClass) -> N
     ("name", "value"),
     [("CLASS", 4), ("CLASS", 99), ("KEY_TYPE", 0x1F), ("KEY_TYPE", -1), ("KEY_TYPE", 2**63), ("KEY_TYPE", 10**30)],
 )
-def test_refuses_what_contradicts_the_key(session: Session, name: str, value: int) -> None:
+def test_attribute_that_contradicts_the_key_is_refused(session: Session, name: str, value: int) -> None:
     with refused(ReturnCode.TEMPLATE_INCONSISTENT, name):
         new_pair(session, **{name: value})
 
 
-def test_every_key_is_private(session: Session) -> None:
-    for make in (
-        lambda: new_aes(session, PRIVATE=False),
-        lambda: session.generate_key_pair(
-            MechanismType.EC_KEY_PAIR_GEN, {Attribute.EC_PARAMS: P256}, {Attribute.PRIVATE: False}
-        ),
-        lambda: session.generate_key_pair(
-            MechanismType.EC_KEY_PAIR_GEN, {Attribute.EC_PARAMS: P256, Attribute.PRIVATE: False}, {}
-        ),
-    ):
+def test_private_cannot_be_false(session: Session) -> None:
+    for make in (new_aes, new_pair):
         with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "PRIVATE"):
-            make()
+            make(session, PRIVATE=False)
 
 
 @pytest.mark.parametrize(("sensitive", "extractable"), [(True, True), (True, False), (False, True), (False, False)])
-def test_remembers_what_a_key_always_was(session: Session, sensitive: bool, extractable: bool) -> None:
+def test_local_always_sensitive_and_never_extractable_reflect_the_origin(
+    session: Session, sensitive: bool, extractable: bool
+) -> None:
     given = {Attribute.SENSITIVE: sensitive, Attribute.EXTRACTABLE: extractable}
     generated = session.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 16, **given})
     imported = session.import_key({Attribute.VALUE: bytes(16), **given})
@@ -154,8 +143,7 @@ def test_remembers_what_a_key_always_was(session: Session, sensitive: bool, extr
 
 
 def test_a_session_may_have_other_defaults(hsm: Hsm) -> None:
-    session = hsm.open_session(SessionRules({Attribute.EXTRACTABLE: False, Attribute.TOKEN: True}))
-    session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
+    session = log_in(hsm, "alice", SessionRules({Attribute.EXTRACTABLE: False, Attribute.TOKEN: True}))
     public, private = new_pair(session)
     assert session.attributes(private)[Attribute.EXTRACTABLE] is False
     assert session.attributes(private)[Attribute.NEVER_EXTRACTABLE] is True
@@ -164,26 +152,18 @@ def test_a_session_may_have_other_defaults(hsm: Hsm) -> None:
 
 
 @pytest.mark.parametrize("label", ["", "x" * 127, "ä" * 127, "\x00", "a\x00b", "key 🔑", "'; DROP TABLE objects; --"])
-def test_labels_are_text(session: Session, label: str) -> None:
+def test_label_may_be_any_unicode_text(session: Session, label: str) -> None:
     for token in (False, True):
         handle = new_aes(session, LABEL=label, TOKEN=token)
         assert session.attributes(handle)[Attribute.LABEL] == label
         assert handle in session.find({Attribute.LABEL: label})
 
 
-def test_a_label_has_at_most_127_characters(session: Session) -> None:
-    with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "127", "128"):
-        new_aes(session, LABEL="x" * 128)
-    handle = new_aes(session)
-    with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "127", "128"):
-        session.set_attributes(handle, {Attribute.LABEL: "x" * 128})
-
-
-@pytest.mark.parametrize("token", [False, True])
-def test_a_label_that_is_no_unicode_is_refused_everywhere(session: Session, token: bool) -> None:
-    with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "LABEL"):
-        new_aes(session, LABEL="\ud800", TOKEN=token)
-    handle = new_aes(session, TOKEN=token)
-    with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "LABEL"):
-        session.set_attributes(handle, {Attribute.LABEL: "\udc00"})
-    assert session.find({Attribute.LABEL: "\ud800"}) == []
+@pytest.mark.parametrize(("label", "text"), [("x" * 128, "127 characters; 128"), ("\ud800", "LABEL")], ids=ascii)
+def test_long_or_malformed_label_is_refused(session: Session, label: str, text: str) -> None:
+    for token in (False, True):
+        with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, text):
+            new_aes(session, LABEL=label, TOKEN=token)
+        with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, text):
+            session.set_attributes(new_aes(session, TOKEN=token), {Attribute.LABEL: label})
+    assert session.find({Attribute.LABEL: label}) == []
