@@ -213,7 +213,7 @@ def serve(descriptor: int) -> None:
     for name in _IMPORTS:
         importlib.import_module(name)
     sys.modules["stretching"].use_quick_hashes()
-    sys.modules["bridge.privacy"]._DUMPABLE = 1  # tests look into servers, whoever runs them
+    sys.modules["bridge.privacy"]._DUMPABLE = 1  # type: ignore[attr-defined] # tests look into servers, whoever runs them
     sys.path[:] = [path for path in sys.path if path not in ("", _HERE)]
     gc.collect()
     gc.freeze()

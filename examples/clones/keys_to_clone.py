@@ -1,4 +1,4 @@
-"""Brings keys from one cluster to another, wrapped by an AES key that both have, with all that belongs to them.
+"""Copies keys with their attributes and shares to another cluster, wrapped by an AES key that both have.
 
 Label, ID, attributes and the users with whom a key is shared stay the same. The keys are secret or private ones, and
 extractable. It works with cloudhsm-cli too, if CLOUDHSM_CLI names that.
@@ -14,7 +14,7 @@ import sys
 
 CLI = os.environ.get("CLOUDHSM_CLI", "hsmbridge")
 
-# What else an answer has follows from the key itself.
+# The other attributes follow from the key itself.
 OF_PRIVATE_KEYS = (
     *("id", "token", "private", "extractable", "decrypt", "sign", "unwrap", "derive"),
     *("destroyable", "modifiable", "sensitive", "wrap-with-trusted"),
@@ -24,7 +24,7 @@ CLASSES = {"rsa": "rsa-private", "ec": "ec-private"}
 
 
 def cli(cluster, *arguments):
-    """Return the data that a command answers with."""
+    """Run a command and return the data of its response."""
     command = [CLI, *arguments, "--cluster-id", cluster]
     answer = json.loads(subprocess.run(command, stdout=subprocess.PIPE, text=True, check=False).stdout)
     if answer["error_code"]:

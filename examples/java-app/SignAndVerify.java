@@ -9,12 +9,12 @@ import java.security.Security;
 import java.security.Signature;
 import java.security.cert.Certificate;
 
-/** Signs with a key in the HSM and verifies with its certificate; nothing in here knows about hsmbridge. */
+/** Signs with a key in the HSM and verifies with its certificate; nothing here depends on hsmbridge. */
 public final class SignAndVerify {
   private SignAndVerify() {}
 
   /**
-   * Runs.
+   * Signs and verifies.
    *
    * @param args the keystore file and the alias; the file's password is in KEYSTORE_PASSWORD, the login in HSM_USER and
    *     HSM_PASSWORD

@@ -8,17 +8,12 @@ import javax.crypto.KeyGenerator;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.IvParameterSpec;
 
-/** Encrypts with AES-CBC, with padding and without; the IV is made with the HSM's random numbers. */
+/** Encrypts with AES-CBC, with padding and without; the IV comes from the HSM's random generator. */
 public final class AesCbc {
   private static final int BLOCK = 16;
 
   private AesCbc() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
     KeyGenerator generator = KeyGenerator.getInstance("AES", CloudHsmProvider.PROVIDER_NAME);

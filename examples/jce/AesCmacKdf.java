@@ -15,11 +15,6 @@ import javax.crypto.SecretKeyFactory;
 public final class AesCmacKdf {
   private AesCmacKdf() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
     SecretKey base = generateBaseKey();

@@ -12,11 +12,6 @@ import javax.crypto.spec.IvParameterSpec;
 public final class AesCtr {
   private AesCtr() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
     KeyGenerator generator = KeyGenerator.getInstance("AES", CloudHsmProvider.PROVIDER_NAME);

@@ -8,17 +8,12 @@ import javax.crypto.KeyGenerator;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.GCMParameterSpec;
 
-/** Encrypts with AES-GCM; the HSM makes the IV, so no program can use one twice. */
+/** Encrypts with AES-GCM; the HSM generates the IV, so a program cannot reuse one. */
 public final class AesGcm {
   private static final int TAG_BITS = 128;
 
   private AesGcm() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
     KeyGenerator generator = KeyGenerator.getInstance("AES", CloudHsmProvider.PROVIDER_NAME);
@@ -41,7 +36,7 @@ public final class AesGcm {
     // The HSM takes the data in one piece: update returns nothing and doFinal everything.
     encrypt.update(plain);
     byte[] sealed = encrypt.doFinal();
-    // There is no IV before; from here on it belongs to the ciphertext.
+    // The IV exists only after doFinal. Store it with the ciphertext.
     byte[] iv = encrypt.getIV();
     System.out.println(
         plain.length + " bytes became " + sealed.length + ", IV of " + iv.length + " bytes made by the HSM");

@@ -9,15 +9,10 @@ import javax.crypto.Mac;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.GCMParameterSpec;
 
-/** Takes an HMAC key out of the HSM under an AES key, and in again, in every mode that does that. */
+/** Wraps an HMAC key with an AES key and unwraps it, in every mode that supports this. */
 public final class AesWrapping {
   private AesWrapping() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
     SecretKey wrappingKey = generate("AES", 256, "wrapping-key", false);
@@ -48,7 +43,7 @@ public final class AesWrapping {
 
   private static void wrapWithGcm(SecretKey wrappingKey, SecretKey payload) throws Exception {
     Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding", CloudHsmProvider.PROVIDER_NAME);
-    // The HSM makes the IV, so the one given here is empty; getIV has it once the key is wrapped.
+    // The HSM generates the IV, so pass an empty one. getIV returns it once the key is wrapped.
     cipher.init(Cipher.WRAP_MODE, wrappingKey, new GCMParameterSpec(128, new byte[0]));
     byte[] wrapped = cipher.wrap(payload);
     cipher.init(Cipher.UNWRAP_MODE, wrappingKey, new GCMParameterSpec(128, cipher.getIV()));
@@ -63,7 +58,7 @@ public final class AesWrapping {
     compare(transformation, wrapped, payload, cipher);
   }
 
-  /** Unwraps, and lets both keys compute the same code. */
+  /** Unwraps the key, and checks that both keys compute the same MAC. */
   private static void compare(String transformation, byte[] wrapped, SecretKey payload, Cipher unwrapping)
       throws Exception {
     SecretKey unwrapped = (SecretKey) unwrapping.unwrap(wrapped, "HmacSHA1", Cipher.SECRET_KEY);

@@ -17,11 +17,6 @@ import javax.security.auth.Destroyable;
 public final class AsymmetricKeys {
   private AsymmetricKeys() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
 

@@ -19,11 +19,6 @@ import javax.security.auth.callback.UnsupportedCallbackException;
 public final class AuthenticationStrategyLogin {
   private AuthenticationStrategyLogin() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     AuthProvider provider = new CloudHsmProvider();
     provider.login(null, new StrategyHandler());
@@ -38,7 +33,7 @@ public final class AuthenticationStrategyLogin {
     System.out.println("logged out");
   }
 
-  /** A provider offers one kind of callback or both; the program answers what it is asked. */
+  /** A provider offers one kind of callback or both; handle whichever it sends. */
   private static final class StrategyHandler implements CallbackHandler {
     @Override
     public void handle(Callback[] callbacks) throws IOException, UnsupportedCallbackException {

@@ -9,14 +9,9 @@ import javax.crypto.SecretKey;
 public final class DesedeEcb {
   private DesedeEcb() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
-    // A DESede key has 192 bits; there is nothing to say at init.
+    // A DESede key has 192 bits; no init is needed.
     SecretKey key = KeyGenerator.getInstance("DESede", CloudHsmProvider.PROVIDER_NAME).generateKey();
     try {
       roundTrip(key, "DESede/ECB/NoPadding", new byte[1024]);

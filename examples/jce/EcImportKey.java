@@ -19,11 +19,6 @@ import javax.security.auth.Destroyable;
 public final class EcImportKey {
   private EcImportKey() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
     KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", "SunEC");

@@ -18,11 +18,6 @@ public final class EcOperations {
 
   private EcOperations() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
     KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", CloudHsmProvider.PROVIDER_NAME);
@@ -53,7 +48,7 @@ public final class EcOperations {
     signer.update(MESSAGE);
     boolean inside = signer.verify(signature);
 
-    // Whoever gets the message has the public key alone, and verifies in software.
+    // The recipient has only the public key, and verifies in software.
     X509EncodedKeySpec encoded = new X509EncodedKeySpec(pair.getPublic().getEncoded());
     PublicKey exported = KeyFactory.getInstance("EC", "SunEC").generatePublic(encoded);
     Signature verifier = Signature.getInstance(algorithm, "SunEC");

@@ -23,11 +23,6 @@ public final class EcdhX963 {
 
   private EcdhX963() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
     KeyPair alice = generate("alice");

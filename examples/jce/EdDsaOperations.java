@@ -14,11 +14,6 @@ public final class EdDsaOperations {
 
   private EdDsaOperations() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
     KeyPairGenerator generator = KeyPairGenerator.getInstance("Ed25519", CloudHsmProvider.PROVIDER_NAME);

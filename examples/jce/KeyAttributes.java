@@ -18,15 +18,10 @@ import javax.crypto.SecretKey;
 import javax.crypto.SecretKeyFactory;
 import javax.security.auth.Destroyable;
 
-/** Says with attributes what keys may do: at generation, at import, and what happens when a key may not. */
+/** Sets the permissions of keys at generation and at import, and shows the error for a forbidden use. */
 public final class KeyAttributes {
   private KeyAttributes() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
     generateKeyThatDoesNotSign();
@@ -63,7 +58,7 @@ public final class KeyAttributes {
     }
   }
 
-  /** Brings a key that the JDK made into the HSM; VALUE holds its bytes. */
+  /** Imports a software key into the HSM; VALUE holds its bytes. */
   private static void importAesKey() throws Exception {
     KeyGenerator generator = KeyGenerator.getInstance("AES", "SunJCE");
     generator.init(256);

@@ -16,11 +16,7 @@ import javax.crypto.SecretKey;
 public final class KeyReferences {
   private KeyReferences() {}
 
-  /**
-   * Runs.
-   *
-   * @param args a key reference as {@code hsmbridge keys} prints it, such as 0x0000000000000012; or nothing
-   */
+  /** Arguments: a key reference as {@code hsmbridge keys} prints it, such as 0x0000000000000012; or nothing. */
   public static void main(String[] args) throws Exception {
     CloudHsmProvider provider = new CloudHsmProvider();
     Security.addProvider(provider);

@@ -20,21 +20,17 @@ import java.util.Arrays;
 /**
  * Keeps a key in the HSM and its certificate in a keystore file.
  *
- * <p>The first run makes both, later runs find them, and with {@code delete} the key is destroyed. The file's password
+ * <p>The first run creates both, later runs find them, and {@code delete} destroys the key. The file's password
  * comes from KEYSTORE_PASSWORD; it protects the file and has nothing to do with the HSM's login.
  */
 public final class KeyStoreExample {
   private KeyStoreExample() {}
 
-  /**
-   * Runs.
-   *
-   * @param args the keystore file, a label, and perhaps {@code delete}
-   */
+  /** Arguments: the keystore file, a label, and perhaps {@code delete}. */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
     String file = args[0];
-    // The alias in the store is the label of the private key; the public half has another, so that it is one key's.
+    // The alias in the store is the label of the private key; the public half has another, so that the label is unique.
     String alias = args[1] + ":Private";
     char[] password = System.getenv("KEYSTORE_PASSWORD").toCharArray();
     try {
@@ -104,7 +100,7 @@ public final class KeyStoreExample {
     System.out.println("signed with " + alias + ", verified with its certificate");
   }
 
-  /** A keystore never deletes a key of the HSM; that is done with the key itself. */
+  /** A keystore never deletes a key of the HSM; call destroy on the key itself. */
   private static void delete(KeyStore store, String alias, String file) throws Exception {
     PrivateKey key = (PrivateKey) store.getKey(alias, null);
     if (key != null) {

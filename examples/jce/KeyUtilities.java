@@ -19,15 +19,10 @@ import javax.crypto.SecretKey;
 import javax.crypto.SecretKeyFactory;
 import javax.security.auth.Destroyable;
 
-/** Brings keys in by their parts, finds them by their attributes, and destroys them. */
+/** Imports keys from their components, finds them by their attributes, and destroys them. */
 public final class KeyUtilities {
   private KeyUtilities() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
     importRsa();
@@ -42,7 +37,7 @@ public final class KeyUtilities {
     System.out.println("after destroy: " + find("a-key-to-find", KeyType.AES));
   }
 
-  /** Returns the one key with these attributes, or null; it is an exception if there are several. */
+  /** Returns the one key with these attributes, or null; throws an exception if there are several. */
   private static Key find(String label, KeyType type) throws Exception {
     KeyStoreWithAttributes store = KeyStoreWithAttributes.getInstance(CloudHsmProvider.CLOUDHSM_KEYSTORE_TYPE);
     store.load(null, null);

@@ -11,10 +11,10 @@ import java.security.PrivateKey;
 import javax.crypto.Cipher;
 
 /**
- * Brings keys from one cluster to another, wrapped by an AES key that both have, with their labels and attributes.
+ * Copies keys from one cluster to another, wrapped by an AES key that both have, with their labels and attributes.
  *
  * <p>SOURCE_CLUSTER and SOURCE_ADDRESS, and the same with DESTINATION, name the clusters; HSM_USER and HSM_PASSWORD log in
- * to both. JCE does not tell an ID or with whom a key is shared: for these, see keys_to_clone.py.
+ * to both. JCE does not expose a key's ID or its shares: for these, see keys_to_clone.py.
  */
 public final class KeysToClone {
   private static final KeyAttribute[] FLAGS = {
@@ -25,11 +25,7 @@ public final class KeysToClone {
 
   private KeysToClone() {}
 
-  /**
-   * Runs.
-   *
-   * @param args the label of the wrapping key, and those of secret or private keys to copy
-   */
+  /** Arguments: the label of the wrapping key, and those of secret or private keys to copy. */
   public static void main(String[] args) throws Exception {
     CloudHsmProvider source = connect("SOURCE");
     CloudHsmProvider destination = connect("DESTINATION");

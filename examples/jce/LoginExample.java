@@ -24,11 +24,6 @@ import javax.security.auth.login.LoginException;
 public final class LoginExample {
   private LoginExample() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     if (System.getenv("HSM_USER") != null || System.getProperty("HSM_USER") != null) {
       throw new IllegalStateException("Unset HSM_USER and HSM_PASSWORD: this program logs in itself.");
@@ -42,7 +37,7 @@ public final class LoginExample {
     System.out.println("once more: " + logIn(provider, user + ":" + System.getenv("EXAMPLE_PASSWORD")));
     System.out.println("logged in: " + generate(provider));
 
-    // The key just made was a session key: it is gone from here on.
+    // That was a session key, so the logout destroys it.
     provider.logout();
     System.out.println("after logout: " + generate(provider));
   }
@@ -86,7 +81,7 @@ public final class LoginExample {
     }
   }
 
-  /** Answers the provider's question for the PIN, which is the user's name, a colon and the password. */
+  /** Supplies the PIN, which is the user's name, a colon and the password. */
   private static final class PinHandler implements CallbackHandler {
     private final char[] pin;
 

@@ -11,17 +11,12 @@ import java.security.Security;
 import java.security.Signature;
 import javax.security.auth.Destroyable;
 
-/** Signs with the three parameter sets of ML-DSA (FIPS 204), the successor for when quantum computers arrive. */
+/** Signs with the three parameter sets of ML-DSA (FIPS 204), the post-quantum signature scheme. */
 public final class MlDsaOperations {
   private static final byte[] MESSAGE = "the message".getBytes(StandardCharsets.UTF_8);
 
   private MlDsaOperations() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
     for (MldsaAlgorithm parameters : MldsaAlgorithm.values()) {

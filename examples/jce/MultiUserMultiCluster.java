@@ -24,7 +24,7 @@ import javax.security.auth.callback.PasswordCallback;
 /**
  * Two providers at once, each with a cluster and a user of its own.
  *
- * <p>FIRST_CLUSTER, FIRST_USER and FIRST_PASSWORD, and the same with SECOND, say which; FIRST_ADDRESS is the address of
+ * <p>FIRST_CLUSTER, FIRST_USER and FIRST_PASSWORD, and likewise SECOND_…, select them; FIRST_ADDRESS is the address of
  * one of the cluster's HSMs. HSM_USER must not be set.
  */
 public final class MultiUserMultiCluster {
@@ -32,11 +32,6 @@ public final class MultiUserMultiCluster {
 
   private MultiUserMultiCluster() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     if (System.getenv("HSM_USER") != null || System.getProperty("HSM_USER") != null) {
       throw new IllegalStateException("Unset HSM_USER and HSM_PASSWORD: each provider has a login of its own.");
@@ -46,7 +41,7 @@ public final class MultiUserMultiCluster {
     Security.addProvider(first);
     Security.addProvider(second);
 
-    // A provider is named by its cluster, or handed over itself.
+    // Select a provider by its cluster's name, or pass the provider object.
     encrypt(Security.getProvider(first.getName()));
     encrypt(second);
     sign(first);
@@ -119,7 +114,7 @@ public final class MultiUserMultiCluster {
     System.out.println(provider.getName() + ": " + transformation + ", decrypted");
   }
 
-  /** A key belongs to the provider that made it; no other knows it. */
+  /** A key belongs to the provider that created it; other providers refuse it. */
   private static void keepApart(Provider first, Provider second) throws Exception {
     KeyPair pair = generate(first);
     try {

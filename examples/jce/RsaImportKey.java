@@ -16,7 +16,7 @@ import javax.crypto.spec.OAEPParameterSpec;
 import javax.crypto.spec.PSource;
 import javax.security.auth.Destroyable;
 
-/** Imports an RSA private key from PKCS#8, and unwraps with it what a partner wrapped for its public half. */
+/** Imports an RSA private key from PKCS#8, and unwraps a key that a partner wrapped with its public key. */
 public final class RsaImportKey {
   /** Both hashes are named: the JDK's default for MGF1 is SHA-1, whatever the main hash is. */
   private static final OAEPParameterSpec OAEP =
@@ -24,11 +24,6 @@ public final class RsaImportKey {
 
   private RsaImportKey() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
     KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA", "SunRsaSign");

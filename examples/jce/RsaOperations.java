@@ -19,11 +19,6 @@ public final class RsaOperations {
 
   private RsaOperations() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
     KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA", CloudHsmProvider.PROVIDER_NAME);
@@ -67,7 +62,7 @@ public final class RsaOperations {
     signer.update(MESSAGE);
     boolean inside = signer.verify(signature);
 
-    // Whoever gets the message has the public key alone, and verifies in software.
+    // The recipient has only the public key, and verifies in software.
     X509EncodedKeySpec encoded = new X509EncodedKeySpec(pair.getPublic().getEncoded());
     PublicKey exported = KeyFactory.getInstance("RSA", "SunRsaSign").generatePublic(encoded);
     boolean pss = algorithm.endsWith("PSS");

@@ -17,11 +17,6 @@ import javax.security.auth.Destroyable;
 public final class RsaWrapping {
   private RsaWrapping() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
     KeyPair wrapping = generateRsa();

@@ -70,7 +70,7 @@ final class SelfSigned {
     return der(GENERALIZED_TIME, TIME.format(instant).getBytes(StandardCharsets.US_ASCII));
   }
 
-  /** A tag, the length in two bytes where one does not do, and the parts. */
+  /** Encodes a DER element: the tag, the length in short or long form, and the parts. */
   private static byte[] der(int tag, byte[]... parts) throws IOException {
     ByteArrayOutputStream content = new ByteArrayOutputStream();
     for (byte[] part : parts) {

@@ -5,15 +5,10 @@ import java.security.Security;
 import javax.crypto.KeyGenerator;
 import javax.crypto.SecretKey;
 
-/** Generates secret keys of each type; attributes say what they are called and what they may do. */
+/** Generates secret keys of each type; attributes set their labels and permissions. */
 public final class SymmetricKeys {
   private SymmetricKeys() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
 

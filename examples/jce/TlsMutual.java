@@ -19,15 +19,10 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 import javax.security.auth.Destroyable;
 
-/** TLS in which both sides have their keys in the HSM; JSSE finds the provider by the key and is told no name. */
+/** TLS in which both sides have their keys in the HSM; JSSE finds the provider by the key, without its name. */
 public final class TlsMutual {
   private TlsMutual() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
     KeyPair server = generate("tls-server");

@@ -33,11 +33,6 @@ public final class XmlSigning {
 
   private XmlSigning() {}
 
-  /**
-   * Runs.
-   *
-   * @param args none
-   */
   public static void main(String[] args) throws Exception {
     Security.addProvider(new CloudHsmProvider());
     sign("RSA", 2048, "http://www.w3.org/2001/04/xmldsig-more#rsa-sha256");
@@ -57,7 +52,7 @@ public final class XmlSigning {
       factory.newXMLSignature(signedInfo(factory, method), null).sign(context);
       String signed = print(document);
 
-      // Whoever gets the document has the public key alone.
+      // The recipient has only the public key.
       X509EncodedKeySpec exported = new X509EncodedKeySpec(pair.getPublic().getEncoded());
       PublicKey publicKey = KeyFactory.getInstance(algorithm).generatePublic(exported);
       boolean genuine = validate(factory, signed, publicKey);

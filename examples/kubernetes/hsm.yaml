@@ -3,7 +3,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: hsm
-# The first start chooses each password that is empty at random, and the volume keeps it.
+# The first start replaces each empty password with a random one, and the volume keeps it.
 stringData:
   HSM_USER: crypto_user
   HSM_PASSWORD: ""
@@ -53,7 +53,7 @@ spec:
           image: hsmbridge
           imagePullPolicy: IfNotPresent
           env:
-            # The name by which clients know it: that of the Service.
+            # The host name for clients, which is the name of the Service.
             - name: HSMBRIDGE_HOST
               value: hsm
           envFrom:

@@ -11,7 +11,7 @@ from bridge.testing.hsm import TemporaryHsm
 
 
 def test_signature_verifies_outside_the_hsm(cloudhsm_provider: Any) -> None:
-    """A key born in the HSM signs, the JDK's own provider verifies, and the key's bytes stay inside."""
+    """A key generated in the HSM signs, the JDK's own provider verifies, and the key's bytes stay inside."""
     generator = jpype.JClass("java.security.KeyPairGenerator").getInstance("EC", cloudhsm_provider)
     generator.initialize(jpype.JClass("java.security.spec.ECGenParameterSpec")("secp256r1"))
     pair = generator.generateKeyPair()
@@ -31,7 +31,7 @@ def test_signature_verifies_outside_the_hsm(cloudhsm_provider: Any) -> None:
 
 
 def test_script_makes_a_key(cloudhsm: TemporaryHsm) -> None:
-    """A command that the test runs reaches the same HSM, and the test sees what it did there."""
+    """A command that the test runs reaches the same HSM, and the test sees its changes."""
     subprocess.run(
         ["hsmbridge", "key", "generate-symmetric", "aes", "--label", "kek", "--key-length-bytes", "32"], check=True
     )

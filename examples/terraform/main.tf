@@ -2,7 +2,7 @@ terraform {
   required_providers {
     aws = {
       source  = "hashicorp/aws"
-      version = ">= 5.31" # the first one that finds each service by its variable
+      version = ">= 5.31" # the first version that finds each service by its variable
     }
   }
 }
@@ -29,7 +29,7 @@ resource "aws_cloudhsm_v2_cluster" "signing" {
   tags       = { Team = "signing" }
 }
 
-# AWS creates no second one before the cluster is active.
+# AWS does not create a second HSM before the cluster is active.
 resource "aws_cloudhsm_v2_hsm" "first" {
   cluster_id = aws_cloudhsm_v2_cluster.signing.cluster_id
   subnet_id  = aws_subnet.hsms[0].id

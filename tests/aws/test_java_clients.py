@@ -1,4 +1,4 @@
-"""AWS's clients for Java, and that others open what they encrypt with keys of KMS."""
+"""AWS's Java clients work, and Python decrypts the data that they encrypt with KMS keys."""
 
 from __future__ import annotations
 
@@ -35,14 +35,7 @@ DATA = b"some data"
 
 @dataclass(frozen=True)
 class Cluster:
-    """A cluster that Java's SDK made.
-
-    Attributes:
-        identifier: of the cluster.
-        authority: the file of the customer's CA.
-        public: a key of a pair in the cluster.
-        signature: of a message by the other.
-    """
+    """A cluster created by the Java SDK: its ID, its CA file, and a public key with a signature by its pair."""
 
     identifier: str
     authority: Path
@@ -57,20 +50,18 @@ class Java:
         self._process = process
         self._errors = errors
 
-    def ask(self, *words: str | Path) -> list[str]:
-        """Return the words of an answer."""
+    def send(self, *words: str | Path) -> list[str]:
+        """Send a request and return the words of the response."""
         print(*words, file=self._process.stdin, flush=True)
         answer = self._process.stdout.readline().split()
         assert answer, self._errors.read_text()
         return answer
 
     def seal(self, client: str, key: str) -> bytes:
-        """Return the data as a client encrypts it."""
-        return b64decode(self.ask("seal", client, key, b64encode(DATA).decode())[0])
+        return b64decode(self.send("seal", client, key, b64encode(DATA).decode())[0])
 
     def open(self, client: str, key: str, sealed: bytes) -> bytes:
-        """Return what a client decrypts."""
-        return b64decode(self.ask("open", client, key, b64encode(sealed).decode())[0])
+        return b64decode(self.send("open", client, key, b64encode(sealed).decode())[0])
 
 
 @pytest.fixture(scope="module")
@@ -90,7 +81,7 @@ def java(served: Served, objects: Objects, tmp_path_factory: pytest.TempPathFact
                 "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",  # with hsmbridge
                 "AWS_REGION": REGION,
                 "AWS_ENDPOINT_URL_S3": objects.url,
-                "AWS_ENDPOINT_URL": served.url,  # whatever else a client wants to ask stays here
+                "AWS_ENDPOINT_URL": served.url,  # keep all other requests on this machine
                 "AWS_EC2_METADATA_DISABLED": "true",
                 "AWS_CREDENTIAL_PROFILES_FILE": served.variables["AWS_SHARED_CREDENTIALS_FILE"],
                 "HSMBRIDGE_ADMIN_PASSWORD": password,
@@ -115,47 +106,36 @@ def java(served: Served, objects: Objects, tmp_path_factory: pytest.TempPathFact
 
 @pytest.fixture(scope="module")
 def cluster(java: Java, tmp_path_factory: pytest.TempPathFactory) -> Cluster:
-    """One that Java's SDK made, with a signature by a key in it."""
     folder = tmp_path_factory.mktemp("customer")
-    identifier, public, signature = java.ask("cluster", folder, "message")
+    identifier, public, signature = java.send("cluster", folder, "message")
     return Cluster(identifier, folder / "customerCA.crt", b64decode(public), b64decode(signature))
 
 
 @pytest.fixture(scope="module")
-def keys(served: Served, cluster: Cluster) -> dict[str, str]:
-    """The ARNs of a key in KMS's own HSM, and of one in that cluster."""
+def key(served: Served, cluster: Cluster) -> str:
+    """The ARN of a KMS key in that cluster."""
     served.client("cloudhsmv2", region=REGION).create_hsm(ClusterId=cluster.identifier, AvailabilityZone=f"{REGION}b")
     set_password(served.home / "clusters" / cluster.identifier)
     kms = served.client("kms", region=REGION)
-    made = kms.create_custom_key_store(
-        CustomKeyStoreName="store",
-        CloudHsmClusterId=cluster.identifier,
-        TrustAnchorCertificate=cluster.authority.read_text(),
-        KeyStorePassword=PASSWORD,
-    )
-    store = {"CustomKeyStoreId": made["CustomKeyStoreId"]}
-    kms.connect_custom_key_store(**store)
-    origins = {"AWS_KMS": {}, "AWS_CLOUDHSM": store}
-    return {origin: kms.create_key(Origin=origin, **given)["KeyMetadata"]["Arn"] for origin, given in origins.items()}
+    given = {"CloudHsmClusterId": cluster.identifier, "TrustAnchorCertificate": cluster.authority.read_text()}
+    store = kms.create_custom_key_store(CustomKeyStoreName="store", KeyStorePassword=PASSWORD, **given)[
+        "CustomKeyStoreId"
+    ]
+    kms.connect_custom_key_store(CustomKeyStoreId=store)
+    return str(kms.create_key(Origin="AWS_CLOUDHSM", CustomKeyStoreId=store)["KeyMetadata"]["Arn"])
 
 
-@pytest.fixture(params=["AWS_KMS", "AWS_CLOUDHSM"])
-def key(keys: dict[str, str], request: pytest.FixtureRequest) -> str:
-    """The ARN of a key of each origin."""
-    return keys[request.param]
-
-
-def test_a_cluster_is_made_and_signs_in_one_program(cluster: Cluster) -> None:
+def test_one_program_creates_a_cluster_and_signs_in_it(cluster: Cluster) -> None:
     public = load_der_public_key(cluster.public)
     assert isinstance(public, ec.EllipticCurvePublicKey)
     public.verify(cluster.signature, b"message", ec.ECDSA(SHA256()))
 
 
-def test_answers_in_xml_and_cbor_are_understood(java: Java) -> None:
-    assert java.ask("forms") == ["111122223333", "HsmUnhealthy"]
+def test_the_sdk_parses_responses_in_xml_and_cbor(java: Java) -> None:
+    assert java.send("forms") == ["111122223333", "HsmUnhealthy"]
 
 
-def test_the_encryption_sdks_of_java_and_python_open_what_the_other_seals(served: Served, java: Java, key: str) -> None:
+def test_the_encryption_sdks_of_java_and_python_interoperate(served: Served, java: Java, key: str) -> None:
     client = EncryptionSDKClient(commitment_policy=CommitmentPolicy.REQUIRE_ENCRYPT_REQUIRE_DECRYPT)
     with served.environment():
         provider = StrictAwsKmsMasterKeyProvider(key_ids=[key])

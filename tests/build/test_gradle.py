@@ -1,62 +1,32 @@
-"""Gradle, for Java developers, makes the same jar as the build hook."""
+"""Gradle builds the same jar as the build hook."""
 
+import os
 import re
 import shutil
-import subprocess
 import zipfile
 from pathlib import Path
 
 import build_jar
-import pytest
-
-GRADLE = shutil.which("gradle")
+from examples.projects import gradle, needs_gradle
 
 
 def contents(jar: Path) -> dict[str, bytes]:
-    """Reads the files of a jar by name; Gradle's entries for folders are left out."""
     with zipfile.ZipFile(jar) as archive:
         return {name: archive.read(name) for name in archive.namelist() if not name.endswith("/")}
 
 
-@pytest.mark.skipif(GRADLE is None, reason="Gradle is not installed, and only Java developers need it")
-def test_makes_the_same_jar(tmp_path: Path) -> None:
-    assert GRADLE is not None
+@needs_gradle
+def test_gradle_builds_the_same_jar(tmp_path: Path) -> None:
+    # Use a copy, because Gradle would leave build/ and .gradle/ in the checkout.
     tree = tmp_path / "hsmbridge"
-    # A copy, because Gradle would leave its build/ and .gradle/ in the checkout.
-    for name in (
-        "build.gradle",
-        "settings.gradle",
-        "bridge/__init__.py",
-        "bridge/jvm/jdk.py",
-        "bridge/locate",
-        "java/src",
-    ):
-        source, target = build_jar.ROOT / name, tree / name
-        if source.is_dir():
-            shutil.copytree(source, target)
-        else:
-            target.parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy(source, target)
-    javac = build_jar.find_javac()
-    run = subprocess.run(
-        [
-            GRADLE,
-            "--offline",
-            "--no-daemon",
-            "--quiet",
-            f"--gradle-user-home={tmp_path / 'home'}",
-            f"-Dorg.gradle.java.home={javac.resolve().parent.parent}",
-            "jar",
-        ],
-        cwd=tree,
-        capture_output=True,
-        text=True,
-        check=False,
-    )
-    assert run.returncode == 0, run.stdout + run.stderr
+    shutil.copytree(build_jar.ROOT / "java/src", tree / "java/src")
+    for name in ("build.gradle", "settings.gradle", "bridge/__init__.py", build_jar.RULES):
+        (tree / name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(build_jar.ROOT / name, tree / name)
+    gradle(tree, os.environ, "--offline", "--quiet", "jar")
 
     (made,) = (tree / "build/libs").glob("*.jar")
-    ours, theirs = contents(build_jar.build(tree)), contents(made)
+    ours, theirs = contents(build_jar.build()), contents(made)
     assert re.fullmatch(r"hsmbridge-\d+\.\d+\.\d+\.jar", made.name)
     assert sorted(theirs) == sorted(ours)
     # The same compiler made both, so that even the class files are equal.

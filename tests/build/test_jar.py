@@ -18,7 +18,7 @@ RESOURCE = "java/src/main/resources/META-INF/services/example.Service"
 
 @pytest.fixture(scope="module")
 def built(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A small source tree of the same shape as the real one, with its jar."""
+    """A small source tree with the same layout as the real one, and its jar."""
     root = tmp_path_factory.mktemp("built")
     for name, text in {
         "bridge/__init__.py": '__version__ = "9.8.7"\n',
@@ -37,11 +37,10 @@ def built(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture
 def tree(built: Path, tmp_path: Path) -> Path:
-    """A copy of it for one test."""
     return shutil.copytree(built, tmp_path / "tree")
 
 
-def test_has_manifest_classes_and_resources(tree: Path) -> None:
+def test_the_jar_has_manifest_classes_and_resources(tree: Path) -> None:
     with zipfile.ZipFile(build_jar.build(tree)) as jar:
         assert jar.namelist() == [
             "META-INF/MANIFEST.MF",
@@ -59,15 +58,8 @@ def test_has_manifest_classes_and_resources(tree: Path) -> None:
     assert class_file_version == 61  # Java 17
 
 
-def test_is_reproducible(tree: Path) -> None:
-    first = build_jar.build(tree).read_bytes()
-    (tree / build_jar.PROVIDER.jar).unlink()
-    os.utime(tree / SOURCE, (0, 0))
-    assert build_jar.build(tree).read_bytes() == first
-
-
 @pytest.mark.parametrize("changed", [SOURCE, RESOURCE, "bridge/__init__.py"])
-def test_is_made_again_only_when_something_changed(tree: Path, changed: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_jar_is_rebuilt_only_after_a_change(tree: Path, changed: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(build_jar, "compile_sources", lambda *_, **__: None)
     before = build_jar.build(tree).stat()
     assert build_jar.build(tree).stat().st_ino == before.st_ino
@@ -77,18 +69,17 @@ def test_is_made_again_only_when_something_changed(tree: Path, changed: str, mon
 
 
 def test_a_removed_source_leaves_the_jar(tree: Path) -> None:
-    extra = tree / "java/src/main/java/example/Extra.java"
-    extra.write_text("package example;\n\nfinal class Extra {}\n", encoding="utf-8")
-    build_jar.build(tree)
-    extra.unlink()
+    (tree / SOURCE).with_name("Other.java").write_text("package example;\n\nfinal class Other {}\n", encoding="utf-8")
+    (tree / SOURCE).unlink()
     with zipfile.ZipFile(build_jar.build(tree)) as jar:
-        assert "example/Extra.class" not in jar.namelist()
+        assert [name for name in jar.namelist() if name.endswith(".class")] == ["example/Other.class"]
 
 
-def test_a_broken_jar_is_made_again(tree: Path) -> None:
+def test_a_broken_jar_is_rebuilt_byte_for_byte(tree: Path) -> None:
     jar = build_jar.build(tree)
     whole = jar.read_bytes()
     jar.write_bytes(whole[:100])
+    os.utime(tree / SOURCE, (0, 0))
     assert build_jar.build(tree).read_bytes() == whole
 
 
@@ -103,18 +94,13 @@ def test_a_source_that_does_not_compile_is_named_and_the_old_jar_stays(tree: Pat
 
 
 def test_warnings_fail_the_lint_and_not_the_build(tree: Path, tmp_path: Path) -> None:
-    (tree / SOURCE).write_text(
-        "package example;\n\nclass Hello { java.util.List<String> x = (java.util.List) null; }\n",
-        encoding="utf-8",
-    )
+    (tree / SOURCE).write_text("package example; class Hello { java.util.List<String> x = (java.util.List) null; }")
     build_jar.build(tree)
     with pytest.raises(build_jar.BuildError, match="unchecked conversion"):
-        build_jar.compile_sources(
-            tree, tmp_path / "classes", build_jar.PROVIDER, provider=tmp_path / "classes", lint=True
-        )
+        build_jar.compile_sources(tree, tmp_path / "classes", build_jar.PROVIDER, provider=tmp_path, lint=True)
 
 
-def test_without_a_jdk_one_sentence_says_what_to_install(tree: Path) -> None:
+def test_a_missing_jdk_is_reported_in_one_line(tree: Path) -> None:
     finder = tree / "bridge" / "jvm" / "jdk.py"
     finder.write_text(finder.read_text(encoding="utf-8") + "\n\ndef _homes(): return iter(())\n", encoding="utf-8")
     (tree / build_jar.PROVIDER.jar).unlink()
@@ -124,24 +110,24 @@ def test_without_a_jdk_one_sentence_says_what_to_install(tree: Path) -> None:
     assert "JAVA_HOME" in str(caught.value)
 
 
-def test_a_java_home_without_a_compiler_is_passed_over(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_a_java_home_without_a_compiler_is_skipped(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv("JAVA_HOME", str(tmp_path))
     assert tmp_path not in build_jar.find_javac().parents
 
 
-def test_an_old_compiler_is_passed_over(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_an_old_compiler_is_skipped(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     javac = tmp_path / "bin" / "javac"
     javac.parent.mkdir()
     (tmp_path / "lib/server").mkdir(parents=True)
     for name in ("libjvm.so", "libjvm.dylib"):
         (tmp_path / "lib/server" / name).touch()
     javac.touch(0o755)
-    java, says = javac.with_name("java"), "#!/bin/sh\necho '    java.specification.version = {}' >&2\n"
-    java.write_text(says.format(11), encoding="utf-8")
+    java, script = javac.with_name("java"), "#!/bin/sh\necho '    java.specification.version = {}' >&2\n"
+    java.write_text(script.format(11), encoding="utf-8")
     java.chmod(0o755)
     monkeypatch.setenv("JAVA_HOME", str(tmp_path))
     assert build_jar.find_javac() != javac
-    java.write_text(says.format(99), encoding="utf-8")
+    java.write_text(script.format(99), encoding="utf-8")
     assert build_jar.find_javac() == javac
 
 

@@ -1,4 +1,4 @@
-"""Messages of make where it cannot install what it needs."""
+"""The message of make when it cannot install a prerequisite."""
 
 import re
 import shutil
@@ -11,13 +11,15 @@ from bridge.jvm import find_jdk
 SCRIPT = Path(__file__).parents[2] / "java/prerequisites.sh"
 
 
-def test_one_line_says_what_is_missing(tmp_path: Path) -> None:
+def test_a_missing_compiler_is_reported_in_one_line(tmp_path: Path) -> None:
     for program in ("dirname", "id"):  # and no apt-get
         (tmp_path / program).symlink_to(str(shutil.which(program)))
-    there = {"PATH": str(tmp_path), "JAVA_HOME": str(find_jdk())}
+    environment = {"PATH": str(tmp_path), "JAVA_HOME": str(find_jdk())}
     check = ["/bin/sh", SCRIPT, sys.executable]
-    assert subprocess.run(check, env=there, capture_output=True, text=True, check=True).stderr == ""
-    ran = subprocess.run([*check, "compiler"], env={**there, "CC": "none"}, capture_output=True, text=True)
+    assert subprocess.run(check, env=environment, capture_output=True, text=True, check=True).stderr == ""
+    ran = subprocess.run([*check, "compiler"], env={**environment, "CC": "none"}, capture_output=True, text=True)
     assert ran.returncode == 1
-    said = r"hsmbridge needs a C compiler and Python's headers\. Debian, Ubuntu: apt-get install gcc python3\.\d+-dev\n"
-    assert re.fullmatch(said, ran.stderr)
+    expected = (
+        r"hsmbridge needs a C compiler and Python's headers\. Debian, Ubuntu: apt-get install gcc python3\.\d+-dev\n"
+    )
+    assert re.fullmatch(expected, ran.stderr)

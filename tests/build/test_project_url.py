@@ -1,4 +1,4 @@
-"""The address of the sources that `make packages` writes into the jars if nobody gives one."""
+"""The default source URL that `make packages` writes into the jars."""
 
 import os
 import shutil
@@ -12,7 +12,7 @@ PLACEHOLDER = "https://placeholder.invalid/hsmbridge"
 
 
 @pytest.mark.parametrize(
-    ("remote", "named"),
+    ("remote", "url"),
     [
         ("https://example.com/team/hsmbridge.git", "https://example.com/team/hsmbridge"),
         ("https://ci:sec@ret@example.com:8443/team/hsmbridge/", "https://example.com:8443/team/hsmbridge"),
@@ -22,7 +22,7 @@ PLACEHOLDER = "https://placeholder.invalid/hsmbridge"
         ("", PLACEHOLDER),
     ],
 )
-def test_it_is_the_remote_without_credentials_or_a_placeholder(tmp_path: Path, remote: str, named: str) -> None:
+def test_the_url_is_the_remote_without_credentials_or_a_placeholder(tmp_path: Path, remote: str, url: str) -> None:
     for folder in (".ci", "bin"):
         (tmp_path / folder).mkdir()
     script = shutil.copy(SCRIPT, tmp_path / ".ci")
@@ -30,5 +30,5 @@ def test_it_is_the_remote_without_credentials_or_a_placeholder(tmp_path: Path, r
     (tmp_path / "bin/git").chmod(0o755)
     # Without a Python, it ends before it builds anything.
     environment = {"PATH": f"{tmp_path}/bin:{os.environ['PATH']}", "PYTHON": "false"}
-    said = subprocess.run([script], env=environment, capture_output=True, text=True, check=False).stderr
-    assert said == f"The jars name {named} as their source. Maven Central needs the real address: set PROJECT_URL.\n"
+    output = subprocess.run([script], env=environment, capture_output=True, text=True, check=False).stderr
+    assert output == f"The jars name {url} as their source. Maven Central needs the real address: set PROJECT_URL.\n"

@@ -9,8 +9,8 @@ from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
 
-def needed(name: str, extra: str = "") -> set[str]:
-    """Returns the names of the packages that a package brings, and of those that these bring."""
+def dependencies_of(name: str, extra: str = "") -> set[str]:
+    """Return the names of a package's direct and indirect dependencies."""
     found: set[str] = set()
     pending = [(name, extra)]
     while pending:
@@ -23,16 +23,16 @@ def needed(name: str, extra: str = "") -> set[str]:
     return found
 
 
-def compiled_here(name: str) -> bool:
-    """Tells whether pip compiled a package: the package index takes no wheels for just any Linux."""
+def was_compiled_locally(name: str) -> bool:
+    """Return whether pip compiled a package. The package index does not accept wheels tagged plain Linux."""
     return "-linux_" in (distribution(name).read_text("WHEEL") or "")
 
 
 def test_users_need_no_compiler() -> None:
-    assert {"cryptography", "cffi", "jpype1"} <= needed("hsmbridge")
-    assert [name for name in needed("hsmbridge") if compiled_here(name)] == []
-    # Only who asks for pyjks does.
-    assert "twofish" in needed("hsmbridge", "jks") - needed("hsmbridge")
+    assert {"cryptography", "cffi", "jpype1"} <= dependencies_of("hsmbridge")
+    assert [name for name in dependencies_of("hsmbridge") if was_compiled_locally(name)] == []
+    # Only the extra with pyjks needs one.
+    assert "twofish" in dependencies_of("hsmbridge", "jks") - dependencies_of("hsmbridge")
 
 
 @pytest.mark.parametrize(
@@ -42,7 +42,7 @@ def test_users_need_no_compiler() -> None:
 def test_only_intel_macs_get_the_last_cryptography_with_a_wheel_for_them(
     system: str, machine: str, chosen: str
 ) -> None:
-    """pip takes the newest version that is allowed, even if it must compile that."""
+    """pip picks the newest allowed version, even if it must compile it."""
     project = tomllib.loads((Path(__file__).parents[2] / "pyproject.toml").read_text())["project"]
     versions = ["48.0.1", "49.0.0", "50.0.2", "51.0.1"]
     for each in map(Requirement, project["dependencies"]):

@@ -15,16 +15,14 @@ from jvm.conftest import Runner, environment_of
 from once import make_once
 from short_lived import compile_java
 
-from bridge.engine import Hsm
 from bridge.jvm import find_jdk
-from bridge.store import open_home
 
 KEYSTORE_PASSWORD = "keystore-password"
 
 
 @pytest.fixture(scope="session")
 def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A folder with the compiled programs; Java 8 is all that they ask of the language and the JDK."""
+    """The compiled example programs, which need only Java 8."""
     here = Path(__file__).parent
     examples = here.parents[1] / "examples"
     sources = [*examples.glob("jce/*.java"), *examples.glob("java-app/*.java"), *here.glob("java/*.java")]
@@ -34,35 +32,25 @@ def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @dataclass(frozen=True)
 class Served:
-    """A home that a daemon serves.
-
-    Attributes:
-        home: the folder.
-        hsm: the same HSM, open in this process.
-        environment: of a user who works with it, logged in as alice.
-    """
+    """A home with a daemon, and the environment of alice."""
 
     home: Path
-    hsm: Hsm
     environment: dict[str, str]
 
 
 @pytest.fixture(scope="session")
 def served(pristine_home: Path) -> Iterator[Served]:
-    """A home with a daemon."""
-    # Not pytest's own folder, whose path may be longer than that of a socket can be.
+    # The path of pytest's own folder may be too long for a socket.
     folder = Path(tempfile.mkdtemp(prefix="hb", dir="/tmp"))
     home = folder / "home"
     shutil.copytree(pristine_home, home)
     environment = {**environment_of(home, find_jdk()), "KEYSTORE_PASSWORD": KEYSTORE_PASSWORD}
-    hsm = open_home(home)
-    # If this process is killed, the daemon goes by itself, but not while Maven downloads.
+    # If this process is killed, the daemon exits by itself, but not while Maven downloads.
     _serve(environment, "--workers", "2", "--idle-exit", "900")
     try:
-        yield Served(home, hsm, environment)
+        yield Served(home, environment)
     finally:
         _serve(environment, "--stop")
-        hsm.close()
         shutil.rmtree(folder)
 
 
@@ -73,12 +61,7 @@ def _serve(environment: dict[str, str], *options: str) -> None:
 
 @dataclass(frozen=True)
 class ServerKey:
-    """A key in the HSM for a TLS server on this machine.
-
-    Attributes:
-        keystore: the file with the certificate, for the alias ``tls``.
-        certificate: the same certificate as PEM.
-    """
+    """A TLS key in the HSM: its keystore file, with the alias ``tls``, and its certificate in PEM."""
 
     keystore: Path
     certificate: Path
@@ -86,7 +69,7 @@ class ServerKey:
 
 @pytest.fixture(scope="session")
 def server_key(served: Served, tmp_path_factory: pytest.TempPathFactory) -> ServerKey:
-    """A key pair made as the READMEs of the server examples say."""
+    """A key pair created as in the READMEs of the server examples."""
     folder = tmp_path_factory.mktemp("server-key")
     made = ServerKey(folder / "server.p12", folder / "server.crt")
     runner = Runner(find_jdk(), served.environment)

@@ -1,4 +1,4 @@
-"""Building the examples that are projects of their own, with what Java developers have on their machines."""
+"""Build the examples that are separate projects, with Maven and Gradle."""
 
 from __future__ import annotations
 
@@ -16,43 +16,53 @@ from zlib import crc32
 import pytest
 from short_lived import QUICK_START
 
-from bridge.jvm import jar_path
+from bridge.jvm import find_jdk, jar_path
 
 ROOT = Path(__file__).parents[2]
 EXAMPLES = ROOT / "examples"
 MAVEN = shutil.which("mvn")
 needs_maven = pytest.mark.skipif(MAVEN is None, reason="Maven is not installed, and only Java developers need it")
-_REPOSITORY = ROOT / "build" / "m2"
-"""What Maven downloads is kept between runs, in the checkout: no test writes into the user's own repository."""
+GRADLE = shutil.which("gradle")
+needs_gradle = pytest.mark.skipif(GRADLE is None, reason="Gradle is not installed, and only Java developers need it")
+_REPOSITORY = ROOT / "build" / "m2"  # kept between runs; no test writes to the user's own repository
 _UNREACHABLE = re.compile("Could not transfer|Could not (GET|HEAD)|[Uu]nknown host|Connection (refused|timed out)")
 
 
 def copy_of(example: str, folder: Path) -> Path:
-    """Copy the sources of an example, without what somebody who tried it has built there."""
+    """Copy the sources of an example, without any build output."""
     built = shutil.ignore_patterns("repository", "target", "build", ".gradle")
     return Path(shutil.copytree(EXAMPLES / example, folder / example, ignore=built))
 
 
 def maven(project: Path, environment: Mapping[str, str], *arguments: str) -> str:
-    """Run Maven in a project, with a local repository that the tests share; return what it says."""
+    """Run Maven with a local repository that the tests share, and return its output."""
     assert MAVEN is not None
     command = [MAVEN, "--batch-mode", "--no-transfer-progress", f"-Dmaven.repo.local={_REPOSITORY}", *arguments]
     quick = {**environment, "MAVEN_OPTS": " ".join(QUICK_START)}
-    with _only_one():
-        ran = subprocess.run(
-            command, cwd=project, env=quick, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=200
-        )
-    return output_of(ran)
+    with _lock(_REPOSITORY):
+        return output_of(_run(command, project, quick))
+
+
+def gradle(project: Path, environment: Mapping[str, str], *arguments: str) -> str:
+    """Run Gradle without a daemon, with caches that are kept between runs, and return its output."""
+    home = ROOT / "build" / "gradle-home"
+    quick = {**environment, "JAVA_HOME": str(find_jdk()), "JAVA_TOOL_OPTIONS": " ".join(QUICK_START)}
+    with _lock(home):
+        return output_of(_run([str(GRADLE), "--no-daemon", f"--gradle-user-home={home}", *arguments], project, quick))
+
+
+def _run(command: list[str], cwd: Path, environment: Mapping[str, str]) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(command, cwd=cwd, env=environment, input="", capture_output=True, text=True, timeout=200)
 
 
 def build(project: Path, environment: Mapping[str, str], phase: str) -> str:
-    """Put the provider's jar into the local repository, as the READMEs say, and build; return what is said."""
+    """Install the provider's jar in the local repository, as the READMEs describe, and build."""
     quick = f"-DargLine={' '.join(QUICK_START)}"
     return maven(project, environment, "install:install-file", phase, f"-Dfile={jar_path()}", quick)
 
 
 def libraries(project: Path, environment: Mapping[str, str]) -> list[Path]:
-    """Return the jars that a project needs. They are kept between runs, as what Maven downloads."""
+    """Return the jars that a project needs. They are kept between runs."""
     folder = ROOT / "build" / f"libraries-{crc32((project / 'pom.xml').read_bytes()):x}"
     if not folder.exists():
         draft = folder.with_suffix(".draft")
@@ -73,26 +83,26 @@ def tomcat(version: str, folder: Path, environment: Mapping[str, str]) -> Path:
 
 
 def output_of(ran: subprocess.CompletedProcess[str]) -> str:
-    """Return what a build says; skip where it cannot download, except in CI, where it must."""
-    said = ran.stdout + ran.stderr
-    if ran.returncode != 0 and _UNREACHABLE.search(said) and "CI" not in os.environ:
+    """Return a build's output. Skip the test if a download failed, except in CI."""
+    output = ran.stdout + ran.stderr
+    if ran.returncode != 0 and _UNREACHABLE.search(output) and "CI" not in os.environ:
         pytest.skip("Maven Central does not answer, and what this needs was not downloaded earlier")
-    assert ran.returncode == 0, said
-    return said
+    assert ran.returncode == 0, output
+    return output
 
 
 @contextmanager
-def _only_one() -> Iterator[None]:
-    """Keep the others out: Maven does not expect that two of it fill one local repository."""
-    _REPOSITORY.mkdir(parents=True, exist_ok=True)
-    with (_REPOSITORY / ".lock").open("w") as lock:
+def _lock(cache: Path) -> Iterator[None]:
+    """Let only one build use a cache at a time."""
+    cache.mkdir(parents=True, exist_ok=True)
+    with (cache / ".lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         yield
 
 
 @contextmanager
 def running(command: list[str], cwd: Path, environment: Mapping[str, str], ready: str) -> Iterator[re.Match[str]]:
-    """Run a server as long as the block lasts; yield the match of what it says when it is ready."""
+    """Run a server during a block, and yield the match of its ready message."""
     log = cwd / "server.log"
     with log.open("w") as output:
         server = subprocess.Popen(

@@ -1,14 +1,12 @@
-"""The programs under ``examples/`` compile against the jar alone, run, and say what the README says they show."""
+"""The programs under ``examples/`` compile against the jar alone, run, and print the expected output."""
 
 from __future__ import annotations
 
 import re
-import shutil
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from pathlib import Path
 
-import pytest
 from conftest import PASSWORDS, log_in
 from jdk_choice import jdks
 from jvm.conftest import Runner, environment_of
@@ -16,13 +14,12 @@ from short_lived import QUICK_START
 
 from bridge.engine import Attribute, Hsm, MechanismType
 from bridge.jvm import find_jdk
-from bridge.store import open_home
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
 PROGRAMS = EXAMPLES / "jce"
 HELPERS = {"SelfSigned"}
 
-SAYS = {
+OUTPUTS = {  # indentation is ignored
     "SymmetricKeys": r"""
         (AES: encoded null, format null\nAES: destroyed true\n){3}
         DESede: encoded null, format null\nDESede: destroyed true\n
@@ -87,83 +84,70 @@ SAYS = {
         TLSv1.3: client talks to CN=server, server to CN=client, answer 43\n""",
     "XmlSigning": r"(RSA|EC): genuine document true, changed document false\n" * 2,
 }
-"""What each program prints; spaces in front of a line do not count."""
+# These have their own tests below, or in test_region.py.
 SPECIAL = {"LoginExample", "AuthenticationStrategyLogin", "KeyStoreExample", "KeysToClone", "MultiUserMultiCluster"}
-"""Programs with tests of their own below, and in test_region.py."""
 ON_THE_NEWEST_JDK = ["AesWrapping", "MlDsaOperations", "RsaOperations", "TlsMutual", "XmlSigning"]
 
 
-@pytest.fixture(scope="module")
-def shared_home(pristine_home: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Path, Hsm]]:
-    """A home for the programs that clean up behind themselves, open in this process too."""
-    home = tmp_path_factory.mktemp("examples") / "home"
-    shutil.copytree(pristine_home, home)
-    hsm = open_home(home)
-    yield home, hsm
-    hsm.close()
-
-
 def run(runner: Runner, classes: Path, *arguments: str) -> str:
-    """Run a program that must end well, and return what it says."""
+    """Run a program that must succeed, and return its output."""
     ran = runner.bridge("java", *QUICK_START, "-cp", str(classes), *arguments)
     assert (ran.returncode, ran.stderr) == (0, ""), ran
     assert not any(password.decode() in ran.stdout for password in PASSWORDS.values())
     return ran.stdout
 
 
-def says(text: str, pattern: str) -> bool:
+def matches(text: str, pattern: str) -> bool:
     return re.fullmatch(re.sub(r"\n +", "", pattern), text) is not None
 
 
-def explicit(home: Path, **more: str) -> Runner:
+def runner_without_login(home: Path, **more: str) -> Runner:
     """Return a runner for programs that log in themselves."""
     runner = Runner(find_jdk(), environment_of(home, find_jdk()))
     kept = {name: value for name, value in runner.environment.items() if not name.startswith("HSM_")}
     return replace(runner, environment={**kept, **more})
 
 
-def kept_by(hsm: Hsm, name: str) -> list[int]:
+def keys_of(hsm: Hsm, name: str) -> list[int]:
     return log_in(hsm, name).find({})
 
 
-def together(runner: Runner, classes: Path, *programs: str) -> dict[str, str]:
-    """Run programs, each with its arguments behind its name, in one JVM; return what each says."""
+def run_in_one_jvm(runner: Runner, classes: Path, *programs: str) -> dict[str, str]:
+    """Run programs, each given as its name and arguments, and return their outputs."""
     _, *parts = re.split(r"^== (.+)\n", run(runner, classes, "Programs", *programs), flags=re.MULTILINE)
-    said = dict(zip(parts[::2], parts[1::2], strict=True))
-    assert list(said) == list(programs)
-    return said
+    outputs = dict(zip(parts[::2], parts[1::2], strict=True))
+    assert list(outputs) == list(programs)
+    return outputs
 
 
-def wrong(runner: Runner, classes: Path, programs: Iterable[str]) -> dict[str, str]:
-    """Return what those programs say that say something else than they should."""
-    said = together(runner, classes, *programs)
-    return {program: text for program, text in said.items() if not says(text, SAYS[program])}
+def unexpected_outputs(runner: Runner, classes: Path, programs: Iterable[str]) -> dict[str, str]:
+    outputs = run_in_one_jvm(runner, classes, *programs)
+    return {program: text for program, text in outputs.items() if not matches(text, OUTPUTS[program])}
 
 
-def test_programs(shared_home: tuple[Path, Hsm], classes: Path) -> None:
-    home, hsm = shared_home
-    assert wrong(Runner(find_jdk(), environment_of(home, find_jdk())), classes, SAYS) == {}
-    assert kept_by(hsm, "alice") == []
+def test_the_programs_print_the_expected_output_and_clean_up(home: Path, hsm: Hsm, classes: Path) -> None:
+    assert unexpected_outputs(Runner(find_jdk(), environment_of(home, find_jdk())), classes, OUTPUTS) == {}
+    assert keys_of(hsm, "alice") == []
 
 
-def test_programs_on_the_newest_jdk(shared_home: tuple[Path, Hsm], classes: Path) -> None:
+def test_some_programs_also_run_on_the_newest_jdk(home: Path, classes: Path) -> None:
     newest = jdks()[-1]
-    assert wrong(Runner(newest, environment_of(shared_home[0], newest)), classes, ON_THE_NEWEST_JDK) == {}
+    assert unexpected_outputs(Runner(newest, environment_of(home, newest)), classes, ON_THE_NEWEST_JDK) == {}
 
 
 def test_every_program_is_run_and_listed() -> None:
     programs = {source.stem for source in PROGRAMS.glob("*.java")} - HELPERS
-    assert programs == set(SAYS) | SPECIAL
+    assert programs == set(OUTPUTS) | SPECIAL
     readme = (EXAMPLES / "README.md").read_text()
     for program in programs:
         assert f"(jce/{program}.java)" in readme
         assert f" {program}" in readme.replace("`", " ")
 
 
-def test_login(home: Path, classes: Path) -> None:
-    runner = explicit(home, EXAMPLE_USER="alice", EXAMPLE_PASSWORD=PASSWORDS["alice"].decode())
-    said = together(runner, classes, "LoginExample", "AuthenticationStrategyLogin")
-    assert said["LoginExample"].splitlines() == [
+def test_the_login_examples_show_each_outcome(home: Path, classes: Path) -> None:
+    runner = runner_without_login(home, EXAMPLE_USER="alice", EXAMPLE_PASSWORD=PASSWORDS["alice"].decode())
+    outputs = run_in_one_jvm(runner, classes, "LoginExample", "AuthenticationStrategyLogin")
+    assert outputs["LoginExample"].splitlines() == [
         "before login: nobody is logged in",
         "wrong password: refused",
         "right password: logged in",
@@ -171,49 +155,45 @@ def test_login(home: Path, classes: Path) -> None:
         "logged in: made a key of type AES",
         "after logout: nobody is logged in",
     ]
-    assert said["AuthenticationStrategyLogin"].splitlines() == [
+    assert outputs["AuthenticationStrategyLogin"].splitlines() == [
         "logged in with a strategy and made a key of type AES",
         "logged out",
     ]
 
 
-def test_explicit_login_is_not_mixed_with_the_environments(home: Path, classes: Path) -> None:
+def test_examples_with_explicit_login_refuse_login_variables(home: Path, classes: Path) -> None:
     runner = Runner(find_jdk(), environment_of(home, find_jdk()))
-    for program, text in together(runner, classes, "LoginExample", "MultiUserMultiCluster").items():
+    for program, text in run_in_one_jvm(runner, classes, "LoginExample", "MultiUserMultiCluster").items():
         assert text.startswith("java.lang.IllegalStateException: Unset HSM_USER and HSM_PASSWORD"), program
 
 
-def test_keystore(home: Path, classes: Path, tmp_path: Path, hsm: Hsm) -> None:
+def test_the_keystore_example_creates_finds_and_deletes_its_key(
+    home: Path, classes: Path, tmp_path: Path, hsm: Hsm
+) -> None:
     environment = {**environment_of(home, find_jdk()), "KEYSTORE_PASSWORD": "store-password"}
     runner = Runner(find_jdk(), environment)
     file = tmp_path / "keys.p12"
     program = f"KeyStoreExample {file} example"
     signed = "signed with example:Private, verified with its certificate\n"
-    assert together(runner, classes, program) == {program: f"created example:Private\n{signed}"}
-    assert len(kept_by(hsm, "alice")) == 1
-    assert together(runner, classes, program, f"{program} delete") == {
+    assert run_in_one_jvm(runner, classes, program) == {program: f"created example:Private\n{signed}"}
+    assert len(keys_of(hsm, "alice")) == 1
+    assert run_in_one_jvm(runner, classes, program, f"{program} delete") == {
         program: f"found example:Private\n{signed}",
         f"{program} delete": "destroyed example:Private\n",
     }
-    assert kept_by(hsm, "alice") == []
+    assert keys_of(hsm, "alice") == []
     assert not file.exists()
 
 
-def test_several_users_and_clusters(pristine_home: Path, home: Path, classes: Path, tmp_path: Path) -> None:
-    other = tmp_path / "other"
-    shutil.copytree(pristine_home, other)
-    runner = explicit(
-        home,
-        HSMBRIDGE_CLUSTERS=f"blue={home}:green={other}",
-        FIRST_CLUSTER="blue",
-        FIRST_ADDRESS="10.0.0.1",
-        FIRST_USER="alice",
-        FIRST_PASSWORD=PASSWORDS["alice"].decode(),
-        SECOND_CLUSTER="green",
-        SECOND_ADDRESS="10.0.0.2",
-        SECOND_USER="bob",
-        SECOND_PASSWORD=PASSWORDS["bob"].decode(),
-    )
+def test_two_providers_use_separate_clusters(home: Path, clone_home: Path, classes: Path) -> None:
+    variables = {"HSMBRIDGE_CLUSTERS": f"blue={home}:green={clone_home}"}
+    for side, cluster, address, user in (
+        ("FIRST", "blue", "10.0.0.1", "alice"),
+        ("SECOND", "green", "10.0.0.2", "bob"),
+    ):
+        values = {"CLUSTER": cluster, "ADDRESS": address, "USER": user, "PASSWORD": PASSWORDS[user].decode()}
+        variables |= {f"{side}_{name}": value for name, value in values.items()}
+    runner = runner_without_login(home, **variables)
     lines = [
         "{}: DESede/ECB/PKCS5Padding, decrypted",
         "{}: RSA/ECB/OAEPPadding, decrypted",
@@ -232,6 +212,6 @@ def test_a_key_is_found_by_its_reference(home: Path, classes: Path, open_hsm: Ca
     handle = session.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32, Attribute.TOKEN: True})
     runner = Runner(find_jdk(), environment_of(home, find_jdk()))
     answers = {f"0x{handle:016x}": "AES", f"0x{handle + 1000:016x}": "no such key"}
-    said = together(runner, classes, *(f"KeyReferences {reference}" for reference in answers))
-    for text, (reference, answer) in zip(said.values(), answers.items(), strict=True):
-        assert says(text, rf"{reference}: {answer}\n{SAYS['KeyReferences'].lstrip()}")
+    outputs = run_in_one_jvm(runner, classes, *(f"KeyReferences {reference}" for reference in answers))
+    for text, (reference, answer) in zip(outputs.values(), answers.items(), strict=True):
+        assert matches(text, rf"{reference}: {answer}\n{OUTPUTS['KeyReferences'].lstrip()}")

@@ -1,4 +1,4 @@
-"""The Lambda example signs, logs in with a secret, writes nowhere but to the temporary folder, and measures itself."""
+"""The Lambda example signs, logs in with a secret, writes only to the temporary folder, and measures itself."""
 
 from __future__ import annotations
 
@@ -7,7 +7,9 @@ import re
 import shutil
 import subprocess
 import tempfile
+from collections.abc import Callable, Sequence
 from pathlib import Path
+from subprocess import CompletedProcess
 
 import pytest
 from conftest import PASSWORDS
@@ -21,12 +23,13 @@ from examples.conftest import Served, ServerKey
 from examples.projects import build, copy_of, needs_maven
 
 pytestmark = [needs_maven, pytest.mark.soak]  # it downloads for half a minute
-UNSHARE = shutil.which("unshare")
-READ_ONLY = [
+Run = Callable[..., CompletedProcess[str]]
+SECRET = f"alice:{PASSWORDS['alice'].decode()}\n"
+CONTAINER = "com.example.lambda.LocalContainer"
+READ_ONLY = [  # followed by the only writable folder and a command
     *("unshare", "--user", "--map-root-user", "--mount"),
     *("sh", "-c", 'mount --bind "$0" "$0" && mount -o remount,bind,ro / && exec "$@"'),
 ]
-"""Runs what follows the name of a folder where nothing but that folder can be written."""
 
 
 @pytest.fixture(scope="module")
@@ -37,32 +40,23 @@ def libraries(served: Served, tmp_path_factory: pytest.TempPathFactory) -> str:
     return f"{project / 'target' / 'package' / 'lib'}/*"
 
 
-def environment_of_function(served: Served, folder: Path, secret: str) -> dict[str, str]:
-    """The environment of a container: no credentials in it, and no folder of the user's."""
-    file = folder / "secret"
-    file.write_text(secret)
-    file.chmod(0o600)
+@pytest.fixture
+def run(libraries: str, served: Served, server_key: ServerKey, tmp_path: Path) -> Run:
+    """Run a program as in a container: without credentials in the environment, and without a home folder."""
     kept = {name: value for name, value in served.environment.items() if not name.startswith(("HSM_", "KEYSTORE_"))}
-    return {**kept, "HOME": "/nonexistent", "KEY_LABEL": "tls", "HSM_SECRET_FILE": str(file)}
+    (file := tmp_path / "secret").touch(0o600)
+    variables = {**kept, "HOME": "/nonexistent", "KEY_LABEL": "tls", "HSM_SECRET_FILE": str(file)}
+
+    def run_java(*program: str, secret: str = SECRET, wrapper: Sequence[str] = ()) -> CompletedProcess[str]:
+        file.write_text(secret)
+        command = [*wrapper, str(find_jdk() / "bin/java"), *QUICK_START, "-cp", libraries, *program]
+        return subprocess.run(command, cwd="/", env=variables, input="", capture_output=True, text=True, timeout=60)
+
+    return run_java
 
 
-def run(libraries: str, environment: dict[str, str], *program: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(
-        [str(find_jdk() / "bin" / "java"), *QUICK_START, "-cp", libraries, *program],
-        cwd="/",
-        env=environment,
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        text=True,
-        timeout=60,
-    )
-
-
-def test_signs_with_a_login_from_a_secret(
-    libraries: str, served: Served, server_key: ServerKey, tmp_path: Path
-) -> None:
-    environment = environment_of_function(served, tmp_path, f"alice:{PASSWORDS['alice'].decode()}\n")
-    ran = run(libraries, environment, "com.example.lambda.LocalContainer")
+def test_it_signs_with_a_login_from_a_secret(run: Run, server_key: ServerKey) -> None:
+    ran = run(CONTAINER)
     assert (ran.returncode, ran.stderr) == (0, ""), ran
     certificate = x509.load_pem_x509_certificate(server_key.certificate.read_bytes())
     key = certificate.public_key()
@@ -70,42 +64,24 @@ def test_signs_with_a_login_from_a_secret(
     key.verify(base64.b64decode(ran.stdout), b"an event", ec.ECDSA(hashes.SHA256()))
 
 
-def test_signs_where_only_the_temporary_folder_can_be_written(
-    libraries: str, served: Served, server_key: ServerKey, tmp_path: Path
-) -> None:
-    if (
-        UNSHARE is None
-        or subprocess.run([*READ_ONLY, tempfile.gettempdir(), "true"], capture_output=True).returncode != 0
-    ):
-        pytest.skip("only the root of Linux, or one who may have user namespaces, can take the right to write away")
-    environment = environment_of_function(served, tmp_path, f"alice:{PASSWORDS['alice'].decode()}")
-    java = [str(find_jdk() / "bin" / "java"), *QUICK_START, "-cp", libraries, "com.example.lambda.LocalContainer"]
-    ran = subprocess.run(
-        [*READ_ONLY, tempfile.gettempdir(), "sh", "-c", 'touch /written 2>/dev/null || exec "$@"', "sh", *java],
-        cwd="/",
-        env=environment,
-        capture_output=True,
-        text=True,
-        timeout=60,
-    )
+def test_it_signs_where_only_the_temporary_folder_can_be_written(run: Run) -> None:
+    read_only = [*READ_ONLY, tempfile.gettempdir()]
+    if not shutil.which("unshare") or subprocess.run([*read_only, "true"], capture_output=True).returncode:
+        pytest.skip("a read-only mount needs root or user namespaces on Linux")
+    ran = run(CONTAINER, wrapper=[*read_only, "sh", "-c", 'touch /written 2>/dev/null || exec "$@"', "sh"])
     assert (ran.returncode, ran.stderr) == (0, ""), ran
     assert len(base64.b64decode(ran.stdout)) > 60
 
 
-def test_a_wrong_secret_is_refused_and_not_told(
-    libraries: str, served: Served, server_key: ServerKey, tmp_path: Path
-) -> None:
-    # bob, whose account no other test needs.
-    environment = environment_of_function(served, tmp_path, "bob:not-the-password")
-    ran = run(libraries, environment, "com.example.lambda.LocalContainer")
+def test_a_wrong_secret_is_refused_and_not_printed(run: Run) -> None:
+    ran = run(CONTAINER, secret="bob:not-the-password")  # no other test needs bob's account
     assert ran.returncode == 1
     assert "FailedLoginException" in ran.stderr
     assert "not-the-password" not in ran.stdout + ran.stderr
 
 
-def test_measures_cold_starts(libraries: str, served: Served, server_key: ServerKey, tmp_path: Path) -> None:
-    environment = environment_of_function(served, tmp_path, f"alice:{PASSWORDS['alice'].decode()}")
-    ran = run(libraries, environment, "com.example.lambda.ColdStart", "1")
+def test_it_measures_cold_starts(run: Run) -> None:
+    ran = run("com.example.lambda.ColdStart", "1")
     assert (ran.returncode, ran.stderr) == (0, ""), ran
     line = (
         r"cold start{}: median \d+ ms, \d+ to \d+ ms; warm call: median \d+ µs, 99 % below \d+ µs"

@@ -35,19 +35,19 @@ def run(folder: Path, environment: Mapping[str, str], *command: str | Path) -> s
 
 
 @pytest.mark.skipif(shutil.which("cmake") is None, reason="CMake is not installed, and only C developers need it")
-def test_c(environment: Mapping[str, str], tmp_path: Path) -> None:
+def test_the_c_example_signs(environment: Mapping[str, str], tmp_path: Path) -> None:
     run(tmp_path, environment, "cmake", "-S", ROOT / "examples/pkcs11/c", "-B", tmp_path)
     run(tmp_path, environment, "cmake", "--build", tmp_path)
     pin = f"{environment['HSM_USER']}:{environment['HSM_PASSWORD']}"
-    said = run(tmp_path, environment, tmp_path / "sign", "--pin", pin, "--library", environment["PKCS11_MODULE"])
-    assert said == "signed and verified: 64 bytes\n"
+    output = run(tmp_path, environment, tmp_path / "sign", "--pin", pin, "--library", environment["PKCS11_MODULE"])
+    assert output == "signed and verified: 64 bytes\n"
 
 
 @pytest.mark.skipif(shutil.which("go") is None, reason="Go is not installed, and only Go developers need it")
-def test_go(environment: Mapping[str, str], tmp_path: Path) -> None:
-    said = run(copy_of("pkcs11", tmp_path) / "go", environment, "go", "run", ".")
-    assert "issued a certificate with ECDSA-SHA256\n" in said  # go also says what it downloads
+def test_the_go_example_issues_a_certificate(environment: Mapping[str, str], tmp_path: Path) -> None:
+    output = run(copy_of("pkcs11", tmp_path) / "go", environment, "go", "run", ".")
+    assert "issued a certificate with ECDSA-SHA256\n" in output  # go also prints its downloads
 
 
-def test_python(environment: Mapping[str, str]) -> None:
+def test_the_python_example_signs(environment: Mapping[str, str]) -> None:
     assert run(ROOT / "examples/pkcs11/python", environment, sys.executable, "sign.py") == "verified: True\n"

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import re
-import shutil
-import subprocess
 from pathlib import Path
 
 import pytest
@@ -12,9 +10,8 @@ from jvm.conftest import environment_of
 
 from bridge import __version__
 from bridge.jvm import find_jdk, jar_path
-from examples.projects import EXAMPLES, build, copy_of, needs_maven, output_of
+from examples.projects import EXAMPLES, build, copy_of, gradle, needs_gradle, needs_maven
 
-GRADLE = shutil.which("gradle")
 PASSES = "Nothing was used that AWS is known to refuse."
 
 
@@ -24,45 +21,28 @@ def test_every_folder_is_listed() -> None:
     assert [name for name in folders if f"| [{name}/](" not in readme] == []
 
 
-def test_the_project_for_containers_names_this_version() -> None:
+def test_the_testcontainers_example_names_this_version() -> None:
     assert f"<hsmbridge.version>{__version__}<" in (EXAMPLES / "testcontainers/pom.xml").read_text()
 
 
 @pytest.fixture
 def environment(tmp_path: Path) -> dict[str, str]:
-    """The variables of a user who has no HSM: the tests of both projects make their own."""
+    """The variables of a user who has no HSM: the tests of both projects create their own."""
     return environment_of(tmp_path / "nowhere", find_jdk())
 
 
 @needs_maven
-def test_maven(environment: dict[str, str], tmp_path: Path) -> None:
+def test_the_maven_example_passes_its_tests(environment: dict[str, str], tmp_path: Path) -> None:
     project = copy_of("maven", tmp_path)
-    said = build(project, environment, "verify")
-    assert re.search(r"Tests run: 6, Failures: 0, Errors: 0, Skipped: 0", said), said
-    assert said.count(PASSES) == 1, said
-    assert "Corrupted" not in said
+    output = build(project, environment, "verify")
+    assert re.search(r"Tests run: 6, Failures: 0, Errors: 0, Skipped: 0", output), output
+    assert output.count(PASSES) == 1, output
+    assert "Corrupted" not in output
 
 
-@pytest.mark.skipif(GRADLE is None, reason="Gradle is not installed, and only Java developers need it")
-def test_gradle(environment: dict[str, str], tmp_path: Path) -> None:
-    assert GRADLE is not None
-    project = copy_of("gradle", tmp_path)
-    ran = subprocess.run(
-        [
-            GRADLE,
-            "--no-daemon",
-            f"--gradle-user-home={tmp_path / 'home'}",
-            f"-Dorg.gradle.java.home={find_jdk()}",
-            f"-PcloudhsmJar={jar_path()}",
-            "test",
-        ],
-        cwd=project,
-        env=environment,
-        capture_output=True,
-        text=True,
-        timeout=200,
-    )
-    said = output_of(ran)
-    assert said.count(" PASSED\n") == 4, said
-    assert "SKIPPED" not in said
-    assert said.count(PASSES) == 1, said
+@needs_gradle
+def test_the_gradle_example_passes_its_tests(environment: dict[str, str], tmp_path: Path) -> None:
+    output = gradle(copy_of("gradle", tmp_path), environment, f"-PcloudhsmJar={jar_path()}", "test")
+    assert output.count(" PASSED\n") == 4, output
+    assert "SKIPPED" not in output
+    assert output.count(PASSES) == 1, output

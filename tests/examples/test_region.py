@@ -24,8 +24,12 @@ SEALED = {"HSMBRIDGE_BACKUP_PASSPHRASE": "correct horse"}
 AES = ["key", "generate-symmetric", "aes", "--key-length-bytes", "32", "--label"]
 USES = ["--attributes", "encrypt=true", "decrypt=false"]
 MORE = ["id=0x0102", "--share-crypto-users", "bob"]
-SINCE = ["by-java", "by-python", "by-file", "by-replicate"]
-"""Keys that were made after the backup, by the way on which they come to the clone."""
+NEWER_KEYS = [
+    "by-java",
+    "by-python",
+    "by-file",
+    "by-replicate",
+]  # created after the backup, named by how they are copied
 
 
 class Region:
@@ -35,13 +39,11 @@ class Region:
         self.home = home
         self.daemon = Daemon(home, "--workers", "1", "--listen", "127.0.0.1:0")
 
-    def does(self, *arguments: str | Path, environment: Mapping[str, str] = ALICE) -> Any:
-        """Run a command, and return its answer."""
+    def run_command(self, *arguments: str | Path, environment: Mapping[str, str] = ALICE) -> Any:
         return answer(run(self.home, {**environment, **SEALED}, *arguments))
 
     @property
     def address(self) -> str:
-        """Where its daemon listens."""
         (address,) = self.daemon.facts()["listen"]
         return str(address)
 
@@ -51,41 +53,41 @@ def lost(pristine_home: Path) -> Iterator[Region]:
     """The region that will be lost: two HSMs, and a key from before the backup."""
     with short_home(pristine_home) as home:
         region = Region(home)
-        region.does("cluster", "add-hsm")
-        region.does("certs", "create")
-        region.does(*AES, "wrapper", "--attributes", "wrap=true", "unwrap=true")
-        region.does(*AES, "old", *USES, *MORE)
+        region.run_command("cluster", "add-hsm")
+        region.run_command("certs", "create")
+        region.run_command(*AES, "wrapper", "--attributes", "wrap=true", "unwrap=true")
+        region.run_command(*AES, "old", *USES, *MORE)
         region.daemon.start()
         yield region
 
 
-def test_the_loss_of_a_region(
+def test_a_clone_takes_over_after_the_loss_of_a_region(
     lost: Region, tmp_path: Path, classes: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    # A program on a machine of its own knows the cluster by its certificates and its address.
+    # A program on another machine has only the cluster's address and certificates.
     config, files = tmp_path / "cloudhsm-jce.cfg", tmp_path / "files"
-    lost.does("certs", "client", "program", "--out", files)
+    lost.run_command("certs", "client", "program", "--out", files)
     own = ("--server-client-cert-file", files / "client.crt", "--server-client-key-file", files / "client.key")
-    lost.does("configure", "--config", config, "-a", lost.address, "--hsm-ca-cert", files / "ca.crt", *own)
+    lost.run_command("configure", "--config", config, "-a", lost.address, "--hsm-ca-cert", files / "ca.crt", *own)
     here = {"HSMBRIDGE_HOME": str(tmp_path / "nothing"), "HSMBRIDGE_CONFIG": str(config)}
     program = Runner(find_jdk(), {**environment_of(lost.home, find_jdk()), **here})
 
-    def uses(*labels: str) -> str:
+    def use_keys(*labels: str) -> str:
         ran = program.java(*QUICK_START, "-cp", f"{jar_path()}:{classes}", "UseKeys", *labels)
         assert ran.returncode == 0, ran.stderr
         return ran.stdout
 
     # A copy of the backup becomes a clone in another region.
-    lost.does("cluster", "backup", tmp_path / "monday.backup")
+    lost.run_command("cluster", "backup", tmp_path / "monday.backup")
     other = Region(lost.home.parent / "other")
-    other.does("cluster", "restore", tmp_path / "monday.backup")
-    other.does("cluster", "add-hsm")
+    other.run_command("cluster", "restore", tmp_path / "monday.backup")
+    other.run_command("cluster", "add-hsm")
 
-    # Keys that were made since then follow.
-    lost.does(*AES, "by-java", *USES)
-    lost.does(*AES, "by-python", *USES, *MORE)
+    # Copy the keys that were created after the backup.
+    lost.run_command(*AES, "by-java", *USES)
+    lost.run_command(*AES, "by-python", *USES, *MORE)
     for label in ("by-file", "by-replicate"):
-        lost.does(*AES, label, *USES, "extractable=false", *MORE)
+        lost.run_command(*AES, label, *USES, "extractable=false", *MORE)
     clusters = {"HSMBRIDGE_CLUSTERS": f"one={lost.home}{os.pathsep}two={other.home}"}
     sides = {"SOURCE_CLUSTER": "one", "SOURCE_ADDRESS": "10.0.0.1"}
     sides |= {"DESTINATION_CLUSTER": "two", "DESTINATION_ADDRESS": "10.1.0.1"}
@@ -103,35 +105,38 @@ def test_the_loss_of_a_region(
     assert capsys.readouterr().out.startswith("by-python: 0x")
 
     file = tmp_path / "by-file.masked"
-    lost.does("key", "generate-file", "--encoding", "masked-object", "--path", file, "--filter", "attr.label=by-file")
-    other.does("key", "import", "masked-object", "--path", file)
+    lost.run_command(
+        "key", "generate-file", "--encoding", "masked-object", "--path", file, "--filter", "attr.label=by-file"
+    )
+    other.run_command("key", "import", "masked-object", "--path", file)
     both = ("--source-cluster-id", "one", "--destination-cluster-id", "two")
-    lost.does("key", "replicate", "--filter", "attr.label=by-replicate", *both, environment={**ALICE, **clusters})
+    lost.run_command(
+        "key", "replicate", "--filter", "attr.label=by-replicate", *both, environment={**ALICE, **clusters}
+    )
 
-    assert known(other) == known(lost)
-    before, address = uses("old", *SINCE), lost.address
+    assert describe_keys(other) == describe_keys(lost)
+    before, address = use_keys("old", *NEWER_KEYS), lost.address
     lost.daemon.kill()
     shutil.rmtree(lost.home)
 
     other.daemon.start()
     try:
         old = config.read_text()
-        other.does("configure", "--config", config, "-a", other.address)
+        other.run_command("configure", "--config", config, "-a", other.address)
         # Both are on one machine, so that only the port differs.
         assert config.read_text() == old.replace(port(address), port(other.address))
-        assert uses("old", *SINCE) == before
+        assert use_keys("old", *NEWER_KEYS) == before
     finally:
         other.daemon.stop()
 
 
 def port(address: str) -> str:
-    """Return the port of an address."""
     return address.rpartition(":")[2]
 
 
-def known(region: Region) -> dict[str, object]:
-    """Return what a region's cluster knows of alice's keys, but for what tells where a key was made."""
-    keys = region.does("key", "list", "--verbose")["matched_keys"]
+def describe_keys(region: Region) -> dict[str, object]:
+    """Describe alice's keys, without the attributes that depend on where a key was created."""
+    keys = region.run_command("key", "list", "--verbose")["matched_keys"]
     for key in keys:
         for made in ("local", "always-sensitive", "never-extractable"):
             del key["attributes"][made]

@@ -1,19 +1,16 @@
-"""The TLS servers of the examples answer, with a key that never leaves the HSM."""
+"""The example TLS servers respond, with a key that never leaves the HSM."""
 
 from __future__ import annotations
 
-import datetime
 import http.client
 import shutil
 import ssl
+import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
-from cryptography import x509
-from cryptography.hazmat.primitives import hashes, serialization
-from cryptography.hazmat.primitives.asymmetric import ec
 from jdk_choice import jdks
 from jvm.conftest import Runner
 from short_lived import QUICK_START
@@ -28,7 +25,7 @@ TLS12, TLS13 = ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3
 
 
 def get(port: int, trusted: Path, version: ssl.TLSVersion, client: tuple[Path, Path] | None = None) -> tuple[int, str]:
-    """Ask a server for its first page, over one version of TLS."""
+    """Request a server's first page over one version of TLS."""
     context = ssl.create_default_context(cafile=str(trusted))
     context.minimum_version = context.maximum_version = version
     if client is not None:
@@ -62,14 +59,18 @@ def spring(
 
 
 @pytest.mark.parametrize("jdk", jdks(), ids=lambda home: f"jdk{release(home)}")
-def test_spring_boot(jdk: Path, spring_jar: Path, served: Served, server_key: ServerKey, tmp_path: Path) -> None:
+def test_spring_boot_serves_tls_12_and_13(
+    jdk: Path, spring_jar: Path, served: Served, server_key: ServerKey, tmp_path: Path
+) -> None:
     with spring(jdk, spring_jar, served, server_key, tmp_path) as port:
         for version, name in (TLS12, "TLSv1.2"), (TLS13, "TLSv1.3"):
             assert get(port, server_key.certificate, version) == (200, f"hello, nobody known, over {name}\n")
 
 
 @pytest.mark.soak
-def test_spring_boot_with_mutual_tls(spring_jar: Path, served: Served, server_key: ServerKey, tmp_path: Path) -> None:
+def test_spring_boot_can_require_a_client_certificate(
+    spring_jar: Path, served: Served, server_key: ServerKey, tmp_path: Path
+) -> None:
     client = client_certificate(tmp_path)
     trusted = tmp_path / "clients.p12"
     imported = Runner(find_jdk(), served.environment).run(
@@ -89,45 +90,23 @@ def test_spring_boot_with_mutual_tls(spring_jar: Path, served: Served, server_ke
 
 
 def client_certificate(folder: Path) -> tuple[Path, Path]:
-    """Make a key in a file and a certificate that signs itself, as a client of no HSM has."""
-    key = ec.generate_private_key(ec.SECP256R1())
-    name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, "client")])
-    now = datetime.datetime.now(datetime.UTC)
-    certificate = (
-        x509.CertificateBuilder(name, name, key.public_key(), x509.random_serial_number())
-        .not_valid_before(now - datetime.timedelta(days=1))
-        .not_valid_after(now + datetime.timedelta(days=1))
-        .sign(key, hashes.SHA256())
-    )
+    """Create a software key and a self-signed certificate for a client."""
     files = folder / "client.crt", folder / "client.key"
-    files[0].write_bytes(certificate.public_bytes(serialization.Encoding.PEM))
-    files[1].write_bytes(
-        key.private_bytes(serialization.Encoding.PEM, serialization.PrivateFormat.PKCS8, serialization.NoEncryption())
-    )
+    request = ["openssl", "req", "-x509", "-newkey", "rsa:2048", "-noenc", "-subj", "/CN=client"]
+    subprocess.run([*request, "-out", files[0], "-keyout", files[1]], check=True, capture_output=True)
     return files
 
 
-@pytest.fixture(scope="module", params=[pytest.param("11.0.24", marks=pytest.mark.soak), "9.0.98"])
-def installed_tomcat(request: pytest.FixtureRequest, served: Served, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Tomcat as it is downloaded: a current one, and one that still knows the connector's own attributes."""
-    version: str = request.param
-    return tomcat(version, tmp_path_factory.mktemp(f"tomcat-{version}"), served.environment)
-
-
-def test_tomcat(installed_tomcat: Path, served: Served, server_key: ServerKey, tmp_path: Path) -> None:
-    answers(installed_tomcat, "server.xml", served, server_key, tmp_path)
-
-
-@pytest.mark.soak
-@pytest.mark.parametrize("installed_tomcat", ["9.0.98"], indirect=True)
-def test_tomcat_with_old_attributes(
-    installed_tomcat: Path, served: Served, server_key: ServerKey, tmp_path: Path
-) -> None:
-    answers(installed_tomcat, "server-attributes.xml", served, server_key, tmp_path)
-
-
-def answers(installed: Path, settings: str, served: Served, server_key: ServerKey, tmp_path: Path) -> None:
-    """Run Tomcat with the example's settings and ask it for the page."""
+@pytest.mark.parametrize(
+    ("version", "settings"),
+    [
+        ("9.0.98", "server.xml"),
+        pytest.param("11.0.24", "server.xml", marks=pytest.mark.soak),
+        pytest.param("9.0.98", "server-attributes.xml", marks=pytest.mark.soak),  # the connector's old attributes
+    ],
+)
+def test_tomcat_serves_tls(version: str, settings: str, served: Served, server_key: ServerKey, tmp_path: Path) -> None:
+    installed = tomcat(version, tmp_path, served.environment)
     base = copy_of("tomcat", tmp_path)
     shutil.copy(installed / "conf" / "web.xml", base / "conf")
     shutil.copy(server_key.keystore, base / "conf")

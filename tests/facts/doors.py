@@ -1,4 +1,4 @@
-"""Prepares the worker of each door: compiles its facts, and gives it a login."""
+"""Prepare the worker of each door, compiling its facts if needed."""
 
 from __future__ import annotations
 
@@ -16,27 +16,20 @@ from facts.fact import HERE, Door, Fact
 from facts.worker import NotStarted, Worker
 
 _WORKERS = HERE / "workers"
-_LIBRARIES = "/opt/cloudhsm/lib"
-"""Where AWS's jar finds its native part."""
+_LIBRARIES = "/opt/cloudhsm/lib"  # the native part of AWS's jar
 
 
 def java(
     facts: Sequence[Fact], classpath: str, environment: Mapping[str, str], prefix: str, folder: Path
 ) -> tuple[Worker, dict[str, str]]:
-    """Compile programs against a provider's jar.
-
-    Returns:
-        What runs them in one JVM, and why those that do not compile do not, by name.
-    """
+    """Compile programs against a provider's jar. Return the worker, and the compiler errors by fact name."""
     jdk = find_jdk()
     javac = [str(jdk / "bin/javac"), *for_tool(*QUICK_START), "-proc:none", "-nowarn"]
     sources = {str(fact.path): fact.name for fact in facts}
     failures: dict[str, str] = {}
     while True:
         files = [str(_WORKERS / "RunFacts.java"), *sources]
-        ran = subprocess.run(
-            [*javac, "-cp", classpath, "-d", str(folder), *files], capture_output=True, text=True, check=False
-        )
+        ran = subprocess.run([*javac, "-cp", classpath, "-d", str(folder), *files], capture_output=True, text=True)
         if ran.returncode == 0:
             break
         errors = re.findall(r"^(.+\.java):\d+: error: (.+)", ran.stderr, re.MULTILINE)
@@ -64,25 +57,15 @@ def pkcs11(facts: Sequence[Fact], module: str, environment: Mapping[str, str], p
     if compiler is None:
         raise NotStarted("there is no C compiler")
     headers = [f"-I{each}" for each in (folder, _WORKERS, build.HEADERS)]
-    command = [
-        *compiler,
-        "-std=c11",
-        "-Wall",
-        "-Wextra",
-        *headers,
-        str(_WORKERS / "run_facts.c"),
-        "-o",
-        str(program),
-        "-ldl",
-    ]
-    compiled = subprocess.run(command, capture_output=True, text=True, check=False)
+    command = [*compiler, "-std=c11", "-Wall", "-Wextra", *headers, _WORKERS / "run_facts.c", "-o", program, "-ldl"]
+    compiled = subprocess.run([*map(str, command)], capture_output=True, text=True, check=False)
     if compiled.returncode != 0:
         raise NotStarted(f"the programs do not compile: {_first_error(compiled.stderr)}")
     return Worker([str(program), module, prefix], environment, folder)
 
 
 def cli(command: str, environment: Mapping[str, str], prefix: str, folder: Path) -> Worker:
-    """Give a command line the name that scripts call it by."""
+    """Link the command as ``cloudhsm-cli``, the name that the scripts use."""
     found = shutil.which(command)
     if found is None:
         raise NotStarted(f"there is no command {command}")
@@ -93,11 +76,10 @@ def cli(command: str, environment: Mapping[str, str], prefix: str, folder: Path)
 
 
 def aws(python: str, environment: Mapping[str, str], prefix: str) -> Worker:
-    """Run programs that call AWS where the environment says."""
+    """Run programs against the AWS that the environment selects."""
     return Worker([python, str(_WORKERS / "run_facts.py"), prefix], environment, HERE / Door.AWS)
 
 
-def _first_error(said: str) -> str:
-    """Return what a compiler complained of first, without the folder."""
-    error = re.search(r"[^/\n]+:\d+:.* error: .+|.+", said)
+def _first_error(output: str) -> str:
+    error = re.search(r"[^/\n]+:\d+:.* error: .+|.+", output)
     return error[0] if error else "no reason given"

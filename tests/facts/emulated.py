@@ -1,4 +1,4 @@
-"""An HSM, its command line, and a server of AWS's API that last as long as a run."""
+"""An emulated HSM, command line and AWS server for the duration of a run."""
 
 from __future__ import annotations
 
@@ -25,19 +25,19 @@ _OURS = ("HSM_", "HSMBRIDGE_", "CLOUDHSM_", "AWS_")
 
 
 def without_logins(environment: Mapping[str, str]) -> dict[str, str]:
-    """Return an environment without the variables that lead to an HSM or to AWS."""
+    """Remove the variables that select an HSM or AWS."""
     return {name: value for name, value in environment.items() if not name.startswith(_OURS)}
 
 
 @contextmanager
 def emulated_hsm() -> Iterator[dict[str, str]]:
-    """Make an HSM, and return the variables with which programs find it and log in."""
+    """Create an HSM, and yield an environment that selects it and logs in."""
     with TemporaryHsm() as hsm:
         login = {"HSMBRIDGE_HOME": str(hsm.home), "HSM_USER": hsm.user, "HSM_PASSWORD": hsm.password}
         yield {**without_logins(os.environ), **login}
 
 
-def strictly(environment: Mapping[str, str]) -> dict[str, str]:
+def strict_environment(environment: Mapping[str, str]) -> dict[str, str]:
     """Return the variables for the strict mode, with the key availability check off, as for a cluster of one HSM."""
     file = ConfigEditor(Path(environment["HSMBRIDGE_HOME"]) / "strict.cfg")
     file.cluster(None)["options"] = {"disable_key_availability_check": True}
@@ -46,7 +46,7 @@ def strictly(environment: Mapping[str, str]) -> dict[str, str]:
 
 
 def refused_additions(environment: Mapping[str, str]) -> list[str]:
-    """Return what Java programs have used that AWS is said to refuse, each with its place."""
+    """Return the additions that Java programs used although AWS is listed as refusing them, with their places."""
     names = {row.name for row in DOORS["JCE"] if row.effect is Effect.REFUSE}
     uses = read_uses(Path(environment["HSMBRIDGE_HOME"]))
     return sorted(f"{use.name} at {use.place}" for use in uses if use.name in names)
@@ -54,14 +54,14 @@ def refused_additions(environment: Mapping[str, str]) -> list[str]:
 
 @contextmanager
 def emulated_cli(environment: Mapping[str, str]) -> Iterator[Path]:
-    """Answer a command in this process: with an interpreter for each line, the facts would take five times as long."""
+    """Yield a command that runs in this process. With a new interpreter per line, facts take five times as long."""
     with tempfile.TemporaryDirectory(prefix="facts-") as name:
-        asked, answer, command = (Path(name) / each for each in ("asked", "answer", "hsmbridge"))
-        os.mkfifo(asked)
+        request, answer, command = (Path(name) / each for each in ("request", "answer", "hsmbridge"))
+        os.mkfifo(request)
         os.mkfifo(answer)
         command.write_text(
             f"""#!/bin/sh
-printf '%s\\n' "$CLOUDHSM_PIN" "$@" >{asked}
+printf '%s\\n' "$CLOUDHSM_PIN" "$@" >{request}
 {{ read -r code && cat; exit "$code"; }} <{answer}
 """,
             encoding="utf-8",
@@ -71,7 +71,7 @@ printf '%s\\n' "$CLOUDHSM_PIN" "$@" >{asked}
         def serve() -> None:
             with suppress(FileNotFoundError):  # at the end the folder is gone
                 while True:
-                    pin, *arguments = asked.read_text(encoding="utf-8").splitlines()
+                    pin, *arguments = request.read_text(encoding="utf-8").splitlines()
                     login = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": pin} if pin else {}
                     runner = CliRunner(env={"HSMBRIDGE_HOME": environment["HSMBRIDGE_HOME"], **login})
                     result = runner.invoke(cli, arguments)
@@ -83,7 +83,7 @@ printf '%s\\n' "$CLOUDHSM_PIN" "$@" >{asked}
 
 @contextmanager
 def emulated_aws(environment: Mapping[str, str]) -> Iterator[dict[str, str]]:
-    """Serve AWS's API for the HSM of an environment, and return the variables with which AWS's clients find it."""
+    """Serve AWS's API for the HSM of an environment, and yield the environment for AWS's clients."""
     started = subprocess.run([_COMMAND, "aws"], env=dict(environment), capture_output=True, text=True, check=True)
     words = (word.split("=", 1) for word in shlex.split(started.stdout) if "=" in word)
     try:

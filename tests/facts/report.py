@@ -1,4 +1,4 @@
-"""What held and what differed, as a file for an issue."""
+"""The Markdown report of a run, for attaching to an issue."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _PRIVATE = (
 
 @dataclass(frozen=True)
 class Result:
-    """A fact, and what its program printed."""
+    """A fact and the output of its program."""
 
     door: Door
     fact: Fact
@@ -30,7 +30,7 @@ class Result:
 
 @dataclass(frozen=True)
 class Run:
-    """The facts of one door, or why none ran."""
+    """The results of one door, or the reason why nothing ran."""
 
     door: Door
     with_what: str
@@ -39,7 +39,7 @@ class Run:
 
 
 def without_secrets(text: str, secrets: Iterable[str]) -> str:
-    """Return a text without some words, addresses, access keys, account numbers and folders."""
+    """Remove the given secrets, addresses, access keys, account numbers and folders from a text."""
     for secret in sorted(filter(None, secrets), key=len, reverse=True):
         text = re.sub(rf"(?<!\w){re.escape(secret)}(?!\w)", "SECRET", text)
     for pattern, name in _PRIVATE:
@@ -55,24 +55,18 @@ def write(runs: Sequence[Run], fips: bool) -> str:
     for run in runs:
         held = sum(result.holds for result in run.results)
         lines.append(f"| {run.door} | {run.with_what} | {held} | {len(run.results) - held} |")
-    lines += [f"\nNothing of {run.door} ran: {run.failure}" for run in runs if run.failure]
+    lines += [f"\nNo fact of {run.door} ran: {run.failure}" for run in runs if run.failure]
     results = [result for run in runs for result in run.results]
     if differing := [result for result in results if not result.holds]:
         lines += ["", "## Different", ""]
         for result in differing:
             fact = result.fact
-            lines += [
-                f"### {result.door}/{fact.path.name}",
-                "",
-                f"{fact.says} ({', '.join(filter(None, [fact.source, fact.where]))})",
-                "",
-                f"- expected: {_code(result.expected)}",
-                f"- seen: {_code(result.seen)}",
-                "",
-            ]
+            source = ", ".join(filter(None, [fact.source, fact.where]))
+            lines += [f"### {result.door}/{fact.path.name}", "", f"{fact.summary} ({source})", ""]
+            lines += [f"- expected: {_code(result.expected)}", f"- seen: {_code(result.seen)}", ""]
     if holding := [result for result in results if result.holds]:
         lines += ["", "## The same", ""]
-        lines += [f"- {result.door}/{result.fact.path.name}: {result.fact.says}" for result in holding]
+        lines += [f"- {result.door}/{result.fact.path.name}: {result.fact.summary}" for result in holding]
     return "\n".join(lines).rstrip() + "\n"
 
 

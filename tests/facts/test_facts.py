@@ -1,13 +1,12 @@
-"""The facts hold for hsmbridge, and the runner says where they do not."""
+"""The facts hold for hsmbridge, and the runner reports those that do not."""
 
 from __future__ import annotations
 
 import os
 import re
-import subprocess
-import sys
 from pathlib import Path
 
+import forking
 import pytest
 
 from facts.fact import HERE, read
@@ -17,23 +16,22 @@ RUN = Path(__file__).parent / "run.py"
 
 
 def run(folder: Path, *options: str | Path, code: int = 0, **environment: str) -> str:
-    """Run facts, and return what the runner says, and its report."""
+    """Run facts, and return the runner's output with its report."""
     report = folder / "facts.md"
-    command = [sys.executable, RUN, "--out", report, *options]
-    ran = subprocess.run(command, env={**os.environ, **environment}, capture_output=True, text=True, check=False)
+    ran = forking.run([*map(str, (RUN, "--out", report, *options))], {**os.environ, **environment}, timeout=280)
     assert ran.returncode == code, ran.stdout + ran.stderr
     return ran.stdout + report.read_text(encoding="utf-8") if report.exists() else ran.stderr
 
 
 def test_every_fact_holds(tmp_path: Path) -> None:
-    said = run(tmp_path)
-    assert "## Different" not in said
-    # AWS passes the other programs, so that a row which one of them uses would be wrong.
-    used = re.findall(r"used the addition (\S+) at (\w*)", said)
+    output = run(tmp_path)
+    assert "## Different" not in output
+    # AWS accepts the other programs, so any further refused addition would be a wrong row in the table.
+    used = re.findall(r"used the addition (\S+) at (\w*)", output)
     assert used == [("ecdh-plain-key", ""), ("ecdsa-p1363", "NoP1363Format"), ("key-without-label", "KeyWithoutLabel")]
 
 
-def test_the_page_on_compatibility_says_what_the_facts_say() -> None:
+def test_the_compatibility_page_agrees_with_the_facts() -> None:
     page = (HERE.parents[1] / "docs/compatibility.md").read_text(encoding="utf-8")
     rows = re.findall(r"^\|.*\| \[(\w+)\]\(\.\./tests/facts/(.+)\) \|$", page, re.MULTILINE)
     assert {file: word for word, file in rows} == {file: read(HERE / file).source for _, file in rows}
@@ -45,7 +43,7 @@ def test_the_page_on_compatibility_says_what_the_facts_say() -> None:
         assert any(name and name in read(HERE / file).prints for name in names), file
 
 
-def test_a_report_says_what_differs_but_nothing_of_the_account(tmp_path: Path) -> None:
+def test_a_report_shows_differences_but_no_account_data(tmp_path: Path) -> None:
     command = tmp_path / "cloudhsm-cli"
     command.write_text('#!/bin/sh\necho "$CLOUDHSM_PIN, 10.1.2.3, 123456789012, /home/carol/x" >&2\n')
     command.chmod(0o700)
@@ -55,7 +53,7 @@ def test_a_report_says_what_differs_but_nothing_of_the_account(tmp_path: Path) -
     assert "correct-horse" not in report
 
 
-def test_nothing_runs_with_a_cluster_that_nobody_agreed_to(tmp_path: Path) -> None:
+def test_nothing_runs_against_a_real_cluster_without_consent(tmp_path: Path) -> None:
     assert "Nothing was run" in run(tmp_path, "--cli", "cloudhsm-cli", code=2, HSM_USER="carol", HSM_PASSWORD="x")
     assert "is not on this machine" in run(tmp_path, "--endpoint", "http://192.0.2.1", code=2)
 
@@ -69,7 +67,7 @@ done
 """
 
 
-def test_a_fact_that_ends_its_worker_or_waits_for_ever_keeps_no_other_from_running(tmp_path: Path) -> None:
+def test_a_fact_that_crashes_or_hangs_does_not_stop_the_others(tmp_path: Path) -> None:
     worker = Worker(["sh", "-c", WORKER, "worker"], os.environ, tmp_path)
     assert worker.run(["one", "ends", "waits", "two"], 1) == {
         "one": "seen",

@@ -1,4 +1,4 @@
-"""Runs the facts of a door in one process, which answers line by line."""
+"""Run the facts of a door in one process, which prints a line for each."""
 
 from __future__ import annotations
 
@@ -11,47 +11,39 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 
-READY = "ready"
-"""What a worker prints once it is logged in."""
+READY = "ready"  # printed by a worker once it is logged in
 
 
 class NotStarted(Exception):
-    """A worker ended before it ran anything, so that starting it again would end in the same way."""
+    """A worker ended before it ran anything, so a restart would fail too."""
 
 
 @dataclass(frozen=True)
 class Worker:
-    """A program that runs the facts whose names follow its own arguments.
-
-    It prints ``ready``, and for each fact a line with its name, a tab and what the fact printed.
-    """
+    """A program that takes names of facts, prints ``ready``, and then for each one its name, a tab and its output."""
 
     command: Sequence[str]
     environment: Mapping[str, str]
     folder: Path
 
-    def run(self, names: Sequence[str], patience: float) -> dict[str, str]:
-        """Run facts and return what they printed, by name.
+    def run(self, names: Sequence[str], timeout: float) -> dict[str, str]:
+        """Run facts and return their outputs by name; raises NotStarted.
 
-        A fact that ends the worker, or says nothing for ``patience`` seconds, gets that as its answer, and another
-        worker runs those behind it.
-
-        Raises:
-            NotStarted: the worker cannot log in, or does not start at all.
+        If a fact ends the worker or exceeds the time-out, that becomes its output, and a new worker runs the rest.
         """
-        answers: dict[str, str] = {}
-        while left := [name for name in names if name not in answers]:
-            answered, ending = self._run_once(left, patience)
-            answers |= answered
-            missing = [name for name in left if name not in answers]
+        outputs: dict[str, str] = {}
+        while left := [name for name in names if name not in outputs]:
+            finished, ending = self._run_once(left, timeout)
+            outputs |= finished
+            missing = [name for name in left if name not in outputs]
             if missing:
-                answers[missing[0]] = ending
-        return answers
+                outputs[missing[0]] = ending
+        return outputs
 
-    def _run_once(self, names: Sequence[str], patience: float) -> tuple[dict[str, str], str]:
-        """Run facts until the worker ends; return their answers, and how it ended."""
-        answers: dict[str, str] = {}
-        ready = late = False
+    def _run_once(self, names: Sequence[str], timeout: float) -> tuple[dict[str, str], str]:
+        """Run facts until the worker ends; return their outputs, and how it ended."""
+        outputs: dict[str, str] = {}
+        ready = timed_out = False
         with (
             tempfile.TemporaryFile("w+", encoding="utf-8", errors="replace") as errors,
             subprocess.Popen(
@@ -69,36 +61,36 @@ class Worker:
             assert process.stdout is not None
 
             def stop() -> None:
-                nonlocal late
-                late = True
+                nonlocal timed_out
+                timed_out = True
                 os.killpg(process.pid, signal.SIGKILL)  # it may wait for a program of its own
 
-            watch = threading.Timer(patience, stop)
+            watch = threading.Timer(timeout, stop)
             watch.start()
             try:
                 for line in process.stdout:
                     name, tab, seen = line.rstrip("\n").partition("\t")
                     ready = ready or line == f"{READY}\n"
                     if tab and name in names:
-                        answers[name] = seen.strip()
+                        outputs[name] = seen.strip()
                         watch.cancel()
-                        watch = threading.Timer(patience, stop)
+                        watch = threading.Timer(timeout, stop)
                         watch.start()
             except KeyboardInterrupt:
-                process.stdout.close()  # so that it ends with its next line; before that it removes what it has made
+                process.stdout.close()  # it cleans up, and then ends when it prints its next line
                 raise
             finally:
                 code = process.wait()
                 watch.cancel()
             errors.seek(0)
-            said = errors.read().strip().splitlines()
-        if late:
-            ending = f"no answer in {patience:.0f} seconds"
+            stderr_lines = errors.read().strip().splitlines()
+        if timed_out:
+            ending = f"no answer in {timeout:.0f} seconds"
         else:
             ending = f"the program ended with code {code}"
-            # Of a stack trace, the line that names the exception.
-            reasons = [line for line in said if not line.startswith(("\t", " "))]
+            # In a stack trace, this is the line with the exception.
+            reasons = [line for line in stderr_lines if not line.startswith(("\t", " "))]
             ending += f": {reasons[-1]}" if reasons else ""
         if not ready:
             raise NotStarted(ending)
-        return answers, ending
+        return outputs, ending

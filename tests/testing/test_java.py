@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 import subprocess
 from collections.abc import Iterator
@@ -84,18 +85,18 @@ def test_the_password_is_in_no_file_and_no_command_line(machine: Machine, holder
     assert not [path for path in (*files, *command_lines) if holder.password.encode() in content(path)]
 
 
-def test_a_closed_hsm_leaves_no_connection(holder: Holder) -> None:
-    assert sockets(holder.process.pid) > 1
-    holder.process.stdin.write("\n")
-    assert holder.process.stdout.readline() == "gone\n"
-    assert sockets(holder.process.pid) == 1  # the JDK's own, which it needs to close others
-
-
 def test_a_killed_jvm_leaves_nothing_behind(holder: Holder) -> None:
     daemon = int((holder.home / "serve.lock").read_text())
     assert is_alive(daemon)
     holder.process.kill()
     until(lambda: not is_alive(daemon), "the daemon has ended")
+
+
+def test_a_closed_hsm_leaves_no_connection(holder: Holder) -> None:
+    assert sockets(holder.process.pid) > 1
+    holder.process.stdin.write("\n")
+    assert holder.process.stdout.readline() == "gone\n"
+    assert sockets(holder.process.pid) == 1  # the JDK's own, which it needs to close others
 
 
 def test_closing_restores_providers_and_properties(machine: Machine, classes: Path) -> None:
@@ -109,9 +110,7 @@ def test_a_jvm_hosted_by_python_is_refused(machine: Machine, classes: Path, home
     environment = {**machine.environment, "HSMBRIDGE_HOME": str(home), **ALICE}
     ran = forking.run(["-m", "bridge.cli", "java", "-cp", str(classes), "Hold"], environment)
     assert ran.returncode == 1
-    assert (
-        "Python hosts this JVM, and its programs use the HSM of the host: run these tests with plain java" in ran.stderr
-    )
+    assert "Python hosts this JVM, and its programs use the HSM of the host" in ran.stderr
 
 
 def test_a_missing_command_is_named(machine: Machine, classes: Path) -> None:
@@ -122,24 +121,7 @@ def test_a_missing_command_is_named(machine: Machine, classes: Path) -> None:
     assert "Cannot create an HSM: `hsmbridge temporary` ended" in ran.stderr
 
 
-def test_faults_cause_the_exceptions_of_aws(machine: Machine, classes: Path) -> None:
-    ran = java(machine, f"{jar_path()}:{classes}", "Faults")
-    assert_only_reports(ran)
-    thrown = "com.amazonaws.cloudhsm.jce.jni.exception"
-    expected = [
-        "--busy: done",
-        f"--busy: {thrown}.InternalException: Unexpected error with the Provider: The HSM could not queue",
-        f"--full: {thrown}.ProviderException: An HSM of the type hsm2m.medium holds at most 16,666 persistent keys",
-        f"--unreachable: {thrown}.ProviderException: The underlying Provider connection was lost: Communication",
-        f"--fail: {thrown}.ProviderException: The operation sign failed: `hsmbridge fault` ordered it.",
-        "--clear: done",
-        "Cannot inject the fault: ",
-    ]
-    for line, beginning in zip(ran.stdout.splitlines(), expected, strict=True):
-        assert line.startswith(beginning)
-
-
-def test_drills_report_their_outcome(machine: Machine, classes: Path) -> None:
+def test_drills_and_faults_reach_the_program(machine: Machine, classes: Path) -> None:
     ran = java(machine, f"{jar_path()}:{classes}", "Drills")
     assert_only_reports(ran)
     expected = [
@@ -150,6 +132,12 @@ def test_drills_report_their_outcome(machine: Machine, classes: Path) -> None:
         "0/3 false true 3 [FailedLoginException] While logins were refused, 0 of 3 calls succeeded and 3 logins",
         'java.lang.NumberFormatException: For input string: "zwölf',
         "the test's own",
+        "InternalException: Unexpected error with the Provider: The HSM could not queue",
+        "ProviderException: An HSM of the type hsm2m.medium holds at most 16,666",
+        "ProviderException: The underlying Provider connection was lost: Communication",
+        "ProviderException: The operation sign failed",
+        "IllegalArgumentException: Cannot inject the fault: ",
+        "done",
     ]
     for line, beginning in zip(ran.stdout.splitlines(), expected, strict=True):
         assert line.startswith(beginning)
@@ -172,24 +160,27 @@ def test_options_and_the_property_shape_the_hsm(machine: Machine, classes: Path,
 def test_an_aws_endpoint_creates_an_active_cluster(machine: Machine, classes: Path) -> None:
     machine.environment.pop("HSMBRIDGE_CONFIG")
     ran = java(machine, f"{jar_path()}:{classes}", "Aws")
-    assert ran.stdout == "RSA\nfalse\ntrue\nfalse\n"
+    assert ran.stdout == "EC\nfalse\ntrue\nfalse\n"
     assert_only_reports(ran)
-    assert re.search(r"generate +RSA 2048", ran.stderr)
+    assert re.search(r"generate +EC secp256r1", ran.stderr)
+
+
+@pytest.fixture(scope="module")
+def classpath(tmp_path_factory: pytest.TempPathFactory) -> str:
+    """The compiled tests in ``frameworks/``, with their libraries."""
+    jars = libraries(HERE / "frameworks", os.environ)
+    folder = compile_java(HERE / "frameworks", tmp_path_factory.mktemp("frameworks"), libraries=jars)
+    return ":".join(map(str, [jar_path(), folder, *jars]))
 
 
 @needs_maven
-def test_testng_gets_an_hsm_per_test(machine: Machine, tmp_path: Path) -> None:
-    jars = libraries(HERE / "frameworks", machine.environment)
-    compile_java([HERE / "frameworks" / "EachTest.java"], tmp_path, libraries=jars)
-    classpath = ":".join(map(str, [jar_path(), tmp_path, *jars]))
+def test_testng_gets_an_hsm_per_test(machine: Machine, classpath: str, tmp_path: Path) -> None:
     ran = java(machine, classpath, "org.testng.TestNG", "-d", str(tmp_path / "report"), "-testclass", "EachTest")
     assert re.search("Total tests run: 3, Passes: 2, Failures: 1, Skips: 0", ran.stdout), ran
 
 
 @needs_maven
-def test_the_report_names_the_one_addition_of_three_tests(machine: Machine, tmp_path: Path) -> None:
-    jars, sources = libraries(HERE / "frameworks", machine.environment), list(HERE.glob("frameworks/Receipts*.java"))
-    classpath = ":".join(map(str, [jar_path(), compile_java(sources, tmp_path, libraries=jars), *jars]))
+def test_the_report_names_the_one_addition_of_three_tests(machine: Machine, classpath: str, tmp_path: Path) -> None:
     file = tmp_path / "report.json"
     machine.environment.update(HSMBRIDGE_REPORT=str(file), HSMBRIDGE_RATE="4000")
 

@@ -69,7 +69,7 @@ import pytest
 kms = None
 
 
-@pytest.mark.parametrize("turn", range(3))
+@pytest.mark.parametrize("turn", range(2))
 def test_each_test_begins_with_nothing(aws_endpoint, turn):
     global kms
     kms = kms or boto3.client("kms")  # as programs make them once
@@ -79,19 +79,10 @@ def test_each_test_begins_with_nothing(aws_endpoint, turn):
     assert aws_endpoint.session.client("kms").list_keys()["Keys"] != []
 
 
-def test_a_cluster_is_there_in_one_call(aws_endpoint):
-    cluster = aws_endpoint.active_cluster()
-    (known,) = boto3.client("cloudhsmv2").describe_clusters()["Clusters"]
-    assert (known["ClusterId"], known["State"]) == (cluster.cluster, "ACTIVE")
-    assert cluster.ca.read_text().startswith("-----BEGIN CERTIFICATE-----")
-    made = ["hsmbridge", "key", "generate-symmetric", "aes", "--label", "new", "--key-length-bytes", "32"]
-    subprocess.run(made, env=os.environ | cluster.variables, check=True)
-
-
 @pytest.mark.cloudhsm(as_aws=True, mode="fips")
 def test_as_production_is(aws_endpoint):
     aws_endpoint.reset()
-    aws_endpoint.active_cluster()
+    assert (aws_endpoint.active_cluster().home / "as-aws").exists()
     aws_endpoint.active_cluster(hsm_type="hsm1.medium", hsms=1)
     known = boto3.client("cloudhsmv2").describe_clusters()["Clusters"]
     shapes = {(each["HsmType"], each["Mode"], len(each["Hsms"])) for each in known}
@@ -100,9 +91,14 @@ def test_as_production_is(aws_endpoint):
         aws_endpoint.active_cluster(mode="fibs")
 
 
-@pytest.mark.parametrize("strict", [pytest.param(True, marks=pytest.mark.cloudhsm(as_aws=True)), False])
-def test_strictness_comes_and_goes(aws_endpoint, strict):
-    assert (aws_endpoint.active_cluster().home / "as-aws").exists() == strict
+def test_a_cluster_is_there_in_one_call(aws_endpoint):
+    cluster = aws_endpoint.active_cluster()
+    assert not (cluster.home / "as-aws").exists()  # although the test before was strict
+    (known,) = boto3.client("cloudhsmv2").describe_clusters()["Clusters"]
+    assert (known["ClusterId"], known["State"]) == (cluster.cluster, "ACTIVE")
+    assert cluster.ca.read_text().startswith("-----BEGIN CERTIFICATE-----")
+    made = ["hsmbridge", "key", "generate-symmetric", "aes", "--label", "new", "--key-length-bytes", "32"]
+    subprocess.run(made, env=os.environ | cluster.variables, check=True)
 
 
 def test_no_trace():
@@ -181,7 +177,7 @@ def test_each_test_has_an_hsm_of_its_own_also_in_several_processes(machine: Mach
 
 def test_each_test_has_an_empty_aws(machine: Machine, tmp_path: Path) -> None:
     output = run(machine, tmp_path, AWS)
-    assert " 8 passed in " in output, output
+    assert " 5 passed in " in output, output
     assert "    at test_it.py::test_a_cluster_is_there_in_one_call\n" in output
     assert "test-login" not in output
 

@@ -1,7 +1,7 @@
 # Tomcat's catalina.sh reads this. CLOUDHSM_JAR is the provider's jar, the emulator's or CloudHSM's own.
 : "${CLOUDHSM_JAR:=$(hsmbridge jar)}"
 
-# The JDK itself loads the provider, so that the jar belongs on the system's class path, not into lib/.
+# The JDK itself loads the provider, so the jar belongs on the system class path, not in lib/.
 CLASSPATH="$CLOUDHSM_JAR"
 CATALINA_OPTS="$CATALINA_OPTS -Djava.security.properties=$CATALINA_BASE/conf/cloudhsm.security"
 

@@ -4,12 +4,7 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.Map;
 
-/**
- * AWS's clients for Java, in one JVM.
- *
- * <p>Each line of standard input asks for something, as {@code seal tink KEY BASE64}. The answer is
- * a line of words, and an empty one after a failure.
- */
+/** Runs AWS's Java clients for requests such as {@code seal tink KEY BASE64}. An empty response line is a failure. */
 public final class Clients {
   private static final Map<String, Envelope> ENVELOPES =
       Map.of("encryption-sdk", new EncryptionSdk(), "s3", new EncryptedObjects(), "tink", new Tink());
@@ -24,8 +19,8 @@ public final class Clients {
   }
 
   public static void main(String[] arguments) throws Exception {
-    BufferedReader asked = new BufferedReader(new InputStreamReader(System.in));
-    for (String line = asked.readLine(); line != null; line = asked.readLine()) {
+    BufferedReader requests = new BufferedReader(new InputStreamReader(System.in));
+    for (String line = requests.readLine(); line != null; line = requests.readLine()) {
       try {
         System.out.println(answer(line.split(" ")));
       } catch (Exception e) {

@@ -7,7 +7,7 @@ import software.amazon.encryption.s3.CommitmentPolicy;
 import software.amazon.encryption.s3.S3EncryptionClient;
 import software.amazon.encryption.s3.algorithms.AlgorithmSuite;
 
-/** The S3 encryption client. What it seals becomes an object, whose name is the result. */
+/** The S3 encryption client. It stores the data as an object, and returns the object's name. */
 final class EncryptedObjects implements Clients.Envelope {
   private static final String NAME = "from-java";
 
@@ -23,7 +23,7 @@ final class EncryptedObjects implements Clients.Envelope {
     return client(key).getObjectAsBytes(o -> o.bucket("bucket").key(name)).asByteArray();
   }
 
-  /** A client that writes and reads the form of versions 2 and 3, whose data keys encrypt as they are. */
+  /** A client that writes and reads the format of versions 2 and 3, which use the data key directly. */
   private static S3Client client(String key) {
     return S3EncryptionClient.builderV4()
         .wrappedClient(S3Client.builder().forcePathStyle(true).build())

@@ -18,7 +18,7 @@ import software.amazon.awssdk.services.cloudhsmv2.model.Cluster;
 import software.amazon.awssdk.services.cloudhsmv2.model.ClusterState;
 import software.amazon.awssdk.services.cloudhsmv2.model.HsmState;
 
-/** A customer who makes a cluster with Java's SDK and the commands of AWS's guide, and signs with a key in it. */
+/** Creates a cluster with the Java SDK and the commands of AWS's guide, and signs with a key in it. */
 final class NewCluster {
   private final CloudHsmV2Client client = CloudHsmV2Client.create();
   private final Path folder;
@@ -83,9 +83,9 @@ final class NewCluster {
   private void run(String command) throws IOException, InterruptedException {
     Process process =
         new ProcessBuilder(command.split(" ")).directory(folder.toFile()).redirectErrorStream(true).start();
-    String said = new String(process.getInputStream().readAllBytes());
+    String output = new String(process.getInputStream().readAllBytes());
     if (process.waitFor() != 0) {
-      throw new IOException(command + ": " + said);
+      throw new IOException(command + ": " + output);
     }
   }
 }

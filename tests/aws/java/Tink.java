@@ -9,7 +9,7 @@ import com.google.crypto.tink.integration.awskms.AwsKmsAead;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 
-/** Google's Tink, which asks KMS through version 1 of Java's SDK. */
+/** Google's Tink, which calls KMS through version 1 of Java's SDK. */
 final class Tink implements Clients.Envelope {
   private static final byte[] ASSOCIATED = "test".getBytes(StandardCharsets.UTF_8);
 
@@ -25,7 +25,7 @@ final class Tink implements Clients.Envelope {
 
   private static Aead aead(String key) throws GeneralSecurityException {
     AeadConfig.register();
-    // That version does not know the variable.
+    // That version ignores the variable.
     EndpointConfiguration endpoint =
         new EndpointConfiguration(System.getenv("AWS_ENDPOINT_URL_KMS"), System.getenv("AWS_REGION"));
     AWSKMS kms = AWSKMSClientBuilder.standard().withEndpointConfiguration(endpoint).build();

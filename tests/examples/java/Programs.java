@@ -1,10 +1,7 @@
 import java.lang.reflect.InvocationTargetException;
 import java.util.Arrays;
 
-/**
- * Runs programs in turn, each with its arguments behind its name. Prints both in front of what it says, and behind that
- * what it throws.
- */
+/** Runs programs, each given as its name and arguments. Prints a heading, then the program's output or exception. */
 public final class Programs {
   private Programs() {}
 

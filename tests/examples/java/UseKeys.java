@@ -3,7 +3,7 @@ import java.math.BigInteger;
 import java.security.KeyStore;
 import javax.crypto.Cipher;
 
-/** A program that knows its AES keys by their labels: encrypts a block of zeros with each. */
+/** Finds AES keys by their labels, and encrypts a block of zeros with each. */
 public final class UseKeys {
   private UseKeys() {}
 

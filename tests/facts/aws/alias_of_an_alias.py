@@ -1,4 +1,4 @@
-# An alias cannot name another alias.
+# An alias cannot point to another alias.
 # Source: seen, AWS's answer as understudy's parity tests recorded it in 2026
 # Prints: ValidationException: Aliases must refer to keys. Not aliases
 import sys

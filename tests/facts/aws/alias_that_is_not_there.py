@@ -1,4 +1,4 @@
-# An alias that is not there cannot be deleted.
+# An alias that does not exist cannot be deleted.
 # Source: documented, API reference, DeleteAlias
 # Prints: NotFoundException: …
 import sys

@@ -1,4 +1,4 @@
-# Two keys cannot have one alias.
+# An alias cannot be created twice.
 # Source: documented, API reference, CreateAlias
 # Prints: AlreadyExistsException: …
 import sys

@@ -1,4 +1,4 @@
-# ArnLike with fewer than the six parts of an ARN is like nothing, so that a Deny with it denies nothing.
+# ArnLike with fewer than the six parts of an ARN matches nothing, so a Deny with it has no effect.
 # Source: inferred, from the IAM user guide, reference_policies_elements_condition_operators
 # Prints: Enabled
 import json

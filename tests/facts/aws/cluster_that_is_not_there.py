@@ -1,4 +1,4 @@
-# DescribeClusters finds nothing where ListTags refuses: a cluster that is not there.
+# For an unknown cluster, DescribeClusters returns an empty list, but ListTags fails.
 # Source: documented, API reference of cloudhsmv2, the errors of both
 # Prints: [], CloudHsmResourceNotFoundException: …
 import boto3

@@ -1,4 +1,4 @@
-# A data key has a specification or a number of bytes, not both.
+# GenerateDataKey accepts KeySpec or NumberOfBytes, not both.
 # Source: documented, API reference, GenerateDataKey
 # Prints: ValidationException: …
 import boto3

@@ -1,4 +1,4 @@
-# Decrypt needs no key for what a symmetric key encrypted.
+# Decrypt needs no KeyId for a symmetric ciphertext.
 # Source: documented, API reference, Decrypt
 # Prints: text True
 import boto3

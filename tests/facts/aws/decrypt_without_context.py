@@ -1,4 +1,4 @@
-# What was encrypted with a context opens only with the same, and the refusal has no message.
+# Decrypt requires the same encryption context, and the error has no message.
 # Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
 # Prints: InvalidCiphertextException
 import boto3

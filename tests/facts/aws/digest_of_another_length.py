@@ -1,4 +1,4 @@
-# Sign refuses a digest that its algorithm does not make.
+# Sign refuses a digest of the wrong length.
 # Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
 # Prints: ValidationException: Digest is invalid length for algorithm ECDSA_SHA_256.
 import boto3

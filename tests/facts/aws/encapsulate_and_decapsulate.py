@@ -1,4 +1,4 @@
-# Decapsulate returns the 32 bytes that Encapsulate made; the ciphertext has the length of FIPS 203.
+# Decapsulate returns the 32-byte secret of Encapsulate. The ciphertext has the length of FIPS 203.
 # Source: documented, API reference of KMS, "Encapsulate" and "KeyMetadata"
 # Prints: ['ML_KEM'] ['ML_KEM'] 32 1088 True
 import boto3

@@ -1,4 +1,4 @@
-# Encrypt takes 4096 bytes at most; programs encrypt more with data keys.
+# Encrypt accepts at most 4096 bytes; larger data needs a data key.
 # Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
 # Prints: ValidationException: 1 validation error detected: Value at 'plaintext' failed to satisfy constraint: …
 import boto3

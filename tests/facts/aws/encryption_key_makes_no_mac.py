@@ -1,4 +1,4 @@
-# An encryption key makes no MAC.
+# An encryption key cannot generate a MAC.
 # Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
 # Prints: InvalidKeyUsageException: … key usage is ENCRYPT_DECRYPT which is not valid for GenerateMac.
 import boto3

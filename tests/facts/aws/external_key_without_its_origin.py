@@ -1,4 +1,4 @@
-# XksKeyId goes only with the origin EXTERNAL_KEY_STORE.
+# XksKeyId requires the origin EXTERNAL_KEY_STORE.
 # Source: inferred; the API reference has the rule, but not the code
 # Prints: ValidationException: …
 import boto3

@@ -1,4 +1,4 @@
-# A grant cannot name a role that is not there.
+# A grant cannot name a role that does not exist.
 # Source: seen, for roles that were too new: pull request 3038 of hashicorp/terraform-provider-aws
 # Prints: InvalidArnException: ARN does not refer to a valid principal: …
 import sys

@@ -1,4 +1,4 @@
-# No cluster of hsm1.medium is created any more.
+# Clusters of hsm1.medium can no longer be created.
 # Source: seen in 2026; here the subnet is none either, so that no cluster can come of it
 # Prints: CloudHsmInvalidRequestException: …
 import boto3

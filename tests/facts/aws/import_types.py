@@ -1,4 +1,4 @@
-# The first material is new and has no identifier yet, and only symmetric encryption keys take an ImportType.
+# The first material is new and has no ID yet. Only symmetric encryption keys accept an ImportType.
 # Source: inferred; the API reference has the rules, but not the codes
 # Prints: IncorrectKeyMaterialException, ValidationException, ValidationException, Enabled
 import boto3

@@ -1,4 +1,4 @@
-# RSA keys agree on no secret.
+# RSA keys do not support key agreement.
 # Source: seen, AWS's answer as LocalStack's tests recorded it in 2024
 # Prints: ValidationException: KeyUsage KEY_AGREEMENT is not compatible with KeySpec RSA_2048
 import boto3

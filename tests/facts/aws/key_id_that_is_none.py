@@ -1,4 +1,4 @@
-# What is no identifier of a key is not found.
+# A malformed key ID is reported as not found.
 # Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
 # Prints: NotFoundException: Invalid keyId 'payments'
 import boto3

@@ -1,4 +1,4 @@
-# PutKeyPolicy takes no other name than default.
+# PutKeyPolicy accepts only the name default.
 # Source: seen, github.com/sustinbebustin/understudy, testdata/parity/kms/R15
 # Prints: ValidationException: Invalid policy name
 import boto3

@@ -1,4 +1,4 @@
-# DescribeCustomKeyStores takes an identifier or a name, not both.
+# DescribeCustomKeyStores accepts an ID or a name, not both.
 # Source: inferred; the API reference has the rule, but not the code
 # Prints: ValidationException: …
 import boto3

@@ -1,4 +1,4 @@
-# The check whether a key policy locks its author out has the condition kms:PolicyName, with the value default.
+# The lockout check of a key policy sets the condition key kms:PolicyName to default.
 # Source: documented, API reference, PutKeyPolicy
 # Prints: taken
 import json

@@ -1,4 +1,4 @@
-# CloudWatch Logs has a code of its own for input that its model does not allow.
+# CloudWatch Logs has its own error code for input that violates its model.
 # Source: seen, LocalStack's snapshots of FilterLogEvents
 # Prints: InvalidParameterException: 1 validation error detected: Value '10001' at 'limit' failed to satisfy…
 import boto3

@@ -1,4 +1,4 @@
-# A marker that KMS did not give is refused without a message.
+# An invalid marker is refused without a message.
 # Source: seen, AWS's answer as understudy's parity tests recorded it in 2026
 # Prints: InvalidMarkerException
 import boto3

@@ -1,4 +1,4 @@
-# The private key of an ML-KEM data key pair is its seed, so it is as long for each spec.
+# The private key of an ML-KEM data key pair is its seed, so it has the same length for every spec.
 # Source: documented, API reference of KMS, "GenerateDataKeyPair"
 # Prints: [86, 86]
 import boto3

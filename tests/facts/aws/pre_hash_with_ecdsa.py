@@ -1,4 +1,4 @@
-# Only Ed25519ph takes the message type PRE_HASH.
+# Only Ed25519ph accepts the message type PRE_HASH.
 # Source: inferred; the API reference has the rule, but not the code
 # Prints: ValidationException: …
 import boto3

@@ -1,4 +1,4 @@
-# A presigned URL of STS is good for 15 minutes, whatever its X-Amz-Expires says.
+# A presigned URL of STS is valid for 15 minutes, regardless of X-Amz-Expires.
 # Source: seen, issue 2167 of aws/aws-sdk-go, and the source of aws-iam-authenticator
 # Prints: 200, 403
 from datetime import UTC, datetime, timedelta

@@ -1,4 +1,4 @@
-# A key policy cannot name a role that is not there.
+# A key policy cannot name a role that does not exist.
 # Source: seen, github.com/sustinbebustin/understudy, testdata/parity/kms/IAM-EVAL-29
 # Prints: MalformedPolicyDocumentException: Policy contains a statement with one or more invalid principals.…
 import json

@@ -1,4 +1,4 @@
-# A disabled key gives its public key, and does not sign.
+# A disabled key returns its public key, but does not sign.
 # Source: documented, KMS developer guide, key-state
 # Prints: True, DisabledException: arn:aws:kms:… is disabled.
 import boto3

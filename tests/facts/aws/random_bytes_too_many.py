@@ -1,4 +1,4 @@
-# GenerateRandom gives 1024 bytes at most.
+# GenerateRandom returns at most 1024 bytes.
 # Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
 # Prints: 1024, ValidationException: 1 validation error detected: Value '1025' at 'numberOfBytes' failed …
 import boto3

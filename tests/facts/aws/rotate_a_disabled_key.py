@@ -1,4 +1,4 @@
-# Of a disabled RSA key, AWS says that it is disabled, and not that RSA keys are never rotated.
+# Rotating a disabled RSA key fails because it is disabled, not because it is an RSA key.
 # Source: seen, AWS's answer as LocalStack's tests recorded it in 2025
 # Prints: DisabledException: arn:aws:kms:… is disabled.
 import boto3

@@ -1,4 +1,4 @@
-# A key rotates every 365 days unless told otherwise.
+# The default rotation period is 365 days.
 # Source: seen, AWS's answer as LocalStack's tests recorded it in 2025
 # Prints: True 365
 import boto3

@@ -1,4 +1,4 @@
-# DeriveSharedSecret refuses what is no public key, without a message.
+# DeriveSharedSecret refuses a malformed public key, without a message.
 # Source: seen, AWS's answer as LocalStack's tests recorded it in 2024
 # Prints: ValidationException
 import boto3

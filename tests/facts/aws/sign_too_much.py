@@ -1,4 +1,4 @@
-# Sign takes messages of 4096 bytes at most; of longer ones it takes the digest.
+# Sign accepts messages of at most 4096 bytes; for longer ones, send the digest.
 # Source: documented, API reference, Sign
 # Prints: ValidationException: …
 import boto3

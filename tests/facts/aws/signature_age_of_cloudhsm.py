@@ -1,4 +1,4 @@
-# CloudHSM takes a signature for 5 minutes.
+# CloudHSM accepts a request signature for 5 minutes.
 # Source: inferred, from KMS
 # Prints: taken, InvalidSignatureException: Signature expired: … is now earlier than … (… - 5 min.)
 from datetime import UTC, datetime, timedelta

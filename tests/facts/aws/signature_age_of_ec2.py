@@ -1,4 +1,4 @@
-# EC2 takes a signature for 5 minutes.
+# EC2 accepts a request signature for 5 minutes.
 # Source: seen, issue 3140 of hashicorp/packer
 # Prints: taken, AuthFailure: AWS was not able to validate the provided access credentials…
 from datetime import UTC, datetime, timedelta

@@ -1,4 +1,4 @@
-# IAM takes a signature from a clock that is up to 15 minutes wrong.
+# IAM accepts a request signature from a clock that is up to 15 minutes wrong.
 # Source: inferred, from STS
 # Prints: taken, SignatureDoesNotMatch: Signature not yet current: … is still later than … (… + 15 min.)
 from datetime import UTC, datetime, timedelta

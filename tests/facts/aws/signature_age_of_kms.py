@@ -1,4 +1,4 @@
-# KMS takes a signature for 5 minutes.
+# KMS accepts a request signature for 5 minutes.
 # Source: seen, issue 6400 of aws/aws-sdk-js-v3
 # Prints: taken, InvalidSignatureException: Signature expired: … is now earlier than … (… - 5 min.)
 from datetime import UTC, datetime, timedelta

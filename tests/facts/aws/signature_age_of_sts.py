@@ -1,4 +1,4 @@
-# STS takes a signature for 15 minutes.
+# STS accepts a request signature for 15 minutes.
 # Source: seen, AWS's answers as understudy's tests recorded them in 2026
 # Prints: taken, SignatureDoesNotMatch: Signature expired: … is now earlier than … (… - 15 min.)
 from datetime import UTC, datetime, timedelta

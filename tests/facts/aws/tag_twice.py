@@ -1,4 +1,4 @@
-# A key has one tag of a name.
+# Duplicate tag keys are refused.
 # Source: seen, AWS's answer as LocalStack's tests recorded it in 2025
 # Prints: TagException: Duplicate tag keys
 import boto3

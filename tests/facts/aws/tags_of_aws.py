@@ -1,4 +1,4 @@
-# Tags that begin with "aws:", in capitals too, are AWS's.
+# Tags that begin with "aws:", in any case, are reserved.
 # Source: seen, AWS's answer as LocalStack's tests recorded it in 2025
 # Prints: TagException: Tags beginning with aws: are reserved
 import boto3

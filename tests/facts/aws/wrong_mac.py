@@ -1,4 +1,4 @@
-# VerifyMac does not answer false: it refuses, without a message.
+# VerifyMac does not return false: it fails without a message.
 # Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
 # Prints: KMSInvalidMacException
 import boto3

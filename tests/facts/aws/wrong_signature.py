@@ -1,4 +1,4 @@
-# Verify does not answer false: it refuses, without a message.
+# Verify does not return false: it fails without a message.
 # Source: seen, AWS's answer as LocalStack's tests recorded it in 2023
 # Prints: KMSInvalidSignatureException
 import boto3

@@ -1,4 +1,4 @@
-# A key that is not extractable never becomes so again.
+# A key that is not extractable cannot be made extractable again.
 # Source: seen, hsm2m.medium with client SDK 5.18
 # Prints: "data": "Attribute extractable cannot be set to the value true by the user for this operation…
 cloudhsm-cli key generate-symmetric aes --label "$1" --key-length-bytes 32 --attributes extractable=false >/dev/null

@@ -1,4 +1,4 @@
-# A filter takes a key reference in decimal digits too.
+# A filter also accepts a decimal key reference.
 # Source: inferred, from the arguments in the user guide's "Set the attributes of keys with CloudHSM CLI"
 # Prints: 1
 key=$(cloudhsm-cli key generate-symmetric aes --label "$1" --key-length-bytes 32 |

@@ -1,4 +1,4 @@
-# Keys that need approvals need two or more.
+# The quorum value of a key must be two or more.
 # Source: seen, hsm2m.medium with client SDK 5.18
 # Prints: "data": "The manage key and use key quorum values must be set to a value greater than 1…
 cloudhsm-cli key generate-symmetric aes --label "$1" --key-length-bytes 32 \

@@ -1,4 +1,4 @@
-# cloudhsm-cli answers a refusal in JSON on standard output, and its exit code is not 0.
+# cloudhsm-cli prints an error as JSON on standard output, with a non-zero exit code.
 # Source: seen, hsm2m.medium with client SDK 5.18
 # Prints: "error_code": 1, refused
 cloudhsm-cli key delete --filter attr.label="$1" 2>/dev/null | grep -o '"error_code": [0-9]*'

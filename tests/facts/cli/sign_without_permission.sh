@@ -1,4 +1,4 @@
-# A private key that is made without sign=true does not sign.
+# A private key that is created without sign=true cannot sign.
 # Source: documented, user guide, "Key attributes for CloudHSM CLI"
 # Prints: "error_code": 1
 cloudhsm-cli key generate-asymmetric-pair ec --curve secp256r1 --public-label "$1" --private-label "$1" >/dev/null

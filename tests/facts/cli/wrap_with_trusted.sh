@@ -1,4 +1,4 @@
-# A key with wrap-with-trusted is not wrapped by a key that no admin trusts.
+# A key with wrap-with-trusted can be wrapped only by a trusted key.
 # Source: documented, user guide, "Key attributes for CloudHSM CLI"
 # Prints: "error_code": 1
 cloudhsm-cli key generate-symmetric aes --label "$1" --key-length-bytes 32 --attributes wrap=true id=0x01 >/dev/null

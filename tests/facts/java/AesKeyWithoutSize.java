@@ -1,4 +1,4 @@
-// The attributes of a new AES key must have SIZE.
+// A new AES key requires the attribute SIZE.
 // Source: documented, AWS's sample SymmetricKeys; the exception is that of JCA
 // Prints: InvalidAlgorithmParameterException…
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;

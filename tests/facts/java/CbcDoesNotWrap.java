@@ -1,4 +1,4 @@
-// AES-CBC unwraps keys, and does not wrap them.
+// AES-CBC can unwrap keys, but cannot wrap them.
 // Source: documented, user guide, "Supported mechanisms for JCE provider"; the exception is that of JCA
 // Prints: UnsupportedOperationException…
 import javax.crypto.Cipher;

@@ -1,4 +1,4 @@
-// A wrapped key that was changed is not unwrapped.
+// A modified wrapped key cannot be unwrapped.
 // Source: inferred from the documentation of Cipher
 // Prints: InvalidKeyException…
 import javax.crypto.Cipher;

@@ -1,4 +1,4 @@
-// The AES-CMAC KDF makes a MAC of prefix, counter and suffix: a key of 128 bits is the first MAC.
+// The AES-CMAC KDF computes MACs of prefix, counter and suffix. A 128-bit key is the first MAC.
 // Source: documented, AWS's sample AesCmacKdfOperationsRunner, and NIST SP 800-108
 // Prints: true
 import com.amazonaws.cloudhsm.jce.provider.AesCmacKdfFixedInputData;

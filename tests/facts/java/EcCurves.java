@@ -1,4 +1,4 @@
-// EC keys are on five curves.
+// EC keys can use five curves.
 // Source: documented, user guide, "Supported key types for JCE provider"
 // Prints: 224, 256, 384, 521, 256
 import java.security.KeyPairGenerator;

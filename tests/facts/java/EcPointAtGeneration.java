@@ -1,4 +1,4 @@
-// A new key pair gets no EC_POINT: the HSM computes it.
+// A new key pair does not accept EC_POINT, because the HSM computes it.
 // Source: seen, issue of aws-samples/aws-cloudhsm-jce-examples
 // Prints: …AddAttributeException: Unsupported Attribute…
 import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;

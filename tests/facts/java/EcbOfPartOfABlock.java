@@ -1,4 +1,4 @@
-// AES without padding takes whole blocks only.
+// AES without padding accepts only whole blocks.
 // Source: inferred from the documentation of Cipher
 // Prints: IllegalBlockSizeException…
 import javax.crypto.Cipher;

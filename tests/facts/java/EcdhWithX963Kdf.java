@@ -1,4 +1,4 @@
-// ECDH with the KDF of ANSI X9.63 makes keys in the HSM; the private key needs DERIVE.
+// ECDH with the ANSI X9.63 KDF derives keys in the HSM. The private key needs DERIVE.
 // Source: documented, AWS's sample EcdhWithX963KdfRunner
 // Prints: AES true
 import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;

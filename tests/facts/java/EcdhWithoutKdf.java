@@ -1,4 +1,4 @@
-// ECDH without a key derivation function is off.
+// ECDH without a key derivation function is disabled.
 // Source: seen, client SDK 5.18.1 without --enable-ecdh-without-kdf
 // Prints: …Exception…
 import java.security.KeyPair;

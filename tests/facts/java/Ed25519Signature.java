@@ -1,4 +1,4 @@
-// There are Ed25519 keys, but not in FIPS mode; a signature has 64 bytes.
+// Ed25519 is supported, except in FIPS mode. A signature has 64 bytes.
 // Source: documented, user guide, "Supported key types for JCE provider"; the generator's name is inferred
 // Prints: 64
 // Prints in FIPS mode: …Exception…

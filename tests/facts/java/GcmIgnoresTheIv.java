@@ -1,4 +1,4 @@
-// AES-GCM ignores a program's IV: the HSM makes one of 12 bytes, which getIV has after doFinal.
+// AES-GCM ignores the program's IV. The HSM generates 12 bytes, which getIV returns after doFinal.
 // Source: documented, user guide, "Supported mechanisms for JCE provider"; 12 bytes seen on hsm2m.medium
 // Prints: 12 bytes, not the program's, decrypts text
 import java.util.Arrays;

@@ -1,4 +1,4 @@
-// AES-GCM takes 16,000 bytes of data, and not one more.
+// AES-GCM accepts at most 16,000 bytes of data.
 // Source: documented, user guide, "Known issues for the JCE SDK"; the exception is that of JCA
 // Prints: 16016, IllegalBlockSizeException…
 import javax.crypto.Cipher;

@@ -1,4 +1,4 @@
-// A changed ciphertext of AES-GCM is refused with the exception that JCA has for it.
+// A modified AES-GCM ciphertext is refused with JCA's standard exception.
 // Source: inferred from the documentation of Cipher
 // Prints: AEADBadTagException…
 import javax.crypto.Cipher;

@@ -1,4 +1,4 @@
-// An HMAC with SHA-256 takes 16,288 bytes of data, and not one more.
+// HMAC with SHA-256 accepts at most 16,288 bytes of data.
 // Source: documented, user guide, "Supported mechanisms for JCE provider"
 // Prints: 32, …Exception…
 import javax.crypto.KeyGenerator;

@@ -1,4 +1,4 @@
-// An AES key makes HMACs too.
+// An AES key can compute HMACs too.
 // Source: seen, client SDK 5.16.2
 // Prints: 48
 import javax.crypto.KeyGenerator;

@@ -1,4 +1,4 @@
-// RSA private keys of 1024 bits are imported, though not generated; but not in FIPS mode.
+// RSA-1024 private keys can be imported, except in FIPS mode, although they cannot be generated.
 // Source: seen, hsm2m.medium with AWS's PKCS#11 library of client SDK 5.18.1
 // Prints: RSA
 // Prints in FIPS mode: …Exception…

@@ -1,4 +1,4 @@
-// A key in the HSM that has no label does not become an entry of a keystore.
+// A key without a label cannot become a keystore entry.
 // Source: seen, client SDK 5.18
 // Prints: KeyStoreException: The given alias … does not match label ""…
 

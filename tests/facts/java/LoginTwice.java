@@ -1,4 +1,4 @@
-// A program whose login is in HSM_USER and HSM_PASSWORD cannot log in itself.
+// A program cannot log in explicitly when HSM_USER and HSM_PASSWORD are set.
 // Source: seen, issue 26 of aws-samples/aws-cloudhsm-jce-examples
 // Prints: IllegalStateException: Explict login unavailable using system credentials.…
 import java.security.AuthProvider;

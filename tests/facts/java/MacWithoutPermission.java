@@ -1,4 +1,4 @@
-// A key without SIGN makes no HMAC.
+// A key without SIGN cannot compute an HMAC.
 // Source: inferred from what was seen of signatures
 // Prints: KeyUsageException…
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;

@@ -1,4 +1,4 @@
-// There are no signatures with MD5.
+// Signatures with MD5 are not supported.
 // Source: documented, user guide, "Supported mechanisms for JCE provider"
 // Prints: NoSuchAlgorithmException…
 import java.security.Signature;

@@ -1,4 +1,4 @@
-// ML-DSA signs with the name of the family; a signature of ML-DSA-65 has 3309 bytes.
+// The signature algorithm is named ML-DSA for all parameter sets. An ML-DSA-65 signature has 3309 bytes.
 // Source: documented, AWS's sample MldsaOperationsRunner, and FIPS 204
 // Prints: 3309
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;

@@ -1,4 +1,4 @@
-// ECDSA signatures are DER only: there is no algorithm for the two numbers side by side.
+// ECDSA signatures are DER only: the P1363 format is not supported.
 // Source: seen, client SDK 5.17.1
 // Prints: NoSuchAlgorithmException: no such algorithm: NONEwithECDSAinP1363Format for provider CloudHSM…
 

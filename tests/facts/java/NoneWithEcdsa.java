@@ -1,4 +1,4 @@
-// NONEwithECDSA signs a digest that the program made.
+// NONEwithECDSA signs a digest that the program computed.
 // Source: seen, client SDK 5.17.1
 // Prints: true
 import java.security.KeyPair;

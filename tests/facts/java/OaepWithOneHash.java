@@ -1,4 +1,4 @@
-// OAEPWithSHA-256 uses SHA-256 for MGF1 too; the JDK's own provider uses SHA-1 there, and so they do not fit together.
+// OAEPWithSHA-256 uses SHA-256 for MGF1 too. The JDK's provider uses SHA-1, so the two are incompatible.
 // Source: seen, client SDK 5.16.2
 // Prints: BadPaddingException…
 import java.security.KeyPair;

@@ -1,4 +1,4 @@
-// An RSA private key tells its modulus and public exponent, and nothing else.
+// An RSA private key exposes only its modulus and public exponent.
 // Source: documented, user guide, "Key extraction using JCE"
 // Prints: 2048 65537 true true
 import java.security.KeyPairGenerator;

@@ -1,4 +1,4 @@
-// Nobody reads the bytes of a secret key unless the provider is configured for it.
+// The bytes of a secret key cannot be read unless the provider is configured for it.
 // Source: documented, user guide, "Key extraction using JCE"
 // Prints: null true
 import javax.crypto.KeyGenerator;

@@ -1,4 +1,4 @@
-// A key that is not EXTRACTABLE is not wrapped.
+// A key that is not EXTRACTABLE cannot be wrapped.
 // Source: documented, user guide, "Supported Java key attributes"; the exception is that of JCA
 // Prints: InvalidKeyException…
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;

@@ -1,4 +1,4 @@
-// Only keys in the HSM are wrapped: import a software key first.
+// Only keys in the HSM can be wrapped: import a software key first.
 // Source: seen, issue 82 of aws-samples/aws-cloudhsm-jce-examples
 // Prints: InvalidKeyException: Non CloudHsm key is not supported for this cipher operation…
 import javax.crypto.Cipher;

@@ -1,4 +1,4 @@
-// A key with WRAP_WITH_TRUSTED is not wrapped by a key that no admin trusts.
+// A key with WRAP_WITH_TRUSTED can be wrapped only by a trusted key.
 // Source: documented, user guide, "Supported Java key attributes"; the exception is that of JCA
 // Prints: InvalidKeyException…
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;

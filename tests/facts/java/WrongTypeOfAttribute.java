@@ -1,4 +1,4 @@
-// An attribute takes values of its own type only: SIZE is a number.
+// An attribute accepts only values of its own type: SIZE is a number.
 // Source: inferred from the exceptions that put declares
 // Prints: AddAttributeException…
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;

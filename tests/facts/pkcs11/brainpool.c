@@ -1,4 +1,4 @@
-// There are no keys on Brainpool's curves.
+// Brainpool curves are not supported.
 // Source: seen, hsm2m.medium with client SDK 5.18.1
 // Prints: CKR_ATTRIBUTE_VALUE_INVALID
 #include "fact.h"

@@ -1,4 +1,4 @@
-// The library keeps no certificates unless it is configured for that.
+// The library does not store certificates unless it is configured for that.
 // Source: seen, client SDK 5.18.1 without --enable-certificate-storage
 // Prints: CKR_FUNCTION_FAILED
 #include "fact.h"

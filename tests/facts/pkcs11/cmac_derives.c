@@ -1,4 +1,4 @@
-// CKM_AES_CMAC is said to derive keys.
+// CKM_AES_CMAC is listed as able to derive keys.
 // Source: seen, client SDK 5.18.1
 // Prints: 1 CKR_OK
 #include "fact.h"

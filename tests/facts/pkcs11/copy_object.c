@@ -1,4 +1,4 @@
-// C_CopyObject is not there.
+// C_CopyObject is not supported.
 // Source: documented, user guide, "Supported API operations for the PKCS #11 library"
 // Prints: CKR_FUNCTION_NOT_SUPPORTED
 #include "fact.h"

@@ -1,4 +1,4 @@
-// There are no data objects.
+// Data objects are not supported.
 // Source: seen, client SDK 5.18.1
 // Prints: CKR_TEMPLATE_INCOMPLETE
 #include "fact.h"

@@ -1,4 +1,4 @@
-// Key pairs are generated on curves of 256 to 521 bits, as the library says; P-224 works all the same.
+// The library lists curves of 256 to 521 bits for key generation, although P-224 works too.
 // Source: seen, hsm2m.medium with client SDK 5.18.1
 // Prints: 256 to 521 CKR_OK
 #include "fact.h"

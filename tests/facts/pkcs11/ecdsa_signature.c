@@ -1,4 +1,4 @@
-// An ECDSA signature is the two numbers side by side.
+// An ECDSA signature is r and s concatenated.
 // Source: documented, the standard, PKCS#11 2.40
 // Prints: 64 CKR_OK
 #include "fact.h"

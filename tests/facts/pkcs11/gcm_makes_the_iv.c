@@ -1,4 +1,4 @@
-// AES-GCM takes 12 zero bytes as IV, and writes the HSM's own there.
+// AES-GCM expects 12 zero bytes as IV, and overwrites them with the HSM's IV.
 // Source: documented, user guide, "Supported mechanisms for the PKCS #11 library"
 // Prints: written CKR_OK
 #include "fact.h"

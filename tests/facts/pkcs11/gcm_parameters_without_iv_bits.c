@@ -1,4 +1,4 @@
-// AES-GCM wraps only with the structure that has ulIvBits, and so 48 bytes.
+// AES-GCM wraps only with the 48-byte parameter structure that has ulIvBits.
 // Source: seen, client SDK 5.18.1
 // Prints: CKR_MECHANISM_PARAM_INVALID
 #include "fact.h"

@@ -1,4 +1,4 @@
-// HMAC mechanisms are said to sign, and not to verify; they do both.
+// HMAC mechanisms are listed for signing only, but they verify too.
 // Source: seen, client SDK 5.18.1
 // Prints: 0 CKR_OK
 #include "fact.h"

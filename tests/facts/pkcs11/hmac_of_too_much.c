@@ -1,4 +1,4 @@
-// An HMAC with SHA-256 takes 16,288 bytes of data, and not one more.
+// HMAC with SHA-256 accepts at most 16,288 bytes of data.
 // Source: documented, user guide, "Supported mechanisms for the PKCS #11 library"; the code is inferred
 // Prints: 16288 bytes: 0x0, one more: CKR_DATA_LEN_RANGE
 #include "fact.h"

@@ -1,4 +1,4 @@
-// HMAC keys for SHA-1 have 1 to 64 bytes, as the library says.
+// The library lists key sizes of 1 to 64 bytes for HMAC with SHA-1.
 // Source: seen, hsm2m.medium with client SDK 5.18.1
 // Prints: 1 to 64 CKR_OK
 #include "fact.h"

@@ -1,4 +1,4 @@
-// The library says that it is CloudHSM's, for PKCS#11 2.40.
+// The library identifies itself as CloudHSM's, for PKCS#11 2.40.
 // Source: seen, client SDK 5.18.1
 // Prints: CloudHSM 2.40 CKR_OK
 #include "fact.h"

@@ -1,4 +1,4 @@
-// AWS's mechanism 0x8000001C generates ML-DSA keys, and counts the bytes of the public key.
+// AWS's mechanism 0x8000001C generates ML-DSA keys. Its sizes are the bytes of the public key.
 // Source: seen, hsm2m.medium with client SDK 5.18.1
 // Prints: 1312 to 2592 CKR_OK
 #include "fact.h"

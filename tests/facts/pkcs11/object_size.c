@@ -1,4 +1,4 @@
-// C_GetObjectSize is not there.
+// C_GetObjectSize is not supported.
 // Source: documented, user guide, "Supported API operations for the PKCS #11 library"
 // Prints: CKR_FUNCTION_NOT_SUPPORTED
 #include "fact.h"

@@ -1,4 +1,4 @@
-// A public key reads CKA_PRIVATE true if its template does not name it.
+// CKA_PRIVATE of a public key defaults to true.
 // Source: seen, client SDK 5.18.1
 // Prints: 1 CKR_OK
 #include "fact.h"

@@ -1,4 +1,4 @@
-// A read-only session makes no key, not even one that ends with the session.
+// A read-only session cannot create keys, not even session keys.
 // Source: seen, client SDK 5.18.1
 // Prints: CKR_SESSION_READ_ONLY
 #include "fact.h"

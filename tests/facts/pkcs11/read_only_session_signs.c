@@ -1,4 +1,4 @@
-// A read-only session opens, and signs.
+// A read-only session can be opened, and can sign.
 // Source: seen, client SDK 5.18.1; version 5.1 refused to open one, as the user guide still says
 // Prints: CKR_OK
 #include "fact.h"

@@ -1,4 +1,4 @@
-// No RSA key of 1024 bits is generated.
+// RSA keys of 1024 bits cannot be generated.
 // Source: seen, hsm2m.medium with client SDK 5.18.1
 // Prints: CKR_ATTRIBUTE_VALUE_INVALID
 #include "fact.h"

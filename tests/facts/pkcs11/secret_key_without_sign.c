@@ -1,4 +1,4 @@
-// A secret key whose template names no use makes HMACs, and does not encrypt.
+// By default, a secret key can compute HMACs but cannot encrypt.
 // Source: documented, user guide, "Key attributes in the PKCS #11 library"
 // Prints: sign 1, encrypt 0 CKR_OK
 #include "fact.h"

@@ -1,4 +1,4 @@
-// C_SetAttributeValue changes no key; cloudhsm-cli does.
+// C_SetAttributeValue cannot change a key; cloudhsm-cli can.
 // Source: documented, user guide, "Supported API operations for the PKCS #11 library"
 // Prints: CKR_FUNCTION_NOT_SUPPORTED
 #include "fact.h"

@@ -1,4 +1,4 @@
-// The standard's CKM_EDDSA is not there: AWS has a mechanism of its own.
+// The standard CKM_EDDSA is not supported: AWS has its own mechanism.
 // Source: seen, hsm2m.medium with client SDK 5.18.1
 // Prints: CKR_MECHANISM_INVALID
 #include "fact.h"

@@ -1,4 +1,4 @@
-// Nobody reads the value of a secret key.
+// The value of a secret key cannot be read.
 // Source: documented, user guide, "Key attributes in the PKCS #11 library"
 // Prints: CKR_ATTRIBUTE_SENSITIVE
 #include "fact.h"

@@ -1,4 +1,4 @@
-// AES-CBC wraps no key.
+// AES-CBC cannot wrap keys.
 // Source: seen, client SDK 5.18.1
 // Prints: CKR_MECHANISM_INVALID
 #include "fact.h"

@@ -1,4 +1,4 @@
-// The standard's AES key wrap wraps no key: AWS has mechanisms of its own for that.
+// The standard AES key wrap is not supported: AWS has its own mechanisms.
 // Source: seen, client SDK 5.18.1 without --aes-key-wrap-mapping
 // Prints: CKR_MECHANISM_INVALID
 #include "fact.h"

@@ -1,4 +1,4 @@
-// There are no keys for X25519.
+// X25519 is not supported.
 // Source: seen, hsm2m.medium with client SDK 5.18.1
 // Prints: CKR_MECHANISM_INVALID
 #include "fact.h"

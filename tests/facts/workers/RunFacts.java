@@ -9,7 +9,7 @@ import java.security.Key;
 import java.security.Security;
 import javax.security.auth.Destroyable;
 
-/** Runs programs in one JVM: what they print, or the exceptions that end them, becomes one line. */
+/** Runs programs in one JVM: each gets one line with its output or its exception. */
 final class RunFacts {
   private RunFacts() {}
 

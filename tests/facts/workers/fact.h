@@ -1,10 +1,10 @@
-/* What the facts of PKCS#11 share: `f` is the module's list of functions, and somebody is logged in. */
+/* Shared by the PKCS#11 facts: `f` is the module's function list, and a user is logged in. */
 #ifndef FACT_H
 #define FACT_H
 
 #include "../../pkcs11/programs/check.h"
 
-/* For what a fact makes on the token. */
+/* The label for objects that a fact creates on the token. */
 extern const char *label;
 
 #endif

@@ -1,4 +1,4 @@
-/* Runs functions that call a PKCS#11 module: what they print, and the code that they return, becomes one line.
+/* Runs functions that call a PKCS#11 module: each gets one line with its output and return code.
  * Takes the module, a prefix for labels, and the names of the functions; CLOUDHSM_PIN logs in. */
 #include "fact.h"
 

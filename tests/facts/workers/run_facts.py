@@ -1,6 +1,6 @@
-"""Runs programs that call AWS: what they print, or the refusal that ends them, becomes one line.
+"""Run programs that call AWS, and print one line for each: its output, or the error that ended it.
 
-Takes a prefix for names, and the names of the programs. The environment says where AWS is.
+The arguments are a prefix for resource names, and the names of the programs. The environment selects the AWS.
 """
 
 from __future__ import annotations
@@ -10,26 +10,23 @@ import runpy
 import sys
 from collections.abc import Callable
 from contextlib import redirect_stdout
+from functools import cache
 from typing import Any
 
 import boto3
 from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
 
-_PENDING_DAYS = 7
-"""The least that KMS allows."""
-
+_PENDING_DAYS = 7  # the minimum
 _GONE = {"NotFoundException", "KMSInvalidStateException", "CloudHsmResourceNotFoundException"}
-"""What AWS says of things that are removed already, or were never made."""
 
 
-class Made:
-    """What a program makes: keys, which get the label as their description, aliases and clusters."""
+class Resources:
+    """Tracks the keys, aliases and clusters that a program creates. Keys get the label as their description."""
 
     def __init__(self, session: Any) -> None:
-        """Note it from now on."""
         self.label = ""
-        self._session = session
+        self._client = cache(session.client)
         self._removals: list[Callable[[], object]] = []
         session.events.register("before-parameter-build.kms.CreateKey", self._describe)
         session.events.register("after-call.kms.CreateKey", self._key)
@@ -42,20 +39,20 @@ class Made:
     def _key(self, parsed: Any, **_: object) -> None:
         if "KeyMetadata" in parsed:
             key = parsed["KeyMetadata"]["Arn"]
-            kms = self._session.client("kms", region_name=key.split(":")[3])
+            kms = self._client("kms", region_name=key.split(":")[3])
             self._removals.append(lambda: kms.schedule_key_deletion(KeyId=key, PendingWindowInDays=_PENDING_DAYS))
 
     def _alias(self, params: Any, **_: object) -> None:
         if self.label in params["AliasName"]:
-            self._removals.append(lambda: self._session.client("kms").delete_alias(AliasName=params["AliasName"]))
+            self._removals.append(lambda: self._client("kms").delete_alias(AliasName=params["AliasName"]))
 
     def _cluster(self, parsed: Any, **_: object) -> None:
         if "Cluster" in parsed:
             cluster = parsed["Cluster"]["ClusterId"]
-            self._removals.append(lambda: self._session.client("cloudhsmv2").delete_cluster(ClusterId=cluster))
+            self._removals.append(lambda: self._client("cloudhsmv2").delete_cluster(ClusterId=cluster))
 
     def remove(self) -> str:
-        """Remove all that is left, the newest first, and return what was refused."""
+        """Remove the remaining resources, the newest first, and return the errors."""
         refused = ""
         while self._removals:
             try:
@@ -70,19 +67,19 @@ def main(prefix: str, *names: str) -> None:
     """Run programs and print their lines."""
     boto3.setup_default_session()
     session: Any = boto3.DEFAULT_SESSION
-    # No call takes so long that the program is ended before it has removed what it made.
+    # Keep calls short, so that the worker is not killed before it has removed its resources.
     limits = Config(connect_timeout=5, read_timeout=15, retries={"mode": "standard", "total_max_attempts": 2})
     session._session.set_default_client_config(limits)
-    made = Made(session)
+    resources = Resources(session)
     print("ready", flush=True)
     for name in names:
-        made.label = prefix + name
-        seen = run(name, made.label)
-        print(f"{name}\t{seen}{made.remove()}", flush=True)
+        resources.label = prefix + name
+        seen = run(name, resources.label)
+        print(f"{name}\t{seen}{resources.remove()}", flush=True)
 
 
 def run(name: str, label: str) -> str:
-    """Run a program and return what it printed."""
+    """Run a program and return its output."""
     printed = io.StringIO()
     sys.argv[1:] = [label]
     with redirect_stdout(printed):

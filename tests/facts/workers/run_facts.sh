@@ -1,4 +1,4 @@
-# Runs lines of cloudhsm-cli: what they print becomes one line.
+# Runs cloudhsm-cli scripts: each gets one line with its output.
 # Takes a prefix for labels, and the names of the programs; CLOUDHSM_ROLE and CLOUDHSM_PIN log in.
 prefix=$1
 shift

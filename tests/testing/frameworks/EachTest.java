@@ -42,12 +42,8 @@ public class EachTest {
   private static void makeTheOnlyKey() throws Exception {
     assertEquals(keys().size(), 0);
     KeyGenerator generator = KeyGenerator.getInstance("AES", "CloudHSM");
-    generator.init(
-        new KeyAttributesMapBuilder()
-            .put(KeyAttribute.LABEL, "only")
-            .put(KeyAttribute.SIZE, 256)
-            .put(KeyAttribute.TOKEN, true)
-            .build());
+    KeyAttributesMapBuilder attributes = new KeyAttributesMapBuilder().put(KeyAttribute.LABEL, "only");
+    generator.init(attributes.put(KeyAttribute.SIZE, 256).put(KeyAttribute.TOKEN, true).build());
     generator.generateKey();
     assertEquals(keys().size(), 1);
   }

@@ -4,7 +4,7 @@ import io.hsmbridge.testing.TemporaryHsm;
 import java.nio.file.Files;
 import java.security.KeyPairGenerator;
 
-/** Makes a key in a cluster of AWS's API, and has that forgotten. */
+/** Generates a key in a cluster of an AWS endpoint, and resets the endpoint. */
 public final class Aws {
   private Aws() {}
 
@@ -16,8 +16,8 @@ public final class Aws {
       System.setProperty("hsmbridge.home", cluster.home().toString());
       System.setProperty("HSM_USER", cluster.user());
       System.setProperty("HSM_PASSWORD", cluster.password());
-      KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA", new CloudHsmProvider());
-      generator.initialize(2048);
+      KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", new CloudHsmProvider());
+      generator.initialize(256);
       System.out.println(generator.generateKeyPair().getPrivate().getAlgorithm());
       System.out.println(aws.url().equals(other.url()));
       System.out.println(cluster.home().startsWith(aws.home()));

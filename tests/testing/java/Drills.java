@@ -9,28 +9,35 @@ import javax.crypto.KeyGenerator;
 import javax.crypto.Mac;
 import javax.crypto.SecretKey;
 
-/** Prints what programs do in drills. */
+/** Prints the outcomes of drills, and the exceptions that faults cause. */
 public final class Drills {
   private Drills() {}
 
   public static void main(String[] arguments) throws Exception {
     try (TemporaryHsm hsm = new TemporaryHsm()) {
-      Drill.Program sign = signer(true);
+      Drill.Program sign = signer();
       for (Drill drill : Drill.values()) {
         show(hsm, drill, sign);
       }
       show(hsm, Drill.REFUSE_LOGIN, CloudHsmProvider::new);
       show(hsm, Drill.LOSE_HSM, () -> Integer.parseInt("zwölf\n"));
       AtomicInteger calls = new AtomicInteger();
-      show(
-          hsm,
-          Drill.LOSE_HSM,
+      Drill.Program failing =
           () -> {
             if (calls.incrementAndGet() == 2) {
               throw new AssertionError("the test's own");
             }
-          });
-      sign.call();
+          };
+      show(hsm, Drill.LOSE_HSM, failing);
+      for (String options : new String[] {"--busy", "--full", "--unreachable", "--fail sign --times 1", "--fail singing", "--clear"}) {
+        try {
+          hsm.fault(options.split(" "));
+          (options.equals("--full") ? signer() : sign).call();
+          System.out.println("done");
+        } catch (RuntimeException e) {
+          System.out.println(e.getClass().getSimpleName() + ": " + e.getMessage());
+        }
+      }
     }
   }
 
@@ -51,13 +58,13 @@ public final class Drills {
     }
   }
 
-  private static Drill.Program signer(boolean token) throws Exception {
+  private static Drill.Program signer() throws Exception {
     KeyGenerator generator = KeyGenerator.getInstance("GenericSecret", "CloudHSM");
     generator.init(
         new KeyAttributesMapBuilder()
             .put(KeyAttribute.LABEL, "mac")
             .put(KeyAttribute.SIZE, 256)
-            .put(KeyAttribute.TOKEN, token)
+            .put(KeyAttribute.TOKEN, true)
             .build());
     SecretKey key = generator.generateKey();
     return () -> {

@@ -1,7 +1,7 @@
 import io.hsmbridge.testing.TemporaryHsm;
 import java.nio.file.Files;
 
-/** Keeps an HSM until it reads something, closes it, says whether it is gone, and waits for the end of its input. */
+/** Keeps an HSM until it reads something, closes it, prints whether it is gone, and waits for the end of its input. */
 public final class Hold {
   private Hold() {}
 

@@ -6,7 +6,7 @@ import java.security.KeyStore;
 import java.security.Provider;
 import java.security.Security;
 
-/** Shows what a JVM has before, while and after it has a temporary HSM. */
+/** Checks the providers and properties before, during and after a temporary HSM. */
 public final class Restore {
   private static final CloudHsmProviderConfig PAYMENTS =
       CloudHsmProviderConfig.builder()

@@ -2,7 +2,7 @@ import io.hsmbridge.testing.TemporaryHsm;
 import java.security.GeneralSecurityException;
 import javax.crypto.KeyGenerator;
 
-/** Makes an HSM with the options that it is given, and prints what that is like. */
+/** Creates an HSM with the given options, and prints its user, its strictness and its report. */
 public final class Shapes {
   private Shapes() {}
 

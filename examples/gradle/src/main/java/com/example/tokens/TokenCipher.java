@@ -31,9 +31,9 @@ public final class TokenCipher {
   }
 
   /**
-   * Makes a key that lasts and cannot leave the HSM.
+   * Creates a persistent key that cannot leave the HSM.
    *
-   * @param label the key's label, free in the HSM
+   * @param label the key's label, which must be unused
    */
   public static TokenCipher create(String label) throws Exception {
     KeyGenerator generator = KeyGenerator.getInstance("AES", CloudHsmProvider.PROVIDER_NAME);
@@ -73,15 +73,15 @@ public final class TokenCipher {
    * Encrypts a token in the HSM.
    *
    * @param token the token, of at most 16,000 bytes
-   * @param owner whose it is; the same must be said to open it
-   * @return the IV, which the HSM makes, and the ciphertext
+   * @param owner the token's owner, which decryption requires too
+   * @return the IV, which the HSM generates, and the ciphertext
    */
   public byte[] seal(byte[] token, byte[] owner) throws GeneralSecurityException {
     Cipher cipher = Cipher.getInstance(TRANSFORMATION, CloudHsmProvider.PROVIDER_NAME);
     cipher.init(Cipher.ENCRYPT_MODE, key);
     cipher.updateAAD(owner);
     byte[] ciphertext = cipher.doFinal(token);
-    // Only now is there an IV.
+    // The IV exists only after doFinal.
     byte[] iv = cipher.getIV();
     return ByteBuffer.allocate(iv.length + ciphertext.length).put(iv).put(ciphertext).array();
   }
@@ -89,10 +89,10 @@ public final class TokenCipher {
   /**
    * Decrypts a token in the HSM.
    *
-   * @param sealed what {@link #seal} returned
-   * @param owner whose it is
+   * @param sealed the result of {@link #seal}
+   * @param owner the token's owner
    * @return the token
-   * @throws AEADBadTagException if it was changed, or is another owner's
+   * @throws AEADBadTagException if it was changed, or belongs to another owner
    */
   public byte[] open(byte[] sealed, byte[] owner) throws GeneralSecurityException {
     Cipher cipher = Cipher.getInstance(TRANSFORMATION, CloudHsmProvider.PROVIDER_NAME);

@@ -15,21 +15,17 @@ import java.util.List;
  */
 final class ColdStart {
   private static final int WARM_CALLS = 1000;
-  // What Lambda itself gives its JVMs.
+  // The options that Lambda uses for its JVMs.
   private static final List<String> AS_IN_LAMBDA = List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
 
   private ColdStart() {}
 
-  /**
-   * Runs.
-   *
-   * @param args the number of containers, 10 if absent
-   */
+  /** Arguments: the number of containers, 10 if absent. */
   public static void main(String[] args) throws Exception {
     int containers = args.length == 0 ? 10 : Integer.parseInt(args[0]);
     Path archive = Files.createTempFile("classes", ".jsa");
     try {
-      // The JVM writes the archive itself, and only where there is nothing yet.
+      // The JVM writes the archive itself, but only if the file does not exist yet.
       Files.delete(archive);
       measure("cold start", containers, List.of());
       run(List.of("-XX:ArchiveClassesAtExit=" + archive, "-Xlog:cds=off", "-Xlog:cds+dynamic=off"));

@@ -5,12 +5,12 @@ import java.util.Arrays;
 import java.util.Base64;
 import java.util.Map;
 
-/** Stands in for Lambda's runtime: makes the handler, sends it events, and tells how long they took. */
+/** Stands in for Lambda's runtime: creates the handler, sends it events, and prints their times. */
 final class LocalContainer {
   private LocalContainer() {}
 
   /**
-   * Runs. The first line printed is the first signature; with more than one event a second line has the median and the
+   * The first line printed is the first signature; with more than one event a second line has the median and the
    * 99th percentile of the others, in microseconds.
    *
    * @param args the number of events, 1 if absent

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * What the function is told by its environment variables.
+ * The function's settings, from its environment variables.
  *
  * @param keyLabel the label of the private key, KEY_LABEL
  * @param secretFile a file with {@code user:password}, HSM_SECRET_FILE
@@ -28,12 +28,12 @@ record Settings(String keyLabel, Path secretFile) {
   }
 
   /**
-   * Reads the secret; the one place to change where it comes from elsewhere, such as AWS Secrets Manager.
+   * Reads the secret. Change this method to use another source, such as AWS Secrets Manager.
    *
    * @return {@code user:password}, for the caller to overwrite
    */
   char[] readSecret() throws IOException {
-    // No String, which would stay in memory until the garbage collector comes by.
+    // Avoid a String, which would stay in memory until it is garbage-collected.
     byte[] bytes = Files.readAllBytes(secretFile);
     CharBuffer text = StandardCharsets.UTF_8.decode(ByteBuffer.wrap(bytes));
     int length = text.length();

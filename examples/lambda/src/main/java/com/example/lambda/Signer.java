@@ -23,11 +23,11 @@ final class Signer {
   /**
    * Connects, logs in and finds the key.
    *
-   * <p>All of it once for each container: the connection outlives the event, and if it broke while the container was
+   * <p>This happens once per container: the connection outlives the event, and if it broke while the container was
    * frozen, the provider connects and logs in again by itself.
    */
   static Signer connect(Settings settings) throws Exception {
-    // It is not registered: who knows the provider object needs no name, and the JDK's search skips it.
+    // The provider is not registered: we use the object directly, so the JDK's provider search skips it.
     CloudHsmProvider provider = new CloudHsmProvider();
     char[] secret = settings.readSecret();
     try {

@@ -33,9 +33,9 @@ public final class SigningService {
   }
 
   /**
-   * Makes a key pair that lasts and cannot leave the HSM.
+   * Creates a persistent key pair that cannot leave the HSM.
    *
-   * @param name the name of the pair, free in the HSM
+   * @param name the name of the pair, which must be unused
    */
   public static SigningService create(String name) throws Exception {
     KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", CloudHsmProvider.PROVIDER_NAME);
@@ -73,7 +73,7 @@ public final class SigningService {
     return key;
   }
 
-  // The halves have labels of their own, so that each label is one key's.
+  // The halves have labels of their own, so that each label is unique.
   private static String publicLabel(String name) {
     return name + ":Public";
   }
@@ -82,7 +82,7 @@ public final class SigningService {
     return name + ":Private";
   }
 
-  /** Returns the public key, for those who verify without the HSM. */
+  /** Returns the public key, for verification without the HSM. */
   public PublicKey publicKey() {
     return publicKey;
   }
@@ -110,7 +110,7 @@ public final class SigningService {
    *
    * @param data the data
    * @param signed the signature, DER-encoded
-   * @return whether it is the data's
+   * @return whether the signature is valid
    */
   public boolean verify(byte[] data, byte[] signed) throws GeneralSecurityException {
     Signature signature = Signature.getInstance(ALGORITHM, CloudHsmProvider.PROVIDER_NAME);

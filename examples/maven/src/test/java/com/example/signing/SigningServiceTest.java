@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class SigningServiceTest {
   private static final byte[] DATA = "an order".getBytes(StandardCharsets.UTF_8);
 
-  /** A new cluster for each test: two HSMs in FIPS mode, which refuse what AWS refuses. */
+  /** A new cluster for each test: two HSMs in FIPS mode, as strict as AWS. */
   @AutoClose private final TemporaryHsm hsm = new TemporaryHsm("--mode", "fips", "--as-aws");
 
   private SigningService service;

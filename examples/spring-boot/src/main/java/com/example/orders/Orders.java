@@ -6,7 +6,7 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
 
-/** An application that knows nothing of hsmbridge. */
+/** An application that does not depend on hsmbridge. */
 @SpringBootApplication
 public class Orders {
 

@@ -9,26 +9,21 @@ import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** A Spring Boot service whose TLS key is in the HSM; all about that is in application.properties. */
+/** A Spring Boot service whose TLS key is in the HSM; the settings are in application.properties. */
 @SpringBootApplication
 @RestController
 public class TlsServer {
-  /**
-   * Runs.
-   *
-   * @param args Spring Boot's own
-   */
   public static void main(String[] args) throws Exception {
-    // Before Spring looks for a keystore of the type CloudHSM. Behind all others, as the original wants it.
+    // Register it before Spring looks for a CloudHSM keystore, and last in the list, as AWS requires.
     Security.addProvider(new CloudHsmProvider());
     SpringApplication.run(TlsServer.class, args);
   }
 
   /**
-   * Tells how the request came.
+   * Describes the connection of a request.
    *
    * @param request the request
-   * @return the protocol, and who the client is
+   * @return the protocol and the client's name
    */
   @GetMapping("/")
   public String hello(HttpServletRequest request) {
