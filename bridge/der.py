@@ -1,36 +1,34 @@
-"""Values of ASN.1 in DER, and in BER, which need not give their lengths in advance (X.690)."""
+"""ASN.1 values in DER, and in BER, which allows indefinite lengths (X.690)."""
 
 from __future__ import annotations
 
 from typing import Any
 
 INTEGER, OCTET_STRING, SEQUENCE = 0x02, 0x04, 0x30
-RSA_ALGORITHMS = (bytes.fromhex("06092a864886f70d010101"), bytes.fromhex("06092a864886f70d01010a"))
-"""The object identifiers rsaEncryption and RSASSA-PSS."""
+RSA_ENCRYPTION, RSASSA_PSS = bytes.fromhex("06092a864886f70d010101"), bytes.fromhex("06092a864886f70d01010a")
+RSA_ALGORITHMS = (RSA_ENCRYPTION, RSASSA_PSS)
 
 _CONSTRUCTED, _LONG_TAG = 0x20, 0x1F
-_DEEPEST = 100
-"""How many values may be in each other."""
-
-
-def items(data: bytes) -> list[Any]:
-    """Return what is in a sequence, a set or an explicit tag: numbers as ``int``, all else as bytes with its header.
-
-    Raises ValueError for anything else.
-    """
-    # Imported here and below, because the engine starts without pycryptodomex.
-    from Cryptodome.Util.asn1 import DerSequence
-
-    try:
-        sequence: Any = DerSequence().decode(bytes([SEQUENCE]) + data[1:])
-    except IndexError:  # it ends within a header
-        raise ValueError("it was cut off") from None
-    return list(sequence)
+_MAX_DEPTH = 100
+_WRONG_LENGTH = "it was cut off, or has extra bytes at its end"
 
 
 def parts(data: bytes) -> list[bytes]:
-    """Return what :func:`items` returns, but numbers too as bytes with their header."""
-    return _inside(data, 0, 0)[0]
+    """Return the values in a sequence, a set or an explicit tag, each with its header; raises ValueError."""
+    return _read_children(data, 0, 0)[0]
+
+
+def items(data: bytes) -> list[Any]:
+    """Return the :func:`parts` of exactly one value, with each INTEGER as an ``int``."""
+    if length_of(data) != len(data):
+        raise ValueError(_WRONG_LENGTH)
+    return [int.from_bytes(octets(part), signed=True) if part[0] == INTEGER else part for part in parts(data)]
+
+
+def certificate_fields(data: bytes) -> list[bytes]:
+    """Return the fields of a certificate after its serial number: algorithm, issuer, validity, subject, key, …."""
+    # Certificates of version 1 omit their version, which has the tag 0xA0.
+    return [part for part in parts(parts(data)[0]) if part[0] != 0xA0][1:]
 
 
 def encode_value(tag: int, *content: bytes) -> bytes:
@@ -41,16 +39,16 @@ def encode_value(tag: int, *content: bytes) -> bytes:
 
 
 def octets(data: bytes) -> bytes:
-    """Return what an octet string holds, which may be in pieces, and have another tag or one more."""
+    """Return the content of an octet string, which may be in pieces, and have another or an extra tag."""
     if data[0] & _CONSTRUCTED:
         return b"".join(map(octets, parts(data)))
     if length_of(data) != len(data):
-        raise ValueError("it was cut off, or goes on behind its end")
-    return data[_header(data, 0)[0] :]
+        raise ValueError(_WRONG_LENGTH)
+    return data[_read_header(data, 0)[0] :]
 
 
 def unsigned(data: bytes) -> int:
-    """Return an INTEGER without a sign: some programs leave out the zero in front, and others write too many."""
+    """Return an INTEGER as unsigned: some programs omit the leading zero, and others write too many."""
     if data[0] != INTEGER:
         raise ValueError("a number is missing")
     return int.from_bytes(octets(data))
@@ -64,64 +62,62 @@ def algorithm(data: bytes) -> tuple[str, bytes]:
 
 def identifier(data: bytes) -> str:
     """Return an object identifier, as numbers with dots."""
+    # Imported here, because the engine starts without pycryptodomex.
     from Cryptodome.Util.asn1 import DerObjectId
 
     return DerObjectId().decode(data).value
 
 
 def length_of(data: bytes) -> int | None:
-    """Return how many bytes the first value has, with its header; None if only its end tells, or if there is none."""
+    """Return the length of the first value with its header; None if it is indefinite, or there is none."""
     try:
-        start, length = _header(data, 0)
+        start, length = _read_header(data, 0)
     except ValueError:
         return None
     return None if length is None else start + length
 
 
 def to_der(data: bytes) -> bytes:
-    """Return the first value with every length given in advance.
-
-    NSS, and so Firefox and Thunderbird, writes PKCS#12 without. Raises ValueError for what is no ASN.1.
-    """
-    return _value(data, 0, 0)[0]
+    """Return the first value with definite lengths, which NSS's PKCS#12 files lack; raises ValueError."""
+    return _read_value(data, 0, 0)[0]
 
 
 def split_sequences(data: bytes) -> list[bytes]:
-    """Return the sequences that follow each other in a file, as :func:`to_der` does the first."""
+    """Return the consecutive sequences of a file, each as :func:`to_der` does."""
     at, found = 0, []
     while data[at : at + 1] == bytes([SEQUENCE]):
-        value, at = _value(data, at, 0)
+        value, at = _read_value(data, at, 0)
         found.append(value)
     return found
 
 
-def _value(data: bytes, at: int, depth: int) -> tuple[bytes, int]:
-    """Return the value at a position, and where it ends."""
-    start, length = _header(data, at)
-    if (length is not None and start + length > len(data)) or depth > _DEEPEST:
-        raise ValueError("it was cut off, or has values too deep in each other")
+def _read_value(data: bytes, at: int, depth: int) -> tuple[bytes, int]:
+    """Return the value at a position, and its end."""
+    start, length = _read_header(data, at)
+    if (length is not None and start + length > len(data)) or depth > _MAX_DEPTH:
+        raise ValueError("it was cut off, or is nested too deeply")
     if data[at] & _CONSTRUCTED:
-        content, end = _inside(data, at, depth)
+        content, end = _read_children(data, at, depth)
         return encode_value(data[at], *content), end
     if length is None:
         raise ValueError("a value without an end")
     return encode_value(data[at], data[start : start + length]), start + length
 
 
-def _inside(data: bytes, at: int, depth: int) -> tuple[list[bytes], int]:
-    """Return the values in the one at a position, and where it ends."""
-    start, length = _header(data, at)
+def _read_children(data: bytes, at: int, depth: int) -> tuple[list[bytes], int]:
+    """Return the values inside the one at a position, and its end."""
+    start, length = _read_header(data, at)
     at, found = start, []
     while data[at : at + 2] != b"\0\0" if length is None else at < start + length:
-        part, at = _value(data, at, depth + 1)
+        part, at = _read_value(data, at, depth + 1)
         found.append(part)
     if length is not None and at != start + length:
         raise ValueError("a value that is longer than the one around it")
     return found, at + 2 if length is None else at
 
 
-def _header(data: bytes, at: int) -> tuple[int, int | None]:
-    """Return where the content of a value begins, and how long it is; None if only its end tells."""
+def _read_header(data: bytes, at: int) -> tuple[int, int | None]:
+    """Return the start and the length of a value's content; None for an indefinite length."""
     header = data[at : at + 2]
     if len(header) < 2 or header[0] & _LONG_TAG == _LONG_TAG:
         raise ValueError("no header")

@@ -12,10 +12,7 @@ from bridge.quoting import for_shell
 
 
 def command_to_add(extra: str) -> str:
-    """Return the command that adds the packages of an extra to this installation.
-
-    It names the packages, because hsmbridge itself may come from a folder that is gone, or has another version now.
-    """
+    """Return the command that installs an extra's packages by name: hsmbridge's source may be gone or newer."""
     python = sys.executable
     if Path(sys.prefix, "pipx_metadata.json").exists():
         command = ["pipx", "inject", Path(sys.prefix).name]
@@ -24,7 +21,7 @@ def command_to_add(extra: str) -> str:
     else:  # uv makes environments without pip
         command = ["uv", "pip", "install", "--python", python]
     if sys.prefix == sys.base_prefix and Path(get_path("stdlib"), "EXTERNALLY-MANAGED").exists():
-        # Who installed hsmbridge into the Python of the system has allowed it already.
+        # Installing hsmbridge into the system's Python already needed this option.
         command.append("--break-system-packages")
     requirements = [line.split("; ") for line in requires("hsmbridge") or ()]
     packages = [package for package, *markers in requirements if markers == [f"extra == '{extra}'"]]

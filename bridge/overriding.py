@@ -1,4 +1,4 @@
-"""``typing.override``, which Python 3.11 has not; loading ``typing_extensions`` for it would delay every command."""
+"""``typing.override``, which Python 3.11 lacks; loading ``typing_extensions`` for it would delay every command."""
 
 import sys
 from collections.abc import Callable

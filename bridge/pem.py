@@ -1,4 +1,4 @@
-"""PEM (RFC 7468): Base64 between two lines that name it, with any other text before, between and behind the blocks."""
+"""PEM (RFC 7468): named blocks of Base64, with any other text around them."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, cast
 
-from bridge.der import RSA_ALGORITHMS, SEQUENCE, octets, parts, split_sequences, to_der, unsigned
+from bridge.der import RSA_ALGORITHMS, SEQUENCE, certificate_fields, octets, parts, split_sequences, to_der, unsigned
 from bridge.text import base64_bytes, decode_text
 
 if TYPE_CHECKING:
@@ -15,12 +15,12 @@ if TYPE_CHECKING:
 
 _BOUNDARY = re.compile(r"-----(BEGIN|END) ([^-\r\n]+)-----")
 _HEADERS = re.compile(r"\s*((?:[A-Za-z][A-Za-z-]*+: [^\r\n]*\s+)+)")
-_LINE_BREAK_AS_TYPED = re.compile(r"(?:\\r)?\\n|\\r")
+_ESCAPED_LINE_BREAK = re.compile(r"(?:\\r)?\\n|\\r")
 CERTIFICATES = ("CERTIFICATE", "X509 CERTIFICATE")
 """The kinds of blocks that are certificates."""
 
 _PUBLIC_KEYS = ("PUBLIC KEY", "RSA PUBLIC KEY")
-_OTHERS = (
+_HINTS = (
     ("OPENSSH", "it holds a private key of OpenSSH, whose public key `ssh-keygen -y -f FILE` prints"),
     ("PRIVATE KEY", "it holds a private key, not a public one, which `openssl pkey -in FILE -pubout` prints"),
     ("REQUEST", "it holds a certificate request, whose public key `openssl req -in FILE -noout -pubkey` prints"),
@@ -35,10 +35,7 @@ _NO_KEY = (
 
 @dataclass(frozen=True)
 class Block:
-    """One block, of a ``kind`` such as ``PRIVATE KEY``, with its Base64 on one line.
-
-    ``headers`` say how it is encrypted, in OpenSSL's old form; usually there are none.
-    """
+    """A block of a ``kind`` such as ``PRIVATE KEY``; ``headers`` describe OpenSSL's old encryption, if any."""
 
     kind: str
     headers: str
@@ -46,11 +43,11 @@ class Block:
 
     @property
     def content(self) -> bytes:
-        """The bytes; raises ValueError with a clause if they are not in Base64."""
+        """The bytes; raises ValueError if they are not Base64."""
         try:
             return base64_bytes(self.base64)
         except ValueError:
-            raise ValueError(f"what stands under BEGIN {self.kind} is damaged: it is not Base64") from None
+            raise ValueError(f"the block BEGIN {self.kind} is damaged: it is not Base64") from None
 
     @property
     def text(self) -> str:
@@ -75,7 +72,7 @@ def blocks(data: bytes) -> Iterator[Block]:
         if line[1] == "BEGIN":
             begin = line
         elif begin is not None and begin[2] == line[2]:
-            yield _block(line[2], text[begin.end() : line.start()])
+            yield _parse_block(line[2], text[begin.end() : line.start()])
             begin = None
 
 
@@ -89,20 +86,22 @@ def public_key(data: bytes) -> PublicKeyTypes:
 
     A file with none or several raises ValueError with a clause; an unknown kind of key, UnsupportedAlgorithm.
     """
-    # Imported here and below, because who only removes private keys from a text does not need it.
+    # Imported here and below, because removing private keys from a text does not need it.
     from cryptography.hazmat.primitives.serialization import load_ssh_public_key
 
     found = list(blocks(data))
     usable = [block for block in found if block.kind in (*_PUBLIC_KEYS, *CERTIFICATES, "TRUSTED CERTIFICATE")]
     if found and not usable:
         kinds = ", ".join(dict.fromkeys(block.kind for block in found))
-        raise ValueError(next((why for kind, why in _OTHERS if kind in kinds), f"it holds no public key, but {kinds}"))
+        raise ValueError(next((why for kind, why in _HINTS if kind in kinds), f"it holds no public key, but {kinds}"))
     try:
         ders = [to_der(block.content) for block in usable] or split_sequences(data)
         lines = [] if ders else _SSH.findall(data)
-        held = [_held(der) for der in (ders if ders or lines else split_sequences(base64_bytes(decode_text(data))))]
-        issuers = {issuer for issuer, subject, _ in held if issuer != subject}
-        leaves = [_public(info) for _, subject, info in held if subject not in issuers]
+        entries = [
+            _names_and_key(der) for der in (ders if ders or lines else split_sequences(base64_bytes(decode_text(data))))
+        ]
+        issuers = {issuer for issuer, subject, _ in entries if issuer != subject}
+        leaves = [_load_public_key(info) for _, subject, info in entries if subject not in issuers]
         first, *others = leaves + [load_ssh_public_key(line) for line in lines]
     except (ValueError, IndexError):
         raise ValueError(_NO_KEY) from None
@@ -111,20 +110,15 @@ def public_key(data: bytes) -> PublicKeyTypes:
     return cast("PublicKeyTypes", first)
 
 
-def _held(der: bytes) -> tuple[bytes, bytes, bytes]:
-    """Return issuer, subject and public key of a certificate, even of one that ``cryptography`` refuses.
-
-    Anything else counts as a public key without names.
-    """
-    fields = parts(der)
-    if len(fields) != 3:
+def _names_and_key(der: bytes) -> tuple[bytes, bytes, bytes]:
+    """Return issuer, subject and key of a certificate, even one that ``cryptography`` refuses; a key has no names."""
+    if len(parts(der)) != 3:
         return b"", b"", der
-    # Certificates of version 1 do not say their version.
-    _, _, issuer, _, subject, info, *_ = (part for part in parts(fields[0]) if part[0] != 0xA0)
+    _, issuer, _, subject, info, *_ = certificate_fields(der)
     return issuer, subject, info
 
 
-def _public(info: bytes) -> PublicKeyTypes:
+def _load_public_key(info: bytes) -> PublicKeyTypes:
     from cryptography.hazmat.primitives.asymmetric.rsa import RSAPublicNumbers
     from cryptography.hazmat.primitives.serialization import load_der_public_key
 
@@ -136,10 +130,10 @@ def _public(info: bytes) -> PublicKeyTypes:
     return RSAPublicNumbers(exponent, modulus).public_key()
 
 
-def _block(kind: str, body: str) -> Block:
+def _parse_block(kind: str, body: str) -> Block:
     if "\\" in body:
         # Some writers of JSON escape slashes too.
-        body = _LINE_BREAK_AS_TYPED.sub("\n", body).replace("\\/", "/")
+        body = _ESCAPED_LINE_BREAK.sub("\n", body).replace("\\/", "/")
     headers = _HEADERS.match(body)
     lines = [line.strip() for line in headers[1].splitlines()] if headers else []
     return Block(

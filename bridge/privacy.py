@@ -13,31 +13,31 @@ from typing import Any
 if sys.platform != "win32":
     import resource
 
-_FOR_HOMES = "HSMBRIDGE_PASSPHRASE"
+_HOME_KEY_VARIABLE = "HSMBRIDGE_PASSPHRASE"
 _SECRET = re.compile(r"PASS|SECRET|TOKEN|HSM_(?:PIN|USER)$", re.IGNORECASE)
-"""In the names of variables, of other programs too: whoever starts a server may have anything in the shell."""
+"""Matches the names of secret variables, also of other programs: the user's shell may hold anything."""
 
 _SET_DUMPABLE, _DUMPABLE = 4, 0
 """For prctl(2)."""
 
 
-@functools.cache  # later variables are elsewhere
+@functools.cache  # variables that are set later are never shown
 def hide_variables() -> None:
-    """Empty what `ps eww` shows of the variables; this process, and those that it starts, still have them all."""
+    """Hide the variables from `ps eww`; this process and its children still have them."""
     if sys.platform == "win32":
         return
     libc = ctypes.CDLL(None)
     libc.strdup.argtypes, libc.strdup.restype = (ctypes.c_void_p,), ctypes.c_void_p
     variables = _variables(libc)
     for index in itertools.takewhile(variables.__getitem__, itertools.count()):
-        # The system shows the memory in which a process was given its variables, with whatever is there now.
+        # The system shows the current content of the memory that held the variables at the start.
         given = variables[index]
         variables[index] = libc.strdup(given)
         ctypes.memset(given, 0, len(ctypes.string_at(given)))
 
 
 def _variables(libc: ctypes.CDLL) -> Any:
-    """Return the addresses of all variables, with a name that is there twice, too; None ends them."""
+    """Return the addresses of all variables, duplicates included, ended by None."""
     addresses = ctypes.POINTER(ctypes.c_void_p)
     if sys.platform == "darwin":
         libc._NSGetEnviron.restype = ctypes.POINTER(addresses)
@@ -46,9 +46,9 @@ def _variables(libc: ctypes.CDLL) -> Any:
 
 
 def forget_secrets(*, but_passphrase: bool = False) -> None:
-    """Remove from this process the variables that a server does not need, and close its memory to other programs."""
+    """Remove the secret variables that a server does not need, and close its memory to other programs."""
     for variable in filter(_SECRET.search, list(os.environ)):
-        if not (but_passphrase and variable == _FOR_HOMES):
+        if not (but_passphrase and variable == _HOME_KEY_VARIABLE):
             del os.environ[variable]
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     if sys.platform == "linux":

@@ -1,4 +1,4 @@
-"""Write users' text, such as labels and paths, into what people read and paste."""
+"""Quote users' text, such as labels and paths, in messages and commands."""
 
 from __future__ import annotations
 
@@ -6,8 +6,7 @@ import json
 import shlex
 from collections.abc import Iterable
 
-_LONGEST = 2000
-"""Characters of a message."""
+_MAX_MESSAGE_LENGTH = 2000
 
 
 def printable(value: object) -> str:
@@ -25,7 +24,11 @@ def message_line(text: str) -> str:
 
 def shorten(text: str) -> str:
     """Leave out the middle of a long message."""
-    return text if len(text) <= _LONGEST else f"{text[: _LONGEST // 2]} … {text[-_LONGEST // 2 :]}"
+    return (
+        text
+        if len(text) <= _MAX_MESSAGE_LENGTH
+        else f"{text[: _MAX_MESSAGE_LENGTH // 2]} … {text[-_MAX_MESSAGE_LENGTH // 2 :]}"
+    )
 
 
 def for_shell(value: object) -> str:
@@ -33,7 +36,7 @@ def for_shell(value: object) -> str:
     text = str(value)
     if text.isprintable():
         return shlex.quote(text)
-    written = "".join(char if char.isprintable() and char not in "'\\" else _escaped(char) for char in text)
+    written = "".join(char if char.isprintable() and char not in "'\\" else _escape(char) for char in text)
     return f"$'{written}'"
 
 
@@ -43,5 +46,5 @@ def one_of(choices: Iterable[object]) -> str:
     return f"{', '.join(others)} or {last}" if others else last
 
 
-def _escaped(char: str) -> str:
+def _escape(char: str) -> str:
     return "".join(f"\\x{byte:02x}" for byte in char.encode("utf-8", "surrogateescape"))

@@ -35,10 +35,9 @@ MAX_FILE_BYTES = 64 * _MIB
 """Bytes of a keystore, and of what is signed, verified or unwrapped."""
 
 _NUMBER = re.compile(r"-?[0-9]{1,100}(\.[0-9]{1,99})?([eE][+-]?[0-9]{1,3})?")
-"""In JSON; ``io.hsmbridge.json.Json`` takes the same."""
+"""A number in JSON; ``io.hsmbridge.json.Json`` accepts the same."""
 
-_DEEPEST = 100
-"""How many lists and objects in JSON may be in each other."""
+_MAX_JSON_DEPTH = 100
 
 _BRACKETS = re.compile(r'"[^"\\]*+(?:\\.[^"\\]*+)*+(?:"|\\?\Z)|[][{}]', re.DOTALL)
 """Strings, whose brackets do not count, and brackets outside them."""
@@ -46,15 +45,12 @@ _BRACKETS = re.compile(r'"[^"\\]*+(?:\\.[^"\\]*+)*+(?:"|\\?\Z)|[][{}]', re.DOTAL
 _STEPS = {"[": 1, "{": 1, "]": -1, "}": -1}
 
 _PIPE_SECONDS = 5.0
-"""How long to wait until a program begins to write to a pipe that is read as a file."""
+"""The time to wait for a pipe's first writer."""
 
 
 def file_bytes(path: Path, largest: int = MAX_TEXT_BYTES) -> bytes:
-    """Return the bytes of a file, a device or a pipe, such as ``<(command)`` of a shell.
-
-    It is not read if it has more than ``largest`` bytes. The ``strerror`` of an OSError says what is wrong.
-    """
-    too_large = OSError(errno.EFBIG, f"it is larger than {largest // _MIB} MiB, which nothing is that belongs here")
+    """Read at most ``largest`` bytes from a file, device or pipe; an OSError's ``strerror`` gives the reason."""
+    too_large = OSError(errno.EFBIG, f"it is larger than {largest // _MIB} MiB, the limit for this kind of file")
     try:
         # Without waiting for a program that writes to a pipe.
         with open(path, "rb", buffering=0, opener=lambda name, flags: os.open(name, flags | os.O_NONBLOCK)) as file:
@@ -75,12 +71,9 @@ def file_bytes(path: Path, largest: int = MAX_TEXT_BYTES) -> bytes:
 
 
 def decode_text(data: bytes) -> str:
-    """Return the text of a file: UTF-8, or UTF-16 as PowerShell writes it, with a byte-order mark or without.
-
-    Anything else raises ValueError with a clause that names the cause and the remedy.
-    """
+    """Decode UTF-8, or UTF-16 as PowerShell writes it, with or without a byte-order mark; raises ValueError."""
     try:
-        return data.decode(_encoding(data)).removeprefix("\ufeff")
+        return data.decode(_detect_encoding(data)).removeprefix("\ufeff")
     except UnicodeDecodeError as error:
         raise ValueError(
             f"it is not text in UTF-8 (byte 0x{data[error.start]:02x} at {error.start}): save it as UTF-8"
@@ -88,14 +81,14 @@ def decode_text(data: bytes) -> str:
 
 
 def lines(stream: BinaryIO) -> Iterator[str]:
-    """Decode a pipe as :func:`decode_text` does a file, and return each line as soon as it is complete.
+    """Decode a pipe as :func:`decode_text` does, and yield each line as soon as it is complete.
 
-    Bytes that are no text become U+FFFD. A line of more than :data:`MAX_TEXT_BYTES` characters is cut off after them.
+    Invalid bytes become U+FFFD. A line is cut off after :data:`MAX_TEXT_BYTES` characters.
     """
     decoder: codecs.IncrementalDecoder | None = None
     text = ""
     while data := stream.readline(_MIB):
-        decoder = decoder or codecs.getincrementaldecoder(_encoding(data))("replace")
+        decoder = decoder or codecs.getincrementaldecoder(_detect_encoding(data))("replace")
         *whole, text = (text + decoder.decode(data)).removeprefix("\ufeff").split("\n")
         yield from whole
         text = text[: MAX_TEXT_BYTES + 1]
@@ -107,10 +100,9 @@ _PART = re.compile(r"""(\s+)|'([^']*)'|"([^"\\]*(?:\\.[^"\\]*)*)"|\\(.)|([^\s'"\
 
 
 def words(line: str) -> list[str]:
-    """Split a line as a shell does: quotes group, a backslash takes a character as it is, ``#`` begins a comment.
+    """Split a line as a shell does, with quotes, backslashes and ``#``; raises ValueError if it is unfinished.
 
-    ``shlex.split`` does the same, but its time grows with the square of a word's length. A missing quotation mark, or a
-    backslash at the end, raises ValueError with a clause.
+    ``shlex.split`` does the same, but its time grows with the square of a word's length.
     """
     result: list[str] = []
     word: list[str] = []
@@ -132,8 +124,7 @@ def words(line: str) -> list[str]:
     return [*result, "".join(word)] if word else result
 
 
-def _encoding(data: bytes) -> str:
-    """Tell an encoding by the first bytes of a text."""
+def _detect_encoding(data: bytes) -> str:
     for mark, name in _MARKS:
         if data.startswith(mark):
             return name
@@ -144,9 +135,9 @@ def _encoding(data: bytes) -> str:
 
 
 def json_value(data: bytes, of_object: Callable[[list[tuple[str, Any]]], Any] = dict) -> Any:
-    """Return the value that a JSON file holds; its strings may have line breaks, as pasted Base64 does.
+    """Parse a JSON file, or raise ValueError; its strings may have line breaks, as pasted Base64 does.
 
-    ``of_object`` makes an object of its names and values. What is not JSON raises ValueError with a clause.
+    ``of_object`` builds an object from its names and values.
     """
     text = decode_text(data)
     if not text.strip():
@@ -154,8 +145,8 @@ def json_value(data: bytes, of_object: Callable[[list[tuple[str, Any]]], Any] = 
     depth = 0
     for token in _BRACKETS.finditer(text):
         depth += _STEPS.get(token[0], 0)
-        if depth > _DEEPEST:
-            raise ValueError(f"its lists and objects are nested more than {_DEEPEST} deep")
+        if depth > _MAX_JSON_DEPTH:
+            raise ValueError(f"its lists and objects are nested more than {_MAX_JSON_DEPTH} deep")
     try:
         return json.loads(
             text,
@@ -176,12 +167,12 @@ def _number(text: str) -> str:
 
 
 def strip_bom_and_newline(value: str) -> str:
-    """Return a value without what files add: a byte-order mark in front, and a line break at the end."""
+    """Remove a leading byte-order mark and trailing line breaks, which files add."""
     return value.removeprefix("\ufeff").rstrip("\r\n")
 
 
 def setting(name: str) -> str:
-    """Return a variable of the environment, which is no secret, as it was typed; empty if it is not set."""
+    """Return an environment variable that is not secret, stripped as above; empty if it is not set."""
     return strip_bom_and_newline(os.environ.get(name, ""))
 
 
@@ -192,10 +183,7 @@ def path_setting(name: str) -> Path | None:
 
 
 def absolute_path(value: str) -> Path:
-    """Return an absolute path; a leading ``~``, which a shell leaves in a quoted value, is the user's home folder.
-
-    It stays if the user has no home folder.
-    """
+    """Return an absolute path, with a leading ``~`` expanded if the user has a home folder."""
     path = Path(value)
     return Path(os.path.expanduser(value) if path.parts[:1] == ("~",) else path).absolute()
 

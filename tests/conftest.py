@@ -89,7 +89,7 @@ def pristine_home(tmp_path_factory: pytest.TempPathFactory, quick_passwords: Non
     """A home that nobody has open, with the users of PASSWORDS and no keys; copy it, never open it."""
     home = tmp_path_factory.mktemp("pristine") / "home"
     create_home(home, admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"])
-    with closing(open_home(home)) as hsm, hsm.changing() as transaction:
+    with closing(open_home(home)) as hsm, hsm.transaction() as transaction:
         transaction.put(users.new_user(Role.CRYPTO_USER, "bob", PASSWORDS["bob"]))
     return home
 
@@ -119,7 +119,7 @@ def hsm(open_hsm: Callable[[], Hsm]) -> Hsm:
 
 def set_old_password(hsm: Hsm, password: bytes) -> None:
     """Give alice a password that older versions accepted."""
-    with hsm.changing() as transaction:
+    with hsm.transaction() as transaction:
         alice = hsm.user(Role.CRYPTO_USER, "alice")
         transaction.put(dataclasses.replace(alice, password=users.hash_password(password)))
 

@@ -63,7 +63,7 @@ def with_users(number: int) -> dict[str, float]:
     with measured_hsm(PAGE) as place:
         with closing(open_home(place.home)) as hsm:
             (known,) = (user for user in hsm.users() if user.role is Role.CRYPTO_USER)
-            with hsm.changing() as transaction:
+            with hsm.transaction() as transaction:
                 for each in range(number):
                     transaction.put(replace(known, name=f"user{each}", number=100 + each))
         return costs_of_commands(place)

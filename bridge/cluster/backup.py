@@ -29,7 +29,7 @@ def take(cluster: Cluster) -> Backup:
         return Backup(
             created.strftime("%Y-%m-%dT%H:%M:%SZ"),
             hsm.masker,
-            hsm.encoded(),
+            hsm.encoded_records(),
             Membership(next_number(cluster), clustered=hsm.membership.clustered),
             _certificates(cluster.home),
         )

@@ -26,7 +26,7 @@ RATES = {
 
 _WITH_PRIVATE_KEYS = frozenset({"sign", "decrypt"})
 _WITH_KEYS = frozenset({"sign", "verify", "encrypt", "decrypt", "random"})
-_ALWAYS_WORK = frozenset({"logout", "close", "ended", "check_use", "make_iv"})
+_ALWAYS_WORK = frozenset({"logout", "close", "record_end", "check_use", "make_iv"})
 _RETRY_PAUSES = (0.05, 0.1, 0.2)  # seconds; as many retries as AWS's client (user guide, "java-lib-configs-retry")
 
 

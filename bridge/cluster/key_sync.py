@@ -22,7 +22,7 @@ def apply_changes(hsm: Hsm, put: Sequence[Record], deleted: Sequence[Record]) ->
 
     They include users and settings only if this HSM was added during the change: otherwise each HSM changes its own.
     """
-    with hsm.changing(local=True) as transaction:
+    with hsm.transaction(local=True) as transaction:
         for record in put:
             if not _accepts(hsm, record):
                 continue

@@ -50,8 +50,8 @@ def add(cluster: Cluster, address: str = "", identifier: str = "") -> Membership
         # Writers of the source wait meanwhile, and then learn about the new HSM.
         folder = None
         try:
-            with source.changing(local=True) as transaction:
-                add_hsm(cluster.home, cluster.master_key, source.masker, source.encoded(), membership)
+            with source.transaction(local=True) as transaction:
+                add_hsm(cluster.home, cluster.master_key, source.masker, source.encoded_records(), membership)
                 folder = cluster.home / HSMS / membership.identifier
                 transaction.put(_next_membership(source, changes))
         except BaseException:
@@ -135,7 +135,7 @@ def _clear_removed(cluster: Cluster) -> None:
             continue
         folder, records = cluster.folder(hsm), hsm.records()[1:]
         if records or folder != cluster.home:
-            with hsm.changing(local=True) as transaction:
+            with hsm.transaction(local=True) as transaction:
                 for record in records:
                     transaction.delete(record)
             remove_files(folder)
@@ -187,7 +187,7 @@ def _set_power(cluster: Cluster, hsm: Hsm, power: Power) -> Membership:
 def update_membership(hsms: Iterable[Hsm], **changes: Any) -> None:
     """Change the membership of HSMs, which makes every process that uses them reload the cluster."""
     for hsm in hsms:
-        with hsm.changing(local=True) as transaction:
+        with hsm.transaction(local=True) as transaction:
             transaction.put(_next_membership(hsm, changes))
 
 

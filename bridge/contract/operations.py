@@ -23,7 +23,7 @@ from bridge.engine.settings import MtlsEnforcement, Settings, TrustAnchor
 from bridge.engine.strictness import Strictness
 from bridge.engine.users import UserInfo
 
-_NOT_IN_PROTOCOL = {"admit", "check_use", "ended", "enter", "logged_in", "make_iv", "token", "user_name"}
+_NOT_IN_PROTOCOL = {"admit", "check_use", "record_end", "enter", "logged_in", "make_iv", "token", "user_name"}
 """Methods that only the doors call, or that have their own form in :mod:`bridge.contract.requests`."""
 
 _PARAMETER_INDEX = 2  # in a request: after the key and the mechanism

@@ -1,7 +1,4 @@
-"""One HSM: objects, attributes, policy, users, sessions, mechanisms.
-
-Knows no disk, no JVM and no socket; storage and clock are handed in.
-"""
+"""One HSM: keys, attributes, policy, users, sessions, mechanisms. Storage and clock are passed in."""
 
 from bridge.engine.attributes import Attribute, KeyType, ObjectClass
 from bridge.engine.errors import HsmError, ReturnCode

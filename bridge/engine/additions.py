@@ -1,6 +1,6 @@
-"""The table of additions: what passes with hsmbridge and may fail with AWS (client SDK 5.18, hsm2m.medium).
+"""The table of additions: features that work with hsmbridge and may fail with AWS (client SDK 5.18, hsm2m.medium).
 
-Doors notice their use and decide nothing. The report and docs/additions.md are made from the table.
+Doors report their use and decide nothing. The report and docs/additions.md are generated from the table.
 """
 
 from __future__ import annotations
@@ -13,18 +13,16 @@ from bridge.engine.errors import ReturnCode
 
 
 class Effect(StrEnum):
-    """What an addition means for production."""
+    """The effect of an addition in production."""
 
     REFUSE = "refuse"
     LIMIT = "limit"
-    NEED = "need"
-    """Production needs a type, a mode or a setting."""
-    TELL = "tell"
-    """It can only be reported."""
+    NEED = "need"  # production needs a type, a mode or a setting
+    TELL = "tell"  # it can only be reported
 
 
 class Evidence(StrEnum):
-    """How well AWS's behaviour is known."""
+    """The evidence for AWS's behaviour."""
 
     SEEN = "seen"
     DOCUMENTED = "documented"
@@ -37,8 +35,8 @@ class Addition(NamedTuple):
 
     Attributes:
         source: a program in tests/facts, or the name of a page of AWS's guides; empty if there is none.
-        use: what the program does.
-        text: with which AWS refuses it, ``{}`` standing for the detail; empty if that is not known.
+        use: the program's action.
+        text: AWS's error message, with ``{}`` for the detail; empty if it is not known.
     """
 
     name: str
@@ -57,7 +55,7 @@ SEEN, DOCUMENTED, INFERRED, UNKNOWN = Evidence
 
 _NO_ALGORITHM = "NoSuchAlgorithmException"
 _NO_CLASS = "the class does not exist"
-_TOO_QUICK = "You have exceeded the rate at which you may call KMS. Reduce the frequency of your calls"
+_THROTTLED = "You have exceeded the rate at which you may call KMS. Reduce the frequency of your calls"
 _LISTED = "java-lib-supported_5"
 _NON_FIPS = "Run the cluster in NON_FIPS mode"
 _NOT_STANDARD = "Test without `HSMBRIDGE_PKCS11=standard`"
@@ -67,56 +65,56 @@ DOORS: Mapping[str, tuple[Addition, ...]] = {
 "JCE": (
     Addition("ecdsa-p1363", REFUSE, SEEN, "tests/facts/java/NoP1363Format.java",
         "signs or verifies with `…withECDSAinP1363Format`", _NO_ALGORITHM,
-        "Take `…withECDSA`, and convert its DER", "no such algorithm: {} for provider CloudHSM"),
+        "Use `…withECDSA`, and convert its DER", "no such algorithm: {} for provider CloudHSM"),
     Addition("ml-dsa-set-names", REFUSE, INFERRED, _LISTED, "asks for the key pair generator `ML-DSA-44`, -65 or -87",
-        _NO_ALGORITHM, "Take `ML-DSA`, and name the set in the attributes"),
+        _NO_ALGORITHM, "Use `ML-DSA`, and name the set in the attributes"),
     Addition("ml-dsa-import", REFUSE, INFERRED, _LISTED, "imports ML-DSA keys", _NO_ALGORITHM,
         "Generate them in the HSM"),
     Addition("names-by-oid", REFUSE, INFERRED, _LISTED, "names an algorithm by its object identifier", _NO_ALGORITHM,
         "Use its name"),
     Addition("short-names", REFUSE, INFERRED, _LISTED, "uses a short name, such as the cipher `AES` or `SHA1`",
-        _NO_ALGORITHM, "Write the whole name"),
+        _NO_ALGORITHM, "Use the full name"),
     Addition("algorithm-parameters", REFUSE, INFERRED, _LISTED, "asks CloudHSM for `AlgorithmParameters`",
-        _NO_ALGORITHM, "Name no provider for them"),
+        _NO_ALGORITHM, "Do not name a provider for them"),
     Addition("ecdh-plain-key", REFUSE, SEEN, "tests/facts/java/EcdhWithoutKdf.java",
-        "uses ECDH without a KDF, while that is off", "refused",
+        "uses ECDH without a KDF while that is disabled", "refused",
         "Use a KDF, or `--enable-ecdh-without-kdf` with `hsmbridge configure` and `configure-jce`",
         code=ReturnCode.ATTRIBUTE_VALUE_INVALID),
-    Addition("ecdh-bouncycastle-spec", REFUSE, INFERRED, "", "gives `KeyAgreement` a `UserKeyingMaterialSpec`",
-        "InvalidAlgorithmParameterException", "Take `EcdhWithX963KdfParamSpec`"),
-    Addition("hkdf", REFUSE, INFERRED, "", "uses `HkdfParameterSpec`", _NO_CLASS, "Take `AesCmacKdfParameterSpec`"),
+    Addition("ecdh-bouncycastle-spec", REFUSE, INFERRED, "", "passes `KeyAgreement` a `UserKeyingMaterialSpec`",
+        "InvalidAlgorithmParameterException", "Use `EcdhWithX963KdfParamSpec`"),
+    Addition("hkdf", REFUSE, INFERRED, "", "uses `HkdfParameterSpec`", _NO_CLASS, "Use `AesCmacKdfParameterSpec`"),
     Addition("hmac-kdf", REFUSE, INFERRED, "", "uses `HmacKdfParameterSpec`", _NO_CLASS,
-        "Take `AesCmacKdfParameterSpec`, or the KDF of PKCS#11"),
+        "Use `AesCmacKdfParameterSpec`, or the KDF of PKCS#11"),
     Addition("unwrap-spec", REFUSE, INFERRED, "", "uses `UnwrapParameterSpec`", _NO_CLASS,
-        "Take `OAEPUnwrapKeySpec` for OAEP; otherwise give an IV or attributes, not both"),
+        "Use `OAEPUnwrapKeySpec` for OAEP; otherwise give an IV or attributes, not both"),
     Addition("approvals-in-java", REFUSE, DOCUMENTED, "key-quorum-auth-chsm-cli", "signs with approvals",
         "only `cloudhsm-cli` takes approvals", "Sign with `cloudhsm-cli crypto sign`",
         "Quorum approval is required for this operation", ReturnCode.QUORUM_REQUIRED),
     Addition("extra-members", TELL, INFERRED, "", "uses getters, constants or constructors that AWS does not document",
         "NoSuchMethodError, NoSuchFieldError", "Compile once with AWS's jar"),
     Addition("software-key-in-init", REFUSE, UNKNOWN, "tests/facts/java/WrapOfSoftwareKey.java",
-        "gives an operation a private or secret key that is not in the HSM", "`wrap` refuses such keys; others may",
+        "uses a private or secret key that is not in the HSM", "`wrap` refuses such keys; others may",
         "Import the key first, with a `KeyFactory` or `SecretKeyFactory`",
         "Non CloudHsm key is not supported for this cipher operation", ReturnCode.ACTION_PROHIBITED),
     Addition("provider-by-key-ec", TELL, INFERRED, "", "signs with an EC key of the HSM, and names no provider",
-        "SunEC takes the key, and fails", "Name the provider; where you cannot, as in TLS, try it with a cluster"),
+        "SunEC is chosen, and fails", "Name the provider; where you cannot, as in TLS, try it with a cluster"),
     Addition("cloudhsm-first", TELL, DOCUMENTED, "java-library-install_5", "has CloudHSM as its first provider",
-        "TLS, certificates and keystores then go to the HSM", "Register it last"),
+        "TLS, certificates and keystores then use the HSM", "Register it last"),
     Addition("found-as-service", TELL, UNKNOWN, "", "lets the JDK find the provider by its name",
         "the jar may not declare it", "Name its class"),
-    Addition("wrong-address", TELL, INFERRED, "", "names servers, which a JVM that hsmbridge starts does not use",
+    Addition("wrong-address", TELL, INFERRED, "", "configures servers that hsmbridge's own JVM ignores",
         "no connection if they are wrong", "Check them against the cluster"),
     Addition("clear-keys", NEED, DOCUMENTED, "java-lib-configs-getencoded", "reads private or secret keys in clear",
         "`getEncoded()` is null", "Run `configure-jce --enable-clear-key-extraction-in-software`"),
     Addition("rsa-without-exponent", REFUSE, INFERRED, "tests/facts/pkcs11/rsa_key_without_exponent.c",
         "generates RSA keys from a map without an exponent", "refused", "Add `PUBLIC_EXPONENT`"),
-    Addition("oaep-two-hashes", REFUSE, INFERRED, "pkcs11-mechanisms", "uses OAEP with another hash for MGF1",
-        "refused", "Take one hash for both"),
+    Addition("oaep-two-hashes", REFUSE, INFERRED, "pkcs11-mechanisms", "uses OAEP with a different MGF1 hash",
+        "refused", "Use the same hash twice"),
     Addition("oaep-label", REFUSE, INFERRED, "pkcs11-mechanisms", "uses OAEP with a label", "refused", "Leave it out"),
     Addition("more-key-specs", REFUSE, INFERRED, _LISTED, "uses `DESedeKeySpec`, `getKeySpec` or compressed EC points",
-        "InvalidKeySpecException", "Take a `KeyAttributesMap`"),
+        "InvalidKeySpecException", "Use a `KeyAttributesMap`"),
     Addition("one-label-for-a-pair", REFUSE, INFERRED, "tests/facts/java/TwoKeysWithOneLabel.java",
-        "calls `getKey` with a label that both halves of a pair have", "UnrecoverableKeyException",
+        "calls `getKey` with a label that both halves of a pair share", "UnrecoverableKeyException",
         "Give each half its own label"),
     Addition("key-without-label", REFUSE, SEEN, "tests/facts/java/KeyWithoutLabel.java",
         "calls `setKeyEntry` with a key of the HSM that has no label", "KeyStoreException",
@@ -124,44 +122,44 @@ DOORS: Mapping[str, tuple[Addition, ...]] = {
     Addition("entry-twice", REFUSE, DOCUMENTED, "alternative-keystore_5", "calls `setKeyEntry` for an alias in use",
         "KeyStoreException", "Replace the chain with `keytool -importcert`"),
     Addition("keytool-ec", REFUSE, DOCUMENTED, "known-issues-keytool-jarsigner_5",
-        "runs keytool or jarsigner with an EC key", "not supported", "Take an RSA key"),
+        "runs keytool or jarsigner with an EC key", "not supported", "Use an RSA key"),
     Addition("keytool-inside", TELL, DOCUMENTED, "keystore-third-party-tools_5",
-        "lets `hsmbridge keytool` make a key in the HSM", "keytool makes it in software, and it stays extractable",
+        "lets `hsmbridge keytool` generate a key in the HSM", "keytool generates it in software; it stays extractable",
         "Generate it with `cloudhsm-cli` or in code"),
     Addition("open-operations", LIMIT, DOCUMENTED, "ki-jce-sdk", "leaves more than 1,000 operations unfinished",
         "InternalException", "Finish each operation", "There are too many operations happening at the same time: "
         "Reached max number of sessions in session pool: 1000", ReturnCode.FUNCTION_FAILED),
-    Addition("large-cipher", TELL, UNKNOWN, "", "gives a cipher more than 16,272 bytes in one call",
-        "PKCS#11 refuses that; the JCE may", "Try it with a cluster, or give the data in pieces"),
-    Addition("other-jdk", NEED, DOCUMENTED, "latest-releases", "runs with another JDK than 17, 21 or 25",
+    Addition("large-cipher", TELL, UNKNOWN, "", "passes a cipher more than 16,272 bytes in one call",
+        "PKCS#11 refuses that; the JCE may", "Try it with a cluster, or split the data"),
+    Addition("other-jdk", NEED, DOCUMENTED, "latest-releases", "runs on a JDK other than 17, 21 or 25",
         "not supported", "Run it with JDK 17, 21 or 25"),
 ),
 "PKCS#11": (
-    Addition("pkcs11-oaep-two-hashes", REFUSE, DOCUMENTED, "pkcs11-mechanisms", "uses OAEP with another hash for MGF1",
-        "refused", "Take one hash for both", code=ReturnCode.MECHANISM_PARAM_INVALID),
+    Addition("pkcs11-oaep-two-hashes", REFUSE, DOCUMENTED, "pkcs11-mechanisms", "uses OAEP with a different MGF1 hash",
+        "refused", "Use the same hash twice", code=ReturnCode.MECHANISM_PARAM_INVALID),
     Addition("pkcs11-oaep-label", REFUSE, DOCUMENTED, "pkcs11-mechanisms", "uses OAEP with a label", "refused",
         "Leave it out", code=ReturnCode.MECHANISM_PARAM_INVALID),
     Addition("secret-value", REFUSE, DOCUMENTED, "pkcs11-attributes", "reads `CKA_VALUE` of a secret key",
         "ATTRIBUTE_SENSITIVE", "Wrap the key", code=ReturnCode.ATTRIBUTE_SENSITIVE),
     Addition("own-header", TELL, INFERRED, "", "uses numbers of hsmbridge's header for ML-DSA or a KDF",
-        "other numbers", "Compile again with AWS's header"),
+        "different numbers", "Compile again with AWS's header"),
     Addition("certificates", NEED, DOCUMENTED, "pkcs11-certificate-storage", "keeps certificates in the HSM",
-        "off at first", "Run `configure-pkcs11 --enable-certificate-storage`"),
+        "off by default", "Run `configure-pkcs11 --enable-certificate-storage`"),
     Addition("key-wrap-mapping", NEED, INFERRED, "", "uses `CKM_AES_KEY_WRAP` with a mapping", "MECHANISM_INVALID",
         "Run `configure-pkcs11 --aes-key-wrap-mapping`"),
     Addition("certificate-rate", LIMIT, DOCUMENTED, "pkcs11-certificate-storage-limits",
         "reads more than 10 certificates a second on an HSM, or writes more than one", "FUNCTION_FAILED",
-        "Read each once, and keep it", code=ReturnCode.FUNCTION_FAILED),
+        "Read each once, and cache it", code=ReturnCode.FUNCTION_FAILED),
     Addition("standard-usage", REFUSE, SEEN, "tests/facts/pkcs11/key_without_sign.c",
-        "leaves out `CKA_SIGN` and its like, or has a template that AWS refuses", "the key does nothing, or is refused",
+        "leaves out `CKA_SIGN` or similar, or has a template that AWS refuses", "the key is unusable or refused",
         "Set each usage, and test without `standard`", code=ReturnCode.ATTRIBUTE_VALUE_INVALID),
     Addition("standard-change", REFUSE, DOCUMENTED, "tests/facts/pkcs11/set_attribute_value.c",
-        "calls `C_SetAttributeValue` on a key", "FUNCTION_NOT_SUPPORTED", "Take `cloudhsm-cli key set-attribute`"),
+        "calls `C_SetAttributeValue` on a key", "FUNCTION_NOT_SUPPORTED", "Use `cloudhsm-cli key set-attribute`"),
     Addition("standard-key-wrap", REFUSE, SEEN, "tests/facts/pkcs11/wrap_with_aes_key_wrap.c",
-        "uses `CKM_AES_KEY_WRAP` or `CKM_AES_KEY_WRAP_PAD`", "MECHANISM_INVALID", "Take `CKM_CLOUDHSM_AES_KEY_WRAP_…`",
+        "uses `CKM_AES_KEY_WRAP` or `CKM_AES_KEY_WRAP_PAD`", "MECHANISM_INVALID", "Use `CKM_CLOUDHSM_AES_KEY_WRAP_…`",
         code=ReturnCode.MECHANISM_INVALID),
     Addition("standard-numbers", REFUSE, SEEN, "tests/facts/pkcs11/standard_eddsa.c",
-        "uses the standard's numbers for Ed25519 or ML-DSA", "MECHANISM_INVALID", "Take AWS's numbers",
+        "uses the standard's numbers for Ed25519 or ML-DSA", "MECHANISM_INVALID", "Use AWS's numbers",
         code=ReturnCode.MECHANISM_INVALID),
     Addition("standard-exponent", REFUSE, DOCUMENTED, "tests/facts/pkcs11/rsa_key_without_exponent.c",
         "generates RSA keys without an exponent", "TEMPLATE_INCOMPLETE", "Add `CKA_PUBLIC_EXPONENT`",
@@ -169,57 +167,57 @@ DOORS: Mapping[str, tuple[Addition, ...]] = {
     Addition("standard-sessions", REFUSE, SEEN, "tests/facts/pkcs11/read_only_session_makes_no_key.c",
         "opens a session with a callback, or makes keys in a read-only one", "ARGUMENTS_BAD, SESSION_READ_ONLY",
         _NOT_STANDARD, code=ReturnCode.SESSION_READ_ONLY),
-    Addition("standard-size", REFUSE, DOCUMENTED, "ki-all", "gives a cipher more than 16 KB in one call",
-        "DATA_LEN_RANGE", "Give the data in pieces", code=ReturnCode.DATA_LEN_RANGE),
+    Addition("standard-size", REFUSE, DOCUMENTED, "ki-all", "passes a cipher more than 16 KB in one call",
+        "DATA_LEN_RANGE", "Split the data", code=ReturnCode.DATA_LEN_RANGE),
 ),
 "command line": (
-    Addition("own-commands", TELL, DOCUMENTED, "cloudhsm_cli-reference", "runs a command of hsmbridge's own",
-        "`cloudhsm-cli` does not have it", "Keep it out of production's scripts"),
-    Addition("own-options", TELL, DOCUMENTED, "cloudhsm_cli-reference", "uses an option or a login of hsmbridge's own",
+    Addition("own-commands", TELL, DOCUMENTED, "cloudhsm_cli-reference", "runs an hsmbridge-only command",
+        "`cloudhsm-cli` does not have it", "Keep it out of production scripts"),
+    Addition("own-options", TELL, DOCUMENTED, "cloudhsm_cli-reference", "uses an hsmbridge-only option or login",
         "unknown to `cloudhsm-cli`", "Leave it out, and log in with `CLOUDHSM_ROLE` and `CLOUDHSM_PIN`"),
     Addition("key-files", REFUSE, DOCUMENTED, "cloudhsm_cli-reference",
         "writes or reads a `masked-object` or `pkcs11-provider-pem`", "no such encoding",
-        "Take `key replicate`, or a `reference-pem`"),
+        "Use `key replicate`, or a `reference-pem`"),
     Addition("import-private-keys", TELL, DOCUMENTED, "cloudhsm_cli-reference", "runs `hsmbridge import`",
-        "`cloudhsm-cli` imports public keys only", "Take `key unwrap`, or an SDK"),
+        "`cloudhsm-cli` imports public keys only", "Use `key unwrap`, or an SDK"),
     Addition("sdk3-tools", REFUSE, DOCUMENTED, "sdk3-hsm-types", "runs a tool of client SDK 3 on an hsm2m.medium",
-        "not supported", "Take `cloudhsm-cli`", "Client SDK 3 does not support hsm2m.medium"),
+        "not supported", "Use `cloudhsm-cli`", "Client SDK 3 does not support hsm2m.medium"),
     Addition("sdk3", TELL, DOCUMENTED, "sdk3-hsm-types", "runs a tool of client SDK 3", "support has ended",
-        "Take `cloudhsm-cli`"),
-    Addition("backup-by-order", REFUSE, DOCUMENTED, "backups", "orders a backup or a clone",
+        "Use `cloudhsm-cli`"),
+    Addition("backup-by-order", REFUSE, DOCUMENTED, "backups", "requests a backup or a clone",
         "only AWS makes backups", "Create a cluster from the newest backup"),
 ),
 "every client": (
     Addition("no-configuration", NEED, SEEN, "", "finds the HSM without a configuration", "the client does not start",
-        "Give `configure-jce` or `configure-pkcs11` the cluster (`-a` or `--cluster-id`) and customerCA.crt"),
+        "Pass `configure-jce` or `configure-pkcs11` the cluster (`-a` or `--cluster-id`) and customerCA.crt"),
     Addition("other-system", NEED, DOCUMENTED, "sdk8-linux", "runs on a system that AWS has no client for",
         "UnsatisfiedLinkError", "Run it on Amazon Linux, RHEL, Ubuntu or Windows Server"),
-    Addition("key-on-one-hsm", NEED, SEEN, "manage-key-sync", "makes or finds persistent keys on one HSM",
+    Addition("key-on-one-hsm", NEED, SEEN, "manage-key-sync", "creates or finds persistent keys on one HSM",
         "the key does not meet the availability requirements",
-        "Run two HSMs, or give `--disable-key-availability-check` to `configure-…`"),
-    Addition("new-key-at-once", TELL, DOCUMENTED, "manage-key-sync", "uses a key that another program has just made",
-        "an HSM may not have it yet", "Try again"),
+        "Run two HSMs, or pass `--disable-key-availability-check` to `configure-…`"),
+    Addition("new-key-at-once", TELL, DOCUMENTED, "manage-key-sync", "uses a key that another program just created",
+        "an HSM may not have it yet", "Retry"),
     Addition("ecdh-plain-bytes", NEED, SEEN, "tests/facts/java/EcdhWithoutKdf.java", "uses ECDH without a KDF",
-        "off at first", "Give `--enable-ecdh-without-kdf` to `configure-…`"),
+        "off by default", "Pass `--enable-ecdh-without-kdf` to `configure-…`"),
     Addition("many-shares", REFUSE, DOCUMENTED, "cloudhsm_cli-key-share", "shares a key with more than seven users",
         "refused", "Let programs use the same crypto user"),
     Addition("ecdsa-weak-hash", NEED, DOCUMENTED, "ki-all", "signs with ECDSA and a short hash in FIPS mode",
-        "off at first", "Give `--enable-ecdsa-with-weak-hash-function` to `configure-…`"),
+        "off by default", "Pass `--enable-ecdsa-with-weak-hash-function` to `configure-…`"),
     Addition("odd-passwords", REFUSE, INFERRED, "", "logs in with a byte-order mark, a line break or Latin-1",
-        "incorrect credentials", "Give the password alone, in UTF-8"),
+        "incorrect credentials", "Pass only the password, in UTF-8"),
     Addition("fips-triple-des", NEED, SEEN, "tests/facts/pkcs11/triple_des_key.c",
-        "generates triple DES keys, or encrypts with them", "refused in FIPS mode", f"{_NON_FIPS}, or take AES"),
+        "generates triple DES keys, or encrypts with them", "refused in FIPS mode", f"{_NON_FIPS}, or use AES"),
     Addition("fips-pkcs1-encryption", NEED, SEEN, "tests/facts/pkcs11/decrypt_pkcs1.c",
-        "encrypts or wraps with RSA PKCS#1 v1.5", "refused in FIPS mode", f"{_NON_FIPS}, or take OAEP"),
+        "encrypts or wraps with RSA PKCS#1 v1.5", "refused in FIPS mode", f"{_NON_FIPS}, or use OAEP"),
     Addition("fips-ed25519", NEED, SEEN, "tests/facts/pkcs11/ed25519_key.c", "uses Ed25519", "refused in FIPS mode",
         _NON_FIPS),
     Addition("fips-weak-hash", NEED, SEEN, "tests/facts/pkcs11/ecdsa_with_sha1.c",
         "signs with ECDSA and a hash that is shorter than the key", "refused in FIPS mode",
-        f"{_NON_FIPS}, or take a longer hash"),
+        f"{_NON_FIPS}, or use a longer hash"),
     Addition("fips-short-secret", NEED, SEEN, "tests/facts/pkcs11/generic_secret_of_1_byte.c",
-        "generates secrets below 112 bits", "refused in FIPS mode", f"{_NON_FIPS}, or take longer ones"),
+        "generates secrets below 112 bits", "refused in FIPS mode", f"{_NON_FIPS}, or use longer ones"),
     Addition("fips-small-rsa", NEED, SEEN, "tests/facts/java/ImportOfRsa1024.java", "uses RSA keys below 2048 bits",
-        "refused in FIPS mode", f"{_NON_FIPS}, or take longer ones"),
+        "refused in FIPS mode", f"{_NON_FIPS}, or use longer ones"),
     Addition("hsm2m-only", NEED, DOCUMENTED, "cluster-hsm-types",
         "uses ML-DSA, certificates, `cluster mtls`, more than 3,300 keys or 250 users", "not on an hsm1.medium",
         "Run HSMs of the type hsm2m.medium"),
@@ -227,63 +225,63 @@ DOORS: Mapping[str, tuple[Addition, ...]] = {
 "cluster": (
     Addition("hsm1", TELL, DOCUMENTED, "compliance-dep-notif", "uses an hsm1.medium", "support has ended",
         "Migrate to hsm2m.medium"),
-    Addition("hsm1-new", REFUSE, SEEN, "tests/facts/aws/hsm1_clusters.py", "makes a new cluster of hsm1.medium",
-        "CloudHsmInvalidRequestException", "Take hsm2m.medium", "Provided HsmType is not supported"),
+    Addition("hsm1-new", REFUSE, SEEN, "tests/facts/aws/hsm1_clusters.py", "creates a new cluster of hsm1.medium",
+        "CloudHsmInvalidRequestException", "Use hsm2m.medium", "Provided HsmType is not supported"),
     Addition("rollback", TELL, DOCUMENTED, "hsm1-to-hsm2-migration", "rolls back a migration that has ended",
         "keys and users made since then are lost", "Replicate the keys, and create the users again"),
-    Addition("rate", LIMIT, DOCUMENTED, "performance", "uses private keys faster than the HSMs can",
-        "InternalException", "Add HSMs: `hsmbridge report --rate N` says how many",
+    Addition("rate", LIMIT, DOCUMENTED, "performance", "uses private keys faster than the HSMs allow",
+        "InternalException", "Add HSMs: `hsmbridge report --rate N` reports how many",
         "The HSM could not queue the request for processing", ReturnCode.DEVICE_BUSY),
     Addition("latency", TELL, SEEN, "", "expects a signature within 1 ms", "about 2 ms; a command takes 0.5 s",
         "Test with `hsmbridge fault --slow 2`"),
     Addition("clients", LIMIT, DOCUMENTED, "limits", "has more than 900 clients at once", "no connection",
         "Share providers", code=ReturnCode.SESSION_COUNT),
-    Addition("hsm-at-once", LIMIT, SEEN, "", "uses a new HSM at once", "it takes 5 to 6 minutes",
+    Addition("hsm-at-once", LIMIT, SEEN, "", "uses a new HSM immediately", "it takes 5 to 6 minutes",
         "Wait until it is ACTIVE"),
-    Addition("users-while-hsm-starts", TELL, SEEN, "", "makes a user while an HSM is added",
-        "the new HSM can lack the user for good", "Wait until it is ACTIVE"),
+    Addition("users-while-hsm-starts", TELL, SEEN, "", "creates a user while an HSM is being added",
+        "the new HSM may never get the user", "Wait until it is ACTIVE"),
     Addition("no-network", NEED, DOCUMENTED, "configure-sg", "reaches HSMs without a VPC", "no connection",
         "Put clients into the cluster's security group, for port 2223"),
 ),
 "AWS's API": (
-    Addition("clock", TELL, DOCUMENTED, "", "moves the clock", "waiting periods take days", "Keep it to tests"),
-    Addition("any-subnet", REFUSE, INFERRED, "", "names a subnet that nobody made", "CloudHsmInvalidRequestException",
+    Addition("clock", TELL, DOCUMENTED, "", "moves the clock", "waiting periods take days", "Use it in tests only"),
+    Addition("any-subnet", REFUSE, INFERRED, "", "names a nonexistent subnet", "CloudHsmInvalidRequestException",
         "Create the subnet first"),
     Addition("test-login", TELL, INFERRED, "", "signs with the access key `test`", "UnrecognizedClientException",
         "Test with a user and the policies of production"),
     Addition("connect-action", TELL, DOCUMENTED, "", "allows `cloudhsm:Connect`", "no such action", "Leave it out"),
-    Addition("policy-at-once", TELL, DOCUMENTED, "", "uses a new user, role or policy at once", "IAM needs seconds",
-        "Try again"),
+    Addition("policy-at-once", TELL, DOCUMENTED, "", "uses a new user, role or policy immediately", "IAM needs seconds",
+        "Retry"),
     Addition("any-principal", REFUSE, SEEN, "tests/facts/aws/principal_that_is_not_there.py",
-        "names a user or role that is not there, with `--any-principal`",
-        "MalformedPolicyDocumentException, InvalidArnException", "Make the user or role first"),
+        "names a user or role that does not exist, with `--any-principal`",
+        "MalformedPolicyDocumentException, InvalidArnException", "Create the user or role first"),
     Addition("big-policy", REFUSE, DOCUMENTED, "iam:reference_iam-quotas",
         "has a policy of over 6,144 characters for a user, 10,240 for a role or 2,048 for its trust", "LimitExceeded",
         "Split the policy, or ask for a higher quota of trust policies"),
     Addition("grant-at-once", REFUSE, DOCUMENTED, "kms:using-grant-token", "uses a new grant without its token",
         "AccessDeniedException for seconds, at times minutes", "Send the grant's token"),
-    Addition("replica-at-once", REFUSE, DOCUMENTED, "kms:key-state", "uses a new replica or primary key at once",
-        "KMSInvalidStateException for seconds", "Wait until DescribeKey says neither Creating nor Updating"),
+    Addition("replica-at-once", REFUSE, DOCUMENTED, "kms:key-state", "uses a new replica or primary key immediately",
+        "KMSInvalidStateException for seconds", "Wait until DescribeKey reports neither Creating nor Updating"),
     Addition("rsa-aes-for-secrets", REFUSE, DOCUMENTED, "kms:importing-keys-get-public-key-and-token",
-        "imports an AES or HMAC key with `RSA_AES_KEY_WRAP_…`", "for key pairs only", "Take `RSAES_OAEP_SHA_256`"),
+        "imports an AES or HMAC key with `RSA_AES_KEY_WRAP_…`", "for key pairs only", "Use `RSAES_OAEP_SHA_256`"),
     Addition("kms-rate", LIMIT, DOCUMENTED, "kms:requests-per-second", "calls an operation of KMS above its quota",
-        "ThrottlingException", "Back off, and try again", _TOO_QUICK),
+        "ThrottlingException", "Back off and retry", _THROTTLED),
     Addition("key-store-rate", LIMIT, DOCUMENTED, "kms:requests-per-second",
-        "sends a key store more than 1,800 requests a second", "ThrottlingException", "Cache data keys", _TOO_QUICK),
+        "sends a key store more than 1,800 requests a second", "ThrottlingException", "Cache data keys", _THROTTLED),
     Addition("connect-at-once", LIMIT, DOCUMENTED, "kms:connect-keystore", "uses a key store right after connecting it",
         "it takes up to 20 minutes", "Wait until it is CONNECTED"),
-    Addition("key-pairs-in-key-store", REFUSE, DOCUMENTED, "kms:keystore-cloudhsm", "makes key pairs in a key store",
-        "UnsupportedOperationException", "Make them in KMS itself, or in the cluster"),
+    Addition("key-pairs-in-key-store", REFUSE, DOCUMENTED, "kms:keystore-cloudhsm", "creates key pairs in a key store",
+        "UnsupportedOperationException", "Create them in KMS itself, or in the cluster"),
     Addition("slow-xks-proxy", LIMIT, DOCUMENTED, "", "has a proxy that takes more than 250 ms",
-        "KMSInvalidStateException", "Make the proxy quicker"),
-    Addition("own-ciphertexts", TELL, DOCUMENTED, "", "opens KMS's ciphertexts by hand, or sends them to AWS",
-        "InvalidCiphertextException", "Keep them to tests"),
+        "KMSInvalidStateException", "Make the proxy faster"),
+    Addition("own-ciphertexts", TELL, DOCUMENTED, "", "parses KMS's ciphertexts, or sends them to AWS",
+        "InvalidCiphertextException", "Use them in tests only"),
 ),
 }
 # fmt: on
 
 FORBIDDEN = "this HSM's type or mode has refused it"
-"""The detail of a need that the HSM of the test did not meet."""
+"""The detail of a need that the test's HSM did not meet."""
 
 ADDITIONS: Mapping[str, Addition] = {row.name: row for rows in DOORS.values() for row in rows}
 
@@ -295,4 +293,4 @@ DEPRECATED: Mapping[str, str] = {
     "fips-triple-des": "Triple DES: FIPS mode only decrypts with it, since 2024",
     "fips-pkcs1-encryption": "RSA PKCS#1 v1.5 encryption: FIPS mode refuses it, since 2024",
 }
-"""The rows that use what AWS has deprecated (user guide, "compliance-dep-notif")."""
+"""The rows for features that AWS has deprecated (user guide, "compliance-dep-notif")."""

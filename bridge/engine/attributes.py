@@ -1,7 +1,6 @@
-"""PKCS#11 attributes: their numbers, value types, defaults, and who may set them when.
+"""PKCS#11 attributes: their numbers, types and defaults, and who may set them when (:data:`RULES`).
 
-One table, :data:`RULES`, is the only place that knows this. Sources: PKCS#11 v3.1 section 4; the AWS CloudHSM user
-guide, pages "java-lib-attributes_5" (defaults) and "cloudhsm_cli-key-attributes-table" (changes later).
+Sources: PKCS#11 v3.1, section 4; user guide, "java-lib-attributes_5" and "cloudhsm_cli-key-attributes-table".
 """
 
 from __future__ import annotations
@@ -15,7 +14,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.limits import MAX_ATTRIBUTE_NUMBER
 
 Template = tuple[tuple["Attribute", "Value"], ...]
-"""Attributes as a value of an attribute: immutable, in ascending order of their numbers."""
+"""Attributes inside an attribute, sorted by number."""
 
 Value = bool | int | str | bytes | Template
 
@@ -29,7 +28,7 @@ class ObjectClass(IntEnum):
 
 
 class KeyType(IntEnum):
-    """``CKK_`` numbers of the key types that the engine knows."""
+    """``CKK_`` numbers of the supported key types."""
 
     RSA = 0x00
     EC = 0x03
@@ -42,7 +41,7 @@ class KeyType(IntEnum):
 
     @property
     def title(self) -> str:
-        """What messages call the type."""
+        """The name of the type in messages."""
         return _TITLES.get(self, self.name)
 
 
@@ -59,7 +58,7 @@ KEY_TYPES = tuple(known for known in KeyType if known is not KeyType.ML_KEM)
 
 
 class Attribute(IntEnum):
-    """``CKA_`` numbers; the names, without the prefix, are the names that cross every door."""
+    """``CKA_`` numbers; every door uses these names, without the prefix."""
 
     CLASS = 0x000
     TOKEN = 0x001
@@ -96,7 +95,7 @@ class Attribute(IntEnum):
     UNWRAP_TEMPLATE = 0x4000_0212
     DERIVE_TEMPLATE = 0x4000_0213
     CHECK_VALUE = 0x90
-    # Vendor-defined: what the border needs and PKCS#11 does not name.
+    # Vendor-defined: the doors need them, and PKCS#11 has none.
     PRIVATE_KEY_INFO = 0x8000_0001
     CREATED = 0x8000_0002
 
@@ -108,15 +107,12 @@ def number(attributes: Attributes, name: Attribute) -> int:
     """Return an attribute that is a number; raises KeyError if it is absent."""
     value = attributes[name]
     if not isinstance(value, int):
-        raise AssertionError(f"{name.name} is no number")
+        raise AssertionError(f"{name.name} is not a number")
     return int(value)
 
 
 def key_type_of(attributes: Attributes) -> KeyType:
-    """Return the ``KEY_TYPE`` that a caller asks for.
-
-    Raises ``TEMPLATE_INCOMPLETE`` if it is absent, and ``ATTRIBUTE_VALUE_INVALID`` if there is no such type.
-    """
+    """Return the requested ``KEY_TYPE``; raises ``TEMPLATE_INCOMPLETE`` or ``ATTRIBUTE_VALUE_INVALID``."""
     if Attribute.KEY_TYPE not in attributes:
         raise HsmError(ReturnCode.TEMPLATE_INCOMPLETE, "The new key needs its type, the attribute KEY_TYPE.")
     value = number(attributes, Attribute.KEY_TYPE)
@@ -129,19 +125,16 @@ def template(attributes: Attributes, name: Attribute) -> Template:
     """Return an attribute that is a template; empty if it is absent, as on keys older than the attribute."""
     value = attributes.get(name, ())
     if not isinstance(value, tuple):
-        raise AssertionError(f"{name.name} is no template")
+        raise AssertionError(f"{name.name} is not a template")
     return value
 
 
 class Origin(Enum):
-    """The source of an attribute's value when its key is made."""
+    """The source of an attribute's value in a new key."""
 
     CALLER = "caller"
-    """The caller may give it; the default applies otherwise."""
-    IMPORT = "import"
-    """Part of an imported key's value."""
-    ENGINE = "engine"
-    """The engine computes it; no caller gives it."""
+    IMPORT = "import"  # part of an imported key's value
+    ENGINE = "engine"  # computed; a caller cannot give it
 
 
 class Change(Enum):
@@ -173,7 +166,7 @@ def _flag(change: Change, default: bool, *classes: ObjectClass) -> Rule:
     return Rule(bool, Origin.CALLER, change, frozenset(classes) or _ALL, default)
 
 
-def _computed(kind: type[bool] | type[int] | type[bytes], *classes: ObjectClass) -> Rule:
+def _engine_rule(kind: type[bool] | type[int] | type[bytes], *classes: ObjectClass) -> Rule:
     return Rule(kind, Origin.ENGINE, Change.NEVER, frozenset(classes) or _ALL)
 
 
@@ -201,39 +194,35 @@ RULES: Mapping[Attribute, Rule] = MappingProxyType(
         Attribute.WRAP_TEMPLATE: Rule(tuple, Origin.CALLER, classes=frozenset({SECRET, PUBLIC}), default=()),
         Attribute.UNWRAP_TEMPLATE: Rule(tuple, Origin.CALLER, classes=frozenset({SECRET, PRIVATE}), default=()),
         Attribute.DERIVE_TEMPLATE: Rule(tuple, Origin.CALLER, classes=frozenset({SECRET, PRIVATE}), default=()),
-        Attribute.LOCAL: _computed(bool),
-        Attribute.NEVER_EXTRACTABLE: _computed(bool, SECRET, PRIVATE),
-        Attribute.ALWAYS_SENSITIVE: _computed(bool, SECRET, PRIVATE),
-        Attribute.CHECK_VALUE: _computed(bytes),
-        Attribute.CREATED: _computed(int),
+        Attribute.LOCAL: _engine_rule(bool),
+        Attribute.NEVER_EXTRACTABLE: _engine_rule(bool, SECRET, PRIVATE),
+        Attribute.ALWAYS_SENSITIVE: _engine_rule(bool, SECRET, PRIVATE),
+        Attribute.CHECK_VALUE: _engine_rule(bytes),
+        Attribute.CREATED: _engine_rule(int),
         Attribute.PUBLIC_KEY_INFO: Rule(bytes, Origin.IMPORT, classes=frozenset({PUBLIC, PRIVATE})),
         Attribute.PRIVATE_KEY_INFO: Rule(bytes, Origin.IMPORT, classes=frozenset({PRIVATE})),
         Attribute.VALUE: Rule(bytes, Origin.IMPORT, classes=frozenset({SECRET})),
         Attribute.VALUE_LEN: Rule(int, Origin.CALLER, classes=frozenset({SECRET})),
-        Attribute.MODULUS: _computed(bytes, PUBLIC, PRIVATE),
+        Attribute.MODULUS: _engine_rule(bytes, PUBLIC, PRIVATE),
         Attribute.MODULUS_BITS: Rule(int, Origin.CALLER, classes=frozenset({PUBLIC, PRIVATE})),
         Attribute.PUBLIC_EXPONENT: Rule(bytes, Origin.CALLER, classes=frozenset({PUBLIC, PRIVATE})),
         Attribute.EC_PARAMS: Rule(bytes, Origin.CALLER, classes=frozenset({PUBLIC, PRIVATE})),
-        Attribute.EC_POINT: _computed(bytes, PUBLIC, PRIVATE),
+        Attribute.EC_POINT: _engine_rule(bytes, PUBLIC, PRIVATE),
         Attribute.PARAMETER_SET: Rule(int, Origin.CALLER, classes=frozenset({PUBLIC, PRIVATE})),
     }
 )
 
 SECRET_VALUES = frozenset({Attribute.VALUE, Attribute.PRIVATE_KEY_INFO})
-"""Attributes that hold key bytes: only ever given, never read back."""
+"""Attributes that hold key bytes; they can be given, but never read."""
 
 
 def parse(named: Mapping[str, object]) -> dict[Attribute, Value]:
-    """Turn names without ``CKA_`` and untyped values, as a door receives them, into attributes.
-
-    Raises ``ATTRIBUTE_TYPE_INVALID`` for an unknown name, and ``ATTRIBUTE_VALUE_INVALID`` for a value of another type.
-    """
+    """Convert a door's names and untyped values; raises ``ATTRIBUTE_TYPE_INVALID`` or ``ATTRIBUTE_VALUE_INVALID``."""
     attributes: dict[Attribute, Value] = {}
     for name, value in named.items():
         if name not in Attribute.__members__:
             raise HsmError(ReturnCode.ATTRIBUTE_TYPE_INVALID, f"There is no attribute {name!r}.")
-        attribute = Attribute[name]
-        attributes[attribute] = _parse_value(attribute, value)
+        attributes[Attribute[name]] = _parse_value(Attribute[name], value)
     return attributes
 
 

@@ -1,7 +1,6 @@
-"""The audit log's records: who did what, with which key or user, and what the HSM answered.
+"""The records of the audit log (user guide, "cloudhsm-audit-log-reference").
 
-User guide, "cloudhsm-audit-log-reference". Nothing in a record is secret: it names keys by handles, and only users
-that exist.
+A record holds no secret: it names keys by their handles, and only users that exist.
 """
 
 from __future__ import annotations
@@ -21,7 +20,7 @@ APPLIANCE_USER = "internal(APPLIANCE_USER)"
 
 
 class LogType(IntEnum):
-    """Which details a record has; CloudHSM's name for that of sharing says nothing."""
+    """The details that a record has; CloudHSM uses ``UNKNOWN_LOG_TYPE`` for sharing."""
 
     MINIMAL_LOG_ENTRY = 0
     MGMT_KEY_DETAILS_LOG = 1
@@ -34,16 +33,16 @@ _USER = LogType.MGMT_USER_DETAILS_LOG
 
 
 class Opcode(IntEnum):
-    """The operation, without the prefix ``CN_``, and which details are recorded of it.
+    """An operation, without the prefix ``CN_``, and its log type.
 
-    CloudHSM's names, with its numbers as far as they are published. From 0x8000 on they are this emulator's: first for
-    names that are published without a number, then for operations without a published name.
+    Names and numbers are CloudHSM's where they are published. From 0x8000 on the numbers are ours, and from 0x8100 on
+    the names too.
     """
 
     log_type: LogType
 
     def __new__(cls, number: int, log_type: LogType = LogType.MINIMAL_LOG_ENTRY) -> Opcode:
-        """Make a member from its number, by which it is found."""
+        """Create a member whose value is the number alone."""
         opcode = int.__new__(cls, number)
         opcode._value_ = number
         opcode.log_type = log_type
@@ -112,11 +111,11 @@ class Event:
     Attributes:
         time: microseconds since 1970.
         session: the number of the session; 0 outside of any.
-        actor: who was logged in to it when the operation began.
+        actor: the user who was logged in when the operation began.
         key: the private or secret key.
-        by: the key that wrapped or unwrapped, or that was derived from.
-        user: the user that it was done to.
-        response: 0, or why it was refused.
+        by: the wrapping, unwrapping or base key.
+        user: the target of the operation.
+        response: 0, or the code of the refusal.
     """
 
     opcode: Opcode
@@ -138,10 +137,7 @@ class Event:
 
 @dataclass(frozen=True)
 class Record:
-    """An event with its place in the log, counted from 0 without gaps.
-
-    ``reboots`` tells how often the HSM had been switched on.
-    """
+    """An event with its position in the log, from 0 without gaps, and the number of times that the HSM had started."""
 
     sequence: int
     reboots: int
@@ -149,42 +145,41 @@ class Record:
 
 
 class Entry:
-    """An operation under way, which becomes one record, or one for each key that it imports.
+    """A running operation, which becomes one record, or one for each key that it imports.
 
-    It is ``recorded`` once its record was written, or belongs to a transaction that has not failed.
+    ``recorded`` is true once its record is written, or is part of a committed transaction.
     """
 
     def __init__(
         self, opcode: Opcode, session: int, actor: Actor | None, *, key: int = 0, by: int = 0, user: Actor | None = None
     ) -> None:
-        """Begin with what the caller names; see :class:`Event`."""
         self.opcode = opcode
         self.user = user
         self.recorded = False
         self._session = session
         self._actor = actor
         self._by = by
-        self._named = key, 0
-        self._made: list[tuple[int, int]] = []
+        self._key = key, 0
+        self._new_keys: list[tuple[int, int]] = []
 
-    def on(self, obj: HsmObject) -> None:
-        """Name the key that the operation is done to."""
-        self._named = _handles([obj])
+    def set_key(self, obj: HsmObject) -> None:
+        """Set the key that the operation works on."""
+        self._key = _handles([obj])
 
-    def makes(self, objects: Sequence[HsmObject]) -> None:
-        """Name the new keys; imported ones have a record each."""
-        apart = self.opcode is Opcode.CREATE_OBJECT
-        self._made = [_handles([obj]) for obj in objects] if apart else [_handles(objects)]
+    def set_new_keys(self, objects: Sequence[HsmObject]) -> None:
+        """Set the new keys; each imported key gets its own record."""
+        separate = self.opcode is Opcode.CREATE_OBJECT
+        self._new_keys = [_handles([obj]) for obj in objects] if separate else [_handles(objects)]
 
     def events(self, time: int) -> list[Event]:
-        """Return the records of a success at a time in microseconds; none for AWS's own logins."""
+        """Return the events of a success at a time in microseconds; none for AWS's own logins."""
         if self.opcode is Opcode.LOGIN and self.user is not None and self.user.role.value == APPLIANCE_USER:
             return []
-        return [self._event(time, *handles, 0) for handles in self._made or [self._named]]
+        return [self._event(time, *handles, 0) for handles in self._new_keys or [self._key]]
 
     def refusal(self, time: int, code: ReturnCode) -> Event:
-        """Return the record of a refusal, which names no new keys."""
-        return self._event(time, *self._named, code)
+        """Return the event of a refusal, which names no new keys."""
+        return self._event(time, *self._key, code)
 
     def _event(self, time: int, key: int, public_key: int, response: ReturnCode | Literal[0]) -> Event:
         return Event(self.opcode, time, self._session, self._actor, key, public_key, self._by, self.user, response)

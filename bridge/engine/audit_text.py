@@ -28,12 +28,12 @@ def format_record(record: Record) -> str:
 
 
 def event_time(event: Event) -> datetime:
-    """Return when something happened."""
+    """Return the time of an event."""
     return _EPOCH + timedelta(microseconds=event.time)
 
 
 def response_name(response: int) -> str:
-    """Return the name that PKCS#11 has for a response."""
+    """Return the PKCS#11 name of a response."""
     return f"CKR_{ReturnCode(response).name}" if response else "CKR_OK"
 
 

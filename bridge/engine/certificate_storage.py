@@ -1,4 +1,4 @@
-"""Certificates that programs keep in the HSM (user guide, "pkcs11-certificate-storage"), as a session's operations."""
+"""Operations on certificates that programs store in the HSM (user guide, "pkcs11-certificate-storage")."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from bridge.engine.templates import check_label
 
 
 class Certificates(Part):
-    """The certificates in the HSM: anybody reads them, and every crypto user changes them."""
+    """Anybody may read the certificates, and any crypto user may change them."""
 
     def certificates(self) -> list[Certificate]:
         """Return all certificates, also without a login."""
@@ -22,20 +22,18 @@ class Certificates(Part):
     def put_certificate(self, certificate: Certificate) -> int:
         """Add a certificate, or replace the one with its handle; return the handle.
 
-        Raises ``ATTRIBUTE_VALUE_INVALID`` if a field is missing or too long, ``OBJECT_HANDLE_INVALID``, or
-        ``DEVICE_MEMORY`` if there are as many as the HSM holds.
+        Raises ``TEMPLATE_INCOMPLETE``, ``ATTRIBUTE_VALUE_INVALID``, ``OBJECT_HANDLE_INVALID`` or ``DEVICE_MEMORY``.
         """
-        with self._context.audited(
-            Opcode.MODIFY_OBJECT if certificate.handle else Opcode.CREATE_OBJECT, key=certificate.handle
-        ) as entry:
+        opcode = Opcode.MODIFY_OBJECT if certificate.handle else Opcode.CREATE_OBJECT
+        with self._context.audit(opcode, key=certificate.handle) as entry:
             self._context.crypto_user()
             _check(certificate)
             new = certificate if certificate.handle else replace(certificate, handle=self._hsm.next_handle())
-            with self._context.changing(entry) as transaction:
-                there = self._hsm.certificates()
-                if certificate.handle and certificate.handle not in there:
-                    raise _unknown(certificate.handle)
-                if not certificate.handle and len(there) >= MAX_CERTIFICATES:
+            with self._context.transaction(entry) as transaction:
+                stored = self._hsm.certificates()
+                if certificate.handle and certificate.handle not in stored:
+                    raise _not_found(certificate.handle)
+                if not certificate.handle and len(stored) >= MAX_CERTIFICATES:
                     raise HsmError(
                         ReturnCode.DEVICE_MEMORY, f"The HSM holds {MAX_CERTIFICATES} certificates: delete one."
                     )
@@ -45,12 +43,12 @@ class Certificates(Part):
 
     def delete_certificate(self, handle: int) -> None:
         """Delete a certificate; raises ``OBJECT_HANDLE_INVALID``."""
-        with self._context.audited(Opcode.TOMBSTONE_OBJECT, key=handle) as entry:
+        with self._context.audit(Opcode.TOMBSTONE_OBJECT, key=handle) as entry:
             self._context.crypto_user()
-            with self._context.changing(entry) as transaction:
+            with self._context.transaction(entry) as transaction:
                 certificate = self._hsm.certificates().get(handle)
                 if certificate is None:
-                    raise _unknown(handle)
+                    raise _not_found(handle)
                 transaction.delete(certificate)
 
 
@@ -59,12 +57,12 @@ def _check(certificate: Certificate) -> None:
     for name in ("value", "subject"):
         if not getattr(certificate, name):
             raise HsmError(ReturnCode.TEMPLATE_INCOMPLETE, f"A certificate needs its {name.upper()}.")
-    for name, most in MAX_CERTIFICATE_FIELD_BYTES.items():
-        if len(getattr(certificate, name)) > most:
+    for name, limit in MAX_CERTIFICATE_FIELD_BYTES.items():
+        if len(getattr(certificate, name)) > limit:
             raise HsmError(
-                ReturnCode.ATTRIBUTE_VALUE_INVALID, f"{name.upper()} of a certificate has at most {most} bytes."
+                ReturnCode.ATTRIBUTE_VALUE_INVALID, f"{name.upper()} of a certificate has at most {limit} bytes."
             )
 
 
-def _unknown(handle: int) -> HsmError:
+def _not_found(handle: int) -> HsmError:
     return HsmError(ReturnCode.OBJECT_HANDLE_INVALID, f"There is no certificate 0x{handle:016x}.")

@@ -1,4 +1,4 @@
-"""Record the changes of one HSM, for the others of its cluster."""
+"""Record the changes of one HSM, to copy them to the rest of its cluster."""
 
 from __future__ import annotations
 
@@ -15,10 +15,10 @@ class ChangeRecorder(Transaction):
     """A transaction that remembers its changes."""
 
     def __init__(self, transaction: Transaction, version: Callable[[int], int], now_us: int = 0) -> None:
-        """Take the transaction, what tells the version of a token key before it, or -1, and the time.
+        """Wrap a transaction; ``version`` returns a token key's previous version, or -1.
 
-        With the time, changes that two HSMs made while one did not reach the other have different versions. HSMs that
-        do the same one after the other leave it out, so that the versions stay equal.
+        With the time, two HSMs that cannot reach each other give their changes different versions. HSMs that make the
+        same change in turn omit it, so that their versions stay equal.
         """
         self._transaction = transaction
         self._version = version

@@ -1,4 +1,4 @@
-"""Attributes as cloudhsm-cli names and writes them (user guide, "cloudhsm_cli-key-attributes-table")."""
+"""The names and notations of attributes in cloudhsm-cli (user guide, "cloudhsm_cli-key-attributes-table")."""
 
 from __future__ import annotations
 
@@ -17,10 +17,9 @@ from bridge.text import hex_bytes
 
 @dataclass(frozen=True)
 class Field:
-    """The notation of one attribute.
+    """The notation of one attribute: ``show`` converts to JSON, ``parse`` from text or raises ValueError.
 
-    ``show`` turns the engine's value into JSON's. ``parse`` turns text into the engine's value, or raises ValueError;
-    it is None for a template, which holds other attributes.
+    A template has no ``parse``.
     """
 
     attribute: Attribute
@@ -37,7 +36,7 @@ def _name(member: IntEnum) -> str:
 
 
 def _one_of(values: Mapping[str, Value]) -> Callable[[str], Value]:
-    """Return what reads one of these names, in any letter case."""
+    """Return a parser for these names, in any letter case."""
 
     def parse(text: str) -> Value:
         for name, value in values.items():
@@ -56,7 +55,7 @@ def _curve_params(text: str) -> bytes:
     name = text.lower()
     if name == ED25519:
         return ED25519_PARAMS
-    # OpenSSL's name for it, which cloudhsm-cli takes too.
+    # OpenSSL's name for it, which cloudhsm-cli accepts too.
     return curve_named("secp256r1" if name == "prime256v1" else name).params
 
 
@@ -75,7 +74,7 @@ _FLAGS = [
 ]
 """In the order in which cloudhsm-cli prints them."""
 _FLAGS_BEFORE_ML_DSA = _FLAGS.index(Attribute.PRIVATE) + 1
-"""After so many of them it prints the parameter set of an ML-DSA key."""
+"""The parameter set of an ML-DSA key is printed after this many flags."""
 
 
 def _flags(flags: Sequence[Attribute]) -> dict[str, Field]:
@@ -110,9 +109,9 @@ FIELDS: Mapping[str, Field] = {
 
 _NAMES = {field.attribute.name: name for name, field in FIELDS.items()}
 _WORD = re.compile(r"`[^`]*`|(?<!\w)'[^']*'|\"[^\"]*\"|\b[A-Z]+(?:_[A-Z]+)*\b(?! KEY)")
-"""What is quoted, such as a label, and words in capitals outside."""
+"""Matches quoted text, such as a label, and words in capitals outside it."""
 
 
 def with_cli_names(message: str) -> str:
-    """Name attributes as commands do, in a message of the engine, which has the names of PKCS#11 and Java."""
+    """Replace the PKCS#11 names of attributes in an engine message by those of the command line."""
     return _WORD.sub(lambda found: _NAMES.get(found[0], found[0]), message)

@@ -1,4 +1,4 @@
-"""Limit how many threads do one kind of heavy work at a time. Other kinds do not wait for it."""
+"""Limit the number of threads that do one kind of heavy work; other kinds do not wait for it."""
 
 from __future__ import annotations
 
@@ -6,18 +6,18 @@ import os
 import sys
 import threading
 
-_places: dict[str, threading.Semaphore] = {}
+_semaphores: dict[str, threading.Semaphore] = {}
 
 
 def processor_count() -> int:
-    """Return how many processors this process may use."""
+    """Return the number of processors that this process may use."""
     return len(os.sched_getaffinity(0)) if sys.platform == "linux" else os.cpu_count() or 1
 
 
-def semaphore(kind: str, places: int) -> threading.Semaphore:
-    """Return what lets so many threads into a block at a time."""
-    return _places.setdefault(kind, threading.Semaphore(places))
+def semaphore(kind: str, size: int) -> threading.Semaphore:
+    """Return the semaphore for a kind of work."""
+    return _semaphores.setdefault(kind, threading.Semaphore(size))
 
 
-# A fork does not have the threads that were in such a block.
-os.register_at_fork(after_in_child=_places.clear)
+# A fork does not have the threads that held a semaphore.
+os.register_at_fork(after_in_child=_semaphores.clear)

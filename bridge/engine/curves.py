@@ -11,11 +11,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 
 @dataclass(frozen=True)
 class Curve:
-    """One curve, named as in SEC 2.
-
-    ``params`` is the DER object identifier, ``CKA_EC_PARAMS``; ``order_bytes`` the length of the group order, rounded
-    up.
-    """
+    """A curve with its SEC 2 name, its ``CKA_EC_PARAMS``, and the length of its group order, rounded up."""
 
     name: str
     params: bytes
@@ -49,11 +45,11 @@ def curve_named(name: str) -> Curve:
 
 
 def curve_of(params: bytes) -> Curve:
-    """Return the curve that ``CKA_EC_PARAMS``, a DER object identifier, names; raises ``CURVE_NOT_SUPPORTED``."""
+    """Return the curve of a ``CKA_EC_PARAMS`` value; raises ``CURVE_NOT_SUPPORTED``."""
     if params not in _BY_PARAMS:
         raise HsmError(
             ReturnCode.CURVE_NOT_SUPPORTED,
-            f"EC_PARAMS is not the DER object identifier of a curve that the HSM knows: {_SUPPORTED}.",
+            f"EC_PARAMS is not the DER object identifier of a supported curve: {_SUPPORTED}.",
         )
     return _BY_PARAMS[params]
 

@@ -1,4 +1,4 @@
-"""The ways to an HSM, and what each of them allows besides the login."""
+"""The ways to reach an HSM, and the permissions of each besides the login."""
 
 from __future__ import annotations
 
@@ -6,39 +6,29 @@ from enum import Enum, auto
 
 
 class Door(Enum):
-    """A way to the HSM.
+    """The way in which a session reaches the HSM."""
 
-    Whoever opens a session says so, and all that depends on it is asked here.
-    """
-
-    FOLDER = auto()
-    """A process that reads the home's folder itself, whose mode lets only its owner in."""
-    SOCKET = auto()
-    """The socket in that folder."""
-    CERTIFICATE = auto()
-    """TLS with a client certificate that the HSM trusts."""
-    NETWORK = auto()
-    """TLS without one, or a browser."""
+    FOLDER = auto()  # a process that opens the home's folder, which only its owner can read
+    SOCKET = auto()  # the socket in that folder
+    CERTIFICATE = auto()  # TLS with a trusted client certificate
+    NETWORK = auto()  # TLS without one, or a browser
 
     @property
     def passes_mutual_tls(self) -> bool:
-        """Whether an HSM takes logins and orders here that enforces mutual TLS.
-
-        The folder stays open, so that its owner gets in when no certificate does.
-        """
+        """Whether it works while mutual TLS is enforced; the folder does, so that its owner is never locked out."""
         return self in (Door.FOLDER, Door.CERTIFICATE)
 
     @property
     def starts_mutual_tls(self) -> bool:
-        """Whether an admin may start to enforce it here: only where it is shown to work."""
+        """Whether an admin may start enforcing mutual TLS here, which proves that it works."""
         return self is Door.CERTIFICATE
 
     @property
     def is_owner(self) -> bool:
-        """Whether only the home's owner comes this way, and has places that others cannot take."""
+        """Whether only the home's owner can use it; such sessions have reserved slots."""
         return self in (Door.FOLDER, Door.SOCKET)
 
     @property
     def reveals_home(self) -> bool:
-        """Whether people learn here where the home is, and may ask for other clusters than the one they called."""
+        """Whether callers may learn the home's path, and ask for other clusters than the one they called."""
         return self is not Door.NETWORK

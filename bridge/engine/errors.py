@@ -67,31 +67,31 @@ class ReturnCode(IntEnum):
     PUBLIC_KEY_INVALID = 0x1B9
     # Vendor-defined, after the number with which CloudHSM's HSM answers when it is saturated.
     DEVICE_BUSY = 0x8000_00BB
-    # Vendor-defined: quorum authentication, of which PKCS#11 knows nothing.
+    # Vendor-defined: quorum authentication, which PKCS#11 lacks.
     QUORUM_REQUIRED = 0x8000_0101
     QUORUM_FAILED = 0x8000_0102
 
 
 class Picklable(Exception):
-    """The base of exceptions whose constructor does not take their ``args``, with which pickle would call it.
+    """The base of exceptions whose constructor does not take their ``args``, which pickle would pass.
 
-    A pool of processes waits for ever for an exception of a worker that cannot be made again.
+    A process pool waits for ever if it cannot unpickle a worker's exception.
     """
 
     @override
     def __reduce__(self) -> tuple[object, ...]:
-        return _made, (type(self), *self.args), vars(self)
+        return _rebuild, (type(self), *self.args), vars(self)
 
 
-def _made(kind: type[Exception], *args: object) -> Exception:
+def _rebuild(kind: type[Exception], *args: object) -> Exception:
     return kind.__new__(kind, *args)
 
 
 class HsmError(Picklable):
     """A refusal by the HSM.
 
-    The message names the key, the attribute or limit that refused, and the remedy; it never holds key bytes,
-    passwords or plaintext, so that every door may show it as it is: one printable line, whatever a label in it holds.
+    The message names the key, attribute or limit, and the remedy. It is one printable line without key bytes, passwords
+    or plaintext, so every door may show it.
     """
 
     def __init__(self, code: ReturnCode, message: str) -> None:

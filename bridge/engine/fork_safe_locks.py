@@ -1,4 +1,4 @@
-"""Locks that are free in a fork of this process, whichever thread of the parent held them."""
+"""Locks that are free after a fork, whichever thread of the parent held them."""
 
 from __future__ import annotations
 
@@ -8,17 +8,17 @@ from weakref import WeakSet
 
 
 class Locking(Protocol):
-    """Something with locks of its own, which :func:`renew_locks_in_forks` looks after."""
+    """An object whose locks :func:`renew_locks_in_forks` manages."""
 
     def renew_locks(self) -> None:
-        """Make its locks: when it is made, and again in each fork."""
+        """Create new locks."""
 
 
 _LOCKING: WeakSet[Locking] = WeakSet()
 
 
 def renew_locks_in_forks(owner: Locking) -> None:
-    """Make an object's locks now, and again in each fork, where only the thread that forked goes on."""
+    """Create an object's locks now, and again in each fork, where only the forking thread survives."""
     owner.renew_locks()
     _LOCKING.add(owner)
 

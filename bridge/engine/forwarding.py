@@ -42,7 +42,7 @@ class ForwardingSession(Session, ABC):
     enter = forward(Session.enter)
     logout = forward(Session.logout)
     close = forward(Session.close)
-    ended = forward(Session.ended)
+    record_end = forward(Session.record_end)
 
     settings = forward_property(Session.settings)
     strictness = forward_property(Session.strictness)

@@ -14,15 +14,15 @@ from bridge.engine.session_context import Context, SessionRules
 from bridge.engine.session_state import SessionState
 from bridge.engine.settings import HsmType, Mode, Settings
 from bridge.engine.storage import Encoded, Record
-from bridge.engine.users import FIRST_ADMIN, Actor, Role, User, new_user, without_login
+from bridge.engine.users import FIRST_ADMIN, Actor, Role, User, new_user, user_without_login
 
 _APPLIANCE_USER = Role.APPLIANCE_USER, "app_user"
-_BIRTHS = {Role.CRYPTO_USER: Opcode.CREATE_USER, Role.APPLIANCE_USER: Opcode.CREATE_APPLIANCE_USER}
-"""How the first users are recorded; all others are admins, with a password or before it."""
+_CREATION_OPCODES = {Role.CRYPTO_USER: Opcode.CREATE_USER, Role.APPLIANCE_USER: Opcode.CREATE_APPLIANCE_USER}
+"""All other first users are admins."""
 
 
 class Hsm(State):
-    """An HSM; all that users do with it goes through a session."""
+    """An HSM; users work with it through sessions."""
 
     def initialize(
         self,
@@ -34,26 +34,24 @@ class Hsm(State):
         *,
         random_passwords: bool = False,
     ) -> None:
-        """Create the first admin, named ``admin``, and the first crypto user, both or none.
+        """Create the first admin, named ``admin``, and the first crypto user, both or neither.
 
-        The mode is for good; None means the usual one of the type. Nobody can guess ``random_passwords``, so their
-        hashes need not be slow. Raises ``ACTION_PROHIBITED`` if there are users, ``ARGUMENTS_BAD`` if the type does not
-        exist in the mode, and as :func:`bridge.engine.users.new_user`.
+        The mode is permanent; None means the type's default. ``random_passwords`` cannot be guessed, so they get a fast
+        hash. Raises ``ACTION_PROHIBITED`` if there are users, ``ARGUMENTS_BAD`` if the type lacks the mode.
         """
         settings = Settings(policy.mode_of(hsm_type, mode), hsm_type=hsm_type)
         admin = new_user(Role.ADMIN, FIRST_ADMIN, admin_password, random=random_passwords)
         crypto_user = new_user(Role.CRYPTO_USER, user, password, random=random_passwords)
-        self._add_first_users([admin, without_login(*_APPLIANCE_USER), crypto_user], settings)
+        self._add_first_users([admin, user_without_login(*_APPLIANCE_USER), crypto_user], settings)
 
     def initialize_unactivated(self, mode: Mode | None = None, hsm_type: HsmType = HsmType.HSM2M_MEDIUM) -> None:
-        """Create the users of an HSM that is activated later, as AWS delivers them; otherwise as :meth:`initialize`."""
+        """Create the users of an HSM that is activated later, as AWS delivers it; see :meth:`initialize`."""
         settings = Settings(policy.mode_of(hsm_type, mode), hsm_type=hsm_type)
-        admin = without_login(Role.UNACTIVATED_ADMIN, FIRST_ADMIN)
-        self._add_first_users([admin, without_login(*_APPLIANCE_USER)], settings)
+        admin = user_without_login(Role.UNACTIVATED_ADMIN, FIRST_ADMIN)
+        self._add_first_users([admin, user_without_login(*_APPLIANCE_USER)], settings)
 
     def _add_first_users(self, users: Sequence[User], settings: Settings) -> None:
-        """Add the first users and the settings, all or none; raises ``ACTION_PROHIBITED`` if there are users."""
-        with self.changing() as transaction:
+        with self.transaction() as transaction:
             if self._users:
                 raise HsmError(ReturnCode.ACTION_PROHIBITED, "This HSM already has its first users.")
             for number, user in enumerate(users, 1):
@@ -62,7 +60,7 @@ class Hsm(State):
             now = self.now_us()
             transaction.audit(Event(Opcode.INIT_TOKEN, now))
             for user in users:
-                opcode = _BIRTHS.get(user.role, Opcode.CREATE_CO)
+                opcode = _CREATION_OPCODES.get(user.role, Opcode.CREATE_CO)
                 transaction.audit(Event(opcode, now, user=Actor(user.role, user.name)))
             transaction.audit(Event(Opcode.INIT_DONE, now))
 
@@ -72,29 +70,26 @@ class Hsm(State):
         state: SessionState | None = None,
         ivs: dict[bytes, None] | None = None,
     ) -> Session:
-        """Open a session that nobody has logged in to.
-
-        ``state`` keeps its login and its session keys, by default in this process. See :class:`Context` for ``ivs``.
-        """
+        """Open a session without a login; ``state`` holds its login and session keys, ``ivs`` its unused IVs."""
         return Session(Context(self, rules or SessionRules(), state or SessionState(self._presence), ivs))
 
     def records(self) -> list[Record]:
         """Return all users, settings, tokens, certificates and token keys, as of now."""
         self.catch_up()
         with self._lock:
-            keys = [stored.key for stored in self._keys.intact().values()]
-            kept = (self._users, self._tokens, self._certificates)
-            return [self._settings, *(record for records in kept for record in records.values()), *keys]
+            keys = [stored.key for stored in self._keys.intact_keys().values()]
+            tables = (self._users, self._tokens, self._certificates)
+            return [self._settings, *(record for records in tables for record in records.values()), *keys]
 
-    def encoded(self) -> list[Encoded]:
-        """Return all that another HSM of the cluster, or a backup, has too."""
-        return self._storage.encoded()
+    def encoded_records(self) -> list[Encoded]:
+        """Return the stored records that other HSMs of the cluster, and backups, share."""
+        return self._storage.encoded_records()
 
     def versions(self) -> dict[int, int]:
         """Return the version of each token key and certificate by handle, as of now."""
         self.catch_up()
         with self._lock:
-            keys = {handle: stored.version for handle, stored in self._keys.intact().items()}
+            keys = {handle: stored.version for handle, stored in self._keys.intact_keys().items()}
             return dict.fromkeys(self._certificates, 0) | keys
 
     def summary(self) -> object:
@@ -108,14 +103,14 @@ class Hsm(State):
 
     @property
     def key_count(self) -> int:
-        """How many intact token keys there are, as of the last refresh."""
+        """The number of intact token keys, as of the last refresh."""
         with self._lock:
             return self._keys.summary()[0]
 
     def destroyed_handles(self) -> set[int]:
-        """Return the handles of all token keys and certificates that there were and that are gone."""
+        """Return the handles of all deleted token keys and certificates."""
         return self._storage.destroyed_handles()
 
     def has_user(self, role: Role, name: str) -> bool:
-        """Tell whether there is a user, as of the last refresh."""
+        """Return whether there is a user, as of the last refresh."""
         return (role, name) in self._users

@@ -26,23 +26,23 @@ from bridge.engine.users import Actor, Role, User, same_login
 from bridge.overriding import override
 
 _Name = TypeVar("_Name")
-_Kept = TypeVar("_Kept")
+_Value = TypeVar("_Value")
 
-_OF_SESSIONS = frozenset({Opcode.LOGIN, Opcode.LOGOUT, Opcode.CLOSE_SESSION})
+_SESSION_OPCODES = frozenset({Opcode.LOGIN, Opcode.LOGOUT, Opcode.CLOSE_SESSION})
 
 
 class State(Locking):
-    """Users, settings and token keys as the storage last told, and asked of it again when others changed them.
+    """A cache of the stored users, settings and token keys, refreshed when another process changes them.
 
     Attributes:
-        generation: of the state as it is known here.
+        generation: the number of the cached state.
         identity: the serial number, 16 bytes.
-        masker: encrypts what goes to clones of this HSM.
-        is_current: tells whether the state of a generation is still the newest; :meth:`Storage.is_current` itself,
-            because every use of a key asks it. It is never so while the HSM cannot be reached.
-        peers: the others of the cluster; None if it is alone, or is used as if it were.
+        masker: encrypts keys and users for clones.
+        is_current: :meth:`Storage.is_current` itself, because every use of a key calls it; always false while the HSM
+            is unreachable.
+        peers: the rest of the cluster; None if the HSM is used alone.
         tally: counts what programs use.
-        notify: called when the membership has changed, while this state is locked.
+        notify: called under this state's lock when the membership changes.
     """
 
     def __init__(
@@ -75,8 +75,8 @@ class State(Locking):
         stored = storage.changes_since(0)
         self._apply(stored)
         if self._settings != stored.settings:
-            # Who cannot write now can still use the HSM; the next to open it tries again.
-            with suppress(HsmError), self.changing() as transaction:
+            # If writing fails, the HSM still works, and the next process tries again.
+            with suppress(HsmError), self.transaction() as transaction:
                 transaction.put(self._settings)
 
     @override
@@ -91,11 +91,10 @@ class State(Locking):
         self._storage.close()
 
     def count_password(self, role: Role, name: str, known: User | None) -> tuple[User | None, bool]:
-        """Count a password on disk; a right one is written only if it ends a row of wrong ones.
+        """Count a login attempt on disk, or in memory while writing fails; a success only resets earlier failures.
 
-        ``known`` is the user for whom the password was right when it was checked; None if it was wrong. Returns the
-        user as before this password, and whether it is right still. Raises as :class:`Storage`; what could not be
-        written is counted in memory until it can.
+        ``known`` is the user whose password matched, or None. Returns the user as before this attempt, and whether the
+        password is still right.
         """
         self.refresh()
         key = role, name
@@ -103,11 +102,11 @@ class State(Locking):
         right = same_login(user, known)
         if user is None or (right and not user.failures and not self._uncounted[key]):
             return user, right
-        # Each HSM counts for itself, and who has this lock must not wait for the others of the cluster.
+        # Each HSM counts for itself: the holder of this lock must not wait for the cluster's.
         with self._lock:
             uncounted = self._uncounted[key]
             self._uncounted[key] += known is None
-            with nullcontext() if self._storage.read_only else self.changing(local=True) as transaction:
+            with nullcontext() if self._storage.read_only else self.transaction(local=True) as transaction:
                 user = self._users.get(key)
                 right = same_login(user, known)
                 if user is not None:
@@ -130,11 +129,11 @@ class State(Locking):
         self.refresh()
         return list(self._users.values())
 
-    def knows(self, actor: Actor) -> bool:
-        """Tell whether somebody who has logged in is still a user."""
+    def is_valid_login(self, actor: Actor) -> bool:
+        """Return whether a login still belongs to an existing user."""
         self.refresh()
         user = self._users.get(actor[:2])
-        return user is not None and actor.admitted_by(self.membership.number, user)
+        return user is not None and actor.is_admitted_by(self.membership.number, user)
 
     def user(self, role: Role, name: str) -> User:
         """Return a user, as of the last refresh; raises ``ARGUMENTS_BAD`` if none has that role and name."""
@@ -164,16 +163,13 @@ class State(Locking):
         return int(self._clock() * 1_000_000)
 
     def record(self, entry: Entry) -> None:
-        """Append an operation to the audit log that changes nothing of the state.
-
-        Where nothing can be written, logins and logouts go unrecorded, and everything else is refused.
-        """
-        if not (self._storage.read_only and entry.opcode in _OF_SESSIONS):
+        """Audit an operation that changes no state; on read-only storage, skip logins and refuse the rest."""
+        if not (self._storage.read_only and entry.opcode in _SESSION_OPCODES):
             self._storage.audit(entry.events(self.now_us()))
         entry.recorded = True
 
     def record_refusal(self, entry: Entry, code: ReturnCode) -> None:
-        """Append the refusal of an operation to the audit log, if that can be written; raises as :meth:`record`."""
+        """Audit a refusal, if the log can be written."""
         if self._storage.read_only or not self.membership.reachable:
             return
         if entry.user is not None and (entry.user.role, entry.user.name) not in self._users:
@@ -191,23 +187,17 @@ class State(Locking):
 
     @property
     def settings(self) -> Settings:
-        """The newest settings, whichever process set them.
-
-        Raises ``DEVICE_ERROR`` if the stored ones were tampered with, and as :class:`Storage`.
-        """
+        """The newest settings, whichever process set them; raises as :class:`Storage`."""
         self.refresh()
         return self._settings
 
     @property
     def profile(self) -> Profile:
-        """What this HSM holds and lets be done; its type never changes, so that nobody need ask for the newest."""
+        """The limits and rules of this HSM's type, which never changes."""
         return self._profiles[self._settings.hsm_type]
 
     def count(self, asymmetric: bool = False) -> int:
-        """Return how many token keys there are as of the last refresh, or halves of pairs; as many as can be if full.
-
-        Damaged ones are among them.
-        """
+        """Return the number of token keys, or of asymmetric ones, with damaged ones; the limit for the fault "full"."""
         if self.membership.faults.full:
             return self.profile.asymmetric_keys if asymmetric else self.profile.keys
         with self._lock:
@@ -219,29 +209,29 @@ class State(Locking):
         return self._settings.mtls_enforcement is MtlsEnforcement.CLUSTER
 
     def configure(self, entry: Entry | None = None, /, *, local: bool = False, **switches: bool | None) -> Settings:
-        """Change fields of :class:`Settings` in one transaction, and return all; a switch that is None stays."""
+        """Change boolean settings in one transaction, and return all settings; None keeps a value."""
         changed = {name: value for name, value in switches.items() if value is not None}
         for name in changed:
             if type(getattr(self._settings, name, None)) is not bool:
-                raise TypeError(f"{name} is no switch: it does not change.")
-        with self.changing(entry, local=local) as transaction:
+                raise TypeError(f"{name} is not a switch, and cannot change.")
+        with self.transaction(entry, local=local) as transaction:
             new = replace(self._settings, **changed)  # type: ignore[arg-type] # only switches are given
             if new != self._settings:
                 transaction.put(new)
         return new
 
     def refresh(self) -> None:
-        """Catch up with what other processes committed; raises ``DEVICE_REMOVED`` if the HSM cannot be reached."""
+        """Load the changes of other processes; raises ``DEVICE_REMOVED`` if the HSM is unreachable."""
         if not self.is_current(self.generation):
             self.catch_up()
-            self._require_reach()
+            self._require_reachable()
 
     def catch_up(self) -> None:
-        """Read what other processes committed, also of an HSM that cannot be reached."""
+        """Load the changes of other processes, even if the HSM is unreachable."""
         with self._lock:
             self._apply(self._storage.changes_since(self.generation))
 
-    def _require_reach(self) -> None:
+    def _require_reachable(self) -> None:
         if not self.membership.reachable:
             why = (
                 "`hsmbridge fault` ordered it"
@@ -254,7 +244,7 @@ class State(Locking):
                 "`hsmbridge cluster list` shows the HSMs of the cluster.",
             )
 
-    def _require_unlimited(self) -> None:
+    def _require_writable(self) -> None:
         if self.membership.limited_write:
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,
@@ -263,41 +253,39 @@ class State(Locking):
             )
 
     @contextmanager
-    def changing(self, entry: Entry | None = None, *, local: bool = False) -> Iterator[Transaction]:
-        """Begin a transaction that starts from the newest state and ends with this memory up to date.
+    def transaction(self, entry: Entry | None = None, *, local: bool = False) -> Iterator[Transaction]:
+        """Run a block in a transaction on the newest state, one thread at a time, and refresh the cache afterwards.
 
-        One thread of a process changes the HSM at a time. If the block raises, nothing has happened. ``entry`` is the
-        operation that the block does; the same transaction records it in the audit log. A ``local`` change is not
-        copied to the other HSMs of the cluster.
+        The same transaction audits ``entry``. A ``local`` change is not copied to the other HSMs of the cluster.
         """
         peers = self.peers
         if peers is None or local:
-            with self._changing(entry) as transaction:
-                # What a user changes about a key at one HSM alone is newer than what the others have.
+            with self._local_transaction(entry) as transaction:
+                # A user's change of a key at one HSM must be newer than the other HSMs' copies.
                 changes_keys = peers is not None and entry is not None
                 yield ChangeRecorder(transaction, self._keys.version) if changes_keys else transaction
             return
         with peers.lock():
-            with self._changing(entry) as transaction:
-                noted = ChangeRecorder(transaction, self._keys.version, self.now_us())
-                yield noted
-            peers.replicate(noted.put_records, noted.deleted)
+            with self._local_transaction(entry) as transaction:
+                recorder = ChangeRecorder(transaction, self._keys.version, self.now_us())
+                yield recorder
+            peers.replicate(recorder.put_records, recorder.deleted)
 
     @contextmanager
-    def _changing(self, entry: Entry | None) -> Iterator[Transaction]:
+    def _local_transaction(self, entry: Entry | None) -> Iterator[Transaction]:
         with self._lock:
             with self._storage.transaction() as transaction:
                 self._apply(self._storage.changes_since(self.generation))
                 if entry is not None:
-                    self._require_reach()
-                    self._require_unlimited()
+                    self._require_reachable()
+                    self._require_writable()
                 yield transaction
                 if entry is not None:
                     for event in entry.events(self.now_us()):
                         transaction.audit(event)
             if entry is not None:
                 entry.recorded = True
-            # What was committed stays so: if it cannot be read back now, the next use says why.
+            # The change is committed. If reading it back fails, the next use reports the error.
             with suppress(HsmError):
                 self.refresh()
 
@@ -306,10 +294,7 @@ class State(Locking):
         return self._keys.get(handle)
 
     def all(self) -> Sequence[HsmObject]:
-        """Return all token keys as of the last refresh.
-
-        Raises ``DEVICE_ERROR`` if any stored key was tampered with: its label may be any that is looked for.
-        """
+        """Return all token keys as of the last refresh; raises ``DEVICE_ERROR`` if any was tampered with."""
         with self._lock:
             return self._keys.all()
 
@@ -321,15 +306,15 @@ class State(Locking):
     def _apply(self, changes: Changes) -> None:
         with self._lock:
             self._keys.apply(changes)
-            self._users = _merged(self._users, changes.users, anew=changes.complete)
-            self._tokens = _merged(self._tokens, changes.tokens, anew=changes.complete)
-            self._certificates = _merged(self._certificates, changes.certificates, anew=changes.complete)
+            self._users = _merge(self._users, changes.users, complete=changes.complete)
+            self._tokens = _merge(self._tokens, changes.tokens, complete=changes.complete)
+            self._certificates = _merge(self._certificates, changes.certificates, complete=changes.complete)
             self._settings = changes.settings.without_private_keys()
             self.audits_crypto = changes.settings.audit_crypto
             self.generation = changes.generation
             self.identity, self.masker = changes.identity, changes.masker
             if changes.membership is not None and changes.membership != self.membership:
-                # Who sees the new one finds that the cluster is to be asked anew.
+                # Notify first, so that a reader of the new membership reloads the cluster.
                 self.notify()
                 self.membership = changes.membership
                 self.is_current = self._storage.is_current if self.membership.reachable else _never_current
@@ -339,9 +324,9 @@ def _never_current(_generation: int) -> bool:
     return False
 
 
-def _merged(old: dict[_Name, _Kept], changes: Mapping[_Name, _Kept | None], *, anew: bool) -> dict[_Name, _Kept]:
-    """Return what there is after changes; the old mapping stays as it is for those who read it."""
-    if not changes and not anew:
+def _merge(old: dict[_Name, _Value], changes: Mapping[_Name, _Value | None], *, complete: bool) -> dict[_Name, _Value]:
+    """Return a new mapping with the changes; readers may still use the old one."""
+    if not changes and not complete:
         return old
-    after = {**({} if anew else old), **changes}
-    return {name: kept for name, kept in after.items() if kept is not None}
+    after = {**({} if complete else old), **changes}
+    return {name: value for name, value in after.items() if value is not None}

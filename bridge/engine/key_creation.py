@@ -1,4 +1,4 @@
-"""Make new keys and add them: generated, imported, unwrapped, derived or from a clone."""
+"""Build new keys and add them: generated, imported, unwrapped, derived or replicated."""
 
 from __future__ import annotations
 
@@ -29,16 +29,15 @@ def new_key(
     secret_type: KeyType = KeyType.AES,
     handle: int | None = None,
 ) -> HsmObject:
-    """Return a new key, which is not added yet; ``secret_type`` says what the bytes of a secret key are.
+    """Build a key without adding it; ``secret_type`` is the type of a secret key's bytes.
 
-    Without a handle it allocates one, which is impossible in a transaction. Raises ``KEY_TYPE_INCONSISTENT``,
-    ``KEY_SIZE_RANGE``, and as :func:`bridge.engine.templates.complete`.
+    Pass a handle inside a transaction, where none can be allocated.
     """
     facts = describe(key, secret_type)
     try:
         policy.require_kind(facts, context.hsm.settings.mode, context.hsm.profile)
     except HsmError:
-        context.note_kind(facts, FORBIDDEN)
+        context.record_key_kind(facts, FORBIDDEN)
         raise
     attributes = complete(
         template,
@@ -50,18 +49,18 @@ def new_key(
     return HsmObject(handle or context.hsm.next_handle(), user, attributes, encode(key))
 
 
-def controlled(context: Context, obj: HsmObject, shared_with: Iterable[str], quorum: KeyQuorum) -> HsmObject:
-    """Return a new key with those who may use it, and the approvals that it needs."""
+def with_access(context: Context, obj: HsmObject, shared_with: Iterable[str], quorum: KeyQuorum) -> HsmObject:
+    """Return a new key with its shares and quorum values."""
     names = list(shared_with)
     if names:
         policy.require_shareable(obj, obj.owner)
-        obj = shared(context, obj, names)
+        obj = with_shares(context, obj, names)
     require_key_quorum(quorum, 1 + len(obj.shared_with))
     return replace(obj, quorum=quorum)
 
 
-def shared(context: Context, obj: HsmObject, names: list[str]) -> HsmObject:
-    """Return a key that is shared with these crypto users, each of whom exists and is named once."""
+def with_shares(context: Context, obj: HsmObject, names: list[str]) -> HsmObject:
+    """Return a key shared with these crypto users; each must exist and be named once."""
     users = frozenset(context.hsm.user(Role.CRYPTO_USER, name).name for name in names)
     if len(users) < len(names) or obj.owner in users:
         raise HsmError(
@@ -74,18 +73,15 @@ def shared(context: Context, obj: HsmObject, names: list[str]) -> HsmObject:
 
 
 def add_keys(context: Context, user: str, objects: Sequence[HsmObject], entry: Entry) -> list[int]:
-    """Add session keys and token keys, all or none, and record it; return their handles.
-
-    Raises ``USER_NOT_LOGGED_IN`` if the user's login has ended meanwhile, and as :func:`put_keys`.
-    """
-    entry.makes(objects)
+    """Add session keys and token keys, all or none, audit that, and return their handles."""
+    entry.set_new_keys(objects)
     token = [obj for obj in objects if obj.attributes[Attribute.TOKEN]]
     own = [obj for obj in objects if not obj.attributes[Attribute.TOKEN]]
     # Also without session keys: it refuses if the login ended while the keys were made.
     context.session.put(user, own)
     try:
         if token:
-            with context.changing(entry) as transaction:
+            with context.transaction(entry) as transaction:
                 put_keys(context, transaction, token)
         else:
             context.hsm.record(entry)
@@ -99,7 +95,7 @@ def add_keys(context: Context, user: str, objects: Sequence[HsmObject], entry: E
 def put_keys(context: Context, transaction: Transaction, objects: Sequence[HsmObject]) -> None:
     """Add token keys.
 
-    Raises ``DEVICE_MEMORY`` if the HSM is full, ``FUNCTION_FAILED`` if keys must be on more HSMs, and
+    Raises ``DEVICE_MEMORY`` if the HSM is full, ``FUNCTION_FAILED`` if there are too few HSMs, and
     ``USER_NOT_LOGGED_IN`` or ``ARGUMENTS_BAD`` if one of their users was deleted.
     """
     for owner in {obj.owner for obj in objects}:

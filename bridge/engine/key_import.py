@@ -1,4 +1,4 @@
-"""Key values that come from outside: parsing and checking."""
+"""Parse and check the values of imported and unwrapped keys."""
 
 from __future__ import annotations
 
@@ -20,44 +20,44 @@ from bridge.engine.key_material import (
     supported_private,
     supported_public,
     type_of,
-    unsupported,
+    unsupported_error,
 )
 from bridge.engine.limits import MAX_ENCODED_KEY_BYTES, MAX_RSA_EXPONENT_BITS
 from bridge.engine.private_key_parsing import UnusableKey, load_private_key
 from bridge.engine.secret_keys import check_length, secret_type
 
 _DIFFIE_HELLMAN = (bytes.fromhex("06092a864886f70d010301"), bytes.fromhex("06072a8648ce3e0201"))
-"""DER of the algorithms of PKCS#3 and X9.42, at whose keys ``cryptography`` prints a warning."""
+"""The algorithms of PKCS#3 and X9.42; ``cryptography`` prints a warning for such keys."""
 
 _OID_WITHIN = 32
-"""Bytes from the beginning of a key in which its algorithm stands."""
+"""A key's algorithm is within this many bytes of its start."""
 
 _LENGTH = rb"(?:[\x00-\x80]|\x81.|\x82..|\x83...|\x84....)"
 _PKCS8 = re.compile(rb"\x30%b\x02%b.\x30" % (_LENGTH, _LENGTH), re.DOTALL)
-"""The beginning of a PrivateKeyInfo: a SEQUENCE of an INTEGER, a SEQUENCE. ``cryptography`` takes older forms too."""
+"""The start of a PrivateKeyInfo; ``cryptography`` accepts older forms too."""
 _X509 = re.compile(rb"\x30%b\x30" % _LENGTH, re.DOTALL)
-"""That of a SubjectPublicKeyInfo."""
+"""The start of a SubjectPublicKeyInfo."""
 
-_MOST_TESTED = 1024
+_MAX_TESTED_KEYS = 1024
 
-_tested: set[bytes] = set()
+_tested_keys: set[bytes] = set()
 """SHA-256 of RSA keys whose primes were tested: programs import a software key again for each use."""
 
 _MALFORMED = (ValueError, UnsupportedAlgorithm, InternalError)
-"""What ``cryptography`` raises for an encoding that is no key; the last one for an Ed448 key of a wrong length."""
+"""The errors of ``cryptography`` for a malformed key; the last is for an Ed448 key of a wrong length."""
 
 
 def import_private(der: bytes) -> PrivateKey:
-    """Parse and check a private key that was made elsewhere: unencrypted PKCS#8 (RFC 5958).
+    """Parse and check an unencrypted PKCS#8 private key (RFC 5958).
 
-    Raises ``ATTRIBUTE_VALUE_INVALID`` if it is no such structure or no valid key; ``KEY_SIZE_RANGE``,
-    ``KEY_TYPE_INCONSISTENT`` or ``CURVE_NOT_SUPPORTED`` if the HSM does not hold such keys.
+    Raises ``ATTRIBUTE_VALUE_INVALID`` for an invalid key; ``KEY_SIZE_RANGE``, ``KEY_TYPE_INCONSISTENT`` or
+    ``CURVE_NOT_SUPPORTED`` for an unsupported one.
     """
     _check_encoding(der)
     try:
-        key = _checked_private(der)
+        key = _parse_private(der)
     except _MALFORMED as error:
-        _require_known(error)
+        _refuse_unknown_algorithm(error)
         invalid = "The value given for import is not a valid unencrypted PKCS#8 private key."
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID, str(error) if isinstance(error, UnusableKey) else invalid
@@ -72,36 +72,36 @@ def import_private(der: bytes) -> PrivateKey:
     return supported
 
 
-def _require_known(error: Exception) -> None:
-    """Refuse a sound key of a curve or an algorithm that ``cryptography`` does not have, and names in its error."""
+def _refuse_unknown_algorithm(error: Exception) -> None:
+    """Refuse a valid key whose curve or algorithm ``cryptography`` lacks, and names in its error."""
     found = re.search(r"\d+(\.\d+)+", str(error)) if isinstance(error, UnsupportedAlgorithm) else None
     if found and "Curve" in str(error):
         curve_named(found[0])
     if isinstance(error, UnsupportedAlgorithm) and "explicit parameters" in str(error):
         curve_named("that the key spells out")
     if found:
-        raise unsupported(found[0])
+        raise unsupported_error(found[0])
 
 
-def _checked_private(der: bytes) -> object:
-    """Parse a private key and check its value; of RSA keys first the size: testing huge primes takes minutes."""
+def _parse_private(der: bytes) -> object:
+    """Parse and check a private key; an RSA key's size comes first, because testing huge primes takes minutes."""
     key = load_private_key(der)
     if not isinstance(key, RSAPrivateKey):
         return key
     _check_size(key)
     digest = hashlib.sha256(der).digest()
-    if digest not in _tested:
+    if digest not in _tested_keys:
         _check_rsa(key.private_numbers())
-        if len(_tested) >= _MOST_TESTED:
-            _tested.clear()
-        _tested.add(digest)
+        if len(_tested_keys) >= _MAX_TESTED_KEYS:
+            _tested_keys.clear()
+        _tested_keys.add(digest)
     return key
 
 
 def _check_rsa(numbers: RSAPrivateNumbers) -> None:
-    """Raise ValueError unless the numbers are those of one RSA key, and its primes are prime.
+    """Raise ValueError unless the numbers are one valid RSA key.
 
-    ``cryptography`` can check this too, but keeps all other threads waiting meanwhile, for a second with 4096 bits.
+    ``cryptography`` can check this too, but blocks all other threads, for a second with 4096 bits.
     """
     # Loading pycryptodomex takes as long as the rest of the engine, and few processes need it.
     from Cryptodome.PublicKey import RSA
@@ -109,7 +109,7 @@ def _check_rsa(numbers: RSAPrivateNumbers) -> None:
     n, e, d, p, q = numbers.public_numbers.n, numbers.public_numbers.e, numbers.d, numbers.p, numbers.q
     RSA.construct((n, e, d, p, q))
     if (numbers.dmp1, numbers.dmq1, numbers.iqmp * q % p) != (d % (p - 1), d % (q - 1), 1):
-        raise ValueError("The numbers that make decryption quick are wrong.")
+        raise ValueError("The CRT numbers are wrong.")
 
 
 def import_public(der: bytes) -> PublicKey:
@@ -118,7 +118,7 @@ def import_public(der: bytes) -> PublicKey:
     try:
         key = load_der_public_key(der)
     except _MALFORMED as error:
-        _require_known(error)
+        _refuse_unknown_algorithm(error)
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID,
             "The value given for import is not a valid X.509 SubjectPublicKeyInfo.",
@@ -134,19 +134,18 @@ def import_public(der: bytes) -> PublicKey:
 
 
 def import_value(template: Attributes) -> Key:
-    """Parse and check the value of a key that was made elsewhere.
+    """Parse and check the key value in a template; raises as :func:`import_private`.
 
-    The template holds exactly one of ``PRIVATE_KEY_INFO``, ``PUBLIC_KEY_INFO`` and ``VALUE``; the public key may stand
-    beside the private one. ``KEY_TYPE`` says what ``VALUE`` is, AES if it is absent. Raises ``TEMPLATE_INCOMPLETE``,
-    ``KEY_TYPE_INCONSISTENT`` if the type contradicts the value, and as :func:`import_private`.
+    It has exactly one of ``PRIVATE_KEY_INFO``, ``PUBLIC_KEY_INFO`` and ``VALUE``, or a private key with its public
+    half. ``KEY_TYPE`` is the type of ``VALUE``, AES by default.
     """
     private, public, secret = (
         template.get(name) for name in (Attribute.PRIVATE_KEY_INFO, Attribute.PUBLIC_KEY_INFO, Attribute.VALUE)
     )
     if isinstance(private, bytes) and secret is None:
-        return _of_type(import_private(private), template)
+        return _require_type(import_private(private), template)
     if isinstance(public, bytes) and secret is None:
-        return _of_type(import_public(public), template)
+        return _require_type(import_public(public), template)
     if isinstance(secret, bytes) and private is None and public is None:
         return _import_secret(secret, template)
     raise HsmError(
@@ -156,11 +155,9 @@ def import_value(template: Attributes) -> Key:
 
 
 def parse_unwrapped(template: Attributes, value: bytes) -> Key:
-    """Parse and check a value that was just unwrapped: PKCS#8 DER of a private key, or the bytes of a secret key.
+    """Parse and check an unwrapped value: PKCS#8 DER or a secret key's bytes, as the template's ``CLASS`` requires.
 
-    The template's ``CLASS`` says which; a secret key without ``KEY_TYPE`` is AES. Raises ``TEMPLATE_INCOMPLETE``
-    without a class, ``TEMPLATE_INCONSISTENT`` for another one, ``KEY_SIZE_RANGE``, and ``WRAPPED_KEY_INVALID`` for
-    whatever else is wrong with the value.
+    An invalid value is ``KEY_SIZE_RANGE`` or ``WRAPPED_KEY_INVALID``.
     """
     object_class = template.get(Attribute.CLASS)
     if object_class is None:
@@ -170,13 +167,13 @@ def parse_unwrapped(template: Attributes, value: bytes) -> Key:
     if object_class != ObjectClass.PRIVATE_KEY:
         raise HsmError(ReturnCode.TEMPLATE_INCONSISTENT, "CLASS of a key to unwrap is private or secret key.")
     try:
-        return _of_type(import_private(value), template)
+        return _require_type(import_private(value), template)
     except HsmError as error:
         if error.code is ReturnCode.KEY_SIZE_RANGE:
             raise
         raise HsmError(
             ReturnCode.WRAPPED_KEY_INVALID,
-            "What was unwrapped is no private key of the type that the template says, PKCS#8 DER: "
+            "The unwrapped value is not a PKCS#8 private key of the template's type: "
             "it was wrapped with another key or mechanism, it was changed, or it is another type of key.",
         ) from None
 
@@ -186,7 +183,7 @@ def _import_secret(value: bytes, template: Attributes) -> bytes:
     return value
 
 
-def _of_type(key: PrivateKey | PublicKey, template: Attributes) -> PrivateKey | PublicKey:
+def _require_type(key: PrivateKey | PublicKey, template: Attributes) -> PrivateKey | PublicKey:
     expected, found = template.get(Attribute.KEY_TYPE), type_of(key)
     if expected is not None and expected != found:
         wanted = next((known.title for known in KeyType if known == expected), "the one that was asked for")
@@ -195,14 +192,14 @@ def _of_type(key: PrivateKey | PublicKey, template: Attributes) -> PrivateKey | 
 
 
 def _check_encoding(der: bytes) -> None:
-    """Refuse what the parser should not even see."""
+    """Refuse input that must not reach the parser."""
     if len(der) > MAX_ENCODED_KEY_BYTES:
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID,
             f"An encoded key may not have more than {MAX_ENCODED_KEY_BYTES} bytes; this one has {len(der)}.",
         )
     if any(oid in der[:_OID_WITHIN] for oid in _DIFFIE_HELLMAN):
-        raise unsupported("a Diffie-Hellman key")
+        raise unsupported_error("a Diffie-Hellman key")
 
 
 def _check_size(key: PrivateKey | PublicKey) -> None:
@@ -212,7 +209,9 @@ def _check_size(key: PrivateKey | PublicKey) -> None:
     public = key.public_key() if isinstance(key, RSAPrivateKey) else key
     numbers = public.public_numbers()
     if numbers.n % 2 == 0:
-        raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, "The modulus is even: it is no product of two odd primes.")
+        raise HsmError(
+            ReturnCode.ATTRIBUTE_VALUE_INVALID, "The modulus is even: it is not a product of two odd primes."
+        )
     if numbers.e.bit_length() > MAX_RSA_EXPONENT_BITS:
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID,

@@ -1,4 +1,4 @@
-"""Key values as the engine keeps them, and the attributes that follow from them."""
+"""Key values as the engine stores them, and the attributes that follow from them."""
 
 from __future__ import annotations
 
@@ -40,17 +40,17 @@ Key = PrivateKey | PublicKey | bytes
 
 
 def load(object_class: ObjectClass, material: bytes) -> Key:
-    """Parse a value that the engine itself wrote, which is the ``material`` of an :class:`HsmObject`."""
+    """Parse the ``material`` of an :class:`HsmObject`, which the engine wrote itself."""
     if object_class is ObjectClass.SECRET_KEY:
         return material
     if object_class is ObjectClass.PUBLIC_KEY:
         return cast("PublicKey", load_der_public_key(material))
-    # The primes were checked when the key came in, and the seal when it was read: checking again costs 30 ms a key.
+    # The primes were checked at import, and the seal when it was read: checking again costs 30 ms a key.
     return cast("PrivateKey", load_der_private_key(material, None, unsafe_skip_rsa_key_validation=True))
 
 
 def encode(key: Key) -> bytes:
-    """Return a key's value in the form that the engine keeps."""
+    """Return a key's value in the form that the engine stores."""
     if isinstance(key, bytes):
         return key
     if isinstance(key, PublicKey):
@@ -70,10 +70,7 @@ def type_of(key: PrivateKey | PublicKey) -> KeyType:
 
 
 def describe(key: Key, key_type: KeyType | None = None) -> dict[Attribute, Value]:
-    """Return ``CLASS``, ``KEY_TYPE``, ``CHECK_VALUE`` and the other attributes that follow from a key's value.
-
-    None of them is secret. The bytes of a secret key do not tell its type: it is ``key_type``, by default AES.
-    """
+    """Return the attributes that follow from a key's value; ``key_type`` is that of a secret key, AES by default."""
     if isinstance(key, bytes):
         secret = KeyType.AES if key_type is None else key_type
         return {
@@ -128,28 +125,25 @@ def unsigned_bytes(value: int) -> bytes:
 
 
 def supported_private(key: object) -> PrivateKey:
-    """Return a private key from outside, unless the HSM imports no such keys.
-
-    Raises ``KEY_TYPE_INCONSISTENT`` or ``CURVE_NOT_SUPPORTED``.
-    """
+    """Return an imported private key; raises ``KEY_TYPE_INCONSISTENT`` or ``CURVE_NOT_SUPPORTED``."""
     if isinstance(key, EllipticCurvePrivateKey):
         curve_named(key.curve.name)
     if isinstance(key, PrivateKey) and not isinstance(key, MlKemPrivateKey):
         return key
-    raise unsupported(re.sub("(Private|Public)Key$", "", type(key).__name__))
+    raise unsupported_error(re.sub("(Private|Public)Key$", "", type(key).__name__))
 
 
 def supported_public(key: object) -> PublicKey:
-    """Return a public key from outside; raises as :func:`supported_private`."""
+    """Return an imported public key; raises as :func:`supported_private`."""
     if isinstance(key, EllipticCurvePublicKey):
         curve_named(key.curve.name)
     if isinstance(key, PublicKey) and not isinstance(key, MlKemPublicKey):
         return key
-    raise unsupported(re.sub("(Private|Public)Key$", "", type(key).__name__))
+    raise unsupported_error(re.sub("(Private|Public)Key$", "", type(key).__name__))
 
 
-def unsupported(kind: str) -> HsmError:
-    """Return the refusal of a kind of key that the HSM does not have."""
+def unsupported_error(kind: str) -> HsmError:
+    """Return the refusal of an unsupported kind of key."""
     return HsmError(
         ReturnCode.KEY_TYPE_INCONSISTENT,
         f"The HSM holds RSA, EC, Ed25519 and ML-DSA key pairs; {kind} is none of them.",
@@ -157,12 +151,9 @@ def unsupported(kind: str) -> HsmError:
 
 
 def check_rsa_bits(bits: int, *, private: bool = False) -> None:
-    """Refuse RSA modulus lengths that CloudHSM does not have: ``KEY_SIZE_RANGE``.
-
-    ``private`` says that it is the length of a private key from outside.
-    """
+    """Refuse RSA sizes that CloudHSM lacks: ``KEY_SIZE_RANGE``; an imported ``private`` key may be smaller."""
     if bits not in range(MIN_RSA_BITS, MAX_RSA_BITS + 1, RSA_BITS_STEP) and not (private and bits in LEGACY_RSA_BITS):
-        old = f", private ones from outside also {' or '.join(map(str, LEGACY_RSA_BITS))}" if private else ""
+        old = f", imported private keys also {' or '.join(map(str, LEGACY_RSA_BITS))}" if private else ""
         raise HsmError(
             ReturnCode.KEY_SIZE_RANGE,
             f"RSA keys have {MIN_RSA_BITS} to {MAX_RSA_BITS} bits in steps of {RSA_BITS_STEP}{old}; "
@@ -171,7 +162,7 @@ def check_rsa_bits(bits: int, *, private: bool = False) -> None:
 
 
 def size_name(attributes: Attributes) -> str:
-    """Return a key's size in a word: bits, or the name of its curve or parameter set."""
+    """Return a key's size as text: its bits, or the name of its curve or parameter set."""
     params = attributes.get(Attribute.EC_PARAMS)
     if isinstance(params, bytes):
         return curve_name(params)

@@ -1,4 +1,4 @@
-"""Find and describe keys, as a session's operations."""
+"""Operations that find and describe keys."""
 
 from __future__ import annotations
 
@@ -15,15 +15,12 @@ from bridge.engine.operation_marks import operation
 from bridge.engine.quorum import NO_QUORUM, KeyQuorum
 from bridge.engine.session_context import Part
 
-_MOST_LABELS = 500_000
-"""Bytes of the labels that are returned at once, which fit a message of every door."""
+_MAX_LABEL_BYTES = 500_000
+"""Of one page of labels, so that it fits a message of every door."""
 
 
 class KeyInfo(NamedTuple):
-    """The description of a key, for users who see it.
-
-    ``value_length`` is in bytes: of a secret key itself, a private key in PKCS#8, a public one with its algorithm.
-    """
+    """The description of a key; ``value_length`` is the size of its stored value (see :class:`HsmObject`)."""
 
     handle: int
     owner: str
@@ -34,15 +31,14 @@ class KeyInfo(NamedTuple):
 
 
 class KeySearch(Part):
-    """The keys that a session sees: of a crypto user the own ones, shared ones and public ones; of an admin all."""
+    """A crypto user sees own, shared and public keys; an admin sees all token keys."""
 
     def find(self, template: Attributes) -> list[int]:
-        """Find the keys that have all attributes of a template; return their handles in ascending order.
+        """Return the sorted handles of the keys that match a template.
 
-        Raises ``DEVICE_ERROR`` if a stored key was tampered with, and ``ATTRIBUTE_SENSITIVE`` if the template asks for
-        a secret value.
+        Raises ``DEVICE_ERROR`` if a stored key was tampered with, and ``ATTRIBUTE_SENSITIVE`` for a secret value.
         """
-        with self._context.refusals(Opcode.FIND_OBJECTS):
+        with self._context.audit_refusals(Opcode.FIND_OBJECTS):
             user = self._context.viewer()
             if SECRET_VALUES & template.keys():
                 raise HsmError(ReturnCode.ATTRIBUTE_SENSITIVE, "Keys cannot be found by their secret value.")
@@ -55,54 +51,58 @@ class KeySearch(Part):
 
     @operation(quick=True)
     def revision(self) -> str:
-        """Return a text that changes whenever the keys may have changed that this session sees."""
+        """Return a text that changes whenever this session's keys may have changed."""
         session = self._context.session
-        with self._context.refusals(Opcode.FIND_OBJECTS):
+        with self._context.audit_refusals(Opcode.FIND_OBJECTS):
             self._context.viewer()
         return f"{session.number}.{session.version}.{self._hsm.generation}"
 
     def labels(self, after: str) -> list[str]:
-        """Return the next labels of private and secret keys, each once, ascending, and as many as fit one message.
+        """Return the next page of the sorted, distinct labels of private and secret keys; empty at the end.
 
-        ``after`` is the last label of the call before, or empty to begin. The list is empty if there are no more.
+        ``after`` is the last label of the previous page, or empty to begin.
         """
-        with self._context.refusals(Opcode.FIND_OBJECTS):
+        with self._context.audit_refusals(Opcode.FIND_OBJECTS):
             found = self._search(
                 self._context.viewer(),
                 lambda obj: obj.label > after and obj.object_class is not ObjectClass.PUBLIC_KEY,
             )
         labels = sorted({obj.label for obj in found})
         sizes = accumulate(len(label.encode()) for label in labels)
-        return [label for label, size in zip(labels, sizes, strict=True) if size <= _MOST_LABELS]
+        return [label for label, size in zip(labels, sizes, strict=True) if size <= _MAX_LABEL_BYTES]
 
-    def _search(self, user: str | None, fits: Callable[[HsmObject], bool], label: str | None = None) -> list[HsmObject]:
-        """Return the keys that a user sees and that fit; only those of a label, if there is one."""
-        # Session keys first: one that becomes persistent meanwhile is then seen in one place at least.
+    def _search(
+        self, user: str | None, matches: Callable[[HsmObject], bool], label: str | None = None
+    ) -> list[HsmObject]:
+        """Return the matching keys that a user sees; ``label`` narrows the search."""
+        # Session keys first: one that becomes persistent meanwhile is then seen at least once.
         own = self._context.session.all()
         self._hsm.refresh()
         token = self._hsm.all() if label is None else self._hsm.keys_with_label(label)
-        found = {obj.handle: obj for obj in (*own, *token) if (user is None or policy.visible(obj, user)) and fits(obj)}
+        found = {
+            obj.handle: obj for obj in (*own, *token) if (user is None or policy.is_visible(obj, user)) and matches(obj)
+        }
         persistent = [found.pop(obj.handle) for obj in token if obj.handle in found]
-        return [*found.values(), *self._context.available(persistent)]
+        return [*found.values(), *self._context.filter_available(persistent)]
 
     @operation(quick=True)
     def attributes(self, handle: int) -> Attributes:
         """Return all attributes of a key but the secret values; raises ``OBJECT_HANDLE_INVALID``, ``DEVICE_ERROR``."""
-        return self._seen(handle).attributes
+        return self._visible_key(handle).attributes
 
     @operation(quick=True, name="keyInfo")
     def info(self, handle: int) -> KeyInfo:
-        """Return what the user may know of a key; raises as :meth:`attributes`."""
-        obj = self._seen(handle)
+        """Return the description of a key; raises as :meth:`attributes`."""
+        obj = self._visible_key(handle)
         return KeyInfo(obj.handle, obj.owner, obj.shared_with, obj.attributes, len(obj.material), obj.quorum)
 
-    def _seen(self, handle: int) -> HsmObject:
-        with self._context.refusals(Opcode.GET_ATTRIBUTES, handle):
+    def _visible_key(self, handle: int) -> HsmObject:
+        with self._context.audit_refusals(Opcode.GET_ATTRIBUTES, handle):
             return self._context.key(handle, self._context.viewer())
 
 
 def describe_keys(session: KeySearch, handles: Iterable[int]) -> list[KeyInfo]:
-    """Return what the user may know of keys that were found, without those that were deleted since."""
+    """Describe keys that were found, skipping those that were deleted since."""
     found = []
     for handle in handles:
         try:

@@ -1,4 +1,4 @@
-"""Usages of a key, by its attributes, its type, its quorum values and the HSM's mode."""
+"""Check that a key's attributes, type and quorum values, and the HSM's mode, allow a use."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ from bridge.engine.objects import HsmObject
 from bridge.engine.parameters import Parameter
 from bridge.engine.session_context import Context
 from bridge.engine.settings import Mode
-from bridge.engine.templates import name_of
+from bridge.engine.templates import class_name
 
 Function = Callable[..., Any]
 _Function = TypeVar("_Function", bound=Function)
 
 _MAY_SIGN = frozenset({Attribute.ENCRYPT, Attribute.DECRYPT, Attribute.DERIVE})
-"""Uses from whose results somebody may compute a signature."""
+"""Uses whose results could be turned into a signature."""
 
 _NOT_IN_FIPS = {
     KeyType.DES3: "fips-triple-des",
@@ -28,10 +28,10 @@ _NOT_IN_FIPS = {
     KeyType.EC_EDWARDS: "fips-ed25519",
     KeyType.GENERIC_SECRET: "fips-short-secret",
 }
-"""The additions that the mechanisms with a ``fips_ban`` are."""
+"""The addition for each mechanism with a ``fips_ban``."""
 
 
-def usable(
+def check_usage(
     context: Context,
     obj: HsmObject,
     usage: Attribute,
@@ -39,18 +39,13 @@ def usable(
     parameter: Parameter | None,
     data: bytes | memoryview = b"",
 ) -> Function:
-    """Return a mechanism's function if a key may be used with it.
-
-    ``usage`` is the attribute that must be true, such as ``SIGN``, and also names the function. Raises
-    ``MECHANISM_INVALID``, ``KEY_TYPE_INCONSISTENT``, ``KEY_FUNCTION_NOT_PERMITTED``, ``MECHANISM_PARAM_INVALID`` or
-    ``QUORUM_REQUIRED``.
-    """
+    """Check a use, and return the mechanism's function; ``usage`` is the required attribute, such as ``SIGN``."""
     entry = mechanism(number)
     operation = usage.name.lower()
     if getattr(entry, operation) and obj.key_type not in entry.key_types:
         # First, since the rules of FIPS mode read the attributes of the right type.
         _require_use(obj, usage, entry.key_types, entry.type.name)
-    function: Function = offered(context, entry, operation, getattr(entry, operation), obj.attributes, data)
+    function: Function = check_mechanism(context, entry, operation, getattr(entry, operation), obj.attributes, data)
     _require_use(obj, usage, entry.key_types, entry.type.name)
     if not isinstance(parameter, entry.parameter or type(None)):
         wrong = "takes no" if entry.parameter is None else "needs a" if parameter is None else "takes another kind of"
@@ -62,13 +57,12 @@ def usable(
     return function
 
 
-def offered(
+def check_mechanism(
     context: Context, entry: Mechanism, operation: str, function: _Function | None, *given: object
 ) -> _Function:
-    """Return a mechanism's function; raises ``MECHANISM_INVALID`` if it has none, or the HSM's mode forbids it.
+    """Return ``function``; raises ``MECHANISM_INVALID`` if it is None, or the HSM's mode forbids the operation.
 
-    ``operation`` names the entry's field, such as ``encrypt``. ``function`` is that field's value, or what checks its
-    arguments. ``given`` is what the entry's ``fips_ban_on`` takes.
+    ``operation`` names the entry's field, such as ``encrypt``. ``given`` goes to the entry's ``fips_ban_on``.
     """
     verb = operation.replace("_", " ")
     if function is None:
@@ -99,7 +93,7 @@ def _require_use(obj: HsmObject, usage: Attribute, key_types: Collection[KeyType
         reason = (
             f"its attribute {usage.name} is false"
             if usage in obj.attributes
-            else f"a {name_of(obj.object_class)} has no attribute {usage.name}"
+            else f"a {class_name(obj.object_class)} has no attribute {usage.name}"
         )
         raise HsmError(
             ReturnCode.KEY_FUNCTION_NOT_PERMITTED,
@@ -108,15 +102,15 @@ def _require_use(obj: HsmObject, usage: Attribute, key_types: Collection[KeyType
 
 
 def _require_no_signature(obj: HsmObject, mechanism: MechanismType) -> None:
-    """Refuse to a key that signs only with approvals whatever could make the same signatures.
+    """Refuse uses that could compute the signatures of a key that needs approvals to sign.
 
-    That is the private operation of RSA without padding, and every use of a secret key's cipher or hash: a CMAC is the
-    last block of a CBC encryption, and the counter KDF returns a CMAC or HMAC.
+    These are raw RSA, and every use of a secret key: a CMAC is the last block of a CBC encryption, and the counter KDF
+    returns a CMAC or HMAC.
     """
     signs = obj.object_class is ObjectClass.SECRET_KEY and Attribute.SIGN in obj.allowed
     if signs or mechanism is MechanismType.RSA_X_509:
         raise HsmError(
             ReturnCode.QUORUM_REQUIRED,
             f"Quorum approval is required for this operation: {obj} signs with approvals only, and this could make a "
-            "signature. A secret key does so with SIGN false, an RSA key with RSA_PKCS_OAEP.",
+            "signature. Use a secret key with SIGN false, or an RSA key with RSA_PKCS_OAEP.",
         )

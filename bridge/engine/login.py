@@ -1,4 +1,4 @@
-"""A session's beginning and end: second factor, login, logout."""
+"""Operations that begin and end a session: second factor, login, logout."""
 
 from __future__ import annotations
 
@@ -22,21 +22,18 @@ class Login(Part):
 
     @property
     def logged_in(self) -> bool:
-        """Whether anybody is."""
+        """Whether a user is logged in."""
         return self._context.session.user is not None
 
     @property
     def user_name(self) -> str:
-        """The name of who is logged in; empty if nobody is."""
+        """The name of the user who is logged in, or empty."""
         user = self._context.session.user
         return "" if user is None else user.name
 
     def mfa_token(self) -> bytes:
-        """Return the digest that the second factor of the next login in this session signs.
-
-        It is 32 random bytes, to be taken as a SHA-256 digest, and good for one login or one change of the factor.
-        """
-        with self._context.refusals(Opcode.GET_MFA_TOKEN):
+        """Return 32 random bytes to sign as a SHA-256 digest, for one login or one change of the second factor."""
+        with self._context.audit_refusals(Opcode.GET_MFA_TOKEN):
             self._context.require_open()
         token = secrets.token_bytes(32)
         self._context.session.challenge(token)
@@ -52,10 +49,10 @@ class Login(Part):
         self.enter({self._hsm.membership.number: self.admit(role, name, password, mfa_signature)})
 
     def admit(self, role: Role, name: str, password: bytes, mfa_signature: bytes | None = None) -> User:
-        """Check whether a user may log in, and return the user; arguments and refusals are those of :meth:`login`."""
+        """Check a login without completing it, and return the user; see :meth:`login`."""
         session = self._context.session
         name = strip_bom_and_newline(name).lower()
-        with self._context.audited(Opcode.LOGIN, user=Actor(role, name)) as entry:
+        with self._context.audit(Opcode.LOGIN, user=Actor(role, name)) as entry:
             self._context.require_open()
             self._hsm.refresh()
             self._context.require_certificate()
@@ -69,14 +66,14 @@ class Login(Part):
             return known
 
     def enter(self, admitted: Mapping[int, User]) -> None:
-        """Log in a user whom :meth:`admit` returned, here and maybe at others, by the numbers of the HSMs."""
+        """Complete a login; ``admitted`` has the results of :meth:`admit` by HSM number."""
         session, known = self._context.session, admitted[self._hsm.membership.number]
         user = Actor(known.role, known.name)
-        with self._context.audited(Opcode.LOGIN, user=user) as entry:
-            session.log_in(user.logged_in(secrets.token_hex(8), admitted))
+        with self._context.audit(Opcode.LOGIN, user=user) as entry:
+            session.log_in(user.with_login(secrets.token_hex(8), admitted))
             try:
                 self._hsm.record(entry)
-                # Whoever changes the user from now on sees this login. A change before it is seen here, because the
+                # A later change of the user sees this login. An earlier change is seen here, because the
                 # record was written after both.
                 if not same_login(self._hsm.find_user(known.role, known.name), known):
                     raise _wrong_login(known.role, known.name)
@@ -87,38 +84,36 @@ class Login(Part):
 
     def logout(self) -> None:
         """End the login and destroy the session keys; raises ``USER_NOT_LOGGED_IN`` if there is no login."""
-        with self._context.audited(Opcode.LOGOUT):
+        with self._context.audit(Opcode.LOGOUT):
             self._context.require_open()
             self._context.session.log_out()
 
     def close(self) -> None:
         """End the session and destroy its session keys; closing twice does nothing."""
         if not self._context.session.closed:
-            with self._context.audited(Opcode.CLOSE_SESSION):
+            with self._context.audit(Opcode.CLOSE_SESSION):
                 self._context.session.close()
 
-    def ended(self) -> None:
-        """Record that the session ended without :meth:`close`, such as with its last connection."""
-        with self._context.audited(Opcode.CLOSE_SESSION):
+    def record_end(self) -> None:
+        """Record that the session ended without :meth:`close`, for example with its last connection."""
+        with self._context.audit(Opcode.CLOSE_SESSION):
             pass
 
 
 def authenticate(
     context: Context, role: Role, name: str, password: bytes, second_factor: Callable[[User], bool]
 ) -> User:
-    """Check a user's password, and the second factor of those who have one, and count the wrong ones.
+    """Check a password and any second factor, and count failures; raises ``PIN_LOCKED`` or ``PIN_INCORRECT``.
 
-    The count is on disk before the answer is given. It does not go up beforehand, or else many right logins at one
-    moment would lock the account between them. Guesses made at one moment gain nothing by it, since each has its answer
-    only after it has been counted. Raises ``PIN_LOCKED``, or ``PIN_INCORRECT`` for a wrong password or an unknown user
-    alike.
+    The count rises after the check, or else many concurrent right logins would lock the account. Concurrent guesses
+    gain nothing, because each is counted on disk before it is answered.
     """
     known = context.hsm.find_user(role, name)
-    # How long a locked account takes must not tell which password is right.
-    asked = None if known is None or known.locked else known
-    right = password_is_right(asked, password, context.rules.hasher)
-    right = right and asked is not None and (not asked.mfa or second_factor(asked))
-    # Others may have locked the account or changed the password meanwhile, for checking takes a while.
+    # The timing must not reveal a locked account's password.
+    candidate = None if known is None or known.locked else known
+    right = password_is_right(candidate, password, context.rules.hasher)
+    right = right and candidate is not None and (not candidate.mfa or second_factor(candidate))
+    # The check takes a while: the account may have been locked, or its password changed, meanwhile.
     user, right = context.hsm.count_password(role, name, known if right else None)
     if user is not None and user.locked:
         raise HsmError(
@@ -141,7 +136,6 @@ def _wrong_login(role: Role, name: str) -> HsmError:
 
 
 def _has_signed(digest: bytes | None, signature: bytes | None, user: User) -> bool:
-    """Tell whether a user's second factor was given."""
     if digest is None or signature is None or user.approver_key is None:
         return False
     return is_signed(user.approver_key, digest, signature)

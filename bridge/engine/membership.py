@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 
 HANDLES_PER_HSM = 1 << 32
-"""Each HSM of a cluster gives out so many handles of its own, so that none of them means two keys."""
+"""Each HSM of a cluster has its own range of handles, so that no handle means two keys."""
 
 
 class Power(StrEnum):
@@ -14,25 +14,23 @@ class Power(StrEnum):
 
     ON = "on"
     OFF = "off"
-    REMOVED = "removed"
-    """Its cluster goes on without it, for good."""
+    REMOVED = "removed"  # from its cluster, permanently
 
 
 @dataclass(frozen=True)
 class Faults:
-    """Faults of an HSM that somebody ordered, for tests.
+    """Faults that a test has ordered for an HSM.
 
     Attributes:
-        order: another number with each order, so that what was counted for the last one is forgotten.
+        order: changes with each order, which resets the counters.
         full: whether it has no room for token keys.
-        slow: by how many milliseconds each operation takes longer.
-        limit: how many operations a second are not too many; 0 for any number.
-        real_limit: whether the HSM does as many operations with private keys as the real one of its type, and no more.
-        fail: which operations fail: :data:`ALL`, or the first word of their names, such as ``generate``.
+        slow: the delay of each operation, in milliseconds.
+        limit: the most operations a second; 0 for no limit.
+        real_limit: whether operations with private keys are limited to the real HSM's rate.
+        fail: the operations that fail: :data:`ALL`, or the first word of their names, such as ``generate``.
         code: the name of the return code that they fail with.
-        times: how many operations of that kind the order is for; 0 for all to come.
-        percent: how many in a hundred of those fail, chosen at random.
-        seed: of that choice.
+        times: the number of such operations that the order covers; 0 for all.
+        percent: the share of those that fail, chosen at random with ``seed``.
     """
 
     order: int = 0
@@ -59,14 +57,13 @@ class Membership:
     """The place of an HSM in its cluster.
 
     Attributes:
-        number: of the HSM, which none of its cluster has or had; its new keys have handles from this many times
-            :data:`HANDLES_PER_HSM` on.
+        number: unique in the cluster's history; new keys have handles from this times :data:`HANDLES_PER_HSM` on.
         identifier: such as ``hsm-lgavqitns2a``.
         clustered: whether the cluster has, or had, more than one HSM.
-        revision: grows whenever an HSM of the cluster comes, goes or changes in what is written here.
-        last: the highest number that was given to another HSM of the cluster, also if that is gone.
-        limited_write: whether users, policies and token keys stay as they are, because HSMs of another type are
-            about to take over (user guide, "hsm1-to-hsm2-migration").
+        revision: grows whenever an HSM of the cluster is added or removed, or its membership changes.
+        last: the highest number that another HSM of the cluster ever had.
+        limited_write: whether users, policies and token keys are frozen for a migration to another type (user guide,
+            "hsm1-to-hsm2-migration").
     """
 
     number: int = 0

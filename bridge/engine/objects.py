@@ -13,16 +13,14 @@ from bridge.engine.quorum import NO_QUORUM, KeyQuorum
 
 @dataclass(frozen=True)
 class HsmObject:
-    """One key: who owns it, what its attributes are, and its value.
-
-    Instances never change; a changed key is a new instance.
+    """One key; a changed key is a new instance.
 
     Attributes:
-        handle: unique in its HSM, never used again after the key is destroyed.
-        owner: the name of the crypto user that made it.
-        shared_with: names of the crypto users that may use it.
+        handle: unique in its HSM, and never reused.
+        owner: the name of the crypto user who created it.
+        shared_with: the names of the other crypto users who may use it.
         material: PKCS#8 DER of a private key, SubjectPublicKeyInfo DER of a public one, the bytes of a secret key.
-        version: grows with each change in a cluster, where the newest counts; mostly the time in microseconds.
+        version: grows with each change in a cluster, where the newest wins; mostly the time in microseconds.
     """
 
     handle: int
@@ -35,12 +33,12 @@ class HsmObject:
 
     def __post_init__(self) -> None:
         if SECRET_VALUES & self.attributes.keys():
-            raise AssertionError("secret values belong into material")
+            raise AssertionError("secret values belong in material")
         object.__setattr__(self, "attributes", MappingProxyType(dict(self.attributes)))
 
     @lazy_property
     def key(self) -> Key:
-        """The parsed key; its value was checked when it was made or imported, and its seal when it was read."""
+        """The parsed key."""
         return load(self.object_class, self.material)
 
     @lazy_property
@@ -64,16 +62,14 @@ class HsmObject:
         return str(self.attributes[Attribute.LABEL])
 
     def __str__(self) -> str:
-        """Name the key as messages do."""
         return describe(self.handle, self.label)
 
 
 @dataclass(frozen=True)
 class Certificate:
-    """An X.509 certificate; only ``value`` and ``subject`` must be there. All fields but ``label`` are as in PKCS#11.
+    """An X.509 certificate with the fields of PKCS#11; ``value`` and ``subject`` are required, in DER.
 
-    ``value`` and ``subject`` are DER, and a date is eight digits or nothing. The handle is unique among keys and
-    certificates; 0 for a new one.
+    A date is eight digits or empty. The handle is unique among keys and certificates; 0 for a new one.
     """
 
     handle: int

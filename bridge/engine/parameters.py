@@ -20,7 +20,7 @@ class Iv:
 
 @dataclass(frozen=True)
 class Gcm:
-    """For GCM (NIST SP 800-38D); to encrypt, ``iv`` is empty, because the HSM makes it.
+    """For GCM (NIST SP 800-38D); to encrypt, ``iv`` is empty, because the HSM creates it.
 
     ``max_length`` is the most data that one operation accepts. It differs between CloudHSM's clients.
     """
@@ -69,10 +69,7 @@ class Eddsa:
 
 @dataclass(frozen=True)
 class Ecdh:
-    """For ``CKM_ECDH1_DERIVE`` (PKCS#11 v3.1, section 6.3.16).
-
-    ``kdf`` is a ``CKD_`` number, ``shared_info`` that of ANSI X9.63, ``public_key_info`` the other side's public key.
-    """
+    """For ``CKM_ECDH1_DERIVE`` (PKCS#11 v3.1, section 6.3.16); ``kdf`` is a ``CKD_`` number."""
 
     kdf: int
     shared_info: bytes
@@ -80,7 +77,7 @@ class Ecdh:
 
     @property
     def plain(self) -> bool:
-        """Whether there is no KDF (``CKD_NULL``), so that the shared secret itself is what is derived."""
+        """Whether there is no KDF (``CKD_NULL``), so that the result is the shared secret itself."""
         return self.kdf == 1
 
 
@@ -97,9 +94,7 @@ class CounterKdf:
 class LabelledKdf:
     """For CloudHSM's counter KDF: each block's input is counter, label, a zero byte, context, length (NIST SP 800-108).
 
-    ``prf`` is the ``CKM_`` number of the code that makes the blocks: HMAC with some hash, or AES-CMAC. The label says
-    what the derived key is for, the context who it is for. The only ``length_method`` is 1: the length counts the bits
-    of all that is derived.
+    ``prf`` is the ``CKM_`` number of an HMAC or of AES-CMAC. The only ``length_method`` is 1: all derived bits count.
     """
 
     prf: int
@@ -126,27 +121,27 @@ _UINT32 = struct.Struct(">I")
 
 
 def decode(kind: ParameterClass, encoded: bytes) -> Parameter:
-    """Read a parameter of a class; raises ``MECHANISM_PARAM_INVALID``.
+    """Decode the fields in order: numbers as four bytes big-endian, byte strings after their length.
 
-    Its fields come in order: numbers as four bytes big-endian, byte strings after their length in four bytes.
+    Raises ``MECHANISM_PARAM_INVALID``.
     """
     values: list[int | bytes] = []
     position = 0
     for name, is_bytes in _fields(kind):
         if len(encoded) - position < _UINT32.size:
-            raise _malformed(name)
+            raise _malformed_error(name)
         (number,) = _UINT32.unpack_from(encoded, position)
         position += _UINT32.size
         if not is_bytes:
             values.append(number)
             continue
         if len(encoded) - position < number:
-            raise _malformed(name)
+            raise _malformed_error(name)
         values.append(encoded[position : position + number])
         position += number
     if position != len(encoded):
-        raise _malformed("end")
-    return kind(*values)  # type: ignore[arg-type] # the fields' types are those that _fields told
+        raise _malformed_error("end")
+    return kind(*values)  # type: ignore[arg-type] # _fields has checked the types
 
 
 def encode(parameter: Parameter) -> bytes:
@@ -168,12 +163,12 @@ _FIELDS: dict[ParameterClass, tuple[tuple[str, bool], ...]] = {}
 
 
 def _fields(kind: ParameterClass) -> tuple[tuple[str, bool], ...]:
-    """Return names of fields, and whether each holds bytes."""
+    """Return the names of the fields, and whether each holds bytes."""
     if kind not in _FIELDS:
         hints = get_type_hints(kind)
         _FIELDS[kind] = tuple((item.name, hints[item.name] is bytes) for item in dataclasses.fields(kind))
     return _FIELDS[kind]
 
 
-def _malformed(where: str) -> HsmError:
+def _malformed_error(where: str) -> HsmError:
     return HsmError(ReturnCode.MECHANISM_PARAM_INVALID, f"The mechanism's parameter is malformed at its {where}.")

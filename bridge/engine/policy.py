@@ -1,4 +1,4 @@
-"""Access rules: who may do what with which key. Every door comes through here; no door decides anything itself."""
+"""Access rules: who may do what with which key. No door decides this itself."""
 
 from __future__ import annotations
 
@@ -12,8 +12,8 @@ from bridge.engine.session_state import not_logged_in
 from bridge.engine.settings import FIPS_KEY_BANS, PROFILES, HsmType, Mode, Profile, Settings
 
 
-def visible(obj: HsmObject, user: str) -> bool:
-    """Tell whether a crypto user sees a key: the own ones, shared ones, and every public key."""
+def is_visible(obj: HsmObject, user: str) -> bool:
+    """Return whether a crypto user sees a key: own keys, shared keys, and every public key."""
     return obj.owner == user or user in obj.shared_with or obj.object_class is ObjectClass.PUBLIC_KEY
 
 
@@ -27,7 +27,7 @@ def require_owner(obj: HsmObject, user: str) -> None:
 
 
 def require_shareable(obj: HsmObject, user: str) -> None:
-    """Refuse to share a key that nobody else can be allowed to use: ``ACTION_PROHIBITED``."""
+    """Refuse to share another's key, a public key or a session key: ``ACTION_PROHIBITED``."""
     require_owner(obj, user)
     if obj.object_class is ObjectClass.PUBLIC_KEY:
         raise HsmError(ReturnCode.ACTION_PROHIBITED, f"{obj} is a public key, which every crypto user may use.")
@@ -39,22 +39,18 @@ def require_shareable(obj: HsmObject, user: str) -> None:
 
 
 def require_users(obj: HsmObject, names: Collection[str]) -> None:
-    """Refuse a new key if its owner, or somebody with whom it is shared, was deleted while it was made.
-
-    Raises ``USER_NOT_LOGGED_IN`` or ``ARGUMENTS_BAD``.
-    """
+    """Refuse a new key if its owner or a shared user was deleted while it was created."""
     if obj.owner not in names:
         raise not_logged_in()
-    gone = sorted(obj.shared_with - set(names))
-    if gone:
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no crypto-user {gone[0]!r} any more to share {obj} with.")
+    missing = sorted(obj.shared_with - set(names))
+    if missing:
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD, f"There is no crypto-user {missing[0]!r} any more to share {obj} with."
+        )
 
 
 def require_free_label(obj: HsmObject, others: Sequence[HsmObject]) -> None:
-    """Refuse a label that another private or secret key of the same owner has: ``ATTRIBUTE_VALUE_INVALID``.
-
-    ``others`` are the token keys that have the label already.
-    """
+    """Refuse a label that the owner already uses for a private or secret key; ``others`` have that label."""
     for other in others:
         if other.owner == obj.owner and other.object_class is not ObjectClass.PUBLIC_KEY:
             raise HsmError(
@@ -70,12 +66,9 @@ def require_destroyable(obj: HsmObject) -> None:
 
 
 def require_wrappable(obj: HsmObject, user: str, wrapping: HsmObject) -> None:
-    """Refuse to wrap a key that may not leave the HSM, or not under this wrapping key.
-
-    Raises ``KEY_NOT_WRAPPABLE``, ``KEY_UNEXTRACTABLE`` or ``ACTION_PROHIBITED``.
-    """
+    """Refuse to wrap a key that may not leave the HSM, or not under this wrapping key."""
     if obj.object_class is ObjectClass.PUBLIC_KEY:
-        raise HsmError(ReturnCode.KEY_NOT_WRAPPABLE, f"{obj} is a public key, which is no secret: read its value.")
+        raise HsmError(ReturnCode.KEY_NOT_WRAPPABLE, f"{obj} is a public key, which is not secret: read its value.")
     require_owner(obj, user)
     _require_extractable(obj)
     if Attribute.WRAP_WITH_TRUSTED in obj.allowed and Attribute.TRUSTED not in wrapping.allowed:
@@ -110,21 +103,18 @@ _CHECK_OFF = (
 
 
 def require_room_for_copies(min_hsms: int, hsms: int) -> None:
-    """Refuse to make a token key that must be on more HSMs than there are: ``FUNCTION_FAILED``.
-
-    User guide, "manage-key-sync".
-    """
+    """Refuse a new token key that must be on more HSMs than there are (user guide, "manage-key-sync")."""
     if min_hsms > hsms:
         raise HsmError(
             ReturnCode.FUNCTION_FAILED,
             "Cannot perform the requested key operation as the key must be available on at least "
             f"{min_hsms} HSMs. Either increase the number of HSMs in the cluster, or disable the key availability "
-            f"check: {_CHECK_OFF}. An HSM that misses the key's owner does not count: see `hsmbridge user list`.",
+            f"check: {_CHECK_OFF}. An HSM that lacks the key's owner does not count: see `hsmbridge user list`.",
         )
 
 
 def require_available(min_hsms: int, hsms: int) -> None:
-    """Refuse to find a token key that must be on more HSMs than it is: ``FUNCTION_FAILED``."""
+    """Refuse to find a token key that is on too few HSMs: ``FUNCTION_FAILED``."""
     if min_hsms > hsms:
         raise HsmError(
             ReturnCode.FUNCTION_FAILED,
@@ -134,10 +124,7 @@ def require_available(min_hsms: int, hsms: int) -> None:
 
 
 def require_clear_extraction(obj: HsmObject, user: str, *, switched_on: bool) -> None:
-    """Refuse to return a key's value in clear (user guide, "java-lib-configs-getencoded").
-
-    Raises ``KEY_UNEXTRACTABLE``, ``ACTION_PROHIBITED``, or ``QUORUM_REQUIRED`` for a key with quorum values.
-    """
+    """Refuse to return a key in clear unless that is allowed (user guide, "java-lib-configs-getencoded")."""
     if not switched_on:
         raise HsmError(
             ReturnCode.KEY_UNEXTRACTABLE,
@@ -158,10 +145,7 @@ def require_clear_extraction(obj: HsmObject, user: str, *, switched_on: bool) ->
 
 
 def require_ecdh_without_kdf(settings: Settings, *, in_clear: bool) -> None:
-    """Refuse ECDH without a key derivation function where it is off: ``ATTRIBUTE_VALUE_INVALID``, as CloudHSM does.
-
-    With ``in_clear`` the secret is to leave the HSM instead of becoming a key in it.
-    """
+    """Refuse ECDH without a KDF if it is off, as CloudHSM does; ``in_clear`` if the secret leaves the HSM."""
     if settings.ecdh_without_kdf or (settings.mode is Mode.NON_FIPS and not in_clear):
         return
     raise HsmError(
@@ -179,7 +163,7 @@ def _require_extractable(obj: HsmObject) -> None:
 
 
 def mode_of(hsm_type: HsmType, mode: Mode | None) -> Mode:
-    """Return the mode asked for, or the type's usual one; raises ``ARGUMENTS_BAD`` if the type lacks that mode."""
+    """Return the requested mode, or the type's default; raises ``ARGUMENTS_BAD`` if the type lacks it."""
     modes = PROFILES[hsm_type].modes
     if mode is not None and mode not in modes:
         raise HsmError(
@@ -190,19 +174,16 @@ def mode_of(hsm_type: HsmType, mode: Mode | None) -> Mode:
 
 
 def require_room(new: Sequence[HsmObject], count: Callable[[bool], int], profile: Profile) -> None:
-    """Refuse token keys that the HSM has no room for (user guide, "limits"): ``DEVICE_MEMORY``.
-
-    ``count`` tells how many token keys there are, or how many asymmetric ones.
-    """
+    """Refuse token keys beyond the HSM's capacity; ``count`` returns the number of all, or of asymmetric, keys."""
     pairs = sum(obj.object_class is not ObjectClass.SECRET_KEY for obj in new)
     for asymmetric, added, limit, kind in (
         (False, len(new), profile.keys, "persistent keys"),
-        (True, pairs, profile.asymmetric_keys, "persistent asymmetric keys, each half of a pair one"),
+        (True, pairs, profile.asymmetric_keys, "persistent asymmetric keys, counting each half of a pair"),
     ):
-        if added and (held := count(asymmetric)) + added > limit:
+        if added and (stored := count(asymmetric)) + added > limit:
             raise HsmError(
                 ReturnCode.DEVICE_MEMORY,
-                f"An HSM of the type {profile.hsm_type} holds at most {limit:,} {kind}; this one has {held:,}. "
+                f"An HSM of the type {profile.hsm_type} holds at most {limit:,} {kind}; this one has {stored:,}. "
                 "Delete keys that nobody needs any more (`hsmbridge key delete`), or make session keys (TOKEN=false), "
                 "which do not count.",
             )

@@ -30,10 +30,7 @@ ML_KEM_SETS: Mapping[int, tuple[type[MlKemPrivateKey], type[MlKemPublicKey]]] = 
 
 @dataclass(frozen=True)
 class ParameterSet:
-    """One parameter set of ML-DSA, with the name of FIPS 204 and the lengths of its table 2.
-
-    ``number`` is the value of ``CKA_PARAMETER_SET``, a ``CKP_ML_DSA_`` number of PKCS#11 v3.2, section 6.67.
-    """
+    """A parameter set of ML-DSA (FIPS 204, table 2); ``number`` is its ``CKP_ML_DSA_`` number of PKCS#11 v3.2."""
 
     number: int
     name: str

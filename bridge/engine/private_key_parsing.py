@@ -1,7 +1,7 @@
-"""The one reader of private keys that were made elsewhere.
+"""The one parser of private keys that were made elsewhere.
 
-``cryptography`` reads keys as the standards have them. The JDK and OpenSSL also read what programs really write. Such a
-key is made anew from its secret, and whatever else its encoding says must agree with the result.
+``cryptography`` reads only standard encodings; the JDK and OpenSSL also read what programs really write. Such a key is
+rebuilt from its secret, and the rest of its encoding must agree with the result.
 """
 
 from __future__ import annotations
@@ -39,34 +39,33 @@ from bridge.pem import blocks
 _EC = bytes.fromhex("06072a8648ce3d0201")
 _ML_DSA = tuple(bytes.fromhex("06096086480165030403") + bytes([number]) for number in (17, 18, 19))
 _SEED_BYTES = 32
-_USUAL_EXPONENTS = (65537, 3, 5, 7, 17, 35, 37, 41, 257)
+_COMMON_EXPONENTS = (65537, 3, 5, 7, 17, 35, 37, 41, 257)
 
 
 class UnusableKey(ValueError):
-    """A key that lacks a part, or whose parts disagree. The message says which, in sentences, and holds no secret."""
+    """A key with missing or inconsistent parts; the message is in sentences, and holds no secret."""
 
 
 def load_private_key(der: bytes) -> PrivateKeyTypes:
-    """Parse an unencrypted private key: PKCS#8, SEC 1 or PKCS#1.
+    """Parse an unencrypted PKCS#8, SEC 1 or PKCS#1 key; raises ValueError, UnusableKey or UnsupportedAlgorithm.
 
-    Raises ValueError, which may be an :class:`UnusableKey`, or UnsupportedAlgorithm. The numbers of an RSA key are not
-    tested here, because that is slow: the HSM does it when the key comes in.
+    The slow test of an RSA key's numbers is left to the import.
     """
     try:
         key = load_der_private_key(der, None, unsafe_skip_rsa_key_validation=True)
         if not isinstance(key, rsa.RSAPrivateKey):
             return key
-        has = key.private_numbers()
-        if all((has.public_numbers.e, has.d, has.p, has.q, has.dmp1, has.dmq1, has.iqmp)):
+        numbers = key.private_numbers()
+        if all((numbers.public_numbers.e, numbers.d, numbers.p, numbers.q, numbers.dmp1, numbers.dmq1, numbers.iqmp)):
             return key
     except (ValueError, TypeError, InternalError, UnsupportedAlgorithm):
         pass
     if len(der) > MAX_ENCODED_KEY_BYTES:
         raise ValueError("It is too long for a private key.")
     try:
-        return _made_anew(parts(to_der(der)))
+        return _rebuild(parts(to_der(der)))
     except (IndexError, TypeError, InternalError):
-        raise ValueError("It is no private key.") from None
+        raise ValueError("It is not a private key.") from None
 
 
 def load_key_file(data: bytes, password: bytes | None = None) -> PrivateKeyTypes:
@@ -79,87 +78,87 @@ def load_key_file(data: bytes, password: bytes | None = None) -> PrivateKeyTypes
     return load_private_key(found.pop().content if found else data)
 
 
-def _made_anew(fields: list[bytes]) -> PrivateKeyTypes:
+def _rebuild(fields: list[bytes]) -> PrivateKeyTypes:
     if unsigned(fields[0]) > 1:
         raise ValueError("It has an unknown version.")
     if fields[1][0] == INTEGER:
-        return _rsa(fields)
+        return _parse_rsa(fields)
     if fields[1][0] == OCTET_STRING:
-        return _ec(fields, [])
+        return _parse_ec(fields, [])
     (name, *parameters), value = parts(fields[1]), octets(fields[2])
     key: PrivateKeyTypes
     if name in RSA_ALGORITHMS:
-        key = _rsa(parts(to_der(value)))
+        key = _parse_rsa(parts(to_der(value)))
     elif name == _EC:
-        key = _ec(parts(to_der(value)), parameters)
+        key = _parse_ec(parts(to_der(value)), parameters)
     elif name in _ML_DSA:
-        key = _ml_dsa(name, value)
+        key = _parse_ml_dsa(name, value)
     else:
         # Some programs give Ed25519 a NULL as its parameters.
-        key = _strictly(name + b"".join(found for found in parameters if found != b"\x05\0"), value)
+        key = _load_strictly(name + b"".join(found for found in parameters if found != b"\x05\0"), value)
     _check_public(key, fields[3:])
     return key
 
 
-def _strictly(algorithm: bytes, value: bytes) -> PrivateKeyTypes:
+def _load_strictly(algorithm: bytes, value: bytes) -> PrivateKeyTypes:
     der = encode_value(
         SEQUENCE, encode_value(INTEGER, b"\0"), encode_value(SEQUENCE, algorithm), encode_value(OCTET_STRING, value)
     )
     return load_der_private_key(der, None)
 
 
-def _rsa(fields: list[bytes]) -> rsa.RSAPrivateKey:
+def _parse_rsa(fields: list[bytes]) -> rsa.RSAPrivateKey:
     if len(fields) > 9:
         raise UnusableKey("The RSA key has more than two primes. The HSM holds keys with two: make a new one.")
-    _, n, e, d, p, q, *quick = map(unsigned, fields)
-    return rsa_key(n, e, d, (p, q), quick)
+    _, n, e, d, p, q, *crt = map(unsigned, fields)
+    return rsa_key(n, e, d, (p, q), crt)
 
 
-def rsa_key(n: int, e: int, d: int, primes: tuple[int, int], quick: Sequence[int] = (0, 0, 0)) -> rsa.RSAPrivateKey:
-    """Make a key from the numbers of PKCS#1, where 0 stands for a missing one; raises as :func:`load_private_key`."""
+def rsa_key(n: int, e: int, d: int, primes: tuple[int, int], crt: Sequence[int] = (0, 0, 0)) -> rsa.RSAPrivateKey:
+    """Build a key from the numbers of PKCS#1, with 0 for a missing one; raises as :func:`load_private_key`."""
     if not e or not any(primes):
-        e, found = _recovered(n, e, d)
+        e, found = _recover_exponent_and_prime(n, e, d)
         primes = primes if any(primes) else (found, 0)
     p, q = (prime or n // max(primes) for prime in primes)
     if min(p, q) < 3 or p * q != n:
         raise UnusableKey("The primes of the RSA key are not those of its modulus: the key is damaged.")
     d = d or rsa.rsa_recover_private_exponent(e, p, q)
     right = d % (p - 1), d % (q - 1), pow(q, -1, p)
-    dp, dq, inverse = (given or computed for given, computed in zip(quick, right, strict=True))
+    dp, dq, inverse = (given or computed for given, computed in zip(crt, right, strict=True))
     numbers = rsa.RSAPrivateNumbers(p, q, d, dp, dq, inverse, rsa.RSAPublicNumbers(e, n))
     return numbers.private_key(unsafe_skip_rsa_key_validation=True)
 
 
-def _recovered(n: int, exponent: int, d: int) -> tuple[int, int]:
-    """Return the public exponent and the larger prime (NIST SP 800-56B, C.2), which takes no search and no powers."""
-    for e in (exponent,) if exponent else _USUAL_EXPONENTS:
+def _recover_exponent_and_prime(n: int, exponent: int, d: int) -> tuple[int, int]:
+    """Return the public exponent and the larger prime, without searching (NIST SP 800-56B, C.2)."""
+    for e in (exponent,) if exponent else _COMMON_EXPONENTS:
         multiple, rest = divmod((d * e - 1) * gcd(n - 1, d * e - 1), n or 1)
         total = (n - rest) // (abs(multiple) + 1) + 1
         prime = (total + isqrt(max(total * total - 4 * n, 0))) // 2
         if 1 < prime < n and n % prime == 0:
             return e, prime
     raise UnusableKey(
-        f"The RSA key lacks its primes{'' if exponent else ' and its public exponent'}, and its other numbers do not "
-        "tell them. Give the whole key; in Java, that is an RSAPrivateCrtKeySpec."
+        f"The RSA key lacks its primes{'' if exponent else ' and its public exponent'}, and they cannot be computed "
+        "from its other numbers. Give the whole key; in Java, that is an RSAPrivateCrtKeySpec."
     )
 
 
-def _ec(fields: list[bytes], outer: list[bytes]) -> ec.EllipticCurvePrivateKey:
-    """Make a key of SEC 1, whose number may have any length. Its curve is named inside, outside, or both."""
+def _parse_ec(fields: list[bytes], outer: list[bytes]) -> ec.EllipticCurvePrivateKey:
+    """Build a SEC 1 key, whose number may have any length. Its curve is named inside, outside, or both."""
     inner = [parts(field)[0] for field in fields[2:] if field[0] == 0xA0]
-    curve, *others = (_curve(found) for found in outer + inner if found != b"\x05\0")
+    curve, *others = (_parse_curve(found) for found in outer + inner if found != b"\x05\0")
     if any(other.name != curve.name for other in others):
         raise UnusableKey("The EC key names two different curves: the key is damaged.")
     number = int.from_bytes(octets(fields[1]))
     if unsigned(fields[0]) > 1 or fields[1][0] != OCTET_STRING or not 0 < number < curve.group_order:
-        raise ValueError("It is no key on its curve.")
+        raise ValueError("It is not a key on its curve.")
     key = ec.derive_private_key(number, curve)
     _check_public(key, fields[2:])
     return key
 
 
-def _curve(parameters: bytes) -> ec.EllipticCurve:
-    """Return the curve that is named, or that is spelled out with its base point and its order."""
+def _parse_curve(parameters: bytes) -> ec.EllipticCurve:
+    """Return a named curve, or one that is given by its base point and order."""
     if parameters[0] != SEQUENCE:
         from cryptography.x509 import ObjectIdentifier
 
@@ -174,8 +173,8 @@ def _curve(parameters: bytes) -> ec.EllipticCurve:
     raise UnsupportedAlgorithm("The curve that the key gives by explicit parameters is not supported")
 
 
-def _ml_dsa(name: bytes, value: bytes) -> PrivateKeyTypes:
-    """Make a key from its seed, which stands alone or before the expanded form (RFC 9881)."""
+def _parse_ml_dsa(name: bytes, value: bytes) -> PrivateKeyTypes:
+    """Build a key from its seed, which stands alone or before the expanded form (RFC 9881)."""
     if len(value) == _SEED_BYTES:
         seed, expanded = value, []
     elif value[0] == SEQUENCE and length_of(value) == len(value):
@@ -185,9 +184,9 @@ def _ml_dsa(name: bytes, value: bytes) -> PrivateKeyTypes:
     if not seed:
         raise UnusableKey(
             "The ML-DSA key is in its expanded form only, as JDK 24 and 25 write it. The HSM needs the seed, which "
-            "that form does not tell: make the key in the HSM, or with `openssl genpkey`."
+            "that form lacks: make the key in the HSM, or with `openssl genpkey`."
         )
-    key = _strictly(name, encode_value(0x80, seed))
+    key = _load_strictly(name, encode_value(0x80, seed))
     # The expanded form and the public key begin with the same 32 bytes, which come from the seed.
     if any(found[:32] != _public_forms(key)[0][:32] for found in expanded):
         raise UnusableKey("The expanded form of the ML-DSA key is not that of its seed: the key is damaged.")
@@ -195,13 +194,13 @@ def _ml_dsa(name: bytes, value: bytes) -> PrivateKeyTypes:
 
 
 def _check_public(key: PrivateKeyTypes, optional: list[bytes]) -> None:
-    """Refuse a key if its optional fields have another public key, which is a BIT STRING with the tag 1."""
+    """Refuse a key whose optional public key, a BIT STRING with the tag 1, belongs to another key."""
     if any(field[0] in (0x81, 0xA1) and octets(field)[1:] not in _public_forms(key) for field in optional):
-        raise UnusableKey("The public key that stands beside the private key belongs to another one.")
+        raise UnusableKey("The public key stored with the private key belongs to another one.")
 
 
 def _public_forms(key: PrivateKeyTypes) -> list[bytes]:
-    """Return the ways to write the public half; a point may be uncompressed, compressed or hybrid (X9.62)."""
+    """Return the encodings of the public half; a point may be uncompressed, compressed or hybrid (X9.62)."""
     plain = octets(parts(key.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo))[1])[1:]
     if not isinstance(key, ec.EllipticCurvePrivateKey):
         return [plain]

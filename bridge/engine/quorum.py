@@ -1,7 +1,6 @@
 """Quorum authentication, M of N: values, tokens and approvals (user guide, "quorum-auth-chsm-cli").
 
-A token is the right to one operation of one service, in the login session that made it. Approvers sign its SHA-256
-digest with the RSA-2048 key that they registered.
+A token allows one operation of one service, in the login that created it. Approvers sign its SHA-256 digest.
 """
 
 from __future__ import annotations
@@ -48,14 +47,14 @@ class Service(StrEnum):
 
     @property
     def role(self) -> Role:
-        """The role of those who make tokens for the service, and who approve them."""
+        """The role that creates and approves tokens for the service."""
         return Role.CRYPTO_USER if self in KEY_SERVICES else Role.ADMIN
 
 
 ADMIN_SERVICES = (Service.USER, Service.QUORUM, Service.CLUSTER)
-"""Those that a quorum value of the HSM governs."""
+"""The HSM has a quorum value for each of these."""
 KEY_SERVICES = (Service.KEY_USAGE, Service.KEY_MANAGEMENT)
-"""Those that the quorum values of a key govern."""
+"""Each key has its own quorum values for these."""
 
 # 3 and 4 are CloudHSM's; its other numbers are not published.
 _NUMBERS: Mapping[Service, int] = {
@@ -69,10 +68,7 @@ _NUMBERS: Mapping[Service, int] = {
 
 
 class KeyQuorum(NamedTuple):
-    """The numbers of approvals that a key needs; 0 for none.
-
-    ``manage`` is to wrap, unwrap, share and unshare it, and to change its attributes; ``use`` is to sign with it.
-    """
+    """The approvals that a key needs, 0 for none: to wrap, unwrap, share or change it, and to sign with it."""
 
     manage: int = 0
     use: int = 0
@@ -82,17 +78,14 @@ NO_QUORUM = KeyQuorum()
 
 
 class Timeouts(NamedTuple):
-    """The seconds that a token has: from being ``generated`` to its approval, and once it is ``approved``."""
+    """A token's lifetime in seconds: from its generation to its approval, and after its approval."""
 
     generated: int = DEFAULT_TOKEN_SECONDS
     approved: int = DEFAULT_TOKEN_SECONDS
 
 
 class Signature(NamedTuple):
-    """One approval: RSA PKCS#1 v1.5 with SHA-256 over a token's approval data.
-
-    ``role`` is the approver's; None for the one that the service asks for.
-    """
+    """An approver's RSA PKCS#1 v1.5 signature with SHA-256; a ``role`` of None means the service's role."""
 
     username: str
     role: Role | None
@@ -107,11 +100,7 @@ class Approval(NamedTuple):
 
 
 class TokenInfo(NamedTuple):
-    """The description of a token, for everybody; it ``expires_in`` so many seconds.
-
-    ``key`` is the handle of its key, or None. ``approvals`` is always 0: they are given with the operation, which uses
-    the token up.
-    """
+    """The description of a token; ``approvals`` is always 0, because they arrive with the operation."""
 
     role: Role
     name: str
@@ -123,10 +112,7 @@ class TokenInfo(NamedTuple):
 
 
 def approval_of(approval_data: bytes, signatures: Iterable[object]) -> Approval:
-    """Return an approval as a door was given it; raises ``ARGUMENTS_BAD``.
-
-    Each signature comes as a tuple of the approver's name, the role or None, and the signature itself.
-    """
+    """Build an approval from a door's tuples of name, role or None, and signature; raises ``ARGUMENTS_BAD``."""
     return Approval(approval_data, tuple(_signature(each) for each in signatures))
 
 
@@ -142,11 +128,7 @@ def _signature(given: object) -> Signature:
 
 @dataclass(frozen=True)
 class Token:
-    """A token, which can be used in the login that it was made in.
-
-    Its number has 32 bits, and is unique among the HSM's tokens. ``key`` is the handle of its key, or 0. ``created`` is
-    in seconds since 1970.
-    """
+    """A token: ``number`` is unique and has 32 bits, ``key`` is a handle or 0, ``created`` is seconds since 1970."""
 
     number: int
     service: Service
@@ -160,20 +142,12 @@ class Token:
     @property
     def approval_data(self) -> bytes:
         """The 80 bytes that approvers sign: version, service, number, key, nonce, user name, time, zero; big-endian."""
-        return _RECORD.pack(
-            _VERSION,
-            _NUMBERS[self.service],
-            self.number,
-            self.key,
-            self.nonce,
-            self.name.encode().ljust(32, b"\0"),
-            self.created,
-            0,
-        )
+        service, name = _NUMBERS[self.service], self.name.encode()
+        return _RECORD.pack(_VERSION, service, self.number, self.key, self.nonce, name, self.created, 0)
 
 
 def new_token(service: Service, actor: Actor, key: int, now: int, tokens: Iterable[Token]) -> Token:
-    """Make a token at a time in seconds; ``key`` is 0 for none, ``tokens`` are all that exist."""
+    """Create a token at a time in seconds; ``key`` is 0 for none, ``tokens`` are the existing ones."""
     taken = {token.number for token in tokens}
     number = secrets.randbits(32)
     while number in taken:
@@ -182,10 +156,7 @@ def new_token(service: Service, actor: Actor, key: int, now: int, tokens: Iterab
 
 
 def approver_key(encoded: bytes) -> bytes:
-    """Read an approver's public key, as :func:`bridge.pem.public_key` does; return its SubjectPublicKeyInfo in DER.
-
-    Raises ``PUBLIC_KEY_INVALID`` if it is no RSA key of 2048 bits.
-    """
+    """Parse an approver's RSA public key, and return its SubjectPublicKeyInfo; raises ``PUBLIC_KEY_INVALID``."""
     try:
         key, why = public_key(encoded), ""
     except (ValueError, UnsupportedAlgorithm) as error:
@@ -200,7 +171,7 @@ def approver_key(encoded: bytes) -> bytes:
 
 
 def is_signed(public_key: bytes, digest: bytes, signature: bytes) -> bool:
-    """Tell whether a signature, RSA PKCS#1 v1.5 over a SHA-256 digest, was made with an approver's key."""
+    """Return whether an approver's key made a signature, RSA PKCS#1 v1.5 over a SHA-256 digest."""
     key = load_der_public_key(public_key)
     if not isinstance(key, rsa.RSAPublicKey):
         raise AssertionError("approvers have RSA keys")
@@ -212,10 +183,7 @@ def is_signed(public_key: bytes, digest: bytes, signature: bytes) -> bool:
 
 
 def require_key_quorum(quorum: KeyQuorum, users: int) -> None:
-    """Refuse quorum values that a key cannot have: ``ATTRIBUTE_VALUE_INVALID``.
-
-    ``users`` says how many may use the key, its owner included.
-    """
+    """Refuse invalid quorum values for a key with this many users, its owner included."""
     if quorum == NO_QUORUM:
         return
     if min(quorum) < MIN_QUORUM:
@@ -227,11 +195,11 @@ def require_key_quorum(quorum: KeyQuorum, users: int) -> None:
         raise invalid_value(f"a quorum value is {MIN_QUORUM} to {MAX_QUORUM}, and not {max(quorum)}")
     if max(quorum) > users:
         raise invalid_value(
-            f"the key would need {max(quorum)} approvals, and its owner and those who share it are {users}; share it "
+            f"the key would need {max(quorum)} approvals, but has only {users} users, its owner included; share it "
             "with more crypto users"
         )
 
 
 def invalid_value(reason: str) -> HsmError:
     """Return the refusal of a quorum value."""
-    return HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"Invalid quorum value provided. Here {reason}.")
+    return HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"Invalid quorum value provided. Reason: {reason}.")

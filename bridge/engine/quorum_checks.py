@@ -1,4 +1,4 @@
-"""Check the approvals that an operation needs, and use them up in the transaction that they are for."""
+"""Check an operation's approvals, and consume them in its transaction."""
 
 from __future__ import annotations
 
@@ -25,10 +25,7 @@ def approve(
     service: Service,
     obj: HsmObject | None = None,
 ) -> None:
-    """Use up the approvals of what an admin does, or of what a crypto user does with a key.
-
-    Raises ``QUORUM_REQUIRED`` without an approval, and ``QUORUM_FAILED`` for one that is not enough.
-    """
+    """Consume the approval for an admin's change, or for a use of the key ``obj``, if one is required."""
     users, key = context.hsm.users(), 0
     if obj is None:
         required: int = getattr(context.hsm.settings.quorum_values, service.value)
@@ -50,10 +47,9 @@ def with_approvals(
     work: Callable[[Transaction | None], _Result],
     entry: Entry | None = None,
 ) -> _Result:
-    """Do something with keys and use up the approvals that they need, both or neither.
+    """Run ``work`` and consume the approvals of its keys, both or neither.
 
-    The work gets the transaction, or None if no approval is needed. If it changes the HSM in the transaction, ``entry``
-    says what it is, and the transaction records it.
+    ``work`` gets the transaction, or None if no approval is needed. If it changes the HSM, pass its audit ``entry``.
     """
     needed = [(obj, approval) for obj, approval in approvals if required_for(obj.quorum, service)]
     if not needed:
@@ -62,23 +58,20 @@ def with_approvals(
         # Before the transaction, so that a refusal does not wait for the disk.
         raise _approval_required()
     name = context.actor().name
-    with context.changing(entry) as transaction:
+    with context.transaction(entry) as transaction:
         for obj, approval in needed:
-            # Read again: who may approve may have changed since the key was found.
+            # Read the key again: its approvers may have changed.
             approve(context, transaction, approval, service, context.key(obj.handle, name))
         return work(transaction)
 
 
 def required_for(quorum: KeyQuorum, service: Service) -> int:
-    """Return how many approvals a key needs for a service."""
+    """Return the number of approvals that a key needs for a service."""
     return quorum.use if service is Service.KEY_USAGE else quorum.manage
 
 
 def find_token(context: Context, approval: Approval, service: Service, key: int) -> Token:
-    """Return the token that an approval is for.
-
-    Raises ``QUORUM_FAILED`` if there is none that this login may still use for the service and the key.
-    """
+    """Return an approval's token; raises ``QUORUM_FAILED`` unless it is valid for this login, service and key."""
     tokens = context.hsm.tokens()
     token = next((each for each in tokens if hmac.compare_digest(each.approval_data, approval.approval_data)), None)
     if token is None:
@@ -89,13 +82,13 @@ def find_token(context: Context, approval: Approval, service: Service, key: int)
         )
     timeout = context.hsm.settings.timeouts.generated
     if (token.role, token.name, token.login) != context.actor():
-        raise _failed("the token was made in another login session; make one in this session")
+        raise _quorum_failure("the token was made in another login session; make one in this session")
     if not token.created <= context.hsm.now_ms() // 1000 <= token.created + timeout:
-        raise _failed(f"the token has expired, as every token does after {timeout} s; make a new one")
+        raise _quorum_failure(f"the token has expired, as every token does after {timeout} s; make a new one")
     if token.service is not service:
-        raise _failed(f"the token is for the service {token.service}, and this needs one for {service}")
+        raise _quorum_failure(f"the token is for the service {token.service}, and this needs one for {service}")
     if token.key != key:
-        raise _failed(f"the token is for the key 0x{token.key:016x}, and this needs one for 0x{key:016x}")
+        raise _quorum_failure(f"the token is for the key 0x{token.key:016x}, and this needs one for 0x{key:016x}")
     return token
 
 
@@ -130,5 +123,5 @@ def _approval_required() -> HsmError:
     )
 
 
-def _failed(reason: str) -> HsmError:
+def _quorum_failure(reason: str) -> HsmError:
     return HsmError(ReturnCode.QUORUM_FAILED, f"Quorum Failed: {reason}.")

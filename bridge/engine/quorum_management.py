@@ -1,4 +1,4 @@
-"""Quorum authentication as a session's operations: how many approvals services need, and the tokens for them."""
+"""Operations that manage quorum values and quorum tokens."""
 
 from __future__ import annotations
 
@@ -26,34 +26,31 @@ from bridge.engine.settings import QuorumValues
 from bridge.engine.users import Actor, Role
 
 
-class Approvals(Part):
-    """Quorum values of the services of admins, and quorum tokens."""
+class QuorumManagement(Part):
+    """The quorum values of the admins' services, and quorum tokens."""
 
     def quorum_values(self) -> dict[Service, int]:
-        """Return how many approvals each service of admins needs, 1 for none; needs no login."""
+        """Return the number of approvals that each admin service needs, 1 for none; needs no login."""
         values = self._hsm.settings.quorum_values
         return {service: getattr(values, service.value) for service in self._hsm.profile.services}
 
     @operation(everywhere=True)
     def set_quorum_value(self, service: Service, value: int, approval: Approval | None = None) -> None:
-        """Set how many approvals a service needs (user guide, "quorum-auth-chsm-cli-first-time").
+        """Set a service's quorum value, as an admin (user guide, "quorum-auth-chsm-cli-first-time").
 
-        The service is ``USER``, ``QUORUM`` or ``CLUSTER``. ``QUORUM`` comes first and governs the others: the approval
-        is for it, once it has a value of 2 or more. A value is from 2 to 8, and at most the number of admins; 1 is for
-        no approvals.
-
-        Raises ``ACTION_PROHIBITED`` unless an admin asks, ``ATTRIBUTE_VALUE_INVALID`` for the value, and
-        ``ARGUMENTS_BAD`` for a service that has none.
+        Set ``QUORUM`` first: no other value may exceed it, and this operation needs its approval. A value is at most
+        the number of admins; 1 means no approvals. Raises ``ATTRIBUTE_VALUE_INVALID`` for the value, and
+        ``ARGUMENTS_BAD`` for a service other than ``USER``, ``QUORUM`` and ``CLUSTER``.
         """
-        with self._context.audited(Opcode.SET_M_VALUE) as entry:
-            self._context.admin("sets quorum values")
+        with self._context.audit(Opcode.SET_M_VALUE) as entry:
+            self._context.require_admin("sets quorum values")
             services = self._hsm.profile.services
             if service not in services:
                 raise HsmError(
                     ReturnCode.ARGUMENTS_BAD,
                     f"The service {service} has no quorum value in this HSM; {', '.join(services)} have.",
                 )
-            with self._context.changing(entry) as transaction:
+            with self._context.transaction(entry) as transaction:
                 settings = self._hsm.settings
                 values = settings.quorum_values._replace(**{service.value: value})
                 _require_values(values, value, sum(user.role is Role.ADMIN for user in self._hsm.users()))
@@ -61,24 +58,21 @@ class Approvals(Part):
                 transaction.put(replace(settings, quorum_values=values))
 
     def timeouts(self) -> Timeouts:
-        """Return how long tokens may be used; needs no login."""
+        """Return the lifetimes of tokens; needs no login."""
         return self._hsm.settings.timeouts
 
     @operation(everywhere=True)
     def set_timeouts(self, generated: int | None = None, approved: int | None = None) -> Timeouts:
-        """Set the :class:`Timeouts` of tokens in seconds, and return them all; None leaves one as it is.
-
-        Raises ``ACTION_PROHIBITED`` unless an admin asks, or ``ATTRIBUTE_VALUE_INVALID``.
-        """
-        with self._context.audited(Opcode.SET_TOKEN_TIMEOUT) as entry:
-            self._context.admin("sets the timeouts of tokens")
+        """Set the lifetimes of tokens in seconds, as an admin, and return both; None keeps a value."""
+        with self._context.audit(Opcode.SET_TOKEN_TIMEOUT) as entry:
+            self._context.require_admin("sets the timeouts of tokens")
             for seconds in (generated, approved):
                 if seconds is not None and not MIN_TOKEN_SECONDS <= seconds <= MAX_TOKEN_SECONDS:
                     raise HsmError(
                         ReturnCode.ATTRIBUTE_VALUE_INVALID,
                         f"A timeout of tokens has {MIN_TOKEN_SECONDS} to {MAX_TOKEN_SECONDS} seconds, not {seconds}.",
                     )
-            with self._context.changing(entry) as transaction:
+            with self._context.transaction(entry) as transaction:
                 settings = self._hsm.settings
                 old = settings.timeouts
                 new = Timeouts(
@@ -88,16 +82,13 @@ class Approvals(Part):
             return new
 
     def generate_token(self, service: Service, key: int | None = None) -> bytes:
-        """Make a token for one operation of this login; it replaces the user's last one for the same.
+        """Create a token for one operation of this login, and return its approval data.
 
-        The service is an admin's, a crypto user's, or ``REGISTRATION``; those of keys need the handle of a key with
-        quorum values. Returns the approval data, 80 bytes, whose SHA-256 digest approvers sign.
-
-        Raises ``ACTION_PROHIBITED`` for another role's service, ``ARGUMENTS_BAD`` for a missing or needless key,
-        ``OBJECT_HANDLE_INVALID``, ``KEY_FUNCTION_NOT_PERMITTED`` for a key that needs no approval, and
-        ``DEVICE_MEMORY`` if there are 1,024 tokens that may still be used.
+        It replaces the user's previous token for the same service and key. Only the key services take a key. Raises
+        ``ACTION_PROHIBITED`` for another role's service, ``ARGUMENTS_BAD`` for a missing or needless key,
+        ``KEY_FUNCTION_NOT_PERMITTED`` for a key without quorum values, and ``DEVICE_MEMORY``.
         """
-        with self._context.audited(Opcode.GET_TOKEN, key=key or 0) as entry:
+        with self._context.audit(Opcode.GET_TOKEN, key=key or 0) as entry:
             actor = self._context.actor()
             if (key is not None) is not (service in KEY_SERVICES):
                 raise HsmError(
@@ -107,7 +98,7 @@ class Approvals(Part):
             _require_role(actor, service)
             if service in ADMIN_SERVICES and service not in self._hsm.profile.services:
                 raise HsmError(ReturnCode.ARGUMENTS_BAD, f"This HSM's type has no service {service}.")
-            with self._context.changing(entry) as transaction:
+            with self._context.transaction(entry) as transaction:
                 if key is not None:
                     obj = self._context.key(key, actor.name)
                     if not required_for(obj.quorum, service):
@@ -115,38 +106,38 @@ class Approvals(Part):
                             ReturnCode.KEY_FUNCTION_NOT_PERMITTED,
                             f"{obj} has no quorum value for {service}: it needs no approval.",
                         )
-                now, kept = self._hsm.now_ms() // 1000, []
+                now, remaining = self._hsm.now_ms() // 1000, []
                 for token in self._hsm.tokens():
                     replaced = (token.role, token.name, token.service, token.key) == (*actor[:2], service, key or 0)
                     if replaced or self._seconds_left(token) < 0:
                         transaction.delete(token)
                     else:
-                        kept.append(token)
-                if len(kept) >= MAX_TOKENS:
+                        remaining.append(token)
+                if len(remaining) >= MAX_TOKENS:
                     raise HsmError(
                         ReturnCode.DEVICE_MEMORY,
-                        f"The HSM has {MAX_TOKENS} tokens, as many as it keeps: use them, or delete them with "
+                        f"The HSM has {MAX_TOKENS} tokens, the maximum: use them, or delete them with "
                         "`quorum token-sign delete`.",
                     )
-                made = new_token(service, actor, key or 0, now, kept)
+                made = new_token(service, actor, key or 0, now, remaining)
                 transaction.put(made)
             return made.approval_data
 
     def tokens(self) -> list[TokenInfo]:
-        """Return the tokens that may still be used: to an admin everybody's, to others their own of this login."""
-        with self._context.refusals(Opcode.LIST_TOKENS):
+        """Return the caller's valid tokens of this login; an admin also gets those of other users."""
+        with self._context.audit_refusals(Opcode.LIST_TOKENS):
             actor = self._context.actor()
         found = []
         for token in self._hsm.tokens():
             left = self._seconds_left(token)
             own = (token.role, token.name) == actor[:2]
             if left > 0 and (token.login == actor.login if own else actor.role is Role.ADMIN):
-                required = self._required(token)
+                required = self._required_approvals(token)
                 found.append(TokenInfo(token.role, token.name, token.service, token.key or None, required, 0, left))
         return found
 
     def token(self, service: Service, key: int | None = None) -> TokenInfo:
-        """Return the user's own token for a service; raises ``ARGUMENTS_BAD`` if none may still be used."""
+        """Return the caller's valid token for a service; raises ``ARGUMENTS_BAD`` if there is none."""
         tokens = self.tokens()
         actor = self._context.actor()
         for token in tokens:
@@ -156,19 +147,19 @@ class Approvals(Part):
 
     @operation(everywhere=True)
     def delete_tokens(self, everybodys: bool = False) -> int:
-        """Delete the user's own tokens, or everybody's, as only an admin may; return how many there were."""
-        with self._context.audited(Opcode.DELETE_TOKEN) as entry:
-            actor = self._context.admin("deletes the tokens of others") if everybodys else self._context.actor()
-            with self._context.changing(entry) as transaction:
-                gone = [token for token in self._hsm.tokens() if everybodys or (token.role, token.name) == actor[:2]]
-                for token in gone:
+        """Delete the caller's tokens, or, as an admin, everybody's; return their number."""
+        with self._context.audit(Opcode.DELETE_TOKEN) as entry:
+            actor = self._context.require_admin("deletes the tokens of others") if everybodys else self._context.actor()
+            with self._context.transaction(entry) as transaction:
+                deleted = [token for token in self._hsm.tokens() if everybodys or (token.role, token.name) == actor[:2]]
+                for token in deleted:
                     transaction.delete(token)
-            return len(gone)
+            return len(deleted)
 
     def _seconds_left(self, token: Token) -> int:
         return token.created + self._hsm.settings.timeouts.generated - self._hsm.now_ms() // 1000
 
-    def _required(self, token: Token) -> int:
+    def _required_approvals(self, token: Token) -> int:
         if token.service in KEY_SERVICES:
             obj = self._hsm.get(token.key)
             return 0 if obj is None else required_for(obj.quorum, token.service)
@@ -176,7 +167,7 @@ class Approvals(Part):
 
 
 def _require_values(values: QuorumValues, value: int, admins: int) -> None:
-    """Refuse quorum values of which one has just been set."""
+    """Refuse invalid quorum values; ``value`` is the one that was just set."""
     if value != OFF and not MIN_QUORUM <= value <= MAX_QUORUM:
         raise invalid_value(
             f"a quorum value is {MIN_QUORUM} to {MAX_QUORUM}, or {OFF} for no approvals, and not {value}"

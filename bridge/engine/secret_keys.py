@@ -16,7 +16,7 @@ from bridge.quoting import one_of
 
 @dataclass(frozen=True)
 class _Kind:
-    """One type of secret key: the lengths in bytes that exist, those in words, and how its check value is made."""
+    """A type of secret key: its valid lengths in bytes, those in words, and its check value function."""
 
     lengths: Container[int]
     sizes: str
@@ -24,7 +24,7 @@ class _Kind:
 
 
 def secret_type(value: object) -> KeyType:
-    """Return the type of secret key that ``KEY_TYPE`` names; raises ``KEY_TYPE_INCONSISTENT`` if it names none."""
+    """Return the type of secret key that ``KEY_TYPE`` names; raises ``KEY_TYPE_INCONSISTENT``."""
     if not isinstance(value, int) or value not in _KINDS:
         raise HsmError(
             ReturnCode.KEY_TYPE_INCONSISTENT,
@@ -34,14 +34,14 @@ def secret_type(value: object) -> KeyType:
 
 
 def check_length(key_type: KeyType, length: int) -> None:
-    """Refuse a length in bytes that no secret key of a type has: ``KEY_SIZE_RANGE``."""
+    """Refuse a length in bytes that is invalid for the type: ``KEY_SIZE_RANGE``."""
     kind = _KINDS[key_type]
     if length not in kind.lengths:
         raise HsmError(ReturnCode.KEY_SIZE_RANGE, f"{kind.sizes}; this one would have {8 * length} bits.")
 
 
 def requested_length(given: Attributes, longest: int) -> int:
-    """Return ``VALUE_LEN`` of a key that is generated or derived; raises ``KEY_SIZE_RANGE``."""
+    """Return ``VALUE_LEN`` of a key to generate or derive; raises ``KEY_SIZE_RANGE``."""
     length = number(given, Attribute.VALUE_LEN)
     if not 0 < length <= longest:
         raise HsmError(ReturnCode.KEY_SIZE_RANGE, f"A new secret has 1 to {longest} bytes; {length} were asked for.")
@@ -49,14 +49,14 @@ def requested_length(given: Attributes, longest: int) -> int:
 
 
 def derived_length(given: Attributes, key_type: KeyType) -> int | None:
-    """Return how many bytes a derived key is to have, None for all there are; raises ``KEY_SIZE_RANGE``."""
+    """Return the length of a key to derive, None for the whole secret; raises ``KEY_SIZE_RANGE``."""
     if Attribute.VALUE_LEN in given:
         return requested_length(given, MAX_GENERIC_SECRET_BYTES)
     return DES3_KEY_BYTES if key_type is KeyType.DES3 else None
 
 
 def check_value(key_type: KeyType, value: bytes) -> bytes:
-    """Return bytes that tell two keys apart and reveal neither (user guide, "cloudhsm_cli-key-attributes-table").
+    """Return a key's check value (user guide, "cloudhsm_cli-key-attributes-table").
 
     A generic secret has none: it may be a password, which three bytes of a digest would help to guess.
     """
@@ -64,8 +64,7 @@ def check_value(key_type: KeyType, value: bytes) -> bytes:
 
 
 def _encrypted_zeros(algorithm: BlockCipherAlgorithm) -> bytes:
-    """First three bytes of the encrypted zero block."""
-    # ECB of one constant block is what the key check value is defined as.
+    # The check value is defined with ECB.
     encryptor = Cipher(algorithm, modes.ECB()).encryptor()  # noqa: S305
     return encryptor.update(bytes(algorithm.block_size // 8))[:3]
 

@@ -1,4 +1,4 @@
-"""A session: one login with one HSM, and every operation that a door can ask for."""
+"""A session: one login to one HSM, and every operation that a door can call."""
 
 from __future__ import annotations
 
@@ -8,17 +8,17 @@ from bridge.engine.key_management import KeyManagement
 from bridge.engine.key_search import KeySearch
 from bridge.engine.login import Login
 from bridge.engine.masking import Masking
-from bridge.engine.quorum_management import Approvals
-from bridge.engine.settings_management import Configuration
-from bridge.engine.user_management import Accounts
+from bridge.engine.quorum_management import QuorumManagement
+from bridge.engine.settings_management import SettingsManagement
+from bridge.engine.user_management import UserManagement
 from bridge.engine.wrapping import Wrapping
 
 
 class Session(
     Login,
-    Configuration,
-    Accounts,
-    Approvals,
+    SettingsManagement,
+    UserManagement,
+    QuorumManagement,
     KeySearch,
     KeyManagement,
     Crypto,
@@ -26,17 +26,14 @@ class Session(
     Masking,
     Certificates,
 ):
-    """The session of one user with one HSM; made by :meth:`Hsm.open_session`, safe for use by many threads.
+    """One user's session with one HSM, from :meth:`Hsm.open_session`; thread-safe.
 
-    It is its parts over one context, and nothing of its own. Each part is complete without the others; their public
-    methods are the operations that the doors offer, so no two parts define the same name.
-
-    Until :meth:`login`, operations that need a user are refused with ``USER_NOT_LOGGED_IN``. Session keys (``TOKEN``
-    false) are seen in their own session only and end with the login; token keys stay.
+    It only combines its parts over one context. Their public methods are the operations that the doors offer, so no two
+    parts define the same name. Session keys (``TOKEN`` false) are visible only in their session, and end with the
+    login.
 
     Refusals are HsmError. Besides the codes that a method names, each may raise ``USER_NOT_LOGGED_IN``,
-    ``SESSION_CLOSED`` and what :class:`Storage` raises; one that takes an approval ``QUORUM_REQUIRED`` without it, and
-    ``QUORUM_FAILED`` if it is not enough; one that uses a key ``OBJECT_HANDLE_INVALID``, ``KEY_TYPE_INCONSISTENT``,
-    ``KEY_FUNCTION_NOT_PERMITTED`` without the usage attribute, ``MECHANISM_INVALID`` if the mechanism does not do that
-    or the HSM's mode forbids it, ``MECHANISM_PARAM_INVALID`` and ``DATA_LEN_RANGE``.
+    ``SESSION_CLOSED`` and the errors of :class:`Storage`. One that takes an approval may raise ``QUORUM_REQUIRED`` or
+    ``QUORUM_FAILED``. One that uses a key may raise ``OBJECT_HANDLE_INVALID``, ``KEY_TYPE_INCONSISTENT``,
+    ``KEY_FUNCTION_NOT_PERMITTED``, ``MECHANISM_INVALID``, ``MECHANISM_PARAM_INVALID`` or ``DATA_LEN_RANGE``.
     """

@@ -22,7 +22,7 @@ from bridge.engine.storage import Transaction
 from bridge.engine.strictness import NO_TALLY, Strictness, use_addition
 from bridge.engine.users import Actor, PasswordHasher, Role
 
-_OUTCOMES = frozenset(
+_DATA_ERRORS = frozenset(
     {
         ReturnCode.AEAD_DECRYPT_FAILED,
         ReturnCode.DATA_INVALID,
@@ -33,7 +33,7 @@ _OUTCOMES = frozenset(
         ReturnCode.SIGNATURE_LEN_RANGE,
     }
 )
-"""Errors of the data that a key was used on. No rule refused the use, so it is recorded like one that succeeded."""
+"""Errors in the data, not refusals by a rule: such a use is audited like a successful one."""
 
 
 @dataclass(frozen=True)
@@ -42,16 +42,16 @@ class SessionRules:
 
     Attributes:
         defaults: attributes of new keys that replace the defaults of the attribute table.
-        imports: whether keys that were made elsewhere may be imported.
-        unique_labels: whether a key that becomes persistent is refused if another private or secret key has its label.
-        clear_extraction: whether keys may leave in clear where the HSM's settings and their attributes allow it.
-        min_hsms: on how many HSMs a token key must be to be made or found; None for as many as CloudHSM's
-            key availability check wants, in the strict mode and where there is, or was, more than one HSM.
-        repeats: whether to repeat an operation that HSMs are too busy for, as AWS's client does; the provider over a
-            socket does so itself.
-        max_secret_bytes: bytes of a generic secret that is generated; AWS's clients differ in it.
-        internal: whether it is hsmbridge's own, and no program's: it is not in the report, nor strict with its home.
-        exempt_from: an addition that does not concern this kind of client.
+        imports: whether keys may be imported.
+        unique_labels: whether a key may not become persistent if a private or secret key has its label.
+        clear_extraction: whether keys may leave in clear if the HSM's settings and their attributes allow it.
+        min_hsms: the number of HSMs that must hold a token key for it to be created or found. None means CloudHSM's key
+            availability check in strict mode and in a cluster that ever had several HSMs.
+        repeats: whether to retry when the HSMs are busy, as AWS's client does; the provider over a socket retries
+            itself.
+        max_secret_bytes: the longest generic secret to generate; AWS's clients differ.
+        internal: whether it is hsmbridge's own session, which the report and the home's strict mode ignore.
+        exempt_from: an addition that does not apply to this kind of client.
         local: whether changes stay on the session's HSM, and are not copied to the others of its cluster.
         hasher: shared with sessions on other HSMs that get the same passwords, so that each is hashed once.
     """
@@ -72,7 +72,7 @@ class SessionRules:
 
 
 class Context:
-    """The context of one session's operations; ``ivs`` were made for encryptions to come."""
+    """The context of one session's operations; ``ivs`` are the unused IVs for AES-GCM."""
 
     def __init__(
         self, hsm: State, rules: SessionRules, session: SessionState, ivs: dict[bytes, None] | None = None
@@ -85,7 +85,7 @@ class Context:
         self._tally = NO_TALLY if rules.internal else hsm.tally
 
     def use_addition(self, name: str, detail: str = "", place: str = "") -> None:
-        """See :func:`bridge.engine.strictness.use_addition`; what strangers say is recorded when they log in."""
+        """See :func:`bridge.engine.strictness.use_addition`; a stranger's uses are recorded at the login."""
         if name == self.rules.exempt_from:
             return
         is_known = self.session.user is not None or self.rules.door.is_owner
@@ -94,7 +94,7 @@ class Context:
     def count_login(self) -> None:
         """Count a login, and the additions that were used before it."""
         self.count("login")
-        for use in self.session.before_login.taken():
+        for use in self.session.before_login.drain():
             self._tally.counter(*use)[0] += 1
         if self.hsm.profile.hsm_type is HsmType.HSM1_MEDIUM:
             self.use_addition("hsm1")
@@ -104,17 +104,17 @@ class Context:
         self.counter(operation, obj)[0] += 1
 
     def counter(self, operation: str, obj: HsmObject | None) -> memoryview:
-        """Return the count of an operation with such keys, and record what they need of production."""
+        """Return the counter of an operation with this kind of key, and record the additions that the key needs."""
         if obj is None:
             return self._tally.counter(operation)
-        self.note_kind(obj.attributes)
+        self.record_key_kind(obj.attributes)
         is_sized = obj.key_type in (KeyType.RSA, KeyType.EC)
         return self._tally.counter(
             operation, obj.key_type.title + (f" {size_name(obj.attributes)}" if is_sized else "")
         )
 
-    def note_kind(self, attributes: Attributes, detail: str = "") -> None:
-        """Record a kind of key that not every type and mode of HSM has."""
+    def record_key_kind(self, attributes: Attributes, detail: str = "") -> None:
+        """Record the addition for a kind of key that some types or modes of HSM lack."""
         key_type = attributes[Attribute.KEY_TYPE]
         if key_type == KeyType.EC_EDWARDS:
             self.use_addition("fips-ed25519", detail)
@@ -123,45 +123,45 @@ class Context:
         elif key_type == KeyType.RSA and number(attributes, Attribute.MODULUS_BITS) < MIN_RSA_BITS:
             self.use_addition("fips-small-rsa", detail)
 
-    def changing(self, entry: Entry | None) -> AbstractContextManager[Transaction]:
-        """Begin a transaction of this session; see :meth:`State.changing`."""
-        return self.hsm.changing(entry, local=self.rules.local)
+    def transaction(self, entry: Entry | None) -> AbstractContextManager[Transaction]:
+        """Begin a transaction of this session; see :meth:`State.transaction`."""
+        return self.hsm.transaction(entry, local=self.rules.local)
 
-    def require_place(self) -> None:
+    def require_same_membership(self) -> None:
         """Raise MembershipChanged in a cluster if the HSM's membership has changed, as of the last refresh."""
         if self.hsm.membership is not self._membership and self.hsm.peers is not None:
             raise MembershipChanged
 
     def require_copies(self, owner: str) -> None:
-        """Refuse to make a token key that must be on more HSMs than take it: ``FUNCTION_FAILED``."""
+        """Refuse a new token key if too few HSMs would accept it: ``FUNCTION_FAILED``."""
         others = 0 if self.hsm.peers is None else self.hsm.peers.count_accepting(owner)
-        policy.require_room_for_copies(self._least(), 1 + others)
+        policy.require_room_for_copies(self._min_copies(), 1 + others)
 
-    def available(self, keys: Sequence[HsmObject]) -> Sequence[HsmObject]:
-        """Return the token keys that count; refuse if one cannot be on as many HSMs as it must: ``FUNCTION_FAILED``."""
+    def filter_available(self, keys: Sequence[HsmObject]) -> Sequence[HsmObject]:
+        """Return the token keys that still exist; raises ``FUNCTION_FAILED`` if one is on too few HSMs."""
         peers = self.hsm.peers
-        if not keys or (least := self._least()) <= 1:
+        if not keys or (minimum := self._min_copies()) <= 1:
             return keys
-        copies = {key.handle: 1 for key in keys} if peers is None else peers.count_copies(keys, least)
-        policy.require_available(least, min(copies.values(), default=least))
+        copies = {key.handle: 1 for key in keys} if peers is None else peers.count_copies(keys, minimum)
+        policy.require_available(minimum, min(copies.values(), default=minimum))
         return [key for key in keys if key.handle in copies]
 
-    def _least(self) -> int:
-        """Return on how many HSMs token keys must be, and record it if the program counts on one."""
-        asked, clustered = self.rules.min_hsms, self.hsm.membership.clustered
+    def _min_copies(self) -> int:
+        """Return the number of HSMs that must hold a token key, and record the use of a single HSM."""
+        requested, clustered = self.rules.min_hsms, self.hsm.membership.clustered
         if not clustered:
             self.use_addition("key-on-one-hsm")
-        if asked is not None:
-            return asked
+        if requested is not None:
+            return requested
         return MIN_KEY_COPIES if clustered or self.rules.as_aws is not Strictness.OFF else 1
 
     def require_open(self) -> None:
-        """Refuse to go on in a session that was closed."""
+        """Raise ``SESSION_CLOSED`` in a closed session."""
         if self.session.closed:
             raise session_closed()
 
     def require_certificate(self) -> None:
-        """Refuse a connection without the client certificate that mutual TLS asks for."""
+        """Refuse a connection without a client certificate if mutual TLS is enforced."""
         if self.hsm.enforces_mtls and not self.rules.door.passes_mutual_tls:
             raise HsmError(
                 ReturnCode.DEVICE_REMOVED,
@@ -171,16 +171,16 @@ class Context:
             )
 
     def actor(self) -> Actor:
-        """Return who is logged in; refuse if nobody is."""
+        """Return the user who is logged in, or raise ``USER_NOT_LOGGED_IN``."""
         user = self.session.user
-        if user is None or not self.hsm.knows(user):
+        if user is None or not self.hsm.is_valid_login(user):
             self.require_open()
             raise not_logged_in()
         self.require_certificate()
         return user
 
-    def admin(self, what: str) -> Actor:
-        """Return the admin who is logged in; ``what`` says what only admins do."""
+    def require_admin(self, what: str) -> Actor:
+        """Return the admin who is logged in; ``what`` names the action in the refusal."""
         actor = self.actor()
         if actor.role is not Role.ADMIN:
             raise HsmError(
@@ -210,8 +210,8 @@ class Context:
             return obj
         self.hsm.refresh()
         obj = self.hsm.get(handle)
-        if obj is None or not (viewer is None or policy.visible(obj, viewer)):
-            # It does not tell which of them is so.
+        if obj is None or not (viewer is None or policy.is_visible(obj, viewer)):
+            # The message does not reveal which case it is.
             raise HsmError(
                 ReturnCode.OBJECT_HANDLE_INVALID,
                 f"There is no key 0x{handle:016x} for this user: it was destroyed, its session ended, or it belongs to "
@@ -220,16 +220,12 @@ class Context:
         return obj
 
     @contextmanager
-    def audited(self, opcode: Opcode, *, key: int = 0, by: int = 0, user: Actor | None = None) -> Iterator[Entry]:
-        """Record the operation that the block carries out: once, before it is answered, refused or not.
+    def audit(self, opcode: Opcode, *, key: int = 0, by: int = 0, user: Actor | None = None) -> Iterator[Entry]:
+        """Record the block's operation once, successful or refused, before the caller gets the result.
 
-        A block that changes the HSM gives the entry to :meth:`State.changing`, so that the change and its record are
-        one transaction. Otherwise the end of the block records it, unless the block did so before it changed the
-        session's own state.
-
-        ``key`` is the handle that the caller names, ``by`` that of the key that wraps, unwraps or is derived from. The
-        record of a refusal names the ``user`` only if there is one: people type passwords where names belong. If the
-        operation cannot be recorded, this raises as :class:`Storage`, whatever the block did or raised.
+        A block that changes the HSM passes the entry to :meth:`transaction`, so that change and record are atomic.
+        Otherwise the entry is recorded at the end, unless the block has done so. If recording fails, this raises as
+        :class:`Storage`. A refusal names ``user`` only if that user exists: people type passwords as names.
         """
         entry = Entry(opcode, self.session.number, self.session.user, key=key, by=by, user=user)
         try:
@@ -245,31 +241,31 @@ class Context:
             raise
 
     @contextmanager
-    def refusals(self, opcode: Opcode, key: int = 0) -> Iterator[None]:
-        """Record the operation that a block carries out if it is refused, and only then.
+    def audit_refusals(self, opcode: Opcode, key: int = 0) -> Iterator[None]:
+        """Record the block's operation only if it is refused.
 
-        The quickest operations call :meth:`note_refusal` themselves: a generator takes a tenth of their time.
+        The fastest operations call :meth:`record_refusal` directly: a generator would cost a tenth of their time.
         """
         try:
             yield
         except HsmError as error:
-            self.note_refusal(opcode, error, key)
+            self.record_refusal(opcode, error, key)
             raise
 
-    def note_use(self, opcode: Opcode, key: int = 0) -> None:
-        """Record the use of a key or of the random generator, if the HSM's settings want uses recorded."""
+    def record_use(self, opcode: Opcode, key: int = 0) -> None:
+        """Record a use of a key or of the random generator, if the settings ask for that."""
         if self.hsm.audits_crypto:
             self.hsm.record(Entry(opcode, self.session.number, self.session.user, key=key))
 
-    def note_refusal(self, opcode: Opcode, error: HsmError, key: int = 0) -> None:
-        """Record that a use was refused; one that failed for its data counts as any other use."""
-        if error.code not in _OUTCOMES or self.hsm.audits_crypto:
+    def record_refusal(self, opcode: Opcode, error: HsmError, key: int = 0) -> None:
+        """Record a refused use; one that failed because of its data counts as an ordinary use."""
+        if error.code not in _DATA_ERRORS or self.hsm.audits_crypto:
             entry = Entry(opcode, self.session.number, self.session.user, key=key)
             self.hsm.record_refusal(entry, error.code)
 
 
 class Part:
-    """Operations of one kind: complete over a context of their own, and together a :class:`Session`."""
+    """One group of operations; all groups together are a :class:`Session`."""
 
     def __init__(self, context: Context) -> None:
         self._context = context

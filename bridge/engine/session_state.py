@@ -1,4 +1,4 @@
-"""The state of one session: who is logged in, and the session keys that end with the login."""
+"""The state of one session: its login and its session keys."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from typing import Protocol
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.engine.objects import HsmObject
-from bridge.engine.strictness import Waiting
+from bridge.engine.strictness import PendingUses
 from bridge.engine.users import Actor
 from bridge.overriding import override
 
 
 class Presence(Protocol):
-    """The users who are logged in to an HSM, those of other processes included; any thread may ask."""
+    """The users who are logged in to an HSM, in any process; thread-safe."""
 
     def enter(self, user: Actor) -> None:
         """Note that a session of this process logged a user in."""
@@ -25,21 +25,18 @@ class Presence(Protocol):
     def leave(self, user: Actor) -> None:
         """Note that such a login ended, once for each :meth:`enter`."""
 
-    def others(self, user: Actor, asking: Actor | None) -> bool:
-        """Tell whether a user is logged in to another session; ``asking`` is logged in to the one that asks.
-
-        The caller holds the HSM's transaction, so that one asks at a time.
-        """
+    def has_other_login(self, user: Actor, asking: Actor | None) -> bool:
+        """Return whether a user is logged in to another session than that of ``asking``; call it in a transaction."""
 
     def close(self) -> None:
         """End all logins of this process. In a fork of it, the logins stay with the parent."""
 
 
 class SessionState(Locking):
-    """The login and the session keys of one session; any thread may use them.
+    """The login and the session keys of one session; thread-safe.
 
-    ``number`` names the session in the audit log, and has 32 bits. ``version`` changes whenever the login or the
-    session keys do, and never repeats. ``before_login`` has the additions that a stranger has used.
+    ``number`` names the session in the audit log. ``version`` changes with the login and the session keys, and never
+    repeats. ``before_login`` holds the additions that were used before the login.
     """
 
     def __init__(self, presence: Presence) -> None:
@@ -47,7 +44,7 @@ class SessionState(Locking):
         self.user: Actor | None = None
         self.closed = False
         self.version = 0
-        self.before_login = Waiting()
+        self.before_login = PendingUses()
         self._presence = presence
         self._keys: dict[int, HsmObject] = {}
         self._challenge: bytes | None = None
@@ -59,10 +56,7 @@ class SessionState(Locking):
         self._exclusive = threading.Lock()
 
     def log_in(self, user: Actor) -> None:
-        """Note who is logged in.
-
-        Raises ``USER_ALREADY_LOGGED_IN`` if somebody is, ``SESSION_CLOSED``, and as :meth:`Presence.enter`.
-        """
+        """Set the user; raises ``USER_ALREADY_LOGGED_IN`` or ``SESSION_CLOSED``."""
         with self._lock:
             if self.closed:
                 raise session_closed()
@@ -70,7 +64,7 @@ class SessionState(Locking):
                 raise already_logged_in(self.user)
             self._presence.enter(user)
             self.user = user
-            self._changed()
+            self._bump_version()
 
     def log_out(self) -> None:
         """End the login, and destroy the keys; raises ``USER_NOT_LOGGED_IN`` if there is no login."""
@@ -85,20 +79,20 @@ class SessionState(Locking):
             self.closed = True
             if self.user is not None:
                 self._end_login(self.user)
-            self._changed()
+            self._bump_version()
 
     def _end_login(self, user: Actor) -> None:
         self._presence.leave(user)
         self.user = None
         self._keys.clear()
-        self._changed()
+        self._bump_version()
 
-    def elsewhere(self, user: Actor) -> bool:
-        """Tell whether a user is logged in to another session; called and raises as :meth:`Presence.others`."""
-        return self._presence.others(user, self.user)
+    def is_logged_in_elsewhere(self, user: Actor) -> bool:
+        """Return whether a user is logged in to another session; see :meth:`Presence.has_other_login`."""
+        return self._presence.has_other_login(user, self.user)
 
     def challenge(self, digest: bytes | None) -> bytes | None:
-        """Keep the digest that the next second factor signs, or None, and return the one kept before."""
+        """Store the digest that the next second factor signs, or None, and return the previous one."""
         with self._lock:
             digest, self._challenge = self._challenge, digest
             return digest
@@ -113,33 +107,30 @@ class SessionState(Locking):
             return list(self._keys.values())
 
     def put(self, user: str, objects: Sequence[HsmObject]) -> None:
-        """Add session keys, or replace those of the same handles, all or none.
-
-        Raises ``USER_NOT_LOGGED_IN``, and adds nothing, if that user's login has ended.
-        """
+        """Add or replace session keys; raises ``USER_NOT_LOGGED_IN`` if that user's login has ended."""
         with self._lock:
             if self.user is None or self.user.name != user:
                 raise not_logged_in()
             self._keys.update((obj.handle, obj) for obj in objects)
-            self._changed()
+            self._bump_version()
 
     def remove(self, handle: int) -> None:
         """Remove a session key, if it still exists."""
         with self._lock:
             self._keys.pop(handle, None)
-            self._changed()
+            self._bump_version()
 
-    def exclusive(self) -> AbstractContextManager[object]:
-        """Keep others from changing existing session keys during a block."""
+    def key_lock(self) -> AbstractContextManager[object]:
+        """Return the lock for changes of existing session keys."""
         return self._exclusive
 
-    def _changed(self) -> None:
-        # After the change: who reads the new number finds nothing of what was before.
+    def _bump_version(self) -> None:
+        # Call it after the change, so that a reader of the new version never sees the old state.
         self.version += 1
 
 
 def not_logged_in() -> HsmError:
-    """Return the refusal of a session that nobody is logged in to."""
+    """Return the refusal for a session without a login."""
     return HsmError(
         ReturnCode.USER_NOT_LOGGED_IN,
         "No user is logged in to this session: set HSM_USER and HSM_PASSWORD, or log in explicitly.",

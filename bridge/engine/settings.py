@@ -15,14 +15,14 @@ from bridge.pem import certificates
 
 
 class Mode(StrEnum):
-    """The mode of an HSM, as of a CloudHSM cluster (user guide, "cluster-hsm-types"); chosen once, when it is made."""
+    """The mode of an HSM, fixed at its creation (user guide, "cluster-hsm-types")."""
 
     NON_FIPS = "non-fips"
     FIPS = "fips"
 
 
 class HsmType(StrEnum):
-    """The type of an HSM, as of those in a CloudHSM cluster (user guide, "hsm-types"); chosen once, when it is made."""
+    """The type of an HSM, fixed at its creation (user guide, "hsm-types")."""
 
     HSM1_MEDIUM = "hsm1.medium"
     HSM2M_MEDIUM = "hsm2m.medium"
@@ -33,13 +33,10 @@ class Profile:
     """The limits and rules of a type of HSM.
 
     Attributes:
-        keys: most token keys; each half of a pair is one.
-        asymmetric_keys: most halves of pairs among them.
-        users: most users, admins included.
-        modes: that it exists in; the first is the usual one.
-        key_bans: types of key that it does not have, each with the rule as a clause for a message.
-        fixed: attributes that do not change after a key was made, whatever the table says.
-        services: of admins; without ``CLUSTER`` it has no mutual TLS of its own.
+        modes: its modes; the first is the default.
+        key_bans: the key types that it lacks, each with a reason for messages.
+        fixed: attributes that cannot change on this type.
+        services: its admin services; without ``CLUSTER`` it has no mutual TLS.
     """
 
     hsm_type: HsmType
@@ -77,11 +74,10 @@ PROFILES: Mapping[HsmType, Profile] = MappingProxyType(
         ),
     }
 )
-"""What each type is (user guide, "limits", "cluster-hsm-types", "cloudhsm_cli-key-attributes-table",
-"quorum-auth-chsm-cli-service-names")."""
+"""User guide, "cluster-hsm-types", "cloudhsm_cli-key-attributes-table", "quorum-auth-chsm-cli-service-names"."""
 
 FIPS_KEY_BANS: Mapping[KeyType, str] = MappingProxyType({KeyType.EC_EDWARDS: "Ed25519 exists in non-FIPS mode only"})
-"""The types of key that FIPS mode does not have, each with the rule as a clause for a message."""
+"""The key types that FIPS mode lacks, each with a reason for messages."""
 
 
 class TrustAnchor(NamedTuple):
@@ -104,7 +100,7 @@ _TIMEOUTS = Timeouts()
 
 
 class MtlsEnforcement(StrEnum):
-    """Who must show a client certificate (user guide, "cloudhsm_cli-cluster-mtls-set-enforcement")."""
+    """The enforcement level of mutual TLS (user guide, "cloudhsm_cli-cluster-mtls-set-enforcement")."""
 
     NONE = "none"
     CLUSTER = "cluster"
@@ -112,18 +108,13 @@ class MtlsEnforcement(StrEnum):
 
 @dataclass(frozen=True)
 class Settings:
-    """The settings of one HSM.
+    """The settings of one HSM; mode and type never change.
 
     Attributes:
-        mode: never changes.
-        clear_extraction: whether owners get keys in clear whose attributes allow it (user guide,
-            "java-lib-configs-getencoded").
-        implicit_import: whether a key made in software that is given to an operation is imported for it.
-        hsm_type: never changes.
-        audit_crypto: whether uses of keys are in the audit log, and not their refusals only; a session sees a change
-            when it next looks at token keys or settings.
-        ecdh_without_kdf: whether ECDH gives the shared secret itself, in clear; FIPS mode has ECDH without a KDF only
-            then (``configure-jce --enable-ecdh-without-kdf``).
+        clear_extraction: whether owners may read extractable keys in clear (user guide, "java-lib-configs-getencoded").
+        implicit_import: whether a software key that is given to an operation is imported for it.
+        audit_crypto: whether the audit log has successful uses of keys, and not only refusals.
+        ecdh_without_kdf: whether ECDH may return the shared secret in clear, or omit the KDF in FIPS mode.
         weak_hash: whether ECDSA signs in FIPS mode with a hash that is weaker than the key (user guide, "ki-all").
     """
 
@@ -140,10 +131,7 @@ class Settings:
     weak_hash: bool = False
 
     def without_private_keys(self) -> Settings:
-        """Return the settings with nothing but certificates in their trust anchors.
-
-        Stored anchors may hold a whole PEM file with its private key, and anybody may read settings.
-        """
+        """Return the settings without the private keys that old stored anchors may hold: anybody can read them."""
         if not self.trust_anchors:
             return self
         anchors = tuple(

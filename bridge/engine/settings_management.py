@@ -1,8 +1,4 @@
-"""The HSM's settings, and mutual TLS among them, as a session's operations.
-
-Mutual TLS (user guide, "cloudhsm_cli-cluster-mtls"): the HSM says whose client certificates it trusts and who must show
-one; whatever speaks TLS asks the settings for both.
-"""
+"""Operations on the HSM's settings, its description, and mutual TLS (user guide, "cloudhsm_cli-cluster-mtls")."""
 
 from __future__ import annotations
 
@@ -25,10 +21,11 @@ from bridge.engine.users import FIRST_ADMIN
 from bridge.pem import CERTIFICATES, blocks
 
 
-class Configuration(Part):
-    """The HSM's settings; anybody may read them, also without a login.
+class SettingsManagement(Part):
+    """Anybody may read the settings, also without a login; only admins change them (``ACTION_PROHIBITED``).
 
-    The admin named ``admin`` decides about mutual TLS, with an approval if the service ``CLUSTER`` has a quorum value.
+    Only the admin named ``admin`` manages mutual TLS, with an approval if the service ``CLUSTER`` has a quorum value.
+    The HSM only stores the trust anchors and the enforcement level; the TLS servers read them here.
     """
 
     @property
@@ -38,15 +35,12 @@ class Configuration(Part):
 
     @property
     def strictness(self) -> Strictness:
-        """How much this session is refused as with AWS."""
+        """The strict mode of this session."""
         return self._context.rules.as_aws
 
     @operation(quick=True)
     def use_addition(self, name: str, detail: str = "", place: str = "") -> None:
-        """Record that the program uses a row of :data:`bridge.engine.additions.ADDITIONS`; it needs no login.
-
-        Raises HsmError, with the row's code and AWS's text, if the strict mode refuses it.
-        """
+        """Record the use of a row of ``ADDITIONS``, and raise if the strict mode refuses it; needs no login."""
         self._context.use_addition(name, detail, place)
 
     def hsm_info(self) -> dict[str, object]:
@@ -67,19 +61,19 @@ class Configuration(Part):
         }
 
     def hsms(self) -> list[dict[str, object]]:
-        """Describe each HSM of the cluster likewise; one HSM alone is a cluster too."""
+        """Describe each HSM of the cluster; a single HSM is a cluster too."""
         return [self.hsm_info()]
 
     def partial_keys(self, handles: Iterable[int]) -> list[int]:
-        """Return those of the keys that are not on all HSMs, or not alike."""
+        """Return those keys that are missing or different on some HSM."""
         return []
 
     def partial_users(self) -> list[str]:
-        """Return the users, as ``role name``, that not all HSMs have (user guide, "cloudhsm_cli-user-list")."""
+        """Return the users, as ``role name``, that some HSM lacks (user guide, "cloudhsm_cli-user-list")."""
         return []
 
     def unequal_users(self) -> dict[str, object]:
-        """Return users, as ``role name``, of whom HSMs know different things, with the names of these fields."""
+        """Return the users, as ``role name``, that differ between HSMs, with the names of the differing fields."""
         return {}
 
     @operation(everywhere=True)
@@ -92,12 +86,9 @@ class Configuration(Part):
         ecdh_without_kdf: bool | None = None,
         weak_hash: bool | None = None,
     ) -> Settings:
-        """Change the settings of the same names, and return all as they are now; None leaves one as it is.
-
-        Raises ``ACTION_PROHIBITED`` unless an admin asks.
-        """
-        with self._context.audited(Opcode.CONFIGURE) as entry:
-            self._context.admin("changes the HSM's settings")
+        """Change the settings of these names, and return all settings; None keeps a value."""
+        with self._context.audit(Opcode.CONFIGURE) as entry:
+            self._context.require_admin("changes the HSM's settings")
             return self._hsm.configure(
                 entry,
                 local=self._context.rules.local,
@@ -113,21 +104,19 @@ class Configuration(Part):
         return list(self.settings.trust_anchors)
 
     def partial_anchors(self) -> list[TrustAnchor]:
-        """Return the trust anchors that not all HSMs have."""
+        """Return the trust anchors that some HSM lacks."""
         return []
 
     @operation(everywhere=True)
     def register_trust_anchor(self, certificate: bytes, approval: Approval | None = None) -> TrustAnchor:
-        """Trust the client certificates of an authority, whose own certificate is given in PEM.
+        """Trust a certificate authority; a chain is one anchor, and private keys in the file are dropped.
 
-        A chain of several is one anchor; private keys beside them are not kept. Raises ``ACTION_PROHIBITED`` unless
-        ``admin`` asks or if the HSM's type has no mutual TLS, ``DATA_LEN_RANGE``, ``DATA_INVALID``, and
-        ``DEVICE_MEMORY`` for a third anchor.
+        Raises ``DATA_INVALID``, ``DATA_LEN_RANGE``, or ``DEVICE_MEMORY`` for too many anchors.
         """
-        with self._context.audited(Opcode.CERT_AUTH_STORE_CERT) as entry:
-            self._first_admin()
-            text = _checked(certificate)
-            with self._context.changing(entry) as transaction:
+        with self._context.audit(Opcode.CERT_AUTH_STORE_CERT) as entry:
+            self._require_mtls_admin()
+            text = _parse_anchor(certificate)
+            with self._context.transaction(entry) as transaction:
                 anchors = self.settings.trust_anchors
                 if any(anchor.certificate == text for anchor in anchors):
                     raise HsmError(ReturnCode.DATA_INVALID, "Invalid Certificate: Trust anchor already exists.")
@@ -135,16 +124,16 @@ class Configuration(Part):
                     raise HsmError(ReturnCode.DEVICE_MEMORY, "Maximum number of certificates registered.")
                 taken = {anchor.reference for anchor in anchors}
                 reference = next(number for number in range(1, MAX_TRUST_ANCHORS + 1) if number not in taken)
-                made = TrustAnchor(reference, text)
-                self._put(transaction, approval, trust_anchors=(*anchors, made))
-            return made
+                anchor = TrustAnchor(reference, text)
+                self._put(transaction, approval, trust_anchors=(*anchors, anchor))
+            return anchor
 
     @operation(everywhere=True)
     def deregister_trust_anchor(self, reference: int, approval: Approval | None = None) -> None:
-        """Stop trusting an authority; refused with ``ARGUMENTS_BAD`` if no anchor has that reference."""
-        with self._context.audited(Opcode.CERT_AUTH_REMOVE_CERT) as entry:
-            self._first_admin()
-            with self._context.changing(entry) as transaction:
+        """Stop trusting an authority; raises ``ARGUMENTS_BAD`` if no anchor has that reference."""
+        with self._context.audit(Opcode.CERT_AUTH_REMOVE_CERT) as entry:
+            self._require_mtls_admin()
+            with self._context.transaction(entry) as transaction:
                 anchors = self.settings.trust_anchors
                 left = tuple(anchor for anchor in anchors if anchor.reference != reference)
                 if left == anchors:
@@ -155,32 +144,32 @@ class Configuration(Part):
                 self._put(transaction, approval, trust_anchors=left)
 
     def mtls_enforcement(self) -> MtlsEnforcement:
-        """Return who must show a client certificate."""
+        """Return the enforcement level of mutual TLS."""
         return self.settings.mtls_enforcement
 
     @operation(everywhere=True)
     def set_mtls_enforcement(self, level: MtlsEnforcement, approval: Approval | None = None) -> None:
-        """Set who must show a client certificate: nobody, or everybody who connects with the cluster.
+        """Require a client certificate from everybody, or from nobody.
 
-        Raises ``ACTION_PROHIBITED`` also for ``CLUSTER`` from a session without mutual TLS. ``NONE`` may come from the
-        HSM's own process, so that the home's owner gets in when no certificate does.
+        ``CLUSTER`` can only be set over mutual TLS. ``NONE`` can also be set in the HSM's own process, so that the
+        home's owner gets in when no certificate works.
         """
-        with self._context.audited(Opcode.CERT_AUTH_SET_ENFORCEMENT) as entry:
-            self._first_admin()
+        with self._context.audit(Opcode.CERT_AUTH_SET_ENFORCEMENT) as entry:
+            self._require_mtls_admin()
             if level is MtlsEnforcement.CLUSTER and not self._context.rules.door.starts_mutual_tls:
                 raise HsmError(
                     ReturnCode.ACTION_PROHIBITED,
                     "Failed to set the mtls enforcement. Current connection must be mtls to set this enforcement.",
                 )
-            with self._context.changing(entry) as transaction:
+            with self._context.transaction(entry) as transaction:
                 self._put(transaction, approval, mtls_enforcement=level)
 
     def _put(self, transaction: Transaction, approval: Approval | None, **changed: object) -> None:
         approve(self._context, transaction, approval, Service.CLUSTER)
         transaction.put(replace(self.settings, **changed))  # type: ignore[arg-type] # fields of their own types
 
-    def _first_admin(self) -> None:
-        if self._context.admin("decides about mutual TLS").name != FIRST_ADMIN:
+    def _require_mtls_admin(self) -> None:
+        if self._context.require_admin("decides about mutual TLS").name != FIRST_ADMIN:
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED, f"Only the admin named {FIRST_ADMIN!r} decides about mutual TLS."
             )
@@ -193,7 +182,7 @@ class Configuration(Part):
         self._context.use_addition("hsm2m-only", "cluster mtls")
 
 
-def _checked(given: bytes) -> str:
+def _parse_anchor(given: bytes) -> str:
     """Return the certificates of a file in PEM, without the private key that a CA's file often holds too."""
     # Imported here because it is slow and few processes need it.
     import ssl
@@ -202,12 +191,12 @@ def _checked(given: bytes) -> str:
         found = [to_der(block.content) for block in blocks(given) if block.kind in CERTIFICATES] or split_sequences(
             given
         )
-        # The reader that will use the anchor. It takes old certificates that cryptography refuses.
+        # OpenSSL will use the anchor. It accepts old certificates that cryptography refuses.
         ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER).load_verify_locations(cadata=b"".join(found))
     except (ValueError, ssl.SSLError):
         raise HsmError(
             ReturnCode.DATA_INVALID,
-            "Invalid Certificate: it is no X.509 certificate in PEM or DER. From PKCS#7, `openssl pkcs7 -in FILE "
+            "Invalid Certificate: it is not an X.509 certificate in PEM or DER. From PKCS#7, `openssl pkcs7 -in FILE "
             "-print_certs` prints the certificates.",
         ) from None
     text = "".join(map(ssl.DER_cert_to_PEM_cert, found))
@@ -215,6 +204,6 @@ def _checked(given: bytes) -> str:
         raise HsmError(
             ReturnCode.DATA_LEN_RANGE,
             f"Oversized Certificate: Certificate is too long; it has {len(text)} bytes, and at most "
-            f"{MAX_TRUST_ANCHOR_BYTES} are kept.",
+            f"{MAX_TRUST_ANCHOR_BYTES} are allowed.",
         )
     return text

@@ -1,4 +1,4 @@
-"""Signatures and what is signed, in the encodings in which programs have them."""
+"""Encodings of signatures and digests."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ _DIGEST_INFO = {
 
 
 def digest_info(name: str, digest: bytes) -> bytes:
-    """Return a digest as RSA PKCS#1 v1.5 signs it (RFC 8017, section 9.2, note 1)."""
+    """Return the DigestInfo that RSA PKCS#1 v1.5 signs (RFC 8017, section 9.2, note 1)."""
     return _DIGEST_INFO[name] + digest
 
 
 def ecdsa_to_raw(signature: bytes, size: int) -> bytes:
-    """Return an ECDSA signature, which the HSM makes in DER, as r and s, each of so many bytes."""
+    """Convert the HSM's DER signature to r and s, each of ``size`` bytes."""
     # OpenSSL wrote it: a sequence of two numbers, each after its tag and length. A parser takes three times as long.
     start = 4 if signature[1] < 0x80 else 5
     end = start + signature[start - 1]
@@ -28,6 +28,6 @@ def ecdsa_to_raw(signature: bytes, size: int) -> bytes:
 
 
 def ecdsa_to_der(signature: bytes) -> bytes:
-    """Return as DER what :func:`ecdsa_to_raw` returned."""
+    """Convert r and s to DER."""
     size = len(signature) // 2
     return encode_dss_signature(int.from_bytes(signature[:size], "big"), int.from_bytes(signature[size:], "big"))

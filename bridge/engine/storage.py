@@ -15,7 +15,7 @@ from bridge.engine.settings import Settings
 from bridge.engine.users import Role, User
 
 Record = HsmObject | User | Token | Settings | Certificate | Membership
-"""What a storage keeps; each replaces the one before it of the same handle, role and name, or number."""
+"""A stored record; it replaces the one with the same handle, role and name, or number."""
 
 
 Encoded = tuple[bytes, bytes, bytes]
@@ -23,19 +23,19 @@ Encoded = tuple[bytes, bytes, bytes]
 
 
 class StoredKey(Protocol):
-    """A token key as it is stored. Most are never used, so each is read when it is."""
+    """A stored token key. Most are never used, so each is decoded on demand."""
 
     @property
     def label_and_class(self) -> tuple[str, int]:
-        """Its label, and the number of its class; anything if it is not intact."""
+        """Its label and the number of its class; undefined if it is not intact."""
 
     def has_label(self, label: str) -> bool:
-        """Tell whether it has a label; anything if it is not intact."""
+        """Return whether it has this label; undefined if it is not intact."""
         return self.label_and_class[0] == label
 
     @property
     def is_intact(self) -> bool:
-        """Whether the record is what was written."""
+        """Whether the record is unchanged since it was written."""
 
     @property
     def key(self) -> HsmObject:
@@ -48,16 +48,10 @@ class StoredKey(Protocol):
 
 @dataclass
 class Changes:
-    """The changes since a generation; None stands for what is gone.
+    """The changes since a generation; None marks a deletion.
 
-    Attributes:
-        generation: the state's number after these changes.
-        complete: whether this is everything there is, so that all else is gone.
-        settings: the HSM's, whether changed or not; the next two likewise.
-        identity: the serial number, 16 bytes.
-        masker: encrypts what goes to the clones of the HSM.
-        keys: token keys by handle.
-        membership: of the HSM in its cluster; None if it did not change.
+    ``complete`` means that all other records are gone. Settings, identity and masker are always given, the membership
+    only if it changed.
     """
 
     generation: int
@@ -73,7 +67,7 @@ class Changes:
 
 
 class Transaction(Protocol):
-    """A set of changes that happens as a whole or not at all; nobody else changes anything meanwhile."""
+    """An atomic set of changes; nobody else changes anything meanwhile."""
 
     def put(self, record: Record) -> None:
         """Add a record, or replace the one before it."""
@@ -90,57 +84,50 @@ class Masker(Protocol):
 
     @property
     def lineage(self) -> bytes:
-        """16 bytes that are equal exactly where the keys are, so that one can open what the other made."""
+        """16 bytes that are equal exactly where the masking keys are."""
 
     @property
     def key(self) -> bytes:
         """32 bytes, for new HSMs of the cluster and for its backups."""
 
     def mask(self, what: HsmObject | User, /) -> bytes:
-        """Return a key or a user, everything of it, encrypted."""
+        """Encrypt a whole key or user."""
 
     def unmask(self, blob: bytes, /) -> HsmObject | User:
-        """Return the key or the user that was masked, as it was where it comes from.
-
-        Raises ``ACTION_PROHIBITED`` if it comes from an HSM that shares no key with this one, and
-        ``ENCRYPTED_DATA_INVALID`` if it was changed or is nothing of that sort.
-        """
+        """Decrypt a key or user; raises ``ACTION_PROHIBITED`` for another lineage, else ``ENCRYPTED_DATA_INVALID``."""
 
 
 class Storage(Protocol):
-    """Keeps users, settings, quorum tokens and token keys; several processes may share one.
+    """Stores users, settings, quorum tokens and token keys; several processes may share one.
 
-    Every method raises HsmError: ``DEVICE_MEMORY`` if the disk is full, ``TOKEN_WRITE_PROTECTED`` if it may not be
-    written, ``DEVICE_ERROR`` if what is stored is not what was written, ``FUNCTION_FAILED`` if others hold it.
+    Every method may raise ``DEVICE_MEMORY`` for a full disk, ``TOKEN_WRITE_PROTECTED`` for a read-only one,
+    ``DEVICE_ERROR`` for tampered data, and ``FUNCTION_FAILED`` if others hold the lock.
     """
 
     @property
     def read_only(self) -> bool:
-        """Whether nothing can be changed or recorded, for good; whatever tries to is ``TOKEN_WRITE_PROTECTED``."""
+        """Whether nothing can ever be written."""
 
     def is_current(self, generation: int) -> bool:
-        """Tell whether a state of that generation is still the newest; quick enough to ask at each use."""
+        """Return whether a generation is still the newest; fast enough for every use of a key."""
 
     def changes_since(self, generation: int) -> Changes:
-        """Return what happened after a generation; 0 for everything."""
+        """Return the changes after a generation; 0 for everything."""
 
     def destroyed_handles(self) -> set[int]:
-        """Return the handles of all token keys that there were and that are gone."""
+        """Return the handles of all deleted token keys."""
 
-    def encoded(self) -> list[Encoded]:
-        """Return everything that another HSM of the cluster, or a backup, has too."""
+    def encoded_records(self) -> list[Encoded]:
+        """Return the records that other HSMs of the cluster, and backups, share."""
 
     def allocate_handles(self) -> range:
-        """Return handles that nobody else has got or will get."""
+        """Reserve new handles."""
 
     def transaction(self) -> AbstractContextManager[Transaction]:
         """Begin a transaction; it is durable when the block is left, and undone if the block raises."""
 
     def audit(self, events: Sequence[Event]) -> None:
-        """Append to the audit log what changes nothing of the state.
-
-        It outlives this process when the method returns; a failing machine may lose the last ones.
-        """
+        """Append events that change no state; they survive this process, but maybe not a crash of the machine."""
 
     def close(self) -> None:
         """Close the files; the storage cannot be used afterwards."""

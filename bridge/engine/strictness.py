@@ -18,7 +18,7 @@ _WITH_LABELS = frozenset({"key-without-label", "keytool-inside", "entry-twice"})
 
 
 class Strictness(StrEnum):
-    """How much is refused as AWS does; each refuses what the one before it does."""
+    """The level of the strict mode; each level refuses all that the one before it refuses."""
 
     OFF = "false"
     ON = "true"
@@ -29,7 +29,7 @@ class Strictness(StrEnum):
         return other if self is Strictness.OFF or other is Strictness.LIMITS else self
 
     def refuses(self, name: str) -> bool:
-        """Tell whether an addition is refused; what is only inferred never is."""
+        """Return whether an addition is refused; an inferred one never is."""
         row = ADDITIONS[name]
         if row.effect is Effect.LIMIT:
             return self is Strictness.LIMITS
@@ -44,7 +44,7 @@ _SPELLINGS = {
 
 
 def strictness_of(text: str) -> Strictness:
-    """Return what a value of the variable means; raises ``ARGUMENTS_BAD``, so that no typing error is lax."""
+    """Parse a value of the variable; raises ``ARGUMENTS_BAD``, so that a typo does not disable the mode."""
     found = _SPELLINGS.get(strip_bom_and_newline(text).strip().lower())
     if found is None:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"as_aws or {VARIABLE} is true, limits or false, not {text[:32]!r}.")
@@ -52,23 +52,23 @@ def strictness_of(text: str) -> Strictness:
 
 
 def strictness_from_env() -> Strictness:
-    """Return what the variable asks for; raises as :func:`strictness_of`."""
+    """Return the level that the variable sets; raises as :func:`strictness_of`."""
     return strictness_of(setting(VARIABLE))
 
 
 class Tally:
-    """Counts of operations and of uses of additions; this one forgets them, and the store's keeps them."""
+    """Counters of operations and additions; this base class discards them, and the store's saves them."""
 
     def counter(self, name: str, detail: str = "", place: str = "") -> memoryview:
-        """Return a count, which ``counter[0] += 1`` raises without a call."""
+        """Return a counter, which ``counter[0] += 1`` increments without a call."""
         return memoryview(bytearray(8)).cast("Q")
 
 
 NO_TALLY = Tally()
 
 
-class Waiting(Tally):
-    """Remembers a few uses, for a tally that takes them later."""
+class PendingUses(Tally):
+    """Holds a few uses until a tally takes them."""
 
     def __init__(self) -> None:
         self._uses = deque[tuple[str, str, str]](maxlen=32)
@@ -78,19 +78,17 @@ class Waiting(Tally):
         self._uses.append((name, detail[:256], place[-256:]))
         return super().counter(name)
 
-    def taken(self) -> Iterator[tuple[str, str, str]]:
-        """Give them, each once."""
+    def drain(self) -> Iterator[tuple[str, str, str]]:
+        """Yield the uses, and forget them."""
         while self._uses:
             yield self._uses.popleft()
 
 
 def use_addition(tally: Tally, strictness: Strictness, name: str, detail: str = "", place: str = "") -> None:
-    """Record the use of an addition; raise HsmError with the row's code if the strict mode refuses it.
+    """Record the use of an addition, and raise the row's error if the strict mode refuses it.
 
-    Args:
-        name: of the row. For a limit, the caller has found out that it is passed.
-        detail: such as the name of the algorithm; no secret.
-        place: in the user's program.
+    ``detail`` is, for example, an algorithm's name, and never a secret. ``place`` is in the user's program. For a
+    limit, the caller has already found that it is exceeded.
     """
     row = ADDITIONS.get(name)
     if row is None:

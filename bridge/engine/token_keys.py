@@ -12,10 +12,7 @@ from bridge.engine.storage import Changes, StoredKey
 
 
 class TokenKeys:
-    """The token keys as the storage last told.
-
-    One thread applies changes at a time. Reading one key needs no lock; who reads several keeps changes away.
-    """
+    """The cached token keys; one thread applies changes at a time, and only reading one key needs no lock."""
 
     def __init__(self) -> None:
         self._stored: dict[int, StoredKey] = {}
@@ -29,26 +26,23 @@ class TokenKeys:
         self._unchecked: set[int] = set()
 
     def count(self, asymmetric: bool) -> int:
-        """Return how many there are, or how many asymmetric ones, damaged ones among them."""
+        """Return the number of keys, or of asymmetric ones, including damaged ones."""
         if not asymmetric:
             return len(self._stored)
         self._index()
         return len(self._asymmetric)
 
     def get(self, handle: int) -> HsmObject | None:
-        """Return a key; raises ``DEVICE_ERROR`` if what is stored of it was tampered with."""
+        """Return a key; raises ``DEVICE_ERROR`` if it was tampered with."""
         stored = self._stored.get(handle)
         if stored is None:
             return None
         if not stored.is_intact:
-            raise _damage([handle])
+            raise _damage_error([handle])
         return stored.key
 
     def all(self) -> Sequence[HsmObject]:
-        """Return all keys.
-
-        Raises ``DEVICE_ERROR`` if any stored key was tampered with: its label may be any that is looked for.
-        """
+        """Return all keys; raises ``DEVICE_ERROR`` if any was tampered with, since it might be the one searched for."""
         self._require_intact()
         return [stored.key for stored in self._stored.values()]
 
@@ -66,13 +60,13 @@ class TokenKeys:
             self._require_intact()
         return [key for key in found if key is not None]
 
-    def intact(self) -> dict[int, StoredKey]:
-        """Return those that were not tampered with, by handle."""
+    def intact_keys(self) -> dict[int, StoredKey]:
+        """Return the intact keys by handle."""
         self._check()
         return {handle: stored for handle, stored in self._stored.items() if handle not in self._damaged}
 
     def summary(self) -> tuple[int, int]:
-        """Return how many were not tampered with, and a digest of their handles and versions."""
+        """Return the number of intact keys, and a digest of their handles and versions."""
         self._check()
         return len(self._stored) - len(self._damaged), self._digest
 
@@ -82,7 +76,7 @@ class TokenKeys:
         return -1 if stored is None or not stored.is_intact else stored.version
 
     def apply(self, changes: Changes) -> None:
-        """Take note of changes."""
+        """Apply changes."""
         keys = {**dict.fromkeys(self._stored), **changes.keys} if changes.complete else changes.keys
         for handle, stored in keys.items():
             if handle in self._stored:
@@ -90,7 +84,7 @@ class TokenKeys:
             if stored is None:
                 self._stored.pop(handle, None)
             else:
-                # Others read while this goes on: a key that changes is there at every moment.
+                # Other threads read meanwhile, so a changed key must never be absent.
                 self._stored[handle] = stored
         present = {handle for handle, stored in keys.items() if stored is not None}
         self._unindexed |= present
@@ -109,7 +103,7 @@ class TokenKeys:
             known.discard(handle)
 
     def _index(self) -> None:
-        """Note by what keys are found and counted."""
+        """Index the new keys by label and class."""
         for handle in self._unindexed:
             label, kind = self._stored[handle].label_and_class
             self._labels[label].add(handle)
@@ -118,7 +112,7 @@ class TokenKeys:
         self._unindexed.clear()
 
     def _check(self) -> None:
-        """Find out which keys are damaged."""
+        """Find the damaged keys among the new ones."""
         for handle in self._unchecked:
             self._digest ^= hash((handle, version := self.version(handle)))
             if version < 0:
@@ -128,10 +122,10 @@ class TokenKeys:
     def _require_intact(self) -> None:
         self._check()
         if self._damaged:
-            raise _damage(sorted(self._damaged))
+            raise _damage_error(sorted(self._damaged))
 
 
-def _damage(handles: Sequence[int]) -> HsmError:
+def _damage_error(handles: Sequence[int]) -> HsmError:
     names = ", ".join(describe(handle, "") for handle in handles)
     return HsmError(
         ReturnCode.DEVICE_ERROR,

@@ -1,4 +1,4 @@
-"""Keys that leave the HSM, or come from other keys, as a session's operations: wrap, unwrap, derive, export."""
+"""Operations that wrap, unwrap, derive and export keys."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ from bridge.engine import policy
 from bridge.engine.attributes import Attribute, Attributes, ObjectClass, key_type_of
 from bridge.engine.audit import Opcode
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.key_creation import add_keys, controlled, new_key, put_keys
+from bridge.engine.key_creation import add_keys, new_key, put_keys, with_access
 from bridge.engine.key_import import import_value, parse_unwrapped
-from bridge.engine.key_usage import usable
+from bridge.engine.key_usage import check_usage
 from bridge.engine.objects import HsmObject
 from bridge.engine.operation_marks import operation
 from bridge.engine.parameters import Ecdh, Parameter
@@ -20,7 +20,7 @@ from bridge.engine.quorum_checks import with_approvals
 from bridge.engine.secret_keys import derived_length
 from bridge.engine.session_context import Part
 from bridge.engine.storage import Transaction
-from bridge.engine.templates import UNWRAPPED, derived_from, merged
+from bridge.engine.templates import UNWRAPPED, apply_template, derived_provenance
 
 _WRAP = {ReturnCode.DATA_LEN_RANGE: ReturnCode.KEY_SIZE_RANGE}
 _UNWRAP = {
@@ -32,8 +32,8 @@ _UNWRAP = {
 
 
 @contextmanager
-def _refusing(codes: Mapping[ReturnCode, ReturnCode]) -> Iterator[None]:
-    """Refuse with the return codes that PKCS#11 has for wrapping, where a mechanism has those of encryption."""
+def _translate_codes(codes: Mapping[ReturnCode, ReturnCode]) -> Iterator[None]:
+    """Replace a mechanism's encryption errors by the PKCS#11 codes for wrapping."""
     try:
         yield
     except HsmError as error:
@@ -41,10 +41,7 @@ def _refusing(codes: Mapping[ReturnCode, ReturnCode]) -> Iterator[None]:
 
 
 class Wrapping(Part):
-    """Keys that other keys encrypt, decrypt or derive; arguments are as for :class:`Crypto`.
-
-    Approvals are for ``KEY_MANAGEMENT``, of keys that have a quorum value. A refused operation uses none up.
-    """
+    """Arguments are as for :class:`Crypto`. Approvals are for ``KEY_MANAGEMENT``; a refusal consumes none."""
 
     @operation(later=2)
     def wrap(
@@ -56,21 +53,20 @@ class Wrapping(Part):
         approval: Approval | None = None,
         wrapping_approval: Approval | None = None,
     ) -> bytes:
-        """Encrypt the private or secret key of ``handle`` with another: its PKCS#8 DER, or its bytes.
+        """Encrypt the caller's private key (PKCS#8 DER) or secret key ``handle`` with the key ``wrapping``.
 
-        The GCM mechanisms put the 12-byte IV that the HSM made before the result; ``AES_GCM`` unwraps what follows,
-        with that IV in its parameter. Raises ``KEY_UNEXTRACTABLE``, ``KEY_NOT_WRAPPABLE``, ``KEY_SIZE_RANGE`` if the
-        mechanism does not take a value of that length, and ``ACTION_PROHIBITED`` if the user does not own the key.
+        GCM puts the HSM's 12-byte IV in front; ``AES_GCM`` unwraps the rest, with that IV in its parameter. Raises
+        ``KEY_UNEXTRACTABLE``, ``KEY_NOT_WRAPPABLE``, ``KEY_SIZE_RANGE`` or ``ACTION_PROHIBITED``.
         """
-        with self._context.audited(Opcode.WRAP_KEY, key=handle, by=wrapping) as entry:
+        with self._context.audit(Opcode.WRAP_KEY, key=handle, by=wrapping) as entry:
             user = self._context.crypto_user()
             by, obj = self._context.key(wrapping, user), self._context.key(handle, user)
-            entry.on(obj)
-            wrap = usable(self._context, by, Attribute.WRAP, number, parameter)
+            entry.set_key(obj)
+            wrap = check_usage(self._context, by, Attribute.WRAP, number, parameter)
             policy.require_wrappable(obj, user, by)
             self._context.count("wrap", by)
             approvals = [(obj, approval), (by, wrapping_approval)]
-            with _refusing(_WRAP):
+            with _translate_codes(_WRAP):
                 wrapped: bytes = with_approvals(
                     self._context, Service.KEY_MANAGEMENT, approvals, lambda _: wrap(by.key, parameter, obj.material)
                 )
@@ -88,29 +84,29 @@ class Wrapping(Part):
         shared_with: Iterable[str] = (),
         quorum: KeyQuorum = NO_QUORUM,
     ) -> int:
-        """Decrypt a key into the HSM with another, and return the new handle.
+        """Decrypt a key into the HSM, and return its handle.
 
-        The given attributes have ``CLASS`` and ``KEY_TYPE``; the unwrapping key's ``UNWRAP_TEMPLATE`` is added. Raises
-        ``WRAPPED_KEY_INVALID``, ``WRAPPED_KEY_LEN_RANGE``, and as :meth:`Keys.import_key`.
+        ``given`` has ``CLASS`` and ``KEY_TYPE``; the unwrapping key's ``UNWRAP_TEMPLATE`` is added. Raises
+        ``WRAPPED_KEY_INVALID``, ``WRAPPED_KEY_LEN_RANGE``, and as :meth:`import_keys`.
         """
-        with self._context.audited(Opcode.UNWRAP_KEY, by=handle) as entry:
+        with self._context.audit(Opcode.UNWRAP_KEY, by=handle) as entry:
             user = self._context.crypto_user()
             obj = self._context.key(handle, user)
-            unwrap = usable(self._context, obj, Attribute.UNWRAP, number, parameter)
+            unwrap = check_usage(self._context, obj, Attribute.UNWRAP, number, parameter)
             self._context.count("unwrap", obj)
-            attributes = merged(given, obj, Attribute.UNWRAP_TEMPLATE)
+            attributes = apply_template(given, obj, Attribute.UNWRAP_TEMPLATE)
             token = {**self._context.rules.defaults, **attributes}.get(Attribute.TOKEN, False)
             # Before the transaction, in which no handles can be allocated.
             new_handle = self._hsm.next_handle()
 
             def make(transaction: Transaction | None) -> HsmObject:
-                with _refusing(_UNWRAP):
+                with _translate_codes(_UNWRAP):
                     value = unwrap(obj.key, parameter, wrapped)
                 key = parse_unwrapped(attributes, value)
                 new = new_key(self._context, user, key, attributes, UNWRAPPED, key_type_of(attributes), new_handle)
-                new = controlled(self._context, new, shared_with, quorum)
+                new = with_access(self._context, new, shared_with, quorum)
                 if transaction is not None and token:
-                    entry.makes([new])
+                    entry.set_new_keys([new])
                     put_keys(self._context, transaction, [new])
                 return new
 
@@ -122,31 +118,25 @@ class Wrapping(Part):
             return new.handle
 
     def derive(self, handle: int, number: int, given: Attributes, parameter: Parameter | None = None) -> int:
-        """Derive a secret key from another key, and return the new handle.
+        """Derive a secret key from one of the caller's keys, and return its handle.
 
-        The given attributes have ``KEY_TYPE`` and, but for ECDH without a KDF, ``VALUE_LEN``; the base key's
-        ``DERIVE_TEMPLATE`` is added.
-
-        Raises ``TEMPLATE_INCOMPLETE``, ``KEY_SIZE_RANGE`` or ``PUBLIC_KEY_INVALID``; ``ACTION_PROHIBITED`` if the user
-        does not own the key; ``ATTRIBUTE_VALUE_INVALID`` for ECDH without a KDF, if it is off.
+        ``given`` has ``KEY_TYPE`` and, except for ECDH without a KDF, ``VALUE_LEN``; the base key's ``DERIVE_TEMPLATE``
+        is added. Raises ``PUBLIC_KEY_INVALID``, and ``ATTRIBUTE_VALUE_INVALID`` if ECDH without a KDF is off.
         """
-        with self._context.audited(Opcode.DERIVE_KEY, by=handle) as entry:
+        with self._context.audit(Opcode.DERIVE_KEY, by=handle) as entry:
             if isinstance(parameter, Ecdh) and parameter.plain:
                 self._require_plain_ecdh(in_clear=False)
             user = self._context.crypto_user()
-            return add_keys(self._context, user, [self._derived(user, handle, number, given, parameter)], entry)[0]
+            return add_keys(self._context, user, [self._derive_key(user, handle, number, given, parameter)], entry)[0]
 
     def derive_value(self, handle: int, number: int, given: Attributes, parameter: Parameter | None = None) -> bytes:
-        """Derive a secret as :meth:`derive` does, and return it in clear instead of keeping a key.
-
-        ECDH without a KDF must be switched on for its secret, and clear extraction for every other.
-        """
-        with self._context.audited(Opcode.DERIVE_KEY, by=handle):
+        """Derive as :meth:`derive`, but return the secret; needs clear extraction, or ECDH without a KDF, to be on."""
+        with self._context.audit(Opcode.DERIVE_KEY, by=handle):
             user = self._context.crypto_user()
             plain = isinstance(parameter, Ecdh) and parameter.plain
             if plain:
                 self._require_plain_ecdh(in_clear=True)
-            secret = self._derived(user, handle, number, {Attribute.EXTRACTABLE: True, **given}, parameter)
+            secret = self._derive_key(user, handle, number, {Attribute.EXTRACTABLE: True, **given}, parameter)
             policy.require_clear_extraction(secret, user, switched_on=plain or self._clear_extraction)
             if not plain:
                 self._context.use_addition("clear-keys")
@@ -157,34 +147,30 @@ class Wrapping(Part):
         self._context.use_addition("ecdh-plain-bytes" if settings.ecdh_without_kdf else "ecdh-plain-key")
         policy.require_ecdh_without_kdf(settings, in_clear=in_clear)
 
-    def _derived(
+    def _derive_key(
         self, user: str, handle: int, number: int, given: Attributes, parameter: Parameter | None
     ) -> HsmObject:
         obj = self._context.key(handle, user)
-        derive = usable(self._context, obj, Attribute.DERIVE, number, parameter)
+        derive = check_usage(self._context, obj, Attribute.DERIVE, number, parameter)
         policy.require_owner(obj, user)
         self._context.count("derive", obj)
-        attributes = merged(given, obj, Attribute.DERIVE_TEMPLATE)
+        attributes = apply_template(given, obj, Attribute.DERIVE_TEMPLATE)
         key_type = key_type_of(attributes)
         value = derive(obj.key, parameter, derived_length(attributes, key_type))
         key = import_value({Attribute.KEY_TYPE: key_type, Attribute.VALUE: value})
-        return new_key(self._context, user, key, attributes, derived_from(obj), key_type)
+        return new_key(self._context, user, key, attributes, derived_provenance(obj), key_type)
 
     def export(self, handle: int) -> bytes:
-        """Return a key's value in clear: a public key's always, others' while clear extraction is switched on.
-
-        The value is PKCS#8 DER of a private key, the bytes of a secret key, SubjectPublicKeyInfo DER of a public one.
-        Raises ``KEY_UNEXTRACTABLE``, ``ACTION_PROHIBITED`` or ``OBJECT_HANDLE_INVALID``.
-        """
+        """Return a key's ``material`` in clear; that of a private or secret key only if clear extraction is on."""
         # CloudHSM's client has the HSM wrap the key, and unwraps it in software.
-        with self._context.audited(Opcode.NIST_AES_WRAP, key=handle) as entry:
+        with self._context.audit(Opcode.NIST_AES_WRAP, key=handle) as entry:
             user = self._context.crypto_user()
             obj = self._context.key(handle, user)
-            entry.on(obj)
+            entry.set_key(obj)
             if obj.object_class is not ObjectClass.PUBLIC_KEY:
                 policy.require_clear_extraction(obj, user, switched_on=self._clear_extraction)
                 self._context.use_addition("clear-keys")
-            # A public key is no secret, and is read as attributes are.
+            # Reading a public key is not audited, like reading attributes.
             entry.recorded = obj.object_class is ObjectClass.PUBLIC_KEY
             return obj.material
 

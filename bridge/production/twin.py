@@ -185,7 +185,7 @@ def fill(
         keys.append(replace(key, handle=hsm.next_handle(), owner=owner, shared_with=key.shared_with - {owner}))
         if progress:
             progress("Making keys", len(keys), len(plan.keys))
-    with hsm.changing() as transaction:
+    with hsm.transaction() as transaction:
         policy.require_room(keys, hsm.count, hsm.profile)
         for number, user in enumerate(users, 1 + max(user.number for user in existing.values())):
             transaction.put(replace(user, number=number))

@@ -70,7 +70,7 @@ def create_unactivated_home(
     with _new_home(home, passphrase, files) as new, _new_hsm(*new) as hsm:
         hsm.initialize_unactivated(mode, hsm_type)
         if membership is not None:
-            with hsm.changing() as transaction:
+            with hsm.transaction() as transaction:
                 transaction.put(membership)
 
 

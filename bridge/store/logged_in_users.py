@@ -58,7 +58,7 @@ class HomePresence(Presence, Locking):
                     _release(lock)
 
     @override
-    def others(self, user: Actor, asking: Actor | None) -> bool:
+    def has_other_login(self, user: Actor, asking: Actor | None) -> bool:
         with translate_errors(self._home), self._lock:
             lock = self._locks.get(user[:2])
             if lock is None:

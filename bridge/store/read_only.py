@@ -106,7 +106,7 @@ class ReadOnlyStorage(Storage):
         return set()  # only writers need it
 
     @override
-    def encoded(self) -> list[Encoded]:
+    def encoded_records(self) -> list[Encoded]:
         with translate_errors(self._home), self._database.reading() as connection:
             return self._records.encoded(connection)
 

@@ -122,7 +122,7 @@ class SqlStorage(Storage, Locking):
             return self._records.destroyed_handles(connection)
 
     @override
-    def encoded(self) -> list[Encoded]:
+    def encoded_records(self) -> list[Encoded]:
         with self._reading() as connection:
             return self._records.encoded(connection)
 

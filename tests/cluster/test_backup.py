@@ -133,7 +133,7 @@ def test_a_clone_with_one_hsm_makes_no_keys_unless_the_check_is_off(cluster: Clu
 def test_keys_that_one_hsm_cannot_have_are_not_left_out(cluster: Cluster, tmp_path: Path) -> None:
     """Bob is a user of the second HSM only."""
     first, second = cluster.all()
-    with first.changing(local=True) as transaction:
+    with first.transaction(local=True) as transaction:
         transaction.delete(first.user(Role.CRYPTO_USER, "bob"))
     bob = second.open_session(SessionRules(min_hsms=1, local=True))
     bob.login(Role.CRYPTO_USER, "bob", PASSWORDS["bob"])

@@ -21,7 +21,7 @@ def pristine_memory(quick_passwords: None) -> Memory:
     storage = Memory()
     hsm = in_memory(storage)
     hsm.initialize(PASSWORDS["admin"], "alice", PASSWORDS["alice"])
-    with hsm.changing() as transaction:
+    with hsm.transaction() as transaction:
         transaction.put(new_user(Role.CRYPTO_USER, "bob", PASSWORDS["bob"]))
     return storage
 

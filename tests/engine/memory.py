@@ -124,7 +124,7 @@ class Logins(Presence):
     def leave(self, user: Actor) -> None:
         self._count[user[:2]] -= 1
 
-    def others(self, user: Actor, asking: Actor | None) -> bool:
+    def has_other_login(self, user: Actor, asking: Actor | None) -> bool:
         return self._count[user[:2]] > (asking is not None and asking[:2] == user[:2])
 
     def close(self) -> None:

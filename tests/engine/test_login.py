@@ -19,7 +19,7 @@ CU, ADMIN = Role.CRYPTO_USER, Role.ADMIN
 
 @pytest.fixture(autouse=True)
 def empty_password_cache(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(users, "_right", {})
+    monkeypatch.setattr(users, "_cached_passwords", {})
 
 
 def guess(hsm: Hsm, times: int, name: str = "alice", role: Role = CU) -> None:

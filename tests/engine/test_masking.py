@@ -203,7 +203,7 @@ def test_old_masked_copy_cannot_undo_restrictions(session: Session, admin: Sessi
 def test_clone_refuses_keys_that_its_mode_or_type_lacks(
     clone: Hsm, session: Session, changes: dict, key_type: KeyType, text: str
 ) -> None:
-    with clone.changing() as transaction:
+    with clone.transaction() as transaction:
         transaction.put(replace(clone.settings, **changes))
     there = log_in(clone, "alice")
     with refused(ReturnCode.KEY_TYPE_INCONSISTENT, text):

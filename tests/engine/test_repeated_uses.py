@@ -108,7 +108,7 @@ def test_cached_use_does_not_allow_another_operation(session: Session) -> None:
 
 
 def test_more_keys_than_the_cache_holds_still_work(session: Session, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(crypto, "_MOST_ALLOWED", 4)
+    monkeypatch.setattr(crypto, "_MAX_CACHED_USES", 4)
     pairs = [new_pair(session) for _ in range(6)]
     for _ in range(2):
         for public, private in pairs:

@@ -92,7 +92,7 @@ def test_login_of_a_deleted_user_is_invalid(hsm: Hsm, open_hsm: Callable[[], Hsm
     """The user can be deleted while the password is still being checked."""
     here, there = log_in(hsm, "bob"), log_in(open_hsm(), "bob")
     key = new_aes(here)
-    with hsm.changing() as transaction:
+    with hsm.transaction() as transaction:
         transaction.delete(hsm.user(CRYPTO_USER, "bob"))
     for session in (here, there):
         with refused(ReturnCode.USER_NOT_LOGGED_IN):

@@ -55,14 +55,14 @@ def test_a_cluster_that_enforces_mutual_tls_wants_a_certificate(place: Place, pr
     with closing(Cluster(place.home)) as cluster:
         hsm = cluster.first()
         before = hsm.settings
-        with hsm.changing() as transaction:
+        with hsm.transaction() as transaction:
             transaction.put(replace(before, mtls_enforcement=MtlsEnforcement.CLUSTER))
         try:
             assert "Connect over TLS with one" in probe.refuses(
                 "default", kind="javax.security.auth.login.LoginException"
             )
         finally:
-            with hsm.changing() as transaction:
+            with hsm.transaction() as transaction:
                 transaction.put(before)
 
 

@@ -229,7 +229,7 @@ def new_user_name(jvm: Jvm) -> Callable[[], str]:
 
     def make() -> str:
         name = f"user{next(_NUMBERS)}"
-        with jvm.hsm.changing() as transaction:
+        with jvm.hsm.transaction() as transaction:
             transaction.put(new_user(Role.CRYPTO_USER, name, PASSWORD.encode()))
         return name
 

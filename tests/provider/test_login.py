@@ -104,7 +104,7 @@ def test_the_sixth_attempt_finds_the_account_locked(stranger: Any, new_user_name
 
 def test_a_password_may_have_any_characters(stranger: Any, jvm: Jvm) -> None:
     name, password = "anybody", "p\xe4ssw\xf6rd \u20ac\U0001f511"
-    with jvm.hsm.changing() as transaction:
+    with jvm.hsm.transaction() as transaction:
         transaction.put(new_user(Role.CRYPTO_USER, name, password.encode()))
     # What Java has lost would be a wrong password, and is not tried.
     for lost in ["p\ufffd\ufffdssw\ufffd\ufffdrd"] * 6:

@@ -170,7 +170,7 @@ def test_a_password_that_changed_meanwhile(client: Shell, daemon: Daemon) -> Non
     opened(client, daemon)
     daemon.stop()
     hsm = open_home(daemon.home)
-    with hsm.changing() as transaction:
+    with hsm.transaction() as transaction:
         transaction.put(new_user(Role.CRYPTO_USER, "alice", b"another password"))
     hsm.close()
     daemon.start()

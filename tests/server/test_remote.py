@@ -30,7 +30,7 @@ NO_APPROVAL = Approval(bytes(80), (Signature("alice", None, bytes(256)),))
 AnySession = Session | RemoteSession
 
 
-NOT_FOR_CLIENTS = {"admit", "check_use", "ended", "enter", "make_iv", "token", "user_name"}
+NOT_FOR_CLIENTS = {"admit", "check_use", "record_end", "enter", "make_iv", "token", "user_name"}
 """What the daemon calls, for itself or for C programs; and what tells Java of one token what `tokens` tells of all."""
 
 

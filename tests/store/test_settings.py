@@ -188,7 +188,7 @@ def test_a_private_key_in_an_old_trust_anchor_goes_from_sight_and_disk(home: Pat
         f"-----BEGIN {kind}-----\n{'QUJD' * 16}\n{text}\n-----END {kind}-----\n"
         for kind, text in (("CERTIFICATE", "REVG"), ("PRIVATE KEY", "R0hJ"))
     )
-    with opened(home) as hsm, hsm.changing() as transaction:
+    with opened(home) as hsm, hsm.transaction() as transaction:
         transaction.put(Settings(trust_anchors=(TrustAnchor(1, key + certificate),)))
     assert b"PRIVATE KEY" in (home / "hsm.db").read_bytes()
     with opened(home) as hsm:

@@ -21,7 +21,7 @@ EC = (*PAIR, "-keyalg", "EC", "-groupname", "secp256r1")
     [
         ((*PAIR, "-keyalg", "Ed448"), ["Ed25519", "Ed448 is none of them"]),
         ((*PAIR, "-keyalg", "RSASSA-PSS", "-keysize", "1024"), ["cannot hold a key for RSASSA-PSS"]),
-        ((*SECRET, "-keyalg", "HmacMD5", "-keysize", "256"), ["made in software", "was not taken in"]),
+        ((*SECRET, "-keyalg", "HmacMD5", "-keysize", "256"), ["made in software", "was not imported"]),
     ],
     ids=lambda value: " ".join(value[7:] if "-dname" in value else value[5:]) if isinstance(value, tuple) else "",
 )

@@ -134,7 +134,7 @@ class Homes:
         """Make the HSMs of a cluster those of another type."""
         with closing(self.open(cluster)) as opened, opened.lock:
             for hsm in opened.all():
-                with hsm.changing(local=True) as transaction:
+                with hsm.transaction(local=True) as transaction:
                     transaction.put(replace(hsm.settings, hsm_type=hsm_type))
             members.update_membership(members.existing_hsms(opened), limited_write=False)
 

@@ -13,7 +13,7 @@ from functools import cached_property, lru_cache
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_der_public_key
 
-from bridge.der import RSA_ALGORITHMS, items, length_of, octets, to_der
+from bridge.der import RSASSA_PSS, certificate_fields, items, length_of, octets, to_der
 
 
 @dataclass(frozen=True)
@@ -24,10 +24,7 @@ class Certificate:
 
     @cached_property
     def _fields(self) -> list[bytes]:
-        """The fields after the serial number: algorithm, issuer, validity, subject, public key."""
-        fields = items(items(self.der)[0])
-        # Certificates of version 1 have no version field.
-        return fields[1 if isinstance(fields[0], int) else 2 :]
+        return certificate_fields(self.der)
 
     @cached_property
     def issuer(self) -> str:
@@ -54,7 +51,7 @@ class Certificate:
     @property
     def is_for_pss(self) -> bool:
         """Whether it is for an RSA key that makes RSASSA-PSS signatures only (RFC 4055)."""
-        return bool(items(items(self._fields[4])[0])[0] == RSA_ALGORITHMS[1])
+        return bool(items(items(self._fields[4])[0])[0] == RSASSA_PSS)
 
 
 @lru_cache

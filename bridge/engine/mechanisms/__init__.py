@@ -1,4 +1,4 @@
-"""The table of mechanisms: one entry says what an algorithm needs, allows and does."""
+"""The table of mechanisms: each entry has an algorithm's keys, parameter, limits and functions."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ MECHANISMS: Mapping[int, Mechanism] = MappingProxyType(
 
 _GCM_WITHOUT_AAD = Gcm(b"", b"")
 _WITHOUT_AAD = encode(_GCM_WITHOUT_AAD)
-"""What most encryptions with GCM have; reading it takes as long as to encrypt so little as they do."""
+"""The most common GCM parameter; decoding it takes as long as a short encryption."""
 
 
 def mechanism(number: int) -> Mechanism:
@@ -31,10 +31,7 @@ def mechanism(number: int) -> Mechanism:
 
 
 def parameter_of(number: int, encoded: bytes | None) -> Parameter | None:
-    """Decode a mechanism's parameter, if it has one, as it crosses a border.
-
-    Raises ``MECHANISM_INVALID`` or ``MECHANISM_PARAM_INVALID``.
-    """
+    """Decode a mechanism's parameter, if any; raises ``MECHANISM_INVALID`` or ``MECHANISM_PARAM_INVALID``."""
     if encoded is None:
         return None
     if encoded == _WITHOUT_AAD and number == MechanismType.CLOUDHSM_AES_GCM:

@@ -11,7 +11,7 @@ from bridge.engine.attributes import Attribute, Attributes, KeyType, number
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.mechanisms.block_modes import BlockCipher
 from bridge.engine.mechanisms.definitions import Mechanism, MechanismType
-from bridge.engine.mechanisms.hmac import code_entry
+from bridge.engine.mechanisms.hmac import mac_entry
 from bridge.engine.parameters import Iv
 from bridge.engine.secret_keys import check_length
 
@@ -52,5 +52,5 @@ MECHANISMS = (
     ),
     Mechanism(MechanismType.AES_CBC_PAD, _KEYS, Iv, encrypt=_AES.encrypt_padded, decrypt=_AES.decrypt_padded),
     Mechanism(MechanismType.AES_CTR, _KEYS, Iv, encrypt=_AES.encrypt_ctr, decrypt=_AES.encrypt_ctr, in_place=True),
-    code_entry(MechanismType.AES_CMAC, _KEYS, _cmac),
+    mac_entry(MechanismType.AES_CMAC, _KEYS, _cmac),
 )

@@ -1,7 +1,4 @@
-"""AES key wrap: RFC 3394, RFC 5649, and CloudHSM's RFC 3394 after PKCS#5 padding; the IV is always the standard's own.
-
-Source of the three: user guide, "manage-aes-key-wrapping".
-"""
+"""AES key wrap with the default IV: RFC 3394, RFC 5649, and PKCS#5 padding (user guide, "manage-aes-key-wrapping")."""
 
 from __future__ import annotations
 
@@ -31,12 +28,12 @@ def _unwrap(key: bytes, parameter: None, wrapped: bytes) -> bytes:
     try:
         return keywrap.aes_key_unwrap(key, wrapped)
     except keywrap.InvalidUnwrap:
-        raise invalid() from None
+        raise integrity_error() from None
 
 
 def _wrap_pkcs5(key: bytes, parameter: None, payload: bytes) -> bytes:
     if not payload:
-        raise _empty()
+        raise _empty_error()
     # RFC 3394 takes no less than two semiblocks, so the shortest payloads are padded to these.
     padder = PKCS7(8 * (_SEMIBLOCK if len(payload) >= _SEMIBLOCK else 2 * _SEMIBLOCK)).padder()
     return keywrap.aes_key_wrap(key, padder.update(payload) + padder.finalize())
@@ -44,31 +41,31 @@ def _wrap_pkcs5(key: bytes, parameter: None, payload: bytes) -> bytes:
 
 def _unwrap_pkcs5(key: bytes, parameter: None, wrapped: bytes) -> bytes:
     padded = _unwrap(key, parameter, wrapped)
-    # SunJCE's AES/KW/PKCS5Padding pads to 16 bytes; of whole 16 bytes this takes off either padding.
+    # SunJCE's AES/KW/PKCS5Padding pads to 16 bytes; for a multiple of 16 bytes this removes either padding.
     unpadder = PKCS7(8 * (_SEMIBLOCK if len(padded) % (2 * _SEMIBLOCK) else 2 * _SEMIBLOCK)).unpadder()
     try:
         return unpadder.update(padded) + unpadder.finalize()
     except ValueError:
-        raise invalid() from None
+        raise integrity_error() from None
 
 
 def wrap_zero_padded(key: bytes, parameter: object, payload: bytes) -> bytes:
-    """Wrap a payload of any length but none (RFC 5649); raises ``KEY_SIZE_RANGE``."""
+    """Wrap a payload that is not empty (RFC 5649); raises ``KEY_SIZE_RANGE``."""
     if not payload:
-        raise _empty()
+        raise _empty_error()
     return keywrap.aes_key_wrap_with_padding(key, payload)
 
 
 def unwrap_zero_padded(key: bytes, parameter: object, wrapped: bytes) -> bytes:
-    """Unwrap what :func:`wrap_zero_padded` made; raises ``WRAPPED_KEY_LEN_RANGE`` or ``WRAPPED_KEY_INVALID``."""
+    """Undo :func:`wrap_zero_padded`; raises ``WRAPPED_KEY_LEN_RANGE`` or ``WRAPPED_KEY_INVALID``."""
     _require_semiblocks(wrapped, 2)
     try:
         return keywrap.aes_key_unwrap_with_padding(key, wrapped)
     except keywrap.InvalidUnwrap:
-        raise invalid() from None
+        raise integrity_error() from None
 
 
-def invalid() -> HsmError:
+def integrity_error() -> HsmError:
     """Return the refusal of a wrapped key whose integrity check failed."""
     return HsmError(
         ReturnCode.WRAPPED_KEY_INVALID,
@@ -76,7 +73,7 @@ def invalid() -> HsmError:
     )
 
 
-def _empty() -> HsmError:
+def _empty_error() -> HsmError:
     return HsmError(ReturnCode.KEY_SIZE_RANGE, "AES key wrap takes keys of at least one byte; this one is empty.")
 
 

@@ -13,21 +13,15 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.parameters import Iv
 
 _PIECE = 1 << 16
-"""Bytes of memory that are encrypted at once: a whole number of blocks, and a result that costs little to allocate."""
+"""The bytes encrypted at once in place: whole blocks, and cheap to allocate."""
 
 Data = TypeVar("Data", bytes, memoryview)
-"""Bytes, or memory of which the same is returned with the result in it."""
+"""Bytes, or writable memory that is returned with the result in it."""
 
 
 @dataclass(frozen=True)
 class BlockCipher:
-    """A cipher with blocks of so many bytes, and what it does in each mode: ECB has no parameter, CBC has an IV.
-
-    The functions take a key, the mechanism's parameter and the data, as the fields of
-    ``Mechanism`` do. They raise ``DATA_LEN_RANGE`` or ``ENCRYPTED_DATA_LEN_RANGE``
-    for data that are no whole blocks, ``ENCRYPTED_DATA_INVALID`` for wrong padding, and ``MECHANISM_PARAM_INVALID`` for
-    an IV of another length than a block. Those that neither pad nor take padding off also work in place.
-    """
+    """A block cipher with the functions of a ``Mechanism``; those without padding also work in place."""
 
     name: str
     algorithm: Callable[[bytes], BlockCipherAlgorithm]
@@ -49,7 +43,7 @@ class BlockCipher:
         return _run(self._cipher(key, parameter).encryptor(), padder.update(data) + padder.finalize())
 
     def decrypt_padded(self, key: bytes, parameter: Iv | None, data: bytes) -> bytes:
-        """Decrypt and take the padding off."""
+        """Decrypt, and remove the padding."""
         if not data or len(data) % self.block:
             raise HsmError(
                 ReturnCode.ENCRYPTED_DATA_LEN_RANGE,

@@ -1,4 +1,4 @@
-"""An entry in the table of mechanisms."""
+"""The numbers of mechanisms, and the fields of an entry in their table."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from bridge.engine.parameters import ParameterClass
 
 
 class MechanismType(IntEnum):
-    """``CKM_`` numbers of PKCS#11 v3.2, section 6; the vendor-defined ones are CloudHSM's, or say what JCA has more."""
+    """``CKM_`` numbers of PKCS#11 v3.2, section 6; the vendor-defined ones are CloudHSM's, or ours for JCA."""
 
     RSA_PKCS_KEY_PAIR_GEN = 0x0000
     RSA_PKCS = 0x0001
@@ -73,29 +73,22 @@ OPERATIONS = frozenset(
 
 @dataclass(frozen=True)
 class Mechanism:
-    """One entry of the table; a function that is None means that the mechanism does not do that.
+    """One entry of the table; a function is None if the mechanism lacks that operation.
 
-    The functions get a parsed key as :mod:`bridge.engine.key_material` loads it, whose type, class and usage attribute
-    were checked before, and the parameter, which is of the class that ``parameter`` names.
+    The functions get a parsed key and a parameter of the class ``parameter``, both already checked.
 
     Attributes:
-        key_types: the types of key that it makes or uses.
-        fips_ban: the rule by which FIPS mode forbids it, as a clause for a message; None if it is allowed.
-        fips_ban_covers: the operations that the rule forbids.
-        fips_ban_on: whether the rule forbids an operation on what it is given: the template of a key to generate, or
-            the key's attributes and the data; None if it forbids every one.
-        key_types_of: those of the types that go with a parameter; None if all go with every one.
-        check: refuses a template's size, curve or parameter set as ``generate`` and ``generate_pair`` do.
-        generate: makes a secret key from a template.
-        generate_pair: makes a private key, from which the public half follows, from the public template.
-        sign: signs or authenticates data; needs ``SIGN``.
-        verify: returns if a signature over data is right, else raises InvalidSignature or HsmError; needs ``VERIFY``.
-        encrypt: needs ``ENCRYPT``.
-        decrypt: needs ``DECRYPT``.
-        in_place: whether ``encrypt`` and ``decrypt`` also take memory, and return it with the result in it.
-        wrap: encrypts a key's value; needs ``WRAP``. It refuses as ``encrypt`` does, and ``unwrap`` as ``decrypt``.
-        unwrap: decrypts a key's value; needs ``UNWRAP``.
-        derive: returns so many bytes derived from the key, all it has if None; needs ``DERIVE``.
+        key_types: the types of key that it generates or uses.
+        fips_ban: the reason why FIPS mode forbids it, for a message; None if it is allowed.
+        fips_ban_covers: the forbidden operations.
+        fips_ban_on: limits the ban to some inputs: a new key's template, or a key's attributes and the data.
+        key_types_of: the key types for one parameter, if they depend on it.
+        check: checks a template's size, curve or parameter set without generating a key.
+        generate_pair: returns the private key for a public template.
+        verify: raises InvalidSignature or HsmError.
+        in_place: whether ``encrypt`` and ``decrypt`` also work on writable memory.
+        wrap: raises the errors of ``encrypt``, and ``unwrap`` those of ``decrypt``.
+        derive: takes the length in bytes, or None for the whole secret.
     """
 
     type: MechanismType
@@ -120,7 +113,7 @@ class Mechanism:
 
 
 def check_signature_length(signature: bytes, size: int, key: str) -> None:
-    """Refuse a signature of another length than a key makes, which the message names: ``SIGNATURE_LEN_RANGE``."""
+    """Refuse a signature of the wrong length: ``SIGNATURE_LEN_RANGE``; ``key`` names the key in the message."""
     if len(signature) != size:
         raise HsmError(
             ReturnCode.SIGNATURE_LEN_RANGE,

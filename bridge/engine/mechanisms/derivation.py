@@ -1,4 +1,4 @@
-"""Keys from keys: ECDH with the KDF of ANSI X9.63, counter modes of NIST SP 800-108, and HKDF (RFC 5869)."""
+"""Key derivation: ECDH with the KDF of ANSI X9.63, counter modes of NIST SP 800-108, and HKDF (RFC 5869)."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ _LABELLED_KEYS = frozenset({KeyType.GENERIC_SECRET, KeyType.AES})
 
 
 def _ecdh(key: ec.EllipticCurvePrivateKey, parameter: Ecdh, length: int | None) -> bytes:
-    """Return the shared secret, its last bytes if it is to be shorter, or what the KDF makes of it."""
+    """Return the shared secret, its last bytes, or the KDF's output."""
     if parameter.kdf not in _KDF_HASHES and not parameter.plain:
         raise HsmError(
             ReturnCode.MECHANISM_PARAM_INVALID,
@@ -46,7 +46,9 @@ def _ecdh(key: ec.EllipticCurvePrivateKey, parameter: Ecdh, length: int | None) 
         raise HsmError(ReturnCode.MECHANISM_PARAM_INVALID, "ECDH takes shared info only with a KDF; leave it out.")
     shared = _shared_secret(key, parameter.public_key_info)
     if not parameter.plain:
-        return X963KDF(hash_of(_KDF_HASHES[parameter.kdf]), _required(length), parameter.shared_info).derive(shared)
+        return X963KDF(hash_of(_KDF_HASHES[parameter.kdf]), _require_length(length), parameter.shared_info).derive(
+            shared
+        )
     if length is None:
         return shared
     if length > len(shared):
@@ -62,7 +64,7 @@ def _shared_secret(key: ec.EllipticCurvePrivateKey, public_key_info: bytes) -> b
     try:
         peer = import_public(public_key_info)
     except HsmError:
-        raise _bad_peer("is no SubjectPublicKeyInfo of a key that the HSM knows") from None
+        raise _bad_peer("is not the SubjectPublicKeyInfo of a supported key") from None
     if not isinstance(peer, ec.EllipticCurvePublicKey) or peer.curve.name != key.curve.name:
         raise _bad_peer(f"is not on the curve {key.curve.name} of the private key")
     try:
@@ -81,10 +83,10 @@ def _counter_kdf(key: bytes, parameter: CounterKdf, length: int | None) -> bytes
             ReturnCode.MECHANISM_PARAM_INVALID,
             f"The counter of the KDF has 8, 16, 24 or 32 bits; {parameter.counter_bits} were asked for.",
         )
-    return _in_counter_mode(M.AES_CMAC, key, parameter, _required(length))
+    return _derive_in_counter_mode(M.AES_CMAC, key, parameter, _require_length(length))
 
 
-def _in_counter_mode(prf: int, key: bytes, parameter: CounterKdf, length: int) -> bytes:
+def _derive_in_counter_mode(prf: int, key: bytes, parameter: CounterKdf, length: int) -> bytes:
     layout = (Mode.CounterMode, length, parameter.counter_bits // 8, None, CounterLocation.MiddleFixed, None, None)
     data, place = parameter.prefix + parameter.suffix, len(parameter.prefix)
     if prf == M.AES_CMAC:
@@ -94,7 +96,7 @@ def _in_counter_mode(prf: int, key: bytes, parameter: CounterKdf, length: int) -
 
 def _labelled_kdf(key: bytes, parameter: LabelledKdf, length: int | None) -> bytes:
     """Derive as the samples of CloudHSM's PKCS#11 library do (aws-cloudhsm-pkcs11-examples, "derivation")."""
-    size = _required(length)
+    size = _require_length(length)
     _check_labelled(parameter, size)
     if parameter.prf != M.AES_CMAC and len(key) > MAX_GENERIC_SECRET_BYTES:
         raise HsmError(
@@ -102,7 +104,7 @@ def _labelled_kdf(key: bytes, parameter: LabelledKdf, length: int | None) -> byt
             f"The KDF derives from keys of at most {MAX_GENERIC_SECRET_BYTES} bytes; this one has {len(key)}.",
         )
     data = parameter.label + b"\0" + parameter.context + (8 * size).to_bytes(parameter.length_bits // 8)
-    return _in_counter_mode(parameter.prf, key, CounterKdf(parameter.counter_bits, b"", data), size)
+    return _derive_in_counter_mode(parameter.prf, key, CounterKdf(parameter.counter_bits, b"", data), size)
 
 
 def _check_labelled(parameter: LabelledKdf, size: int) -> None:
@@ -129,16 +131,15 @@ def _bad_kdf(reason: str) -> HsmError:
 
 
 def _key_types_of(parameter: LabelledKdf) -> frozenset[KeyType]:
-    """AES-CMAC works with an AES key, HMAC with any of them."""
+    """AES-CMAC needs an AES key; HMAC accepts generic secrets too."""
     return frozenset({KeyType.AES}) if parameter.prf == M.AES_CMAC else _LABELLED_KEYS
 
 
 def _hkdf(key: bytes, parameter: Hkdf, length: int | None) -> bytes:
-    return HKDF(hash_of(parameter.hash), _required(length), parameter.salt, parameter.info).derive(key)
+    return HKDF(hash_of(parameter.hash), _require_length(length), parameter.salt, parameter.info).derive(key)
 
 
-def _required(length: int | None) -> int:
-    """Return the length of the key to derive, which a KDF must be told."""
+def _require_length(length: int | None) -> int:
     if length is None:
         raise HsmError(
             ReturnCode.TEMPLATE_INCOMPLETE, "A key that a KDF derives needs its length, the attribute VALUE_LEN."

@@ -37,11 +37,11 @@ def _generate_pair(template: Attributes) -> ec.EllipticCurvePrivateKey:
     return ec.generate_private_key(_curve(template))
 
 
-def _fitted(key: ec.EllipticCurvePrivateKey | ec.EllipticCurvePublicKey, digest: bytes) -> bytes:
-    """Bring a digest of any length up to 64 bytes to one that ``cryptography`` takes, without changing its meaning.
+def _fit_digest(key: ec.EllipticCurvePrivateKey | ec.EllipticCurvePublicKey, digest: bytes) -> bytes:
+    """Bring a digest to a length that ``cryptography`` accepts, without changing its meaning.
 
-    ECDSA reads the leftmost bits of the digest, as many as the group order has, as a number. So a digest longer
-    than the order may be cut there, and a shorter one may get zeros in front as long as it stays within the order.
+    ECDSA reads as many leftmost bits as the group order has. So a longer digest may be cut, and a shorter one padded
+    with leading zeros.
     """
     if len(digest) > MAX_ECDSA_DIGEST_BYTES:
         raise HsmError(
@@ -53,20 +53,20 @@ def _fitted(key: ec.EllipticCurvePrivateKey | ec.EllipticCurvePublicKey, digest:
 
 
 def _hash_is_weaker(key: Attributes, digest: bytes) -> bool:
-    """Tell whether a hash is weaker than a key: each has the strength of half its bits (NIST SP 800-57)."""
+    """Return whether a hash is weaker than a key: each has the strength of half its bits (NIST SP 800-57)."""
     params = key.get(Attribute.EC_PARAMS)
     if not isinstance(params, bytes):
-        return False  # no EC key, which is refused as such
+        return False  # not an EC key; the type check refuses it
     return 8 * len(digest) < min(curve_of(params).curve.key_size, 8 * MAX_ECDSA_DIGEST_BYTES)
 
 
 def _sign(key: ec.EllipticCurvePrivateKey, parameter: None, data: bytes) -> bytes:
-    digest = data if len(data) in _BY_LENGTH else _fitted(key, data)
+    digest = data if len(data) in _BY_LENGTH else _fit_digest(key, data)
     return key.sign(digest, _BY_LENGTH[len(digest)])
 
 
 def _verify(key: ec.EllipticCurvePublicKey, parameter: None, data: bytes, signature: bytes) -> None:
-    digest = data if len(data) in _BY_LENGTH else _fitted(key, data)
+    digest = data if len(data) in _BY_LENGTH else _fit_digest(key, data)
     try:
         key.verify(signature, digest, _BY_LENGTH[len(digest)])
     except InvalidSignature:
@@ -75,7 +75,7 @@ def _verify(key: ec.EllipticCurvePublicKey, parameter: None, data: bytes, signat
 
 
 def _require_der(signature: bytes) -> None:
-    """Tell a wrong signature from bytes that are none."""
+    """Report a malformed signature with its own code."""
     try:
         decode_dss_signature(signature)
     except ValueError:
@@ -90,7 +90,7 @@ MECHANISMS = (
     Mechanism(
         MechanismType.ECDSA,
         _KEYS,
-        fips_ban="the hash is weaker than the key. Take SHA-256 or a longer one on curves of 256 bits, SHA-384 or "
+        fips_ban="the hash is weaker than the key. Use SHA-256 or a longer one on curves of 256 bits, SHA-384 or "
         "SHA-512 on secp384r1, SHA-512 on secp521r1",
         fips_ban_covers=frozenset({"sign"}),
         fips_ban_on=_hash_is_weaker,

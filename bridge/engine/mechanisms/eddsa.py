@@ -66,12 +66,12 @@ def _verify(key: Ed25519PublicKey, parameter: Eddsa, data: bytes, signature: byt
 
 
 def _sha512(value: bytes) -> SHA512Hash:
-    """Return a digest that was computed elsewhere, in the form that is signed."""
+    """Wrap a finished digest in the hash object that pycryptodomex signs."""
     from Cryptodome.Hash import SHA512
 
     class Digest(SHA512.SHA512Hash):
         def __init__(self) -> None:
-            """Begin no computation, of which there is none here."""
+            """Skip the hash state, which is not needed."""
 
         def digest(self) -> bytes:
             return value

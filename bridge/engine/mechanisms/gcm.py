@@ -16,7 +16,7 @@ from bridge.engine.parameters import Gcm
 from bridge.quoting import one_of
 
 IV_BYTES = 12
-"""Of the IV that the HSM makes; it stands before what ``encrypt`` and ``wrap`` return."""
+"""The HSM's IV, which comes first in the results of ``encrypt`` and ``wrap``."""
 
 _KEYS = frozenset({KeyType.AES})
 
@@ -40,7 +40,7 @@ def _seal_with(tags: tuple[int, ...], key: bytes, parameter: Gcm, data: bytes, i
 
 
 def _open_with_iv(tags: tuple[int, ...], key: bytes, parameter: Gcm, data: bytes) -> bytes:
-    """Decrypt what :func:`_seal` returned."""
+    """Decrypt the result of :func:`_seal`."""
     if len(data) < IV_BYTES:
         raise HsmError(
             ReturnCode.ENCRYPTED_DATA_LEN_RANGE,
@@ -67,8 +67,7 @@ def _open(tags: tuple[int, ...], key: bytes, parameter: Gcm, data: bytes, iv: by
     try:
         if len(iv) in _QUICK_IVS and parameter.tag_bits == _QUICK_TAG_BITS:
             return AESGCM(key).decrypt(iv, data, parameter.aad)
-        # cryptography does not take all lengths. Loading pycryptodomex takes as long as the rest of the engine, and few
-        # processes need it.
+        # cryptography does not accept all lengths. pycryptodomex is imported late, because that is slow.
         from Cryptodome.Cipher import AES
 
         cipher = AES.new(key, AES.MODE_GCM, nonce=iv, mac_len=tag)

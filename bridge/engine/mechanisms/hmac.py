@@ -37,8 +37,8 @@ def _hmac(digest: str, limit: int, key: bytes, parameter: None, data: bytes) -> 
     return hmac.digest(key, data, digest)
 
 
-def code_entry(number: MechanismType, keys: frozenset[KeyType], sign: Callable[..., bytes]) -> Mechanism:
-    """Return the entry of an authentication code, which is verified by making it again."""
+def mac_entry(number: MechanismType, keys: frozenset[KeyType], sign: Callable[..., bytes]) -> Mechanism:
+    """Return the entry of a MAC, which is verified by computing it again."""
 
     def verify(key: bytes, parameter: None, data: bytes, signature: bytes) -> None:
         if not hmac.compare_digest(sign(key, parameter, data), signature):
@@ -48,7 +48,7 @@ def code_entry(number: MechanismType, keys: frozenset[KeyType], sign: Callable[.
 
 
 def _entry(number: MechanismType, digest: str) -> Mechanism:
-    return code_entry(
+    return mac_entry(
         number, frozenset({KeyType.GENERIC_SECRET, KeyType.AES}), partial(_hmac, digest, MAX_HMAC_BYTES[digest])
     )
 

@@ -13,7 +13,7 @@ _KEYS = frozenset({KeyType.ML_DSA})
 _MU_BYTES = 64
 
 
-def _kind(template: Attributes) -> type[MlDsaPrivateKey]:
+def _key_class(template: Attributes) -> type[MlDsaPrivateKey]:
     if Attribute.PARAMETER_SET not in template:
         raise HsmError(
             ReturnCode.TEMPLATE_INCOMPLETE,
@@ -30,7 +30,7 @@ def _kind(template: Attributes) -> type[MlDsaPrivateKey]:
 
 
 def _generate_pair(template: Attributes) -> MlDsaPrivateKey:
-    return _kind(template).generate()
+    return _key_class(template).generate()
 
 
 def _sign(key: MlDsaPrivateKey, parameter: None, data: bytes) -> bytes:
@@ -54,7 +54,7 @@ def _verify_mu(key: MlDsaPublicKey, parameter: None, data: bytes, signature: byt
 
 
 def require_full_ml_dsa(what: str) -> None:
-    """Refuse what cryptography has only since version 49: ``FUNCTION_NOT_SUPPORTED``."""
+    """Raise ``FUNCTION_NOT_SUPPORTED`` for a feature that needs cryptography 49."""
     if not hasattr(MLDSA44PrivateKey, "sign_mu"):
         raise HsmError(
             ReturnCode.FUNCTION_NOT_SUPPORTED,
@@ -72,7 +72,7 @@ def _check_mu(mu: bytes) -> None:
 
 
 MECHANISMS = (
-    Mechanism(MechanismType.ML_DSA_KEY_PAIR_GEN, _KEYS, check=_kind, generate_pair=_generate_pair),
+    Mechanism(MechanismType.ML_DSA_KEY_PAIR_GEN, _KEYS, check=_key_class, generate_pair=_generate_pair),
     Mechanism(MechanismType.ML_DSA, _KEYS, sign=_sign, verify=_verify),
     Mechanism(MechanismType.ML_DSA_EXTERNAL_MU, _KEYS, sign=_sign_mu, verify=_verify_mu),
 )

@@ -1,7 +1,6 @@
 """ML-KEM (FIPS 203), which only KMS's own HSMs have.
 
-To encapsulate is to encrypt no data: the result is the shared secret, then its ciphertext. To decapsulate is to decrypt
-that ciphertext.
+Encrypting empty data encapsulates: it returns the shared secret, then its ciphertext. Decrypting decapsulates.
 """
 
 from __future__ import annotations

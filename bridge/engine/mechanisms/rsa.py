@@ -1,4 +1,4 @@
-"""RSA (RFC 8017): key pairs, and the table of what the HSM does with them."""
+"""RSA (RFC 8017): key generation, and the table of RSA mechanisms."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from bridge.engine.mechanisms.definitions import Mechanism, MechanismType
 from bridge.engine.parameters import Oaep, Pss, RsaAesKeyWrap
 
 _KEYS = frozenset({KeyType.RSA})
-_USUAL_EXPONENT = 65537
+_DEFAULT_EXPONENT = 65537
 
 
 def _size_and_exponent(template: Attributes) -> tuple[int, int]:
@@ -28,12 +28,12 @@ def _size_and_exponent(template: Attributes) -> tuple[int, int]:
     bits = number(template, Attribute.MODULUS_BITS)
     check_rsa_bits(bits)
     given = template.get(Attribute.PUBLIC_EXPONENT)
-    exponent = int.from_bytes(given, "big") if isinstance(given, bytes) else _USUAL_EXPONENT
+    exponent = int.from_bytes(given, "big") if isinstance(given, bytes) else _DEFAULT_EXPONENT
     if exponent < MIN_RSA_EXPONENT or exponent % 2 == 0 or exponent.bit_length() > MAX_RSA_EXPONENT_BITS:
         raise HsmError(
             ReturnCode.ATTRIBUTE_VALUE_INVALID,
             f"PUBLIC_EXPONENT of a new RSA key is odd, at least {MIN_RSA_EXPONENT} and at most "
-            f"{MAX_RSA_EXPONENT_BITS} bits long; leave it out for the usual one.",
+            f"{MAX_RSA_EXPONENT_BITS} bits long; leave it out for the default.",
         )
     return bits, exponent
 
@@ -46,9 +46,9 @@ def _generate_pair(template: Attributes) -> RSAPrivateKey:
 
 
 def _generate(bits: int, exponent: int) -> RSAPrivateKey:
-    if exponent == _USUAL_EXPONENT:
+    if exponent == _DEFAULT_EXPONENT:
         return generate_private_key(exponent, bits)
-    # cryptography generates keys with the usual exponent only.
+    # cryptography generates keys with the default exponent only.
     # Loading pycryptodomex takes as long as the rest of the engine, and few processes need it.
     from Cryptodome.PublicKey import RSA
 

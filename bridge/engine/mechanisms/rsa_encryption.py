@@ -9,7 +9,7 @@ from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey, RSAPubl
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.limits import AES_KEY_BITS
-from bridge.engine.mechanisms.aes_keywrap import invalid, unwrap_zero_padded, wrap_zero_padded
+from bridge.engine.mechanisms.aes_keywrap import integrity_error, unwrap_zero_padded, wrap_zero_padded
 from bridge.engine.mechanisms.digests import hash_of
 from bridge.engine.parameters import Oaep, RsaAesKeyWrap
 from bridge.quoting import one_of
@@ -27,27 +27,20 @@ def encrypt_pkcs1(key: RSAPublicKey, parameter: None, data: bytes) -> bytes:
 
 
 def decrypt_pkcs1(key: RSAPrivateKey, parameter: None, data: bytes) -> bytes:
-    """Decrypt what :func:`encrypt_pkcs1` made; raises ``ENCRYPTED_DATA_LEN_RANGE`` or ``ENCRYPTED_DATA_INVALID``."""
-    # Wrong padding is no error: OpenSSL then returns bytes that follow from key and ciphertext and look random
+    """Decrypt; raises ``ENCRYPTED_DATA_LEN_RANGE`` or ``ENCRYPTED_DATA_INVALID``."""
+    # Wrong padding is not an error: OpenSSL then returns bytes that follow from key and ciphertext and look random
     # (implicit rejection), so that nobody learns which ciphertexts are well padded.
     return _decrypt(key, _PKCS1, data)
 
 
 def encrypt_oaep(key: RSAPublicKey, parameter: Oaep, data: bytes) -> bytes:
-    """Encrypt at most (modulus bytes - 2 * hash bytes - 2) bytes.
-
-    Raises ``DATA_LEN_RANGE``, or ``MECHANISM_PARAM_INVALID`` if the HSM has no such hash.
-    """
+    """Encrypt at most (modulus bytes - 2 * hash bytes - 2) bytes; raises ``DATA_LEN_RANGE``."""
     _check_data(key, "OAEP", len(data), key.key_size // 8 - 2 * hash_of(parameter.hash).digest_size - 2)
     return key.encrypt(data, _oaep(parameter))
 
 
 def decrypt_oaep(key: RSAPrivateKey, parameter: Oaep, data: bytes) -> bytes:
-    """Decrypt what :func:`encrypt_oaep` made.
-
-    Raises ``ENCRYPTED_DATA_LEN_RANGE``, ``ENCRYPTED_DATA_INVALID``, or ``MECHANISM_PARAM_INVALID`` if the HSM has no
-    such hash.
-    """
+    """Decrypt; raises ``ENCRYPTED_DATA_LEN_RANGE`` or ``ENCRYPTED_DATA_INVALID``."""
     return _decrypt(key, _oaep(parameter), data)
 
 
@@ -68,10 +61,7 @@ def _oaep(parameter: Oaep) -> OAEP:
 
 
 def encrypt_raw(key: RSAPublicKey, parameter: None, data: bytes) -> bytes:
-    """Raise a big-endian number below the modulus to the public exponent; the result is as long as the modulus.
-
-    Raises ``DATA_LEN_RANGE`` or ``DATA_INVALID``.
-    """
+    """Raise a big-endian number below the modulus to the public exponent."""
     size = key.key_size // 8
     _check_data(key, "without padding", len(data), size)
     numbers = key.public_numbers()
@@ -82,10 +72,7 @@ def encrypt_raw(key: RSAPublicKey, parameter: None, data: bytes) -> bytes:
 
 
 def decrypt_raw(key: RSAPrivateKey, parameter: None, data: bytes) -> bytes:
-    """Raise a big-endian number below the modulus to the private exponent; the result is as long as the modulus.
-
-    Raises ``ENCRYPTED_DATA_LEN_RANGE`` or ``ENCRYPTED_DATA_INVALID``.
-    """
+    """Raise a big-endian number below the modulus to the private exponent."""
     size = key.key_size // 8
     if len(data) > size:
         raise _wrong_ciphertext_length(key, data)
@@ -97,30 +84,24 @@ def decrypt_raw(key: RSAPrivateKey, parameter: None, data: bytes) -> bytes:
     from Cryptodome.PublicKey import RSA
 
     public = numbers.public_numbers
-    # The key was checked when it came in. The number is blinded there (RFC 8017, section 5.1.2).
+    # The key was checked at import. pycryptodomex blinds the number (RFC 8017, section 5.1.2).
     known = RSA.construct((public.n, public.e, numbers.d, numbers.p, numbers.q), consistency_check=False)
     result: bytes = known._decrypt_to_bytes(base)  # type: ignore[attr-defined] # its types leave it out
     return result
 
 
 def wrap_with_aes(key: RSAPublicKey, parameter: RsaAesKeyWrap, payload: bytes) -> bytes:
-    """Wrap a payload under a temporary AES key (RFC 5649), and that under the RSA key (``CKM_RSA_AES_KEY_WRAP``).
-
-    Raises ``MECHANISM_PARAM_INVALID`` if the HSM has no such hash or AES key.
-    """
+    """Wrap a payload under a temporary AES key (RFC 5649), and that key under the RSA key."""
     oaep = _inner_oaep(parameter)
     temporary = secrets.token_bytes(parameter.aes_bits // 8)
     return encrypt_oaep(key, oaep, temporary) + wrap_zero_padded(temporary, None, payload)
 
 
 def unwrap_with_aes(key: RSAPrivateKey, parameter: RsaAesKeyWrap, wrapped: bytes) -> bytes:
-    """Unwrap what :func:`wrap_with_aes` made, whatever length the temporary key has.
-
-    Raises ``WRAPPED_KEY_LEN_RANGE``, ``WRAPPED_KEY_INVALID`` or ``MECHANISM_PARAM_INVALID``.
-    """
+    """Undo :func:`wrap_with_aes`, for any size of the temporary key."""
     oaep = _inner_oaep(parameter)
     size = key.key_size // 8
-    # The length is judged first, so that its refusal does not tell whether the RSA part was right.
+    # Check the length first, so that its refusal does not reveal whether the RSA part was right.
     if len(wrapped) < size + _SHORTEST_KEYWRAP or (len(wrapped) - size) % _SEMIBLOCK:
         raise HsmError(
             ReturnCode.WRAPPED_KEY_LEN_RANGE,
@@ -130,9 +111,9 @@ def unwrap_with_aes(key: RSAPrivateKey, parameter: RsaAesKeyWrap, wrapped: bytes
     try:
         temporary = key.decrypt(wrapped[:size], _oaep(oaep))
     except ValueError:
-        raise invalid() from None
+        raise integrity_error() from None
     if 8 * len(temporary) not in AES_KEY_BITS:
-        raise invalid()
+        raise integrity_error()
     return unwrap_zero_padded(temporary, None, wrapped[size:])
 
 
@@ -156,7 +137,7 @@ def _check_data(key: RSAPublicKey, padding: str, length: int, limit: int) -> Non
 def _wrong_ciphertext_length(key: RSAPrivateKey, data: bytes) -> HsmError:
     return HsmError(
         ReturnCode.ENCRYPTED_DATA_LEN_RANGE,
-        f"What a {key.key_size}-bit RSA key encrypted has {key.key_size // 8} bytes; {len(data)} were given.",
+        f"The ciphertext of a {key.key_size}-bit RSA key has {key.key_size // 8} bytes; {len(data)} were given.",
     )
 
 

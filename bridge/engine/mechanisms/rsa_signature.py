@@ -21,7 +21,7 @@ _AS_GIVEN = NoDigestInfo()
 
 
 def sign_pkcs1(key: RSAPrivateKey, parameter: None, data: bytes) -> bytes:
-    """Sign data as they are: usually a DigestInfo; raises ``DATA_LEN_RANGE``."""
+    """Sign data without hashing it, usually a DigestInfo; raises ``DATA_LEN_RANGE``."""
     limit = key.key_size // 8 - _PADDING_BYTES
     if len(data) > limit:
         raise HsmError(
@@ -32,7 +32,7 @@ def sign_pkcs1(key: RSAPrivateKey, parameter: None, data: bytes) -> bytes:
 
 
 def verify_pkcs1(key: RSAPublicKey, parameter: None, data: bytes, signature: bytes) -> None:
-    """Verify what :func:`sign_pkcs1` signs; raises ``SIGNATURE_LEN_RANGE`` or InvalidSignature."""
+    """Verify a signature; raises ``SIGNATURE_LEN_RANGE`` or InvalidSignature."""
     _check_length(key, signature)
     if not data:  # OpenSSL 4.0 recovers no empty data
         verify_raw(key, parameter, b"\1".ljust(len(signature) - 2, b"\xff") + b"\0", signature)
@@ -50,7 +50,7 @@ def sign_raw(key: RSAPrivateKey, parameter: None, data: bytes) -> bytes:
 
 
 def verify_raw(key: RSAPublicKey, parameter: None, data: bytes, signature: bytes) -> None:
-    """Verify what :func:`sign_raw` signs; raises ``SIGNATURE_LEN_RANGE`` or InvalidSignature."""
+    """Verify a signature without padding; raises ``SIGNATURE_LEN_RANGE`` or InvalidSignature."""
     _check_length(key, signature)
     try:
         signed = encrypt_raw(key, parameter, signature)
@@ -61,25 +61,19 @@ def verify_raw(key: RSAPublicKey, parameter: None, data: bytes, signature: bytes
 
 
 def sign_pss(key: RSAPrivateKey, parameter: Pss, data: bytes) -> bytes:
-    """Sign a digest; raises ``DATA_LEN_RANGE`` if it is not one of the parameter's hash.
-
-    Raises ``MECHANISM_PARAM_INVALID`` if the HSM has no such hash, or the salt does not fit.
-    """
-    padding, prehashed = _checked(key, parameter, data)
+    """Sign a digest of the parameter's hash; raises ``DATA_LEN_RANGE`` or ``MECHANISM_PARAM_INVALID``."""
+    padding, prehashed = _pss_scheme(key, parameter, data)
     return key.sign(data, padding, prehashed)
 
 
 def verify_pss(key: RSAPublicKey, parameter: Pss, data: bytes, signature: bytes) -> None:
-    """Verify what :func:`sign_pss` signs; the salt must have the parameter's length.
-
-    Raises InvalidSignature for another key or other data, ``SIGNATURE_LEN_RANGE``, and as :func:`sign_pss`.
-    """
-    padding, prehashed = _checked(key, parameter, data)
+    """Verify a signature whose salt has the parameter's length; raises InvalidSignature, and as :func:`sign_pss`."""
+    padding, prehashed = _pss_scheme(key, parameter, data)
     _check_length(key, signature)
     key.verify(signature, data, padding, prehashed)
 
 
-def _checked(key: RSAPrivateKey | RSAPublicKey, parameter: Pss, digest: bytes) -> tuple[PSS, Prehashed]:
+def _pss_scheme(key: RSAPrivateKey | RSAPublicKey, parameter: Pss, digest: bytes) -> tuple[PSS, Prehashed]:
     prehashed = Prehashed(hash_of(parameter.hash))
     padding = PSS(MGF1(hash_of(parameter.mgf_hash)), parameter.salt_length)
     if len(digest) != prehashed.digest_size:
