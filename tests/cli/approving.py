@@ -1,4 +1,4 @@
-"""Approvers' keys, and their signatures in token files, with the program ``openssl`` as AWS says."""
+"""Approvers' keys, and signing token files with ``openssl`` as AWS's guide describes."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from cli.openssl import openssl
 
 
 def write_keys(folder: Path, name: str) -> Path:
-    """Write the halves of an approver's key to ``NAME.key`` and ``NAME.pub``, and return the latter's path."""
+    """Write an approver's key to ``NAME.key`` and ``NAME.pub``; return the path of the public key."""
     key, public = key_of(name), folder / f"{name}.pub"
     private = key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
     (folder / f"{name}.key").write_bytes(private)
@@ -22,13 +22,13 @@ def write_keys(folder: Path, name: str) -> Path:
     return public
 
 
-def signed(folder: Path, name: str, digest: str) -> str:
+def sign_digest(folder: Path, name: str, digest: str) -> str:
     """Sign a digest in Base64 with the key in ``NAME.key``."""
     arguments: list[str | Path] = ["pkeyutl", "-sign", "-inkey", folder / f"{name}.key", "-pkeyopt", "digest:sha256"]
     return base64.b64encode(openssl(*arguments, data=base64.b64decode(digest))).decode()
 
 
-def change(path: Path, **values: Any) -> None:
+def update_token(path: Path, **values: Any) -> None:
     """Change fields of a token file."""
     path.write_text(json.dumps({**json.loads(path.read_text()), **values}))
 
@@ -37,13 +37,17 @@ def approve(path: Path, role: str | None, *names: str) -> None:
     """Add the signatures of approvers to the token file of a service."""
     token = json.loads(path.read_text())
     signatures = [
-        {"username": name, **({"role": role} if role else {}), "signature": signed(path.parent, name, token["token"])}
+        {
+            "username": name,
+            **({"role": role} if role else {}),
+            "signature": sign_digest(path.parent, name, token["token"]),
+        }
         for name in names
     ]
-    change(path, signatures=token["signatures"] + signatures)
+    update_token(path, signatures=token["signatures"] + signatures)
 
 
 def sign_own(path: Path, name: str) -> None:
     """Sign the token of a registration or of a second factor."""
     (token,) = json.loads(path.read_text())["tokens"]
-    change(path, tokens=[{**token, "signed": signed(path.parent, name, token["unsigned"])}])
+    update_token(path, tokens=[{**token, "signed": sign_digest(path.parent, name, token["unsigned"])}])

@@ -1,9 +1,10 @@
-"""Running the command line: in this process, where that is enough, or as a user does."""
+"""Run the command line, in this process or in one of its own."""
 
 from __future__ import annotations
 
 import json
 import os
+import shlex
 import subprocess
 from collections.abc import Mapping
 from pathlib import Path
@@ -23,7 +24,7 @@ _OURS = ("HSM_", "HSMBRIDGE_", "CLOUDHSM_", "DESTINATION_CLOUDHSM_")
 
 
 def run(home: Path, environment: Mapping[str, str], *arguments: str | Path, stdin: bytes = b"") -> Result:
-    """Run a verb in this process, with no variable of hsmbridge set but these, and standard input no terminal."""
+    """Run a command in this process, without a terminal, and with only these hsmbridge variables."""
     unset = {name: None for name in os.environ if name.startswith(_OURS)}
     runner = CliRunner(env={**unset, "HSMBRIDGE_HOME": str(home), "HSMBRIDGE_AS_AWS": None, **environment})
     result = runner.invoke(cli, [str(argument) for argument in arguments], input=stdin, prog_name="hsmbridge")
@@ -33,7 +34,7 @@ def run(home: Path, environment: Mapping[str, str], *arguments: str | Path, stdi
 
 
 def answer(result: Result) -> Any:
-    """Return the data of a verb that succeeded and answers in JSON."""
+    """Return the data of a successful JSON command."""
     assert result.exit_code == 0, result.output
     envelope = json.loads(result.stdout)
     assert envelope["error_code"] == 0
@@ -41,7 +42,7 @@ def answer(result: Result) -> Any:
 
 
 def refusal(result: Result) -> str:
-    """Return the message of a verb that was refused and answers in JSON."""
+    """Return the message of a refused JSON command."""
     assert result.exit_code == 1, result.output
     envelope = json.loads(result.stdout)
     assert envelope["error_code"] == 1
@@ -49,7 +50,7 @@ def refusal(result: Result) -> str:
 
 
 def clean_environment(home: Path, environment: Mapping[str, str]) -> dict[str, str]:
-    """Return this process's environment with no variable of hsmbridge set but these."""
+    """Return this process's environment, with only these hsmbridge variables."""
     others = {name: value for name, value in os.environ.items() if not name.startswith(_OURS)}
     return {**others, "HSMBRIDGE_HOME": str(home), **environment}
 
@@ -60,3 +61,24 @@ def process(
     """Run a verb in a process of its own."""
     command = ["-m", "bridge.cli", *map(str, arguments)]
     return forking.run(command, clean_environment(home, environment), cwd=cwd)
+
+
+class Cli:
+    """Runs command lines in this process. Keyword arguments change variables."""
+
+    def __init__(self, home: Path, environment: Mapping[str, str]) -> None:
+        self.home, self.environment = home, environment
+
+    def run(self, line: str, **variables: str) -> Result:
+        return run(self.home, {**self.environment, **variables}, *shlex.split(line))
+
+    def ok(self, line: str, **variables: str) -> Any:
+        return answer(self.run(line, **variables))
+
+    def refused(self, line: str, **variables: str) -> str:
+        return refusal(self.run(line, **variables))
+
+    def usage_error(self, line: str, **variables: str) -> str:
+        result = self.run(line, **variables)
+        assert (result.exit_code, result.stdout) == (2, ""), result.output
+        return result.stderr

@@ -1,8 +1,9 @@
-"""Files that other programs made, once for all tests (copy them before changing them), and a session to script."""
+"""Fixtures for the tests of the command line."""
 
 from __future__ import annotations
 
 import importlib.util
+import shutil
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -10,26 +11,35 @@ import pytest
 from conftest import PASSWORDS
 from once import make_once
 
+from bridge.engine import Session
+from cli.command import ADMIN, ALICE, Cli
 from cli.dialogue import dialogue
+from cli.importer import Importer
 from cli.shapes import Tutorial
-from cli.stock import make_keystores, make_openssl_files
+from cli.stock import make_stock
 
 
 @pytest.fixture(scope="session")
-def keystores(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The folder of :func:`cli.stock.make_keystores`."""
-    return make_once(tmp_path_factory, "keystores", make_keystores)
+def stock(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The files of :func:`cli.stock.make_stock`; copy them before you change them."""
+    return make_once(tmp_path_factory, "stock", make_stock)
 
 
-@pytest.fixture(scope="session")
-def openssl_files(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The folder of :func:`cli.stock.make_openssl_files`."""
-    return make_once(tmp_path_factory, "openssl", make_openssl_files)
+@pytest.fixture
+def importer(home: Path, session: Session, stock: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Importer:
+    monkeypatch.chdir(shutil.copytree(stock, tmp_path / "work"))
+    return Importer(home, session)
+
+
+@pytest.fixture
+def cli(home: Path) -> Cli:
+    """The command, with the passwords of alice and the admin in its variables."""
+    return Cli(home, {**ALICE, **ADMIN})
 
 
 @pytest.fixture
 def alice(home: Path) -> Iterator[Tutorial]:
-    """A session, through a pipe, that alice has logged in to."""
+    """An interactive session with alice logged in."""
     with dialogue(home) as cli:
         tutorial = Tutorial(cli)
         tutorial.log_in("alice", "crypto-user", PASSWORDS["alice"].decode())
@@ -38,7 +48,7 @@ def alice(home: Path) -> Iterator[Tutorial]:
 
 @pytest.fixture(params=["pyjks", "jdk"])
 def reader(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
-    """What reads JKS and JCEKS files: pyjks, or the JDK as where pyjks is not installed."""
+    """Read JKS and JCEKS files with pyjks, or with the JDK as if pyjks were not installed."""
     if request.param == "jdk":
         find = importlib.util.find_spec
         monkeypatch.setattr(importlib.util, "find_spec", lambda name, *of: None if name == "jks" else find(name, *of))

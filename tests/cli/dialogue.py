@@ -1,4 +1,4 @@
-"""An interactive session whose commands come through a pipe, one after the other, each with its answer."""
+"""An interactive session that a test drives through pipes."""
 
 from __future__ import annotations
 
@@ -15,20 +15,17 @@ from cli.command import clean_environment
 
 
 class Dialogue:
-    """A running session."""
-
-    def __init__(self, entered: TextIO, said: TextIO) -> None:
-        self._entered, self._said = entered, said
+    def __init__(self, stdin: TextIO, output: TextIO) -> None:
+        self._input, self._output = stdin, output
 
     def send(self, line: str) -> None:
-        """Enter a line."""
-        self._entered.write(f"{line}\n")
-        self._entered.flush()
+        self._input.write(f"{line}\n")
+        self._input.flush()
 
     def answer(self) -> dict[str, Any]:
         """Return the next envelope."""
         text = ""
-        for line in self._said:
+        for line in self._output:
             text += line
             if line == "}\n":
                 envelope: dict[str, Any] = json.loads(text)
@@ -52,15 +49,14 @@ class Dialogue:
 
 @contextmanager
 def dialogue(home: Path, environment: Mapping[str, str] | None = None) -> Iterator[Dialogue]:
-    """Run a session for the block."""
     (commands, enter), (answers, say) = os.pipe(), os.pipe()
     arguments = ["-m", "bridge.cli", "interactive"]
     process = start(arguments, clean_environment(home, environment or {}), stdin=commands, stdout=say, stderr=2)
     os.close(commands)
     os.close(say)
-    with open(answers, encoding="utf-8") as said:
-        with open(enter, "w", encoding="utf-8") as entered:
-            yield Dialogue(entered, said)
-            entered.write("quit\n")
-        said.read()
+    with open(answers, encoding="utf-8") as output:
+        with open(enter, "w", encoding="utf-8") as stdin:
+            yield Dialogue(stdin, output)
+            stdin.write("quit\n")
+        output.read()
     assert process.wait(60) == 0

@@ -1,4 +1,4 @@
-"""The program ``openssl``, which opens what the HSM wrapped and verifies what it signed."""
+"""Run the program ``openssl``."""
 
 from __future__ import annotations
 
@@ -7,7 +7,6 @@ from pathlib import Path
 
 
 def openssl(*arguments: str | Path, data: bytes = b"") -> bytes:
-    """Run it, and return what it prints."""
     result = subprocess.run(["openssl", *map(str, arguments)], input=data, capture_output=True, check=False)
     assert result.returncode == 0, result.stderr.decode()
     return result.stdout

@@ -1,4 +1,4 @@
-"""The answers of cloudhsm-cli, field by field, as the user guide prints them ("cloudhsm_cli-reference")."""
+"""The output of cloudhsm-cli, field by field, as the user guide prints it ("cloudhsm_cli-reference")."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ AES: Attributes = {
     "wrap-with-trusted": False,
     "key-length-bytes": 32,
 }
-"""The attributes of an AES key as ``key list --verbose`` has them; the others differ from it in what follows."""
+"""The attributes of an AES key in ``key list --verbose``. The other kinds below list only their differences."""
 
 GENERIC_SECRET: Attributes = AES | {"key-type": "generic-secret", "check-value": "0x"}
 
@@ -70,16 +70,7 @@ def key(
     shared: tuple[str, ...] = (),
     quorum: int = 0,
 ) -> dict[str, object]:
-    """Return a whole key.
-
-    Args:
-        attributes: of its kind.
-        label: of the key.
-        changed: attributes that are not the defaults.
-        owner: of the key.
-        shared: with whom.
-        quorum: both of its values.
-    """
+    """Return a key with all details: the ``attributes`` of its kind, with the ``changed`` ones."""
     changed = changed or {}
     assert changed.keys() <= attributes.keys()
     return {
@@ -95,12 +86,12 @@ def key(
 
 
 def brief(label: str) -> dict[str, object]:
-    """Return a key as ``key list`` has it without ``--verbose``."""
+    """Return a key as ``key list`` prints it without ``--verbose``."""
     return {"key-reference": REFERENCE, "attributes": {"label": label}}
 
 
 def user(name: str, role: str = "crypto-user", *, mfa: bool = False, quorum: bool = False) -> dict[str, object]:
-    """Return a user as ``user list`` has them."""
+    """Return a user as ``user list`` prints it."""
     return {
         "username": name,
         "role": role,
@@ -115,13 +106,7 @@ APP_USER = user("app_user", "internal(APPLIANCE_USER)")
 
 
 def compare(actual: object, expected: object, where: str = "the answer") -> None:
-    """Compare an answer with a shape: the same fields in the same order, none more and none less.
-
-    Args:
-        actual: of the answer.
-        expected: a value to be equal to, of the same type; a pattern for a text; a range for a number.
-        where: for the failure.
-    """
+    """Require the same fields in the same order. A pattern stands for a text, and a range for a number."""
     if isinstance(expected, dict):
         assert isinstance(actual, dict), where
         assert list(actual) == list(expected), where
@@ -143,28 +128,26 @@ def compare(actual: object, expected: object, where: str = "the answer") -> None
 
 
 class Tutorial:
-    """A session whose every answer is compared with a shape."""
+    """An interactive session that compares all output with the expected shapes."""
 
     def __init__(self, cli: Dialogue) -> None:
         self._cli = cli
 
     def does(self, command: str, expected: object) -> Any:
-        """Enter a command that succeeds with this data, and return them."""
-        return self._said(command, {"error_code": 0, "data": expected})
+        """Run a command that must succeed with this data, and return the data."""
+        return self._expect(command, {"error_code": 0, "data": expected})
 
     def refuses(self, command: str, text: str) -> None:
-        """Enter a command that is refused with a message that begins with a text."""
-        self._said(command, {"error_code": 1, "data": re.compile(re.escape(text) + ".*")})
+        """Run a command that must be refused with a message that starts with this text."""
+        self._expect(command, {"error_code": 1, "data": re.compile(re.escape(text) + ".*")})
 
     def log_in(self, name: str, role: str, password: str) -> None:
-        """Log in."""
         self.does(f"login --username {name} --role {role} --password {password}", {"username": name, "role": role})
 
     def log_out(self) -> None:
-        """Log out."""
         self.does("logout", "Logout successful")
 
-    def _said(self, command: str, expected: dict[str, object]) -> Any:
+    def _expect(self, command: str, expected: dict[str, object]) -> Any:
         self._cli.send(command)
         envelope = self._cli.answer()
         compare(envelope, expected, command)

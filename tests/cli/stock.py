@@ -1,112 +1,149 @@
-"""Files as the JDK's and OpenSSL's own programs write them."""
+"""Key and certificate files as the JDK and OpenSSL write them."""
 
 from __future__ import annotations
 
+import base64
 import os
-import shutil
+import re
 import subprocess
+from collections.abc import Mapping, Sequence
 from pathlib import Path
+from typing import Any
 
-from short_lived import QUICK_KEYSTORES, QUICK_START, for_tool
+from jpype import JClass
 
 from bridge.engine import KeyType
-from bridge.jvm import find_jdk
+from bridge.jvm.host import ensure_jvm
 
 PASSWORD = "source-password"
 KEY_PASSWORD = "another-password"
-STORE = ("-storepass:env", "STORE_PASSWORD")
-KEYSTORES = [
-    ("store.jks", "pyjks"),
-    ("store.jks", "jdk"),
-    ("store.jceks", "pyjks"),
-    ("store.jceks", "jdk"),
-    ("several.p12", ""),
-    ("old.p12", ""),
-]
-"""Files of :func:`make_keystores`, and what reads them if there is a choice."""
-
+KEYSTORES = [(name, reader) for name in ("store.jks", "store.jceks") for reader in ("pyjks", "jdk")]
+KEYSTORES += [("several.p12", ""), ("old.p12", "")]
 SECRET_KEYS = {
-    "des": ("DESede", 168, KeyType.DES3, 24),
-    "sha1": ("HmacSHA1", 160, KeyType.GENERIC_SECRET, 20),
-    "sha256": ("HmacSHA256", 256, KeyType.GENERIC_SECRET, 32),
-    "sha512": ("HmacSHA512", 1024, KeyType.GENERIC_SECRET, 128),
-    "aes": ("AES", 192, KeyType.AES, 24),
+    "des": ("DESede", 168, KeyType.DES3),
+    "sha1": ("HmacSHA1", 160, KeyType.GENERIC_SECRET),
+    "sha256": ("HmacSHA256", 256, KeyType.GENERIC_SECRET),
+    "sha512": ("HmacSHA512", 1024, KeyType.GENERIC_SECRET),
+    "aes": ("AES", 192, KeyType.AES),
 }
-"""By alias: algorithm and bits in Java, type and length in the HSM."""
+
+_QUICK = {f"keystore.pkcs12.{purpose}IterationCount": "2" for purpose in ("mac", "certPbe", "keyPbe")}
+_JAVA_8 = {
+    "keystore.pkcs12.keyProtectionAlgorithm": "PBEWithSHA1AndDESede",
+    "keystore.pkcs12.certProtectionAlgorithm": "PBEWithSHA1AndRC2_40",
+    "keystore.pkcs12.macAlgorithm": "HmacPBESHA1",
+}
+
+Entry = tuple[Any, str, Sequence[Any] | None]
+"""A Java key, its password, and its chain."""
 
 
-def tool(folder: Path, name: str, *arguments: str) -> str:
-    """Run one of the JDK's programs, or another such as openssl, and return what it prints."""
-    program = shutil.which(name, path=find_jdk() / "bin") or name
-    options = (*QUICK_START, *QUICK_KEYSTORES) if name in ("java", "keytool") else ()
-    run = subprocess.run(
-        [program, *(options if name == "java" else for_tool(*options)), *arguments],
-        cwd=folder,
-        env={**os.environ, "STORE_PASSWORD": PASSWORD, "KEY_PASSWORD": KEY_PASSWORD},
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        text=True,
-        check=False,
-    )
-    assert run.returncode == 0, f"{name} {' '.join(arguments)}\n{run.stdout}{run.stderr}"
+def shell(script: str, folder: Path | None = None) -> str:
+    """Run commands that must succeed, with PASSWORD in ``$PASS``; return their output."""
+    environment = {**os.environ, "PASS": PASSWORD}
+    run = subprocess.run(["sh", "-ec", script], cwd=folder, env=environment, input="", capture_output=True, text=True)
+    assert run.returncode == 0, f"{script}\n{run.stdout}{run.stderr}"
     return run.stdout
 
 
-def keytool(folder: Path, command: str, keystore: str, *arguments: str) -> str:
-    """Run keytool on a keystore whose password is PASSWORD."""
-    return tool(folder, "keytool", command, "-keystore", keystore, *STORE, *arguments)
+def java_certificate(path: str | Path) -> Any:
+    ensure_jvm()
+    stream = JClass("java.io.ByteArrayInputStream")(Path(path).read_bytes())
+    return JClass("java.security.cert.CertificateFactory").getInstance("X.509").generateCertificate(stream)
 
 
-def make_keystores(folder: Path) -> None:
-    """Make keystores in four formats, two of each.
+def private_entry(name: str | Path, *issuers: Any, password: str = PASSWORD) -> Entry:
+    """Load ``NAME.key`` and its certificate ``NAME.pem``."""
+    certificate = java_certificate(f"{name}.pem")
+    der = base64.b64decode(re.sub("-----.*-----", "", Path(f"{name}.key").read_text()))
+    factory = JClass("java.security.KeyFactory").getInstance(certificate.getPublicKey().getAlgorithm())
+    key = factory.generatePrivate(JClass("java.security.spec.PKCS8EncodedKeySpec")(der))
+    return key, password, [certificate, *issuers]
 
-    Each has an RSA key ``rsa`` with a chain of two certificates, an EC key ``ec``, and the trusted certificate ``ca``.
-    ``several.p12``, ``old.p12`` (protected as Java 8 did) and ``store.jceks`` have the AES key ``aes`` besides; in
-    ``store.jks`` the key ``ec`` has a password of its own. The one whose name begins with ``kinds-`` has the Ed25519
-    key ``ed``, and but for JKS those of SECRET_KEYS, whose digests are in the file ``digests``.
+
+def secret_entry(algorithm: str, bits: int) -> Entry:
+    ensure_jvm()
+    generator = JClass("javax.crypto.KeyGenerator").getInstance(algorithm, "SunJCE")
+    generator.init(bits)
+    return generator.generateKey(), PASSWORD, None
+
+
+def write_keystore(
+    path: str | Path, kind: str, keys: Mapping[str, Entry], trusted: Mapping[str, Any], *, java_8: bool = False
+) -> None:
+    """Have the JDK write a keystore with PASSWORD, and with as few iterations as it allows."""
+    system, stream = JClass("java.lang.System"), JClass("java.io.ByteArrayOutputStream")()
+    properties = {**_QUICK, **(_JAVA_8 if java_8 else {}), "jdk.jceks.iterationCount": "10000"}
+    for name, value in properties.items():
+        system.setProperty(name, value)
+    try:
+        store = JClass("java.security.KeyStore").getInstance(kind)
+        store.load(None, None)
+        for alias, certificate in trusted.items():
+            store.setCertificateEntry(_java_string(alias), certificate)
+        for alias, (key, password, chain) in keys.items():
+            store.setKeyEntry(_java_string(alias), key, _java_string(password).toCharArray(), chain)
+        store.store(stream, _java_string(PASSWORD).toCharArray())
+    finally:
+        for name in properties:
+            system.clearProperty(name)
+    Path(path).write_bytes(bytes(stream.toByteArray()))
+
+
+def _java_string(text: str) -> Any:
+    """Convert any text; JPype refuses half a surrogate pair."""
+    builder = JClass("java.lang.StringBuilder")()
+    for character in text:
+        builder.appendCodePoint(ord(character))
+    return builder.toString()
+
+
+_OPENSSL_FILES = """
+new="openssl req -x509 -noenc -days 30" secret="-passout env:PASS"
+$new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=CA -keyout ca.key -out ca.pem
+$new -newkey rsa:2048 -subj /CN=RSA -CA ca.pem -CAkey ca.key -keyout rsa.key -out rsa.pem
+$new -newkey ec -pkeyopt ec_paramgen_curve:P-384 -subj /CN=EC -keyout ec.key -out ec.pem
+$new -newkey ed25519 -subj /CN=Ed -keyout ed.key -out ed.pem
+openssl req -new -key rsa.key -subj /CN=RSA -out rsa.csr
+cat ca.pem rsa.key rsa.pem >chain.pem
+cat rsa.pem ca.pem >certificates.pem
+openssl pkcs8 -topk8 -in rsa.key -out encrypted.pem $secret
+openssl rsa -in rsa.key -traditional -aes128 -out traditional.pem $secret
+openssl pkcs8 -topk8 -nocrypt -in rsa.key -outform DER -out plain.der
+openssl pkcs8 -topk8 -in rsa.key -outform DER -out encrypted.der $secret
+openssl ecparam -name prime256v1 -genkey -out with-parameters.pem
+pfx="openssl pkcs12 -export -inkey rsa.key -in certificates.pem"
+$pfx -out named.p12 -name server $secret
+$pfx -out unnamed.p12 $secret
+$pfx -out legacy.p12 -legacy -name server $secret
+$pfx -out no-password.p12 -passout pass:
+$pfx -out no-mac.p12 -nomac $secret
+"""
+
+
+def make_stock(folder: Path) -> None:
+    """Write the files of the script above, and two keystores for each name in KEYSTORES.
+
+    The first has the keys ``rsa`` (with its CA) and ``ec``, and the trusted certificate ``ca``. In JKS, ``ec`` has its
+    own password; the other formats also have the key ``aes``. The second, ``kinds-NAME``, has the key ``ed`` and,
+    except in JKS, the SECRET_KEYS, whose values are in ``ALIAS.secret``.
     """
-    issued = "-CA ca.pem -CAkey ca.key"
-    for alias, options in {
-        "ca": "-newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=CA",
-        "rsa": f"-newkey rsa:2048 -subj /CN=RSA {issued}",
-        "ec": "-newkey ec -pkeyopt ec_paramgen_curve:P-384 -subj /CN=EC",
-        "ed": "-newkey ed25519 -subj /CN=Ed",
+    shell(_OPENSSL_FILES, folder)
+    ca = java_certificate(folder / "ca.pem")
+    secrets = {alias: secret_entry(algorithm, bits) for alias, (algorithm, bits, _) in SECRET_KEYS.items()}
+    for alias, (key, _, _) in secrets.items():
+        (folder / f"{alias}.secret").write_bytes(bytes(key.getEncoded()))
+    for name, kind in {
+        "store.jks": "JKS",
+        "store.jceks": "JCEKS",
+        "several.p12": "PKCS12",
+        "old.p12": "PKCS12",
     }.items():
-        made = f"-nodes -days 30 -keyout {alias}.key -out {alias}.pem"
-        tool(folder, "openssl", "req", "-x509", *options.split(), *made.split())
-    store = "-inkey ca.key -in ca.pem -out ca.p12 -passout env:STORE_PASSWORD"
-    tool(folder, "openssl", "pkcs12", "-export", *store.split())
-    wanted = [f"{alias}={algorithm}={size}" for alias, (algorithm, size, _, _) in SECRET_KEYS.items()]
-    program = Path(__file__).parent / "java" / "MakeKeystores.java"
-    (folder / "digests").write_text(tool(folder, "java", str(program), *wanted))
-
-
-def make_openssl_files(folder: Path) -> None:
-    """Make a key ``key.pem``, its certificate ``leaf.pem`` and its issuer's ``root.pem``, and from them many files."""
-
-    def openssl(command: str, *arguments: str) -> None:
-        tool(folder, "openssl", *command.split(), *arguments)
-
-    secret = ("-passout", "env:STORE_PASSWORD")
-    openssl("req -x509 -newkey rsa:2048 -nodes -keyout root.key -out root.pem -subj /CN=Root -days 30")
-    openssl("req -newkey rsa:2048 -nodes -keyout key.pem -out leaf.csr -subj /CN=Leaf")
-    openssl("x509 -req -in leaf.csr -CA root.pem -CAkey root.key -CAcreateserial -days 30 -out leaf.pem")
-    # The chain's order in the file is not the order of the chain.
-    join(folder, "chain.pem", "root.pem", "key.pem", "leaf.pem")
-    join(folder, "certificates.pem", "leaf.pem", "root.pem")
-    openssl("pkcs8 -topk8 -in key.pem -out encrypted.pem", *secret)
-    openssl("rsa -in key.pem -traditional -aes128 -out traditional.pem", *secret)
-    openssl("pkcs8 -topk8 -nocrypt -in key.pem -outform DER -out plain.der")
-    openssl("pkcs8 -topk8 -in key.pem -outform DER -out encrypted.der", *secret)
-    openssl("ecparam -name prime256v1 -genkey -out ec-key.pem")
-    export = "pkcs12 -export -inkey key.pem -in certificates.pem"
-    openssl(f"{export} -out named.p12 -name server", *secret)
-    openssl(f"{export} -out unnamed.p12", *secret)
-    openssl(f"{export} -out legacy.p12 -legacy -name server", *secret)
-    openssl(f"{export} -out no-password.p12 -passout pass:")
-    openssl(f"{export} -out no-mac.p12 -nomac", *secret)
-
-
-def join(folder: Path, target: str, *parts: str) -> None:
-    """Write files behind each other into one."""
-    (folder / target).write_bytes(b"".join((folder / part).read_bytes() for part in parts))
+        keys = {"rsa": private_entry(folder / "rsa", ca), "ec": private_entry(folder / "ec"), "aes": secrets["aes"]}
+        kinds = {"ed": private_entry(folder / "ed")}
+        if kind == "JKS":
+            keys = {"rsa": keys["rsa"], "ec": private_entry(folder / "ec", password=KEY_PASSWORD)}
+        else:
+            kinds |= secrets
+        write_keystore(folder / name, kind, keys, {"ca": ca}, java_8=name == "old.p12")
+        write_keystore(folder / f"kinds-{name}", kind, kinds, {}, java_8=name == "old.p12")

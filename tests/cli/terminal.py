@@ -1,4 +1,4 @@
-"""A terminal that a program believes in."""
+"""Run programs on a pseudo-terminal."""
 
 from __future__ import annotations
 
@@ -18,16 +18,9 @@ def converse(
     arguments: Sequence[str],
     answers: Sequence[tuple[str, str | Callable[[], object]]],
 ) -> tuple[int, str]:
-    """Run a verb on a terminal.
+    """Run a command on a terminal; return its exit code and everything that the terminal showed.
 
-    Args:
-        home: the HSM's folder.
-        environment: variables of hsmbridge.
-        arguments: the verb and its arguments.
-        answers: prompts to wait for, each with what to type then, or what to do before an empty line.
-
-    Returns:
-        The exit code, and everything that the terminal showed.
+    Each answer is a prompt to wait for, and either the text to type or a function to call before an empty line.
     """
     return in_terminal(["-m", "bridge.cli", *arguments], clean_environment(home, environment), answers)
 
@@ -35,7 +28,7 @@ def converse(
 def in_terminal(
     arguments: Sequence[str], environment: Mapping[str, str], answers: Sequence[tuple[str, str | Callable[[], object]]]
 ) -> tuple[int, str]:
-    """Run any program of Python on a terminal; see :func:`converse`."""
+    """Run any Python program as :func:`converse` does."""
     terminal, theirs = pty.openpty()
     process = forking.start(arguments, environment, stdin=theirs, stdout=theirs, stderr=theirs)
     os.close(theirs)
@@ -59,5 +52,5 @@ def in_terminal(
 def _read(terminal: int) -> bytes:
     try:
         return os.read(terminal, 4096)
-    except OSError:  # how Linux says that the other side is closed
+    except OSError:  # Linux reports this way that the other side is closed
         return b""

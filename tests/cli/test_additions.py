@@ -1,4 +1,4 @@
-"""What scripts can do here and not with AWS's tools is recorded, and the strict mode refuses it."""
+"""Commands and options that AWS's tools lack are recorded, and strict mode refuses some."""
 
 from __future__ import annotations
 
@@ -15,28 +15,28 @@ from bridge.engine.additions import DOORS
 from bridge.engine.strictness import Strictness
 from bridge.store.home import set_strictness
 from bridge.store.use_counts import FOLDER, clear_uses, read_uses
-from cli.command import ADMIN, ALICE, answer, process, refusal, run
+from cli.command import ADMIN, ALICE, answer, refusal, run
 
 PIN = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"alice:{PASSWORDS['alice'].decode()}"}
 STRICT = {"HSMBRIDGE_AS_AWS": "true"}
 LAX = {"HSMBRIDGE_AS_AWS": ""}
-"""Makes the runner take back what the options set."""
+"""Makes the runner undo what the options set."""
 NEW_HOME = {**ALICE, **ADMIN}
-OF_THE_DOOR = {"odd-passwords", *(row.name for row in DOORS["command line"])}
+CLI_ADDITIONS = {"odd-passwords", *(row.name for row in DOORS["command line"])}
 OWN_LOGIN = ("own-options", "a login without CLOUDHSM_PIN")
 KEY = ("--filter", "attr.label=signer")
 
 
-def recorded(home: Path) -> set[tuple[str, str]]:
-    return {use[:2] for use in read_uses(home) if use.name in OF_THE_DOOR}
+def recorded_uses(home: Path) -> set[tuple[str, str]]:
+    return {use[:2] for use in read_uses(home) if use.name in CLI_ADDITIONS}
 
 
 @pytest.fixture
 def home(home: Path) -> Path:
-    """An HSM with a key, which has recorded nothing."""
+    """An HSM with a key and no recorded uses."""
     pair = ("--curve", "secp256r1", "--public-label", "public", "--private-label", "signer")
     answer(run(home, PIN, "key", "generate-asymmetric-pair", "ec", *pair, "--private-attributes", "sign=true"))
-    assert recorded(home) == set()
+    assert recorded_uses(home) == set()
     clear_uses(home)
     return home
 
@@ -60,25 +60,25 @@ def home(home: Path) -> Path:
         ({**PIN, "CLOUDHSM_PIN": PIN["CLOUDHSM_PIN"] + "\r\n"}, "key list", {("odd-passwords", "")}),
     ],
 )
-def test_what_is_hsmbridges_own_is_recorded(
+def test_own_commands_and_options_are_recorded(
     home: Path, variables: dict[str, str], line: str, expected: set[tuple[str, str]]
 ) -> None:
     result = run(home, variables, *line.format(home=home).split())
     assert result.exit_code == 0 or line == "status", result.output
-    assert recorded(home) == expected
+    assert recorded_uses(home) == expected
 
 
-def test_the_strict_mode_refuses_none_of_that(home: Path, tmp_path: Path) -> None:
+def test_strict_mode_allows_own_commands(home: Path, tmp_path: Path) -> None:
     set_strictness(home, Strictness.ON)
     answer(run(home, {}, "cluster", "add-hsm"))
-    request = run(home, ALICE, "certificate", "request", "--label", "signer", "--subject", "CN=signer")
+    request = run(home, ALICE, "certificate", "request", "--label", "signer")
     assert request.exit_code == 0, request.output
     (file := tmp_path / "new.pem").write_bytes(
         generate_private_key(SECP256R1()).private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
     )
     assert run(home, ALICE, "import", file, "--keystore", tmp_path / "keys.p12").exit_code == 0
     run(home, ADMIN, "key", "set-attribute", "--as-admin", *KEY, "--name", "trusted", "--value", "true")
-    assert recorded(home) == {
+    assert recorded_uses(home) == {
         ("own-commands", "cluster add-hsm"),
         ("own-commands", "certificate request"),
         ("import-private-keys", "import"),
@@ -96,7 +96,7 @@ def test_the_strict_mode_refuses_none_of_that(home: Path, tmp_path: Path) -> Non
         ("cluster clone {new}/clone", "backup-by-order", "unrecognized subcommand 'clone'"),
     ],
 )
-def test_what_cloudhsm_cli_lacks_is_wrong_usage(home: Path, tmp_path: Path, line: str, row: str, text: str) -> None:
+def test_strict_mode_makes_additions_usage_errors(home: Path, tmp_path: Path, line: str, row: str, text: str) -> None:
     (new := tmp_path / "new").mkdir()
     words = [*line.format(new=new).split(), *((*KEY, "--path", new / "file") if row == "key-files" else ())]
     refused = run(home, PIN | LAX, "--as-aws", *words)
@@ -105,54 +105,50 @@ def test_what_cloudhsm_cli_lacks_is_wrong_usage(home: Path, tmp_path: Path, line
     assert f"({row}, documented)" in refused.stderr
     assert not any(new.iterdir())
     answer(run(home, PIN | LAX, *words))
-    assert [count for use, count in read_uses(home).items() if use.name in OF_THE_DOOR] == [2]
+    assert [count for use, count in read_uses(home).items() if use.name in CLI_ADDITIONS] == [2]
 
 
-def test_a_masked_object_is_not_imported(home: Path, tmp_path: Path) -> None:
+def test_strict_mode_refuses_importing_a_masked_object(home: Path, tmp_path: Path) -> None:
     path = ("--path", tmp_path / "masked")
     answer(run(home, PIN, "key", "generate-file", "--encoding", "masked-object", *KEY, *path))
     answer(run(home, PIN, "key", "delete", *KEY))
     refused = run(home, PIN | LAX, "key", "import", "masked-object", *path, "--aws-limits")
     assert (refused.exit_code, "unrecognized subcommand 'masked-object'" in refused.stderr) == (2, True)
     answer(run(home, PIN | LAX, "key", "import", "masked-object", *path))
-    assert ("key-files", "key import masked-object") in recorded(home)
+    assert ("key-files", "key import masked-object") in recorded_uses(home)
 
 
-def test_the_interactive_mode_goes_on_after_a_refusal(home: Path, tmp_path: Path) -> None:
+def test_interactive_mode_continues_after_a_strict_refusal(home: Path, tmp_path: Path) -> None:
     script = f"key import masked-object --path x\ncluster clone {tmp_path / 'clone'}\ncluster hsm-info\n"
     result = run(home, STRICT, "interactive", stdin=script.encode())
     assert result.stderr.count("Error: unrecognized subcommand") == 2
     assert answer(result)["hsms"]
 
 
-def test_a_typing_error_is_not_lax(home: Path, tmp_path: Path) -> None:
+def test_misspelt_strict_mode_value_is_refused(home: Path, tmp_path: Path) -> None:
     assert "not 'ture'" in refusal(run(home, {"HSMBRIDGE_AS_AWS": "ture"}, "cluster", "clone", tmp_path / "clone"))
 
 
 @pytest.mark.parametrize("tool", ["key_mgmt_util", "cloudhsm_mgmt_util"])
-def test_the_tools_of_sdk_3_are_for_hsm1(home: Path, tmp_path: Path, tool: str) -> None:
+def test_strict_mode_allows_sdk3_tools_only_on_hsm1(home: Path, tmp_path: Path, tool: str) -> None:
     assert run(home, {}, tool).exit_code == 0
     refused = run(home, LAX, tool, "--as-aws")
     assert refused.exit_code == 1
     assert "Client SDK 3 does not support hsm2m.medium" in refused.stderr
-    assert recorded(home) == {("sdk3-tools", tool)}
+    assert recorded_uses(home) == {("sdk3-tools", tool)}
     assert run(old := tmp_path / "old", NEW_HOME, "init", "--hsm-type", "hsm1.medium").exit_code == 0
     assert run(old, STRICT, tool).exit_code == 0
-    assert recorded(old) == {("sdk3", tool)}
+    assert recorded_uses(old) == {("sdk3", tool)}
 
 
 def test_a_daemon_records_and_refuses(pristine_home: Path, tmp_path: Path) -> None:
     with running(pristine_home) as daemon:
         where = ("--endpoint", f"unix:{daemon.socket}")
         answer(run(tmp_path, ALICE, "key", "list", *where))
-        assert (
-            process(tmp_path, PIN, "key", "import", "masked-object", "--path", "x", "--as-aws", *where).returncode == 2
-        )
-        assert recorded(daemon.home) == {
-            ("own-options", "--endpoint"),
-            OWN_LOGIN,
-            ("key-files", "key import masked-object"),
-        }
+        refused = run(tmp_path, PIN | LAX, "key", "import", "masked-object", "--path", "x", "--as-aws", *where)
+        assert refused.exit_code == 2
+        expected = {("own-options", "--endpoint"), OWN_LOGIN, ("key-files", "key import masked-object")}
+        assert recorded_uses(daemon.home) == expected
 
 
 def test_commands_work_where_nothing_can_be_recorded(home: Path) -> None:

@@ -3,19 +3,17 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 import signal
-import subprocess
-import sys
-from collections.abc import Iterator
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
+import forking
 import pytest
 from conftest import PASSWORDS, log_in
 from engine.keys import new_aes, new_pair
-from jvm.conftest import default_signals
 from store.tampering import execute
 
 from bridge.engine import Hsm, HsmError, ReturnCode, Role
@@ -23,7 +21,7 @@ from bridge.engine.audit import Event, Opcode, Record
 from bridge.engine.audit_text import format_record
 from bridge.engine.users import Actor
 from bridge.store import create_home
-from cli.command import ADMIN, ALICE, answer, clean_environment, process, refusal, run
+from cli.command import ADMIN, ALICE, answer, clean_environment, refusal, run
 
 ALICE_RECORD = Record(2, 0xE8, Event(Opcode.LOGIN, 1513717277174902, 0x1004001, user=Actor(Role.CRYPTO_USER, "alice")))
 
@@ -44,7 +42,7 @@ DETAILS: tuple[list[str], ...] = (
 )
 
 
-def lines(home: Path, *options: str) -> list[dict[str, Any]]:
+def json_records(home: Path, *options: str) -> list[dict[str, Any]]:
     """Return the log as JSON."""
     result = run(home, {}, "audit", "show", "--json", *options)
     assert result.exit_code == 0, result.output
@@ -54,7 +52,7 @@ def lines(home: Path, *options: str) -> list[dict[str, Any]]:
 def test_each_hsm_of_a_cluster_has_its_own_log(home: Path) -> None:
     added = answer(run(home, {}, "cluster", "add-hsm"))["hsm"]
     answer(run(home, ALICE, "key", "list"))
-    first, own = lines(home), lines(home, "--hsm", added["address"])
+    first, own = json_records(home), json_records(home, "--hsm", added["address"])
     assert first[-1]["opcode"] == own[-1]["opcode"] == "CN_LOGIN"
     assert first[0]["opcode"] != own[0]["opcode"]
     assert answer(run(home, {}, "audit", "verify", "--json"))["records"] == len(first) + len(own)
@@ -63,7 +61,7 @@ def test_each_hsm_of_a_cluster_has_its_own_log(home: Path) -> None:
     assert added["hsm-id"] in refusal(run(home, {}, "audit", "verify", "--json"))
 
 
-def test_the_layout_is_the_original_s() -> None:
+def test_record_has_the_layout_of_aws() -> None:
     """The example of the user guide, "interpreting-audit-logs", but for the kind of user."""
     assert format_record(ALICE_RECORD) == (
         "Time: 12/19/17 21:01:17.174902, usecs:1513717277174902\n"
@@ -90,11 +88,11 @@ def test_the_layout_is_the_original_s() -> None:
         (Event(Opcode.SIGN, 0, response=ReturnCode.KEY_FUNCTION_NOT_PERMITTED), "104:HSM Error: CKR_KEY_FUNCTION_NOT"),
     ],
 )
-def test_refusals_are_worded_as_the_original_s_where_they_are_known(event: Event, line: str) -> None:
+def test_known_refusals_have_the_wording_of_aws(event: Event, line: str) -> None:
     assert f"\nResponse : {line}" in format_record(Record(0, 0, event))
 
 
-def test_shows_everything_to_who_has_the_home(home: Path, hsm: Hsm) -> None:
+def test_show_prints_all_records_without_a_login(home: Path, hsm: Hsm) -> None:
     session = log_in(hsm, "alice")
     new_pair(session, TOKEN=True)
     with pytest.raises(HsmError):
@@ -116,7 +114,7 @@ def test_shows_everything_to_who_has_the_home(home: Path, hsm: Hsm) -> None:
 def test_json_has_all_fields(home: Path, hsm: Hsm) -> None:
     session = log_in(hsm, "alice")
     key = new_aes(session)
-    login, made = lines(home, "--since", "5")
+    login, made = json_records(home, "--since", "5")
     assert login["user"] == {"username": "alice", "role": "crypto-user"}
     assert datetime.fromisoformat(made["time"]).timestamp() == pytest.approx(made["usecs"] / 1e6)
     assert abs(datetime.now(UTC) - datetime.fromisoformat(made["time"])).total_seconds() < 60
@@ -139,12 +137,12 @@ def test_json_has_all_fields(home: Path, hsm: Hsm) -> None:
     }
 
 
-def test_verbs_are_recorded_with_their_refusals(home: Path) -> None:
+def test_commands_and_refusals_are_logged_without_secrets(home: Path) -> None:
     run(home, ALICE, "keys")
     run(home, {**ALICE, "HSM_PASSWORD": "not-the-password"}, "keys")
     run(home, {**ALICE, "HSM_USER": "not_there"}, "keys")
     run(home, ADMIN, "configure", "--enable-audit-crypto")
-    found = lines(home, "--since", "5")
+    found = json_records(home, "--since", "5")
     assert [(line["opcode"], line["response-name"], line["user"] and line["user"]["username"]) for line in found] == [
         ("CN_LOGIN", "CKR_OK", "alice"),
         ("CN_LOGIN", "CKR_PIN_INCORRECT", "alice"),
@@ -157,7 +155,7 @@ def test_verbs_are_recorded_with_their_refusals(home: Path) -> None:
         assert secret not in printed
 
 
-def test_verify_counts_what_is_intact(home: Path, hsm: Hsm) -> None:
+def test_verify_counts_intact_records(home: Path, hsm: Hsm) -> None:
     log_in(hsm, "alice")
     assert run(home, {}, "audit", "verify").stdout == f"The audit log of {home} is intact: 6 records.\n"
     assert answer(run(home, {}, "audit", "verify", "--json")) == {"records": 6, "intact": True}
@@ -166,56 +164,38 @@ def test_verify_counts_what_is_intact(home: Path, hsm: Hsm) -> None:
 def test_verify_names_the_first_record_that_is_wrong(home: Path, hsm: Hsm) -> None:
     log_in(hsm, "alice")
     execute(home, "UPDATE audit SET content = replace(content, '0', '1') WHERE sequence IN (2, 3)")
-    result = process(home, {}, "audit", "verify")
-    assert result.returncode == 1
-    assert "record 2 (0x2)" in result.stderr
-    assert result.stderr.count("\n") == 1
-    shown = run(home, {}, "audit", "verify", "--json")
-    assert shown.exit_code == 1
-    assert "record 2 (0x2)" in json.loads(shown.stdout)["data"]
+    result = run(home, {}, "audit", "verify")
+    assert (result.exit_code, "record 2 (0x2)" in result.stderr, result.stderr.count("\n")) == (1, True, 1)
+    assert "record 2 (0x2)" in refusal(run(home, {}, "audit", "verify", "--json"))
 
 
-def test_a_passphrase_is_asked_for_by_verify_alone(tmp_path: Path) -> None:
+def test_only_verify_needs_the_passphrase(tmp_path: Path) -> None:
     home = tmp_path / "home"
     create_home(home, admin_password=b"admin-password", user="alice", password=b"alice-password", passphrase="open")
-    assert len(lines(home)) == 5
+    assert len(json_records(home)) == 5
     assert run(home, {}, "audit", "verify").exit_code == 2
     assert run(home, {"HSMBRIDGE_PASSPHRASE": "wrong"}, "audit", "verify").exit_code == 1
     assert "5 records" in run(home, {"HSMBRIDGE_PASSPHRASE": "open"}, "audit", "verify").stdout
 
 
 @pytest.mark.parametrize("verb", ["show", "verify"])
-def test_says_so_where_there_is_no_hsm(tmp_path: Path, verb: str) -> None:
+def test_missing_hsm_is_reported_and_not_created(tmp_path: Path, verb: str) -> None:
     result = run(tmp_path / "nothing", {}, "audit", verb)
     assert result.exit_code == 1
     assert "hsmbridge init" in result.stderr
     assert not (tmp_path / "nothing").exists()
 
 
-@pytest.fixture
-def follower(home: Path) -> Iterator[subprocess.Popen[str]]:
-    """``hsmbridge audit show --follow`` from the sixth record on."""
-    command = [sys.executable, "-m", "bridge.cli", "audit", "show", "--json", "--since", "5", "--follow"]
-    environment = clean_environment(home, {})
-    started = subprocess.Popen(
-        command,
-        env=environment,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.PIPE,
-        text=True,
-        preexec_fn=default_signals,
-    )
-    yield started
-    started.kill()
-    started.communicate()
-
-
-def test_follows_until_ctrl_c(hsm: Hsm, follower: subprocess.Popen[str]) -> None:
-    assert follower.stdout is not None
-    for number in (5, 6):
-        log_in(hsm, "alice")
-        assert json.loads(follower.stdout.readline())["sequence-number"] == number
-    follower.send_signal(signal.SIGINT)
-    assert follower.wait(20) == 0
-    assert follower.stderr is not None
-    assert follower.stderr.read() == ""
+def test_follow_prints_new_records_until_ctrl_c(home: Path, hsm: Hsm, tmp_path: Path) -> None:
+    code = "import signal, bridge.cli; signal.signal(signal.SIGINT, signal.default_int_handler); bridge.cli.main()"
+    arguments = ["-c", code, "audit", "show", "--json", "--since", "5", "--follow"]
+    reader, writer = os.pipe()
+    with (tmp_path / "errors").open("w") as errors:
+        follower = forking.start(arguments, clean_environment(home, {}), stdout=writer, stderr=errors.fileno())
+    os.close(writer)
+    with open(reader) as output:
+        for number in (5, 6):
+            log_in(hsm, "alice")
+            assert json.loads(output.readline())["sequence-number"] == number
+        follower.send_signal(signal.SIGINT)
+        assert (follower.wait(20), (tmp_path / "errors").read_text()) == (0, "")

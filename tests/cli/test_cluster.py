@@ -33,7 +33,7 @@ def hsms(home: Path) -> list[dict[str, Any]]:
     return listed
 
 
-def test_makes_a_cluster_of_several_hsms(tmp_path: Path) -> None:
+def test_create_makes_several_hsms(tmp_path: Path) -> None:
     made = answer(run(tmp_path / "home", {**ALICE, **ADMIN}, "cluster", "create", "--hsms", "3", "--mode", "fips"))
     assert (made["home"], made["mode"]) == (str(tmp_path / "home"), "fips")
     assert [hsm["address"] for hsm in made["hsms"]] == ["127.0.1.1", "127.0.1.2", "127.0.1.3"]
@@ -64,13 +64,7 @@ def test_a_home_becomes_a_cluster_while_a_program_uses_it(home: Path, program: S
     key = new_aes(program, TOKEN=True)
     (first,) = hsms(home)
     second = cluster(home, "add-hsm")["hsm"]
-    assert second == {
-        **second,
-        "address": "127.0.1.2",
-        "power": "on",
-        "keys": 1,
-        "users": first["users"],
-    }
+    assert second == {**second, "address": "127.0.1.2", "power": "on", "keys": 1, "users": first["users"]}
     assert hsms(home) == [first, second]
     assert program.find({}) == [key]
 
@@ -88,7 +82,7 @@ def test_a_home_becomes_a_cluster_while_a_program_uses_it(home: Path, program: S
     assert len(program.find({})) == 2
 
 
-def test_a_new_key_tells_that_an_hsm_misses_it(home: Path) -> None:
+def test_new_key_shows_that_an_hsm_lacks_it(home: Path) -> None:
     cluster(home, "add-hsm")
     third = cluster(home, "add-hsm")["hsm"]["address"]
     answer(run(home, {}, "fault", "--hsm", third, "--full"))
@@ -97,11 +91,11 @@ def test_a_new_key_tells_that_an_hsm_misses_it(home: Path) -> None:
     assert answer(run(home, ALICE, "keys", "--json"))["matched_keys"] == [made["key"]]
 
 
-def test_the_last_hsm_stays(home: Path) -> None:
+def test_last_hsm_cannot_be_removed(home: Path) -> None:
     assert "only copy of its keys" in refusal(run(home, {}, "cluster", "remove-hsm", "127.0.1.1"))
 
 
-def test_a_new_hsm_gives_no_key_the_handle_of_one_that_a_removed_hsm_made(home: Path, program: Session) -> None:
+def test_new_hsm_does_not_reuse_handles_of_a_removed_one(home: Path, program: Session) -> None:
     second = cluster(home, "add-hsm")["hsm"]["hsm-id"]
     keys = [new_aes(program, TOKEN=True) for _ in range(2)]
     program.destroy(keys[1])
@@ -111,7 +105,7 @@ def test_a_new_hsm_gives_no_key_the_handle_of_one_that_a_removed_hsm_made(home: 
     assert len({*keys}) == 4
 
 
-def test_the_only_hsm_fails_and_comes_back(home: Path, program: Session) -> None:
+def test_only_hsm_can_be_stopped_and_started(home: Path, program: Session) -> None:
     cluster(home, "stop-hsm", "127.0.1.1")
     with refused(ReturnCode.DEVICE_REMOVED, "hsmbridge cluster list"):
         program.find({})
@@ -119,22 +113,22 @@ def test_the_only_hsm_fails_and_comes_back(home: Path, program: Session) -> None
     assert program.find({}) == []
 
 
-def test_addresses(home: Path) -> None:
+def test_new_hsm_gets_the_given_or_next_free_address(home: Path) -> None:
     assert cluster(home, "add-hsm", "--address", "127.0.1.3")["hsm"]["address"] == "127.0.1.3"
     assert cluster(home, "add-hsm", "--address", "10.0.0.7")["hsm"]["address"] == "10.0.0.7"
     assert cluster(home, "add-hsm")["hsm"]["address"] == "127.0.1.4"
     assert "127.0.1.1" in refusal(run(home, {}, "cluster", "add-hsm", "--address", "127.0.1.1"))
-    assert "no IP address" in refusal(run(home, {}, "cluster", "add-hsm", "--address", "here"))
+    assert "not an IP address" in refusal(run(home, {}, "cluster", "add-hsm", "--address", "here"))
     assert "hsmbridge cluster list" in refusal(run(home, {}, "cluster", "stop-hsm", "127.0.1.9"))
 
 
-def test_they_need_the_folder_and_not_a_daemon(home: Path) -> None:
+def test_cluster_commands_need_a_folder_not_a_daemon(home: Path) -> None:
     refused = refusal(run(home, {"HSMBRIDGE_ENDPOINT": "127.0.0.1:2223"}, "cluster", "list"))
     assert "--home" in refused
     assert answer(run(home, {"HSMBRIDGE_ENDPOINT": "127.0.0.1:2223"}, "cluster", "list", "--home", str(home)))
 
 
-def test_in_a_session(home: Path) -> None:
+def test_cluster_commands_work_in_interactive_mode(home: Path) -> None:
     with dialogue(home) as cli:
         assert cli.done("cluster add-hsm")["hsm"]["address"] == "127.0.1.2"
         assert len(cli.done("cluster list")["hsms"]) == 2

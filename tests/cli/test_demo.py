@@ -13,18 +13,16 @@ from bridge.engine import HsmError
 from cli.command import run
 
 
-def test_keeps_everything_if_asked(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Without the keys that it makes for signing: tests/docs has the demo do the whole."""
+def test_keep_saves_the_files_and_the_login(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """This runs a shortened script; tests/docs runs the whole demo."""
     monkeypatch.setattr("bridge.cli.demo._KEYS", ())
-    monkeypatch.setattr(
-        "bridge.cli.demo._PREPARE", "hsmbridge init\nhsmbridge keys\njar --create --file hello.jar Hello.java"
-    )
+    monkeypatch.setattr("bridge.cli.demo._PREPARE", "hsmbridge init")
     folder = tmp_path / "kept"
     result = run(tmp_path / "unused", {"HSMBRIDGE_ENDPOINT": "127.0.0.1:9"}, "demo", "--keep", folder)
 
     assert result.exit_code == 0, result.output
     assert f"Everything is in {folder}. " in result.stdout
-    assert (folder / "hello.jar").exists()
+    assert (folder / "hsm/hsm.db").exists()
     assert not (tmp_path / "unused").exists()
 
     environment = (folder / "env.sh").read_text(encoding="utf-8")
@@ -37,7 +35,7 @@ def test_keeps_everything_if_asked(tmp_path: Path, monkeypatch: pytest.MonkeyPat
     assert "is not empty" in again.stderr
 
 
-def test_leaves_nothing_and_names_the_step_that_fails(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_failing_step_is_named_and_nothing_is_left(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
     monkeypatch.setattr("bridge.cli.demo._PREPARE", "keytool -list -keystore nothing.p12")
     result = run(tmp_path / "home", {}, "demo")
@@ -56,7 +54,7 @@ def test_the_first_failing_part_of_a_pipeline_is_named(tmp_path: Path) -> None:
         walk.run("keytool -printcert -file nothing | keytool -help")
 
 
-def test_a_command_must_say_what_is_expected_of_it(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_command_must_print_the_expected_line(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     walk = Walkthrough(tmp_path, {"NAME": "a value"})
     walk.set_secrets("SECRET")
     with pytest.raises(HsmError, match=r"did not print 'jar verified\.'"):

@@ -1,4 +1,4 @@
-"""Numbers and texts that nobody means are refused with a sentence, as on a command line that a program wrote."""
+"""Absurd numbers and texts, as a program might generate them, are refused with a clear message."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ LOGIN = f"loginHSM -u CU -s alice -p {ALICE['HSM_PASSWORD']}".split()
 
 
 @pytest.mark.parametrize(
-    ("arguments", "said"),
+    ("arguments", "message"),
     [
         (["audit", "show", "--since", HUGE], "is not in the range"),
         (["fault", "--slow", HUGE], "is not in the range"),
@@ -27,7 +27,7 @@ LOGIN = f"loginHSM -u CU -s alice -p {ALICE['HSM_PASSWORD']}".split()
             "a template cannot hold another template",
         ),
         (["cluster", "backup", "--key-file", LONG, "a.backup"], "cannot be written: File name too long"),
-        (["configure", "--log-file", "\udcff"], "in UTF-8"),
+        (["configure", "--log-file", "\udcff"], "valid UTF-8"),
         (["configure", "add-cluster", "--cluster-id", LONG, "-a", "127.0.0.1"], None),
         (
             ["key_mgmt_util", "singlecmd", *LOGIN, "genRSAKeyPair", "-m", "2048", "-e", "-1", "-l", "a"],
@@ -38,7 +38,7 @@ LOGIN = f"loginHSM -u CU -s alice -p {ALICE['HSM_PASSWORD']}".split()
     ],
     ids=lambda value: " ".join(value)[:40] if isinstance(value, list) else "",
 )
-def test_what_nobody_means_is_refused(home: Path, arguments: list[str], said: str | None) -> None:
+def test_extreme_value_gives_a_message_not_a_crash(home: Path, arguments: list[str], message: str | None) -> None:
     result = run(home, {**ADMIN, **ALICE}, *arguments)
-    assert (result.exit_code == 0) is (said is None)
-    assert said is None or said in result.stderr + result.stdout
+    assert (result.exit_code == 0) is (message is None)
+    assert message is None or message in result.stderr + result.stdout

@@ -1,4 +1,4 @@
-"""Help, usage errors, and what they do without."""
+"""Help pages and usage errors."""
 
 from __future__ import annotations
 
@@ -12,15 +12,16 @@ from typing import Any
 import click
 import pytest
 
+from bridge import __version__
 from bridge.cli import cli
 from bridge.cli.mechanisms.signing import SIGNINGS
 from bridge.cli.mechanisms.wrapping import WRAPPINGS
 from bridge.cli.verbs import COMMANDS, VERBS
-from cli.command import ADMIN, ALICE, answer, process, run
+from cli.command import ADMIN, ALICE, answer, run
 
 
 def commands(group: click.Group = cli) -> list[tuple[str, ...]]:
-    """Return all verbs, the verbs of those that have some, and so on."""
+    """Return the words of every command and group."""
     context = click.Context(group)
     found: list[tuple[str, ...]] = []
     for name in group.list_commands(context):
@@ -46,7 +47,7 @@ def test_every_verb_has_help_with_an_example_and_its_environment(tmp_path: Path,
 
 
 @pytest.mark.parametrize("command", [words for words in ALL if words[0] in COMMANDS], ids=" ".join)
-def test_examples_have_options_that_there_are(tmp_path: Path, command: tuple[str, ...]) -> None:
+def test_examples_use_existing_options(tmp_path: Path, command: tuple[str, ...]) -> None:
     examples = run(tmp_path, {}, *command, "--help").stdout.partition("Example:\n")[2].partition("\n\n")[0]
     lines = [line.split() for line in examples.replace("\\\n", "").splitlines()]
     own = [words[1:] for words in lines if words[0] == "hsmbridge" and "<" not in words]
@@ -61,38 +62,38 @@ def examples(home: Path, *command: str) -> list[list[str]]:
     return [shlex.split(line)[1:] for line in shown.replace("\\\n", "").splitlines()]
 
 
-def test_examples_have_keys_that_the_readme_and_other_examples_make(
+def test_examples_work_with_the_keys_of_readme_and_other_examples(
     home: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
 
-    def types(*words: str) -> Any:
+    def enter(*words: str) -> Any:
         return answer(run(home, {**ALICE, **ADMIN, "HSMBRIDGE_NEW_PASSWORD": "password of bob"}, *words))
 
     pair = "key", "generate-asymmetric-pair"
     signer = "--public-label=readme --private-label=signer --private-attributes sign=true --public-exponent=65537"
-    types(*pair, "rsa", *signer.split(), "--modulus-size-bits=2048")
+    enter(*pair, "rsa", *signer.split(), "--modulus-size-bits=2048")
     made = [("key", "generate-symmetric", name) for name in ("aes", "generic-secret")]
     for command in (*made, *((*pair, name) for name in ("rsa", "ec", "ml-dsa"))):
         for example in examples(home, *command):
-            types(*example)
+            enter(*example)
     for name in SIGNINGS:
         (sign,), (verify,) = examples(home, "crypto", "sign", name), examples(home, "crypto", "verify", name)
-        signature = types(*sign)["signature"]
+        signature = enter(*sign)["signature"]
         if "attr.label=signer" in sign:  # the README leaves its public key in the keystore file
-            signature = types(*(word.replace("signer", "priv") for word in sign))["signature"]
+            signature = enter(*(word.replace("signer", "priv") for word in sign))["signature"]
         Path("data.sig").write_text(signature)
-        types(*verify)
+        enter(*verify)
     for name in WRAPPINGS:
         (wrap,), (unwrap,) = examples(home, "key", "wrap", name), examples(home, "key", "unwrap", name)
-        wrapped = types(*wrap)
+        wrapped = enter(*wrap)
         if "--iv" in unwrap:
             unwrap[unwrap.index("--iv") + 1] = wrapped["iv"]
-        types(*unwrap)
-        types("key", "delete", "--filter", "attr.label=copy")
+        enter(*unwrap)
+        enter("key", "delete", "--filter", "attr.label=copy")
     for group in (("crypto",), ("crypto", "sign"), ("key", "wrap"), ("key", "unwrap"), ("key", "share")):
         (example,) = examples(home, *group)
-        types(*example)
+        enter(*example)
 
 
 def test_help_lists_every_verb_and_the_exit_codes(tmp_path: Path) -> None:
@@ -119,7 +120,7 @@ def test_help_loads_neither_the_engine_nor_jpype() -> None:
     ("arguments", "nearest"),
     [(["kays"], "'keys'"), (["key", "lst"], "'list'"), (["key", "wrap", "aes-gmc"], "'aes-gcm'")],
 )
-def test_an_unknown_command_is_refused_with_the_nearest(tmp_path: Path, arguments: list[str], nearest: str) -> None:
+def test_unknown_command_suggests_the_nearest(tmp_path: Path, arguments: list[str], nearest: str) -> None:
     result = run(tmp_path, {}, *arguments)
     assert result.exit_code == 2
     assert "Did you mean" in result.stderr
@@ -133,19 +134,16 @@ def test_wrong_usage_has_exit_code_two(tmp_path: Path, arguments: list[str]) -> 
     assert "Try 'hsmbridge" in result.stderr
 
 
-def test_the_version_is_the_package_s(tmp_path: Path) -> None:
-    from bridge import __version__
+def test_version_is_that_of_the_package(tmp_path: Path) -> None:
 
     assert run(tmp_path, {}, "--version").stdout == f"hsmbridge, version {__version__}\n"
 
 
-def test_prints_where_the_jar_is(tmp_path: Path) -> None:
-    result = process(tmp_path, {}, "jar")
-    assert result.returncode == 0, result.stderr
-    assert Path(result.stdout.strip()).is_file()
+def test_jar_prints_the_path_of_the_jar(tmp_path: Path) -> None:
+    assert Path(run(tmp_path, {}, "jar").stdout.strip()).is_file()
 
 
-def test_a_fault_of_the_program_shows_where_it_happened(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_bug_is_not_hidden_as_a_refusal(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     def broken() -> Path:
         raise ZeroDivisionError("a fault")
 

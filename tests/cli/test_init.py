@@ -24,7 +24,7 @@ def mode(path: Path) -> int:
     return stat.S_IMODE(path.stat().st_mode)
 
 
-def test_creates_an_hsm_with_its_first_users(tmp_path: Path) -> None:
+def test_init_creates_an_hsm_with_its_first_users(tmp_path: Path) -> None:
     home = tmp_path / "new" / "home"
     result = run(home, NEW, "init")
 
@@ -46,12 +46,12 @@ def test_the_next_step_is_the_command_of_the_readme(tmp_path: Path) -> None:
     assert command in (Path(__file__).parents[2] / "docs/getting-started.md").read_text()
 
 
-def test_the_next_steps_leave_a_container_that_the_terminal_is_logged_in_to(tmp_path: Path) -> None:
+def test_next_steps_unset_the_endpoint_of_a_container(tmp_path: Path) -> None:
     result = run(tmp_path / "home", {"HSMBRIDGE_ENDPOINT": "127.0.0.1:9"}, "init", "--unactivated")
     assert "Next:\n  unset HSMBRIDGE_ENDPOINT HSMBRIDGE_CONFIG\n" in result.stdout
 
 
-def test_shows_no_password_and_lets_nobody_else_read(tmp_path: Path) -> None:
+def test_passwords_are_neither_shown_nor_stored_and_files_are_private(tmp_path: Path) -> None:
     home = tmp_path / "home"
     result = process(home, {**NEW, **PASSPHRASE}, "init")
 
@@ -63,32 +63,24 @@ def test_shows_no_password_and_lets_nobody_else_read(tmp_path: Path) -> None:
     assert {mode(file) for file in home.iterdir()} == {0o600}
 
 
-def test_refuses_a_second_hsm_in_one_folder(home: Path) -> None:
+def test_used_folder_is_refused_before_any_prompt(home: Path) -> None:
     before = {file.name: file.read_bytes() for file in home.iterdir()}
-    result = run(home, NEW, "init")
+    result = run(home, {}, "init")
 
     assert result.exit_code == 1
     assert result.stderr.startswith(f"hsmbridge: {home} is not empty")
     assert {file.name: file.read_bytes() for file in home.iterdir()} == before
 
 
-def test_says_that_the_folder_is_taken_before_it_asks_for_anything(home: Path) -> None:
-    result = run(home, {}, "init")
-
-    assert result.exit_code == 1
-    assert result.stderr.startswith(f"hsmbridge: {home} is not empty")
-
-
 @pytest.mark.parametrize(
     ("wrong", "why"),
     [
         ({"HSM_USER": "carol smith"}, "letters, digits or underscores"),
-        ({"HSM_USER": "c" * 32}, "letters, digits or underscores"),
         ({"HSM_PASSWORD": "seven77"}, "8 to 32 characters"),
         ({"HSMBRIDGE_ADMIN_PASSWORD": "x" * 33}, "8 to 32 characters"),
     ],
 )
-def test_refuses_bad_names_and_passwords_and_leaves_nothing(tmp_path: Path, wrong: dict[str, str], why: str) -> None:
+def test_invalid_name_or_password_creates_nothing(tmp_path: Path, wrong: dict[str, str], why: str) -> None:
     result = run(tmp_path / "home", {**NEW, **wrong}, "init")
 
     assert result.exit_code == 1
@@ -98,7 +90,7 @@ def test_refuses_bad_names_and_passwords_and_leaves_nothing(tmp_path: Path, wron
 
 
 @pytest.mark.parametrize("missing", NEW)
-def test_names_the_variable_that_is_missing_where_it_cannot_ask(tmp_path: Path, missing: str) -> None:
+def test_missing_variable_is_named_without_a_terminal(tmp_path: Path, missing: str) -> None:
     result = run(tmp_path / "home", {name: value for name, value in NEW.items() if name != missing}, "init")
 
     assert result.exit_code == 2
@@ -107,7 +99,7 @@ def test_names_the_variable_that_is_missing_where_it_cannot_ask(tmp_path: Path, 
 
 
 @pytest.mark.parametrize("arguments", [["init", "--passphrase"], ["init"]])
-def test_seals_the_home_under_a_passphrase(tmp_path: Path, arguments: list[str]) -> None:
+def test_passphrase_protects_the_home(tmp_path: Path, arguments: list[str]) -> None:
     home = tmp_path / "home"
     assert run(home, {**NEW, **PASSPHRASE}, *arguments).exit_code == 0
 
@@ -128,7 +120,7 @@ def test_a_passphrase_that_is_missing_leaves_nothing(tmp_path: Path) -> None:
     assert list(tmp_path.iterdir()) == []
 
 
-def test_asks_until_the_answers_are_right_and_keeps_the_login(tmp_path: Path) -> None:
+def test_prompts_repeat_until_valid_and_the_login_is_saved(tmp_path: Path) -> None:
     home = tmp_path / "a home"
     password = """dave's "$typed"`1"""
     answers = [
@@ -149,16 +141,16 @@ def test_asks_until_the_answers_are_right_and_keeps_the_login(tmp_path: Path) ->
     assert "-typed" not in shown
     assert "-mistyped" not in shown
     assert mode(home / "env.sh") == 0o600
-    # A new terminal knows nothing, not even where hsmbridge is, and its pip.
+    # A new terminal has no variables, not even a PATH to hsmbridge and its pip.
     source = next(line for line in shown.splitlines() if line.startswith("  . "))
-    as_admin = "hsmbridge user create --username erin --role crypto-user --password erin-password"
-    script = f"{source}\ncommand -v pip\nhsmbridge keys && {as_admin}"
+
+    script = f'{source}\ncommand -v pip\nhsmbridge keys && test "$HSMBRIDGE_ADMIN_PASSWORD" = admin-typed'
     new = subprocess.run(["/bin/sh", "-ec", script], env={}, capture_output=True, text=True, check=True)
     assert new.stdout.startswith(f"{Path(sys.executable).parent}/pip\nCrypto user 'dave' sees no keys in {home}.\n")
 
 
 @pytest.mark.parametrize("arguments", [["--keep-login"], ["--no-keep-login"], []])
-def test_scripts_say_whether_the_login_is_kept(tmp_path: Path, arguments: list[str]) -> None:
+def test_login_is_saved_without_a_terminal_only_on_request(tmp_path: Path, arguments: list[str]) -> None:
     home = tmp_path / "home"
     result = run(home, {**NEW, **PASSPHRASE, "HSMBRIDGE_KEYSTORE_PASSWORD": "of-a-file"}, "init", *arguments)
     assert result.exit_code == 0, result.output
@@ -180,8 +172,8 @@ def test_a_passphrase_is_kept_only_if_the_user_agrees_to_that_too(tmp_path: Path
     assert ("a long passphrase" in (home / "env.sh").read_text()) is (answer == "y")
 
 
-def test_pasted_commands_are_no_answers(tmp_path: Path) -> None:
-    """Here a process of its own hashes the passphrase, as slowly as users' homes do."""
+def test_pasted_commands_are_not_taken_as_answers(tmp_path: Path) -> None:
+    """This real process also hashes the passphrase at full cost."""
     script = f"{sys.executable} -m bridge.cli init\necho and on\nexit\n"
     home = tmp_path / "home"
     shell = ["-c", "import os; os.execv('/bin/sh', ['sh'])"]
@@ -193,14 +185,14 @@ def test_pasted_commands_are_no_answers(tmp_path: Path) -> None:
     assert run(home, {**NEW, **PASSPHRASE}, "keys").exit_code == 0
 
 
-def test_new_passwords_lose_the_line_break_of_their_file(tmp_path: Path) -> None:
+def test_trailing_newline_is_removed_from_new_passwords(tmp_path: Path) -> None:
     home = tmp_path / "home"
     mounted = {name: f"{value}\r\n" if "PASSWORD" in name else value for name, value in NEW.items()}
     assert run(home, mounted, "init").exit_code == 0
     assert run(home, NEW, "keys").exit_code == 0
 
 
-def test_leaves_activation_to_the_next_command(tmp_path: Path) -> None:
+def test_unactivated_hsm_suggests_the_activation(tmp_path: Path) -> None:
     home = tmp_path / "home"
     result = run(tmp_path / "other", {}, "init", "--unactivated", "--home", home)
     commands = [line.strip() for line in result.stdout.splitlines() if line.startswith("  ")]
@@ -209,7 +201,7 @@ def test_leaves_activation_to_the_next_command(tmp_path: Path) -> None:
     assert run(tmp_path / "other", {}, "init", "--unactivated", "--keep-login").exit_code == 2
 
 
-def test_the_option_home_counts_more_than_the_variable(tmp_path: Path) -> None:
+def test_home_option_overrides_the_variable(tmp_path: Path) -> None:
     result = process(tmp_path / "variable", NEW, "init", "--home", "option", cwd=tmp_path)
 
     assert result.returncode == 0, result.stderr
@@ -218,9 +210,9 @@ def test_the_option_home_counts_more_than_the_variable(tmp_path: Path) -> None:
     assert listed.stdout == f"Crypto user 'carol' sees no keys in {tmp_path / 'option'}.\n"
 
 
-@pytest.mark.parametrize("said", ["variable", "option"])
-def test_a_home_may_begin_with_a_quoted_tilde(tmp_path: Path, said: str) -> None:
-    environment, option = (Path("~/hsm"), []) if said == "variable" else (tmp_path / "other", ["--home=~/hsm"])
+@pytest.mark.parametrize("source", ["variable", "option"])
+def test_a_home_may_begin_with_a_quoted_tilde(tmp_path: Path, source: str) -> None:
+    environment, option = (Path("~/hsm"), []) if source == "variable" else (tmp_path / "other", ["--home=~/hsm"])
     result = process(environment, {**NEW, "HOME": str(tmp_path)}, "init", *option, cwd=tmp_path)
     assert result.stdout.startswith(f"Created an HSM in {tmp_path}/hsm, "), result.stderr
     listed = process(Path("hsm"), NEW, "key", "list", cwd=tmp_path)

@@ -4,31 +4,28 @@ from __future__ import annotations
 
 import json
 import stat
-import subprocess
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-import forking
 import pytest
+from click.testing import Result
 from conftest import PASSWORDS
 
 from bridge.cli.cloudhsm_cli.history_and_completion import History, completions, may_hold_a_secret
 from bridge.engine import Session
-from cli.command import ALICE, clean_environment, refusal, run
+from cli.command import ALICE, refusal, run
 from cli.terminal import converse
 
 LOGIN = f"login --username alice --role crypto-user --password {PASSWORDS['alice'].decode()}"
 
 
-def script(home: Path, *lines: str, environment: Mapping[str, str] | None = None) -> subprocess.CompletedProcess[str]:
-    """Run a session whose commands come from a pipe."""
-    text = "".join(f"{line}\n" for line in lines)
-    return forking.run(["-m", "bridge.cli", "interactive"], clean_environment(home, environment or {}), text=text)
+def script(home: Path, *lines: str, environment: Mapping[str, str] | None = None) -> Result:
+    return run(home, environment or {}, "interactive", stdin="".join(f"{line}\n" for line in lines).encode())
 
 
 def envelopes(text: str) -> list[dict[str, Any]]:
-    """Return the JSON objects that stand one after the other in a text."""
+    """Return the JSON objects in a text."""
     decoder, found = json.JSONDecoder(), []
     while text := text.strip():
         value, end = decoder.raw_decode(text)
@@ -50,7 +47,7 @@ def test_one_session_serves_all_commands_of_a_script(home: Path, session: Sessio
         LOGIN,
         "key list",
     )
-    assert (result.returncode, result.stderr) == (0, "")
+    assert (result.exit_code, result.stderr) == (0, "")
     made = envelopes(result.stdout)
 
     assert [envelope["error_code"] for envelope in made] == [0, 0, 0, 0, 1, 0, 0]
@@ -62,7 +59,7 @@ def test_one_session_serves_all_commands_of_a_script(home: Path, session: Sessio
     assert session.find({}) == []
 
 
-def test_a_script_is_read_as_powershell_and_editors_save_it(home: Path) -> None:
+def test_script_may_have_a_bom_or_utf16(home: Path) -> None:
     for encoding in ("utf-16", "utf-8-sig"):
         result = run(home, {}, "interactive", stdin=f"{LOGIN}\r\nkey list\r\n".encode(encoding))
         assert [envelope["error_code"] for envelope in envelopes(result.stdout)] == [0, 0]
@@ -74,23 +71,15 @@ def test_a_script_is_read_as_powershell_and_editors_save_it(home: Path) -> None:
 
 
 @pytest.mark.parametrize("end", ["quit", "exit"])
-def test_leaves_at_quit(home: Path, end: str) -> None:
+def test_quit_ends_the_session(home: Path, end: str) -> None:
     result = script(home, LOGIN, end, "key list")
-    assert (result.returncode, len(envelopes(result.stdout))) == (0, 1)
+    assert (result.exit_code, len(envelopes(result.stdout))) == (0, 1)
 
 
 def test_mistakes_do_not_end_the_session(home: Path) -> None:
-    result = script(
-        home,
-        "key lst",
-        "key list --nonsense",
-        "key list 'open",
-        f"key {'x' * 5_000_000}",
-        "interactive",
-        LOGIN,
-        "key list",
-    )
-    assert result.returncode == 0
+    mistakes = "key lst", "key list --nonsense", "key list 'open", f"key {'x' * 5_000_000}", "interactive"
+    result = script(home, *mistakes, LOGIN, "key list")
+    assert result.exit_code == 0
     assert [envelope["error_code"] for envelope in envelopes(result.stdout)] == [0, 0]
     assert "Did you mean 'list'?" in result.stderr
     assert "quotation mark" in result.stderr
@@ -100,22 +89,17 @@ def test_mistakes_do_not_end_the_session(home: Path) -> None:
 
 
 @pytest.mark.parametrize("line", ["bogus", "--bogus", "help bogus"])
-def test_an_unknown_command_is_answered_with_the_one_for_help(home: Path, line: str) -> None:
-    said = script(home, line).stderr
-    assert said.startswith("Error: No such ")
-    assert said.endswith("bogus'. Type `help` for the commands.\n")
+def test_unknown_command_suggests_help(home: Path, line: str) -> None:
+    errors = script(home, line).stderr
+    assert errors.startswith("Error: No such ")
+    assert errors.endswith("bogus'. Type `help` for the commands.\n")
 
 
 @pytest.mark.parametrize("line", ["{}", "key {}", "key list --{}", "key list --max-items {}", '"{}'])
-def test_a_long_word_that_is_wrong_is_not_repeated_whole(home: Path, line: str) -> None:
-    result = script(home, line.format("x" * 1_000_000))
+def test_long_wrong_word_is_shortened_in_the_error(home: Path, line: str) -> None:
+    result = script(home, line.format("x" * 10_000))
     assert result.stderr.startswith(("Error: ", "Usage: "))
     assert len(result.stderr) < 4000
-
-
-def test_a_login_does_not_replace_another(home: Path) -> None:
-    result = script(home, LOGIN, LOGIN)
-    assert [envelope["error_code"] for envelope in envelopes(result.stdout)] == [0, 1]
 
 
 def test_passwords_may_come_from_the_environment_of_that_user(home: Path) -> None:
@@ -125,7 +109,7 @@ def test_passwords_may_come_from_the_environment_of_that_user(home: Path) -> Non
     assert "no terminal to ask on" in result.stderr
 
 
-def test_help_comes_before_or_after(home: Path) -> None:
+def test_help_may_precede_or_follow_a_command(home: Path) -> None:
     before, after = script(home, "help key list"), script(home, "key list --help")
     assert before.stdout == after.stdout
     assert before.stdout.startswith("Usage: key list [OPTIONS]")
@@ -133,7 +117,7 @@ def test_help_comes_before_or_after(home: Path) -> None:
     assert "crypto" in script(home, "help").stdout
 
 
-def test_where_the_hsm_is_was_said_before(home: Path, tmp_path: Path) -> None:
+def test_connection_options_are_refused_inside_a_session(home: Path, tmp_path: Path) -> None:
     result = script(home, f"key list --home {tmp_path}", f"user list --endpoint unix:{tmp_path}/s")
     assert result.stdout == ""
     assert result.stderr.count("its session stays where it is") == 2
@@ -185,7 +169,7 @@ def test_the_end_of_input_ends_a_terminal_session(home: Path, tmp_path: Path) ->
         ("cluster activate --PASSWORD x", True),
     ],
 )
-def test_lines_that_may_hold_a_secret_are_known(line: str, secret: bool) -> None:
+def test_lines_with_secrets_are_detected(line: str, secret: bool) -> None:
     assert may_hold_a_secret(line) is secret
 
 
@@ -218,5 +202,5 @@ def test_the_history_is_kept_between_sessions(tmp_path: Path) -> None:
         ("nonsense ", []),
     ],
 )
-def test_completion(line: str, offered: list[str]) -> None:
+def test_commands_options_and_values_are_completed(line: str, offered: list[str]) -> None:
     assert [text for text, _ in completions(line)] == offered

@@ -1,95 +1,122 @@
-"""``key list``."""
+"""``key list`` with its filters and pages, and ``hsmbridge keys``."""
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
-from typing import Any
 
 import pytest
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
+from engine.keys import new_aes, new_pair, software_rsa
 
 from bridge.engine import Attribute, MechanismType, Session
-from bridge.engine.attributes import Attributes
-from cli.command import ADMIN, ALICE, BOB, answer, refusal, run
+from cli.command import ALICE, BOB, Cli, run
+
+
+def labels(cli: Cli, options: str) -> list[str]:
+    return [key["attributes"]["label"] for key in cli.ok(f"key list {options}")["matched_keys"]]
 
 
 @pytest.fixture
 def twelve(session: Session) -> list[int]:
-    """The handles of twelve keys, ``k0`` to ``k11``; the even ones encrypt."""
-    made = []
-    for number in range(12):
-        template: Attributes = {
-            Attribute.TOKEN: True,
-            Attribute.LABEL: f"k{number}",
-            Attribute.VALUE_LEN: 16,
-            Attribute.ENCRYPT: number % 2 == 0,
-        }
-        made.append(session.generate_key(MechanismType.AES_KEY_GEN, template))
-    return made
+    """Keys ``k0`` to ``k11``; the even ones encrypt."""
+    return [new_aes(session, TOKEN=True, LABEL=f"k{number}", ENCRYPT=number % 2 == 0) for number in range(12)]
 
 
-def listed(home: Path, *arguments: str) -> dict[str, Any]:
-    data: dict[str, Any] = answer(run(home, ALICE, "key", "list", *arguments))
-    return data
+def test_page_has_ten_keys_by_default(cli: Cli, twelve: list[int]) -> None:
+    page = cli.ok("key list")
+    assert page["matched_keys"][0] == {"key-reference": f"0x{twelve[0]:016x}", "attributes": {"label": "k0"}}
+    assert (page["total_key_count"], page["returned_key_count"]) == (12, 10)
+    assert labels(cli, f"--starting-token {page['next_token']}") == ["k10", "k11"]
+    assert "next_token" not in cli.ok("key list --max-items 12")
+    assert "next_token" in cli.ok("key list --max-items 11")
 
 
-def labels(data: dict[str, Any]) -> list[str]:
-    return [key["attributes"]["label"] for key in data["matched_keys"]]
-
-
-def test_prints_references_and_labels_ten_at_a_time(home: Path, twelve: list[int]) -> None:
-    data = listed(home)
-    assert data["matched_keys"][0] == {"key-reference": f"0x{twelve[0]:016x}", "attributes": {"label": "k0"}}
-    assert labels(data) == [f"k{number}" for number in range(10)]
-    assert (data["total_key_count"], data["returned_key_count"]) == (12, 10)
-
-    rest = listed(home, "--starting-token", data["next_token"])
-    assert labels(rest) == ["k10", "k11"]
-    assert (rest["total_key_count"], rest["returned_key_count"]) == (12, 2)
-    assert "next_token" not in rest
-
-
-def test_pages_go_on_after_a_key_that_is_gone(home: Path, session: Session, twelve: list[int]) -> None:
-    token = listed(home, "--max-items", "5")["next_token"]
+def test_next_page_starts_after_a_deleted_key(cli: Cli, session: Session, twelve: list[int]) -> None:
+    token = cli.ok("key list --max-items 5")["next_token"]
     session.destroy(twelve[4])
-    assert labels(listed(home, "--max-items", "5", "--starting-token", token)) == ["k5", "k6", "k7", "k8", "k9"]
+    assert labels(cli, f"--max-items 5 --starting-token {token}") == ["k5", "k6", "k7", "k8", "k9"]
 
 
-def test_the_last_page_may_be_full(home: Path, twelve: list[int]) -> None:
-    assert "next_token" not in listed(home, "--max-items", "12")
-    assert "next_token" in listed(home, "--max-items", "11")
+def test_invalid_page_options_are_refused(cli: Cli) -> None:
+    assert "not the next_token" in cli.refused("key list --starting-token ten")
+    cli.usage_error("key list --max-items 0")
 
 
-@pytest.mark.parametrize(
-    ("terms", "found"),
-    [
-        (["attr.label=k3"], ["k3"]),
-        (["attr.encrypt=true", "attr.label=k3"], []),
-        (["attr.encrypt=true", "attr.class=secret-key"], ["k0", "k2", "k4", "k6", "k8", "k10"]),
-        (["attr.class=private-key"], []),
-    ],
-)
-def test_filters_with_several_terms(home: Path, twelve: list[int], terms: list[str], found: list[str]) -> None:
-    assert labels(listed(home, "--filter", *terms)) == found
-    assert labels(listed(home, "--filter", *terms, "--max-items", "20")) == found
+def test_all_terms_of_a_filter_must_match(cli: Cli, twelve: list[int]) -> None:
+    for terms, found in {
+        "attr.label=k3 --filter attr.key-length-bytes=32": ["k3"],
+        "attr.encrypt=true attr.label=k3": [],
+        "attr.encrypt=true attr.class=secret-key": ["k0", "k2", "k4", "k6", "k8", "k10"],
+        f"key-reference=0x{twelve[7]:x}": ["k7"],
+        f"key-reference=0x{twelve[7]:x} attr.label=k8": [],
+    }.items():
+        assert labels(cli, f"--filter {terms}") == found
 
 
-def test_finds_a_key_by_its_reference(home: Path, twelve: list[int]) -> None:
-    assert labels(listed(home, "--filter", f"key-reference=0x{twelve[7]:x}")) == ["k7"]
-    assert labels(listed(home, "--filter", f"key-reference=0x{twelve[7]:x}", "attr.label=k8")) == []
+def test_filter_finds_every_type_of_key(cli: Cli, session: Session) -> None:
+    session.generate_key(MechanismType.DES3_KEY_GEN, {Attribute.TOKEN: True, Attribute.LABEL: "old"})
+    cli.ok("key generate-symmetric generic-secret --label mac --key-length-bytes 20")
+    pairs = {"ed": "ec --curve ed25519", "ec": "ec --curve secp256r1", "pq": "ml-dsa --mldsa-algorithm ml-dsa-65"}
+    for label, kind in pairs.items():
+        cli.ok(f"key generate-asymmetric-pair {kind} --public-label {label} --private-label {label}")
+    for found, terms in {
+        "mac": "key-type=generic-secret",
+        "old": "key-type=des3",
+        "ed ed": "key-type=ec-edwards curve=ed25519",
+        "ec ec": "curve=prime256v1 curve=secp256r1",
+        "pq pq": "key-type=ml-dsa mldsa-algorithm=ml-dsa-65",
+        "": "mldsa-algorithm=ml-dsa-44 trusted=true",
+    }.items():
+        for term in terms.split():
+            assert labels(cli, f"--filter attr.{term}") == found.split(), term
 
 
-def test_keys_is_the_verbose_list_of_all(home: Path, twelve: list[int]) -> None:
-    short, whole = answer(run(home, ALICE, "keys", "--json")), listed(home, "--verbose", "--max-items", "99")
-    assert short == whole
-    assert len(whole["matched_keys"]) == len(twelve)
+def test_keys_prints_a_table(cli: Cli, session: Session, admin: Session) -> None:
+    pkcs8 = software_rsa().private_bytes(Encoding.DER, PrivateFormat.PKCS8, NoEncryption())
+    token = {Attribute.TOKEN: True, Attribute.EXTRACTABLE: False}
+    handles = [
+        session.import_key({**token, Attribute.LABEL: "signer", Attribute.PRIVATE_KEY_INFO: pkcs8}),
+        *new_pair(session, TOKEN=True, LABEL="müller"),
+        session.generate_key(MechanismType.DES3_KEY_GEN, {**token, Attribute.LABEL: "old"}),
+        new_aes(session, TOKEN=True, LABEL="aes"),
+    ]
+    admin.set_attributes(handles[-1], {Attribute.TRUSTED: True})
+    rsa, public, ec, des3, aes = (f"0x{handle:016x}" for handle in handles)
+    uses = "sign, verify, encrypt, decrypt, wrap, unwrap"
+    assert cli.run("keys").stdout.splitlines() == [
+        "KEY                 LABEL   CLASS        TYPE  SIZE       ATTRIBUTES",
+        f"{rsa}  signer  private-key  rsa   2048       token, sign, decrypt, unwrap",
+        f"{public}  müller  public-key   ec    secp256r1  token, verify, encrypt, wrap",
+        f"{ec}  müller  private-key  ec    secp256r1  token, extractable, sign, decrypt, unwrap",
+        f"{des3}  old     secret-key   des3  192        token, {uses}",
+        f"{aes}  aes     secret-key   aes   256        token, extractable, {uses}, trusted",
+    ]
 
 
-def test_others_see_no_keys_and_an_admin_all(home: Path, twelve: list[int]) -> None:
-    assert answer(run(home, BOB, "key", "list"))["total_key_count"] == 0
-    as_admin = {**ADMIN, "CLOUDHSM_ROLE": "admin"}
-    assert answer(run(home, as_admin, "key", "list"))["total_key_count"] == len(twelve)
+def test_keys_as_json_is_the_verbose_list_without_pages(cli: Cli, twelve: list[int]) -> None:
+    assert cli.ok("keys --json") == cli.ok("key list --verbose --max-items 99")
+    assert cli.ok("key list", CLOUDHSM_ROLE="admin")["total_key_count"] == 12
+    assert cli.run("keys", **BOB).stdout == f"Crypto user 'bob' sees no keys in {cli.home}.\n"
 
 
-def test_a_token_that_is_none_is_refused(home: Path) -> None:
-    assert "not the next_token" in refusal(run(home, ALICE, "key", "list", "--starting-token", "ten"))
-    assert run(home, ALICE, "key", "list", "--max-items", "0").exit_code == 2
+def test_keys_escapes_control_characters(cli: Cli, session: Session) -> None:
+    new_aes(session, TOKEN=True, LABEL="a\x1b[2Jb\n")
+    assert "  a\\u001b[2Jb\\n  " in cli.run("keys").stdout
+    assert labels(cli, "") == ["a\x1b[2Jb\n"]
+
+
+def test_keys_reports_a_refusal_as_text_or_json(cli: Cli) -> None:
+    text, envelope = (cli.run(line, HSM_PASSWORD="not-the-password") for line in ("keys", "keys --json"))
+
+    assert (text.exit_code, text.stdout) == (1, "")
+    assert text.stderr.startswith("hsmbridge: Wrong password, or no crypto-user 'alice'")
+    assert (envelope.exit_code, envelope.stderr) == (1, "")
+    assert json.loads(envelope.stdout) == {"error_code": 1, "data": text.stderr.strip().removeprefix("hsmbridge: ")}
+    assert "not-the-password" not in text.output
+
+
+def test_keys_without_an_hsm_suggests_init(tmp_path: Path) -> None:
+    result = run(tmp_path / "nothing", ALICE, "keys")
+    assert result.exit_code == 1
+    assert "create one with `hsmbridge init --home " in result.stderr

@@ -1,4 +1,4 @@
-"""Every command has the options of cloudhsm-cli, by name (user guide, "cloudhsm_cli-reference"), and few more."""
+"""Every command has cloudhsm-cli's options (user guide, "cloudhsm_cli-reference"), and few others."""
 
 from __future__ import annotations
 
@@ -142,33 +142,33 @@ def commands(group: click.Group, path: str = "") -> dict[str, click.Command]:
     return found
 
 
-EVERY = commands(Verbs(COMMANDS))
+ALL_COMMANDS = commands(Verbs(COMMANDS))
 
 
 def options_of(command: str) -> dict[str, click.Parameter]:
-    """Return a command's own options by name, without those that say where the HSM is."""
-    own = (parameter for parameter in EVERY[command].params if parameter.name not in CONNECTION_OPTIONS)
+    """Return a command's options by name, without the connection options."""
+    own = (parameter for parameter in ALL_COMMANDS[command].params if parameter.name not in CONNECTION_OPTIONS)
     return {name.removeprefix("--"): parameter for parameter in own for name in parameter.opts}
 
 
-def test_there_are_these_commands() -> None:
-    assert set(EVERY) == set(OPTIONS)
+def test_commands_are_those_of_cloudhsm_cli() -> None:
+    assert set(ALL_COMMANDS) == set(OPTIONS)
 
 
 @pytest.mark.parametrize("command", OPTIONS)
-def test_a_command_has_these_options(command: str) -> None:
+def test_command_has_the_options_of_cloudhsm_cli(command: str) -> None:
     assert sorted(options_of(command)) == sorted(OPTIONS[command].split())
 
 
 @pytest.mark.parametrize(("command", "option"), CHOICES)
-def test_an_option_takes_these_values(command: str, option: str) -> None:
+def test_option_has_the_choices_of_cloudhsm_cli(command: str, option: str) -> None:
     kind = options_of(command)[option].type
     assert isinstance(kind, click.Choice)
     assert list(kind.choices) == CHOICES[command, option].split()
 
 
 @pytest.mark.parametrize("words", ["key wrap rsa-aes -h", "help key wrap rsa-aes", "key help wrap rsa-aes"])
-def test_help_is_asked_for_as_with_aws(home: Path, words: str) -> None:
+def test_help_is_requested_as_with_aws(home: Path, words: str) -> None:
     result = run(home, {}, *words.split())
     assert result.exit_code == 0
     assert "--hash-function" in result.stdout

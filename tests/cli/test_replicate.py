@@ -1,4 +1,4 @@
-"""``key replicate`` and ``user replicate``: between two copies of one home."""
+"""``key replicate`` and ``user replicate``: logins and cluster names. tests/engine has the rules of masked objects."""
 
 from __future__ import annotations
 
@@ -8,262 +8,130 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from click.testing import Result
 from conftest import PASSWORDS
 from server.daemon import Daemon, serving, short_home
 
 from bridge.store import create_home, read_audit
-from cli.command import ADMIN, ALICE, BOB, answer, refusal, run
+from cli.command import ADMIN, ALICE, Cli
 from cli.dialogue import dialogue
+from cli.shapes import user
 from cli.terminal import converse
-from cli.test_quorum import PASSWORD, people, token_maker
+from cli.test_quorum import PASSWORD, approvers, new_token
 
-TO = ["--source-cluster-id", "one", "--destination-cluster-id", "two"]
-KEY = ["key", "replicate", "--filter", "attr.label=signer", "attr.class=private-key", *TO]
-CAROL = ["--username", "carol", "--role", "crypto-user"]
-USER = ["user", "replicate", *CAROL, *TO]
-NEW = {"HSMBRIDGE_NEW_PASSWORD": "carols-password"}
-CAROLS = {"CLOUDHSM_PIN": "carol:carols-password"}
-DATA = ["--hash-function", "sha256", "--data", "aGVsbG8="]
+TO = "--source-cluster-id one --destination-cluster-id two"
+NEW_KEY = "key generate-symmetric aes --label k --key-length-bytes 32"
+KEY = f"key replicate --filter attr.label=k {TO}"
+NEW_USER = "user create --username carol --role crypto-user --password carols-password"
+USER = f"user replicate --username carol --role crypto-user {TO}"
+PIN = f"alice:{ALICE['HSM_PASSWORD']}"
 
 
-class Pair:
-    """Two clones, each by its identifier."""
-
-    def __init__(self, one: Path, two: Path) -> None:
-        self.one, self.two = one, two
-        self.clusters = {"HSMBRIDGE_CLUSTERS": f"one={one}{os.pathsep}two={two}"}
-
-    def run(self, environment: dict[str, str], *arguments: str) -> Result:
-        """Run a verb that names both."""
-        return run(self.one.parent / "none", {**self.clusters, **environment}, *arguments)
-
-    def at(self, cluster: str, environment: dict[str, str], *arguments: str) -> Any:
-        """Run a verb with one, and return its answer."""
-        return answer(self.run(environment, *arguments, "--cluster-id", cluster))
+def clusters(**homes: Path) -> dict[str, str]:
+    return {"HSMBRIDGE_CLUSTERS": os.pathsep.join(f"{name}={home}" for name, home in homes.items())}
 
 
 @pytest.fixture
-def pair(home: Path, clone_home: Path) -> Pair:
-    return Pair(home, clone_home)
+def both(home: Path, clone_home: Path) -> dict[str, str]:
+    return clusters(one=home, two=clone_home)
 
 
 @pytest.fixture
-def signer(pair: Pair) -> dict[str, Any]:
-    """A key pair of alice in the one, whose private half is shared with bob and not extractable."""
-    made: dict[str, Any] = pair.at(
-        *("one", ALICE, "key", "generate-asymmetric-pair", "rsa", "--public-exponent", "65537"),
-        *("--modulus-size-bits", "2048", "--public-label", "signer", "--private-label", "signer"),
-        *("--private-attributes", "sign=true", "extractable=false", "--public-attributes", "verify=true"),
-        *("--share-crypto-users", "bob"),
-    )
-    return made
+def cli(tmp_path: Path, both: dict[str, str]) -> Cli:
+    return Cli(tmp_path / "none", ALICE | ADMIN | both)
 
 
-def test_a_key_is_the_same_in_the_clone(pair: Pair, signer: dict[str, Any]) -> None:
-    before = pair.at("one", ALICE, "key", "list", "--filter", "attr.class=private-key", "--verbose")["matched_keys"][0]
-    # A key that is made there first takes the next reference.
-    pair.at("two", ALICE, "key", "generate-symmetric", "aes", "--label", "other", "--key-length-bytes", "32")
-
-    data = answer(pair.run(ALICE, *KEY))
-    assert list(data) == ["key", "message"]
-    assert data["message"] == "Successfully replicated key"
-    assert data["key"] == {**before, "key-reference": data["key"]["key-reference"]}
-    assert data["key"]["key-info"]["shared-users"] == [{"username": "bob", "key-coverage": "full"}]
-    assert data["key"]["attributes"]["extractable"] is False
-    listed = pair.at("two", BOB, "key", "list", "--filter", "attr.label=signer", "--verbose")
-    assert listed["matched_keys"] == [data["key"]]
-
-    sign = ["crypto", "sign", "rsa-pkcs", "--key-filter", "attr.label=signer", "attr.class=private-key", *DATA]
-    signature = pair.at("two", ALICE, *sign)["signature"]
-    assert signature == pair.at("one", ALICE, *sign)["signature"]
+@pytest.fixture(autouse=True)
+def key(cli: Cli) -> Any:
+    """A key in cluster one, where carol is a user too."""
+    cli.ok(f"{NEW_USER} --cluster-id one")
+    return cli.ok(f"{NEW_KEY} --attributes extractable=false --share-crypto-users bob --cluster-id one")["key"]
 
 
-def test_a_key_is_replicated_once(pair: Pair, signer: dict[str, Any]) -> None:
-    answer(pair.run(ALICE, *KEY))
-    assert "has that key already" in refusal(pair.run(ALICE, *KEY))
-    assert pair.at("two", ALICE, "key", "list")["total_key_count"] == 1
-    # And back, it is there too.
-    back = ["--source-cluster-id", "two", "--destination-cluster-id", "one"]
-    assert "already" in refusal(pair.run(ALICE, *KEY[:-4], *back))
+def test_key_is_copied_to_the_destination(cli: Cli, key: Any) -> None:
+    result = cli.ok(KEY)
+    copy = {**key, "key-reference": result["key"]["key-reference"]}
+    assert list(result.items()) == [("key", copy), ("message", "Successfully replicated key")]
+    assert cli.ok("key list --verbose --cluster-id two")["matched_keys"] == [copy]
 
 
-def test_a_filter_that_matches_none_or_several(pair: Pair, signer: dict[str, Any]) -> None:
-    assert "matched 2 keys" in refusal(pair.run(ALICE, "key", "replicate", "--filter", "attr.label=signer", *TO))
-    assert "No key" in refusal(pair.run(ALICE, "key", "replicate", "--filter", "attr.label=none", *TO))
-    assert pair.run(ALICE, "key", "replicate", "--filter", "label=none", *TO).exit_code == 2
+def test_user_is_copied_to_the_destination(cli: Cli) -> None:
+    assert cli.ok(USER) == {"user": user("carol"), "message": "Successfully replicated user"}
+    assert cli.ok("key list --cluster-id two", CLOUDHSM_PIN="carol:carols-password")
 
 
-def test_an_admin_replicates_anybodys_key(pair: Pair, signer: dict[str, Any]) -> None:
-    admin = {"CLOUDHSM_ROLE": "admin", "CLOUDHSM_PIN": f"admin:{PASSWORDS['admin'].decode()}"}
-    assert answer(pair.run(admin, *KEY))["key"]["key-info"]["key-owners"][0]["username"] == "alice"
+def test_admin_may_log_in_on_either_side(cli: Cli) -> None:
+    assert cli.ok(KEY, CLOUDHSM_ROLE="admin")["key"]["key-info"]["key-owners"][0]["username"] == "alice"
+    cli.ok("key delete --filter attr.label=k --cluster-id two")
+    cli.ok(KEY, DESTINATION_CLOUDHSM_ROLE="admin", DESTINATION_CLOUDHSM_PIN=f"admin:{PASSWORDS['admin'].decode()}")
 
 
-def test_a_user_with_whom_it_is_shared_does_not(pair: Pair, signer: dict[str, Any]) -> None:
-    assert "Only its owner, crypto user 'alice', and admins" in refusal(pair.run(BOB, *KEY))
+def test_destination_may_have_its_own_password(cli: Cli) -> None:
+    cli.ok("user change-password --username alice --role crypto-user --password other-password --cluster-id two")
+    assert cli.refused(KEY).startswith("Cluster two: Wrong password")
+    assert "DESTINATION_CLOUDHSM_PIN must be a user" in cli.usage_error(KEY, DESTINATION_CLOUDHSM_PIN="alice")
+    cli.ok(KEY, DESTINATION_CLOUDHSM_PIN="alice:other-password")
 
 
-def test_the_destinations_credentials(pair: Pair, signer: dict[str, Any]) -> None:
-    change = ["user", "change-password", "--username", "alice", "--role", "crypto-user", "--password", "x" * 9]
-    pair.at("two", ADMIN, *change)
-    message = refusal(pair.run(ALICE, *KEY))
-    assert message.startswith("Cluster two: ")
-    assert "Wrong password" in message
-    there = {"DESTINATION_CLOUDHSM_ROLE": "crypto-user", "DESTINATION_CLOUDHSM_PIN": f"alice:{'x' * 9}"}
-    bad = {**there, "DESTINATION_CLOUDHSM_PIN": "alice"}
-    wrong = pair.run({**ALICE, **bad}, *KEY)
-    assert (wrong.exit_code, "DESTINATION_CLOUDHSM_PIN must be a user" in wrong.output) == (2, True)
-    result = pair.run({**ALICE, **there}, *KEY)
-    answer(result)
-    assert "xxx" not in result.output
+def test_terminal_asks_once_for_both_logins(home: Path, both: dict[str, str]) -> None:
+    answers = [("Crypto user:", "alice"), ("Password of crypto user alice:", ALICE["HSM_PASSWORD"])]
+    code, shown = converse(home, both, KEY.split(), answers)
+    assert (code, "Successfully replicated key" in shown, ALICE["HSM_PASSWORD"] in shown) == (0, True, False)
 
 
-def test_one_side_as_owner_and_the_other_as_admin(pair: Pair, signer: dict[str, Any]) -> None:
-    pin = f"admin:{PASSWORDS['admin'].decode()}"
-    there = {"DESTINATION_CLOUDHSM_ROLE": "admin", "DESTINATION_CLOUDHSM_PIN": pin}
-    answer(pair.run({**ALICE, **there}, *KEY))
+def test_approval_goes_to_the_destination(cli: Cli, clone_home: Path, both: dict[str, str], tmp_path: Path) -> None:
+    cli.ok(f"user create --username officer1 --role admin --password {PASSWORD} --cluster-id two")
+    with approvers(clone_home, tmp_path, "admin", "officer1", environment=both | ADMIN) as (admin, _):
+        value = "quorum token-sign set-quorum-value --value 2 --service"
+        admin.done(f"{value} quorum")
+        admin.done(f"{value} user --approval {new_token(admin, tmp_path, 'quorum', 'admin', 'officer1')}")
+        assert "Quorum approval is required" in admin.refused(USER)
+        admin.done(f"{USER} --approval {new_token(admin, tmp_path, 'user', 'admin', 'officer1')}")
 
 
-def test_credentials_are_asked_for_on_a_terminal(pair: Pair, signer: dict[str, Any]) -> None:
-    answers = [("Crypto user:", "alice"), ("Password of crypto user alice:", PASSWORDS["alice"].decode())]
-    code, shown = converse(pair.one, pair.clusters, KEY, answers)
-    assert code == 0
-    assert "Successfully replicated key" in shown
-    assert PASSWORDS["alice"].decode() not in shown
+@pytest.mark.parametrize("command", [KEY, USER], ids=["key", "user"])
+def test_other_clusters_are_refused_before_any_login(home: Path, tmp_path: Path, command: str) -> None:
+    create_home(tmp_path / "stranger", admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"])
+    cli = Cli(home, clusters(one=home, two=tmp_path / "stranger", none=tmp_path / "none", same=home / "."))
+    for destination, why in {
+        "two": "Clusters one and two are not clones: one must be made from a backup of the other, or both from one",
+        "same": "the same home: name the home of each in HSMBRIDGE_CLUSTERS",
+        "none": "There is no HSM in",
+        "three": "There is no cluster 'three'",
+    }.items():
+        assert why in cli.refused(command.replace("two", destination))
+    cli.usage_error(command.removesuffix(" --destination-cluster-id two"))
+    assert "--cluster-id does not apply" in cli.usage_error(f"{command} --cluster-id one")
 
 
-def test_users_come_before_the_keys_that_they_own_or_use(pair: Pair) -> None:
-    pair.at("one", {**ADMIN, **NEW}, "user", "create", *CAROL)
-    made = ["key", "generate-symmetric", "aes", "--label", "k", "--key-length-bytes", "32"]
-    pair.at("one", ALICE, *made, "--share-crypto-users", "carol")
-    replicate = ["key", "replicate", "--filter", "attr.label=k", *TO]
-    message = refusal(pair.run(ALICE, *replicate))
-    assert "crypto user 'carol', with whom it is shared" in message
-    assert "hsmbridge user replicate" in message
-
-    assert answer(pair.run(ADMIN, *USER)) == {
-        "user": {
-            "username": "carol",
-            "role": "crypto-user",
-            "locked": "false",
-            "mfa": [],
-            "quorum": [],
-            "cluster-coverage": "full",
-        },
-        "message": "Successfully replicated user",
-    }
-    assert answer(pair.run(ALICE, *replicate))
-    assert pair.at("two", CAROLS, "key", "list")["total_key_count"] == 1
-    assert "'carol' already" in refusal(pair.run(ADMIN, *USER))
+def test_daemon_resolves_the_cluster_names(cli: Cli, tmp_path: Path) -> None:
+    with short_home(tmp_path / "home") as one:
+        both = clusters(one=one, two=Path(shutil.move(tmp_path / "clone", tmp_path / "two")))
+        remote = Cli(tmp_path / "none", {**ALICE, **ADMIN, "HSMBRIDGE_ENDPOINT": f"unix:{one / 'engine.sock'}"})
+        assert "engine.sock" in remote.refused(KEY)
+        with serving(Daemon(one, "--workers", "1", **both)):
+            copy = remote.ok(KEY)["key"]
+            assert cli.ok("key list --verbose --cluster-id two", **both)["matched_keys"] == [copy]
+            assert "same home" in remote.refused(KEY.replace("two", "one"))
+            assert "'three'" in remote.refused(KEY.replace("two", "three"))
+            remote.ok(USER)
 
 
-def test_a_destination_with_a_quorum_wants_approvals(pair: Pair, tmp_path: Path) -> None:
-    officer = ["--username", "officer1", "--role", "admin", "--password", PASSWORD]
-    pair.at("two", ADMIN, "user", "create", *officer)
-    pair.at("one", {**ADMIN, **NEW}, "user", "create", *CAROL)
-    with people(pair.two, tmp_path, "admin", "admin", "officer1", environment={**pair.clusters, **ADMIN}) as (cli, _):
-        token = token_maker(cli, tmp_path, "admin")
-        value = "quorum token-sign set-quorum-value --service {} --value 2"
-        cli.done(value.format("quorum"))
-        cli.done(f"{value.format('user')} --approval {token('quorum', 'admin', 'officer1')}")
-        replicate = " ".join(USER)
-        assert "Quorum approval is required" in cli.refused(replicate)
-        assert "Quorum approval is required" in refusal(pair.run(ADMIN, *USER))
-        done = cli.done(f"{replicate} --approval {token('user', 'admin', 'officer1')}")
-        assert done["user"]["username"] == "carol"
+@pytest.mark.parametrize(("side", "other_pin"), [("home", "DESTINATION_CLOUDHSM_PIN"), ("clone", "CLOUDHSM_PIN")])
+def test_interactive_session_is_one_side(both: dict[str, str], tmp_path: Path, side: str, other_pin: str) -> None:
+    with dialogue(tmp_path / side, {**both, other_pin: PIN}) as cli:
+        assert "No user is logged in to this session" in cli.refused(KEY)
+        cli.done(f"login --username alice --role crypto-user --password {ALICE['HSM_PASSWORD']}")
+        cli.done(KEY)
+        assert cli.done("key list")["total_key_count"] == 1
 
 
-def test_only_admins_replicate_users(pair: Pair) -> None:
-    crypto = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"alice:{PASSWORDS['alice'].decode()}"}
-    assert "Only an admin replicates users" in refusal(pair.run(crypto, *USER))
-    assert "no crypto-user 'carol'" in refusal(pair.run(ADMIN, *USER))
-    assert "'bob' already" in refusal(pair.run(ADMIN, "user", "replicate", "--username", "bob", *USER[4:]))
+def test_interactive_session_on_a_third_cluster_is_neither_side(both: dict[str, str], tmp_path: Path) -> None:
+    create_home(tmp_path / "third", admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"])
+    with dialogue(tmp_path / "third", {**both, "CLOUDHSM_PIN": PIN}) as cli:
+        cli.done(KEY)
 
 
-@pytest.mark.parametrize("what", [KEY, USER], ids=["key", "user"])
-def test_between_clones_only(pair: Pair, tmp_path: Path, what: list[str]) -> None:
-    stranger = tmp_path / "stranger"
-    create_home(stranger, admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"])
-    places = {"two": stranger, "none": tmp_path / "none", "same": pair.one / "."}
-    text = os.pathsep.join(f"{name}={home}" for name, home in {"one": pair.one, **places}.items())
-    clusters = {"HSMBRIDGE_CLUSTERS": text}
-
-    def message(destination: str) -> str:
-        return refusal(run(pair.one, {**ALICE, **ADMIN, **clusters}, *what[:-1], destination))
-
-    assert message("two") == (
-        "Clusters one and two are not clones: one must be made from a backup of the other, or both from one backup."
-    )
-    assert "the same home" in message("same")
-    assert "HSMBRIDGE_CLUSTERS" in message("same")
-    assert "There is no HSM in" in message("none")
-    assert "There is no cluster 'three'" in message("three")
-    # Nobody was asked who they are before it was clear that it leads nowhere.
-    assert "not clones" in refusal(run(pair.one, clusters, *what))
-    assert run(pair.one, {**ALICE, **clusters}, *what[:-2]).exit_code == 2
-
-
-def test_one_cluster_has_no_place_here(pair: Pair) -> None:
-    result = pair.run(ALICE, *KEY, "--cluster-id", "one")
-    assert result.exit_code == 2
-    assert "--cluster-id does not apply" in result.output
-
-
-def test_clusters_of_a_daemon(pristine_home: Path, tmp_path: Path) -> None:
-    with short_home(pristine_home) as one:
-        clone = tmp_path / "clone"
-        shutil.copytree(one, clone)
-        pair = Pair(one, clone)
-        with serving(Daemon(one, "--workers", "1", **pair.clusters)):
-            there = ["--endpoint", f"unix:{one / 'engine.sock'}"]
-            pair.at("one", ALICE, "key", "generate-symmetric", "aes", "--label", "k", "--key-length-bytes", "32")
-            key = ["key", "replicate", "--filter", "attr.label=k", *there]
-            # The daemon knows the clusters, and this side need not.
-            copy = answer(run(tmp_path / "none", ALICE, *key, *TO))["key"]
-            assert pair.at("two", ALICE, "key", "list", "--verbose")["matched_keys"] == [copy]
-            assert "already" in refusal(run(tmp_path / "none", ALICE, *key, *TO))
-            assert "same home" in refusal(run(tmp_path / "none", ALICE, *key, *TO[:3], "one"))
-            assert "'three'" in refusal(run(tmp_path / "none", ALICE, *key, *TO[:3], "three"))
-            pair.at("one", {**ADMIN, **NEW}, "user", "create", *CAROL)
-            answer(run(tmp_path / "none", ADMIN, "user", "replicate", *CAROL, *there, *TO))
-            assert pair.at("two", CAROLS, "key", "list")["total_key_count"] == 0
-
-
-def test_no_daemon(pair: Pair) -> None:
-    assert "unix:/nowhere" in refusal(pair.run({**ALICE, "HSMBRIDGE_ENDPOINT": "unix:/nowhere"}, *KEY))
-
-
-LOGIN = f"login --username alice --role crypto-user --password {PASSWORDS['alice'].decode()}"
-PIN = f"alice:{PASSWORDS['alice'].decode()}"
-
-
-@pytest.mark.parametrize("cluster", ["one", "two"])
-def test_the_session_of_the_interactive_mode_is_one_side(pair: Pair, signer: dict[str, Any], cluster: str) -> None:
-    here, other = (pair.one, "DESTINATION_CLOUDHSM_PIN") if cluster == "one" else (pair.two, "CLOUDHSM_PIN")
-    with dialogue(here, {**pair.clusters, other: PIN}) as cli:
-        assert "No user is logged in to this session" in cli.refused(" ".join(KEY))
-        cli.done(LOGIN)
-        assert cli.done(" ".join(KEY))["message"] == "Successfully replicated key"
-        assert cli.done("key list")["total_key_count"] == (2 if cluster == "one" else 1)
-
-
-def test_the_interactive_mode_elsewhere_is_neither_side(pair: Pair, signer: dict[str, Any], tmp_path: Path) -> None:
-    elsewhere = tmp_path / "elsewhere"
-    create_home(elsewhere, admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"])
-    with dialogue(elsewhere, {**pair.clusters, "CLOUDHSM_PIN": PIN}) as cli:
-        assert cli.done(" ".join(KEY))["message"] == "Successfully replicated key"
-
-
-def test_a_session_key_of_the_interactive_mode_stays(pair: Pair) -> None:
-    with dialogue(pair.one, {**pair.clusters, "DESTINATION_CLOUDHSM_PIN": PIN}) as cli:
-        cli.done(LOGIN)
-        cli.done("key generate-symmetric aes --label passing --key-length-bytes 16 --session")
-        assert "session key" in cli.refused(f"key replicate --filter attr.label=passing {' '.join(TO)}")
-
-
-def test_no_password_is_shown_or_logged(pair: Pair, signer: dict[str, Any]) -> None:
-    pair.at("one", {**ADMIN, **NEW}, "user", "create", *CAROL)
-    shown = pair.run(ADMIN, *USER).output + pair.run(ALICE, *KEY).output + pair.run(ALICE, *KEY).output
-    shown += repr([record for home in (pair.one, pair.two) for record in read_audit(home)])
-    for password in (*PASSWORDS.values(), b"carols-password"):
-        assert password.decode() not in shown
+def test_no_password_is_shown_or_logged(cli: Cli, home: Path, clone_home: Path) -> None:
+    shown = "".join(cli.run(command).output for command in (USER, KEY, KEY))
+    shown += repr([*read_audit(home), *read_audit(clone_home)])
+    assert not [password for password in (*PASSWORDS.values(), b"carols-password") if password.decode() in shown]

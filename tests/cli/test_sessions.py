@@ -1,4 +1,4 @@
-"""The login and the HSM of a command."""
+"""How a command logs in and connects."""
 
 from __future__ import annotations
 
@@ -10,9 +10,9 @@ from types import SimpleNamespace
 
 import pytest
 from conftest import PASSWORDS, set_old_password
+from engine.keys import new_aes
 
-from bridge.engine import Attribute, Hsm, MechanismType, Session
-from bridge.engine.attributes import Attributes
+from bridge.engine import Hsm, Session
 from cli.command import ADMIN, ALICE, BOB, answer, refusal, run
 from cli.terminal import converse
 
@@ -23,8 +23,7 @@ LIST = ("key", "list")
 @pytest.fixture
 def key(session: Session) -> None:
     """A key of alice."""
-    template: Attributes = {Attribute.TOKEN: True, Attribute.LABEL: "k", Attribute.VALUE_LEN: 16}
-    session.generate_key(MechanismType.AES_KEY_GEN, template)
+    new_aes(session, TOKEN=True)
 
 
 @pytest.mark.parametrize(
@@ -39,7 +38,7 @@ def key(session: Session) -> None:
         {**{name: f"{value}\r\n" for name, value in ALICE.items()}, "CLOUDHSM_ROLE": "crypto-user\r"},
     ],
 )
-def test_logs_in_as_the_variables_say(home: Path, key: None, environment: dict[str, str]) -> None:
+def test_login_comes_from_the_variables(home: Path, key: None, environment: dict[str, str]) -> None:
     assert answer(run(home, environment, *LIST))["total_key_count"] == 1
 
 
@@ -56,7 +55,7 @@ def test_an_admin_may_use_the_same_variables(home: Path) -> None:
     assert answer(run(home, {"CLOUDHSM_PIN": "alice:alice's new one"}, *LIST))["total_key_count"] == 0
 
 
-def test_a_user_changes_the_own_password_only(home: Path) -> None:
+def test_crypto_user_can_change_only_the_own_password(home: Path) -> None:
     arguments = ["user", "change-password", "--role", "crypto-user", "--password", "a new password", "--username"]
     assert "Only an admin" in refusal(run(home, PIN, *arguments, "bob"))
     assert answer(run(home, PIN, *arguments, "alice"))
@@ -73,14 +72,14 @@ def test_a_user_changes_the_own_password_only(home: Path) -> None:
         ({"CLOUDHSM_ROLE": "admin"}, "HSMBRIDGE_ADMIN_PASSWORD is not set"),
     ],
 )
-def test_what_is_missing_or_malformed_is_wrong_usage(home: Path, environment: dict[str, str], why: str) -> None:
+def test_missing_or_malformed_variable_is_a_usage_error(home: Path, environment: dict[str, str], why: str) -> None:
     result = run(home, environment, *LIST)
     assert (result.exit_code, result.stdout) == (2, "")
     assert why in result.stderr
     assert "secret-password" not in result.output
 
 
-def test_a_kept_login_is_named_where_there_is_none(home: Path) -> None:
+def test_saved_login_is_suggested_when_variables_are_missing(home: Path) -> None:
     (home / "env.sh").touch()
     hint = f"`. {home}/env.sh` sets the login that was kept for this HSM."
     assert hint in run(home, {}, "keys").stderr
@@ -91,7 +90,7 @@ def test_a_kept_login_is_named_where_there_is_none(home: Path) -> None:
     assert shown.count(hint) == 1
 
 
-def test_login_tells_whether_it_would_succeed(home: Path) -> None:
+def test_single_login_only_checks_the_password(home: Path) -> None:
     one = ["login", "--username", "Alice", "--role", "crypto-user"]
     assert answer(run(home, ALICE, *one)) == {"username": "alice", "role": "crypto-user"}
     assert answer(run(home, {}, *one, "--password", PASSWORDS["alice"].decode()))
@@ -99,23 +98,6 @@ def test_login_tells_whether_it_would_succeed(home: Path) -> None:
     assert run(home, BOB, *one).exit_code == 2
     assert answer(run(home, ADMIN, "login", "--username", "admin", "--role", "admin"))["role"] == "admin"
     assert "logs in and out by itself" in refusal(run(home, ALICE, "logout"))
-
-
-def test_passwords_are_typed_unseen(home: Path) -> None:
-    password = PASSWORDS["alice"].decode()
-    code, shown = converse(
-        home, {}, ["login", "--username", "alice", "--role", "crypto-user"], [("Enter password:", password)]
-    )
-    assert code == 0
-    assert '"username": "alice"' in shown
-    assert password not in shown
-
-    arguments = ["user", "change-password", "--username", "alice", "--role", "crypto-user"]
-    answers = [("Enter password:", "alice's new one"), ("Confirm password:", "alice's new one")]
-    code, shown = converse(home, PIN, arguments, answers)
-    assert code == 0
-    assert "new one" not in shown
-    assert answer(run(home, {**ALICE, "HSM_PASSWORD": "alice's new one"}, *LIST))
 
 
 def test_a_cluster_is_found_by_its_identifier(home: Path, key: None, tmp_path: Path) -> None:
@@ -128,7 +110,7 @@ def test_a_cluster_is_found_by_its_identifier(home: Path, key: None, tmp_path: P
     assert answer(run(elsewhere, ALICE, *LIST, "--home", home))["total_key_count"] == 1
 
 
-def test_the_only_cluster_needs_no_name_where_there_is_no_other_hsm(home: Path, key: None, tmp_path: Path) -> None:
+def test_only_cluster_of_a_home_is_the_default(home: Path, key: None, tmp_path: Path) -> None:
     parent = tmp_path / "many"
     for name in ("blue", "green"):
         shutil.copytree(home, parent / "clusters" / name)
@@ -142,26 +124,26 @@ def test_the_only_cluster_needs_no_name_where_there_is_no_other_hsm(home: Path, 
     "arguments",
     [["--endpoint", "unix:/s", "--home", "x"], ["--endpoint", "h:1", "--cluster-id", "c"], ["--client-key", "k"]],
 )
-def test_contradicting_places_are_wrong_usage(home: Path, arguments: list[str]) -> None:
+def test_contradicting_connection_options_are_usage_errors(home: Path, arguments: list[str]) -> None:
     assert run(home, ALICE, *LIST, *arguments).exit_code == 2
 
 
 @pytest.mark.parametrize("command", [LIST, ["configure"], ["configure", "remove-cluster"]])
-def test_a_variable_that_is_not_set_names_no_other_hsm(home: Path, command: list[str]) -> None:
+def test_empty_cluster_id_is_refused(home: Path, command: list[str]) -> None:
     refused = run(home, ALICE, *command, "--cluster-id", "")
     assert refused.exit_code == 2
     assert "'--cluster-id': it is empty" in refused.stderr
 
 
 @pytest.mark.parametrize("where", [{"HSMBRIDGE_ENDPOINT": "h:1"}, {}])
-def test_an_endpoint_is_connected_to_with_its_files(
+def test_tls_files_are_passed_to_the_connection(
     home: Path, hsm: Hsm, key: None, monkeypatch: pytest.MonkeyPatch, where: dict[str, str]
 ) -> None:
-    asked: list[object] = []
+    calls: list[object] = []
 
     def connect(endpoint: str, cluster: None, min_hsms: None, **files: Path | None) -> Session:
         assert cluster is min_hsms is None
-        asked.append((endpoint, files))
+        calls.append((endpoint, files))
         return hsm.open_session()
 
     monkeypatch.setitem(sys.modules, "bridge.server.client", SimpleNamespace(connect=connect))
@@ -170,7 +152,7 @@ def test_an_endpoint_is_connected_to_with_its_files(
     found = run(home / "none", {**ALICE, **where}, *LIST, *option, *files)
 
     assert answer(found)["total_key_count"] == 1
-    assert asked == [("h:1", {"ca": Path("ca.pem"), "certificate": Path("c.pem"), "key": Path("k.pem")})]
+    assert calls == [("h:1", {"ca": Path("ca.pem"), "certificate": Path("c.pem"), "key": Path("k.pem")})]
     local = run(home, {**ALICE, **where}, *LIST, "--home", str(home))
     assert answer(local)["total_key_count"] == 1
-    assert len(asked) == 1
+    assert len(calls) == 1

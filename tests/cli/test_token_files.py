@@ -1,4 +1,4 @@
-"""Files of tokens and approvals."""
+"""Reading and writing token files; test_tutorials_quorum compares the tokens of services and keys."""
 
 from __future__ import annotations
 
@@ -22,7 +22,6 @@ DIGEST = base64.b64encode(hashlib.sha256(DATA).digest()).decode()
 
 @pytest.fixture
 def path(tmp_path: Path) -> Path:
-    """A file that is not there yet."""
     return tmp_path / "token.json"
 
 
@@ -30,27 +29,13 @@ def content(path: Path) -> Any:
     return json.loads(path.read_text())
 
 
-def test_the_token_of_an_admin_s_service(path: Path) -> None:
+def test_token_file_is_private_and_has_the_digest(path: Path) -> None:
     write_token(path, Service.USER, DATA)
     assert content(path) == {"version": "2.0", "approval_data": ENCODED, "token": DIGEST, "signatures": []}
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
 
 
-def test_the_token_of_a_key(path: Path) -> None:
-    write_token(path, Service.KEY_USAGE, DATA, 0x40001)
-    assert list(content(path)) == ["version", "service", "key_reference", "approval_data", "token", "signatures"]
-    assert content(path)["service"] == "key-usage"
-    assert content(path)["key_reference"] == "0x0000000000040001"
-
-
-def test_the_token_of_a_registration(path: Path) -> None:
-    write_token(path, Service.REGISTRATION, DATA)
-    token = {"approval_data": ENCODED, "unsigned": DIGEST, "signed": ""}
-    assert content(path)["version"] == "2.0"
-    assert content(path)["tokens"] == [token]
-
-
-def test_a_file_that_was_there_is_replaced_and_closed_to_others(path: Path) -> None:
+def test_existing_file_is_replaced_and_made_private(path: Path) -> None:
     path.write_text("x" * 10_000)
     path.chmod(0o644)
     write_mfa(path, b"digest")
@@ -114,7 +99,7 @@ BAD = [
 
 
 @pytest.mark.parametrize(("file", "text"), BAD)
-def test_what_is_no_approval_is_refused(path: Path, file: object, text: str) -> None:
+def test_invalid_approval_is_refused(path: Path, file: object, text: str) -> None:
     path.write_text(file if isinstance(file, str) else json.dumps(file))
     with pytest.raises(HsmError, match=text):
         read_approval(path)
@@ -131,13 +116,13 @@ def test_what_is_no_approval_is_refused(path: Path, file: object, text: str) -> 
         ({"tokens": [{"approval_data": ENCODED, "signed": "?"}]}, INVALID),
     ],
 )
-def test_what_is_no_registration_is_refused(path: Path, file: object, text: str) -> None:
+def test_invalid_registration_is_refused(path: Path, file: object, text: str) -> None:
     path.write_text(json.dumps(file))
     with pytest.raises(HsmError, match=text):
         read_registration(path)
 
 
-def test_what_is_no_second_factor_is_refused(path: Path, tmp_path: Path) -> None:
+def test_unsigned_or_missing_mfa_file_is_refused(path: Path, tmp_path: Path) -> None:
     write_mfa(path, b"digest")
     with pytest.raises(HsmError, match=NONE):
         read_mfa(path)

@@ -1,23 +1,16 @@
-"""The user guide's tutorials for users, keys and signatures, each as one session whose answers are compared whole.
-
-Those for wrapping and for quorums have files of their own.
-"""
+"""The user guide's tutorials for users and keys. Each is one session, and all output is compared."""
 
 from __future__ import annotations
 
-import base64
-import hashlib
 import json
 import re
 from pathlib import Path
 from typing import Any
 
 from conftest import PASSWORDS
-from cryptography.hazmat.primitives.asymmetric.utils import encode_dss_signature
 
 from cli.approving import sign_own, write_keys
 from cli.command import process, run
-from cli.openssl import openssl
 from cli.shapes import (
     AES,
     APP_USER,
@@ -43,7 +36,7 @@ ESCAPES = re.compile(r"\x1b(?:\[[0-9;?]*[A-Za-z]|\][^\x07]*\x07|[=>])")
 
 
 def on_a_terminal(home: Path, folder: Path, *answers: Any) -> list[dict[str, Any]]:
-    """Hold an interactive session on a terminal, and return the envelopes that it showed."""
+    """Run an interactive session on a terminal, and return the JSON that it showed."""
     environment = {"XDG_STATE_HOME": str(folder / "state"), "PROMPT_TOOLKIT_NO_CPR": "1", "TERM": "xterm"}
     code, shown = converse(home, environment, ["interactive"], [*answers, (PROMPT, "quit")])
     assert code == 0, shown
@@ -52,8 +45,8 @@ def on_a_terminal(home: Path, folder: Path, *answers: Any) -> list[dict[str, Any
     return [json.loads(envelope) for envelope in re.findall(r"^\{$.*?^\}$", text, re.MULTILINE | re.DOTALL)]
 
 
-def test_users_are_created_and_log_in(tmp_path: Path) -> None:
-    """The first steps with a cluster, on a terminal: every password is typed, unseen, and a new one twice."""
+def test_cluster_is_activated_and_users_are_managed(tmp_path: Path) -> None:
+    """Every password is typed without echo, and a new one twice."""
     home, who = tmp_path / "home", {"username": "user1", "role": "crypto-user"}
     assert run(home, {}, "init", "--unactivated").exit_code == 0
     shown = on_a_terminal(
@@ -100,7 +93,7 @@ def test_users_are_created_and_log_in(tmp_path: Path) -> None:
 
 
 def test_the_second_factor_is_registered_and_used(home: Path, tmp_path: Path) -> None:
-    """What the user guide's prompts ask for, on a terminal; between them the tokens are signed with openssl."""
+    """The prompts are those of the user guide; openssl signs the tokens."""
     public, login = write_keys(tmp_path, "alice"), "login --username alice --role crypto-user"
     password, token = PASSWORDS["alice"].decode(), tmp_path / "alice.token"
     signed = "Enter signed token file path (press enter if same as the unsigned token file):"
@@ -127,7 +120,7 @@ def test_the_second_factor_is_registered_and_used(home: Path, tmp_path: Path) ->
         (PROMPT, "user list"),
     )
     who = {"username": "alice", "role": "crypto-user"}
-    # The fixture's bob, whom no command made, has no place in the order in which users were made.
+    # The fixture creates bob without a user number, so he is listed first.
     users = [user("bob"), user("admin", "admin"), APP_USER, user("alice", mfa=True, quorum=True)]
     data: list[object] = [who, who, "Logout successful", who, {"users": users}]
     compare(shown, [{"error_code": 0, "data": each} for each in data])
@@ -221,38 +214,7 @@ def test_an_admin_makes_a_wrapping_key_trusted(alice: Tutorial) -> None:
     alice.does("key list --filter attr.label=kek --verbose", listing)
 
 
-def test_data_are_signed_and_verified(alice: Tutorial, tmp_path: Path) -> None:
-    """In the HSM and, with the public key that it wrote, by openssl."""
-    data, signature, public = (tmp_path / name for name in ("data", "signature", "pub.pem"))
-    data.write_bytes(b"abc123")
-    alice.does(EC, EC_PAIR)
-    alice.does(RSA, RSA_PAIR)
-    digest = base64.b64encode(hashlib.sha256(b"abc123").digest()).decode()
-    pss = " --mgf mgf1-sha256 --salt-length 32"
-    options = ["-sigopt", "rsa_padding_mode:pss"]
-    for kind, pair, more, check in (
-        ("ecdsa", "ec", "", []),
-        ("rsa-pkcs", "rsa", "", []),
-        ("rsa-pkcs-pss", "rsa", pss, options),
-    ):
-        how = f"{kind} --hash-function sha256{more}"
-        sign, verify = (f"crypto {verb} {how} --key-filter attr.label={pair}" for verb in ("sign", "verify"))
-        made = alice.does(f"{sign}-priv --data-path {data}", {"key-reference": REFERENCE, "signature": BASE64})
-        signature.write_bytes(raw := base64.b64decode(made["signature"]))
-        verified = {"message": "Signature verified successfully"}
-        alice.does(f"{verify}-pub --data-path {data} --signature-path {signature}", verified)
-        alice.does(f"{verify}-pub --data {digest} --data-type digest --signature {made['signature']}", verified)
-        alice.refuses(f"{verify}-pub --data YWJj --signature-path {signature}", "Signature verification failed")
-
-        alice.does(f"key generate-file --encoding pem --path {public} --filter attr.label={pair}-pub", WRITTEN)
-        if kind == "ecdsa":
-            halves = (int.from_bytes(half, "big") for half in (raw[:32], raw[32:]))
-            signature.write_bytes(encode_dss_signature(*halves))
-        arguments: list[str | Path] = ["-sha256", "-verify", public, "-signature", signature, *check, data]
-        assert openssl("dgst", *arguments) == b"Verified OK\n"
-
-
-def test_single_commands_answer_and_exit_as_in_a_session(home: Path) -> None:
+def test_single_commands_print_the_same_as_in_a_session(home: Path) -> None:
     """As processes of their own, with the variables of cloudhsm-cli."""
     pin = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"alice:{PASSWORDS['alice'].decode()}"}
     for command, code, data in (

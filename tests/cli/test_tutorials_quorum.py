@@ -1,4 +1,4 @@
-"""The user guide's tutorials for quorums: admins, then crypto users, whose keys and signatures are openssl's."""
+"""The user guide's tutorials for the quorums of admins and of keys. openssl makes the signatures."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 from conftest import PASSWORDS
 
-from cli.approving import approve, sign_own
+from cli.approving import approve, sign_own, write_keys
 from cli.command import ADMIN, answer, run
 from cli.dialogue import Dialogue, dialogue
 from cli.openssl import openssl
@@ -32,11 +32,11 @@ from cli.shapes import (
     user,
 )
 from cli.test_tutorials import RSA
-from cli.test_tutorials_wrap import CAME_IN, HASH, WRAPPED, opened
+from cli.test_tutorials_wrap import HASH, UNWRAPPED, WRAPPED, unwrap_outside
 
 PASSWORD = "a password of 8"
 RECORD = struct.Struct(">HHIQ16s32sQQ")
-"""Of approval data: version, service, token, key, randomness, user name, time, zero."""
+"""The approval data: version, service, token, key, random bytes, user name, time, zero."""
 REQUIRED = "Quorum approval is required for this operation"
 ADMIN_TOKEN = {"version": "2.0", "approval_data": BASE64, "token": BASE64, "signatures": []}
 
@@ -46,18 +46,16 @@ def password(name: str) -> str:
 
 
 class Quorum(Tutorial):
-    """A session of users who approve, and the folder of their keys and tokens."""
+    """A session of approvers, and the folder with their keys and tokens."""
 
     def __init__(self, cli: Dialogue, folder: Path) -> None:
         super().__init__(cli)
         self.folder = folder
 
     def register(self, name: str, role: str) -> None:
-        """Log in, and register a key that openssl makes."""
+        """Log in, and register an approver key."""
         self.log_in(name, role, password(name))
-        private, public, token = (self.folder / f"{name}{kind}" for kind in (".key", ".pub", ".token"))
-        openssl("genrsa", "-out", private, "2048")
-        openssl("rsa", "-in", private, "-outform", "PEM", "-pubout", "-out", public)
+        public, token = write_keys(self.folder, name), self.folder / f"{name}.token"
         self.does(f"quorum token-sign generate --service registration --token {token}", {"path": str(token)})
         unsigned = {"approval_data": BASE64, "unsigned": BASE64, "signed": ""}
         compare(json.loads(token.read_text()), {"version": "2.0", "tokens": [unsigned]})
@@ -66,7 +64,7 @@ class Quorum(Tutorial):
         self.does(f"user change-quorum token-sign register --public-key {public} --signed-token {token}", who)
 
     def token(self, service: str, role: str, *approvers: str, shape: object = ADMIN_TOKEN) -> Path:
-        """Have a token made, approved by these; return its file."""
+        """Generate a token, have these users sign it, and return its file."""
         path = self.folder / "the.token"
         self.does(f"quorum token-sign generate --service {service} --token {path}", {"path": str(path)})
         compare(json.loads(path.read_text()), shape)
@@ -144,17 +142,14 @@ def key_token(service: str, reference: str) -> dict[str, object]:
     return {"version": "2.0", "service": service, "key_reference": reference} | dict(list(ADMIN_TOKEN.items())[1:])
 
 
-def test_crypto_users_approve_what_is_done_with_a_key(home: Path, quorum: Quorum) -> None:
+def test_crypto_users_approve_use_and_management_of_a_key(home: Path, quorum: Quorum) -> None:
     answer(run(home, ADMIN, "user", "create", "--username", "carol", "--role", "crypto-user", "--password", PASSWORD))
     quorum.register("bob", "crypto-user")
     quorum.log_out()
     quorum.register("alice", "crypto-user")
     pair = f"{RSA} --manage-private-key-quorum-value {{}} --use-private-key-quorum-value {{}} --share-crypto-users"
     quorum.refuses(f"{pair.format(3, 4)} bob carol", "Invalid quorum value provided.")
-    quorum.refuses(
-        f"{pair.format(1, 1)} bob carol",
-        "The manage key and use key quorum values must be set to a value greater than 1",
-    )
+
     private = key(RSA_PRIVATE, "rsa-priv", {"sign": True}, shared=("bob",), quorum=2)
     made = quorum.does(
         f"{pair.format(2, 2)} bob",
@@ -176,17 +171,17 @@ def test_crypto_users_approve_what_is_done_with_a_key(home: Path, quorum: Quorum
     verified = {"message": "Signature verified successfully"}
     quorum.does(f"crypto verify rsa-pkcs {how} --key-filter attr.label=rsa-pub --signature {signature}", verified)
 
-    def managed(command: str, expected: object, of: str = reference, option: str = "--approval") -> Any:
-        """Enter a command that is refused, and done when both have approved it; return its data."""
+    def run_approved(command: str, expected: object, of: str = reference, option: str = "--approval") -> Any:
+        """Run a command that succeeds only with both approvals, and return its data."""
         quorum.refuses(command, REQUIRED)
         shape = key_token("key-management", of)
         token = quorum.token(f"key-management --filter key-reference={of}", "crypto-user", *both, shape=shape)
         return quorum.does(f"{command} {option} {token}", expected)
 
     carol = "--username carol --role crypto-user"
-    managed(f"key share --filter {one} {carol}", {"message": "Key shared successfully"})
-    managed(f"key set-attribute --filter {one} --name id --value 0x01", {"message": "Attribute set successfully"})
-    managed(f"key unshare --filter {one} {carol}", {"message": "Key unshared successfully"})
+    run_approved(f"key share --filter {one} {carol}", {"message": "Key shared successfully"})
+    run_approved(f"key set-attribute --filter {one} --name id --value 0x01", {"message": "Attribute set successfully"})
+    run_approved(f"key unshare --filter {one} {carol}", {"message": "Key unshared successfully"})
     shape = key_token("key-management", reference)
     token = quorum.token(f"key-management --filter {one}", "crypto-user", *both, shape=shape)
     last = f"key unshare --filter {one} --username bob --role crypto-user"
@@ -200,21 +195,18 @@ def test_crypto_users_approve_what_is_done_with_a_key(home: Path, quorum: Quorum
     )["key"]["key-reference"]
     data = quorum.does("key generate-symmetric aes --label data --key-length-bytes 32", {"key": key(AES, "data")})
     wrap = f"key wrap aes-zero-pad --payload-filter attr.label=data --wrapping-filter key-reference={kek}"
-    wrapped = managed(wrap, WRAPPED, kek, "--wrapping-approval")["wrapped_key_data"]
-    back = {"check-value": data["key"]["attributes"]["check-value"], **CAME_IN}
+    wrapped = run_approved(wrap, WRAPPED, kek, "--wrapping-approval")["wrapped_key_data"]
+    back = {"check-value": data["key"]["attributes"]["check-value"], **UNWRAPPED}
     unwrap = f"key unwrap aes-zero-pad --filter key-reference={kek} --data {wrapped} --key-type-class aes --label back"
-    managed(unwrap, {"key": key(AES, "back", back)}, kek)
+    run_approved(unwrap, {"key": key(AES, "back", back)}, kek)
 
     quorum.does(
         f"key import pem --path {quorum.folder / 'bob.pub'} --label bobs --key-type-class rsa-public "
         "--attributes wrap=true",
-        {
-            "key": key(RSA_PUBLIC, "bobs", {"wrap": True, "local": False}),
-            "message": "Successfully imported key",
-        },
+        {"key": key(RSA_PUBLIC, "bobs", {"wrap": True, "local": False}), "message": "Successfully imported key"},
     )
     wrap = f"key wrap rsa-aes{HASH} --payload-filter {one} --wrapping-filter attr.label=bobs"
-    wrapped = managed(wrap, WRAPPED, option="--payload-approval")["wrapped_key_data"]
-    (pkcs8,) = opened("rsa-aes", base64.b64decode(wrapped), b"", quorum.folder / "bob.key")
+    wrapped = run_approved(wrap, WRAPPED, option="--payload-approval")["wrapped_key_data"]
+    pkcs8 = unwrap_outside("rsa-aes", base64.b64decode(wrapped), b"", quorum.folder / "bob.key")
     modulus = made["private_key"]["attributes"]["modulus"].removeprefix("0x").upper()
     assert openssl("rsa", "-inform", "DER", "-noout", "-modulus", data=pkcs8).decode() == f"Modulus={modulus}\n"

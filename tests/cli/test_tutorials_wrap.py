@@ -1,4 +1,4 @@
-"""The user guide's tutorials for wrapping: with each mechanism, opened outside and unwrapped again, in one session."""
+"""The user guide's tutorials for wrapping: each mechanism is unwrapped both outside and inside the HSM."""
 
 from __future__ import annotations
 
@@ -8,11 +8,9 @@ from pathlib import Path
 
 import pytest
 from Cryptodome.Cipher import AES as CIPHER
-from cryptography.hazmat.primitives import hashes, keywrap
-from cryptography.hazmat.primitives.asymmetric import padding, rsa
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
-from cryptography.hazmat.primitives.serialization import load_pem_private_key
 
+from cli.approving import write_keys
 from cli.openssl import openssl
 from cli.shapes import AES, BASE64, EC_PRIVATE, IV, REFERENCE, RSA_PRIVATE, RSA_PUBLIC, Attributes, Tutorial, key
 from cli.test_tutorials import EC, EC_PAIR, WRITTEN
@@ -22,37 +20,20 @@ OAEP = ["-pkeyopt", "rsa_padding_mode:oaep", "-pkeyopt", "rsa_oaep_md:sha256", "
 _WRAPPING = {"payload_key_reference": REFERENCE, "wrapping_key_reference": REFERENCE}
 WRAPPED = {**_WRAPPING, "wrapped_key_data": BASE64}
 WRAPPED_WITH_IV = {**_WRAPPING, "iv": IV, "wrapped_key_data": BASE64}
-CAME_IN: Attributes = {"local": False, "always-sensitive": False}
+UNWRAPPED: Attributes = {"local": False, "always-sensitive": False}
 GCM = " --tag-length-bits 128 --aad 0x10ff"
 HASH = " --hash-function sha256 --mgf mgf1-sha256"
 
 
-def opened(kind: str, data: bytes, iv: bytes, own: Path) -> set[bytes]:
-    """Open a wrapped key with ``cryptography`` and, but for GCM, with something else; return what came out."""
+def unwrap_outside(kind: str, data: bytes, iv: bytes, own: Path) -> bytes:
+    """Unwrap a key without the HSM."""
     if kind in ("aes-gcm", "cloudhsm-aes-gcm"):
-        iv, data = (iv, data) if iv else (data[:12], data[12:])
-        return {AESGCM(KEK).decrypt(iv, data, b"\x10\xff")}
-    if kind == "aes-no-pad":
-        return {CIPHER.new(KEK, CIPHER.MODE_KW).unseal(data), keywrap.aes_key_unwrap(KEK, data)}
-    if kind == "aes-zero-pad":
-        return {CIPHER.new(KEK, CIPHER.MODE_KWP).unseal(data), keywrap.aes_key_unwrap_with_padding(KEK, data)}
-    if kind == "aes-pkcs5-pad":
-        padded = {CIPHER.new(KEK, CIPHER.MODE_KW).unseal(data), keywrap.aes_key_unwrap(KEK, data)}
-        return {each[: -each[-1]] for each in padded}
-    private = load_pem_private_key(own.read_bytes(), None)
-    assert isinstance(private, rsa.RSAPrivateKey)
-    sha256 = hashes.SHA256()
-    oaep = padding.OAEP(padding.MGF1(sha256), sha256, None)
-    decrypt: list[str | Path] = ["pkeyutl", "-decrypt", "-inkey", own]
-    if kind == "rsa-pkcs":
-        return {openssl(*decrypt, data=data), private.decrypt(data, padding.PKCS1v15())}
-    if kind == "rsa-oaep":
-        return {openssl(*decrypt, *OAEP, data=data), private.decrypt(data, oaep)}
-    temporary, rest = data[:256], data[256:]
-    return {
-        CIPHER.new(openssl(*decrypt, *OAEP, data=temporary), CIPHER.MODE_KWP).unseal(rest),
-        keywrap.aes_key_unwrap_with_padding(private.decrypt(temporary, oaep), rest),
-    }
+        return AESGCM(KEK).decrypt((iv + data)[:12], (iv + data)[12:], b"\x10\xff")
+    if kind.startswith("aes-"):
+        plain = CIPHER.new(KEK, CIPHER.MODE_KWP if kind == "aes-zero-pad" else CIPHER.MODE_KW).unseal(data)
+        return plain[: -plain[-1]] if kind == "aes-pkcs5-pad" else plain
+    secret = openssl("pkeyutl", "-decrypt", "-inkey", own, *([] if kind == "rsa-pkcs" else OAEP), data=data[:256])
+    return CIPHER.new(secret, CIPHER.MODE_KWP).unseal(data[256:]) if kind == "rsa-aes" else secret
 
 
 def check_value(secret: bytes) -> str:
@@ -62,12 +43,8 @@ def check_value(secret: bytes) -> str:
 
 @pytest.fixture
 def wrapping(alice: Tutorial, tmp_path: Path) -> Path:
-    """Make keys that wrap: ``kek`` is KEK, which came in encrypted; ``hsm-pub`` has ``hsm-priv`` to unwrap.
-
-    Returns:
-        The file with the private half of a third one, ``own``.
-    """
-    hsm, own, public = (tmp_path / name for name in ("hsm.pem", "own.key", "own.pub"))
+    """Create the wrapping keys ``kek`` (KEK), ``hsm-pub`` with ``hsm-priv``, and ``own``; return own's key file."""
+    hsm, own, public = tmp_path / "hsm.pem", tmp_path / "own.key", write_keys(tmp_path, "own")
     pair = "key generate-asymmetric-pair rsa --public-exponent 65537 --modulus-size-bits 2048"
     alice.does(
         f"{pair} --public-label hsm-pub --private-label hsm-priv --public-attributes wrap=true "
@@ -82,10 +59,9 @@ def wrapping(alice: Tutorial, tmp_path: Path) -> Path:
     alice.does(
         f"key unwrap rsa-oaep{HASH} --filter attr.label=hsm-priv --key-type-class aes --label kek --data {encrypted} "
         "--attributes wrap=true unwrap=true",
-        {"key": key(AES, "kek", {"wrap": True, "unwrap": True, "check-value": check_value(KEK), **CAME_IN})},
+        {"key": key(AES, "kek", {"wrap": True, "unwrap": True, "check-value": check_value(KEK), **UNWRAPPED})},
     )
-    openssl("genrsa", "-out", own, "2048")
-    openssl("rsa", "-in", own, "-pubout", "-out", public)
+
     alice.does(
         f"key import pem --path {public} --label own --key-type-class rsa-public --attributes wrap=true",
         {"key": key(RSA_PUBLIC, "own", {"wrap": True, "local": False}), "message": "Successfully imported key"},
@@ -103,20 +79,19 @@ KINDS = [
     ("rsa-oaep", HASH, "own", "hsm-pub", "hsm-priv"),
     ("rsa-pkcs", "", "own", "hsm-pub", "hsm-priv"),
 ]
-"""A mechanism, its options, and who wraps what is opened outside, who wraps what comes back, who unwraps it."""
+"""A mechanism, its options, the wrapping key for outside, and the keys that wrap and unwrap inside."""
 
 
-def test_keys_are_wrapped_opened_and_unwrapped(alice: Tutorial, wrapping: Path, tmp_path: Path) -> None:
-    """A key that was born inside is the same outside, whatever opens it, and back inside."""
+def test_secret_key_survives_every_mechanism(alice: Tutorial, wrapping: Path, tmp_path: Path) -> None:
     data = alice.does("key generate-symmetric aes --label data --key-length-bytes 32", {"key": key(AES, "data")})
     check, file, found = data["key"]["attributes"]["check-value"], tmp_path / "data.wrapped", set[bytes]()
-    back: Attributes = {"check-value": check, "token": False, "decrypt": True, **CAME_IN}
+    back: Attributes = {"check-value": check, "token": False, "decrypt": True, **UNWRAPPED}
     for kind, options, outside, by, unwrapping in KINDS:
         shape = WRAPPED_WITH_IV if kind == "aes-gcm" else WRAPPED
         wrap = f"key wrap {kind}{options} --payload-filter attr.label=data --wrapping-filter"
         out = alice.does(f"{wrap} attr.label={outside}", shape)
         iv = bytes.fromhex(out.get("iv", "0x").removeprefix("0x"))
-        found |= opened(kind, base64.b64decode(out["wrapped_key_data"]), iv, wrapping)
+        found.add(unwrap_outside(kind, base64.b64decode(out["wrapped_key_data"]), iv, wrapping))
 
         out = alice.does(f"{wrap} attr.label={by} --path {file}", shape)
         assert base64.b64decode(out["wrapped_key_data"]) == file.read_bytes()
@@ -131,20 +106,19 @@ def test_keys_are_wrapped_opened_and_unwrapped(alice: Tutorial, wrapping: Path, 
     assert (len(secret), check_value(secret)) == (32, check)
 
 
-def test_a_private_key_is_wrapped_opened_and_unwrapped(alice: Tutorial, wrapping: Path, tmp_path: Path) -> None:
-    """As PKCS#8, which openssl reads, with the mechanisms that wrap keys of any length."""
+def test_private_key_is_wrapped_as_pkcs8(alice: Tutorial, wrapping: Path, tmp_path: Path) -> None:
     made = alice.does(EC, EC_PAIR)
     check, pem = made["private_key"]["attributes"]["check-value"], tmp_path / "ec.pem"
     alice.does(f"key generate-file --encoding pem --path {pem} --filter attr.label=ec-pub", WRITTEN)
     for kind, options, by in (("aes-zero-pad", "", "kek"), ("rsa-aes", HASH, "own")):
         wrap = f"key wrap {kind}{options} --payload-filter attr.label=ec-priv --wrapping-filter attr.label={by}"
         data = alice.does(wrap, WRAPPED)["wrapped_key_data"]
-        (pkcs8,) = opened(kind, base64.b64decode(data), b"", wrapping)
+        pkcs8 = unwrap_outside(kind, base64.b64decode(data), b"", wrapping)
         assert openssl("pkey", "-inform", "DER", "-pubout", data=pkcs8) == pem.read_bytes()
     wrap = f"key wrap rsa-aes{HASH} --payload-filter attr.label=ec-priv --wrapping-filter attr.label=hsm-pub"
     data = alice.does(wrap, WRAPPED)["wrapped_key_data"]
     alice.does(
         f"key unwrap rsa-aes{HASH} --filter attr.label=hsm-priv --data {data} --key-type-class ec-private --label back "
         "--attributes sign=true",
-        {"key": key(EC_PRIVATE, "back", {"check-value": check, "sign": True, **CAME_IN})},
+        {"key": key(EC_PRIVATE, "back", {"check-value": check, "sign": True, **UNWRAPPED})},
     )

@@ -25,5 +25,5 @@ NAMES = {"--filter", "--attributes"}
         ("--filter a -- b c", "--filter a -- b c"),
     ],
 )
-def test_the_name_of_the_option_is_written_before_each_value(given: str, expected: str) -> None:
+def test_option_is_repeated_before_each_value(given: str, expected: str) -> None:
     assert repeat_variadic_options(given.split(), NAMES) == expected.split()

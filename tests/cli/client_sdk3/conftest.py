@@ -1,4 +1,4 @@
-"""A cluster of two HSMs, and scripts for the tools as their users have them."""
+"""A cluster of two HSMs, and a fixture that runs scripts with ``cloudhsm_mgmt_util``."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ Tool = Callable[..., str]
 
 @pytest.fixture(scope="session")
 def pristine_pair(pristine_home: Path, tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """A home with two HSMs, where bob has a number as every user has; copy it, never open it."""
+    """A home with two HSMs, where bob has a user number too. Copy it, never open it."""
     home = tmp_path_factory.mktemp("pair") / "home"
     shutil.copytree(pristine_home, home)
     cluster = Cluster(home)
@@ -48,8 +48,8 @@ def manage(pair: Path) -> Tool:
         arguments = [] if config is None else [config]
         result = run(home, {}, "cloudhsm_mgmt_util", *arguments, stdin="".join(f"{line}\n" for line in lines).encode())
         assert result.exit_code == 0, result.output
-        connected, _, said = result.stdout.partition("aws-cloudhsm>")
+        connected, _, output = result.stdout.partition("aws-cloudhsm>")
         assert "Connected to server" in connected
-        return said
+        return output
 
     return script

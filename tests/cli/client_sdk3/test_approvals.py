@@ -1,4 +1,4 @@
-"""``cloudhsm_mgmt_util`` with RSA keys of COs: several who approve, and a second factor, as in AWS's guide."""
+"""Quorum and second factor with ``cloudhsm_mgmt_util``, as in AWS's guide."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from pathlib import Path
 from conftest import PASSWORDS
 from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, Encoding, PrivateFormat, PublicFormat
 
-from cli.approving import key_of, signed, write_keys
+from cli.approving import key_of, sign_digest, write_keys
 from cli.client_sdk3.conftest import Tool
 from cli.terminal import converse
 
@@ -30,20 +30,20 @@ Approval File = officer1.sig;
 
 
 def test_a_user_is_created_with_two_approvals(pair: Path, tmp_path: Path, manage: Tool) -> None:
-    """All HSMs take the same signatures."""
+    """All HSMs accept the same signatures."""
     for name in ("admin", "officer1"):
         pem = key_of(name).private_bytes(Encoding.PEM, PrivateFormat.PKCS8, BestAvailableEncryption(b"phrase"))
         (tmp_path / f"{name}.key").write_bytes(pem)
     register = "registerMofnPubKey CO match {0} {1}/{0}.key"
     officer = ["createUser CO officer1 officers-password", "y", "logoutHSM", "loginHSM CO officer1 officers-password"]
     first, second = ([register.format(name, tmp_path), "phrase", "y"] for name in ("admin", "officer1"))
-    said = manage(LOGIN, *first, *officer, *second)
-    assert said.count("registerMofnPubKey success on server 1(127.0.1.2)") == 2
-    said = manage(LOGIN, "setMValue 4 2", "y", "getMValue 4", "getMValue 3", "getToken 4 admin /none/token")
-    assert "Setting M Value(2) for 4 on 2 nodes\nsetMValue success on server 0" in said
-    assert "MValue of service 4[MISC_CO] on server 1 : [2]\n" in said
-    assert "MValue of service 3[USER_MGMT] on server 0 : [1]\n" in said
-    assert "/none/token cannot be written" in said
+    output = manage(LOGIN, *first, *officer, *second)
+    assert output.count("registerMofnPubKey success on server 1(127.0.1.2)") == 2
+    output = manage(LOGIN, "setMValue 4 2", "y", "getMValue 4", "getMValue 3", "getToken 4 admin /none/token")
+    assert "Setting M Value(2) for 4 on 2 nodes\nsetMValue success on server 0" in output
+    assert "MValue of service 4[MISC_CO] on server 1 : [2]\n" in output
+    assert "MValue of service 3[USER_MGMT] on server 0 : [1]\n" in output
+    assert "/none/token cannot be written" in output
 
     (tmp_path / "approval.txt").write_text(APPROVALS, encoding="utf-8")
 
@@ -79,7 +79,7 @@ def test_a_second_factor_is_set_and_asked_for(pair: Path, tmp_path: Path, manage
     def sign() -> None:
         content = json.loads(file.read_text(encoding="utf-8"))
         for entry in content["Data"]:
-            entry["Signature"] = signed(write_keys(tmp_path, "admin").parent, "admin", entry["Digest"])
+            entry["Signature"] = sign_digest(write_keys(tmp_path, "admin").parent, "admin", entry["Digest"])
         content["PublicKey"] = key.public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo).decode()
         file.write_text(json.dumps(content), encoding="utf-8")
 

@@ -1,4 +1,4 @@
-"""``cloudhsm_mgmt_util``: scripts as their users have them, and what AWS's tools print."""
+"""``cloudhsm_mgmt_util``: typical scripts, and the output of AWS's tool."""
 
 from __future__ import annotations
 
@@ -49,14 +49,14 @@ def make_key(home: Path, label: str = "k", name: str = "alice", password: bytes 
     return handle
 
 
-def users(said: str) -> list[list[str]]:
+def users(output: str) -> list[list[str]]:
     """Return the rows of each HSM's list of users."""
-    lists = said.split("Users on server ")[1:]
+    lists = output.split("Users on server ")[1:]
     return [re.findall(r"^ +\d+ +[A-Z]+ +(\w+)", each, re.MULTILINE) for each in lists]
 
 
 def test_a_script_creates_a_user_on_each_hsm(manage: Tool) -> None:
-    said = manage("enable_e2e", ADMIN, "createUser CU carol carols-password", "y", "listUsers", "quit")
+    output = manage("enable_e2e", ADMIN, "createUser CU carol carols-password", "y", "listUsers", "quit")
     rows = """\
          1              PCO             admin                                    NO               0               NO
          2              AU              app_user                                 NO               0               NO
@@ -68,7 +68,7 @@ def test_a_script_creates_a_user_on_each_hsm(manage: Tool) -> None:
         "    User Id             User Type       User Name                          MofnPubKey    LoginFailureCnt"
         "         2FA\n"
     )
-    assert said == (
+    assert output == (
         "E2E enabled on server 0(127.0.1.1)\nE2E enabled on server 1(127.0.1.2)\n"
         "aws-cloudhsm>loginHSM success on server 0(127.0.1.1)\nloginHSM success on server 1(127.0.1.2)\n"
         f"aws-cloudhsm>{CAUTION}Creating User carol(CU) on 2 nodes\n"
@@ -79,27 +79,19 @@ def test_a_script_creates_a_user_on_each_hsm(manage: Tool) -> None:
     )
 
 
-def test_activation_as_aws_describes_it(tmp_path: Path, manage: Tool) -> None:
+def test_preco_activates_the_hsm_by_changing_its_password(tmp_path: Path, manage: Tool) -> None:
     create_unactivated_home(tmp_path / "new")
-    said = manage(
-        "listUsers",
-        "loginHSM PRECO admin password",
-        "changePswd PRECO admin first-password",
-        "y",
-        "createUser CU gateway gateways-password",
-        "y",
-        "listUsers",
-        "quit",
-        home=tmp_path / "new",
-    )
-    assert re.search(r"1 +PRECO +admin ", said)
-    assert "Changing password for admin(PRECO) on 1 nodes\nchangePswd success on server 0(127.0.1.1)\n" in said
-    assert "createUser success" in said
-    assert re.search(r"1 +PCO +admin ", said)
+    activate = "loginHSM PRECO admin password", "changePswd PRECO admin first-password", "y"
+    create = "createUser CU gateway gateways-password", "y"
+    output = manage("listUsers", *activate, *create, "listUsers", "quit", home=tmp_path / "new")
+    assert re.search(r"1 +PRECO +admin ", output)
+    assert "Changing password for admin(PRECO) on 1 nodes\nchangePswd success on server 0(127.0.1.1)\n" in output
+    assert "createUser success" in output
+    assert re.search(r"1 +PCO +admin ", output)
     assert "loginHSM failed: HSM Error: This HSM has been activated" in manage("loginHSM PRECO admin password")
 
 
-def test_a_kept_login_gets_the_new_password(pair: Path, manage: Tool) -> None:
+def test_saved_login_gets_the_new_password(pair: Path, manage: Tool) -> None:
     file = pair / "env.sh"
     file.write_text("export HSM_USER=Alice\nexport HSM_PASSWORD='the old one'\n")
     for password, *commands in (
@@ -128,37 +120,37 @@ def test_a_hidden_password_is_typed_twice_and_not_shown(pair: Path, manage: Tool
     assert "loginHSM success on server 1" in manage("loginHSM CO admin another-password")
 
 
-def test_server_mode_repairs_what_one_hsm_misses(pair: Path, manage: Tool) -> None:
-    said = manage("server 1", ADMIN, "createUser CU carol carols-password", "y", "exit", "listU")
-    assert said.startswith("\nServer is in 'E2' mode...\n\nserver1>loginHSM success on server 1(127.0.1.2)\nserver1>")
-    assert "Creating User carol(CU) on 1 nodes" in said
-    assert [("carol" in each) for each in users(said)] == [False, True]
+def test_server_mode_copies_missing_users_and_keys(pair: Path, manage: Tool) -> None:
+    output = manage("server 1", ADMIN, "createUser CU carol carols-password", "y", "exit", "listU")
+    assert output.startswith("\nServer is in 'E2' mode...\n\nserver1>loginHSM success on server 1(127.0.1.2)\nserver1>")
+    assert "Creating User carol(CU) on 1 nodes" in output
+    assert [("carol" in each) for each in users(output)] == [False, True]
 
     handle = make_key(pair, name="carol", password=b"carols-password")
     find = "findAllKeys 5 1"
-    said = manage(
+    output = manage(
         ADMIN, "server 1", "syncUser 5 0", find, "server 0", find, "server 1", f"syncKey {handle} 0", "exit", find
     )
-    assert "server1>ExtractMaskedObject: 0x0 !\nInsertMaskedObject: 0x0 !\nsyncUser success\nserver1>" in said
-    assert "server1>syncKey success\nserver1>" in said
+    assert "server1>ExtractMaskedObject: 0x0 !\nInsertMaskedObject: 0x0 !\nsyncUser success\nserver1>" in output
+    assert "server1>syncKey success\nserver1>" in output
     marked = f"{handle}(o)"
-    assert re.findall(r"0::(\d)\n(.*)\n", said) == [("1", marked), ("0", ""), *[("1", marked)] * 2]
-    hashes = re.findall(r"Key Hash:\n([0-9a-f]{64})\n", said)
+    assert re.findall(r"0::(\d)\n(.*)\n", output) == [("1", marked), ("0", ""), *[("1", marked)] * 2]
+    hashes = re.findall(r"Key Hash:\n([0-9a-f]{64})\n", output)
     assert len(hashes) == 3
     assert len(set(hashes)) == 1
 
 
-def test_a_password_that_one_hsm_missed(manage: Tool) -> None:
+def test_sync_user_copies_a_changed_password(manage: Tool) -> None:
     new = "loginHSM CU alice another-password"
-    said = manage(ADMIN, "server 0", "changePswd CU alice another-password", "y", "exit", "logoutHSM", new)
-    assert "loginHSM success on server 0(127.0.1.1)\nloginHSM failed: HSM Error: Wrong password" in said
-    said = manage(ADMIN, "server 0", "syncUser 3 1", "exit", "logoutHSM", new)
-    assert "syncUser success" in said
-    assert said.count("loginHSM success on server 1") == 2
+    output = manage(ADMIN, "server 0", "changePswd CU alice another-password", "y", "exit", "logoutHSM", new)
+    assert "loginHSM success on server 0(127.0.1.1)\nloginHSM failed: HSM Error: Wrong password" in output
+    output = manage(ADMIN, "server 0", "syncUser 3 1", "exit", "logoutHSM", new)
+    assert "syncUser success" in output
+    assert output.count("loginHSM success on server 1") == 2
 
 
 @pytest.mark.parametrize("command", ["syncKey 7 1", "syncUser 3 1", "getCert /tmp/none 4"])
-def test_commands_of_server_mode_say_so_elsewhere(manage: Tool, command: str) -> None:
+def test_server_mode_commands_are_refused_in_global_mode(manage: Tool, command: str) -> None:
     assert f"{command.split()[0]} works in server mode only" in manage(ADMIN, command)
 
 
@@ -169,76 +161,76 @@ def test_a_clone_gets_keys_and_users_under_its_own_numbers(pair: Path, clone_hom
     make_key(clone_home, "its own")
     handle = make_key(pair)
     new = ["server 0", "createUser CU carol carols-password", "y", "syncUser 5 1", f"syncKey {handle} 1", "exit"]
-    said = manage(ADMIN, *new, "listUsers", "findAllKeys 3 0", config=config)
-    assert "syncUser success" in said
-    assert "syncKey success" in said
-    assert [("carol" in each) for each in users(said)] == [True, True]
-    assert re.findall(r"0::(\d)\n", said) == ["1", "2"]
+    output = manage(ADMIN, *new, "listUsers", "findAllKeys 3 0", config=config)
+    assert "syncUser success" in output
+    assert "syncKey success" in output
+    assert [("carol" in each) for each in users(output)] == [True, True]
+    assert re.findall(r"0::(\d)\n", output) == ["1", "2"]
 
 
-def test_addresses_lead_to_clones(pair: Path, tmp_path: Path, manage: Tool) -> None:
-    """Each has one of its own, also that of an HSM that came later."""
+def test_clones_are_found_by_address(pair: Path, tmp_path: Path, manage: Tool) -> None:
+    """Every HSM has a unique address, even one that is added later."""
     first, second = (answer(run(pair, {}, "cluster", "clone", tmp_path / name))["home"] for name in ("one", "two"))
     added = answer(run(pair, {}, "cluster", "add-hsm"))["hsm"]["address"]
-    # It is found before the others, and has the same address as the first HSM.
+    # This unrelated home is found first, and has the same address as the first HSM.
     create_home(tmp_path / "0", admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"])
     found = [answer(run(Path(home), {}, "cluster", "list"))["hsms"][0]["address"] for home in (first, second)]
     assert len({"127.0.1.1", "127.0.1.2", added, *found}) == 5
     config = tmp_path / "sync.cfg"
     config.write_text(json.dumps({"servers": [{"hostname": each} for each in ("127.0.1.1", found[1])]}))
-    said = manage(ADMIN, "createUser CU carol carols-password", "y", config=config)
-    assert f"createUser success on server 1({found[1]})" in said
-    # And back: the original is no clone that tells its lineage.
-    said = manage("server 1", "listUsers", config=config, home=Path(second))
-    assert "carol" in said
+    output = manage(ADMIN, "createUser CU carol carols-password", "y", config=config)
+    assert f"createUser success on server 1({found[1]})" in output
+    # The other direction: the original does not record that it has clones.
+    output = manage("server 1", "listUsers", config=config, home=Path(second))
+    assert "carol" in output
     config.write_text(json.dumps({"servers": [{"hostname": "127.0.1.1"}]}))
     assert "carol" in manage("listUsers", config=config, home=Path(first))
 
 
-def test_a_stranger_gets_nothing(pair: Path, tmp_path: Path, manage: Tool) -> None:
+def test_sync_to_an_unrelated_cluster_is_refused(pair: Path, tmp_path: Path, manage: Tool) -> None:
     stranger, config = tmp_path / "stranger", tmp_path / "sync.cfg"
     create_home(stranger, admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"])
     config.write_text(json.dumps({"servers": [{"hostname": "127.0.1.2"}, {"home": str(stranger)}]}), encoding="utf-8")
-    said = manage(ADMIN, "server 0", f"syncKey {make_key(pair)} 1", "syncUser 3 1", config=config)
-    assert said.count("failed: HSM Error: ") == 2
+    output = manage(ADMIN, "server 0", f"syncKey {make_key(pair)} 1", "syncUser 3 1", config=config)
+    assert output.count("failed: HSM Error: ") == 2
 
 
-def test_a_user_whom_one_hsm_has_already(manage: Tool) -> None:
+def test_failure_on_one_hsm_can_be_ignored(manage: Tool) -> None:
     create = "createUser CU carol carols-password"
-    said = manage(ADMIN, "server 0", create, "y", "exit", create, "y", "x", "I", "listUsers")
-    assert "creating user on server 0(127.0.1.1) failed\n\nRetry/Ignore/Abort?(R/I/A):Invalid option" in said
-    assert said.count("createUser success") == 2
-    assert [("carol" in each) for each in users(said)] == [True, True]
+    output = manage(ADMIN, "server 0", create, "y", "exit", create, "y", "x", "I", "listUsers")
+    assert "creating user on server 0(127.0.1.1) failed\n\nRetry/Ignore/Abort?(R/I/A):Invalid option" in output
+    assert output.count("createUser success") == 2
+    assert [("carol" in each) for each in users(output)] == [True, True]
 
 
 def test_a_deletion_that_one_hsm_refuses_is_rolled_back(manage: Tool) -> None:
-    said = manage(ADMIN, "server 1", "deleteUser CU bob", "exit", "deleteUser CU bob", "B", "listUsers")
-    assert "deleteUser failed on server 1(127.0.1.2)\n\nRetry/rollBack/Ignore?(R/B/I):" in said
-    assert [("bob" in each) for each in users(said)] == [True, False]
+    output = manage(ADMIN, "server 1", "deleteUser CU bob", "exit", "deleteUser CU bob", "B", "listUsers")
+    assert "deleteUser failed on server 1(127.0.1.2)\n\nRetry/rollBack/Ignore?(R/B/I):" in output
+    assert [("bob" in each) for each in users(output)] == [True, False]
 
 
 def test_wrong_passwords_count_on_each_hsm(manage: Tool) -> None:
-    said = manage("server 1", "loginHSM CU alice wrong-password", "exit", "listUsers")
-    assert "loginHSM failed: HSM Error: Wrong password" in said
-    assert re.findall(r"alice +NO +(\d)", said) == ["0", "1"]
+    output = manage("server 1", "loginHSM CU alice wrong-password", "exit", "listUsers")
+    assert "loginHSM failed: HSM Error: Wrong password" in output
+    assert re.findall(r"alice +NO +(\d)", output) == ["0", "1"]
 
 
 def test_keys_are_shared_and_changed_on_each_hsm(pair: Path, manage: Tool, tmp_path: Path) -> None:
     handle = make_key(pair)
-    said = manage(
+    output = manage(
         *(ALICE, f"shareKey {handle} 4 1", "y", f"getKeyInfo -k {handle}", f"setAttribute {handle} 261 0", "y"),
         *(f"getAttribute {handle} 261", f"getAttribute {handle} 512 {tmp_path / 'all.txt'}"),
     )
     owner = "\n\tToken/Flash Key,\n\n\tOwned by user 3\n\n\talso, shared to following 1 user(s):\n\n\t\t 4\n"
-    assert f"Key Info on server 0(127.0.1.1):\n{owner}Key Info on server 1(127.0.1.2):\n{owner}" in said
-    assert "setAttribute success on server 1(127.0.1.2)" in said
-    assert "\nAttribute Value on server 1(127.0.1.2):\nOBJ_ATTR_DECRYPT\n0x00000000\n" in said
+    assert f"Key Info on server 0(127.0.1.1):\n{owner}Key Info on server 1(127.0.1.2):\n{owner}" in output
+    assert "setAttribute success on server 1(127.0.1.2)" in output
+    assert "\nAttribute Value on server 1(127.0.1.2):\nOBJ_ATTR_DECRYPT\n0x00000000\n" in output
     everything = (tmp_path / "all.txt").read_text(encoding="utf-8")
     assert everything.count("OBJ_ATTR_LABEL\nk\nOBJ_ATTR_ID\n\nOBJ_ATTR_VALUE_LEN\n0x00000020\n") == 2
 
 
-def test_no_name_of_a_key_controls_the_terminal() -> None:
-    """Whoever shares a key chose its label and its ID."""
+def test_label_and_id_are_escaped() -> None:
+    """Another user who shares the key chose them."""
     attributes = {Attribute.LABEL: "a\x1b]0;b\x07", Attribute.ID: b"c\nOBJ_ATTR_TRUSTED\n0x00000001"}
     key = KeyInfo(1, "bob", frozenset(), attributes, 0)
     assert format_attributes(key, Attribute.LABEL) == "OBJ_ATTR_LABEL\na\\u001b]0;b\\u0007\n"
@@ -255,7 +247,7 @@ def test_an_hsm_that_cannot_be_reached_is_left_out(pair: Path, fails: Callable[[
     assert "loginHSM success on server 0(127.0.1.2)\naws-cloudhsm>Getting HSM Info on 1 nodes\n" in result.stdout
 
 
-def test_an_hsm_that_comes_back_learns_with_whom_a_key_is_shared(pair: Path, manage: Tool) -> None:
+def test_restarted_hsm_receives_missed_shares(pair: Path, manage: Tool) -> None:
     handle, cluster = make_key(pair), Cluster(pair)
     stop(cluster, "1")
     assert "shareKey success on server 0" in manage(ALICE, f"shareKey {handle} 4 1", "y")
@@ -264,40 +256,32 @@ def test_an_hsm_that_comes_back_learns_with_whom_a_key_is_shared(pair: Path, man
     assert manage(ALICE, f"getKeyInfo {handle}").count("shared to following 1 user(s)") == 2
 
 
-def test_certificates_of_the_home(pair: Path, manage: Tool, tmp_path: Path) -> None:
+def test_get_cert_saves_the_ca_of_the_home(pair: Path, manage: Tool, tmp_path: Path) -> None:
     root = tmp_path / "root.crt"
     assert "`hsmbridge certs create`" in manage("server 0", f"getCert {root} 4")
     assert run(pair, {}, "certs", "create").exit_code == 0
-    said = manage("server 0", f"getCert {root} 4", f"getCert {root} 1")
-    assert "server0>getCert Success\n" in said
-    assert "no manufacturer" in said
+    output = manage("server 0", f"getCert {root} 4", f"getCert {root} 1")
+    assert "server0>getCert Success\n" in output
+    assert "no manufacturer" in output
     assert root.read_bytes() == (pair / "certs/ca.crt").read_bytes()
 
 
-def test_what_only_the_original_has_is_named_with_what_takes_its_place(manage: Tool) -> None:
-    said = manage(
+def test_unsupported_command_names_its_replacement(manage: Tool) -> None:
+    output = manage(
         "registerQuorumPubKey CO admin a b c", "createUser CO x password1 -2fa file", "help registerQuorumPubKey"
     )
-    assert said.count("registerQuorumPubKey is not supported: use registerMofnPubKey") == 2
-    assert "-2fa is not supported: set the second factor with changePswd" in said
+    assert output.count("registerQuorumPubKey is not supported: use registerMofnPubKey") == 2
+    assert "-2fa is not supported: set the second factor with changePswd" in output
 
 
-def test_what_is_written_wrongly_is_explained(manage: Tool) -> None:
-    said = manage(
-        "nonsense",
-        "s 0",
-        "loginHSM CO",
-        "loginHSM ADMIN a b",
-        "server 5",
-        "findAllKeys x 1",
-        "help server",
-        "help quit",
-    )
-    assert "End the tool." in said
+def test_syntax_errors_are_explained(manage: Tool) -> None:
+    mistakes = "nonsense", "s 0", "loginHSM CO", "loginHSM ADMIN a b", "server 5", "findAllKeys x 1"
+    output = manage(*mistakes, "help server", "help quit")
+    assert "End the tool." in output
     for text in ("There is no command 'nonsense'", "'s' may be", "user-name is missing. Usage: loginHSM <user-type>"):
-        assert text in said
+        assert text in output
     for text in ("no user type 'ADMIN'", "There is no server 5", "user-id is a number", "Usage: server <server>"):
-        assert text in said
+        assert text in output
 
 
 @pytest.mark.parametrize(
@@ -309,7 +293,7 @@ def test_what_is_written_wrongly_is_explained(manage: Tool) -> None:
         (None, "leave it out to connect to all HSMs"),
     ],
 )
-def test_a_configuration_file_that_names_no_hsm(pair: Path, tmp_path: Path, content: str | None, reason: str) -> None:
+def test_invalid_configuration_file_is_refused(pair: Path, tmp_path: Path, content: str | None, reason: str) -> None:
     config = tmp_path / "cmu.cfg"
     if content is not None:
         config.write_text(content, encoding="utf-8")
@@ -317,11 +301,11 @@ def test_a_configuration_file_that_names_no_hsm(pair: Path, tmp_path: Path, cont
     assert (result.exit_code, reason in result.stderr) == (1, True)
 
 
-def test_the_configuration_file_of_scripts_need_not_exist(manage: Tool) -> None:
+def test_default_configuration_file_need_not_exist(manage: Tool) -> None:
     assert "success on server 1" in manage("enable_e2e", ADMIN, config=DEFAULT_CONFIG)
 
 
-def test_not_through_a_daemon(pair: Path) -> None:
+def test_daemon_endpoint_is_refused(pair: Path) -> None:
     environment = {"HSMBRIDGE_ENDPOINT": "unix:/run/hsm"}
     result = run(pair, environment, "cloudhsm_mgmt_util")
     assert (result.exit_code, "in a folder on this machine" in result.stderr) == (2, True)

@@ -1,4 +1,4 @@
-"""``key_mgmt_util``: scripts as their users have them, and what AWS's tools print."""
+"""``key_mgmt_util``: typical scripts, and the output of AWS's tool."""
 
 from __future__ import annotations
 
@@ -45,9 +45,9 @@ class Script:
 
     def key(self, line: str) -> int:
         """Return the handle of the key, or of the private key, that a command makes."""
-        said = self(line)
-        assert SUCCESS in said, said
-        return int(re.findall(r"[Hh]andle: (\d+)", said)[-1])
+        output = self(line)
+        assert SUCCESS in output, output
+        return int(re.findall(r"[Hh]andle: (\d+)", output)[-1])
 
 
 @pytest.fixture
@@ -57,8 +57,8 @@ def script(pair: Path) -> Script:
 
 def attributes(script: Script, handle: int, path: Path) -> dict[str, str]:
     """Return all attributes that ``getAttribute`` writes."""
-    said = script(f"getAttribute -o {handle} -a 512 -out {path}")
-    assert f"Attributes dumped into {path} file\n\n\tCfm3GetAttribute returned: {SUCCESS}\n" in said
+    output = script(f"getAttribute -o {handle} -a 512 -out {path}")
+    assert f"Attributes dumped into {path} file\n\n\tCfm3GetAttribute returned: {SUCCESS}\n" in output
     found = re.findall(r"OBJ_ATTR_(\w+)\n((?:(?!OBJ_ATTR).*\n)*)", path.read_text(encoding="utf-8"))
     return {name: value.strip() for name, value in found}
 
@@ -67,9 +67,9 @@ def test_a_key_is_generated_shared_and_deleted(script: Script) -> None:
     nodes = (
         f"\n\tCluster Status:\n\tNode id 0 status: 0x000000{SUCCESS[2:]}\n\tNode id 1 status: 0x000000{SUCCESS[2:]}\n"
     )
-    said = script("genSymKey -t 31 -s 32 -l aes256 -u 4 -m_value 2")
-    handle = int(re.findall(r"Key Handle: (\d+)", said)[0])
-    assert said == (
+    output = script("genSymKey -t 31 -s 32 -l aes256 -u 4 -m_value 2")
+    handle = int(re.findall(r"Key Handle: (\d+)", output)[0])
+    assert output == (
         f"\n\tCfm3GenerateSymmetricKey returned: {SUCCESS}\n\n\tSymmetric Key Created.  Key Handle: {handle}\n{nodes}\n"
         "Command:  "
     )
@@ -83,32 +83,31 @@ def test_a_key_is_generated_shared_and_deleted(script: Script) -> None:
 
 
 def test_a_shell_script_finds_handles_by_label(script: Script) -> None:
-    handle = script.key('genRSAKeyPair -m 2048 -e 65537 -l "my key" -id k1 -nex')
+    handle = script.key('genECCKeyPair -i 2 -l "my key" -id k1 -nex')
     pipe = (
         r"tee found | tr -d '\n' | grep -o 'Handles of matching keys:\s*\([0-9]*\)' | cut -f 2 &&"
         r" grep -Eq 'Total number of keys present: 1\s*$' found"
     )
-    said = one_line(script.home, "findKey", "-c", "3", "-t", "0", "-l", "my key").stdout
-    done = subprocess.run(["sh", "-c", pipe], input=said, cwd=script.home, capture_output=True, text=True, check=True)
+    output = singlecmd(script.home, "findKey", "-c", "3", "-t", "3", "-l", "my key").stdout
+    done = subprocess.run(["sh", "-c", pipe], input=output, cwd=script.home, capture_output=True, text=True, check=True)
     assert done.stdout == f"{handle}\n"
 
 
-def one_line(home: Path, *words: str) -> Result:
-    """Run ``singlecmd``."""
+def singlecmd(home: Path, *words: str) -> Result:
     return run(home, {}, "key_mgmt_util", "singlecmd", *LOGIN.split(), *words)
 
 
-def test_the_exit_code_of_single_commands(pair: Path) -> None:
-    assert one_line(pair, "findKey", "-l", "sign").exit_code == 0
-    assert "Show which HSMs have a key." in one_line(pair, "help", "findSingleKey").stdout
-    refused = one_line(pair, "deleteKey", "-k", "5", "findKey")
+def test_singlecmd_stops_at_a_refusal_with_exit_code_one(pair: Path) -> None:
+    assert singlecmd(pair, "findKey", "-l", "sign").exit_code == 0
+    assert "Show which HSMs have a key." in singlecmd(pair, "help", "findSingleKey").stdout
+    refused = singlecmd(pair, "deleteKey", "-k", "5", "findKey")
     assert (refused.exit_code, "Cfm3FindKey" in refused.stdout) == (1, False)
     assert "There is no key 0x0000000000000005" in refused.stderr
-    assert one_line(pair, "deleteKey", "-x").exit_code == 2
+    assert singlecmd(pair, "deleteKey", "-x").exit_code == 2
     assert run(pair, {}, "key_mgmt_util", "findKey").exit_code == 2
 
 
-def test_keys_are_found_by_what_they_are(script: Script, tmp_path: Path) -> None:
+def test_find_key_filters_by_each_option(script: Script, tmp_path: Path) -> None:
     rsa_key = script.key("genRSAKeyPair -m 2048 -e 65537 -l a -id one")
     ec_key = script.key("genECCKeyPair -i 16 -l b")
     shared = script.key("genSymKey -t 16 -s 64 -l c -u 4")
@@ -123,9 +122,9 @@ def test_keys_are_found_by_what_they_are(script: Script, tmp_path: Path) -> None
         "-sess 1": [],
     }
     assert check_value != ""
-    said = script(*(f"findKey {options}" for options in wanted)).split("Command:  ")
+    output = script(*(f"findKey {options}" for options in wanted)).split("Command:  ")
     found = [
-        sorted(map(int, re.findall(r"\d+", (re.findall(r"keys:\n\t(.*)\n", each) or [""])[0]))) for each in said[:-1]
+        sorted(map(int, re.findall(r"\d+", (re.findall(r"keys:\n\t(.*)\n", each) or [""])[0]))) for each in output[:-1]
     ]
     assert found == [sorted(handles) for handles in wanted.values()]
 
@@ -144,7 +143,7 @@ def test_a_wrapped_key_keeps_its_attributes(script: Script, tmp_path: Path) -> N
     assert "or a damaged one; for keys of other programs, use -noheader" in script(f"unWrapKey -f {damaged} -w 1")
 
 
-def test_an_rsa_key_wraps(script: Script, tmp_path: Path) -> None:
+def test_rsa_mechanisms_wrap_and_unwrap(script: Script, tmp_path: Path) -> None:
     public, private = re.findall(r"handle: (\d+)", script("genRSAKeyPair -m 2048 -e 65537 -l wrapper"))
     key, file = script.key("genSymKey -t 31 -s 32 -l data"), tmp_path / "data.key"
     for options in ("-m 7 -t 5", "-m 8", "-m 12"):
@@ -152,7 +151,7 @@ def test_an_rsa_key_wraps(script: Script, tmp_path: Path) -> None:
         assert script.key(f"unWrapKey -f {file} -w {private} {options} -sess -nex")
 
 
-def test_a_wrapped_key_without_a_header(script: Script, tmp_path: Path) -> None:
+def test_key_without_header_gets_its_attributes_from_options(script: Script, tmp_path: Path) -> None:
     wrapper = script.key("genSymKey -t 31 -s 32 -l wrapper")
     key = script.key("genSymKey -t 31 -s 16 -l data")
     file, iv = tmp_path / "data.key", tmp_path / "iv"
@@ -190,15 +189,15 @@ def test_a_signature_is_verified(script: Script, tmp_path: Path, generate: str, 
     assert "Cfm3Verify returned: 0x1b : CSP Error: ERR_BAD_PKCS_DATA" in script(verify)
 
 
-def test_keys_come_from_files_and_go_to_files(script: Script, tmp_path: Path) -> None:
+def test_keys_are_imported_and_exported(script: Script, tmp_path: Path) -> None:
     made = software_rsa()
     pem, out = tmp_path / "key.pem", tmp_path / "out.pem"
     pem.write_bytes(made.private_bytes(Encoding.PEM, PrivateFormat.TraditionalOpenSSL, NoEncryption()))
     private = script.key(f"importPrivateKey -f {pem} -l web -w 6")
     assert f"written to {out} in fake PEM format\n" in script(f"getCaviumPrivKey -k {private} -out {out}")
-    said = script(f"IsValidKeyHandlefile -f {out}", f"IsValidKeyHandlefile -f {pem}")
-    assert f"Input file has invalid key handle: {private}\n" in said
-    assert "Input key file has real private key\n" in said
+    output = script(f"IsValidKeyHandlefile -f {out}", f"IsValidKeyHandlefile -f {pem}")
+    assert f"Input file has invalid key handle: {private}\n" in output
+    assert "Input key file has real private key\n" in output
     script(f"exportPubKey -k {private} -out {out}")
     assert load_pem_public_key(out.read_bytes()) == made.public_key()
     assert script.key(f"importPubKey -f {out} -l web")
@@ -210,7 +209,7 @@ def test_keys_come_from_files_and_go_to_files(script: Script, tmp_path: Path) ->
     assert script.key(f"importPrivateKey -f {pem} -l web -w 6")
 
 
-def test_keys_come_as_other_programs_write_them(script: Script, tmp_path: Path) -> None:
+def test_unusual_key_files_are_imported(script: Script, tmp_path: Path) -> None:
     file, short = tmp_path / "key.pem", in_pem("PRIVATE KEY", SHORT_EC)
     other = in_pem("RSA PRIVATE KEY", pkcs1(software_rsa(), **NO_PRIMES))
     for saved in (short, other):
@@ -225,7 +224,7 @@ def test_keys_come_as_other_programs_write_them(script: Script, tmp_path: Path) 
     assert "more than one public key" in script(f"importPubKey -f {file} -l web")
 
 
-def test_each_step_of_an_import_has_its_line(script: Script, tmp_path: Path) -> None:
+def test_import_prints_each_step(script: Script, tmp_path: Path) -> None:
     data, pem = tmp_path / "aes", tmp_path / "key.pem"
     data.write_bytes(bytes(range(32)))
     key = ec.generate_private_key(ec.SECP256R1())
@@ -234,13 +233,13 @@ def test_each_step_of_an_import_has_its_line(script: Script, tmp_path: Path) -> 
     steps = "".join(
         f"\n\t{name} returned: {SUCCESS}\n" for name in ("Cfm3WrapHostKey", "Cfm3CreateUnwrapTemplate", "Cfm3UnWrapKey")
     )
-    said = script(f"imSymKey -f {data} -l data -t 31 -w 6 -wk {data} -u 4 -attest", "findKey -u 4")
-    assert said.startswith(f"{steps}\n\tSymmetric Key Unwrapped.")
-    assert "\n\n\tAttestation Check : [PASS]\n\n\tCluster Status:" in said
-    assert "keys present: 1" in said
+    output = script(f"imSymKey -f {data} -l data -t 31 -w 6 -wk {data} -u 4 -attest", "findKey -u 4")
+    assert output.startswith(f"{steps}\n\tSymmetric Key Unwrapped.")
+    assert "\n\n\tAttestation Check : [PASS]\n\n\tCluster Status:" in output
+    assert "keys present: 1" in output
     assert script.key(f"imSymKey -f {pem} -l envelope -t 16 -w 6")
-    said = script(f"importPrivateKey -f {pem} -l web -w 6")
-    assert said.startswith(f"BER encoded key length is {length}\n{steps}\n\tPrivate Key Unwrapped.")
+    output = script(f"importPrivateKey -f {pem} -l web -w 6")
+    assert output.startswith(f"BER encoded key length is {length}\n{steps}\n\tPrivate Key Unwrapped.")
     refused = script(f"imSymKey -f {pem} -l data -t 31 -w 6 -attest")
     assert re.findall(r"(\w+) returned: 0x(?!00)", refused) == ["Cfm3UnWrapKey"]
     assert "Cfm3WrapHostKey" not in refused
@@ -249,8 +248,8 @@ def test_each_step_of_an_import_has_its_line(script: Script, tmp_path: Path) -> 
 
 def test_only_one_hsm_answers_for_a_session_key(script: Script) -> None:
     nodes = [
-        len(re.findall("Node id", said))
-        for said in script(
+        len(re.findall("Node id", output))
+        for output in script(
             *("genSymKey -t 31 -s 32 -l s -sess", "genECCKeyPair -i 2 -l s -sess", "genSymKey -t 31 -s 32 -l s"),
             "logoutHSM",
         ).split("Command:  ")
@@ -274,43 +273,43 @@ def test_a_session_key_is_on_the_hsm_that_made_it(pair: Path, capsys: pytest.Cap
     assert re.findall(r"Node id (\d)", answers[3]) == [node]
 
 
-def test_it_describes_the_hsm(script: Script, tmp_path: Path) -> None:
+def test_information_commands_describe_the_hsm(script: Script, tmp_path: Path) -> None:
     assert run(script.home, {}, "certs", "create").exit_code == 0
     root = tmp_path / "root.crt"
-    said = script(
+    output = script(
         *(f"getCert -f {root} -s 4", f"getCert -f {root}", "getHSMInfo", "loginStatus", "logoutHSM", "loginStatus"),
         *("getPartitionInfo", "listECCCurveIds"),
     )
     assert root.read_bytes() == (script.home / "certs/ca.crt").read_bytes()
-    assert said.startswith("\nCfm3GetCert() returned 0 :HSM Return: SUCCESS\n")
+    assert output.startswith("\nCfm3GetCert() returned 0 :HSM Return: SUCCESS\n")
     for text in ("-s is missing", "\tLabel                :cavium\n", "\tCU has logged-in\n", "No user has logged-in"):
-        assert text in said
+        assert text in output
     for text in (
         "\tOccupiedTokenKeys           :    0 \n",
         "\tMValue[   USER_MGMT]        :    1 \n",
         "NID_secp384r1 ",
     ):
-        assert text in said
+        assert text in output
 
 
-def test_what_only_the_original_has_is_named_with_what_takes_its_place(script: Script) -> None:
-    said = script("createPublicKey -l x", "listTokens", "genDSAKeyPair -m 2048", "wrapKey -k 1 -w 2 -out x -i A6A6")
+def test_unsupported_command_names_its_replacement(script: Script) -> None:
+    output = script("createPublicKey -l x", "listTokens", "genDSAKeyPair -m 2048", "wrapKey -k 1 -w 2 -out x -i A6A6")
     for text in (
         "use importPubKey",
         "quorum token-sign",
         "genRSAKeyPair",
         "-i is not supported: a key is always wrapped",
     ):
-        assert text in said
+        assert text in output
 
 
 def test_extractable_keys_are_written_in_clear(script: Script, tmp_path: Path) -> None:
     data, file = tmp_path / "aes", tmp_path / "out"
     data.write_bytes(bytes(range(32)))
     secret = script.key(f"imSymKey -f {data} -l data -t 31 -w 6")
-    said = script(f"exSymKey -k {secret} -w 6 -out {file} -m 4")
-    assert f"Cfm3WrapKey returned: {SUCCESS}\n\n\tCfm3UnWrapHostKey returned: {SUCCESS}\n" in said
-    assert f'written to file "{file}"' in said
+    output = script(f"exSymKey -k {secret} -w 6 -out {file} -m 4")
+    assert f"Cfm3WrapKey returned: {SUCCESS}\n\n\tCfm3UnWrapHostKey returned: {SUCCESS}\n" in output
+    assert f'written to file "{file}"' in output
     assert file.read_bytes() == data.read_bytes()
     public, private = re.findall(r"handle: (\d+)", script("genECCKeyPair -i 2 -l web"))
     script(f"exportPrivateKey -k {private} -w 6 -out {file}", f"exportPubKey -k {public} -out {data}")
@@ -319,11 +318,11 @@ def test_extractable_keys_are_written_in_clear(script: Script, tmp_path: Path) -
     assert file.stat().st_mode & 0o777 == 0o600
 
     hidden = script.key("genSymKey -t 31 -s 32 -l hidden -nex")
-    said = script(
+    output = script(
         f"exSymKey -k {hidden} -w 6 -out {tmp_path / 'none'}", f"exSymKey -k {private} -w 6 -out {file}", "findKey"
     )
-    assert len(re.findall("Cfm3WrapKey returned: 0x(?!00)", said)) == 2
-    assert "present: 4" in said
+    assert len(re.findall("Cfm3WrapKey returned: 0x(?!00)", output)) == 2
+    assert "present: 4" in output
 
 
 def test_a_session_key_becomes_persistent(pair: Path, capsys: pytest.CaptureFixture[str]) -> None:
@@ -347,20 +346,20 @@ def test_a_session_key_becomes_persistent(pair: Path, capsys: pytest.CaptureFixt
 
 def test_only_crypto_users_log_in(script: Script) -> None:
     stdin = b"loginHSM -u CO -s admin -hpswd\nadmin-password\nfindKey\nError2String -r 0xdb\n"
-    said = run(script.home, {}, "key_mgmt_util", stdin=stdin).stdout
-    assert "Cfm3LoginHSM returned: 0xdb : HSM Error: Invalid User Type." in said
-    assert "Cfm3FindKey returned: 0x101" in said
-    assert "Error Code db maps to HSM Error: Invalid User Type." in said
+    output = run(script.home, {}, "key_mgmt_util", stdin=stdin).stdout
+    assert "Cfm3LoginHSM returned: 0xdb : HSM Error: Invalid User Type." in output
+    assert "Cfm3FindKey returned: 0x101" in output
+    assert "Error Code db maps to HSM Error: Invalid User Type." in output
 
 
-def test_nothing_is_done_for_a_command_that_says_too_much(script: Script) -> None:
-    said = script("genSymKey -t 31 -s 32 -l my key", "genSymKey -t 31", "findKey")
-    assert "Too many arguments. Usage: genSymKey -t <key-type>" in said
-    assert "-s is missing." in said
-    assert "present: 0" in said
+def test_command_with_extra_words_does_nothing(script: Script) -> None:
+    output = script("genSymKey -t 31 -s 32 -l my key", "genSymKey -t 31", "findKey")
+    assert "Too many arguments. Usage: genSymKey -t <key-type>" in output
+    assert "-s is missing." in output
+    assert "present: 0" in output
 
 
 @pytest.mark.parametrize(("size", "made"), [(0, False), (801, True), (3583, True), (3584, False)])
 def test_generic_secrets_are_longer_than_those_of_sdk_5(script: Script, size: int, made: bool) -> None:
-    said = script(f"genSymKey -t 16 -s {size} -l generic")
-    assert ("Symmetric Key Created" if made else "1 to 3583 bytes") in said
+    output = script(f"genSymKey -t 16 -s {size} -l generic")
+    assert ("Symmetric Key Created" if made else "1 to 3583 bytes") in output

@@ -1,6 +1,6 @@
 import java.security.KeyStore;
 
-/** Shows how many keys the HSM has, unless there is no login, and a variable of the environment. */
+/** Prints the number of keys, if there is a login, and one environment variable. */
 public final class ShowKeys {
 
   private ShowKeys() {}

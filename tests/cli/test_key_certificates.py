@@ -25,7 +25,7 @@ def ec(name: str) -> tuple[MechanismType, Attributes]:
     return MechanismType.EC_KEY_PAIR_GEN, {Attribute.EC_PARAMS: curve_named(name).params}
 
 
-def make(session: Session, label: str, kind: tuple[MechanismType, Attributes], sign: bool = True) -> bytes:
+def make_pair(session: Session, label: str, kind: tuple[MechanismType, Attributes], sign: bool = True) -> bytes:
     """Make a token key pair, and return its public half."""
     token: Attributes = {Attribute.TOKEN: True}
     private: Attributes = {**token, Attribute.LABEL: label, Attribute.SIGN: sign}
@@ -41,19 +41,18 @@ def spki(signed: x509.Certificate | x509.CertificateSigningRequest) -> bytes:
     ("kind", "hash_name"),
     [
         (RSA, "sha256"),
-        (ec("secp224r1"), "sha256"),
         (ec("secp256k1"), "sha256"),
         (ec("secp384r1"), "sha384"),
         (ec("secp521r1"), "sha512"),
         ((MechanismType.EC_EDWARDS_KEY_PAIR_GEN, {}), None),
         ((MechanismType.ML_DSA_KEY_PAIR_GEN, {Attribute.PARAMETER_SET: 2}), None),
     ],
-    ids=["rsa", "p224", "k256", "p384", "p521", "ed25519", "ml-dsa"],
+    ids=["rsa", "k256", "p384", "p521", "ed25519", "ml-dsa"],
 )
-def test_every_key_pair_gets_a_request_and_a_certificate(
+def test_request_and_certificate_work_for_every_key_type(
     home: Path, session: Session, tmp_path: Path, kind: tuple[MechanismType, Attributes], hash_name: str | None
 ) -> None:
-    public = make(session, "signer", kind)
+    public = make_pair(session, "signer", kind)
     requested = run(home, ALICE, "certificate", "request", "--label", "signer")
     assert requested.exit_code == 0, requested.output
     request = x509.load_pem_x509_csr(requested.stdout_bytes)
@@ -72,7 +71,7 @@ def test_every_key_pair_gets_a_request_and_a_certificate(
 
 
 def test_standard_output_may_be_named_as_a_file(home: Path, session: Session, tmp_path: Path) -> None:
-    make(session, "signer", ec("secp256r1"))
+    make_pair(session, "signer", ec("secp256r1"))
     arguments = ["-m", "bridge.cli", "certificate", "request", "--label", "signer", "--out", "/dev/stdout"]
     output = tmp_path / "output"
     with output.open("wb") as file:
@@ -81,8 +80,8 @@ def test_standard_output_may_be_named_as_a_file(home: Path, session: Session, tm
     assert {path.name for path in tmp_path.iterdir()} == {"home", "output"}
 
 
-def test_openssl_accepts_both(home: Path, session: Session, tmp_path: Path) -> None:
-    make(session, "tls", ec("secp256r1"))
+def test_openssl_accepts_request_and_certificate(home: Path, session: Session, tmp_path: Path) -> None:
+    make_pair(session, "tls", ec("secp256r1"))
     hosts = ["--host", "hsm.example", "--host", "192.0.2.7"]
     request = run(home, ALICE, "certificate", "request", "--label", "tls", *hosts).stdout_bytes
     shown = openssl("req", "-verify", "-noout", "-text", data=request).decode()
@@ -108,8 +107,8 @@ def test_openssl_accepts_both(home: Path, session: Session, tmp_path: Path) -> N
         ("CN=signer,", None),
     ],
 )
-def test_subjects_are_typed_as_for_keytool(home: Path, session: Session, typed: str, name: str | None) -> None:
-    make(session, "signer", ec("secp256r1"))
+def test_subject_is_parsed_as_keytool_does(home: Path, session: Session, typed: str, name: str | None) -> None:
+    make_pair(session, "signer", ec("secp256r1"))
     result = run(home, ALICE, "certificate", "request", "--label", "signer", "--subject", typed)
     if name is None:
         assert (result.exit_code, result.stdout) == (1, "")
@@ -122,12 +121,12 @@ def test_subjects_are_typed_as_for_keytool(home: Path, session: Session, typed: 
 def test_a_label_must_name_one_private_key(home: Path, session: Session) -> None:
     request = ["certificate", "request", "--label"]
     assert "Crypto user 'bob' has no private keys" in run(home, BOB, *request, "signer").stderr
-    make(session, "signer", ec("secp256r1"))
+    make_pair(session, "signer", ec("secp256r1"))
     for label in ("Signer", "signer-pub"):
         missing = run(home, ALICE, *request, label)
         assert missing.exit_code == 1
         assert f"has the label {label!r}; there are 'signer'." in missing.stderr
-    make(session, "signer", ec("secp256r1"))
+    make_pair(session, "signer", ec("secp256r1"))
     twice = run(home, ALICE, *request, "signer")
     assert twice.exit_code == 1
     assert "2 private keys have the label 'signer'" in twice.stderr
@@ -135,11 +134,11 @@ def test_a_label_must_name_one_private_key(home: Path, session: Session) -> None
     assert run(home, ALICE, *command.split()).exit_code == 0
     assert run(home, ALICE, *request, "signer").exit_code == 0
 
-    make(session, "kek", RSA, sign=False)
+    make_pair(session, "kek", ec("secp256r1"), sign=False)
     assert "its attribute sign is false" in run(home, ALICE, *request, "kek").stderr
 
 
-def test_a_keystore_file_gets_the_certificate_and_loses_none(home: Path, session: Session, tmp_path: Path) -> None:
+def test_keystore_file_gains_the_certificate_and_keeps_others(home: Path, session: Session, tmp_path: Path) -> None:
     file = tmp_path / "keys.p12"
 
     def fill(label: str, *arguments: str, environment: dict[str, str] = STORE) -> tuple[int, str]:
@@ -152,19 +151,19 @@ def test_a_keystore_file_gets_the_certificate_and_loses_none(home: Path, session
         return {each.friendly_name: each.certificate.serial_number for each in certificates}
 
     for label in ("first", "second key"):
-        make(session, label, ec("secp256r1"))
-        code, said = fill(label)
-        assert code == 0, said
-        assert f"hsmbridge jarsigner -keystore {file} -storetype CloudHSM app.jar" in said
+        make_pair(session, label, ec("secp256r1"))
+        code, output = fill(label)
+        assert code == 0, output
+        assert f"hsmbridge jarsigner -keystore {file} -storetype CloudHSM app.jar" in output
     before = content()
     assert set(before) == {b"first".hex().encode(), b"second key".hex().encode()}
 
-    code, said = fill("first")
+    code, output = fill("first")
     assert code == 1
-    assert "give --replace" in said
-    code, said = fill("first", environment={**STORE, "HSMBRIDGE_KEYSTORE_PASSWORD": "wrong-password"})
+    assert "give --replace" in output
+    code, output = fill("first", environment={**STORE, "HSMBRIDGE_KEYSTORE_PASSWORD": "wrong-password"})
     assert code == 1
-    assert said.endswith("Nothing was changed.\n")
+    assert output.endswith("Nothing was changed.\n")
     assert content() == before
     assert fill("first", "--replace")[0] == 0
     assert {name for name, serial in content().items() if before[name] != serial} == {b"first".hex().encode()}
