@@ -21,7 +21,7 @@ from bridge.jvm.jdk import OLDEST, release
 
 _ON_EVERY_JDK = (
     "tests/provider/test_choice.py",
-    "tests/server/test_client_daemon.py::test_tls_with_this_provider_first",
+    "tests/server/test_java_with_daemon.py::test_tls_works_with_this_provider_first",
 )
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from server.door import made_up
+from server.door import make_certificate
 
 from aws.customer import ADMIN_PASSWORD
 from aws.place import Place, served_cluster
@@ -49,8 +49,8 @@ class Building:
 
     def __init__(self, place: Place, folder: Path) -> None:
         self.place = place
-        authority = made_up(folder / "authority")
-        self.certificate, self.key = made_up(folder / "client", authority)
+        authority = make_certificate(folder / "authority")
+        self.certificate, self.key = make_certificate(folder / "client", authority)
         self.key.chmod(0o600)
         with closing(Cluster(place.home)) as cluster:
             admin = cluster.open_session()

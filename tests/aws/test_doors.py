@@ -11,7 +11,7 @@ import pytest
 from cli.command import process
 from engine.keys import new_aes, refused
 from server.daemon import until
-from server.door import made_up
+from server.door import make_certificate
 
 from aws.customer import ADMIN_PASSWORD, Authority
 from aws.place import Place, served_cluster
@@ -58,8 +58,8 @@ def test_a_client_knows_the_cluster_by_its_authority(place: Place, tmp_path: Pat
 
 
 def test_certificates_of_a_trust_anchor_count(place: Place, tmp_path: Path) -> None:
-    authority = made_up(tmp_path / "authority")
-    certificate, key = made_up(tmp_path / "client", authority)
+    authority = make_certificate(tmp_path / "authority")
+    certificate, key = make_certificate(tmp_path / "client", authority)
     key.chmod(0o600)
     with closing(place.connect()) as session:
         session.login(Role.ADMIN, "admin", ADMIN_PASSWORD)

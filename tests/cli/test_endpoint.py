@@ -10,7 +10,7 @@ from typing import Any
 import pytest
 from conftest import PASSWORDS
 from server.daemon import Daemon, running
-from server.door import Door, listening, made_up
+from server.door import Door, listening, make_certificate
 
 from cli.command import ADMIN, ALICE, answer, refusal, run
 from cli.dialogue import dialogue
@@ -180,8 +180,8 @@ def test_one_session_over_tls(door: Door, known: Path) -> None:
 
 
 def test_who_shows_no_certificate_or_another_ca_s_is_refused(door: Door, known: Path, tmp_path: Path) -> None:
-    ca, authority = known / "ca.crt", made_up(tmp_path / "authority")
-    certificate, own_key = made_up(tmp_path / "client", authority)
+    ca, authority = known / "ca.crt", make_certificate(tmp_path / "authority")
+    certificate, own_key = make_certificate(tmp_path / "client", authority)
     own_key.chmod(0o600)
     without = refusal(run(NOWHERE, ALICE, "key", "list", *over_tls(door, ca)))
     assert "over TLS with a client certificate" in without

@@ -46,9 +46,7 @@ def main() -> int:
         source = Path(__file__).parent / "programs/speed.c"
         compiler = build.compiler() or ["cc"]
         subprocess.run([*compiler, "-O2", f"-I{build.HEADERS}", source, "-o", program, "-ldl", "-pthread"], check=True)
-        subprocess.run(
-            [*COMMAND, "serve", "--workers", "2"], env=hsm.environment, check=True, stdout=subprocess.DEVNULL
-        )
+        subprocess.run([*COMMAND, "serve"], env=hsm.environment, check=True, stdout=subprocess.DEVNULL)
         soft = next(line.split(" = ")[1] for line in settings.read_text().splitlines() if line.startswith("library"))
         user, password = hsm.credentials
         ours = Program(program, build.build(), f"{user}:{password.decode()}", hsm.environment)

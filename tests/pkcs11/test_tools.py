@@ -51,7 +51,7 @@ def configuration(module: Module, folder: Path, *kind: str) -> Path:
 
 
 def is_request(file: Path) -> bool:
-    """Tell whether this machine's own OpenSSL takes the signature of a certificate request."""
+    """Return whether this machine's own OpenSSL takes the signature of a certificate request."""
     return subprocess.run(["openssl", "req", "-in", file, "-verify", "-noout"], capture_output=True).returncode == 0
 
 

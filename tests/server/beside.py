@@ -20,9 +20,10 @@ from bridge.speed.measured_hsm import COMMAND, P256, MeasuredHsm, measured_hsm
 
 A, M = Attribute, MechanismType
 _ROUNDS, _SIGNATURES = 7, 1000
+_TOKEN = {A.VALUE_LEN: 32, A.TOKEN: True}
 
+# Prepares heavy work, and returns a function that does it once.
 Work = Callable[[RemoteSession, MeasuredHsm], Callable[[], object]]
-"""Prepares heavy work, and returns what does it once."""
 
 
 def _client(hsm: MeasuredHsm) -> RemoteSession:
@@ -35,51 +36,46 @@ def _rsa(session: RemoteSession, bits: int) -> int:
     return session.generate_key_pair(M.RSA_PKCS_KEY_PAIR_GEN, {A.MODULUS_BITS: bits}, {})[1]
 
 
-def _signing(session: RemoteSession, _hsm: MeasuredHsm) -> Callable[[], object]:
+def _prepare_signing(session: RemoteSession, _hsm: MeasuredHsm) -> Callable[[], object]:
     (key,) = session.find({A.LABEL: "rsa"})
     return lambda: session.sign(key, M.RSA_PKCS, bytes(32))
 
 
-def _hashing(session: RemoteSession, _hsm: MeasuredHsm) -> Callable[[], object]:
+def _prepare_hashing(session: RemoteSession, _hsm: MeasuredHsm) -> Callable[[], object]:
     session.logout()
     return lambda: session.login(Role.CRYPTO_USER, "nobody", secrets.token_hex(8).encode())
 
 
-def _encrypting(session: RemoteSession, _hsm: MeasuredHsm) -> Callable[[], object]:
+def _prepare_encrypting(session: RemoteSession, _hsm: MeasuredHsm) -> Callable[[], object]:
     key = session.generate_key(M.AES_KEY_GEN, {A.VALUE_LEN: 32})
     return lambda: session.encrypt(key, M.AES_ECB, bytes(960_000))
 
 
 _KINDS: dict[str, tuple[int, Work]] = {
-    "nothing": (0, _signing),
+    "nothing": (0, _prepare_signing),
     "1 generates RSA-4096": (1, lambda session, _: lambda: _rsa(session, 4096)),
     "4 generate RSA-4096": (4, lambda session, _: lambda: _rsa(session, 4096)),
-    "4 sign with RSA-3072": (4, _signing),
+    "4 sign with RSA-3072": (4, _prepare_signing),
     "4 log in": (4, lambda _, hsm: lambda: _client(hsm).close()),
-    "4 have passwords hashed": (4, _hashing),
-    "2 write token keys": (
-        2,
-        lambda session, _: (
-            lambda: session.destroy(session.generate_key(M.AES_KEY_GEN, {A.VALUE_LEN: 32, A.TOKEN: True}))
-        ),
-    ),
-    "4 encrypt 1 MB": (4, _encrypting),
+    "4 have passwords hashed": (4, _prepare_hashing),
+    "2 write token keys": (2, lambda session, _: lambda: session.destroy(session.generate_key(M.AES_KEY_GEN, _TOKEN))),
+    "4 encrypt 1 MB": (4, _prepare_encrypting),
     "2 list 2,000 keys": (2, lambda session, _: lambda: session.find({})),
     "4 are refused": (4, lambda session, _: lambda: session.attributes(1 << 31)),
 }
 
 
 @contextmanager
-def _beside(hsm: MeasuredHsm, clients: int, work: Work) -> Iterator[None]:
-    """Let processes do some work again and again, and wait for the end of what they have asked for."""
+def _background_load(hsm: MeasuredHsm, clients: int, work: Work) -> Iterator[None]:
+    """Repeat some work in other processes during the block."""
     forks = multiprocessing.get_context("fork")
-    ready, over = forks.Barrier(clients + 1), forks.RawValue("b")
+    ready, done = forks.Barrier(clients + 1), forks.RawValue("b")
 
     def run() -> None:
         with closing(_client(hsm)) as session:
             once = work(session, hsm)
             ready.wait()
-            while not over.value:
+            while not done.value:
                 with suppress(HsmError):
                     once()
 
@@ -90,7 +86,7 @@ def _beside(hsm: MeasuredHsm, clients: int, work: Work) -> Iterator[None]:
         ready.wait(60)
         yield
     finally:
-        over.value = 1
+        done.value = 1
         for process in processes:
             process.join()
 
@@ -100,7 +96,7 @@ def _times(hsm: MeasuredHsm, clients: int, work: Work) -> list[float]:
     with closing(_client(hsm)) as session:
         _, key = session.generate_key_pair(M.EC_KEY_PAIR_GEN, {A.EC_PARAMS: P256}, {})
         session.sign(key, M.ECDSA, bytes(32))
-        with _beside(hsm, clients, work):
+        with _background_load(hsm, clients, work):
             for _ in range(_SIGNATURES):
                 began = time.perf_counter()
                 session.sign(key, M.ECDSA, bytes(32))
@@ -109,7 +105,7 @@ def _times(hsm: MeasuredHsm, clients: int, work: Work) -> list[float]:
 
 
 @contextmanager
-def _served(command: Sequence[str]) -> Iterator[MeasuredHsm]:
+def _serve(command: Sequence[str]) -> Iterator[MeasuredHsm]:
     with measured_hsm(2000) as hsm:
         subprocess.run([*command, "serve"], env=hsm.environment, check=True, stdout=subprocess.DEVNULL)
         try:
@@ -123,7 +119,7 @@ def _served(command: Sequence[str]) -> Iterator[MeasuredHsm]:
 def main() -> None:
     """Measure, and print a column for each daemon."""
     with ExitStack() as stack:
-        hsms = [stack.enter_context(_served(command)) for command in (COMMAND, *([each] for each in sys.argv[1:]))]
+        hsms = [stack.enter_context(_serve(command)) for command in (COMMAND, *([each] for each in sys.argv[1:]))]
         print(f"slowest (median) of {_SIGNATURES} signatures, median of {_ROUNDS} rounds: this checkout", *sys.argv[1:])
         for kind, (clients, work) in _KINDS.items():
             rounds = [[_times(hsm, clients, work) for hsm in hsms] for _ in range(_ROUNDS)]

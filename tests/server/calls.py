@@ -1,4 +1,4 @@
-"""One right call of every method of the protocol, and what its arguments are."""
+"""The argument types of every method of the protocol, and one valid call of each."""
 
 from __future__ import annotations
 
@@ -12,127 +12,69 @@ from server.peer import Peer
 
 M = MechanismType
 
-SIGNATURES: Mapping[str, tuple[str, ...]] = {
-    "info": (),
-    "login": ("string", "bytes"),
-    "logout": (),
-    "close": (),
-    "generateKey": ("integer", "template"),
-    "generateKeyPair": ("integer", "template", "template"),
-    "checkGeneration": ("integer", "template"),
-    "importKey": ("template",),
-    "importForUse": ("template",),
-    "find": ("template",),
-    "revision": (),
-    "labels": ("string",),
-    "attributes": ("integer",),
-    "setAttributes": ("integer", "template"),
-    "destroy": ("integer",),
-    "export": ("integer",),
-    "random": ("integer",),
-    "sign": ("integer", "integer", "parameter", "bytes"),
-    "generateToken": ("string", "key"),
-    "tokenInfo": ("string", "key"),
-    "signApproved": ("integer", "integer", "parameter", "bytes", "bytes", "signatures"),
-    "verify": ("integer", "integer", "parameter", "bytes", "bytes"),
-    "encrypt": ("integer", "integer", "parameter", "bytes"),
-    "decrypt": ("integer", "integer", "parameter", "bytes"),
-    "wrap": ("integer", "integer", "parameter", "integer"),
-    "unwrap": ("integer", "integer", "parameter", "bytes", "template"),
-    "derive": ("integer", "integer", "parameter", "template"),
-    "deriveValue": ("integer", "integer", "parameter", "template"),
-    "strictness": (),
-    "useAddition": ("string", "string", "string"),
-}
-"""The types of the arguments of each method of the Java interface, written down a second time on purpose."""
 
-MANAGEMENT: Mapping[str, tuple[str, ...]] = {
-    "importKeys": ("array",),
-    "keyInfo": ("integer",),
-    "share": ("integer", "string", "approval"),
-    "unshare": ("integer", "string", "approval"),
-    "loginAs": ("string", "string", "bytes", "parameter"),
-    "mfaToken": (),
-    "activate": ("bytes",),
-    "users": (),
-    "createUser": ("string", "string", "bytes", "approval"),
-    "deleteUser": ("string", "string", "approval"),
-    "changePassword": ("string", "string", "bytes", "approval"),
-    "changeMfa": ("string", "string", "bytes", "bytes", "bytes", "approval"),
-    "deregisterMfa": ("string", "string", "approval"),
-    "registerApproverKey": ("bytes", "bytes", "bytes"),
-    "quorumValues": (),
-    "setQuorumValue": ("string", "integer", "approval"),
-    "tokens": (),
-    "deleteTokens": ("boolean",),
-    "timeouts": (),
-    "setTimeouts": ("integer or nil", "integer or nil"),
-    "hsmInfo": (),
-    "hsms": (),
-    "partialKeys": ("array",),
-    "partialAnchors": (),
-    "partialUsers": (),
-    "unequalUsers": (),
-    "settings": (),
-    "configure": ("template",),
-    "trustAnchors": (),
-    "registerTrustAnchor": ("bytes", "approval"),
-    "deregisterTrustAnchor": ("integer", "approval"),
-    "mtlsEnforcement": (),
-    "setMtlsEnforcement": ("string", "approval"),
-    "lineage": (),
-    "extractMasked": ("integer",),
-    "insertMasked": ("bytes",),
-    "extractMaskedUser": ("string", "string"),
-    "insertMaskedUser": ("bytes", "approval"),
-    "certificates": (),
-    "putCertificate": ("template",),
-    "deleteCertificate": ("integer",),
-}
-"""The same of the methods that Java has no use for."""
+def _by_method(methods: Mapping[str, str]) -> dict[str, list[str]]:
+    return {name: types.split() for types, names in methods.items() for name in names.split()}
 
-ALL: Mapping[str, tuple[str, ...]] = {**SIGNATURES, **MANAGEMENT}
 
-APPROVAL: Mapping[str, object] = {
-    "approval_data": bytes(80),
-    "signatures": [{"username": "alice", "role": "crypto-user", "signature": bytes(256)}],
-}
-
-FREE = frozenset({"info", "login", "close", "loginAs", "mfaToken"})
-"""The methods that need no login, as without them there is none."""
-
-PUBLIC = frozenset(
-    {"users", "quorumValues", "timeouts", "hsmInfo", "settings", "trustAnchors", "mtlsEnforcement", "activate"}
-    | {"lineage", "certificates", "hsms", "partialKeys", "partialUsers", "unequalUsers", "strictness", "useAddition"}
-    | {"partialAnchors"}
+# The argument types are written down a second time on purpose. These are the methods that Java uses.
+SIGNATURES = _by_method(
+    {
+        "": "info logout close revision strictness",
+        "integer": "attributes destroy export random",
+        "string": "labels",
+        "template": "importKey importForUse find",
+        "string bytes": "login",
+        "string optional": "generateToken tokenInfo",
+        "string string string": "useAddition",
+        "integer template": "generateKey checkGeneration setAttributes",
+        "integer template template": "generateKeyPair",
+        "integer integer parameter bytes": "sign encrypt decrypt",
+        "integer integer parameter integer": "wrap",
+        "integer integer parameter template": "derive deriveValue",
+        "integer integer parameter bytes bytes": "verify",
+        "integer integer parameter bytes template": "unwrap",
+        "integer integer parameter bytes bytes signatures": "signApproved",
+    }
 )
-"""Those that AWS's command line has before login too."""
-
-BY_ADMIN = frozenset(
-    {"createUser", "deleteUser", "setQuorumValue", "setTimeouts", "configure", "registerTrustAnchor"}
-    | {"deregisterTrustAnchor", "setMtlsEnforcement", "extractMaskedUser", "insertMaskedUser"}
+MANAGEMENT = _by_method(
+    {
+        "": "mfaToken users quorumValues tokens timeouts hsmInfo hsms partialAnchors partialUsers unequalUsers "
+        "settings trustAnchors mtlsEnforcement lineage certificates",
+        "array": "importKeys partialKeys",
+        "boolean": "deleteTokens",
+        "bytes": "activate insertMasked",
+        "integer": "keyInfo extractMasked deleteCertificate",
+        "template": "configure putCertificate",
+        "optional optional": "setTimeouts",
+        "string string": "extractMaskedUser",
+        "bytes bytes bytes": "registerApproverKey",
+        "bytes approval": "registerTrustAnchor insertMaskedUser",
+        "integer approval": "deregisterTrustAnchor",
+        "string approval": "setMtlsEnforcement",
+        "integer string approval": "share unshare",
+        "string integer approval": "setQuorumValue",
+        "string string approval": "deleteUser deregisterMfa",
+        "string string bytes parameter": "loginAs",
+        "string string bytes approval": "createUser changePassword",
+        "string string bytes bytes bytes approval": "changeMfa",
+    }
 )
-"""Those that only an admin succeeds with."""
+ALL = SIGNATURES | MANAGEMENT
 
-PREPARED = frozenset(
-    {"activate", "changeMfa", "deregisterMfa", "registerApproverKey", "deregisterTrustAnchor"}
-    | {"insertMasked", "insertMaskedUser", "deleteCertificate"}
-)
-"""Those that succeed only after other calls."""
-
-CERTIFICATE: Mapping[str, object] = {
+CERTIFICATE = {
     **{"handle": 0, "label": "a", "value": b"value", "subject": b"subject", "id": b"", "issuer": b""},
     **{"serial_number": b"", "public_key_info": b"", "start_date": b"", "end_date": b""},
 }
-AES: Mapping[str, object] = {"VALUE_LEN": 32}
-PAIR: Mapping[str, object] = {"EC_PARAMS": P256}
-CLEAR: Mapping[str, object] = {"KEY_TYPE": int(KeyType.AES), "CLASS": int(ObjectClass.SECRET_KEY), "VALUE": bytes(32)}
-UNWRAPPED: Mapping[str, object] = {"CLASS": int(ObjectClass.SECRET_KEY), "KEY_TYPE": int(KeyType.AES)}
-DERIVED: Mapping[str, object] = {"KEY_TYPE": int(KeyType.AES), "VALUE_LEN": 32}
+AES = {"VALUE_LEN": 32}
+PAIR = {"EC_PARAMS": P256}
+CLEAR = {"KEY_TYPE": int(KeyType.AES), "CLASS": int(ObjectClass.SECRET_KEY), "VALUE": bytes(32)}
+UNWRAPPED = {"CLASS": int(ObjectClass.SECRET_KEY), "KEY_TYPE": int(KeyType.AES)}
+DERIVED = {"KEY_TYPE": int(KeyType.AES), "VALUE_LEN": 32}
 
 
 def parameter(*fields: int | bytes) -> bytes:
-    """Return the parameter of a mechanism as it crosses the border."""
+    """Encode the parameter of a mechanism."""
     parts = (
         struct.pack(">I", len(each)) + each if isinstance(each, bytes) else struct.pack(">I", each) for each in fields
     )
@@ -144,11 +86,7 @@ IV = parameter(bytes(16))
 
 
 def right_calls(peer: Peer) -> dict[str, tuple[object, ...]]:
-    """Make keys, and return arguments with which each method succeeds once.
-
-    Args:
-        peer: a connection that a user is logged in on; the keys belong to its session.
-    """
+    """Create keys in a logged-in session, and return arguments with which each of Java's methods succeeds once."""
     aes, doomed = (peer.call("generateKey", M.AES_KEY_GEN, AES) for _ in range(2))
     deriving = peer.call(
         "generateKey", M.GENERIC_SECRET_KEY_GEN, {"VALUE_LEN": 32, "DERIVE": True, "SIGN": True, "VERIFY": True}
@@ -159,20 +97,15 @@ def right_calls(peer: Peer) -> dict[str, tuple[object, ...]]:
     encrypted = peer.call("encrypt", aes, M.AES_CBC_PAD, IV, b"plaintext")
     peer.call("generateToken", "registration", None)
     wrapped = peer.call("wrap", aes, M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, None, aes)
-    return {
-        "info": (),
-        "strictness": (),
+    return {name: () for name, types in SIGNATURES.items() if not types} | {
         "useAddition": ("ecdsa-p1363", "NONEwithECDSAinP1363Format", "Test.main(Test.java:1)"),
         "login": ("alice", b"alice-password"),
-        "logout": (),
-        "close": (),
         "generateKey": (M.AES_KEY_GEN, AES),
         "generateKeyPair": (M.EC_KEY_PAIR_GEN, PAIR, {"LABEL": "private"}),
         "checkGeneration": (M.AES_KEY_GEN, AES),
         "importKey": (CLEAR,),
         "importForUse": (CLEAR,),
         "find": ({"CLASS": int(ObjectClass.SECRET_KEY)},),
-        "revision": (),
         "labels": ("",),
         "attributes": (aes,),
         "setAttributes": (aes, {"LABEL": "new label"}),
@@ -194,52 +127,33 @@ def right_calls(peer: Peer) -> dict[str, tuple[object, ...]]:
 
 
 def management_calls(peer: Peer) -> dict[str, tuple[object, ...]]:
-    """Make a key, and return arguments with which each method of MANAGEMENT is carried out by the right user.
-
-    Args:
-        peer: a connection that a crypto user is logged in on.
-    """
+    """Create a key in a crypto user's session, and return well-formed arguments for each method of MANAGEMENT."""
     key = peer.call("generateKey", M.AES_KEY_GEN, {**AES, "TOKEN": True, "LABEL": "managed"})
-    return {
+    return {name: () for name, types in MANAGEMENT.items() if not types} | {
         "importKeys": ([CLEAR, CLEAR],),
         "keyInfo": (key,),
         "share": (key, "bob", None),
         "unshare": (key, "bob", None),
         "loginAs": ("crypto-user", "alice", b"alice-password", None),
-        "mfaToken": (),
         "activate": (b"admin-password",),
-        "users": (),
         "createUser": ("crypto-user", "carol", b"carols-password", None),
         "deleteUser": ("crypto-user", "carol", None),
         "changePassword": ("crypto-user", "alice", b"alice-password", None),
         "changeMfa": ("crypto-user", "alice", b"alice-password", b"no key", bytes(256), None),
         "deregisterMfa": ("crypto-user", "alice", None),
         "registerApproverKey": (b"no key", bytes(80), bytes(256)),
-        "quorumValues": (),
         "setQuorumValue": ("quorum", 2, None),
-        "tokens": (),
         "deleteTokens": (False,),
-        "timeouts": (),
         "setTimeouts": (600, None),
-        "hsmInfo": (),
-        "hsms": (),
         "partialKeys": ([key],),
-        "partialAnchors": (),
-        "partialUsers": (),
-        "unequalUsers": (),
-        "settings": (),
         "configure": ({"implicit_import": True},),
-        "trustAnchors": (),
         "registerTrustAnchor": (b"no certificate", None),
         "deregisterTrustAnchor": (1, None),
-        "mtlsEnforcement": (),
         "setMtlsEnforcement": ("none", None),
-        "lineage": (),
         "extractMasked": (key,),
         "insertMasked": (b"no object",),
         "extractMaskedUser": ("crypto-user", "bob"),
         "insertMaskedUser": (b"no object", None),
-        "certificates": (),
         "putCertificate": (CERTIFICATE,),
         "deleteCertificate": (1,),
     }

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
@@ -11,20 +11,21 @@ from short_lived import compile_java_once
 
 from bridge.jvm import find_jdk
 from server.daemon import Daemon, running
-from server.shell import SOURCES, Shell, shell
+from server.door import Door, listening
+from server.shell import SOURCES, Fake, Handler, Shell, scripted, shell
 
 
 @pytest.fixture(scope="module")
 def shared(pristine_home: Path) -> Iterator[Daemon]:
-    """A daemon with two workers for all tests of a module that leave it as it is."""
-    with running(pristine_home, "--workers", "2") as daemon:
+    """One daemon for a module's tests that do not change it."""
+    with running(pristine_home) as daemon:
         yield daemon
 
 
 @pytest.fixture
 def daemon(pristine_home: Path) -> Iterator[Daemon]:
-    """A daemon with two workers for one test."""
-    with running(pristine_home, "--workers", "2") as daemon:
+    """A daemon for one test."""
+    with running(pristine_home) as daemon:
         yield daemon
 
 
@@ -34,9 +35,9 @@ def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return compile_java_once(SOURCES, tmp_path_factory)
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture(scope="package")
 def client(classes: Path) -> Iterator[Shell]:
-    """A JVM with little memory for all tests of a module; each opens an engine of its own in it."""
+    """A JVM with little memory for all tests; each opens an engine of its own in it."""
     with shell(find_jdk() / "bin" / "java", classes, "-Xmx48m", "-XX:MaxDirectMemorySize=48m") as one:
         yield one
 
@@ -46,3 +47,30 @@ def short() -> Iterator[Path]:
     """A folder whose path is short enough for Unix sockets."""
     with tempfile.TemporaryDirectory(prefix="hb", dir="/tmp") as folder:
         yield Path(folder)
+
+
+@pytest.fixture(scope="module")
+def door(pristine_home: Path) -> Iterator[Door]:
+    """One daemon on TLS for a module's tests."""
+    with listening(pristine_home) as one:
+        yield one
+
+
+@pytest.fixture
+def fake(client: Shell, short: Path) -> Iterator[Fake]:
+    """A fake daemon that signs; the client's engine is closed afterwards."""
+    daemon = Fake(short / "fake.sock", scripted())
+    yield daemon
+    daemon.close()
+    client.outcome("close")
+
+
+@pytest.fixture
+def connect(client: Shell, fake: Fake) -> Callable[..., None]:
+    """Give the fake daemon a handler, and open the client's engine there with options."""
+
+    def open_engine(handler: Handler | None = None, **options: object) -> None:
+        fake.handler = handler or fake.handler
+        client.open(fake.path, **options)
+
+    return open_engine

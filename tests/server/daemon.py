@@ -1,4 +1,4 @@
-"""Daemons as real processes, and what can be seen of them from outside."""
+"""Daemons as real processes, and probes for processes."""
 
 from __future__ import annotations
 
@@ -9,30 +9,24 @@ import signal
 import tempfile
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
 import forking
 from cli.command import clean_environment
-from conftest import PASSWORDS
+from conftest import PASSWORDS, log_in
 
-from bridge.engine import Role
+from bridge.engine import Session
 from bridge.store import open_home
 from server.peer import Ended, Peer
 
-PATIENCE = 20.0
-"""Seconds that a daemon has to start, to stop, or to mend itself."""
+PATIENCE = 20.0  # seconds for a daemon to start, stop or recover
+MAIN = "import runpy; runpy.run_module('bridge.cli', run_name='__main__')"
 
 
 def until(condition: Callable[[], bool], what: str, seconds: float = PATIENCE) -> None:
-    """Wait until something is so.
-
-    Args:
-        condition: tells whether it is.
-        what: for the failure.
-        seconds: how long that may take.
-    """
+    """Wait for a condition; ``what`` describes it in the failure."""
     end = time.monotonic() + seconds
     while not condition():
         assert time.monotonic() < end, f"not within {seconds} s: {what}"
@@ -47,6 +41,7 @@ class Daemon:
         self.options = options
         self.environment = environment
         self.errors = home / "stderr.txt"
+        self.prelude = ""  # Python code that runs before the command
         self.process: forking.Process | None = None
 
     @property
@@ -56,12 +51,11 @@ class Daemon:
 
     def start(self) -> None:
         """Start it and wait until it answers."""
+        program = ["-c", f"{self.prelude}\n{MAIN}"] if self.prelude else ["-m", "bridge.cli"]
+        environment = clean_environment(self.home, self.environment)
         with self.errors.open("ab") as errors:
-            self.process = forking.start(
-                ["-m", "bridge.cli", "serve", "--foreground", *self.options],
-                clean_environment(self.home, self.environment),
-                stderr=errors.fileno(),
-            )
+            command = [*program, "serve", "--foreground", *self.options]
+            self.process = forking.start(command, environment, stderr=errors.fileno())
         until(self._answers, "the daemon answers")
 
     def _answers(self) -> bool:
@@ -74,7 +68,7 @@ class Daemon:
             return False
 
     def stop(self) -> None:
-        """Stop it as systemd does; it must end in order and have nothing to complain about."""
+        """Stop it as systemd does; it must exit cleanly."""
         assert self.process is not None
         self.process.send_signal(signal.SIGTERM)
         assert self.process.wait(PATIENCE) == 0, self.errors.read_text()
@@ -83,18 +77,18 @@ class Daemon:
         assert "Traceback" not in errors, errors
 
     def kill(self) -> None:
-        """Kill the process that was started, with ``kill -9``; the one that serves must end by itself."""
+        """Kill the supervisor; the serving process must exit by itself."""
         assert self.process is not None
         self.process.kill()
         self.process.wait()
         self.process = None
 
     def facts(self) -> Any:
-        """Return what it says of itself in its file."""
+        """Return its status file."""
         return json.loads((self.home / "serve.json").read_text())
 
     def server(self) -> int:
-        """Return the id of the process that serves."""
+        """Return the id of the serving process."""
         (pid,) = self.facts()["workers"]
         return int(pid)
 
@@ -105,26 +99,14 @@ class Daemon:
 
     def peer(self, **options: object) -> Peer:
         """Connect, and open a session."""
-        peer = Peer.unix(self.socket)
-        try:
-            peer.hello(**options)
-        except BaseException:
-            peer.close()
-            raise
-        return peer
+        return Peer.unix(self.socket).open_session(**options)
 
     def alice(self, **options: object) -> Peer:
         """Connect, and log alice in."""
-        peer = self.peer(**options)
-        try:
-            peer.call("login", "alice", PASSWORDS["alice"])
-        except BaseException:
-            peer.close()
-            raise
-        return peer
+        return Peer.unix(self.socket).open_session(("alice", PASSWORDS["alice"]), **options)
 
     def kill_server(self) -> None:
-        """Kill the process that serves, with ``kill -9``, and wait until another stands in for it."""
+        """Kill the serving process, and wait for its successor."""
         killed = self.server()
         os.kill(killed, signal.SIGKILL)
         until(lambda: self.server() != killed, "it is replaced")
@@ -133,11 +115,8 @@ class Daemon:
 @contextmanager
 def short_home(pristine: Path) -> Iterator[Path]:
     """Copy a home to where its path is short enough for a Unix socket, and remove the copy at the end."""
-    folder = Path(tempfile.mkdtemp(prefix="hb", dir="/tmp"))  # pytest's have too long names
-    try:
-        yield Path(shutil.copytree(pristine, folder / "home"))
-    finally:
-        shutil.rmtree(folder)
+    with tempfile.TemporaryDirectory(prefix="hb", dir="/tmp") as folder:  # pytest's paths are too long
+        yield Path(shutil.copytree(pristine, Path(folder, "home")))
 
 
 @contextmanager
@@ -163,25 +142,34 @@ def serving(daemon: Daemon) -> Iterator[Daemon]:
 
 
 @contextmanager
+def admin_session(home: Path) -> Iterator[Session]:
+    """Open a home in this process, and log the admin in."""
+    with closing(open_home(home)) as hsm:
+        yield log_in(hsm, "admin")
+
+
+@contextmanager
 def changed_settings(daemon: Daemon, **changed: bool) -> Iterator[None]:
-    """Let the admin change settings, as `hsmbridge configure` does, and change them back."""
-    hsm = open_home(daemon.home)
-    try:
-        admin = hsm.open_session()
-        admin.login(Role.ADMIN, "admin", PASSWORDS["admin"])
+    """Change settings as `hsmbridge configure` does, and change them back."""
+    with admin_session(daemon.home) as admin:
         admin.configure(**changed)
         yield
         admin.configure(**{name: not value for name, value in changed.items()})
-    finally:
-        hsm.close()
+
+
+@contextmanager
+def with_constants(pristine: Path, *options: str, constants: str) -> Iterator[Daemon]:
+    """Run a daemon after assignments to constants of ``server`` and ``supervisor``, to shorten its waits."""
+    with short_home(pristine) as home:
+        daemon = Daemon(home, *options)
+        daemon.prelude = f"from bridge.server import server, supervisor; {constants}"
+        with serving(daemon):
+            yield daemon
 
 
 def descendants(pid: int) -> list[int]:
-    """Return the process ids of all children and children's children that live."""
-    found: list[int] = []
-    for child in _children(pid):
-        found += [child, *descendants(child)]
-    return found
+    """Return the ids of a process's living children, their children, and so on."""
+    return [each for child in _children(pid) for each in (child, *descendants(child))]
 
 
 def _children(pid: int) -> list[int]:
@@ -193,7 +181,7 @@ def _children(pid: int) -> list[int]:
 
 
 def is_alive(pid: int) -> bool:
-    """Tell whether a process is there and no zombie; with threads it is one before the last has closed its files."""
+    """Return whether a process exists and is not a zombie; one with threads is alive until the last has exited."""
     try:
         is_zombie = Path(f"/proc/{pid}/stat").read_text().rpartition(") ")[2][0] == "Z"
         return not is_zombie or len(os.listdir(f"/proc/{pid}/task")) > 1
@@ -202,14 +190,7 @@ def is_alive(pid: int) -> bool:
 
 
 def memory(pid: int) -> int:
-    """Return the bytes of memory that a process has, but for files.
-
-    It counts pages that are shared since a fork too: otherwise the end of one process would look like the growth of
-    another.
-
-    Raises:
-        ProcessLookupError: there is no such process any more.
-    """
+    """Return a process's anonymous memory in bytes, including pages shared since a fork; raises ProcessLookupError."""
     try:
         rollup = Path(f"/proc/{pid}/smaps_rollup").read_text()
     except FileNotFoundError:
@@ -220,12 +201,15 @@ def memory(pid: int) -> int:
     return int(fields["Anonymous"].split()[0]) * 1024
 
 
-def sockets(pid: int) -> int:
-    """Return how many sockets a process has open."""
-    count = 0
+def open_files(pid: int) -> list[str]:
+    """Return the targets of a process's descriptors."""
+    targets = []
     for descriptor in Path(f"/proc/{pid}/fd").iterdir():
-        try:
-            count += os.readlink(descriptor).startswith("socket:")
-        except FileNotFoundError:
-            continue
-    return count
+        with suppress(FileNotFoundError):
+            targets.append(os.readlink(descriptor))
+    return targets
+
+
+def sockets(pid: int) -> int:
+    """Return the number of a process's open sockets."""
+    return sum(target.startswith("socket:") for target in open_files(pid))

@@ -1,4 +1,4 @@
-"""A daemon that listens on TLS, and certificates of its clients, right and wrong ones."""
+"""A daemon that listens on TLS, and valid and invalid certificates for its clients."""
 
 from __future__ import annotations
 
@@ -9,13 +9,13 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from cli.command import process
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, load_pem_private_key
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
+from bridge.ca.authority import Authority
 from bridge.server.client import RemoteSession, connect
 from server.daemon import Daemon, serving, short_home
 from server.peer import Peer
@@ -33,26 +33,17 @@ class Door:
 
     @property
     def address(self) -> tuple[str, int]:
-        """Where it listens."""
+        """Its host and port."""
         host, _, port = self.daemon.facts()["listen"][0].rpartition(":")
         return host, int(port)
 
     def client(self, name: str) -> Path:
         """Give a client a certificate, and return the folder of its files."""
-        folder = self.clients / name
-        ran = process(self.daemon.home, {}, "certs", "client", name, "--out", folder)
-        assert ran.returncode == 0, ran.stderr
-        return folder
+        return Authority(self.daemon.home / "certs").issue(name, self.clients / name, NOW)[1]
 
     def connect(self, context: ssl.SSLContext) -> Peer:
-        """Connect, and say hello."""
-        peer = Peer.tls(self.address, context)
-        try:
-            peer.hello()
-        except BaseException:
-            peer.close()
-            raise
-        return peer
+        """Connect, and open a session."""
+        return Peer.tls(self.address, context).open_session()
 
     def session(self, folder: Path) -> RemoteSession:
         """Open a session with the files of a client."""
@@ -76,37 +67,27 @@ def context_in(folder: Path) -> ssl.SSLContext:
 
 @contextmanager
 def listening(pristine: Path, *options: str) -> Iterator[Door]:
-    """Start a daemon with two workers that listens on TLS, over a home of its own, and stop it at the end."""
+    """Start a daemon that listens on TLS, over a home of its own, and stop it at the end."""
     with short_home(pristine) as home:
-        ran = process(home, {}, "certs", "create")
-        assert ran.returncode == 0, ran.stderr
-        with serving(Daemon(home, "--workers", "2", "--listen", "127.0.0.1:0", *options)) as daemon:
+        Authority(home / "certs").create([], NOW)
+        with serving(Daemon(home, "--listen", "127.0.0.1:0", *options)) as daemon:
             yield Door(daemon, home.parent / "clients")
 
 
-def made_up(
+def make_certificate(
     folder: Path,
     issuer: tuple[Path, Path] | None = None,
     usage: x509.ObjectIdentifier = ExtendedKeyUsageOID.CLIENT_AUTH,
     days: tuple[int, int] = (-1, 1),
 ) -> tuple[Path, Path]:
-    """Make a certificate of our own.
-
-    Args:
-        folder: gets the certificate and its key.
-        issuer: certificate and key of the issuer; None for a self-signed one.
-        usage: what it says it is for.
-        days: from now to when it is valid.
-    """
+    """Write a certificate and its key; it is a self-signed CA without an ``issuer``, and ``days`` count from now."""
     folder.mkdir(parents=True)
     key = ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "known")])
     by, by_key = name, key
     if issuer is not None:
         by = x509.load_pem_x509_certificate(issuer[0].read_bytes()).subject
-        loaded = load_pem_private_key(issuer[1].read_bytes(), None)
-        assert isinstance(loaded, ec.EllipticCurvePrivateKey)
-        by_key = loaded
+        by_key = load_pem_private_key(issuer[1].read_bytes(), None)
     builder = (
         x509.CertificateBuilder()
         .subject_name(name)

@@ -1,4 +1,4 @@
-"""Sends a daemon frames that are not what it expects, as fast as it takes them."""
+"""Sends a daemon unexpected frames, as fast as it reads them."""
 
 from __future__ import annotations
 
@@ -13,39 +13,29 @@ import msgpack
 from bridge.engine import Attribute, MechanismType, ReturnCode
 from server.calls import ALL, all_calls
 from server.daemon import Daemon
-from server.peer import Ended, Peer
+from server.peer import Ended, Peer, with_length
 
 MIB = 1 << 20
-BATCH = 32
-"""Frames that are sent before their answers are read."""
-SESSION = 2_000
-"""Frames after which the keys that were made by chance are given up."""
-
-_SPARED = {"login", "loginAs", "changePassword", "logout", "close"}
-"""Methods that would lock an account, or end what the next frames need."""
+BATCH = 32  # frames that are sent before their answers are read
+SESSION = 2_000  # frames after which the session and its keys are dropped
+_SPARED = {"login", "loginAs", "changePassword", "logout", "close"}  # they would lock an account, or end the session
 _NAMES = [name for name in Attribute.__members__ if name != "TOKEN"]
 _ANSWERS = {0, *ReturnCode} - {ReturnCode.GENERAL_ERROR}
 
 
 class Fuzzer:
-    """Frames for one daemon; a seed gives them and their order.
-
-    Attributes:
-        sent: how many frames the daemon has taken so far.
-        answers: how often it answered with which code; -1 stands for the end of a connection without a word.
-        problems: what it should not have done.
-    """
+    """A seeded source of frames for one daemon."""
 
     def __init__(self, daemon: Daemon, seed: int) -> None:
         self.sent = 0
-        self.answers: Counter[int] = Counter()
+        self.answers: Counter[int] = Counter()  # by code; -1 for an end without a message
         self.problems: list[str] = []
         self._daemon = daemon
         self._random = random.Random(seed)
         self._corpus: list[list[object]] = []
 
     def run(self, count: int) -> None:
-        """Send so many frames more, or until there is a problem."""
+        """Send ``count`` more frames, or stop at the first problem."""
         end = self.sent + count
         while self.sent < end and not self.problems:
             with self._daemon.alice() as first:
@@ -56,7 +46,6 @@ class Fuzzer:
                     self._connection(first.token, renewed)
 
     def _connection(self, token: bytes, end: int) -> None:
-        """Send frames over one connection until it ends, or there are enough."""
         with Peer.unix(self._daemon.socket) as peer:
             choice = self._random.random()
             if choice < 0.8:
@@ -69,8 +58,8 @@ class Fuzzer:
 
     def _batch(self, peer: Peer) -> None:
         frames = [self._frame() for _ in range(self._random.randint(1, BATCH))]
-        last = self._last_words() if self._random.random() < 0.05 else b""
-        data = b"".join(struct.pack(">I", len(frame)) + frame for frame in frames) + last
+        last = self._broken_ending() if self._random.random() < 0.05 else b""
+        data = b"".join(map(with_length, frames)) + last
         with suppress(ConnectionError):
             peer.socket.sendall(data)
         for frame in frames:
@@ -81,7 +70,6 @@ class Fuzzer:
             raise Ended
 
     def _check(self, peer: Peer, frame: bytes) -> None:
-        """Read the answer to a frame."""
         try:
             message = peer.receive()
         except Ended as ended:
@@ -96,12 +84,12 @@ class Fuzzer:
         if message[1] not in _ANSWERS:
             self.problems.append(f"the answer is {message[1:]} to the frame {frame[:2000].hex()}")
         if message[1] and not message[2].endswith("."):
-            self.problems.append(f"{message[2]!r} is no sentence")
+            self.problems.append(f"{message[2]!r} is not a sentence")
 
     def _frame(self) -> bytes:
         choice = self._random.random()
         if choice < 0.2:
-            return self._mutated(bytearray(self._request()))
+            return self._mutate(bytearray(self._request()))
         if choice < 0.97:
             return self._any_request()
         return self._random.randbytes(self._random.choice((1, 2, 8, 64, 1000, 16_000)))
@@ -109,11 +97,9 @@ class Fuzzer:
     def _request(self) -> bytes:
         request = list(self._random.choice(self._corpus))
         request[0] = self._random.randint(1, 2**32 - 1)
-        packed: bytes = msgpack.packb(request)
-        return packed
+        return msgpack.packb(request)
 
-    def _mutated(self, data: bytearray) -> bytes:
-        """Change a right request in one to four places."""
+    def _mutate(self, data: bytearray) -> bytes:
         for _ in range(self._random.randint(1, 4)):
             at = self._random.randrange(len(data)) if data else 0
             match self._random.randrange(5):
@@ -130,7 +116,7 @@ class Fuzzer:
         return bytes(data) or b"\0"
 
     def _any_request(self) -> bytes:
-        """Return a well-formed request with arguments by chance."""
+        """Return a well-formed request with random arguments."""
         method = self._random.choice(list(ALL))
         if method in _SPARED:
             method = self._text()
@@ -138,8 +124,7 @@ class Fuzzer:
         arguments = [each if self._random.random() < 0.6 else self._value(2) for each in right]
         if self._random.random() < 0.1:
             arguments.append(self._value(2))
-        packed: bytes = msgpack.packb([self._random.randint(1, 2**32 - 1), method, *arguments])
-        return packed
+        return msgpack.packb([self._random.randint(1, 2**32 - 1), method, *arguments])
 
     def _text(self) -> str:
         return "".join(chr(self._random.randint(0, 0x2FF)) for _ in range(self._random.randint(0, 40)))
@@ -170,8 +155,8 @@ class Fuzzer:
                 names = self._random.sample(_NAMES, self._random.randrange(5))
                 return {name: self._value(depth - 1) for name in names}
 
-    def _last_words(self) -> bytes:
-        """Return what a peer sends last that goes away in the middle of it, or lies about a length."""
+    def _broken_ending(self) -> bytes:
+        """Return the end of a peer that leaves in mid-frame, or sends a false length."""
         match self._random.randrange(4):
             case 0:
                 return struct.pack(">I", self._random.choice((0, MIB + 1, 2**31, 2**32 - 1)))
@@ -181,4 +166,4 @@ class Fuzzer:
                 return bytes(self._random.randint(1, 3))
             case _:
                 request = self._request()
-                return (struct.pack(">I", len(request)) + request)[: -self._random.randint(1, len(request))]
+                return with_length(request)[: -self._random.randint(1, len(request))]

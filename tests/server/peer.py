@@ -1,4 +1,4 @@
-"""A client of the daemon's protocol, as docs/protocol.md has it; made to say wrong things as easily as right ones."""
+"""A client of the protocol in docs/protocol.md, which can send invalid requests as easily as valid ones."""
 
 from __future__ import annotations
 
@@ -8,19 +8,27 @@ import ssl
 import struct
 from contextlib import suppress
 from pathlib import Path
-from types import TracebackType
 from typing import Any
 
 import msgpack
 
 from bridge.engine import HsmError, ReturnCode
 
-TIMEOUT = 30.0
-"""Seconds after which a daemon that does not answer fails the test."""
+TIMEOUT = 30.0  # seconds
+
+
+def with_length(body: bytes) -> bytes:
+    """Return bytes as a frame."""
+    return struct.pack(">I", len(body)) + body
+
+
+def frame(*message: object) -> bytes:
+    """Return a message as a frame."""
+    return with_length(msgpack.packb(list(message)))
 
 
 class Ended(Exception):
-    """The daemon ended the connection; holds the last message that it sent with the number 0, or None."""
+    """The daemon ended the connection; holds its last message with the number 0, if any."""
 
     def __init__(self, code: ReturnCode | None = None, message: str | None = None) -> None:
         super().__init__(code, message)
@@ -52,31 +60,23 @@ class Peer:
     @classmethod
     def tls(cls, address: tuple[str, int], context: ssl.SSLContext) -> Peer:
         """Connect to a TLS port."""
-        connection = socket.create_connection(address, TIMEOUT)
-        try:
+        with socket.create_connection(address, TIMEOUT) as connection:  # wrap_socket takes over its descriptor
             return cls(context.wrap_socket(connection, server_hostname=address[0]))
-        except OSError:
-            connection.close()
-            raise
 
     def send(self, method: object, *arguments: object) -> int:
         """Send a request and return its number."""
         number = next(self._numbers)
-        # Whom the daemon has ended already is told why by what can still be read.
+        # If the daemon has closed the connection, its reason can still be read.
         with suppress(BrokenPipeError):
             self.send_frame(msgpack.packb([number, method, *arguments]))
         return number
 
     def send_frame(self, body: bytes) -> None:
         """Send bytes as one frame."""
-        self.socket.sendall(struct.pack(">I", len(body)) + body)
+        self.socket.sendall(with_length(body))
 
     def receive(self) -> Any:
-        """Return the next message.
-
-        Raises:
-            Ended: there is none any more.
-        """
+        """Return the next message; raises :class:`Ended`."""
         (length,) = struct.unpack(">I", self._read(4))
         message = msgpack.unpackb(self._read(length), max_bin_len=length, max_str_len=length)
         if message[0] == 0:
@@ -96,24 +96,10 @@ class Peer:
         del self._received[:count]
         return data
 
-    def answer(self, number: int) -> tuple[int, int, Any]:
-        """Return the next message, which must answer the request of that number.
-
-        Raises:
-            Ended: the daemon ended the connection.
-        """
+    def result(self, number: int) -> Any:
+        """Return the result in the next message, which must answer this request; raises HsmError or :class:`Ended`."""
         answered, code, content = self.receive()
         assert answered == number
-        return answered, code, content
-
-    def result(self, number: int) -> Any:
-        """Return what the next message holds, which must answer the request of that number.
-
-        Raises:
-            HsmError: the daemon refuses.
-            Ended: it ended the connection.
-        """
-        _, code, content = self.answer(number)
         if code:
             raise HsmError(ReturnCode(code), content)
         return content
@@ -123,18 +109,27 @@ class Peer:
         return self.result(self.send(method, *arguments))
 
     def hello(self, **options: object) -> Any:
-        """Say hello, keep the session's token, and return the answer."""
+        """Send hello, store the session's token, and return the answer."""
         answer = self.call("hello", [1], options)
         self.token = answer["session"]
         return answer
 
-    def is_ended(self) -> bool:
-        """Tell whether the daemon has ended the connection; waits for what it still says."""
+    def open_session(self, login: tuple[str, bytes] | None = None, **options: object) -> Peer:
+        """Send hello, and log in if a login is given; close the connection if that fails."""
         try:
-            self.receive()
-        except Ended:
-            return True
-        return False
+            self.hello(**options)
+            if login:
+                self.call("login", *login)
+        except BaseException:
+            self.close()
+            raise
+        return self
+
+    def is_ended(self) -> bool:
+        """Wait for the next message, and return whether the daemon ended the connection instead."""
+        with suppress(Ended):
+            return not self.receive()
+        return True
 
     def close(self) -> None:
         """End the connection."""
@@ -143,7 +138,5 @@ class Peer:
     def __enter__(self) -> Peer:
         return self
 
-    def __exit__(
-        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
-    ) -> None:
+    def __exit__(self, *_: object) -> None:
         self.close()

@@ -1,61 +1,56 @@
-"""An undisturbed user, who signs and verifies over one connection while something else happens."""
+"""A bystander that signs over one connection, and must not be disturbed by the test."""
 
 from __future__ import annotations
 
-import os
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
-from dataclasses import dataclass, field
-from pathlib import Path
 from threading import Event
+from typing import Any
 
-from conftest import PASSWORDS
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.asymmetric.utils import Prehashed
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import load_der_public_key
 
 from server.calls import PAIR, M
-from server.peer import Peer
+from server.daemon import Daemon
+
+DIGEST = bytes(range(32))
 
 
-@dataclass
-class Report:
-    """How many seconds each signature took."""
+class Signer:
+    """A new EC key pair, used through a Peer or a Shell."""
 
-    times: list[float] = field(default_factory=list)
+    def __init__(self, client: Any, **attributes: object) -> None:
+        public, private = client.call("generateKeyPair", M.EC_KEY_PAIR_GEN, {**PAIR, **attributes}, attributes)
+        self._public = load_der_public_key(client.call("attributes", public)["PUBLIC_KEY_INFO"])
+        self.request = ("sign", private, M.ECDSA, None, DIGEST)
 
-    def assert_undisturbed(self) -> None:
-        """Fail if more than a few signatures took long, for which a busy machine may be to blame."""
-        assert len(self.times) > 50
-        assert sorted(self.times)[len(self.times) * 99 // 100] < 1
-        assert max(self.times) < 5
+    def check(self, signature: bytes) -> None:
+        """Fail unless the result of :attr:`request` is valid."""
+        self._public.verify(signature, DIGEST, ec.ECDSA(Prehashed(SHA256())))
 
 
 @contextmanager
-def signing(socket: Path) -> Iterator[Report]:
-    """Let another thread sign while the block runs; each signature must be right."""
-    report, over = Report(), Event()
-    with Peer.unix(socket) as peer, ThreadPoolExecutor(1) as pool:
-        peer.hello()
-        peer.call("login", "alice", PASSWORDS["alice"])
-        public, private = peer.call("generateKeyPair", M.EC_KEY_PAIR_GEN, PAIR, {})
-        key = load_der_public_key(peer.call("attributes", public)["PUBLIC_KEY_INFO"])
-        assert isinstance(key, ec.EllipticCurvePublicKey)
-        signer = pool.submit(_sign, peer, private, key, report, over)
+def undisturbed_signer(daemon: Daemon) -> Iterator[None]:
+    """Sign in another thread during the block; all signatures must be valid, and nearly all quick."""
+    times, done = [], Event()
+
+    def sign() -> None:
+        while not done.wait(0.005) or len(times) <= 50:
+            start = time.perf_counter()
+            signer.check(peer.call(*signer.request))
+            times.append(time.perf_counter() - start)
+
+    with daemon.alice() as peer, ThreadPoolExecutor(1) as pool:
+        signer = Signer(peer)
+        thread = pool.submit(sign)
         try:
-            yield report
+            yield
         finally:
-            over.set()
-        signer.result()
-
-
-def _sign(peer: Peer, private: int, key: ec.EllipticCurvePublicKey, report: Report, over: Event) -> None:
-    while not over.wait(0.005):
-        digest = os.urandom(32)
-        start = time.perf_counter()
-        signature = peer.call("sign", private, M.ECDSA, None, digest)
-        report.times.append(time.perf_counter() - start)
-        key.verify(signature, digest, ec.ECDSA(Prehashed(SHA256())))
+            done.set()
+        thread.result()
+    assert sorted(times)[len(times) * 99 // 100] < 1  # a busy machine may delay a few
+    assert max(times) < 5

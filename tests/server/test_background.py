@@ -1,4 +1,4 @@
-"""Servers in the background, and what is heard of their start."""
+"""A server in the background reports why it could not start."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ from bridge.server.background import run_in_background
     ],
     ids=["disk", "refusal", "defect"],
 )
-def test_the_reason_reaches_who_started_it(tmp_path: Path, error: Exception, message: str) -> None:
-    """The log may be what cannot be written."""
+def test_the_caller_gets_the_reason_of_a_failed_start(tmp_path: Path, error: Exception, message: str) -> None:
+    """Through a pipe, because the log may not be writable."""
 
     def run(*_: object) -> None:
         raise error

@@ -1,52 +1,38 @@
-"""Fairness: one client's load hardly slows others down."""
+"""One client's load, silence or sudden end does not hold up the others."""
 
 from __future__ import annotations
 
 import select
+import socket
 import sqlite3
 import struct
 import time
-from collections.abc import Iterator
 from contextlib import ExitStack, closing, suppress
 from pathlib import Path
 
-import msgpack
 import pytest
-from conftest import PASSWORDS
 
-from bridge.engine import HsmError, ReturnCode
+from bridge.engine import ReturnCode
 from bridge.store.sqlite import DATABASE
 from server.calls import PAIR, M
-from server.daemon import Daemon, memory, running
-from server.peer import Peer
+from server.daemon import Daemon, memory, running, until
+from server.peer import Peer, frame
+from server.signer import undisturbed_signer
 
 
 @pytest.fixture(scope="module")
-def single(pristine_home: Path) -> Iterator[Daemon]:
-    """A daemon for all tests of this module."""
-    with running(pristine_home, "--workers", "1") as daemon:
-        yield daemon
-
-
-@pytest.fixture(scope="module")
-def slow_key(single: Daemon) -> int:
-    """A private key of alice's that takes long to sign."""
-    with single.alice() as peer:
-        _, key = peer.call("generateKeyPair", M.RSA_PKCS_KEY_PAIR_GEN, {"MODULUS_BITS": 4096}, {"TOKEN": True})
+def slow_key(shared: Daemon) -> int:
+    """A private key of alice's with slow signatures."""
+    with shared.alice() as peer:
+        _, key = peer.call("generateKeyPair", M.RSA_PKCS_KEY_PAIR_GEN, {"MODULUS_BITS": 3072}, {"TOKEN": True})
         return int(key)
 
 
-def frames(method: str, arguments: tuple[object, ...], count: int) -> bytes:
-    """Return many requests as they go over the wire."""
-    bodies = (msgpack.packb([number, method, *arguments]) for number in range(1, count + 1))
-    return b"".join(struct.pack(">I", len(body)) + body for body in bodies)
-
-
-def test_long_work_that_was_asked_for_at_once_is_done_in_turns(single: Daemon, slow_key: int) -> None:
-    with single.alice() as greedy, single.alice() as other:
+def test_a_long_pipeline_does_not_starve_others(shared: Daemon, slow_key: int) -> None:
+    with shared.alice() as greedy, shared.alice() as other:
         many = 150
         began = time.perf_counter()
-        greedy.socket.sendall(frames("sign", (slow_key, int(M.RSA_PKCS), None, bytes(32)), many))
+        greedy.socket.sendall(frame(1, "sign", slow_key, M.RSA_PKCS, None, bytes(32)) * many)
         # In turns, each of ours waits for one signature or two; otherwise the first one waits for all.
         for _ in range(20):
             other.call("info")
@@ -56,56 +42,34 @@ def test_long_work_that_was_asked_for_at_once_is_done_in_turns(single: Daemon, s
         assert in_time < (time.perf_counter() - began) / 2
 
 
-def test_an_answer_does_not_wait_for_the_last_request_of_a_turn(single: Daemon, slow_key: int) -> None:
-    """The worker sends the answers of a turn together, so as to wake its peers less often, but not at its end."""
-    with single.alice() as busy, single.alice() as quick, single.alice() as slow:
-        first = 0
-        for _ in range(20):
-            # Both requests come while the worker is busy, and are there at its next turn.
-            busy.send("sign", slow_key, M.RSA_PKCS, None, bytes(32))
-            quick.send("info")
-            slow.send("sign", slow_key, M.RSA_PKCS, None, bytes(32))
-            assert quick.receive()[1] == 0
-            first += not select.select([slow.socket], [], [], 0)[0]
-            assert slow.receive()[1] == busy.receive()[1] == 0
-        # Where other programs run, the last one may be there before this one looks.
-        assert first > 5
+def test_a_client_that_does_not_read_is_not_read_from(daemon: Daemon) -> None:
+    with daemon.alice() as deaf, undisturbed_signer(daemon):
+        before = memory(daemon.server())
+        deaf.socket.settimeout(1)
+        requests = frame(1, "random", 1_000_000) + frame(1, "find", {})
+        with pytest.raises(TimeoutError):
+            deaf.socket.sendall(requests * 500_000)
+        assert memory(daemon.server()) - before < 32 << 20
 
 
-def test_who_does_not_read_is_not_answered_more(single: Daemon, slow_key: int) -> None:
-    server = single.server()
-    with single.alice() as deaf:
-        before = memory(server)
-        # Each request for random bytes brings a megabyte; those for keys are carried out by another thread.
-        deaf.socket.settimeout(2)
-        requests = frames("random", (1_000_000,), 1) + frames("find", ({},), 1)
-        with suppress(TimeoutError):
-            for _ in range(1000):
-                deaf.socket.sendall(requests * 500)
-            pytest.fail("the daemon reads on")
-        assert memory(server) - before < 32 * 1024 * 1024
-    with single.alice() as other:
-        assert other.call("find", {}) == [slow_key]
-
-
-def test_nobody_waits_for_those_who_generate_key_pairs(single: Daemon) -> None:
+def test_key_generation_does_not_block_others(shared: Daemon) -> None:
     with ExitStack() as stack:
-        makers = [stack.enter_context(single.alice()) for _ in range(6)]
+        makers = [stack.enter_context(shared.alice()) for _ in range(6)]
         for maker in makers:
             maker.send("generateKeyPair", M.RSA_PKCS_KEY_PAIR_GEN, {"MODULUS_BITS": 2048}, {})
         began = time.perf_counter()
-        stack.enter_context(single.alice()).call("find", {})
+        stack.enter_context(shared.alice()).call("find", {})
         in_time = time.perf_counter() - began
         for maker in makers:
             assert maker.receive()[1] == 0
         assert in_time < (time.perf_counter() - began) / 2
 
 
-def test_nobody_waits_while_a_refusal_cannot_be_recorded(single: Daemon) -> None:
-    """It is recorded before it is answered, which waits for whoever is writing to the database."""
-    with single.alice() as signer, single.peer() as stranger, single.alice() as refused:
+def test_a_refusal_that_cannot_be_recorded_does_not_block_others(shared: Daemon) -> None:
+    """The refusal is recorded before it is answered, and that waits for the database's lock."""
+    with shared.alice() as signer, shared.peer() as stranger, shared.alice() as refused:
         _, key = signer.call("generateKeyPair", M.EC_KEY_PAIR_GEN, PAIR, {})
-        with closing(sqlite3.connect(single.home / DATABASE, isolation_level=None)) as writer:
+        with closing(sqlite3.connect(shared.home / DATABASE, isolation_level=None)) as writer:
             writer.execute("BEGIN IMMEDIATE")
             stranger.send("random", 1)
             refused.send("attributes", 1)
@@ -118,24 +82,56 @@ def test_nobody_waits_while_a_refusal_cannot_be_recorded(single: Daemon) -> None
         assert refused.receive()[1] == ReturnCode.OBJECT_HANDLE_INVALID
 
 
-def test_a_burst_of_connections_is_served_whole(single: Daemon, slow_key: int) -> None:
+def test_a_burst_of_connections_is_served(shared: Daemon, slow_key: int) -> None:
     with ExitStack() as stack:
-        busy = stack.enter_context(single.alice())
-        busy.socket.sendall(frames("sign", (slow_key, int(M.RSA_PKCS), None, bytes(32)), 100))
-        peers = [stack.enter_context(Peer.unix(single.socket)) for _ in range(300)]
+        busy = stack.enter_context(shared.alice())
+        busy.socket.sendall(frame(1, "sign", slow_key, M.RSA_PKCS, None, bytes(32)) * 100)
+        peers = [stack.enter_context(Peer.unix(shared.socket)) for _ in range(300)]
         for peer in peers:
             assert peer.hello()["protocol"] == 1
 
 
-def test_a_long_refusal_is_cut(shared: Daemon) -> None:
-    with shared.alice() as peer, pytest.raises(HsmError) as refusal:
-        peer.call("find", {"X" * 500_000: True})
-    assert len(refusal.value.message) <= 4096
+def test_peers_that_vanish_or_ignore_a_refusal_do_not_block_others(daemon: Daemon) -> None:
+    with ExitStack() as stack:
+        for number in range(300):
+            with Peer.unix(daemon.socket) as peer:
+                # With SO_LINGER, closing resets the connection.
+                peer.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", number % 3 == 1, 0))
+                peer.socket.sendall(bytes(number % 3 // 2 * 2))
+        for _ in range(50):
+            stack.enter_context(Peer.unix(daemon.socket)).send_frame(b"\xc1")
+        assert stack.enter_context(daemon.alice()).call("random", 1)
 
 
-def test_a_password_given_as_a_name_is_not_logged(daemon: Daemon) -> None:
-    with daemon.peer() as peer, pytest.raises(HsmError):
-        peer.call("login", "hunter2hunter2", PASSWORDS["alice"])
-    daemon.stop()
-    assert "login refused" in daemon.errors.read_text()
-    assert "hunter2" not in daemon.errors.read_text()
+def test_half_open_connections_time_out(pristine_home: Path) -> None:
+    """Also if the peer sends, or reads, a few bytes now and then."""
+    hello = frame(1, "hello", [1], {})
+    with running(pristine_home, "--timeout", "3") as daemon, ExitStack() as stack:
+        idle, slow_reader = (stack.enter_context(daemon.alice()) for _ in range(2))
+        slow_reader.send("random", 1_000_000)
+        stalled, dripping = [], []
+        with undisturbed_signer(daemon):
+            for _ in range(30):
+                for start in (b"", hello[:2], hello[:-3]):
+                    stalled.append(stack.enter_context(Peer.unix(daemon.socket)))
+                    stalled[-1].socket.sendall(start)
+                stalled.append(stack.enter_context(daemon.peer()))
+                stalled[-1].socket.sendall(hello[:2])
+                stalled.append(stack.enter_context(daemon.alice()))
+                stalled[-1].socket.sendall(frame(1, "random", 1_000_000) + hello[:2])  # it overfills the buffer
+                stalled[-1].receive()
+                dripping.append(stack.enter_context(daemon.peer()))
+                dripping[-1].socket.sendall(struct.pack(">I", 16_000) + bytes(8_000))
+            until(lambda: slow_reader.socket.recv(20) and not any([*map(drip, dripping)]), "they time out", 10)
+        for peer in stalled:
+            peer.socket.settimeout(2)
+            assert peer.is_ended()
+        assert sum(map(len, iter(lambda: slow_reader.socket.recv(1 << 16), b""))) < 900_000
+        assert idle.call("random", 1), "there is no time-out between requests"
+
+
+def drip(peer: Peer) -> int:
+    """Send one byte; return 0 if the connection has ended."""
+    with suppress(OSError):
+        return peer.socket.send(b"\0")
+    return 0

@@ -1,8 +1,8 @@
-"""Faults on order at a daemon that runs."""
+"""Injected faults in a running daemon."""
 
 from __future__ import annotations
 
-from contextlib import ExitStack, closing
+from contextlib import closing
 
 from conftest import PASSWORDS
 from engine.keys import refused
@@ -16,8 +16,8 @@ from server.peer import Peer
 CKU_USER = 1
 
 
-def ordered(daemon: Daemon, **faults: object) -> None:
-    """Order faults as `hsmbridge fault` does."""
+def inject(daemon: Daemon, **faults: object) -> None:
+    """Set faults as `hsmbridge fault` does; without any, clear them."""
     with closing(Cluster(daemon.home)) as cluster:
         order(cluster, **Order(**faults))
 
@@ -31,45 +31,35 @@ def code(peer: Peer, *arguments: int) -> int:
     return 0
 
 
-def test_workers_count_together(shared: Daemon) -> None:
-    with ExitStack() as stack:
-        peers = [stack.enter_context(shared.alice()) for _ in range(6)]
-        assert not any(map(code, peers))
-        ordered(shared, fail="random", times=8)
-        codes = [code(peer) for _ in range(3) for peer in peers]
-        assert codes == [ReturnCode.DEVICE_ERROR] * 8 + [0] * 10
-
-
-def test_a_program_without_a_client_that_repeats(shared: Daemon) -> None:
-    """The provider repeats throttled operations itself; the daemon does it for C programs."""
+def test_the_daemon_retries_for_c_programs_only(shared: Daemon) -> None:
+    """The provider retries throttled operations itself."""
     with shared.alice() as java, shared.peer(interface="pkcs11") as program:
         program.call("login", 1, CKU_USER, b"alice:" + PASSWORDS["alice"])
-        ordered(shared, busy=True, times=4)
+        inject(shared, busy=True, times=4)
         assert code(java) == ReturnCode.DEVICE_BUSY
         assert code(program, 1) == 0
-        ordered(shared, busy=True)
+        inject(shared, busy=True)
         assert code(program, 1) == ReturnCode.DEVICE_BUSY
-        ordered(shared)
+        inject(shared)
 
 
-def test_beginning_counts_for_nothing(shared: Daemon) -> None:
-    """C programs begin an operation with a call of its own."""
+def test_beginning_an_operation_does_not_use_up_a_fault(shared: Daemon) -> None:
     with shared.alice() as java, shared.peer(interface="pkcs11") as program:
         key = java.call("generateKey", MechanismType.AES_KEY_GEN, {"VALUE_LEN": 16, "TOKEN": True})
         program.call("login", 1, CKU_USER, b"alice:" + PASSWORDS["alice"])
-        ordered(shared, fail="all", times=1)
+        inject(shared, fail="all", times=1)
         program.call("begin", 1, "sign", (MechanismType.AES_CMAC, None), key)
         with refused(ReturnCode.DEVICE_ERROR, "The operation sign failed"):
             program.call("whole", 1, "sign", b"data", 16)
-        ordered(shared)
+        inject(shared)
 
 
 def test_long_requests_are_refused_like_short_ones(shared: Daemon) -> None:
-    """They are read only after a login, which the daemon knows without asking the HSM."""
+    """They need a login, which the daemon checks without asking the HSM."""
     with shared.alice() as peer:
-        ordered(shared, unreachable=True)
+        inject(shared, unreachable=True)
         for length in (100, 20_000):
             with refused(ReturnCode.DEVICE_REMOVED):
                 peer.call("sign", 1, MechanismType.AES_CMAC, None, bytes(length))
-        ordered(shared)
+        inject(shared)
         assert code(peer) == 0

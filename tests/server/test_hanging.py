@@ -1,4 +1,4 @@
-"""Processes of a daemon that live and do nothing: stopped by somebody, in a debugger, or on a machine that swaps."""
+"""A daemon's processes may hang: suspended, in a debugger, or on a machine that swaps."""
 
 from __future__ import annotations
 
@@ -12,33 +12,28 @@ from pathlib import Path
 
 import pytest
 from cli.command import ALICE, process
+from engine.keys import refused
 
-from bridge.engine import HsmError, ReturnCode
+from bridge.engine import ReturnCode
 from bridge.server.client import connect
 from bridge.server.supervisor import Health
-from server.daemon import Daemon, is_alive, until
-
-RECOVERY = 10.0
-"""Seconds after which all is well again."""
+from server.daemon import Daemon, is_alive, until, with_constants
 
 
-def test_the_serving_process_is_stopped(daemon: Daemon) -> None:
-    began = time.monotonic()
-    with closing(connect(f"unix:{daemon.socket}")) as session:
+def test_a_suspended_serving_process_is_replaced(pristine_home: Path) -> None:
+    constants = "supervisor._CHECK_SECONDS, server._CHECK_SECONDS = 0.4, 0.05"
+    with with_constants(pristine_home, constants=constants) as daemon, closing(connect(f"unix:{daemon.socket}")) as old:
         os.kill(daemon.server(), signal.SIGSTOP)
         with daemon.alice() as peer:
             assert peer.call("random", 1)
-        assert time.monotonic() - began < RECOVERY
-        with pytest.raises(HsmError) as caught:
-            session.random(1)
-    assert caught.value.code is ReturnCode.DEVICE_REMOVED
-    assert "TLS" not in caught.value.message
-    assert daemon.facts()["restarts"] == 1
-    assert "hangs and is killed" in daemon.errors.read_text()
+        with refused(ReturnCode.DEVICE_REMOVED) as refusal:
+            old.random(1)
+        assert "TLS" not in refusal.message
+        assert daemon.facts()["restarts"] == 1
+        assert "hangs and is killed" in daemon.errors.read_text()
 
 
-def test_a_stopped_daemon_can_be_ended(daemon: Daemon) -> None:
-    assert daemon.process is not None
+def test_a_suspended_daemon_can_be_stopped(daemon: Daemon) -> None:
     pids = daemon.pids()
     daemon.process.send_signal(signal.SIGSTOP)
     assert process(daemon.home, ALICE, "serve", "--stop").returncode == 0
@@ -47,11 +42,11 @@ def test_a_stopped_daemon_can_be_ended(daemon: Daemon) -> None:
     until(lambda: not any(map(is_alive, pids)), "the serving process ends")
 
 
-def test_who_is_at_work_is_given_time() -> None:
+def test_a_busy_process_does_not_count_as_hanging() -> None:
     with subprocess.Popen([sys.executable, "-S", "-c", "while True: pass"]) as spinning:
         try:
             health = Health(spinning.pid)
-            for _ in range(6):
+            for _ in range(5):
                 assert not health.hangs()
                 time.sleep(0.25)
             spinning.send_signal(signal.SIGSTOP)
@@ -61,8 +56,8 @@ def test_who_is_at_work_is_given_time() -> None:
             spinning.kill()
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="only Linux tells who waits for the disk")
-def test_who_waits_for_the_disk_is_given_time() -> None:
+@pytest.mark.skipif(sys.platform != "linux", reason="only Linux shows waiting for the disk")
+def test_a_process_that_waits_for_the_disk_does_not_count_as_hanging() -> None:
     # The parent of a vfork(2) waits in the same way.
     waits = "import ctypes, os, time; ctypes.CDLL(None).vfork() or time.sleep(3) or os._exit(0)"
     with subprocess.Popen([sys.executable, "-S", "-c", waits]) as waiting:

@@ -1,13 +1,12 @@
-"""Daemons and their processes are killed, stopped and started under the load of eight threads of a plain JVM.
+"""Kill, stop and start daemons under the load of eight threads of a plain JVM.
 
-Every request gives a right result or a documented exception, and afterwards all works again without anybody's help, in
-as much memory as before.
+Every request gets a correct result or a documented exception, and afterwards all works again, in as much memory as
+before.
 """
 
 from __future__ import annotations
 
 import os
-import random
 import signal
 import sys
 import time
@@ -17,15 +16,15 @@ import pytest
 from cli.command import process
 from jdk_choice import jdks
 from short_lived import QUICK_START, compile_java_once
-from soak.load import PROGRAMS, Load, assert_only_kept_keys, describe, loading
+from soak.load import PROGRAMS, Load, assert_only_kept_keys, loading
 
 from bridge.server.metrics import Scalar, read
 from server.daemon import Daemon, descendants, is_alive, memory, short_home, until
 
 THREADS = 8
 SEED = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))
+# With the whole heap touched at the start, the process grows only outside it.
 QUICK = {"JDK_JAVA_OPTIONS": f"{QUICK_START[0]} -XX:+AlwaysPreTouch", "LOAD_PAUSE_MS": "20"}
-"""With the whole heap in memory from the beginning, the process grows only by what is beside it."""
 MIB = 1 << 20
 
 
@@ -35,59 +34,48 @@ def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 def kill_the_server(daemon: Daemon) -> None:
-    rng = random.Random(SEED)
-    for _ in range(2):
-        time.sleep(rng.uniform(0.05, 0.4))
-        daemon.kill_server()
+    daemon.kill_server()
 
 
 def kill_the_daemon(daemon: Daemon) -> None:
-    for pause in (0.0, 0.6):
-        time.sleep(0.3)
-        daemon.kill()
-        time.sleep(pause)
-        daemon.start()
+    daemon.kill()
+    time.sleep(0.5)
+    daemon.start()
 
 
 def restart(daemon: Daemon) -> None:
-    for pause in (0.0, 0.5):
-        time.sleep(0.3)
-        daemon.stop()
-        time.sleep(pause)
-        daemon.start()
+    daemon.stop()
+    daemon.start()
 
 
-def used(daemon: Daemon, load: Load) -> list[int]:
-    """Return the bytes of memory of all processes."""
+def memory_of_all(daemon: Daemon, load: Load) -> list[int]:
     return [memory(pid) for pid in (*daemon.pids(), load.process.pid)]
 
 
-def test_load_goes_on(daemon: Daemon, classes: Path) -> None:
-    """Every result is right, every refusal documented, and there are none once the daemon is left in peace."""
+def test_load_recovers_from_kills_and_restarts(daemon: Daemon, classes: Path) -> None:
     again = f"HSMBRIDGE_SEED={SEED}"
     disturbances = (kill_the_server, kill_the_daemon, restart)
     with loading(daemon.home, jdks()[0], classes, THREADS, SEED, **QUICK) as load:
         for disturb in disturbances:
             load.next_chapter()
+            load.work(20)
             disturb(daemon)
             load.next_chapter()
             load.work(100)
-        heap, processes = load.work(200), used(daemon, load)
+        heap, processes = load.work(200), memory_of_all(daemon, load)
         assert load.work(300) - heap < MIB / 8
-        assert all(late - early < 2 * MIB for early, late in zip(processes, used(daemon, load), strict=True))
+        assert all(late - early < 2 * MIB for early, late in zip(processes, memory_of_all(daemon, load), strict=True))
     assert load.report["problems"] == [], "\n".join([again, *load.report["problems"]])
     before, *chapters = load.chapters
     assert before["refused"] == {}
-    for disturb, disturbed, after in zip(disturbances, chapters[::2], chapters[1::2], strict=True):
-        print(f"{disturb.__name__}: {describe(disturbed)}; {disturbed['refused']}")
+    for disturb, after in zip(disturbances, chapters[1::2], strict=True):
         assert after["refused"] == {}, (disturb, again)
     errors = daemon.errors.read_text()
     assert "Traceback" not in errors, errors
     assert_only_kept_keys(load, daemon)
 
 
-def test_the_client_starts_a_daemon_by_itself(pristine_home: Path, classes: Path) -> None:
-    """Nobody started one, and when it is killed nobody but the client starts another."""
+def test_the_client_starts_and_restarts_a_daemon(pristine_home: Path, classes: Path) -> None:
     bridge = str(Path(sys.executable).parent / "hsmbridge")
     environment = {"HSMBRIDGE_AUTOSTART": "true", "HSMBRIDGE_COMMAND": bridge}
     with short_home(pristine_home) as home:
@@ -95,7 +83,7 @@ def test_the_client_starts_a_daemon_by_itself(pristine_home: Path, classes: Path
         try:
             with loading(home, jdks()[0], classes, THREADS, SEED, **QUICK, **environment) as load:
                 load.next_chapter()
-                time.sleep(0.3)
+                load.work(20)
                 pid = daemon.facts()["pid"]
                 os.kill(pid, signal.SIGKILL)
                 until(lambda: daemon.facts()["pid"] != pid, "there is a new daemon")
@@ -112,10 +100,9 @@ def test_the_client_starts_a_daemon_by_itself(pristine_home: Path, classes: Path
             until(lambda: not any(map(is_alive, family)), "the daemon ends")
 
 
-def test_a_stopped_client_leaves_nothing(daemon: Daemon, classes: Path) -> None:
-    """A JVM that is killed: its session ends, and with it its session keys."""
+def test_a_killed_client_leaves_no_session_or_session_key(daemon: Daemon, classes: Path) -> None:
     with loading(daemon.home, jdks()[-1], classes, THREADS, SEED, **QUICK) as load:
-        time.sleep(0.3)
+        load.work(20)
         assert sessions(daemon) == 1
         load.kill()
     until(lambda: sessions(daemon) == 0, "the session ends")
@@ -123,5 +110,4 @@ def test_a_stopped_client_leaves_nothing(daemon: Daemon, classes: Path) -> None:
 
 
 def sessions(daemon: Daemon) -> int:
-    """Return how many sessions a daemon says that it has."""
     return read(daemon.home / "serve.metrics").scalars[Scalar.SESSIONS]

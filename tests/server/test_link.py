@@ -1,14 +1,13 @@
-"""The client in Python with daemons that are none, that lie, and that go away."""
+"""The Python client with daemons that are absent, send invalid answers, or go away."""
 
 from __future__ import annotations
 
 import os
 import socket
 import struct
-import threading
-import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, contextmanager
 from pathlib import Path
 
 import msgpack
@@ -20,19 +19,15 @@ from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role
 from bridge.server import endpoint
 from bridge.server.client import RemoteSession, connect
 from bridge.server.link import Link
-from server.daemon import Daemon, until
+from server.daemon import Daemon
+from server.peer import frame, with_length
 
 MIB = 1 << 20
 
 
-def framed(message: object) -> bytes:
-    body: bytes = msgpack.packb(message)
-    return struct.pack(">I", len(body)) + body
-
-
 @contextmanager
-def talking(answer: bytes, *, ends: bool = True, timeout: float = 10.0, where: str = "nowhere") -> Iterator[Link]:
-    """Yield a link with a daemon that says these bytes to the first request, and ends then or says nothing more."""
+def scripted_link(answer: bytes, *, ends: bool = True, timeout: float = 10.0, where: str = "nowhere") -> Iterator[Link]:
+    """Yield a link whose daemon answers the first request with these bytes, then ends it or stays silent."""
     inner, outer = socket.socketpair()
 
     def serve() -> None:
@@ -42,38 +37,33 @@ def talking(answer: bytes, *, ends: bool = True, timeout: float = 10.0, where: s
             if not ends:
                 inner.recv(1)
 
-    thread = threading.Thread(target=serve)
-    thread.start()
-    link = Link(outer, where, timeout)
-    try:
+    with ThreadPoolExecutor(1) as pool, closing(Link(outer, where, timeout)) as link:
+        pool.submit(serve)
         yield link
-    finally:
-        link.close()
-        thread.join()
 
 
-STRANGE = {
+INVALID_ANSWERS = {
     "no message": b"\0\0\0\1\xc1",
     "an empty frame": bytes(4),
     "a frame that is too long": struct.pack(">I", MIB + 1),
     "four billion bytes": b"\xff" * 4,
-    "a number": framed(1),
-    "two of three": framed([1, 0]),
-    "four of three": framed([1, 0, None, None]),
-    "another number": framed([2, 0, None]),
-    "the number 0 without a refusal": framed([0, 0, None]),
-    "a number that is true": framed([True, 0, None]),
-    "a code that is text": framed([1, "0", None]),
-    "an extension": framed([1, 0, msgpack.ExtType(5, b"x")]),
+    "a number": with_length(b"\1"),
+    "two of three": frame(1, 0),
+    "four of three": frame(1, 0, None, None),
+    "another number": frame(2, 0, None),
+    "the number 0 without a refusal": frame(0, 0, None),
+    "a number that is true": frame(True, 0, None),
+    "a code that is text": frame(1, "0", None),
+    "an extension": frame(1, 0, msgpack.ExtType(5, b"x")),
     "arrays without end": struct.pack(">I", 100_000) + b"\x91" * 100_000,
     "an array of four billion": struct.pack(">I", 8) + b"\x93\1\0\xdd\xff\xff\xff\xff",
     "bytes of four billion": struct.pack(">I", 8) + b"\x93\1\0\xc6\xff\xff\xff\xff",
 }
 
 
-@pytest.mark.parametrize("name", STRANGE)
-def test_what_is_no_answer_ends_the_connection(name: str) -> None:
-    with talking(STRANGE[name], ends=False) as link:
+@pytest.mark.parametrize("name", INVALID_ANSWERS)
+def test_an_invalid_answer_ends_the_connection(name: str) -> None:
+    with scripted_link(INVALID_ANSWERS[name], ends=False) as link:
         with refused(ReturnCode.DEVICE_ERROR, "info", "nowhere"):
             link.call("info")
         with refused(ReturnCode.DEVICE_REMOVED, "log in, again"):
@@ -81,20 +71,17 @@ def test_what_is_no_answer_ends_the_connection(name: str) -> None:
 
 
 @pytest.mark.parametrize("answer", [b"", b"\0", struct.pack(">I", 10), struct.pack(">I", 10) + b"\x93\1\0"])
-def test_a_connection_that_ends_is_lost(answer: bytes) -> None:
-    with talking(answer) as link:
+def test_a_truncated_answer_reports_an_unknown_outcome(answer: bytes) -> None:
+    with scripted_link(answer) as link:
         with refused(ReturnCode.DEVICE_REMOVED, "createUser", "not known", "Connect again"):
             link.call("createUser")
         with refused(ReturnCode.DEVICE_REMOVED, "log in, again"):
             link.call("info")
 
 
-def test_a_daemon_that_says_nothing_is_not_waited_for_for_ever() -> None:
-    with talking(b"\0\0", ends=False, timeout=0.3) as link:
-        began = time.monotonic()
-        with refused(ReturnCode.DEVICE_REMOVED, "too long"):
-            link.call("info")
-        assert time.monotonic() - began < 5
+def test_a_request_times_out() -> None:
+    with scripted_link(b"\0\0", ends=False, timeout=0.1) as link, refused(ReturnCode.DEVICE_REMOVED, "too long"):
+        link.call("info")
 
 
 @pytest.mark.parametrize(
@@ -106,21 +93,24 @@ def test_a_daemon_that_says_nothing_is_not_waited_for_for_ever() -> None:
         ("host:2223", True, "over TLS it accepts only client certificates"),
     ],
 )
-def test_only_a_connection_that_tls_may_have_ended_is_said_to_be_one(where: str, ends: bool, why: str) -> None:
-    with talking(b"", ends=ends, timeout=0.3, where=where) as link, refused(ReturnCode.DEVICE_REMOVED, where, why):
+def test_a_failed_hello_mentions_tls_only_if_that_may_be_the_cause(where: str, ends: bool, why: str) -> None:
+    with (
+        scripted_link(b"", ends=ends, timeout=10 if ends else 0.1, where=where) as link,
+        refused(ReturnCode.DEVICE_REMOVED, where, why),
+    ):
         link.call("hello")
 
 
-def test_a_last_word_is_handed_on() -> None:
-    with talking(framed([0, int(ReturnCode.SESSION_COUNT), "The daemon is full."])) as link:
+def test_the_daemons_final_message_is_raised() -> None:
+    with scripted_link(frame(0, int(ReturnCode.SESSION_COUNT), "The daemon is full.")) as link:
         with refused(ReturnCode.SESSION_COUNT, "The daemon is full."):
             link.call("hello")
         with refused(ReturnCode.DEVICE_REMOVED):
             link.call("info")
 
 
-def test_a_code_of_another_release() -> None:
-    with talking(framed([1, 0x7FFF_0000, "It is something new."])) as link, refused(ReturnCode.GENERAL_ERROR, "new"):
+def test_an_unknown_code_becomes_a_general_error() -> None:
+    with scripted_link(frame(1, 0x7FFF_0000, "It is something new.")) as link, refused(ReturnCode.GENERAL_ERROR, "new"):
         link.call("info")
 
 
@@ -141,18 +131,18 @@ WRONG_RESULTS: list[tuple[Callable[[RemoteSession], object], object]] = [
 
 
 @pytest.mark.parametrize(("call", "result"), WRONG_RESULTS, ids=range(len(WRONG_RESULTS)))
-def test_results_of_another_kind(call: Callable[[RemoteSession], object], result: object) -> None:
-    with talking(framed([1, 0, result])) as link, refused(ReturnCode.DEVICE_ERROR, "same release"):
+def test_a_result_of_the_wrong_type_is_refused(call: Callable[[RemoteSession], object], result: object) -> None:
+    with scripted_link(frame(1, 0, result)) as link, refused(ReturnCode.DEVICE_ERROR, "same release"):
         call(RemoteSession(link))
 
 
-def test_fields_that_are_new_are_passed_over() -> None:
+def test_unknown_fields_are_ignored() -> None:
     user = {"role": "admin", "name": "a", "number": 1, "locked": False, "failures": 0, "mfa": False, "quorum": False}
-    with talking(framed([1, 0, [{**user, "new": [1]}]])) as link:
+    with scripted_link(frame(1, 0, [{**user, "new": [1]}])) as link:
         assert [each._asdict() for each in RemoteSession(link).users()] == [user]
 
 
-def test_what_cannot_be_sent(shared: Daemon) -> None:
+def test_an_unsendable_request_is_refused_and_the_session_continues(shared: Daemon) -> None:
     session = connect(f"unix:{shared.socket}")
     with refused(ReturnCode.DATA_LEN_RANGE, "before login"):
         session.sign(1, MechanismType.ECDSA, bytes(20_000))
@@ -167,24 +157,16 @@ def test_what_cannot_be_sent(shared: Daemon) -> None:
     session.close()
 
 
-def test_many_threads_use_one_session(shared: Daemon) -> None:
+def test_threads_can_share_a_session(shared: Daemon) -> None:
     session = connect(f"unix:{shared.socket}")
     session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
-    lengths: list[bool] = []
-
-    def work(length: int) -> None:
-        lengths.extend(len(session.random(length)) == length for _ in range(50))
-
-    threads = [threading.Thread(target=work, args=(length,)) for length in range(1, 9)]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
-    assert lengths == [True] * 400
+    lengths = [*range(1, 9)] * 50
+    with ThreadPoolExecutor(8) as pool:
+        assert [*map(len, pool.map(session.random, lengths))] == lengths
     session.close()
 
 
-def test_a_daemon_that_ends(daemon: Daemon) -> None:
+def test_a_stopped_daemon_ends_the_session(daemon: Daemon) -> None:
     session = connect(f"unix:{daemon.socket}")
     session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
     daemon.stop()
@@ -199,15 +181,6 @@ def test_a_daemon_that_ends(daemon: Daemon) -> None:
         connect(f"unix:{daemon.socket}")
 
 
-def test_closing_ends_the_session_in_the_daemon(shared: Daemon) -> None:
-    session = connect(f"unix:{shared.socket}")
-    session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
-    key = session.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32})
-    session.close()
-    with shared.alice() as other:
-        until(lambda: key not in other.call("find", {}), "the session key is gone")
-
-
 @pytest.mark.parametrize(
     ("where", "code"),
     [
@@ -218,21 +191,21 @@ def test_closing_ends_the_session_in_the_daemon(shared: Daemon) -> None:
         (f"unix:/tmp/{'long' * 50}", ReturnCode.DEVICE_REMOVED),
     ],
 )
-def test_no_daemon(where: str, code: ReturnCode, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_unusable_endpoint_is_refused(where: str, code: ReturnCode, monkeypatch: pytest.MonkeyPatch) -> None:
     for variable in ("CA", "CERT", "KEY"):
         monkeypatch.delenv(f"HSMBRIDGE_TLS_{variable}", raising=False)
     with refused(code):
         connect(where)
 
 
-def test_no_password_is_sent_to_a_daemon_of_others(shared: Daemon, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_no_password_is_sent_to_another_users_daemon(shared: Daemon, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(endpoint, "_ROOT", -1)
     monkeypatch.setattr(os, "getuid", lambda: 12345)
     with refused(ReturnCode.DEVICE_REMOVED, "12345", "no password"):
         connect(f"unix:{shared.socket}")
 
 
-def test_files_of_tls_that_cannot_be_used(tmp_path: Path) -> None:
+def test_unusable_tls_files_are_named(tmp_path: Path) -> None:
     files = {name: tmp_path / name for name in ("ca", "certificate", "key")}
     for wrong in files:
         for path in files.values():

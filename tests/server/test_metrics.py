@@ -5,11 +5,13 @@ from __future__ import annotations
 import os
 import timeit
 from concurrent.futures import ThreadPoolExecutor
+from itertools import starmap
 from pathlib import Path
 
 import pytest
+from engine.keys import refused
 
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import ReturnCode
 from bridge.server.metrics import BOUNDS, BUCKETS, Counters, Scalar, read
 
 METHODS = ["info", "sign", "find"]
@@ -17,18 +19,16 @@ METHODS = ["info", "sign", "find"]
 
 @pytest.fixture
 def path(tmp_path: Path) -> Path:
-    """Where the file is."""
     return tmp_path / "serve.metrics"
 
 
 @pytest.fixture
 def counters(path: Path) -> Counters:
-    """New counters."""
     return Counters(path, METHODS)
 
 
 @pytest.mark.usefixtures("counters")
-def test_a_new_file_holds_zeros_and_is_its_owners(path: Path) -> None:
+def test_a_new_file_is_private_and_all_zeros(path: Path) -> None:
     snapshot = read(path)
     assert path.stat().st_mode & 0o777 == 0o600
     assert list(snapshot.requests) == METHODS
@@ -38,7 +38,7 @@ def test_a_new_file_holds_zeros_and_is_its_owners(path: Path) -> None:
     assert os.listdir(path.parent) == [path.name]
 
 
-def test_threads_count_at_once_and_another_process_goes_on(path: Path, counters: Counters) -> None:
+def test_threads_and_a_successor_process_all_count(path: Path, counters: Counters) -> None:
 
     def work() -> None:
         for number in range(5000):
@@ -61,7 +61,7 @@ def test_threads_count_at_once_and_another_process_goes_on(path: Path, counters:
     assert snapshot.scalars[Scalar.CONNECTIONS] == 3
 
 
-def test_each_duration_is_in_the_bucket_whose_bound_it_is_below(path: Path, counters: Counters) -> None:
+def test_each_duration_lands_in_its_bucket(path: Path, counters: Counters) -> None:
     durations = [0, 1, 4095, 5000, 100_000, 1_000_000, 17_000_000_000, 18_000_000_000, 2**63]
     for nanoseconds in durations:
         counters.count("find", False, nanoseconds, 1, 1)
@@ -83,46 +83,31 @@ def test_a_quantile_is_exact_to_a_factor_of_two(path: Path, counters: Counters) 
     assert read(path).requests["sign"].quantile(0.5) == float("inf")
 
 
-def test_a_file_that_is_made_anew_leaves_those_who_count_alone(path: Path, counters: Counters) -> None:
+def test_replacing_the_file_does_not_disturb_its_old_user(path: Path, counters: Counters) -> None:
     Counters(path, ["other"])
     counters.count("info", False, 1, 1, 1)
     assert read(path).requests["other"].succeeded == 0
 
 
-def spoilt(path: Path) -> list[bytes]:
-    """Files that are not what a daemon of this version made."""
-    content = path.read_bytes()
-    return [
-        b"",
-        b"nonsense",
-        content[:-1],
-        content[:-8],
-        content + b"\0",
-        content[:4096],
-        content.replace(b"metrics 1", b"metrics 2"),
-        content.replace(b'"slots": 1', b'"slots": 2'),
-        content.replace(b'"slots"', b'"spots"'),
-        b"[]".ljust(4096) + content[4096:],
-    ]
-
-
 @pytest.mark.usefixtures("counters")
-@pytest.mark.parametrize("number", range(10))
-def test_a_file_of_anything_else_is_refused(path: Path, number: int) -> None:
-    path.write_bytes(spoilt(path)[number])
-    with pytest.raises(HsmError, match="restart the daemon") as refusal:
-        read(path)
-    assert refusal.value.code == ReturnCode.FUNCTION_FAILED
+def test_a_damaged_or_foreign_file_is_refused(path: Path) -> None:
+    good = path.read_bytes()
+    changes = (b"metrics 1", b"metrics 2"), (b'"slots": 1', b'"slots": 2'), (b'"slots"', b'"spots"')
+    cut = b"", good[:-1], good[:-8], good[:4096]
+    for content in (*cut, b"nonsense", good + b"\0", b"[]".ljust(4096) + good[4096:], *starmap(good.replace, changes)):
+        path.write_bytes(content)
+        with refused(ReturnCode.FUNCTION_FAILED, "restart the daemon"):
+            read(path)
 
 
-def test_names_that_do_not_fit_are_refused(tmp_path: Path) -> None:
+def test_too_many_method_names_are_refused(tmp_path: Path) -> None:
     with pytest.raises(ValueError, match="do not fit"):
         Counters(tmp_path / "m", ["m" * 100] * 50)
     assert list(tmp_path.iterdir()) == []
 
 
 def test_counting_costs_far_less_than_a_request(counters: Counters) -> None:
-    # The shortest of many short runs: some of them meet no other program.
+    # Take the best of many short runs, because other programs disturb some.
     seconds = min(timeit.repeat(lambda: counters.count("sign", True, 200_000, 1, 1), number=500, repeat=200)) / 500
     # 0.4 µs on a quiet machine; a request takes at least 20.
     assert seconds < 2e-6

@@ -1,7 +1,8 @@
-"""A daemon whose home is gone ends by itself: nobody can reach it, or stop it, any more."""
+"""A daemon whose home is gone exits by itself, because it can no longer be reached or stopped."""
 
 from __future__ import annotations
 
+import logging
 import shutil
 from collections.abc import Callable
 from pathlib import Path
@@ -10,11 +11,7 @@ import pytest
 from cli.command import process
 
 from bridge.server.logs import SharedFile
-from server.daemon import is_alive, running, until
-
-
-def remove(home: Path) -> None:
-    shutil.rmtree(home)
+from server.daemon import is_alive, until, with_constants
 
 
 def move(home: Path) -> None:
@@ -31,19 +28,19 @@ def replace_the_database(home: Path) -> None:
     (home / "copy").replace(home / "hsm.db")
 
 
-@pytest.mark.parametrize("trouble", [remove, move, replace_by_a_copy, replace_the_database])
-def test_it_ends(pristine_home: Path, trouble: Callable[[Path], None]) -> None:
-    with running(pristine_home, "--workers", "1") as daemon:
-        assert daemon.process is not None
+@pytest.mark.parametrize("trouble", [shutil.rmtree, move, replace_by_a_copy, replace_the_database])
+def test_the_daemon_exits(pristine_home: Path, trouble: Callable[[Path], None]) -> None:
+    constants = "supervisor._CHECK_SECONDS, supervisor._MAX_IDLE_CHECKS = 0.1, 60"
+    with with_constants(pristine_home, constants=constants) as daemon:
         pids = daemon.pids()
         with daemon.errors.open() as errors, daemon.alice():
             trouble(daemon.home)
             assert daemon.process.wait(5) == 0, errors.read()
-            said = errors.read()
+            log = errors.read()
         daemon.process = None
         until(lambda: not any(map(is_alive, pids)), "its workers end")
-        assert "the home was removed or moved, or another one is in its place" in said
-        assert "Traceback" not in said
+        assert "the home was removed or moved, or another one is in its place" in log
+        assert "Traceback" not in log
         if daemon.home.exists():
             assert process(daemon.home, {}, "status").returncode == 3
             daemon.start()
@@ -54,9 +51,7 @@ def test_it_ends(pristine_home: Path, trouble: Callable[[Path], None]) -> None:
             assert (ran.returncode, "There is no HSM in" in ran.stderr) == (1, True)
 
 
-def test_the_log_goes_with_a_home_that_was_moved(tmp_path: Path) -> None:
-    import logging
-
+def test_the_log_stays_with_a_moved_home(tmp_path: Path) -> None:
     home = tmp_path / "home"
     home.mkdir()
     log = SharedFile(home / "serve.log")

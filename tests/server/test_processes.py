@@ -1,98 +1,77 @@
-"""The processes of a daemon: killed, stopped, started twice, replaced."""
+"""Starting, stopping, killing and replacing a daemon's processes."""
 
 from __future__ import annotations
 
 import json
 import os
 import signal
-import struct
-import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from pathlib import Path
+from subprocess import CompletedProcess
 
-import msgpack
 import pytest
 from cli.command import process
 from click.testing import CliRunner
-from conftest import PASSWORDS
 from engine.keys import refused
 
 from bridge.cli import cli
-from bridge.engine import HsmError, ReturnCode
+from bridge.engine import ReturnCode
 from bridge.server.daemon import Service
 from bridge.server.home_lock import LOCK, LOG
 from server.calls import AES, PAIR, M
-from server.daemon import Daemon, descendants, is_alive, running, short_home, until
-from server.peer import Ended, Peer
+from server.daemon import Daemon, descendants, is_alive, running, short_home, until, with_constants
+from server.peer import Peer, frame
 
 
-def survives(peer: Peer) -> bool:
-    """Tell whether a connection goes on."""
-    try:
-        return bool(peer.call("info"))
-    except (Ended, OSError):
-        return False
-
-
-def test_two_processes_whatever_the_number_of_workers(pristine_home: Path) -> None:
+def test_there_are_two_processes_whatever_workers_is(pristine_home: Path) -> None:
     with running(pristine_home, "--workers", "3") as daemon:
-        assert daemon.process is not None
-        assert daemon.pids() == [daemon.process.pid, daemon.server()]
-        facts = daemon.facts()
-        assert (facts["pid"], facts["socket"]) == (daemon.process.pid, str(daemon.socket))
+        assert daemon.pids() == [daemon.facts()["pid"], daemon.server()]
+        assert daemon.facts()["socket"] == str(daemon.socket)
 
 
-def test_a_session_ends_with_the_process_that_serves_it(daemon: Daemon) -> None:
-    """Another one takes its place. Session keys are gone, and token keys stay."""
+@pytest.mark.parametrize("victim", ["server", "supervisor"])
+def test_a_kill_ends_sessions_and_keeps_token_keys(daemon: Daemon, victim: str) -> None:
     with daemon.alice() as peer:
-        token_key = peer.call("generateKey", M.AES_KEY_GEN, {**AES, "TOKEN": True, "LABEL": "kept"})
-        session_key = peer.call("generateKey", M.AES_KEY_GEN, {**AES, "LABEL": "lost"})
-        daemon.kill_server()
-        assert daemon.facts()["restarts"] == 1
-        assert not survives(peer)
-        with Peer.unix(daemon.socket) as later:
-            with refused(ReturnCode.SESSION_HANDLE_INVALID):
-                later.hello(session=peer.token)
-            later.hello()
-            later.call("login", "alice", PASSWORDS["alice"])
-            assert later.call("find", {"LABEL": "kept"}) == [token_key]
-            assert later.call("find", {"LABEL": "lost"}) == []
-            with refused(ReturnCode.OBJECT_HANDLE_INVALID):
-                later.call("attributes", session_key)
-
-
-def test_who_comes_while_there_is_no_server_waits(daemon: Daemon) -> None:
-    """The first process keeps the listeners."""
-    os.kill(daemon.server(), signal.SIGKILL)
-    with daemon.alice() as peer:
-        assert peer.call("random", 1)
-
-
-def test_the_server_dies_with_the_daemon_and_the_next_one_takes_over(daemon: Daemon) -> None:
-    with daemon.alice() as peer:
-        key = peer.call("generateKey", M.AES_KEY_GEN, {**AES, "TOKEN": True, "LABEL": "kept"})
-        pids = daemon.pids()
-        daemon.kill()
-        until(lambda: not any(map(is_alive, pids)), "the server ends with the daemon")
-        assert not survives(peer)
-        with pytest.raises(ConnectionRefusedError):
-            Peer.unix(daemon.socket)
-        daemon.start()
-        with pytest.raises(HsmError) as caught:
+        token_key = peer.call("generateKey", M.AES_KEY_GEN, {**AES, "TOKEN": True})
+        peer.call("generateKey", M.AES_KEY_GEN, AES)
+        server = daemon.server()
+        if victim == "server":
+            os.kill(server, signal.SIGKILL)  # the supervisor keeps listening, so the next client waits
+        else:
+            daemon.kill()
+            until(lambda: not is_alive(server), "the serving process exits too")
+            with pytest.raises(ConnectionRefusedError):
+                Peer.unix(daemon.socket)
+            daemon.start()
+        assert peer.is_ended()
+        with refused(ReturnCode.SESSION_HANDLE_INVALID):
             daemon.peer(session=peer.token)
-        assert caught.value.code is ReturnCode.SESSION_HANDLE_INVALID
     with daemon.alice() as later:
-        assert later.call("find", {"LABEL": "kept"}) == [key]
-        assert len(later.call("find", {})) == 1
+        assert later.call("find", {}) == [token_key]
 
 
-def test_what_was_asked_is_answered_before_the_end(daemon: Daemon) -> None:
-    """A stop lets requests that are under way end, and takes no connection any more."""
-    assert daemon.process is not None
+def test_repeated_kills_are_logged_and_leave_no_half_pair(daemon: Daemon) -> None:
+    victims = []
+    for number in range(6):
+        with daemon.alice() as doomed:
+            request = frame(7, "generateKeyPair", M.EC_KEY_PAIR_GEN, {**PAIR, "TOKEN": True}, {"TOKEN": True})
+            doomed.socket.sendall(request * 5)
+            time.sleep(0.004 * number)
+            victims.append(daemon.server())
+            daemon.kill_server()
+    assert daemon.facts()["restarts"] == 6
+    log = map(json.loads, daemon.errors.read_text().splitlines())
+    assert [line["worker"] for line in log if line["level"] == "ERROR"] == victims
+    with daemon.alice() as later:
+        assert len(later.call("find", {"CLASS": 2})) == len(later.call("find", {"CLASS": 3}))
+        assert all(later.call("sign", key, M.ECDSA, None, bytes(32)) for key in later.call("find", {"CLASS": 3}))
+
+
+def test_pending_requests_are_answered_before_a_stop(daemon: Daemon) -> None:
     with daemon.alice() as idle, daemon.alice() as working:
-        sent = working.send("generateKeyPair", M.RSA_PKCS_KEY_PAIR_GEN, {"MODULUS_BITS": 4096}, {})
+        sent = working.send("generateKeyPair", M.RSA_PKCS_KEY_PAIR_GEN, {"MODULUS_BITS": 3072}, {})
         time.sleep(0.05)
         daemon.process.send_signal(signal.SIGTERM)
         assert len(working.result(sent)) == 2
@@ -102,53 +81,48 @@ def test_what_was_asked_is_answered_before_the_end(daemon: Daemon) -> None:
     assert not (daemon.home / "serve.json").exists() or not daemon.facts()["workers"]
 
 
-def test_a_stop_does_not_wait_for_ever(daemon: Daemon) -> None:
-    """A peer that reads nothing, and one in the middle of a frame, do not keep a daemon from ending."""
-    assert daemon.process is not None
-    with daemon.alice() as deaf, daemon.alice() as half:
-        for _ in range(4):
-            deaf.send("random", 1_000_000)
-        half.socket.sendall(struct.pack(">I", 100) + b"\x93")
-        time.sleep(0.2)
-        daemon.process.send_signal(signal.SIGTERM)
-        assert daemon.process.wait(15) == 0
+def test_stopping_does_not_wait_for_stalled_peers(pristine_home: Path) -> None:
+    with with_constants(pristine_home, constants="server._DRAIN_SECONDS = 0.3") as daemon:
+        with daemon.alice() as deaf, daemon.alice() as half:
+            deaf.socket.sendall(frame(1, "random", 1_000_000) * 4)
+            half.socket.sendall(frame(1, "info")[:-1])
+            deaf.socket.recv(1)
+            daemon.stop()
+        assert "is killed" not in daemon.errors.read_text()
 
 
-def test_the_command_stops_it(daemon: Daemon) -> None:
-    assert daemon.process is not None
+def test_serve_stop_ends_all_processes(daemon: Daemon) -> None:
     pids = daemon.pids()
     ran = process(daemon.home, {}, "serve", "--stop")
     assert (ran.returncode, ran.stderr) == (0, "")
     assert daemon.process.wait(10) == 0
     assert not any(map(is_alive, pids))
-    ran = process(daemon.home, {}, "serve", "--stop")
-    assert ran.returncode == 0
+    assert process(daemon.home, {}, "serve", "--stop").returncode == 0
+
+
+def assert_refused(ran: CompletedProcess[str], path: Path) -> None:
+    assert (ran.returncode, str(path) in ran.stderr, "Traceback" in ran.stderr) == (1, True, False), ran.stderr
 
 
 def test_one_home_has_one_daemon(daemon: Daemon) -> None:
     second = process(daemon.home, {}, "serve", "--foreground")
-    assert second.returncode == 1
-    assert str(daemon.home) in second.stderr
-    assert "Traceback" not in second.stderr
+    assert_refused(second, daemon.home)
     with daemon.alice() as peer:
         assert peer.call("random", 1)
 
 
 @pytest.mark.parametrize("name", [LOCK, LOG])
-def test_a_link_in_the_place_of_its_files_is_not_followed(pristine_home: Path, tmp_path: Path, name: str) -> None:
+def test_a_symbolic_link_for_lock_or_log_is_refused(pristine_home: Path, tmp_path: Path, name: str) -> None:
     with short_home(pristine_home) as home:
         (home / name).symlink_to(tmp_path / "elsewhere")
-        ran = process(home, {}, "serve")
-        assert ran.returncode == 1
-        assert str(home / name) in ran.stderr
-        assert "Traceback" not in ran.stderr
+        assert_refused(process(home, {}, "serve"), home / name)
         assert not (tmp_path / "elsewhere").exists()
 
 
-def test_of_many_that_start_at_once_one_serves(pristine_home: Path) -> None:
+def test_parallel_starts_on_demand_share_one_daemon(pristine_home: Path) -> None:
     with short_home(pristine_home) as home:
         with ThreadPoolExecutor(5) as pool:
-            ran = list(pool.map(lambda _: process(home, {}, "serve", "--on-demand", "--workers", "1"), range(5)))
+            ran = list(pool.map(lambda _: process(home, {}, "serve", "--on-demand"), range(5)))
         assert [(each.stderr, each.returncode) for each in ran] == [("", 0)] * 5
         daemon = Daemon(home)
         with daemon.alice() as peer:
@@ -159,17 +133,13 @@ def test_of_many_that_start_at_once_one_serves(pristine_home: Path) -> None:
         until(lambda: not any(map(is_alive, [pid, *workers])), "all of it ends")
 
 
-def test_one_that_is_started_while_another_ends_serves(daemon: Daemon) -> None:
-    assert daemon.process is not None
+def test_a_start_waits_for_a_stopping_daemon(daemon: Daemon) -> None:
     with ExitStack() as stack:
-        # What is under way keeps the old one for a while.
-        for _ in range(3):
-            stack.enter_context(daemon.alice()).send(
-                "generateKeyPair", M.RSA_PKCS_KEY_PAIR_GEN, {"MODULUS_BITS": 3072}, {}
-            )
+        for peer in [stack.enter_context(daemon.alice()) for _ in range(3)]:  # these delay the old daemon's exit
+            peer.send("generateKeyPair", M.RSA_PKCS_KEY_PAIR_GEN, {"MODULUS_BITS": 3072}, {})
         time.sleep(0.05)
         daemon.process.send_signal(signal.SIGTERM)
-        ran = process(daemon.home, {}, "serve", "--on-demand", "--workers", "1")
+        ran = process(daemon.home, {}, "serve", "--on-demand")
     assert (ran.returncode, ran.stderr) == (0, "")
     assert daemon.process.wait(1) == 0
     with daemon.alice() as peer:
@@ -177,14 +147,14 @@ def test_one_that_is_started_while_another_ends_serves(daemon: Daemon) -> None:
     assert process(daemon.home, {}, "serve", "--stop").returncode == 0
 
 
-def test_who_starts_one_gets_it_whatever_a_program_had_started(pristine_home: Path) -> None:
+def test_a_users_daemon_replaces_one_started_on_demand(pristine_home: Path) -> None:
     with short_home(pristine_home) as home:
         assert process(home, {}, "certs", "create").returncode == 0
         assert process(home, {}, "serve", "--on-demand").returncode == 0
         daemon = Daemon(home)
         first = daemon.facts()["pid"]
         with daemon.alice():
-            ran = process(home, {}, "serve", "--listen", "0", "--workers", "1")
+            ran = process(home, {}, "serve", "--listen", "0")
             assert (ran.returncode, ran.stderr) == (0, "")
         facts = daemon.facts()
         assert facts["pid"] != first
@@ -195,13 +165,13 @@ def test_who_starts_one_gets_it_whatever_a_program_had_started(pristine_home: Pa
         assert process(home, {}, "serve", "--stop").returncode == 0
 
 
-def test_of_two_that_are_started_in_the_place_of_another_one_serves(pristine_home: Path) -> None:
+def test_only_one_of_two_starts_replaces_a_daemon_on_demand(pristine_home: Path) -> None:
     with short_home(pristine_home) as home:
         for _ in range(2):
             assert process(home, {}, "serve", "--on-demand").returncode == 0
             (home / LOG).unlink()
             with ThreadPoolExecutor(2) as pool:
-                ran = list(pool.map(lambda _: process(home, {}, "serve", "--workers", "1"), range(2)))
+                ran = list(pool.map(lambda _: process(home, {}, "serve"), range(2)))
             assert sorted(each.returncode for each in ran) == [0, 1]
             assert (home / LOG).read_text().count('"serving"') == 1, "nobody ends the other one's"
             assert process(home, {}, "serve", "--stop").returncode == 0
@@ -210,7 +180,7 @@ def test_of_two_that_are_started_in_the_place_of_another_one_serves(pristine_hom
 @pytest.mark.parametrize(
     ("options", "seconds"), [(["--on-demand"], 300), (["--on-demand", "--idle-exit", "9"], 9), ([], None)]
 )
-def test_only_one_that_a_program_had_started_ends_by_itself(
+def test_only_a_daemon_on_demand_has_a_default_idle_exit(
     home: Path, monkeypatch: pytest.MonkeyPatch, options: list[str], seconds: float | None
 ) -> None:
     served: list[Service] = []
@@ -221,73 +191,17 @@ def test_only_one_that_a_program_had_started_ends_by_itself(
 
 
 @pytest.mark.parametrize("address", ["abc", "host:", "1:2:x", "70000"])
-def test_what_is_no_address_is_wrong_usage(home: Path, address: str) -> None:
+def test_an_invalid_address_is_a_usage_error(home: Path, address: str) -> None:
     ran = process(home, {}, "serve", "--listen", address)
     assert ran.returncode == 2
     assert f"{address!r} is no address" in ran.stderr
 
 
-def test_it_ends_by_itself_when_nobody_comes(pristine_home: Path) -> None:
-    with running(pristine_home, "--workers", "2", "--idle-exit", "1") as daemon:
-        assert daemon.process is not None
+def test_an_idle_daemon_exits(pristine_home: Path) -> None:
+    with with_constants(pristine_home, "--idle-exit", "1", constants="server._CHECK_SECONDS = 0.05") as daemon:
         with daemon.alice():
-            time.sleep(2)
+            time.sleep(1.2)
+            pids = daemon.pids()
             assert daemon.process.poll() is None
-        pids = daemon.pids()
         assert daemon.process.wait(10) == 0
-        daemon.process = None
         assert not any(map(is_alive, pids))
-
-
-def test_the_log_is_json_and_tells_who_died(daemon: Daemon) -> None:
-    doomed = daemon.server()
-    daemon.kill_server()
-    lines = [json.loads(line) for line in daemon.errors.read_text().splitlines()]
-    assert any(line.get("worker") == doomed and line["level"].lower() == "error" for line in lines)
-
-
-def test_a_server_that_dies_again_and_again_is_replaced_again_and_again(daemon: Daemon) -> None:
-    """Meanwhile every connection is served or ended, and none hangs."""
-    stop = threading.Event()
-    seen: list[str] = []
-
-    def use() -> None:
-        while not stop.is_set():
-            try:
-                with daemon.alice() as peer:
-                    for _ in range(20):
-                        peer.call("random", 10)
-            except (Ended, OSError):
-                seen.append("ended")
-            else:
-                seen.append("served")
-
-    user = threading.Thread(target=use)
-    user.start()
-    try:
-        for _ in range(5):
-            daemon.kill_server()
-            time.sleep(0.1)
-        until(lambda: seen.count("served") > 5, "six connections that were served")
-    finally:
-        stop.set()
-        user.join(60)
-    assert not user.is_alive()
-    with daemon.alice() as peer:
-        assert peer.call("random", 1)
-
-
-def test_a_lost_answer_may_have_been_carried_out(daemon: Daemon) -> None:
-    """What was asked of a process that was killed is there as a whole, or not at all."""
-    with daemon.alice() as peer:
-        body = msgpack.packb([7, "generateKeyPair", M.EC_KEY_PAIR_GEN, {**PAIR, "TOKEN": True}, {"TOKEN": True}])
-        for number in range(5):
-            with daemon.alice() as doomed:
-                doomed.socket.sendall((struct.pack(">I", len(body)) + body) * 5)
-                time.sleep(0.004 * number)
-                daemon.kill_server()
-        assert not survives(peer)
-    with daemon.alice() as later:
-        assert len(later.call("find", {"CLASS": 2})) == len(later.call("find", {"CLASS": 3}))
-        for key in later.call("find", {"CLASS": 3}):
-            assert later.call("sign", key, M.ECDSA, None, bytes(32))

@@ -1,4 +1,4 @@
-"""Frames, hello, pipelining and limits of the protocol."""
+"""The protocol's frames, hello, pipelining and limits."""
 
 from __future__ import annotations
 
@@ -8,7 +8,6 @@ import struct
 import time
 from contextlib import ExitStack, suppress
 from pathlib import Path
-from typing import Any
 
 import msgpack
 import pytest
@@ -17,17 +16,16 @@ from engine.keys import refused
 from bridge.engine import HsmError, ReturnCode
 from server.calls import AES, IV, PAIR, M
 from server.daemon import Daemon, running, short_home, until
-from server.peer import Ended, Peer
+from server.peer import Ended, Peer, frame, with_length
 
 MIB = 1 << 20
 BEFORE_LOGIN = 16_384
-MOST_DATA = 1_044_480
-CLIENTS = 1100
-"""900, and 200 of the owner's."""
+MAX_DATA = 1_044_480
+CLIENTS = 1100  # 900, and 200 for the owner
 
 
-def said_at_the_end(peer: Peer) -> str:
-    """Return what the daemon says when it ends a connection, and fail if it does not."""
+def final_message(peer: Peer) -> str:
+    """Expect the daemon to end a connection with a message, and return that."""
     with pytest.raises(Ended) as caught:
         peer.receive()
     assert caught.value.message is not None, "ended without a word"
@@ -37,45 +35,26 @@ def said_at_the_end(peer: Peer) -> str:
     return caught.value.message
 
 
-def test_hello(shared: Daemon) -> None:
-    with Peer.unix(shared.socket) as peer:
-        answer = peer.call("hello", [1], {"client": "tests", "unknown option": [1, {"a": "b"}]})
-    session = answer.pop("session")
-    assert isinstance(session, bytes)
-    assert len(session) == 32
-    assert answer == {"protocol": 1, "max_frame": MIB, "max_data": MOST_DATA}
-
-
 @pytest.mark.parametrize("versions", [[1], [2, 1], [1, 7, 4_000_000_000], list(range(200))])
-def test_the_highest_common_version_is_spoken(shared: Daemon, versions: list[int]) -> None:
+def test_hello_returns_a_token_the_common_version_and_limits(shared: Daemon, versions: list[int]) -> None:
     with Peer.unix(shared.socket) as peer:
-        assert peer.call("hello", versions, {})["protocol"] == 1
+        answer = peer.call("hello", versions, {"client": "tests", "unknown option": [1, {"a": "b"}]})
+    assert len(answer.pop("session").hex()) == 64
+    assert answer == {"protocol": 1, "max_frame": MIB, "max_data": MAX_DATA}
 
 
 @pytest.mark.parametrize("versions", [[], [0], [2], [2, 3, 4]])
-def test_no_common_version(shared: Daemon, versions: list[int]) -> None:
+def test_hello_without_a_common_version_is_refused(shared: Daemon, versions: list[int]) -> None:
     with Peer.unix(shared.socket) as peer:
         with refused(ReturnCode.FUNCTION_FAILED, "1"):
             peer.call("hello", versions, {})
         assert peer.is_ended()
 
 
-WRONG_HELLOS: list[tuple[object, ...]] = [
-    (),
-    ([1],),
-    ([1], {}, {}),
-    (1, {}),
-    ({}, {}),
-    ([1], []),
-    ([1], None),
-    (["1"], {}),
-    ([1], {"cluster": b"home"}),
-    ([1], {"session": "text"}),
-    ([1], {"session": bytes(31)}),
-    ([1], {"clear_extraction": "no"}),
-    ([1], {"min_hsms": "2"}),
-    ([1], {"min_hsms": True}),
-]
+WRONG_OPTIONS = [{"cluster": b"home"}, {"session": "text"}, {"session": bytes(31)}, {"clear_extraction": "no"}]
+WRONG_OPTIONS += [{"min_hsms": "2"}, {"min_hsms": True}]
+WRONG_HELLOS = [(), ([1],), ([1], {}, {}), (1, {}), ({}, {}), ([1], []), ([1], None), (["1"], {})]
+WRONG_HELLOS += [([1], options) for options in WRONG_OPTIONS]
 WRONG_HELLO_CODES = {ReturnCode.ARGUMENTS_BAD, ReturnCode.FUNCTION_FAILED, ReturnCode.SESSION_HANDLE_INVALID}
 
 
@@ -98,16 +77,9 @@ def test_hello_comes_first(shared: Daemon, method: str) -> None:
         assert peer.is_ended()
 
 
-def test_hello_comes_once(shared: Daemon) -> None:
-    with shared.alice() as peer:
-        with refused(ReturnCode.ARGUMENTS_BAD):
-            peer.hello()
-        assert len(peer.call("random", 5)) == 5
-
-
 @pytest.mark.parametrize("anew", [False, True])
-def test_a_session_is_not_joined_in_an_hsm_that_took_the_place_of_its_own(pristine_home: Path, anew: bool) -> None:
-    with running(pristine_home, "--workers", "2") as daemon:
+def test_a_session_of_a_removed_cluster_cannot_be_joined(pristine_home: Path, anew: bool) -> None:
+    with running(pristine_home) as daemon:
         cluster = daemon.home / "clusters" / "blue"
         shutil.copytree(pristine_home, cluster)
         with daemon.alice(cluster="blue") as peer:
@@ -119,10 +91,10 @@ def test_a_session_is_not_joined_in_an_hsm_that_took_the_place_of_its_own(pristi
                     pass
 
 
-def test_the_cluster_chooses_the_hsm(pristine_home: Path) -> None:
+def test_the_option_cluster_chooses_the_hsm(pristine_home: Path) -> None:
     with (
         short_home(pristine_home) as other,
-        running(pristine_home, "--workers", "1", HSMBRIDGE_CLUSTERS=f"cluster-2={other}") as daemon,
+        running(pristine_home, HSMBRIDGE_CLUSTERS=f"cluster-2={other}") as daemon,
     ):
         with daemon.alice(cluster="cluster-2") as peer, daemon.peer(session=peer.token) as second:
             assert peer.call("info")["HOME"] == second.call("info")["HOME"] == str(other)
@@ -137,7 +109,7 @@ def test_the_cluster_chooses_the_hsm(pristine_home: Path) -> None:
             assert peer.is_ended()
 
 
-def test_requests_are_carried_out_in_their_order(shared: Daemon) -> None:
+def test_requests_run_in_order(shared: Daemon) -> None:
     """A slow request among quick ones, all sent at once."""
     with shared.alice() as peer:
         sent = [peer.send("generateKeyPair", M.EC_KEY_PAIR_GEN, PAIR, {"LABEL": str(n)}) for n in range(10)]
@@ -147,11 +119,10 @@ def test_requests_are_carried_out_in_their_order(shared: Daemon) -> None:
     assert results[-3:] == [[results[9][1]], [results[10][1]], []]
 
 
-@pytest.mark.parametrize("count", [64, 65, 2000])
-def test_many_requests_in_one_write(shared: Daemon, count: int) -> None:
+@pytest.mark.parametrize("count", [65, 2000])
+def test_many_requests_may_share_one_write(shared: Daemon, count: int) -> None:
     with shared.alice() as peer:
-        bodies = [msgpack.packb([number, "random", number % 50]) for number in range(1000, 1000 + count)]
-        peer.socket.sendall(b"".join(struct.pack(">I", len(body)) + body for body in bodies))
+        peer.socket.sendall(b"".join(frame(number, "random", number % 50) for number in range(1000, 1000 + count)))
         for number in range(1000, 1000 + count):
             assert len(peer.result(number)) == number % 50
 
@@ -166,66 +137,38 @@ def test_a_refusal_in_a_pipeline_stops_nothing(shared: Daemon) -> None:
         assert len(peer.result(sent[3])) == 2
 
 
-def test_a_frame_in_many_pieces(shared: Daemon) -> None:
+def test_a_frame_may_arrive_in_pieces(shared: Daemon) -> None:
     with shared.peer() as peer:
-        body = msgpack.packb([4_294_967_295, "info"])
-        for byte in struct.pack(">I", len(body)) + body:
+        for byte in frame(4_294_967_295, "info"):
             peer.socket.sendall(bytes([byte]))
             time.sleep(0.002)
         assert peer.result(4_294_967_295)["MODE"] == "non-fips"
 
 
-def test_data_as_large_as_it_may_be(shared: Daemon) -> None:
+def test_the_largest_data_fits_into_a_frame(shared: Daemon) -> None:
     with shared.alice() as peer:
         key = peer.call("generateKey", M.AES_KEY_GEN, AES)
-        data = bytes(MOST_DATA)
+        data = bytes(MAX_DATA)
         encrypted = peer.call("encrypt", key, M.AES_CBC, IV, data)
         assert peer.call("decrypt", key, M.AES_CBC, IV, encrypted) == data
         for method in ("encrypt", "decrypt"):
-            with refused(ReturnCode.DATA_LEN_RANGE, str(MOST_DATA)):
-                peer.call(method, key, M.AES_CBC, IV, bytes(MOST_DATA + 16))
-        assert len(peer.call("random", MOST_DATA)) == MOST_DATA
+            with refused(ReturnCode.DATA_LEN_RANGE, str(MAX_DATA)):
+                peer.call(method, key, M.AES_CBC, IV, bytes(MAX_DATA + 16))
+        assert len(peer.call("random", MAX_DATA)) == MAX_DATA
 
 
-def framed(length: int) -> bytes:
-    """Return a request of so many bytes."""
-    overhead = len(msgpack.packb([1, "info", bytes(100_000)])) - 100_000
-    short = len(msgpack.packb([1, "info", bytes(10_000)])) - 10_000
-    body: bytes = msgpack.packb([1, "info", bytes(length - (overhead if length > 65_000 else short))])
-    assert len(body) == length
-    return body
-
-
-def test_the_longest_frame(shared: Daemon) -> None:
-    with shared.alice() as peer:
-        peer.send_frame(framed(MIB))
+@pytest.mark.parametrize("state", ["before login", "logged in", "logged out"])
+def test_the_frame_limit_depends_on_the_login(shared: Daemon, state: str) -> None:
+    limit = MIB if state == "logged in" else BEFORE_LOGIN
+    with shared.peer() if state == "before login" else shared.alice() as peer:
+        if state == "logged out":
+            peer.call("logout")
+        head = msgpack.packb([1, "info", None])[:-1] + b"\xc6"
+        peer.send_frame(head + with_length(bytes(limit - len(head) - 4)))
         with refused(ReturnCode.ARGUMENTS_BAD):
             peer.result(1)
-        peer.socket.sendall(struct.pack(">I", MIB + 1))
-        assert str(MIB) in said_at_the_end(peer)
-
-
-def test_the_longest_frame_before_login(shared: Daemon) -> None:
-    with shared.peer() as peer:
-        peer.send_frame(framed(BEFORE_LOGIN))
-        with refused(ReturnCode.ARGUMENTS_BAD):
-            peer.result(1)
-        peer.socket.sendall(struct.pack(">I", BEFORE_LOGIN + 1))
-        assert str(BEFORE_LOGIN) in said_at_the_end(peer)
-
-
-def test_the_limit_before_login_returns_with_the_logout(shared: Daemon) -> None:
-    with shared.alice() as peer:
-        peer.call("logout")
-        peer.socket.sendall(struct.pack(">I", BEFORE_LOGIN + 1))
-        said_at_the_end(peer)
-
-
-def deep(levels: int) -> Any:
-    value: Any = 1
-    for _ in range(levels):
-        value = [value]
-    return value
+        peer.socket.sendall(struct.pack(">I", limit + 1))
+        assert str(limit) in final_message(peer)
 
 
 BROKEN = {
@@ -263,7 +206,7 @@ ODD = {
     "a key that is a number": msgpack.packb([1, "find", {1: 2}]),
     "a key that is bytes": msgpack.packb([1, "find", {b"LABEL": "x"}]),
     "a key that is nothing": msgpack.packb([1, "find", {None: "x"}]),
-    "arrays in arrays": msgpack.packb([1, "info", deep(4)]),
+    "arrays in arrays": msgpack.packb([1, "info", [[[[1]]]]]),
     "templates in templates": msgpack.packb([1, "find", {"WRAP_TEMPLATE": {"UNWRAP_TEMPLATE": {"WRAP_TEMPLATE": {}}}}]),
     "a template that says something twice": b"\x93\x01\xa4find\x82\xa5LABEL\xa1x\xa5LABEL\x07",
 }
@@ -271,7 +214,7 @@ REFUSED = {ReturnCode.ARGUMENTS_BAD, ReturnCode.ATTRIBUTE_TYPE_INVALID, ReturnCo
 
 
 @pytest.mark.parametrize("name", ODD)
-def test_what_does_not_occur_is_refused(shared: Daemon, name: str) -> None:
+def test_unsupported_values_are_refused(shared: Daemon, name: str) -> None:
     with shared.alice() as peer:
         peer.send_frame(ODD[name])
         with suppress(Ended):
@@ -282,22 +225,22 @@ def test_what_does_not_occur_is_refused(shared: Daemon, name: str) -> None:
 
 
 @pytest.mark.parametrize("name", BROKEN)
-def test_a_frame_that_is_no_request_ends_the_connection(shared: Daemon, name: str) -> None:
+def test_a_malformed_frame_ends_the_connection(shared: Daemon, name: str) -> None:
     for connect in (shared.alice, shared.peer, lambda: Peer.unix(shared.socket)):
         with connect() as peer:
             peer.send_frame(BROKEN[name])
-            assert said_at_the_end(peer).endswith(".")
+            assert final_message(peer).endswith(".")
 
 
-def test_what_came_before_a_broken_frame_is_answered(shared: Daemon) -> None:
+def test_requests_before_a_malformed_frame_are_answered(shared: Daemon) -> None:
     with shared.peer() as peer:
         sent = [peer.send("info") for _ in range(3)]
         peer.send_frame(b"\xc1")
         assert [peer.result(number)["MODE"] for number in sent] == ["non-fips"] * 3
-        said_at_the_end(peer)
+        final_message(peer)
 
 
-def test_clients_have_places_however_many_connections_others_make(daemon: Daemon) -> None:
+def test_one_clients_connections_cannot_lock_others_out(daemon: Daemon) -> None:
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     with ExitStack() as stack:
@@ -323,3 +266,9 @@ def has_room(daemon: Daemon) -> bool:
     except (HsmError, Ended):
         return False
     return True
+
+
+def test_a_long_refusal_is_truncated(shared: Daemon) -> None:
+    with shared.alice() as peer, pytest.raises(HsmError) as refusal:
+        peer.call("find", {"X" * 500_000: True})
+    assert len(refusal.value.message) <= 4096

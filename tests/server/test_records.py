@@ -1,4 +1,4 @@
-"""Values of the engine as MessagePack brings them to the other side."""
+"""The engine's records survive the way through MessagePack."""
 
 from __future__ import annotations
 
@@ -49,14 +49,14 @@ VALUES = [
 
 
 @pytest.mark.parametrize("value", VALUES, ids=lambda value: type(value).__name__)
-def test_every_record_crosses_as_it_is(value: object) -> None:
+def test_every_record_survives_a_round_trip(value: object) -> None:
     crossed = msgpack.unpackb(msgpack.packb(to_wire(value), strict_types=False), use_list=False)
     read = from_wire(type(value), crossed)
     assert read == value
     assert type(read) is type(value)
 
 
-def test_fields_with_defaults_may_be_missing_and_others_may_not() -> None:
+def test_only_fields_with_defaults_may_be_missing() -> None:
     assert from_wire(Settings, {}) == Settings()
     assert from_wire(KeyQuorum, {"use": 2}) == KeyQuorum(0, 2)
     for field in dataclasses.fields(Settings):
@@ -71,7 +71,7 @@ def test_fields_with_defaults_may_be_missing_and_others_may_not() -> None:
             from_wire(UserInfo, {**whole, name: None})
 
 
-def test_an_attribute_that_does_not_exist() -> None:
+def test_an_unknown_attribute_is_refused() -> None:
     whole = to_wire(VALUES[-1])
     assert isinstance(whole, dict)
     with pytest.raises(HsmError) as caught:
@@ -79,6 +79,6 @@ def test_an_attribute_that_does_not_exist() -> None:
     assert caught.value.code is ReturnCode.ATTRIBUTE_TYPE_INVALID
 
 
-def test_a_number_is_no_boolean() -> None:
+def test_a_boolean_is_not_accepted_as_a_number() -> None:
     with pytest.raises(InvalidValue):
         from_wire(KeyQuorum, {"use": True})

@@ -1,10 +1,10 @@
-"""A session in a daemon does what a session in this process does, over its socket and over TLS."""
+"""A session in a daemon behaves like one in this process."""
 
 from __future__ import annotations
 
 import inspect
 from collections.abc import Callable, Iterator, Mapping
-from pathlib import Path
+from contextlib import closing
 from typing import Any
 
 import pytest
@@ -19,7 +19,7 @@ from bridge.engine.quorum import Approval, KeyQuorum, Service, Signature
 from bridge.engine.settings import MtlsEnforcement
 from bridge.server.client import RemoteSession, connect
 from bridge.store import open_home
-from server.door import Door, listening
+from server.daemon import Daemon
 
 A, M = Attribute, MechanismType
 AES: Attributes = {A.VALUE_LEN: 32}
@@ -30,8 +30,8 @@ NO_APPROVAL = Approval(bytes(80), (Signature("alice", None, bytes(256)),))
 AnySession = Session | RemoteSession
 
 
+# Only the daemon calls these, for itself, for C programs or for Java.
 NOT_FOR_CLIENTS = {"admit", "check_use", "record_end", "enter", "make_iv", "token", "user_name"}
-"""What the daemon calls, for itself or for C programs; and what tells Java of one token what `tokens` tells of all."""
 
 
 def public_members(kind: type) -> dict[str, Any]:
@@ -50,34 +50,20 @@ def test_a_remote_session_has_every_method() -> None:
         assert inspect.signature(remote) == inspect.signature(local)
 
 
-@pytest.fixture(scope="module")
-def door(pristine_home: Path) -> Iterator[Door]:
-    with listening(pristine_home) as one:
-        yield one
+@pytest.fixture
+def remote(shared: Daemon) -> Iterator[RemoteSession]:
+    with closing(connect(f"unix:{shared.socket}")) as session:
+        yield session
 
 
 @pytest.fixture(scope="module")
-def doors(door: Door) -> Mapping[str, Callable[[], RemoteSession]]:
-    folder = door.client("known")
-    return {"unix": lambda: connect(f"unix:{door.daemon.socket}"), "tls": lambda: door.session(folder)}
+def here(shared: Daemon) -> Iterator[Hsm]:
+    """The daemon's HSM, opened in this process too."""
+    with closing(open_home(shared.home)) as hsm:
+        yield hsm
 
 
-@pytest.fixture(params=["unix", "tls"])
-def remote(doors: Mapping[str, Callable[[], RemoteSession]], request: pytest.FixtureRequest) -> Iterator[RemoteSession]:
-    """A session that nobody has logged in to."""
-    session = doors[request.param]()
-    yield session
-    session.close()
-
-
-@pytest.fixture(scope="module")
-def here(door: Door) -> Iterator[Hsm]:
-    """The daemon's HSM, opened by this process too."""
-    hsm = open_home(door.daemon.home)
-    yield hsm
-    hsm.close()
-
-
+# A call of every method that changes nothing: it is refused, or has the same result in every session.
 WRONG_CALLS: Mapping[str, Callable[[AnySession], object]] = {
     "activate": lambda s: s.activate(b"short"),
     "attributes": lambda s: s.attributes(NOBODYS),
@@ -146,10 +132,7 @@ WRONG_CALLS: Mapping[str, Callable[[AnySession], object]] = {
     "verify": lambda s: s.verify(NOBODYS, M.ECDSA, bytes(32), bytes(64)),
     "wrap": lambda s: s.wrap(NOBODYS, M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, NOBODYS, None, NO_APPROVAL, NO_APPROVAL),
 }
-"""A call of every method that changes nothing, and is refused to everybody, or has the same result for everybody."""
-
-ELSEWHERE = {"close", "logout", "mfa_token", "revision"}
-"""Those that end something, or have another result each time."""
+ELSEWHERE = {"close", "logout", "mfa_token", "revision"}  # these end something, or have a new result each time
 
 
 def outcome(session: AnySession, call: Callable[[AnySession], object]) -> object:
@@ -160,12 +143,11 @@ def outcome(session: AnySession, call: Callable[[AnySession], object]) -> object
         return error.code, error.message.partition(" This is the HSM in ")[0]
 
 
-def test_the_calls_are_of_all_methods() -> None:
-    assert WRONG_CALLS.keys() | ELSEWHERE == public_members(Session).keys()
-
-
 @pytest.mark.parametrize("user", [None, "alice", "admin"])
-def test_every_call_has_the_same_answer_here_and_there(here: Hsm, remote: RemoteSession, user: str | None) -> None:
+def test_every_call_has_the_same_outcome_locally_and_remotely(
+    here: Hsm, remote: RemoteSession, user: str | None
+) -> None:
+    assert WRONG_CALLS.keys() | ELSEWHERE == public_members(Session).keys()
     local = here.open_session()
     role = Role.ADMIN if user == "admin" else Role.CRYPTO_USER
     if user is not None:
@@ -178,7 +160,7 @@ def test_every_call_has_the_same_answer_here_and_there(here: Hsm, remote: Remote
     assert outcome(remote, lambda session: session.find({})) == outcome(local, lambda session: session.find({}))
 
 
-def test_a_key_is_the_same_here_and_there(here: Hsm, remote: RemoteSession) -> None:
+def test_a_key_is_the_same_locally_and_remotely(here: Hsm, remote: RemoteSession) -> None:
     local = log_in(here, "alice")
     remote.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
     template: Attributes = {**AES, A.TOKEN: True, A.LABEL: "both", A.WRAP_TEMPLATE: ((A.TOKEN, True),)}

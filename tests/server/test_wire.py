@@ -1,4 +1,4 @@
-"""Messages as bytes, as the threads of a worker make them."""
+"""Encoding answers in several threads."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from bridge.contract.wire import LENGTH_BYTES, encode_success
 
 
 class Interrupted(dict[str, str]):
-    """A result in the midst of which another thread answers, as it may whenever the interpreter changes threads."""
+    """A result whose encoding is interrupted by another thread's, as any thread switch may do."""
 
     answers: list[bytes]
 
     def items(self) -> Any:
-        """Let the other thread answer, then go on."""
+        """Encode another answer in a second thread first."""
         self.answers = []
         other = threading.Thread(target=lambda: self.answers.append(encode_success(2, "the other's")))
         other.start()
@@ -24,7 +24,7 @@ class Interrupted(dict[str, str]):
         return super().items()
 
 
-def test_answers_that_two_threads_make_at_once_do_not_mix() -> None:
+def test_answers_of_two_threads_do_not_mix() -> None:
     result = Interrupted(owner="alice")
     answer = encode_success(1, result)
     assert msgpack.unpackb(answer[LENGTH_BYTES:]) == [1, 0, {"owner": "alice"}]

@@ -38,7 +38,7 @@ class Scene:
         self._how = jdk, classes, 2, seed
         (address,) = door.daemon.facts()["listen"]
         # Those that are started later listen there too.
-        door.daemon.options = ("--workers", "2", "--listen", address)
+        door.daemon.options = ("--listen", address)
         client, elsewhere = door.client("jvm"), door.clients / "home"
         files = ["--hsm-ca-cert", client / "ca.crt", "--server-client-cert-file", client / "client.crt"]
         files += ["--server-client-key-file", client / "client.key"]

@@ -36,7 +36,7 @@ class Trend:
     scatter: float
 
     def is_flat(self, share: float) -> bool:
-        """Tell whether the growth is less than a share of the level, or lost in the scatter."""
+        """Return whether the growth is less than a share of the level, or lost in the scatter."""
         return self.growth <= max(share * self.level, self.scatter, LITTLE)
 
     def __str__(self) -> str:

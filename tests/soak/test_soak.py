@@ -79,7 +79,7 @@ def test_twenty_minutes(pristine_home: Path, classes: Path, capsys: pytest.Captu
     """Something happens to the daemon six times, at even intervals, and nothing in the second half."""
     jdk = jdks()[-1]
     random.seed(SEED)
-    with running(pristine_home, "--workers", "2") as daemon:
+    with running(pristine_home) as daemon:
 
         def pids() -> Iterable[int]:
             return daemon.pids() if daemon.process is not None else ()

@@ -10,7 +10,7 @@ import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
+import java.lang.reflect.InvocationTargetException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +20,7 @@ import java.security.Security;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,23 +37,17 @@ import javax.net.ssl.TrustManagerFactory;
  */
 public final class Shell {
 
-  /** The code of an answer about an exception that is no HsmException. */
+  /** The code of an answer about an exception other than HsmException. */
   private static final int OTHER = 1;
 
   private static final char[] PASSWORD = "password".toCharArray();
 
   private final Map<Long, Thread> threads = new ConcurrentHashMap<>();
-  private final boolean virtual;
-  private final OutputStream output;
+  private final boolean virtual = Boolean.getBoolean("virtual");
   private volatile Engine engine;
 
-  private Shell(boolean virtual, OutputStream output) {
-    this.virtual = virtual;
-    this.output = output;
-  }
-
   public static void main(String[] arguments) throws Exception {
-    Shell shell = new Shell(arguments.length > 0 && arguments[0].equals("virtual"), System.out);
+    Shell shell = new Shell();
     DataInputStream input = new DataInputStream(System.in);
     while (true) {
       byte[] frame;
@@ -86,28 +81,23 @@ public final class Shell {
 
   private void answer(long number, String method, MessageReader arguments) {
     try {
-      Object result;
-      try {
-        result = run(method, arguments);
-      } catch (HsmException e) {
-        send(number, e.code(), e.getMessage());
-        return;
-      } catch (Exception | Error e) {
-        send(number, OTHER, e.toString());
-        return;
+      send(number, 0, run(method, arguments));
+    } catch (Exception | Error e) {
+      Throwable cause = e instanceof InvocationTargetException ? e.getCause() : e;
+      if (cause instanceof HsmException refusal) {
+        send(number, refusal.code(), refusal.getMessage());
+      } else {
+        send(number, OTHER, cause.toString());
       }
-      send(number, 0, result);
-    } catch (IOException e) {
-      throw new IllegalStateException(e);
     }
   }
 
-  private synchronized void send(long number, long code, Object result) throws IOException {
+  private synchronized void send(long number, long code, Object result) {
     ByteBuffer frame = new MessageWriter().frame(Arrays.asList(number, code, result));
     byte[] bytes = new byte[frame.remaining()];
     frame.get(bytes);
-    output.write(bytes);
-    output.flush();
+    System.out.writeBytes(bytes);
+    System.out.flush();
   }
 
   private Object run(String method, MessageReader in) throws Exception {
@@ -120,15 +110,15 @@ public final class Shell {
         Thread.currentThread().interrupt();
         run(in.text(), in);
         return Thread.interrupted();
-      case "noticing":
+      case "reportInterrupt":
         // The next command; answers with the thread's flag at its end.
         run(in.text(), in);
         return Thread.interrupted();
       case "threads":
-        // But for those of commands.
+        // Not counting those of commands.
         return Thread.getAllStackTraces().keySet().stream().filter(t -> !threads.containsValue(t)).count();
       case "crowd":
-        // So many threads, each of which signs its own number so often.
+        // A number of threads, each of which signs its own number a number of times.
         crowd((int) in.number(), (int) in.number());
         return null;
       case "readLogin":
@@ -149,7 +139,7 @@ public final class Shell {
         SecureRandom.getInstance("AES-CTR-DRBG", Security.getProviders()[0]).nextBytes(random);
         return random;
       case "decode":
-        return decoded(in.text(), in.bytes());
+        return decode(in.text(), in.bytes());
       default:
         return operation(method, in);
     }
@@ -208,124 +198,40 @@ public final class Shell {
         rules);
   }
 
-  private static Object decoded(String kind, byte[] message) throws IOException {
+  private static Object decode(String kind, byte[] message) throws Exception {
     MessageReader reader = new MessageReader(ByteBuffer.wrap(message));
-    Object result;
-    switch (kind) {
-      case "template":
-        result = reader.template();
-        break;
-      case "bytes":
-        result = reader.bytes();
-        break;
-      case "text":
-        result = reader.text();
-        break;
-      case "number":
-        result = reader.number();
-        break;
-      case "numbers":
-        result = numbers(reader.numbers());
-        break;
-      case "nil":
-        reader.nil();
-        result = null;
-        break;
-      default:
-        throw new IllegalArgumentException(kind);
-    }
+    Object result = MessageReader.class.getMethod(kind).invoke(reader);
     reader.end();
-    return result;
+    return boxed(result);
   }
 
-  private static List<Long> numbers(long[] numbers) {
-    return LongStream.of(numbers).boxed().toList();
-  }
-
-  private Object operation(String method, MessageReader in) throws IOException {
-    switch (method) {
-      case "info":
-        return engine.info();
-      case "login":
-        engine.login(in.text(), in.bytes());
-        return null;
-      case "logout":
-        engine.logout();
-        return null;
-      case "close":
-        engine.close();
-        return null;
-      case "generateKey":
-        return engine.generateKey(in.number(), in.template());
-      case "generateKeyPair":
-        return numbers(engine.generateKeyPair(in.number(), in.template(), in.template()));
-      case "checkGeneration":
-        engine.checkGeneration(in.number(), in.template());
-        return null;
-      case "importKey":
-        return engine.importKey(in.template());
-      case "importForUse":
-        return engine.importForUse(in.template());
-      case "find":
-        return numbers(engine.find(in.template()));
-      case "useAddition":
-        engine.useAddition(in.text(), in.text(), in.text());
-        return null;
-      case "strictness":
-        return engine.strictness();
-      case "revision":
-        return engine.revision();
-      case "labels":
-        return List.of(engine.labels(in.text()));
-      case "attributes":
-        return engine.attributes(in.number());
-      case "setAttributes":
-        engine.setAttributes(in.number(), in.template());
-        return null;
-      case "destroy":
-        engine.destroy(in.number());
-        return null;
-      case "export":
-        return engine.export(in.number());
-      case "random":
-        return engine.random((int) in.number());
-      case "sign":
-        return engine.sign(in.number(), in.number(), optional(in.bytes()), in.bytes());
-      case "generateToken":
-        return engine.generateToken(in.text(), noKey(in));
-      case "tokenInfo":
-        return engine.tokenInfo(in.text(), noKey(in));
-      case "signApproved":
-        return engine.signApproved(in.number(), in.number(), optional(in.bytes()), in.bytes(), approval(in));
-      case "verify":
-        engine.verify(in.number(), in.number(), optional(in.bytes()), in.bytes(), in.bytes());
-        return null;
-      case "encrypt":
-        return engine.encrypt(in.number(), in.number(), optional(in.bytes()), in.bytes());
-      case "decrypt":
-        return engine.decrypt(in.number(), in.number(), optional(in.bytes()), in.bytes());
-      case "wrap":
-        return engine.wrap(in.number(), in.number(), optional(in.bytes()), in.number());
-      case "unwrap":
-        return engine.unwrap(in.number(), in.number(), optional(in.bytes()), in.bytes(), in.template());
-      case "derive":
-        return engine.derive(in.number(), in.number(), optional(in.bytes()), in.template());
-      case "deriveValue":
-        return engine.deriveValue(in.number(), in.number(), optional(in.bytes()), in.template());
-      default:
-        throw new IllegalArgumentException(method);
+  private static Object boxed(Object result) {
+    if (result instanceof long[] numbers) {
+      return LongStream.of(numbers).boxed().toList();
     }
+    return result instanceof String[] texts ? List.of(texts) : result;
   }
 
-  /** A test says that there is no parameter with no bytes. */
-  private static byte[] optional(byte[] parameter) {
-    return parameter.length == 0 ? null : parameter;
-  }
-
-  /** A test says that there is no key with no bytes. */
-  private static long noKey(MessageReader in) throws IOException {
-    in.bytes();
-    return 0;
+  /** Calls the engine's method of this name, the shortest if there are several. */
+  private Object operation(String name, MessageReader in) throws Exception {
+    var method = Arrays.stream(Engine.class.getMethods())
+        .filter(each -> each.getName().equals(name))
+        .min(Comparator.comparing(each -> each.getParameterCount()))
+        .orElseThrow();
+    List<Object> arguments = new ArrayList<>();
+    for (Class<?> type : method.getParameterTypes()) {
+      Object argument = switch (type.getSimpleName()) {
+        case "int" -> (int) in.number();
+        case "long" -> in.number();
+        case "String" -> in.text();
+        case "byte[]" -> in.bytes();
+        case "Map" -> in.template();
+        default -> approval(in);
+      };
+      boolean isNoParameter = arguments.size() == 2 && argument instanceof byte[] bytes && bytes.length == 0;
+      arguments.add(isNoParameter ? null : argument);
+    }
+    return boxed(method.invoke(engine, arguments.toArray()));
   }
 
   private static Approval approval(MessageReader in) throws IOException {
@@ -339,7 +245,7 @@ public final class Shell {
     return approval;
   }
 
-  /** A daemon that decrypts nothing: the answer to each request is its last argument. */
+  /** A connection that answers each request with the same data. */
   private static final class Echo implements Wire {
 
     private final byte[] data;
@@ -350,13 +256,11 @@ public final class Shell {
       this.data = data;
     }
 
-    /** Tells whether a link's buffer is empty after data went both ways. */
+    /** Returns whether a link's buffer is empty after data went both ways. */
     static boolean isWiped(byte[] data) throws IOException {
       Echo echo = new Echo(data);
       Link link = new Link(echo);
-      byte[] result =
-          link.exchange(
-              Method.DECRYPT, MessageReader::bytes, true, System.nanoTime(), 1, 2, null, data);
+      byte[] result = link.exchange(Method.DECRYPT, MessageReader::bytes, true, System.nanoTime(), 1, 2, null, data);
       boolean wiped = Arrays.equals(data, result);
       for (int i = 0; i < echo.used.capacity(); i++) {
         wiped &= echo.used.get(i) == 0;

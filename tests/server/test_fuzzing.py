@@ -1,41 +1,38 @@
-"""Random, truncated and oversized frames by the thousand: no worker ends or grows, nobody else notices."""
+"""Thousands of random, truncated and oversized frames: the daemon neither dies nor grows, and others do not notice."""
 
 from __future__ import annotations
 
 import os
 import time
-from pathlib import Path
 
 import pytest
 
 from server.calls import AES, IV, PAIR, M
-from server.daemon import Daemon, memory, running
+from server.daemon import Daemon, memory
 from server.fuzzer import Fuzzer
-from server.signer import signing
+from server.signer import undisturbed_signer
 
 SEED = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))
-MOST_GROWTH = 32 << 20
-"""Bytes that the daemon may have more at the end than after the first tenth of the frames."""
+MAX_GROWTH = 32 << 20  # bytes, after the first tenth of the frames
 
 
 def fuzz(daemon: Daemon, count: int, seed: int) -> Fuzzer:
-    """Send so many frames while another connection signs, and hold the daemon to its promises."""
+    """Send frames while another connection signs, and check the daemon's health."""
     server = daemon.server()
     fuzzer = Fuzzer(daemon, seed)
     again = f"HSMBRIDGE_SEED={seed}"
-    with signing(daemon.socket) as report:
+    with undisturbed_signer(daemon):
         fuzzer.run(count // 10)
         before = memory(server)
         fuzzer.run(count - fuzzer.sent)
         after = memory(server)
     assert fuzzer.problems == [], again
     assert daemon.facts()["restarts"] == 0, again
-    assert after - before < MOST_GROWTH, again
-    report.assert_undisturbed()
+    assert after - before < MAX_GROWTH, again
     return fuzzer
 
 
-def test_frames(daemon: Daemon) -> None:
+def test_fuzzed_frames_do_no_harm(daemon: Daemon) -> None:
     """The suite repeats the same frames; the soak test seeks new ones."""
     fuzzer = fuzz(daemon, 2_000, int(os.environ.get("HSMBRIDGE_SEED", "1")))
     # The frames reach deep: many are right, many are refused for many reasons, many end the connection.
@@ -44,8 +41,8 @@ def test_frames(daemon: Daemon) -> None:
     assert fuzzer.answers[7] > 140
 
 
-def test_right_requests_leave_nothing(pristine_home: Path) -> None:
-    with running(pristine_home, "--workers", "1") as daemon, daemon.alice() as peer:
+def test_valid_requests_leak_no_memory(daemon: Daemon) -> None:
+    with daemon.alice() as peer:
         server = daemon.server()
         _, private = peer.call("generateKeyPair", M.EC_KEY_PAIR_GEN, PAIR, {})
 
@@ -64,10 +61,6 @@ def test_right_requests_leave_nothing(pristine_home: Path) -> None:
 
 
 @pytest.mark.soak
-@pytest.mark.timeout(3600)
-def test_a_million_frames(pristine_home: Path) -> None:
-    with running(pristine_home, "--workers", "2") as daemon:
-        start = time.monotonic()
-        fuzzer = fuzz(daemon, 1_000_000, SEED)
-        print(f"{fuzzer.sent} frames in {time.monotonic() - start:.0f} s, HSMBRIDGE_SEED={SEED}")
-        assert time.monotonic() - start < 1800
+@pytest.mark.timeout(1800)
+def test_a_million_fuzzed_frames_do_no_harm(daemon: Daemon) -> None:
+    fuzz(daemon, 1_000_000, SEED)

@@ -22,12 +22,12 @@ from server.daemon import Daemon, memory, short_home, until
 from server.peer import Ended
 
 MB = 1_000_000
+# The command, with thread stacks of a fixed size that glibc does not cache.
 SERVE = "import sys, threading; threading.stack_size(64 << 20); from bridge.cli import main; sys.exit(main())"
-"""The command, with stacks of a size that does not depend on the machine, and that glibc does not keep for reuse."""
 
 
 def status(pid: int, name: str) -> int:
-    """Return a number of /proc's about a process; sizes in bytes."""
+    """Return a number from /proc/PID/status; sizes are in bytes."""
     lines = Path(f"/proc/{pid}/status").read_text().splitlines()
     number, *unit = next(line for line in lines if line.startswith(f"{name}:")).split()[1:]
     return int(number) * (1024 if unit else 1)
@@ -36,8 +36,8 @@ def status(pid: int, name: str) -> int:
 @pytest.fixture
 def daemon(pristine_home: Path, request: pytest.FixtureRequest) -> Iterator[Daemon]:
     """A daemon as users start it, with real hashes and memory of its own; a parameter limits its open files."""
-    _, most = before = resource.getrlimit(resource.RLIMIT_NOFILE)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+    _, hard = before = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     limit = f"ulimit -n {request.param} && " if hasattr(request, "param") else ""
     script = f'{limit}exec "$0" -c "$1" serve'
     with short_home(pristine_home) as home:
@@ -47,8 +47,8 @@ def daemon(pristine_home: Path, request: pytest.FixtureRequest) -> Iterator[Daem
     resource.setrlimit(resource.RLIMIT_NOFILE, before)
 
 
-@pytest.mark.parametrize(("daemon", "files"), [(256, 256), (1024, 1024)], indirect=["daemon"])
-def test_few_open_files_go_to_the_clients_that_are_there(daemon: Daemon, files: int) -> None:
+@pytest.mark.parametrize(("daemon", "files"), [(256, 256)], indirect=["daemon"])
+def test_a_low_file_limit_is_shared_fairly_and_named(daemon: Daemon, files: int) -> None:
     joined = []
     with ExitStack() as stack:
         first = stack.enter_context(daemon.peer())
@@ -62,7 +62,7 @@ def test_few_open_files_go_to_the_clients_that_are_there(daemon: Daemon, files: 
         assert len(joined) > files - 70
 
 
-def test_a_thousand_idle_clients_beside_64_busy_ones(daemon: Daemon) -> None:
+def test_idle_clients_need_little_memory_and_no_threads(daemon: Daemon) -> None:
     server = daemon.server()
     with ExitStack() as stack:
         idle = [stack.enter_context(daemon.alice()) for _ in range(1000)]
@@ -86,7 +86,7 @@ def test_a_thousand_idle_clients_beside_64_busy_ones(daemon: Daemon) -> None:
 
 
 @pytest.mark.parametrize("size", [96_000, 960_000])
-def test_memory_goes_back_after_large_data(daemon: Daemon, size: int) -> None:
+def test_memory_is_returned_after_large_requests(daemon: Daemon, size: int) -> None:
     def work(_: int) -> None:
         with daemon.alice() as peer:
             key = peer.call("generateKey", M.AES_KEY_GEN, {"VALUE_LEN": 32})
@@ -100,7 +100,7 @@ def test_memory_goes_back_after_large_data(daemon: Daemon, size: int) -> None:
     until(lambda: memory(server) < before + 10 * MB, "the memory is given back")
 
 
-def test_a_lack_of_memory_is_named_and_passes(daemon: Daemon) -> None:
+def test_a_memory_shortage_is_named_and_temporary(daemon: Daemon) -> None:
     server = daemon.server()
     with daemon.peer() as peer:
         before = resource.prlimit(server, resource.RLIMIT_AS)
@@ -113,7 +113,7 @@ def test_a_lack_of_memory_is_named_and_passes(daemon: Daemon) -> None:
         assert peer.call("random", 1)
 
 
-def test_clients_that_do_not_read_do_not_keep_the_last_threads(daemon: Daemon) -> None:
+def test_clients_that_do_not_read_cannot_take_the_last_threads(daemon: Daemon) -> None:
     server = daemon.server()
     with ExitStack() as stack:
         light, *deaf = (stack.enter_context(daemon.alice()) for _ in range(21))

@@ -1,0 +1,99 @@
+"""The jar's MessagePack against Python's, in both directions, and against invalid bytes."""
+
+from __future__ import annotations
+
+import re
+import struct
+
+import msgpack
+import pytest
+from hypothesis import HealthCheck, given, settings
+from hypothesis import strategies as st
+
+from server.shell import Shell
+
+QUICK = settings(deadline=None, suppress_health_check=[HealthCheck.function_scoped_fixture])
+
+NUMBERS = st.integers(-(2**63), 2**63 - 1)
+NAMES = st.text(st.characters(exclude_categories=["Cs"]), max_size=40)
+VALUES = st.one_of(st.booleans(), NUMBERS, NAMES, st.binary(max_size=300))
+INNER = st.dictionaries(NAMES, VALUES, max_size=3)
+TEMPLATES = st.dictionaries(NAMES, st.one_of(VALUES, INNER), max_size=8)
+
+LONG_HEADERS = {"bytes": b"\xc6", "text": b"\xdb", "numbers": b"\xdd", "template": b"\xdf"}
+PROTOCOL = "java.net.ProtocolException"
+
+
+def assert_round_trip(client: Shell, kind: str, value: object) -> None:
+    assert client.call("decode", kind, msgpack.packb(value)) == value
+
+
+def assert_refused(client: Shell, kind: str, message: bytes, text: str = "") -> None:
+    assert re.match(f"{PROTOCOL}.*{text}", client.outcome("decode", kind, message))
+
+
+@QUICK
+@given(template=TEMPLATES, number=NUMBERS, numbers=st.lists(NUMBERS, max_size=70))
+def test_values_survive_a_round_trip(client: Shell, template: object, number: int, numbers: list[int]) -> None:
+    for kind, value in {"template": template, "number": number, "numbers": numbers}.items():
+        assert_round_trip(client, kind, value)
+
+
+@pytest.mark.parametrize("length", [0, 1, 15, 16, 31, 32, 255, 256, 65_535, 65_536, 1_044_480])
+def test_every_length_has_its_header(client: Shell, length: int) -> None:
+    assert_round_trip(client, "bytes", bytes(length))
+    assert_round_trip(client, "text", "ü" * (length // 2))
+
+
+@pytest.mark.parametrize("edge", [0, 2**7, 2**8, 2**15, 2**16, 2**31, 2**32, 2**63, -32, -(2**7), -(2**15), -(2**31)])
+def test_numbers_at_the_edges_of_their_forms_are_read(client: Shell, edge: int) -> None:
+    for number in (edge - 1, edge, edge + 1):
+        if number < 2**63:
+            assert_round_trip(client, "number", number)
+        else:
+            assert_refused(client, "number", msgpack.packb(number), "63 bits")
+
+
+@pytest.mark.parametrize("size", [15, 16, 200, 65_535, 65_536])
+def test_maps_and_arrays_of_every_form_are_read(client: Shell, size: int) -> None:
+    assert_round_trip(client, "numbers", [1] * size)
+    template = {str(number): True for number in range(size)}
+    assert_round_trip(client, "template", template)
+
+
+@pytest.mark.parametrize(
+    ("kind", "message", "text"),
+    [
+        *((kind, header + b"\xff" * 4, "truncated") for kind, header in LONG_HEADERS.items()),
+        *((kind, header + b"\x7f\xff\xff\xff" + bytes(1000), "truncated") for kind, header in LONG_HEADERS.items()),
+        ("number", b"", "truncated"),
+        ("number", b"\xcf\x00", "truncated"),
+        pytest.param("template", b"\x81\xa1a" * 100_000 + b"\x80", "deep", id="deep"),
+        ("text", b"\xa2\xc3\x28", "UTF-8"),
+        ("text", b"\xa3\xed\xa0\x80", "UTF-8"),
+        ("template", b"\x82\xa1a\x01\xa1a\x02", "twice"),
+        ("template", b"\x81\x01\x02", "0x01"),
+        ("template", b"\x81\xa1a\xcb" + struct.pack(">d", 1.5), "0xcb"),
+        ("template", b"\x81\xa1a\xd4\x01\x01", "0xd4"),
+        ("template", b"\x81\xa1a\xc0", "0xc0"),
+        ("template", b"\x81\xa1a\x91\x01", "0x91"),
+        ("number", b"\x01\x01", "left over"),
+        ("nil", b"\x00", "0x00"),
+        ("bytes", b"\xa1a", "0xa1"),
+    ],
+)
+def test_an_invalid_message_is_refused(client: Shell, kind: str, message: bytes, text: str) -> None:
+    assert_refused(client, kind, message, text)
+
+
+@QUICK
+@given(kind=st.sampled_from(["template", "bytes", "text", "number", "numbers", "nil"]), message=st.binary(max_size=80))
+def test_random_bytes_are_read_or_refused(client: Shell, kind: str, message: bytes) -> None:
+    assert client.outcome("decode", kind, message).startswith(("fine", PROTOCOL))
+
+
+@QUICK
+@given(template=TEMPLATES, cut=st.integers(1, 1000))
+def test_truncated_templates_are_refused(client: Shell, template: dict[str, object], cut: int) -> None:
+    message = msgpack.packb(template)
+    assert_refused(client, "template", message[: max(0, len(message) - cut)])
