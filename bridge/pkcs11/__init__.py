@@ -2,7 +2,7 @@
 
 from bridge.contract.requests import interface_of
 from bridge.pkcs11.application import Application
-from bridge.pkcs11.state import session_options
+from bridge.pkcs11.state import program_rules
 
-INTERFACE = interface_of(Application)._replace(rules=session_options)  # for the module's connections
+INTERFACE = interface_of(Application)._replace(rules=program_rules)  # for the module's connections
 __all__ = ["INTERFACE", "Application"]

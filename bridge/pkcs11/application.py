@@ -57,7 +57,7 @@ class Application(ObjectCalls, Operations):
         return [*row.sizes, row.flags]
 
     def callback(self, _session: int) -> None:
-        """Record a session with a callback. By this code the module tells a refusal from an older daemon's error."""
+        """Record a session with a callback; the code sets a refusal apart from an older daemon's unknown method."""
         self._use_addition("standard-sessions", "a callback", ReturnCode.ACTION_PROHIBITED)
 
     def login(self, _session: int, user_type: int, pin: bytes) -> None:

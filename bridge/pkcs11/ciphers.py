@@ -57,7 +57,7 @@ class Ciphering:
         # The maximum result size; 0 if it depends on the data.
         self.size = number(attributes, Attribute.MODULUS_BITS) // 8 if self._mechanism in _RSA else 0
 
-    def max_result_size(self, length: int) -> int:
+    def max_size(self, length: int) -> int:
         """Return the maximum size of the final result, given ``length`` more bytes."""
         length += len(self._buffer)
         if self.size:

@@ -131,7 +131,7 @@ class KeyCalls(Calls):
         if row.engine is MechanismType.AES_GCM and isinstance(parameter, Gcm) and len(parameter.iv) != IV_BYTES:
             raise HsmError(
                 ReturnCode.MECHANISM_PARAM_INVALID,
-                f"The HSM makes the IV of AES-GCM: give {IV_BYTES} bytes, into which it is written.",
+                f"The HSM generates the IV of AES-GCM: pass {IV_BYTES} bytes, into which it is written.",
             )
         mismatch = {}
         if nested_template(attributes, Attribute.WRAP_TEMPLATE):

@@ -15,7 +15,7 @@ from bridge.pkcs11 import certificates
 from bridge.pkcs11.attributes import engine_template, long_bytes, parse_long, read_attribute
 from bridge.pkcs11.key_components import import_template
 from bridge.pkcs11.keys import NEW_KEY_CODES, KeyCalls
-from bridge.pkcs11.state import map_codes, not_initialized_error, operation_active_error
+from bridge.pkcs11.state import active_error, inactive_error, map_codes
 
 _CERTIFICATE_RATES = {"read": 10, "write": 1}  # per second and HSM (user guide, "pkcs11-certificate-storage-limits")
 _IMPORT_CODES = {ReturnCode.KEY_TYPE_INCONSISTENT: ReturnCode.ATTRIBUTE_VALUE_INVALID, **NEW_KEY_CODES}
@@ -125,7 +125,7 @@ class ObjectCalls(KeyCalls):
         """Find the objects that match a template; before login, only certificates are visible."""
         state = self._state(session)
         if state.found is not None:
-            raise operation_active_error("search")
+            raise active_error("search")
         wanted = self._parse_template(template)
         found = []
         if self._stores_certificates:
@@ -165,5 +165,5 @@ class ObjectCalls(KeyCalls):
 
     def _results(self, session: int) -> list[int]:
         if (found := self._state(session).found) is None:
-            raise not_initialized_error("search")
+            raise inactive_error("search")
         return found

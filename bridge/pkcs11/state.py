@@ -125,8 +125,8 @@ class Calls:
         if self._numbers.are_ours:
             self._session.use_addition("own-header", names)
 
-    def _mechanism(self, sent: tuple[object, ...]) -> tuple[Row, object]:
-        match sent:
+    def _mechanism(self, encoded: tuple[object, ...]) -> tuple[Row, object]:
+        match encoded:
             case (int(number), parameter):
                 if number == mechanisms.AES_KEY_WRAP and self._key_wrap:
                     self._session.use_addition("key-wrap-mapping", self._key_wrap)
@@ -154,9 +154,9 @@ class Calls:
                     return prf, tuple((self._numbers.inputs.get(kind, kind), value) for kind, value in data)
         return parameter
 
-    def _parameter(self, row: Row, sent: object, key: Attributes) -> Parameter | None:
+    def _parameter(self, row: Row, encoded: object, key: Attributes) -> Parameter | None:
         """Return the engine's parameter; raises ``MECHANISM_PARAM_INVALID``."""
-        parameter = row.parameter(sent, key)
+        parameter = row.parameter(encoded, key)
         if isinstance(parameter, Oaep | RsaAesKeyWrap):
             if parameter.hash != parameter.mgf_hash:
                 self._session.use_addition("pkcs11-oaep-two-hashes")
@@ -169,7 +169,7 @@ def _words(options: Mapping[str, object], name: str) -> set[str]:
     return set(str(options.get(name, "")).lower().split(","))
 
 
-def session_options(options: Mapping[str, object]) -> Mapping[str, object]:
+def program_rules(options: Mapping[str, object]) -> Mapping[str, object]:
     """Return the rules of a program's session; CloudHSM's availability check needs token keys on two HSMs."""
     words = _words(options, "configuration")
     least = MIN_KEY_COPIES if _AVAILABILITY in _words(options, "behavior") else 1 if "no-check" in words else None
@@ -177,11 +177,11 @@ def session_options(options: Mapping[str, object]) -> Mapping[str, object]:
     return {"min_hsms": least, "repeats": "no-retry" not in words, "exempt_from": "clear-keys"}
 
 
-def operation_active_error(name: str) -> HsmError:
+def active_error(name: str) -> HsmError:
     """Return the refusal of a second operation of the same name."""
     return HsmError(ReturnCode.OPERATION_ACTIVE, f"The session has begun to {name} already: finish that first.")
 
 
-def not_initialized_error(name: str) -> HsmError:
+def inactive_error(name: str) -> HsmError:
     """Return the refusal to continue an operation that was not begun."""
     return HsmError(ReturnCode.OPERATION_NOT_INITIALIZED, f"The session has not begun to {name}.")

@@ -35,7 +35,7 @@ def parse_address(text: str) -> Address:
     """Parse ``HOST:PORT``, ``[IPv6]:PORT``, or ``PORT`` for 127.0.0.1; raises ``ARGUMENTS_BAD``."""
     host, _, port = text.rpartition(":")
     if not (port.isascii() and port.isdigit() and int(port) < 65536):
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{text!r} is no address: write HOST:PORT, or PORT for 127.0.0.1.")
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{text!r} is not an address: use HOST:PORT, or PORT for 127.0.0.1.")
     return Address(host.removeprefix("[").removesuffix("]") or "127.0.0.1", int(port))
 
 

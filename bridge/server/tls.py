@@ -38,7 +38,7 @@ def server_context(certs: Path, anchors: Anchors = lambda: ()) -> ssl.SSLContext
     handshake. Raises ``TOKEN_NOT_PRESENT`` if a file is missing, unreadable or unusable.
     """
     paths = [certs / name for name in (CA, SERVER, SERVER_KEY, REVOKED)]
-    remedy = "move that folder away and make it anew with `hsmbridge certs create`"
+    remedy = "move that folder away and recreate it with `hsmbridge certs create`"
     return _Files(paths, anchors, _load_authority, remedy).current()
 
 
@@ -128,7 +128,7 @@ class _Files:
                 self._context, self._version = context, version
             return self._context
         except FileNotFoundError as error:
-            message = f"There is no file {error.filename}: make the certificates with `hsmbridge certs create`."
+            message = f"There is no file {error.filename}: create the certificates with `hsmbridge certs create`."
         except (ssl.SSLError, ValueError) as error:
             reason = (isinstance(error, ssl.SSLError) and error.reason) or "unreadable"
             message = f"The certificates in {self.paths[0].parent} cannot be used ({reason}): {self.remedy}."

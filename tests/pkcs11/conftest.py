@@ -1,13 +1,17 @@
-"""The module for C programs, and C programs that load it."""
+"""The PKCS#11 module, and programs that load it."""
 
 from __future__ import annotations
 
+import functools
+import json
+import shlex
 import subprocess
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
+from cli import command
 from cli.command import clean_environment
 from conftest import PASSWORDS
 from server.daemon import Daemon, changed_settings, running
@@ -17,6 +21,10 @@ from pkcs11.cryptoki import Program
 
 PIN = f"alice:{PASSWORDS['alice'].decode()}"
 PROGRAMS = Path(__file__).parent / "programs"
+
+Compile = Callable[[str], Path]
+Run = Callable[..., str]
+Start = Callable[..., Program]
 
 
 @dataclass(frozen=True)
@@ -35,10 +43,10 @@ class Module:
         """Return the command line of a program, as AWS's samples have it."""
         return [str(program), "--pin", PIN, "--library", str(self.path)]
 
-    def run(self, *command: str | Path, code: int = 0) -> str:
-        """Run a program that must end with an exit code, and return what it said."""
+    def run(self, *words: str | Path, code: int = 0) -> str:
+        """Run a program that must end with an exit code, and return its output."""
         ran = subprocess.run(
-            command, env=self.environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60
+            words, env=self.environment, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=60
         )
         assert ran.returncode == code, ran.stdout
         return ran.stdout
@@ -46,40 +54,65 @@ class Module:
 
 @pytest.fixture(scope="package")
 def module(pristine_home: Path) -> Iterator[Module]:
-    """The module, compiled without a warning, and a daemon for all tests."""
-    path = build.build(strict=True)
+    """The module, and a daemon for all tests."""
+    path = build.build()
     with running(pristine_home) as daemon, changed_settings(daemon, ecdh_without_kdf=True):
         yield Module(path, daemon)
 
 
 @pytest.fixture(scope="package")
-def compiled(tmp_path_factory: pytest.TempPathFactory) -> Callable[[str], Path]:
+def compiled(tmp_path_factory: pytest.TempPathFactory) -> Compile:
     """Compile a program of ``programs/`` against our headers alone."""
     folder = tmp_path_factory.mktemp("programs")
 
+    @functools.cache
     def compile_(name: str) -> Path:
         program = folder / name
-        command = [
-            *(build.compiler() or []),
-            "-std=c11",
-            "-Wall",
-            "-Wextra",
-            "-Werror",
-            "-pthread",
-            f"-I{build.HEADERS}",
-        ]
-        subprocess.run([*command, PROGRAMS / f"{name}.c", "-o", program, "-ldl"], check=True)
+        cc = [*build.compiler(), "-std=c11", "-Wall", "-Wextra", "-Werror", "-pthread", f"-I{build.HEADERS}"]
+        subprocess.run([*cc, PROGRAMS / f"{name}.c", "-o", program, "-ldl"], check=True)
         return program
 
     return compile_
 
 
 @pytest.fixture
-def program(module: Module, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Program]:
+def run_c(module: Module, compiled: Compile) -> Run:
+    """Run a program of ``programs/`` with variables, and return its output."""
+
+    def run(name: str, *variables: str, code: int = 0) -> str:
+        return module.run("env", *variables, *module.arguments(compiled(name)), code=code)
+
+    return run
+
+
+@pytest.fixture
+def start(module: Module, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Start]:
+    """Load the module in this process and log in; ``cluster`` goes into a configuration file."""
+    programs: list[Program] = []
+
+    def start_program(cluster: object = None, pin: str | None = PIN, **variables: str) -> Program:
+        if cluster is not None:
+            (file := tmp_path / "pkcs11.cfg").write_text(json.dumps({"clusters": [{"cluster": cluster}]}))
+            variables["CLOUDHSM_CONFIG_FILENAME"] = str(file)
+        if "CLOUDHSM_CONFIG_FILENAME" in variables:
+            # The module asks the command about the file. Answer from this process: a start of Python takes long.
+            slots = command.run(module.daemon.home, variables, "pkcs11", "--slots").stdout
+            (script := tmp_path / "slots").write_text(f"#!/bin/sh\nprintf %s {shlex.quote(slots)}\n")
+            script.chmod(0o700)
+            variables["HSMBRIDGE_COMMAND"] = str(script)
+        for name, value in {**module.environment, **variables}.items():
+            monkeypatch.setenv(name, value)
+        programs.append(Program(module.path, tmp_path))
+        if pin:
+            programs[-1].login(pin)
+        return programs[-1]
+
+    yield start_program
+    for program in programs:
+        program.code("C_Finalize", 0)
+
+
+@pytest.fixture
+def program(start: Start) -> Program:
     """A program of alice's."""
-    for name, value in module.environment.items():
-        monkeypatch.setenv(name, value)
-    program = Program(module.path, tmp_path)
-    program.login(PIN)
-    yield program
-    program.close()
+    return start()

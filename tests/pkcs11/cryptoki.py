@@ -1,6 +1,6 @@
-"""The module's functions for tests in Python, in the shape of a session with the engine.
+"""The module's functions for tests in Python, with the methods of an engine session.
 
-A program has one login for all its sessions. Here every program is a copy of the module, so that a process has several.
+A program has one login for all its sessions, so each Program loads its own copy of the module.
 """
 
 from __future__ import annotations
@@ -19,11 +19,11 @@ from bridge.engine.parameters import Ecdh, Gcm, Iv, Oaep, Parameter, Pss
 Template = Mapping[int, object]
 
 _USER, _READ_WRITE, _FOUND = 1, 0x2 | 0x4, 100
+# PKCS#11's codes for a missing key, where the engine has OBJECT_HANDLE_INVALID.
 _HANDLES = {
     *(ReturnCode.KEY_HANDLE_INVALID, ReturnCode.WRAPPING_KEY_HANDLE_INVALID),
     ReturnCode.UNWRAPPING_KEY_HANDLE_INVALID,
 }
-"""What PKCS#11 says of a key that is not there, where the engine says OBJECT_HANDLE_INVALID."""
 _MGF = {MechanismType.SHA_1: 1, MechanismType.SHA256: 2, MechanismType.SHA384: 3, MechanismType.SHA512: 4}
 _MGF[MechanismType.SHA224] = 5
 
@@ -31,14 +31,7 @@ _copies = itertools.count()
 
 
 class Program:
-    """A program that has loaded the module.
-
-    Attributes:
-        library: the module.
-        slot: of the HSM.
-        session: the program's.
-        room: bytes of the buffer that it gives for a result at once; None to ask for the length first.
-    """
+    """A program that has loaded the module; it offers ``room`` bytes for a result, or asks for its length if None."""
 
     def __init__(self, module: Path, folder: Path, room: int | None = None) -> None:
         """Load a copy, which finds the HSM by this process's environment."""
@@ -54,27 +47,23 @@ class Program:
         self.open_session()
 
     def open_session(self) -> None:
-        """Open a session, which the following calls are for."""
+        """Open a session for the following calls."""
         self.session = self._number("C_OpenSession", self.slot, _READ_WRITE, 0, 0)
 
     def close_session(self) -> None:
-        """Close that session."""
         self._call("C_CloseSession", self.session)
 
     def login(self, pin: str) -> None:
-        """Log a crypto user in."""
         self._call("C_Login", self.session, _USER, pin.encode())
 
     def logout(self) -> None:
-        """Log out of all sessions."""
         self._call("C_Logout", self.session)
 
     def close(self) -> None:
-        """End the program."""
         self._call("C_Finalize", 0)
 
     def code(self, name: str, *arguments: int | bytes) -> int:
-        """Call a function, for which bytes are a pointer and a length; return its code."""
+        """Call a function, passing bytes as a pointer and a length; return its code."""
         function = getattr(self.library, name)
         function.restype = c_size_t
         code: int = function(*map(c_size_t, self._words(*arguments)))
@@ -94,7 +83,7 @@ class Program:
         return words
 
     def _at(self, data: bytes) -> int:
-        """Return where data are in memory until the next call is over."""
+        """Return the address of a copy of the data, valid until the end of the next call."""
         memory = create_string_buffer(data, len(data) or 1)
         self._kept.append(memory)
         return addressof(memory)
@@ -105,13 +94,13 @@ class Program:
         return struct.pack(f"{len(words)}N", *words)
 
     def _number(self, name: str, *arguments: int | bytes) -> int:
-        """Call a function that gives a number at the end."""
+        """Call a function whose last argument receives a number."""
         number = c_size_t()
         self._call(name, *arguments, addressof(number))
         return number.value
 
     def _bytes(self, name: str, *arguments: int | bytes) -> bytes:
-        """Call a function that gives bytes at the end, and ask for their length first unless there is room."""
+        """Call a function whose last arguments receive bytes."""
         kept, length = list(self._kept), c_size_t(self.room or 0)
         if self.room is None:
             self._call(name, *arguments, 0, addressof(length))
@@ -139,7 +128,7 @@ class Program:
         raise AssertionError(f"C programs have no {parameter}")
 
     def _template(self, template: Template) -> tuple[int, int]:
-        """Return where a template is, and how many attributes it has."""
+        """Return a template's address and its number of attributes."""
         pairs = [self._structure(int(name), _encoded(value)) for name, value in template.items()]
         return self._at(b"".join(pairs)), len(pairs)
 
@@ -152,7 +141,6 @@ class Program:
         return found[:count]
 
     def generate_key(self, mechanism: int, template: Template) -> int:
-        """Generate a secret key."""
         return self._number("C_GenerateKey", self.session, self._mechanism(mechanism, None), *self._template(template))
 
     def create(self, template: Template) -> int:
@@ -160,44 +148,36 @@ class Program:
         return self._number("C_CreateObject", self.session, *self._template(template))
 
     def destroy(self, key: int) -> None:
-        """Destroy a key."""
         self._call("C_DestroyObject", self.session, key)
 
     def sign(self, key: int, mechanism: int, data: bytes, parameter: Parameter | None = None) -> bytes:
-        """Sign data."""
         self._call("C_SignInit", self.session, self._mechanism(mechanism, parameter), key)
         return self._bytes("C_Sign", self.session, data)
 
     def verify(
         self, key: int, mechanism: int, data: bytes, signature: bytes, parameter: Parameter | None = None
     ) -> None:
-        """Verify a signature."""
         self._call("C_VerifyInit", self.session, self._mechanism(mechanism, parameter), key)
         self._call("C_Verify", self.session, data, signature)
 
     def encrypt(self, key: int, mechanism: int, data: bytes, parameter: Parameter | None = None) -> bytes:
-        """Encrypt data."""
         self._call("C_EncryptInit", self.session, self._mechanism(mechanism, parameter), key)
         return self._bytes("C_Encrypt", self.session, data)
 
     def decrypt(self, key: int, mechanism: int, data: bytes, parameter: Parameter | None = None) -> bytes:
-        """Decrypt data."""
         self._call("C_DecryptInit", self.session, self._mechanism(mechanism, parameter), key)
         return self._bytes("C_Decrypt", self.session, data)
 
     def wrap(self, wrapping: int, mechanism: int, key: int, parameter: Parameter | None = None) -> bytes:
-        """Encrypt a key with another."""
         return self._bytes("C_WrapKey", self.session, self._mechanism(mechanism, parameter), wrapping, key)
 
     def unwrap(
         self, unwrapping: int, mechanism: int, wrapped: bytes, template: Template, parameter: Parameter | None = None
     ) -> int:
-        """Decrypt a key into the HSM."""
         how = self._mechanism(mechanism, parameter)
         return self._number("C_UnwrapKey", self.session, how, unwrapping, wrapped, *self._template(template))
 
     def derive(self, base: int, mechanism: int, template: Template, parameter: Parameter | None = None) -> int:
-        """Derive a key from another."""
         how = self._mechanism(mechanism, parameter)
         return self._number("C_DeriveKey", self.session, how, base, *self._template(template))
 

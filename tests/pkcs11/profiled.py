@@ -1,19 +1,15 @@
-"""The command hsmbridge, which writes down the Python functions that its threads call from a selector to a send.
-
-The first argument is a file, which gets a line of names for each answer.
-"""
+"""A daemon's prelude: for each answer, write the Python calls between select and send to ``calls.txt`` in the home."""
 
 from __future__ import annotations
 
-import runpy
-import sys
+import os
 import threading
 from pathlib import Path
 from types import FrameType
 
 from bridge.server import connection
 
-_FILE = Path(sys.argv.pop(1))
+_FILE = Path(os.environ["HSMBRIDGE_HOME"], "calls.txt")
 _called: dict[int, list[str]] = {}
 
 
@@ -29,7 +25,6 @@ def _note(frame: FrameType, event: str, function: object) -> None:
             print(*_called.pop(thread), file=file)
 
 
-# Taking notes would make each request count as slow, and send it to a worker.
+# Profiling would make each request count as slow, and send it to a worker.
 connection._SLOW_NANOSECONDS = 10**12
 threading.setprofile(_note)
-runpy.run_module("bridge.cli", run_name="__main__")

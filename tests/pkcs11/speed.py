@@ -13,8 +13,8 @@ from bridge.pkcs11 import build
 from bridge.speed.measured_hsm import COMMAND, measured_hsm, softhsm2_token
 
 _ROUNDS, _SECONDS = 25, 0.2
+# The minimum share of SoftHSM2's rate, by key and threads.
 _LIMITS = {("ec", 1): 0.65, ("ec", 8): 0.45, ("rsa", 1): 1.25, ("rsa", 8): 1.3}
-"""At least so many times SoftHSM2's rate, by key and threads."""
 
 
 class Program:
@@ -27,14 +27,11 @@ class Program:
         )
 
     def rate(self, kind: str, threads: int) -> float:
-        """Return how many signatures it makes in a second."""
-        assert self._process.stdin is not None
-        assert self._process.stdout is not None
+        """Return its signatures per second."""
         print(kind, threads, _SECONDS, file=self._process.stdin, flush=True)
         return float(self._process.stdout.readline())
 
     def end(self) -> None:
-        """Let it end."""
         self._process.communicate()
 
 

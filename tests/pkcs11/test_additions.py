@@ -1,12 +1,10 @@
-"""What C programs can do here and not with AWS is recorded, and the strict mode refuses it."""
+"""The additions that C programs use are recorded, and strict mode refuses them."""
 
 from __future__ import annotations
 
-import json
 import shutil
 import sys
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 
@@ -14,30 +12,29 @@ import pytest
 from cli import command
 from cli.command import answer, run
 from cryptography.hazmat.primitives.keywrap import aes_key_wrap, aes_key_wrap_with_padding
+from engine.keys import refused
 from facts.fact import HERE
 from server.daemon import changed_settings, running
 
-from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode
+from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.additions import ADDITIONS, DOORS
 from bridge.engine.strictness import Strictness
 from bridge.pkcs11 import build, vendor_numbers
 from bridge.store.home import set_strictness
 from bridge.store.use_counts import clear_uses, read_uses
-from pkcs11.conftest import PIN, Module
+from pkcs11.conftest import Module, Run, Start
 from pkcs11.cryptoki import Program
 
-Compile = Callable[[str], Path]
-Start = Callable[..., Program]
 R = ReturnCode
 
 STANDARD, STRICT = "HSMBRIDGE_PKCS11=standard", "HSMBRIDGE_AS_AWS=true"
+# The attempts of additions.c that pass by default, with their additions and details, and AWS's codes.
 ALWAYS = {
     "two-hashes": ("pkcs11-oaep-two-hashes", "", R.MECHANISM_PARAM_INVALID),
     "two-hashes-within": ("pkcs11-oaep-two-hashes", "", R.MECHANISM_PARAM_INVALID),
     "label": ("pkcs11-oaep-label", "", R.MECHANISM_PARAM_INVALID),
     "value": ("secret-value", "", R.ATTRIBUTE_SENSITIVE),
 }
-"""The attempts of additions.c that pass by default, with their rows and details, and AWS's codes."""
 WITH_STANDARD = {
     "no-encrypt": ("standard-usage", "no CKA_ENCRYPT", R.KEY_FUNCTION_NOT_PERMITTED),
     "no-wrap": ("standard-usage", "no CKA_WRAP", R.KEY_FUNCTION_NOT_PERMITTED),
@@ -68,53 +65,18 @@ def module(shared: Module) -> Module:
     return shared
 
 
-@pytest.fixture(scope="module")
-def additions(compiled: Compile) -> Path:
-    return compiled("additions")
-
-
-@pytest.fixture
-def start(module: Module, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Start]:
-    """Start a program of alice's with variables, and a configuration file if its cluster is given."""
-    programs: list[Program] = []
-
-    def started(cluster: object = None, **variables: str) -> Program:
-        if cluster is not None:
-            (file := tmp_path / "pkcs11.cfg").write_text(json.dumps({"clusters": [{"cluster": cluster}]}))
-            variables["CLOUDHSM_CONFIG_FILENAME"] = str(file)
-            variables["HSMBRIDGE_COMMAND"] = str(Path(sys.executable).with_name("hsmbridge"))
-        for name, value in {**module.environment, **variables}.items():
-            monkeypatch.setenv(name, value)
-        programs.append(Program(module.path, tmp_path))
-        programs[-1].login(PIN)
-        return programs[-1]
-
-    yield started
-    for program in programs:
-        program.close()
-
-
 def recorded(module: Module, rows: set[str] = OF_THE_DOOR) -> set[tuple[str, str]]:
     return {use[:2] for use in read_uses(module.daemon.home) if use.name in rows}
 
 
-def refusals(module: Module, program: Path, *variables: str) -> dict[str, ReturnCode]:
-    codes = dict(line.split() for line in module.run("env", *variables, *module.arguments(program)).splitlines())
+def refusals(run_c: Run, *variables: str) -> dict[str, ReturnCode]:
+    codes = dict(line.split() for line in run_c("additions", *variables).splitlines())
     assert codes.keys() == ALL.keys()
     return {name: R(int(code, 16)) for name, code in codes.items() if int(code, 16)}
 
 
-@contextmanager
-def strict_home(module: Module) -> Iterator[None]:
-    set_strictness(module.daemon.home, Strictness.ON)
-    try:
-        yield
-    finally:
-        set_strictness(module.daemon.home, Strictness.OFF)
-
-
 @pytest.mark.parametrize(
-    ("variables", "refused", "noted"),
+    ("variables", "expected", "noted"),
     [
         ([], WITH_STANDARD, ALWAYS),
         ([STANDARD, "HSMBRIDGE_AS_AWS=false"], {}, ALL),
@@ -124,9 +86,9 @@ def strict_home(module: Module) -> Iterator[None]:
     ids=["default", "standard", "strict", "standard and strict"],
 )
 def test_additions_pass_or_have_awss_codes(
-    module: Module, additions: Path, variables: list[str], refused: dict[str, tuple], noted: dict[str, tuple]
+    module: Module, run_c: Run, variables: list[str], expected: dict[str, tuple], noted: dict[str, tuple]
 ) -> None:
-    assert refusals(module, additions, *variables) == {name: row[2] for name, row in refused.items()}
+    assert refusals(run_c, *variables) == {name: row[2] for name, row in expected.items()}
     assert recorded(module) == {row[:2] for row in noted.values()}
     assert not recorded(module, {"clear-keys"})
 
@@ -149,38 +111,41 @@ def test_a_mapping_chooses_the_key_wrap(module: Module, start: Start, mapping: s
     assert recorded(module) == {("key-wrap-mapping", mapping)}
 
 
-def test_configure_writes_the_mapping_for_c_programs(module: Module, additions: Path) -> None:
+def test_configure_writes_the_mapping_for_c_programs(module: Module, run_c: Run) -> None:
     home, option = module.daemon.home, "--aes-key-wrap-mapping"
-    refused = run(home, {}, "configure", option, "pad")
-    assert refused.exit_code == 2
-    assert "must be one of no-pad, pkcs5-pad, zero-pad, none" in refused.output
+    result = run(home, {}, "configure", option, "pad")
+    assert result.exit_code == 2
+    assert "must be one of no-pad, pkcs5-pad, zero-pad, none" in result.output
     file = Path(answer(run(home, {}, "configure", option, "CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD"))["config-file"])
     try:
-        assert "key-wrap" not in refusals(module, additions, STRICT)
+        assert "key-wrap" not in refusals(run_c, STRICT)
         file.write_text(file.read_text().replace("no-pad", "pad"))
         assert "must be one of no-pad" in run(home, {}, "pkcs11", "--slots").output
         answer(run(home, {}, "configure", option, "none"))
-        assert refusals(module, additions)["key-wrap"] is R.MECHANISM_INVALID
+        assert refusals(run_c)["key-wrap"] is R.MECHANISM_INVALID
     finally:
         file.unlink()
 
 
-def test_a_strict_home_counts_more_than_the_variables(module: Module, additions: Path) -> None:
-    with strict_home(module):
-        assert refusals(module, additions, STANDARD, "HSMBRIDGE_AS_AWS=false").keys() == ALL.keys()
+def test_a_strict_home_overrides_the_variables(module: Module, run_c: Run) -> None:
+    set_strictness(module.daemon.home, Strictness.ON)
+    try:
+        assert refusals(run_c, STANDARD, "HSMBRIDGE_AS_AWS=false").keys() == ALL.keys()
+    finally:
+        set_strictness(module.daemon.home, Strictness.OFF)
 
 
-def test_the_log_names_the_row(module: Module, additions: Path) -> None:
-    said = module.run("env", STANDARD, STRICT, "HSMBRIDGE_PKCS11_LOG=stderr", *module.arguments(additions))
-    assert all(f"({name}, " in said for name, _, _ in ALL.values() if name != "secret-value")  # no call fails
+def test_the_log_names_the_addition(run_c: Run) -> None:
+    output = run_c("additions", STANDARD, STRICT, "HSMBRIDGE_PKCS11_LOG=stderr")
+    assert all(f"({name}, " in output for name, _, _ in ALL.values() if name != "secret-value")  # no call fails
 
 
-def test_a_typing_error_is_not_lax(module: Module, additions: Path) -> None:
+def test_a_misspelled_strict_mode_is_refused(run_c: Run) -> None:
     variables = ("HSMBRIDGE_AS_AWS=ture", "HSMBRIDGE_PKCS11_LOG=stderr")
-    assert "is true, limits or false" in module.run("env", *variables, *module.arguments(additions), code=1)
+    assert "is true, limits or false" in run_c("additions", *variables, code=1)
 
 
-def test_standard_alone_is_no_addition(module: Module, start: Start) -> None:
+def test_standard_alone_is_not_an_addition(module: Module, start: Start) -> None:
     program = start(HSMBRIDGE_PKCS11="standard")
     key = program.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 16, Attribute.ENCRYPT: True})
     program.encrypt(key, MechanismType.AES_ECB, bytes(16272))
@@ -191,39 +156,36 @@ def test_standard_alone_is_no_addition(module: Module, start: Start) -> None:
 
 def test_ml_dsa_keys_cannot_be_imported_in_any_mode(start: Start) -> None:
     key = {Attribute.CLASS: ObjectClass.PRIVATE_KEY, Attribute.KEY_TYPE: KeyType.ML_DSA, Attribute.VALUE: bytes(32)}
-    with pytest.raises(HsmError, match="TEMPLATE_INCOMPLETE"):
+    with refused(ReturnCode.TEMPLATE_INCOMPLETE):
         start(HSMBRIDGE_PKCS11="standard").create({**key, Attribute.PARAMETER_SET: 1})
 
 
-def test_our_vendor_numbers_are_recorded_and_not_those_of_a_header_in_the_home(
-    module: Module, compiled: Compile
-) -> None:
-    program = ("env", STRICT, *module.arguments(compiled("vendor")))
+def test_vendor_numbers_are_recorded_unless_the_home_has_a_header(module: Module, run_c: Run) -> None:
     header = Path(shutil.copy(build.HEADERS / vendor_numbers.FILE, module.daemon.home))
-    module.run(*program)
+    run_c("vendor", STRICT)
     header.unlink()
     assert recorded(module) == set()
-    module.run(*program)
+    run_c("vendor", STRICT)
     assert recorded(module) == {("own-header", "CKA_CLOUDHSM_PARAMETER_SET")}
 
 
-def test_a_file_that_names_the_cluster_is_a_configuration(module: Module, start: Start) -> None:
+def test_only_a_file_that_names_the_cluster_counts_as_configuration(module: Module, start: Start) -> None:
     start({"cluster_id": "cluster-abcdefghijk"})
     assert recorded(module, {"no-configuration"}) == set()
     start({})
     assert recorded(module, {"no-configuration"}) == {("no-configuration", "PKCS#11")}
 
 
-def test_the_strict_mode_wants_two_hsms_unless_the_check_is_off(start: Start) -> None:
+def test_strict_mode_needs_two_hsms_unless_the_check_is_off(start: Start) -> None:
     lasting = {Attribute.VALUE_LEN: 16, Attribute.TOKEN: True}
-    with pytest.raises(HsmError, match="FUNCTION_FAILED"):
+    with refused(ReturnCode.FUNCTION_FAILED):
         start(HSMBRIDGE_AS_AWS="true").generate_key(MechanismType.AES_KEY_GEN, lasting)
     unchecked = start({"options": {"disable_key_availability_check": True}})
     unchecked.destroy(unchecked.generate_key(MechanismType.AES_KEY_GEN, lasting))
 
 
-def test_the_strict_mode_keeps_certificates_only_with_the_setting(module: Module, start: Start) -> None:
-    with pytest.raises(HsmError, match="FUNCTION_FAILED"):
+def test_strict_mode_stores_certificates_only_with_the_setting(module: Module, start: Start) -> None:
+    with refused(ReturnCode.FUNCTION_FAILED):
         start(HSMBRIDGE_PKCS11="standard", HSMBRIDGE_AS_AWS="true").create(CERTIFICATE)
     assert recorded(module) == {("certificates", "")}
 
@@ -255,22 +217,12 @@ def test_certificates_have_awss_rates_if_the_limits_are_asked_for(module: Module
     lax.destroy(handle)
 
 
-def test_the_facts_hold_in_the_strict_mode_and_use_nothing_that_it_refuses(pristine_home: Path, tmp_path: Path) -> None:
+def test_the_facts_hold_in_strict_mode(pristine_home: Path, tmp_path: Path) -> None:
     with running(pristine_home) as daemon:
         module = Module(build.build(), daemon)
-        command.answer(command.run(daemon.home, {}, "cluster", "add-hsm"))
-        variables = (STRICT, *map("=".join, command.ALICE.items()))
-        module.run(
-            "env",
-            *variables,
-            sys.executable,
-            HERE / "run.py",
-            "--module",
-            module.path,
-            "--yes",
-            "--out",
-            tmp_path / "md",
-        )
+        answer(run(daemon.home, {}, "cluster", "add-hsm"))
+        facts = (sys.executable, HERE / "run.py", "--module", module.path, "--yes", "--out", tmp_path / "md")
+        module.run("env", STRICT, *map("=".join, command.ALICE.items()), *facts)
         assert recorded(module, set(filter(Strictness.ON.refuses, ADDITIONS))) == set()
 
 
@@ -281,8 +233,7 @@ def test_a_throttled_call_is_repeated_unless_that_is_off(module: Module, start: 
     fault = partial(run, module.daemon.home, {}, "fault")
     assert fault("--fail", "import", "--code", "DEVICE_BUSY", "--times", "1").exit_code == 0
     if mode == "off":
-        with pytest.raises(HsmError) as refusal:
+        with refused(ReturnCode.FUNCTION_FAILED):
             create()
-        assert refusal.value.code is ReturnCode.FUNCTION_FAILED
     assert create()
     assert fault("--clear").exit_code == 0

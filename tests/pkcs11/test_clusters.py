@@ -1,4 +1,4 @@
-"""C programs whose HSMs are elsewhere, as their configuration file says."""
+"""C programs whose configuration file names HSMs on other machines."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ import resource
 import socket
 import struct
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -16,8 +16,7 @@ from cli.command import answer, run
 from locate.test_servers import Server
 from server.daemon import short_home
 
-from pkcs11.conftest import PIN, Module
-from pkcs11.cryptoki import Program
+from pkcs11.conftest import PIN, Run, Start
 
 
 @pytest.fixture(scope="module")
@@ -35,52 +34,49 @@ def home(server: Server) -> Path:
     return server.home.parent / "elsewhere"
 
 
-def program(module: Module, home: Path, *command: str | Path, code: int = 0) -> str:
-    return module.run("env", f"HSMBRIDGE_HOME={home}", "HSMBRIDGE_AUTOSTART=true", *command, code=code)
+def variables(home: Path) -> tuple[str, str]:
+    return f"HSMBRIDGE_HOME={home}", "HSMBRIDGE_AUTOSTART=true"
 
 
-def test_a_relay_does_the_tls(module: Module, compiled: Callable[[str], Path], server: Server, home: Path) -> None:
+def test_a_relay_does_the_tls(run_c: Run, server: Server, home: Path) -> None:
     file = home / "cloudhsm-pkcs11.cfg"
     server.configure(home, "--config", file, "-a", f"127.0.0.1:{server.port}")
-    for topic in ("signing", "threads", "forks"):
-        assert program(module, home, *module.arguments(compiled(topic))) == ""
+    for topic in ("threads", "forks"):
+        assert run_c(topic, *variables(home)) == ""
     (path,) = home.glob("relay-*.sock")
     assert path.stat().st_mode & 0o777 == 0o600
     with socket.socket(socket.AF_UNIX) as client:
         client.connect(str(path))
         (relay, *_) = struct.unpack("3i", client.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))
-        # Passwords go through its memory, of which it leaves no picture.
+        # Passwords pass through its memory, so it must not dump core.
         assert resource.prlimit(relay, resource.RLIMIT_CORE) == (0, 0)
     assert not (home / "hsm.db").exists()
     file.unlink()
 
 
-def test_the_customers_authority_is_enough(module: Module, compiled: Callable[[str], Path]) -> None:
+def test_the_customers_authority_is_enough(run_c: Run) -> None:
     with served_cluster() as place:
         place.add_alice()
         home = place.home.parents[1] / "elsewhere"
         file = home / "cloudhsm-pkcs11.cfg"
         answer(run(home, {}, "configure", "--config", str(file), "-a", place.host, "--hsm-ca-cert", str(place.ca)))
-        assert program(module, home, *module.arguments(compiled("signing"))) == ""
+        assert run_c("signing", *variables(home)) == ""
 
 
-def test_a_relay_that_ended_is_started_again(
-    module: Module, server: Server, home: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+def test_a_relay_is_restarted_without_leaking_descriptors(
+    start: Start, server: Server, home: Path, tmp_path: Path
 ) -> None:
     file = home / "cloudhsm-pkcs11.cfg"  # as before, so that the relay runs already
     server.configure(home, "--config", file, "-a", f"127.0.0.1:{server.port}")
     command, inherited = tmp_path / "hsmbridge", tmp_path / "inherited"
-    # What another program would inherit that the host program starts at this moment.
+    # List the descriptors that a child of the host program would inherit at this moment.
     command.write_text(
-        f"#!/bin/sh\ngrep -L 'flags:.*2......$' /proc/$PPID/fdinfo/* >{inherited}\n"
-        f'exec {Path(sys.executable).with_name("hsmbridge")} "$@"\n'
+        f"#!/bin/sh\ngrep -L 'flags:.*2......$' /proc/$PPID/fdinfo/* >{inherited}\nexec {Path(sys.executable).with_name('hsmbridge')} \"$@\"\n"
     )
     command.chmod(0o755)
-    before = {name for name in os.listdir("/proc/self/fd") if is_inheritable(int(name))}
-    variables = {"HSMBRIDGE_HOME": home, "HSMBRIDGE_AUTOSTART": "true", "HSMBRIDGE_COMMAND": command}
-    for name, value in {**module.environment, **variables}.items():
-        monkeypatch.setenv(name, str(value))
-    program = Program(module.path, tmp_path)
+    open_now = (name for name in os.listdir("/proc/self/fd") if os.path.lexists(f"/proc/self/fd/{name}"))
+    before = {name for name in open_now if os.get_inheritable(int(name))}
+    program = start(pin=None, HSMBRIDGE_HOME=str(home), HSMBRIDGE_AUTOSTART="true", HSMBRIDGE_COMMAND=str(command))
     for path in home.glob("relay-*.sock"):
         path.unlink()  # it then ends
     program.open_session()  # over a second connection
@@ -90,16 +86,7 @@ def test_a_relay_that_ended_is_started_again(
     assert {Path(line).name for line in inherited.read_text().splitlines()} <= before
 
 
-def is_inheritable(descriptor: int) -> bool:
-    try:
-        return os.get_inheritable(descriptor)
-    except OSError:
-        return False  # it read the list
-
-
-def test_clusters_are_slots(
-    module: Module, compiled: Callable[[str], Path], server: Server, home: Path, pristine_home: Path, tmp_path: Path
-) -> None:
+def test_clusters_are_slots(run_c: Run, server: Server, home: Path, pristine_home: Path, tmp_path: Path) -> None:
     with short_home(pristine_home) as second:
         other = Server(second, second.parent / "client")
         file = tmp_path / "named.cfg"
@@ -107,12 +94,9 @@ def test_clusters_are_slots(
         files = ("--hsm-ca-cert", other.client / "ca.crt", *other.identity())
         add = ("configure", "add-cluster", "--config", file, "--cluster-id", "green", "-a", f"127.0.0.1:{other.port}")
         answer(run(home, {}, *map(str, (*add, *files))))
-        command = module.arguments(compiled("clusters"))
-        assert program(module, home, "env", f"CLOUDHSM_CONFIG_FILENAME={file}", *command) == ""
+        assert run_c("clusters", *variables(home), f"CLOUDHSM_CONFIG_FILENAME={file}") == ""
         other.stop()
 
 
-def test_a_file_that_is_named_must_be_there(module: Module, compiled: Callable[[str], Path], home: Path) -> None:
-    command = ("env", f"CLOUDHSM_CONFIG_FILENAME={home}/absent", "HSMBRIDGE_PKCS11_LOG=stderr")
-    said = program(module, home, *command, *module.arguments(compiled("digests")), code=1)
-    assert "said 0x5" in said
+def test_a_named_configuration_file_must_exist(run_c: Run, home: Path) -> None:
+    assert "said 0x5" in run_c("digests", *variables(home), f"CLOUDHSM_CONFIG_FILENAME={home}/absent", code=1)

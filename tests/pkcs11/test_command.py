@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -11,25 +10,25 @@ from server.daemon import short_home
 
 from bridge.pkcs11 import build
 from bridge.server import home_lock
-from pkcs11.conftest import Module
+from pkcs11.conftest import Module, Run
 
 
-def test_it_names_the_module_and_the_headers(module: Module, home: Path) -> None:
+def test_the_command_prints_the_paths_of_module_and_headers(module: Module, home: Path) -> None:
     assert command.run(home, {}, "pkcs11").output == f"{module.path}\n"
     headers = Path(command.run(home, {}, "pkcs11", "--include").output.strip())
     assert (headers / "cloudhsm_pkcs11_vendor_defs.h").is_file()
 
 
-def test_without_a_compiler_it_says_what_to_do(home: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_missing_module_or_compiler_is_explained(home: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(build, "MODULE", tmp_path / "missing.so")
-    refused = command.run(home, {}, "pkcs11")
-    assert refused.exit_code == 1
-    assert "hsmbridge pkcs11 --build" in refused.output
+    result = command.run(home, {}, "pkcs11")
+    assert result.exit_code == 1
+    assert "hsmbridge pkcs11 --build" in result.output
     monkeypatch.setenv("CC", "/nonexistent/cc")
     assert "no C compiler" in command.run(home, {}, "pkcs11", "--build").output
 
 
-def test_it_warns_where_openssl_has_no_provider(
+def test_the_command_warns_if_openssl_has_no_provider(
     module: Module, home: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("OPENSSL_MODULES", str(tmp_path))
@@ -42,11 +41,8 @@ def test_it_warns_where_openssl_has_no_provider(
     assert command.run(home, {}, "pkcs11", "--openssl", "provider").stderr == ""
 
 
-def test_a_program_starts_the_daemon_that_it_needs(
-    module: Module, compiled: Callable[[str], Path], pristine_home: Path
-) -> None:
+def test_a_program_starts_the_daemon_only_if_allowed(run_c: Run, pristine_home: Path) -> None:
     with short_home(pristine_home) as home:
-        there = Module(module.path, module.daemon.__class__(home))
-        assert there.run("env", "HSMBRIDGE_AUTOSTART=true", *there.arguments(compiled("digests"))) == ""
+        assert run_c("digests", f"HSMBRIDGE_HOME={home}", "HSMBRIDGE_AUTOSTART=true") == ""
         assert home_lock.stop(home)
-        assert "said 0x5" in there.run(*there.arguments(compiled("digests")), code=1)
+        assert "said 0x5" in run_c("digests", f"HSMBRIDGE_HOME={home}", code=1)

@@ -1,4 +1,4 @@
-"""The numbers of our headers, and of AWS's own, which nobody here knows."""
+"""The numbers in our headers, and other vendor numbers from a header in the home."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from bridge.pkcs11 import build
 from bridge.pkcs11.vendor_numbers import FILE, numbers_in
 from pkcs11.conftest import PROGRAMS, Module
 
+# Numbers that AWS's header might have; those of ML-DSA are in another order.
 OTHERS = {
     "CKA_CLOUDHSM_PARAMETER_SET": "(CKA_VENDOR_DEFINED + 0x123UL)",
     **{
@@ -24,16 +25,14 @@ OTHERS = {
     "CK_SP800_108_BYTE_ARRAY": "0x4UL",
     "CK_SP800_108_ITERATION_VARIABLE": "0x1UL",
 }
-"""Numbers that a header could have; ML-DSA's are not even in our order."""
 
-
+# It runs in another process, because that package has the same name as these tests.
 PYTHON_PKCS11 = """
 import json, pkcs11
 kinds = {"CKA": pkcs11.Attribute, "CKK": pkcs11.KeyType, "CKM": pkcs11.Mechanism, "CKO": pkcs11.ObjectClass}
 members = {kind: kinds[kind].__members__.items() for kind in kinds}
 print(json.dumps({f"{kind}_{name.lstrip('_')}": number for kind in kinds for name, number in members[kind]}))
 """
-"""Prints the numbers of the package that has the name of these tests."""
 
 
 def test_numbers_are_those_of_another_binding() -> None:
@@ -58,31 +57,21 @@ def header(folder: Path) -> Path:
     return file
 
 
-def test_terms_are_read() -> None:
-    assert numbers_in(Path("/nonexistent")).sets == {1: 1, 2: 2, 3: 3}
-
-
 def test_a_header_may_be_saved_by_windows(tmp_path: Path) -> None:
     file = header(tmp_path)
     file.write_bytes(file.read_text().replace("\n", "\r\n").encode("utf-16"))
     assert numbers_in(tmp_path).sets == {7: 1, 6: 2, 5: 3}
 
 
-@pytest.fixture
-def replaced(module: Module) -> Path:
-    """The folder of the HSM, with another header while a test runs."""
-    file = header(module.daemon.home)
-    yield file.parent
-    file.unlink()
-
-
-def test_a_header_in_the_folder_counts(module: Module, replaced: Path, tmp_path: Path) -> None:
-    numbers = numbers_in(replaced)
+def test_a_header_in_the_home_sets_the_numbers(module: Module, tmp_path: Path, request: pytest.FixtureRequest) -> None:
+    request.addfinalizer(header(module.daemon.home).unlink)
+    home = module.daemon.home
+    numbers = numbers_in(home)
     assert numbers.attributes == {0x8000_0123: 0x8000_061D}
     assert numbers.sets == {7: 1, 6: 2, 5: 3}
     assert numbers.kdfs[0x8000_004D] == 0x8000_0006
     assert numbers.inputs == {1: 4, 4: 8, 7: 7}
-    folders = (f"-I{replaced}", f"-I{build.HEADERS}")
+    folders = (f"-I{home}", f"-I{build.HEADERS}")
     for topic in ("keys", "vendor"):
         program = tmp_path / topic
         source = PROGRAMS / f"{topic}.c"

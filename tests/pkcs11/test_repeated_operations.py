@@ -1,4 +1,4 @@
-"""An operation that a C program repeats takes a shorter way, and answers as it did the first time."""
+"""A repeated operation takes a shorter path, and must have the same results as the first one."""
 
 from __future__ import annotations
 
@@ -9,25 +9,21 @@ from ctypes import addressof, c_size_t, create_string_buffer
 from pathlib import Path
 from typing import NamedTuple
 
-import forking
 import pytest
-from cli.command import clean_environment
 from cryptography.hazmat.primitives.ciphers import Cipher, algorithms, modes
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from engine.keys import P256, refused
-from server.daemon import Daemon, changed_settings, serving, short_home, until
+from server.daemon import Daemon, changed_settings, serving, short_home
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.parameters import Gcm, Iv, Parameter
-from bridge.overriding import override
 from bridge.store.audit_reading import AuditReader
-from pkcs11.conftest import PIN, Module
+from pkcs11.conftest import Module, Start
 from pkcs11.cryptoki import Program
 
 A, M, R = Attribute, MechanismType, ReturnCode
 SECRET, OTHER_SECRET, DATA, IV = bytes(range(32)), bytes(range(1, 33)), bytes(range(2, 34)), bytes(16)
-LONG = bytes(1_200_000)
-"""More than one message takes."""
+LONG = bytes(1_200_000)  # too long for one message
 ROOM = 256
 OK, BUFFER_TOO_SMALL = b"", 0x150
 
@@ -56,8 +52,7 @@ class Signed(NamedTuple):
     data: bytes
 
 
-Answer = bytes | int | Signed
-"""A result, the length that was told, or a return code."""
+Answer = bytes | int | Signed  # a result, a needed length, or a return code
 
 
 class Calls:
@@ -93,13 +88,13 @@ class Calls:
                 assert answer == right, answers
 
 
+# The data and the result of each operation.
 USUAL: dict[str, tuple[bytes, Answer]] = {
     "Sign": (DATA, Signed(DATA)),
     "Encrypt": (DATA, cbc(DATA)),
     "Decrypt": (cbc(DATA), DATA),
 }
-"""The data of each operation, and its result."""
-
+# Calls and their answers; the first word names the operation that is repeated before and after them.
 EDGES: dict[str, tuple[Callable[[Calls], list[Answer]], list[Answer]]] = {
     "Sign into too small a buffer": (lambda c: [c.whole("Sign", DATA, 63), c.get("Sign", DATA)], [64, Signed(DATA)]),
     "Encrypt into too small a buffer": (
@@ -155,7 +150,6 @@ EDGES: dict[str, tuple[Callable[[Calls], list[Answer]], list[Answer]]] = {
     ),
     "Sign with a key of another type": (lambda c: [c.begin("Sign", c.key)], [R.KEY_TYPE_INCONSISTENT]),
 }
-"""Calls and their answers. The first word names the operation that is repeated before and after them."""
 
 
 @pytest.fixture
@@ -181,7 +175,7 @@ def test_a_repeated_operation_answers_as_the_first(program: Program, log: AuditR
     assert records[0] == records[1], "the key was not used as often"
 
 
-def test_a_key_that_is_gone_has_the_code_of_a_key(module: Module, program: Program) -> None:
+def test_a_destroyed_key_is_reported_as_an_invalid_key_handle(module: Module, program: Program) -> None:
     program.room, key = ROOM, aes(program, SECRET, token=True)
     for _ in range(3):
         program.sign(key, M.AES_CMAC, DATA)
@@ -209,28 +203,13 @@ def test_each_encryption_with_gcm_has_a_new_iv(program: Program) -> None:
     assert len(ivs) == 10
 
 
-class Profiled(Daemon):
-    """A daemon that writes the functions that it calls into ``calls.txt``."""
-
-    @override
-    def start(self) -> None:
-        command = [str(Path(__file__).with_name("profiled.py")), str(self.home / "calls.txt"), "serve", "--foreground"]
-        with self.errors.open("ab") as errors:
-            self.process = forking.start(command, clean_environment(self.home, {}), stderr=errors.fileno())
-        until(self._answers, "the daemon answers")
-
-
-def test_a_signature_takes_20_python_calls(
-    module: Module, pristine_home: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    with short_home(pristine_home) as home, serving(Profiled(home)) as daemon:
-        for name, value in Module(module.path, daemon).environment.items():
-            monkeypatch.setenv(name, value)
-        with closing(Program(module.path, tmp_path, ROOM)) as program:
-            program.login(PIN)
-            _, key = ec_pair(program)
-            # The first ones have more to do.
-            for _ in range(10):
+def test_a_signature_takes_20_python_calls(start: Start, pristine_home: Path) -> None:
+    with short_home(pristine_home) as home:
+        daemon = Daemon(home)
+        daemon.prelude = Path(__file__).with_name("profiled.py").read_text()
+        with serving(daemon), closing(start(HSMBRIDGE_HOME=str(home))) as program:
+            program.room, (_, key) = ROOM, ec_pair(program)
+            for _ in range(10):  # the first ones have more to do
                 program.sign(key, M.ECDSA, DATA)
         lines = (home / "calls.txt").read_text().splitlines()
     shortest = min((line.split() for line in lines if "Crypto.sign" in line), key=len)

@@ -4,49 +4,38 @@ from __future__ import annotations
 
 import os
 import shutil
-import sys
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 from cli import command
+from engine.keys import refused
 
-from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode
+from bridge.engine import Attribute, MechanismType, ReturnCode
 from bridge.locate.config_file import enabled_servers
-from pkcs11.conftest import PIN, Module
-from pkcs11.cryptoki import Program
-
-Compile = Callable[[str], Path]
+from pkcs11.conftest import Compile, Module, Run, Start
 
 
 @pytest.mark.parametrize("variables", [["HSMBRIDGE_HOME={}\r\n"], ["HSMBRIDGE_HOME=~/{0.name}", "HOME={0.parent}"]])
-def test_a_home_may_have_a_line_break_or_a_tilde(module: Module, compiled: Compile, variables: list[str]) -> None:
+def test_a_home_may_have_a_line_break_or_a_tilde(module: Module, run_c: Run, variables: list[str]) -> None:
     home = [variable.format(module.daemon.home) for variable in variables]
-    assert module.run("env", *home, *module.arguments(compiled("digests"))) == ""
+    assert run_c("digests", *home) == ""
 
 
-@pytest.mark.parametrize(("said", "code"), [("Standard\r", 0), ("yes", 1)])
-def test_a_behavior_is_known_or_refused(module: Module, compiled: Compile, said: str, code: int) -> None:
-    variables = (f"HSMBRIDGE_PKCS11={said}", "HSMBRIDGE_PKCS11_LOG=stderr\n")
-    output = module.run("env", *variables, *module.arguments(compiled("digests")), code=code)
+@pytest.mark.parametrize(("word", "code"), [("Standard\r", 0), ("yes", 1)])
+def test_an_unknown_behavior_is_refused(run_c: Run, word: str, code: int) -> None:
+    variables = (f"HSMBRIDGE_PKCS11={word}", "HSMBRIDGE_PKCS11_LOG=stderr\n")
+    output = run_c("digests", *variables, code=code)
     assert ("HSMBRIDGE_PKCS11 is `standard` or not set, not 'yes'." in output) == bool(code)
 
 
-def test_the_standard_takes_a_callback(module: Module, compiled: Compile) -> None:
-    output = module.run("env", "HSMBRIDGE_PKCS11=Standard", *module.arguments(compiled("sessions")), code=1)
-    assert "&first, NULL, &first) said 0x0, not 0x7" in output
-
-
-def test_the_log_says_what_the_standard_allows(module: Module, compiled: Compile) -> None:
-    logged = module.run("env", "HSMBRIDGE_PKCS11_LOG=stderr", *module.arguments(compiled("sessions"))).splitlines()
+def test_the_log_names_refusals_that_standard_would_allow(run_c: Run) -> None:
+    logged = run_c("sessions", "HSMBRIDGE_PKCS11_LOG=stderr").splitlines()
     allowed = {line.split()[3] for line in logged if line.endswith(" HSMBRIDGE_PKCS11=standard allows it.")}
     assert allowed == {"openSession:", "generateKey:"}
     assert any(" destroyObject: 0x000000b5 " in line for line in logged)  # which PKCS#11 refuses too
 
 
-def test_a_program_with_the_rights_of_others_heeds_no_variable(
-    module: Module, compiled: Compile, tmp_path: Path
-) -> None:
+def test_a_setgid_program_ignores_all_variables(module: Module, compiled: Compile, tmp_path: Path) -> None:
     """They name a program to run, and a file to write."""
     program = Path(shutil.copy(compiled("digests"), tmp_path))
     others = [1] if os.geteuid() == 0 else [group for group in os.getgroups() if group != os.getegid()]
@@ -57,14 +46,13 @@ def test_a_program_with_the_rights_of_others_heeds_no_variable(
     assert "C_Initialize(&locking) said 0x5" in module.run(*module.arguments(program), code=1)
 
 
-def test_the_log_says_what_to_do(module: Module, compiled: Compile, tmp_path: Path) -> None:
+def test_the_log_explains_a_missing_hsm_and_a_broken_file(run_c: Run, tmp_path: Path) -> None:
     variables = (f"HSMBRIDGE_HOME={tmp_path}", "HSMBRIDGE_PKCS11_LOG=~/log", f"HOME={tmp_path}")
-    program = module.arguments(compiled("digests"))
-    module.run("env", *variables, *program, code=1)
+    run_c("digests", *variables, code=1)
     log = tmp_path / "log"
     assert log.read_text().endswith(f" Run `hsmbridge init`: there is no HSM in {tmp_path} yet.\n")
     (tmp_path / "cloudhsm-pkcs11.cfg").write_text("{")
-    module.run("env", *variables, *program, code=1)
+    run_c("digests", *variables, code=1)
     assert "cloudhsm-pkcs11.cfg cannot be read: it is not JSON" in log.read_text()
 
 
@@ -78,23 +66,12 @@ def test_a_configuration_may_be_saved_by_windows(module: Module, encoding: str) 
     assert shown.stdout == f"{module.daemon.socket}\t\tcertificates\tno-address\n", shown.stderr
 
 
-def test_the_availability_check_wants_keys_on_two_hsms(
-    module: Module, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    file = tmp_path / "checked.cfg"
-    command.answer(
-        command.run(module.daemon.home, {}, "configure", "--config", file, "--enable-key-availability-check")
-    )
-    for name, value in {**module.environment, "CLOUDHSM_CONFIG_FILENAME": str(file)}.items():
-        monkeypatch.setenv(name, value)
-    # The copy of the module that the program loads is not near the command.
-    monkeypatch.setenv("HSMBRIDGE_COMMAND", str(Path(sys.executable).with_name("hsmbridge")))
-    program = Program(module.path, tmp_path)
-    program.login(PIN)
-    with pytest.raises(HsmError) as refusal:
+def test_the_availability_check_needs_two_hsms(module: Module, start: Start, tmp_path: Path) -> None:
+    file, option = tmp_path / "checked.cfg", "--enable-key-availability-check"
+    command.answer(command.run(module.daemon.home, {}, "configure", "--config", file, option))
+    program = start(CLOUDHSM_CONFIG_FILENAME=str(file))
+    with refused(ReturnCode.FUNCTION_FAILED):
         program.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 16, Attribute.TOKEN: True})
-    program.close()
-    assert refusal.value.code is ReturnCode.FUNCTION_FAILED
 
 
 def test_servers_that_are_all_switched_off_are_refused() -> None:

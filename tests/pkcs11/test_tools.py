@@ -1,24 +1,25 @@
-"""Tools that nobody here wrote, with the module."""
+"""The module with other people's tools."""
 
 from __future__ import annotations
 
 import getpass
 import os
+import shlex
 import shutil
 import socket
 import subprocess
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from functools import partial
 from pathlib import Path
 
 import pytest
 from cli import command
 from conftest import PASSWORDS, log_in
-from server.daemon import until
+from engine.keys import new_pair
+from server.daemon import admin_session, until
 
-from bridge.engine import Attribute, MechanismType, Role
-from bridge.engine.curves import curve_named
+from bridge.engine import Role
 from bridge.jvm import find_jdk
 from bridge.store import open_home
 from pkcs11 import debian13
@@ -36,11 +37,8 @@ def needs(*programs: str) -> pytest.MarkDecorator:
 @pytest.fixture(scope="module", autouse=True)
 def _key(module: Module) -> None:
     """A key pair for all tools."""
-    hsm = open_home(module.daemon.home)
-    given = {Attribute.TOKEN: True, Attribute.LABEL: "tools", Attribute.ID: b"\7"}
-    curve = {Attribute.EC_PARAMS: curve_named("secp256r1").params}
-    log_in(hsm, "alice").generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, {**curve, **given}, given)
-    hsm.close()
+    with closing(open_home(module.daemon.home)) as hsm:
+        new_pair(log_in(hsm, "alice"), TOKEN=True, LABEL="tools", ID=b"\7")
 
 
 def configuration(module: Module, folder: Path, *kind: str) -> Path:
@@ -51,57 +49,41 @@ def configuration(module: Module, folder: Path, *kind: str) -> Path:
 
 
 def is_request(file: Path) -> bool:
-    """Return whether this machine's own OpenSSL takes the signature of a certificate request."""
+    """Return whether this machine's own OpenSSL accepts the signature of a certificate request."""
     return subprocess.run(["openssl", "req", "-in", file, "-verify", "-noout"], capture_output=True).returncode == 0
 
 
 @needs("pkcs11-tool")
-def test_pkcs11_tool(module: Module) -> None:
-    said = module.run(*STANDARD, "pkcs11-tool", "--module", module.path, "--login", "--pin", PIN, "--test")
-    assert said.endswith("No errors\n")
+def test_pkcs11_tool_passes_its_self_test(module: Module) -> None:
+    output = module.run(*STANDARD, "pkcs11-tool", "--module", module.path, "--login", "--pin", PIN, "--test")
+    assert output.endswith("No errors\n")
 
 
 @needs("p11tool")
-def test_p11tool(module: Module) -> None:
-    said = module.run(
+def test_p11tool_lists_keys(module: Module) -> None:
+    output = module.run(
         "env", f"GNUTLS_PIN={PIN}", "p11tool", "--provider", module.path, "--login", "--list-all", "pkcs11:"
     )
-    assert "Label: tools" in said
+    assert "Label: tools" in output
 
 
 @needs("certutil", "modutil")
-def test_nss(module: Module, tmp_path: Path) -> None:
+def test_nss_creates_a_certificate(module: Module, tmp_path: Path) -> None:
     (tmp_path / "pin").write_text(PIN)
     (tmp_path / "noise").write_bytes(os.urandom(32))
     at = ("-d", f"sql:{tmp_path}")
     module.run("certutil", "-N", *at, "--empty-password")
     module.run("modutil", "-dbdir", at[1], "-add", "hsm", "-libfile", module.path, "-force")
     token = (*at, "-h", "hsm1", "-f", tmp_path / "pin")
-    new = (
-        "-S",
-        "-x",
-        "-s",
-        "CN=nss",
-        "-n",
-        "nss",
-        "-t",
-        "u,u,u",
-        "-k",
-        "ec",
-        "-q",
-        "secp256r1",
-        "-z",
-        tmp_path / "noise",
-    )
+    new = [*shlex.split("-S -x -s CN=nss -n nss -t u,u,u -k ec -q secp256r1 -z"), tmp_path / "noise"]
     module.run(*STANDARD, "certutil", *new, *token)
     assert "hsm1:nss" in module.run(*STANDARD, "certutil", "-L", *token)
 
 
-def test_sun_pkcs11(module: Module, tmp_path: Path) -> None:
+def test_keytool_signs_through_sun_pkcs11(module: Module, tmp_path: Path) -> None:
     # The keystore loads no keys that share a label, as those of other tests do.
-    hsm = open_home(module.daemon.home)
-    log_in(hsm, "admin").create_user(Role.CRYPTO_USER, "duke", PASSWORDS["alice"])
-    hsm.close()
+    with admin_session(module.daemon.home) as admin:
+        admin.create_user(Role.CRYPTO_USER, "duke", PASSWORDS["alice"])
     pin = PIN.replace("alice:", "duke:", 1)
     settings = tmp_path / "hsm.cfg"
     settings.write_text(
@@ -120,7 +102,7 @@ needs_engine = pytest.mark.skipif(ENGINE is None, reason="the engine of libp11 i
 
 
 @needs_engine
-def test_the_engine_of_openssl(module: Module, tmp_path: Path) -> None:
+def test_openssl_signs_through_the_engine(module: Module, tmp_path: Path) -> None:
     variables = ("env", f"OPENSSL_CONF={configuration(module, tmp_path)}", f"CLOUDHSM_PIN={PIN}")
     request = ("req", "-engine", "pkcs11", "-keyform", "engine", "-key", KEY, "-new", "-subj", "/CN=engine")
     module.run(*variables, "openssl", *request, "-out", tmp_path / "csr")
@@ -128,7 +110,7 @@ def test_the_engine_of_openssl(module: Module, tmp_path: Path) -> None:
 
 
 @pytest.mark.skipif(not Path("/usr/share/keyrings/debian-archive-keyring.gpg").exists(), reason="this is no Debian")
-def test_the_provider_of_openssl_takes_a_file_for_the_key(module: Module, tmp_path: Path) -> None:
+def test_openssl_signs_through_the_provider_with_a_reference_file(module: Module, tmp_path: Path) -> None:
     openssl = debian13.install(tmp_path / "debian")
     user, _, password = PIN.partition(":")
     hsm = partial(command.run, module.daemon.home, {"HSM_USER": user, "HSM_PASSWORD": password}, "key")
@@ -151,7 +133,7 @@ def test_the_provider_of_openssl_takes_a_file_for_the_key(module: Module, tmp_pa
 
 
 @needs("ssh-agent")
-def test_ssh(module: Module, tmp_path: Path) -> None:
+def test_ssh_agent_signs(module: Module, tmp_path: Path) -> None:
     (tmp_path / "pin").write_text(f"#!/bin/sh\necho '{PIN}'\n")
     (tmp_path / "pin").chmod(0o700)
     (tmp_path / "data").write_text("data")
@@ -163,8 +145,8 @@ def test_ssh(module: Module, tmp_path: Path) -> None:
     ssh-keygen -Y verify -f allowed -I me -n file -s data.sig <data
     """
     ask = ("env", "-C", tmp_path, f"SSH_ASKPASS={tmp_path}/pin", "SSH_ASKPASS_REQUIRE=force")
-    said = module.run(*ask, "ssh-agent", "-P", f"{module.path.parent}/*", "sh", "-ec", script)
-    assert 'Good "file" signature for me' in said
+    output = module.run(*ask, "ssh-agent", "-P", f"{module.path.parent}/*", "sh", "-ec", script)
+    assert 'Good "file" signature for me' in output
 
 
 NGINX = """\
@@ -198,7 +180,7 @@ def nginx(module: Module, folder: Path, port: int, **variables: str) -> Iterator
 
 @needs_engine
 @needs("curl", "nginx")
-def test_nginx(module: Module, tmp_path: Path) -> None:
+def test_nginx_serves_tls_with_a_key_in_the_hsm(module: Module, tmp_path: Path) -> None:
     variables = {"OPENSSL_CONF": str(configuration(module, tmp_path)), "CLOUDHSM_PIN": PIN}
     request = ("req", "-engine", "pkcs11", "-keyform", "engine", "-key", KEY, "-x509", "-subj", "/CN=localhost")
     module.run(

@@ -160,5 +160,4 @@ def management_calls(peer: Peer) -> dict[str, tuple[object, ...]]:
 
 
 def all_calls(peer: Peer) -> dict[str, tuple[object, ...]]:
-    """Return :func:`right_calls` and :func:`management_calls`."""
     return {**right_calls(peer), **management_calls(peer)}

@@ -24,7 +24,6 @@ def shared(pristine_home: Path) -> Iterator[Daemon]:
 
 @pytest.fixture
 def daemon(pristine_home: Path) -> Iterator[Daemon]:
-    """A daemon for one test."""
     with running(pristine_home) as daemon:
         yield daemon
 

@@ -46,7 +46,6 @@ class Daemon:
 
     @property
     def socket(self) -> Path:
-        """The path of its socket."""
         return self.home / "engine.sock"
 
     def start(self) -> None:
@@ -211,5 +210,4 @@ def open_files(pid: int) -> list[str]:
 
 
 def sockets(pid: int) -> int:
-    """Return the number of a process's open sockets."""
     return sum(target.startswith("socket:") for target in open_files(pid))

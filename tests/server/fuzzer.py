@@ -95,9 +95,7 @@ class Fuzzer:
         return self._random.randbytes(self._random.choice((1, 2, 8, 64, 1000, 16_000)))
 
     def _request(self) -> bytes:
-        request = list(self._random.choice(self._corpus))
-        request[0] = self._random.randint(1, 2**32 - 1)
-        return msgpack.packb(request)
+        return msgpack.packb([self._random.randint(1, 2**32 - 1), *self._random.choice(self._corpus)[1:]])
 
     def _mutate(self, data: bytearray) -> bytes:
         for _ in range(self._random.randint(1, 4)):
@@ -130,30 +128,21 @@ class Fuzzer:
         return "".join(chr(self._random.randint(0, 0x2FF)) for _ in range(self._random.randint(0, 40)))
 
     def _value(self, depth: int) -> Any:
-        match self._random.randrange(11 if depth else 9):
-            case 0:
-                return None
-            case 1:
-                return self._random.random() < 0.5
-            case 2:
-                return self._random.choice((0, 1, -1, 2**31, 2**32, 2**63 - 1, 2**63, 2**64 - 1, -(2**63)))
-            case 3:
-                return self._random.getrandbits(self._random.choice((4, 8, 16, 20, 63)))
-            case 4:
-                return self._random.random() * 1e300
-            case 5:
-                return self._random.randbytes(self._random.choice((0, 1, 16, 32, 300, 5000)))
-            case 6:
-                return self._random.choice(_NAMES)
-            case 7:
-                return int(self._random.choice(list(MechanismType)))
-            case 8:
-                return self._text()
-            case 9:
-                return [self._value(depth - 1) for _ in range(self._random.randrange(4))]
-            case _:
-                names = self._random.sample(_NAMES, self._random.randrange(5))
-                return {name: self._value(depth - 1) for name in names}
+        rng = self._random
+        makers = [
+            lambda: None,
+            lambda: rng.random() < 0.5,
+            lambda: rng.choice((0, 1, -1, 2**31, 2**32, 2**63 - 1, 2**63, 2**64 - 1, -(2**63))),
+            lambda: rng.getrandbits(rng.choice((4, 8, 16, 20, 63))),
+            lambda: rng.random() * 1e300,
+            lambda: rng.randbytes(rng.choice((0, 1, 16, 32, 300, 5000))),
+            lambda: rng.choice(_NAMES),
+            lambda: int(rng.choice(list(MechanismType))),
+            self._text,
+            lambda: [self._value(depth - 1) for _ in range(rng.randrange(4))],
+            lambda: {name: self._value(depth - 1) for name in rng.sample(_NAMES, rng.randrange(5))},
+        ]
+        return rng.choice(makers if depth else makers[:-2])()
 
     def _broken_ending(self) -> bytes:
         """Return the end of a peer that leaves in mid-frame, or sends a false length."""

@@ -47,7 +47,6 @@ class Peer:
 
     @classmethod
     def unix(cls, path: Path) -> Peer:
-        """Connect to a Unix socket."""
         connection = socket.socket(socket.AF_UNIX)
         connection.settimeout(TIMEOUT)
         try:
@@ -59,7 +58,6 @@ class Peer:
 
     @classmethod
     def tls(cls, address: tuple[str, int], context: ssl.SSLContext) -> Peer:
-        """Connect to a TLS port."""
         with socket.create_connection(address, TIMEOUT) as connection:  # wrap_socket takes over its descriptor
             return cls(context.wrap_socket(connection, server_hostname=address[0]))
 
@@ -72,7 +70,6 @@ class Peer:
         return number
 
     def send_frame(self, body: bytes) -> None:
-        """Send bytes as one frame."""
         self.socket.sendall(with_length(body))
 
     def receive(self) -> Any:
@@ -105,7 +102,6 @@ class Peer:
         return content
 
     def call(self, method: object, *arguments: object) -> Any:
-        """Send a request and return its result; raises as :meth:`result`."""
         return self.result(self.send(method, *arguments))
 
     def hello(self, **options: object) -> Any:
@@ -132,7 +128,6 @@ class Peer:
         return True
 
     def close(self) -> None:
-        """End the connection."""
         self.socket.close()
 
     def __enter__(self) -> Peer:

@@ -69,7 +69,6 @@ class Shell:
         return result
 
     def call(self, method: str, *arguments: object) -> Any:
-        """Send a command and return its result; raises as :meth:`end`."""
         return self.end(self.begin(method, *arguments))
 
     def outcome(self, method: str, *arguments: object) -> str:
@@ -165,7 +164,6 @@ class Fake:
         return frame(number, 0, None) if method in ("login", "close") else self.handler(request)
 
     def count(self, method: str) -> int:
-        """Return the number of requests for a method."""
         return sum(request[1] == method for request in self.requests)
 
     def send_unasked(self, data: bytes) -> None:

@@ -9,9 +9,8 @@ from engine.keys import refused
 
 from bridge.cluster import Cluster
 from bridge.cluster.faults import Order, order
-from bridge.engine import HsmError, MechanismType, ReturnCode
+from bridge.engine import MechanismType, ReturnCode
 from server.daemon import Daemon
-from server.peer import Peer
 
 CKU_USER = 1
 
@@ -22,24 +21,17 @@ def inject(daemon: Daemon, **faults: object) -> None:
         order(cluster, **Order(**faults))
 
 
-def code(peer: Peer, *arguments: int) -> int:
-    """Ask for random bytes; return the code of the refusal, or 0."""
-    try:
-        peer.call("random", *arguments, 1)
-    except HsmError as error:
-        return error.code
-    return 0
-
-
 def test_the_daemon_retries_for_c_programs_only(shared: Daemon) -> None:
     """The provider retries throttled operations itself."""
     with shared.alice() as java, shared.peer(interface="pkcs11") as program:
         program.call("login", 1, CKU_USER, b"alice:" + PASSWORDS["alice"])
         inject(shared, busy=True, times=4)
-        assert code(java) == ReturnCode.DEVICE_BUSY
-        assert code(program, 1) == 0
+        with refused(ReturnCode.DEVICE_BUSY):
+            java.call("random", 1)
+        assert program.call("random", 1, 1)
         inject(shared, busy=True)
-        assert code(program, 1) == ReturnCode.DEVICE_BUSY
+        with refused(ReturnCode.DEVICE_BUSY):
+            program.call("random", 1, 1)
         inject(shared)
 
 
@@ -62,4 +54,4 @@ def test_long_requests_are_refused_like_short_ones(shared: Daemon) -> None:
             with refused(ReturnCode.DEVICE_REMOVED):
                 peer.call("sign", 1, MechanismType.AES_CMAC, None, bytes(length))
         inject(shared)
-        assert code(peer) == 0
+        assert peer.call("random", 1)

@@ -33,10 +33,6 @@ def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return compile_java_once(PROGRAMS, tmp_path_factory)
 
 
-def kill_the_server(daemon: Daemon) -> None:
-    daemon.kill_server()
-
-
 def kill_the_daemon(daemon: Daemon) -> None:
     daemon.kill()
     time.sleep(0.5)
@@ -48,15 +44,17 @@ def restart(daemon: Daemon) -> None:
     daemon.start()
 
 
+DISTURBANCES = (Daemon.kill_server, restart, kill_the_daemon)
+
+
 def memory_of_all(daemon: Daemon, load: Load) -> list[int]:
     return [memory(pid) for pid in (*daemon.pids(), load.process.pid)]
 
 
 def test_load_recovers_from_kills_and_restarts(daemon: Daemon, classes: Path) -> None:
     again = f"HSMBRIDGE_SEED={SEED}"
-    disturbances = (kill_the_server, kill_the_daemon, restart)
     with loading(daemon.home, jdks()[0], classes, THREADS, SEED, **QUICK) as load:
-        for disturb in disturbances:
+        for disturb in DISTURBANCES:
             load.next_chapter()
             load.work(20)
             disturb(daemon)
@@ -68,7 +66,7 @@ def test_load_recovers_from_kills_and_restarts(daemon: Daemon, classes: Path) ->
     assert load.report["problems"] == [], "\n".join([again, *load.report["problems"]])
     before, *chapters = load.chapters
     assert before["refused"] == {}
-    for disturb, after in zip(disturbances, chapters[1::2], strict=True):
+    for disturb, after in zip(DISTURBANCES, chapters[1::2], strict=True):
         assert after["refused"] == {}, (disturb, again)
     errors = daemon.errors.read_text()
     assert "Traceback" not in errors, errors

@@ -36,7 +36,6 @@ def log(path: Path) -> Iterator[logging.Logger]:
 
 
 def lines(*paths: Path) -> list[dict[str, Any]]:
-    """Return the objects of files' lines."""
     return [json.loads(line) for path in paths for line in path.read_bytes().splitlines()]
 
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import os
 import timeit
+from bisect import bisect_right
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from itertools import starmap
 from pathlib import Path
@@ -65,12 +67,9 @@ def test_each_duration_lands_in_its_bucket(path: Path, counters: Counters) -> No
     durations = [0, 1, 4095, 5000, 100_000, 1_000_000, 17_000_000_000, 18_000_000_000, 2**63]
     for nanoseconds in durations:
         counters.count("find", False, nanoseconds, 1, 1)
-        buckets = list(read(path).requests["find"].buckets)
-        bucket = next((number for number, bound in enumerate(BOUNDS) if nanoseconds / 1e9 < bound), len(BOUNDS))
-        assert buckets[bucket] >= 1
-        assert sum(buckets) == durations.index(nanoseconds) + 1
-    assert read(path).requests["find"].buckets[0] == 3
-    assert read(path).requests["find"].buckets[-1] == 2
+    expected = Counter(bisect_right(BOUNDS, nanoseconds / 1e9) for nanoseconds in durations)
+    assert read(path).requests["find"].buckets == tuple(expected[bucket] for bucket in range(BUCKETS))
+    assert (expected[0], expected[BUCKETS - 1]) == (3, 2)
 
 
 def test_a_quantile_is_exact_to_a_factor_of_two(path: Path, counters: Counters) -> None:

@@ -194,7 +194,7 @@ def test_only_a_daemon_on_demand_has_a_default_idle_exit(
 def test_an_invalid_address_is_a_usage_error(home: Path, address: str) -> None:
     ran = process(home, {}, "serve", "--listen", address)
     assert ran.returncode == 2
-    assert f"{address!r} is no address" in ran.stderr
+    assert f"{address!r} is not an address" in ran.stderr
 
 
 def test_an_idle_daemon_exits(pristine_home: Path) -> None:

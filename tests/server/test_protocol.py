@@ -260,15 +260,13 @@ def test_one_clients_connections_cannot_lock_others_out(daemon: Daemon) -> None:
     until(lambda: has_room(daemon), "all places are free")
 
 
-def has_room(daemon: Daemon) -> bool:
-    try:
-        daemon.peer().close()
-    except (HsmError, Ended):
-        return False
-    return True
-
-
 def test_a_long_refusal_is_truncated(shared: Daemon) -> None:
     with shared.alice() as peer, pytest.raises(HsmError) as refusal:
         peer.call("find", {"X" * 500_000: True})
     assert len(refusal.value.message) <= 4096
+
+
+def has_room(daemon: Daemon) -> bool:
+    with suppress(HsmError, Ended), daemon.peer():
+        return True
+    return False

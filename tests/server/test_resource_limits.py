@@ -47,9 +47,9 @@ def daemon(pristine_home: Path, request: pytest.FixtureRequest) -> Iterator[Daem
     resource.setrlimit(resource.RLIMIT_NOFILE, before)
 
 
-@pytest.mark.parametrize(("daemon", "files"), [(256, 256)], indirect=["daemon"])
-def test_a_low_file_limit_is_shared_fairly_and_named(daemon: Daemon, files: int) -> None:
-    joined = []
+@pytest.mark.parametrize("daemon", [256], indirect=True)
+def test_a_low_file_limit_is_shared_fairly_and_named(daemon: Daemon) -> None:
+    joined, files = [], 256
     with ExitStack() as stack:
         first = stack.enter_context(daemon.peer())
         with refused(ReturnCode.SESSION_COUNT, f"open {files} files (ulimit -n", "kept for other clients"):

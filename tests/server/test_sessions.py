@@ -19,17 +19,14 @@ from server.peer import Ended, Peer
 
 @contextmanager
 def join(daemon: Daemon, first: Peer, count: int = 1) -> Iterator[list[Peer]]:
-    """Join a session with more connections."""
     with ExitStack() as stack:
         yield [stack.enter_context(daemon.peer(session=first.token)) for _ in range(count)]
 
 
 def has_ended(daemon: Daemon, token: bytes) -> bool:
-    try:
-        daemon.peer(session=token).close()
-    except HsmError as error:
-        return error.code is ReturnCode.SESSION_HANDLE_INVALID
-    return False
+    with Peer.unix(daemon.socket) as peer:
+        peer.send("hello", [1], {"session": token})
+        return peer.receive()[1] == ReturnCode.SESSION_HANDLE_INVALID
 
 
 def test_connections_share_their_sessions_keys(shared: Daemon) -> None:

@@ -2,9 +2,9 @@
 
 import pytest
 
-from soak.containers import built
+from soak.containers import build_image
 
 
 @pytest.fixture(scope="session")
 def image(tmp_path_factory: pytest.TempPathFactory) -> str:
-    return built(tmp_path_factory.mktemp("image"))
+    return build_image(tmp_path_factory.mktemp("image"))

@@ -5,12 +5,12 @@ from __future__ import annotations
 import os
 import shutil
 import subprocess
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
 import pytest
+from server.daemon import until
 
 ROOT = Path(__file__).parents[2]
 BASE, IMAGE = "docker.io/library/debian:trixie-slim", "localhost/hsmbridge-test"
@@ -21,21 +21,21 @@ _PODMAN = ("podman", "--runtime", "runc", "--cgroup-manager", "cgroupfs", "--sto
 
 
 def podman(*arguments: str | Path, check: bool = True) -> str:
-    """Run podman, and return what it prints."""
+    """Run podman, and return its output."""
     environment = {**os.environ, "CONTAINERS_CONF": str(_CONFIGURATION)}
     ran = subprocess.run([*_PODMAN, *arguments], env=environment, capture_output=True, text=True, check=False)
     assert not check or ran.returncode == 0, ran.stderr[-3000:]
     return ran.stdout
 
 
-def built(folder: Path) -> str:
+def build_image(folder: Path) -> str:
     """Build the image, on a stand-in for its base unless that is here; return its name."""
     if os.geteuid() or any(shutil.which(program) is None for program in _PROGRAMS):
         pytest.skip("only root builds images without a Docker engine, with podman, runc, debootstrap and iproute2")
     if subprocess.run([*_PODMAN, "image", "exists", BASE], check=False).returncode:
         base = folder / "base"
         subprocess.run(["debootstrap", "--variant=minbase", "trixie", base], stdout=subprocess.DEVNULL, check=True)
-        # Who needs certificates of its own to reach packages needs them there too.
+        # The image needs this machine's own CAs to reach packages.
         authorities = Path("usr/local/share/ca-certificates")
         shutil.copytree(Path("/") / authorities, base / authorities, dirs_exist_ok=True)
         with suppress(FileNotFoundError):
@@ -68,7 +68,7 @@ def docker(folder: Path) -> Iterator[dict[str, str]]:
         env={**os.environ, "CONTAINERS_CONF": str(configuration)},
     )
     try:
-        until((folder / "docker.sock").exists, 20)
+        until((folder / "docker.sock").exists, "podman listens")
         yield {"DOCKER_HOST": address, "TESTCONTAINERS_RYUK_DISABLED": "true", "PATH": path}
     finally:
         service.terminate()
@@ -83,7 +83,7 @@ class Network:
         self.option = f"--network=ns:/proc/{container}/ns/net"
 
     def outside(self, command: str, **environment: str) -> str:
-        """Run a command of a shell on the other machine, and return what it prints."""
+        """Run a command of a shell on the other machine, and return its output."""
         shell = ["nsenter", "-t", str(self._host), "-n", "sh", "-euc", command]
         ran = subprocess.run(shell, env=os.environ | environment, capture_output=True, text=True, check=False)
         assert ran.returncode == 0, ran.stdout[-3000:] + ran.stderr[-3000:]
@@ -96,7 +96,7 @@ def network() -> Iterator[Network]:
     host, container = (subprocess.Popen(["unshare", "-n", "sleep", "3600"]) for _ in range(2))
     try:
         own = os.readlink("/proc/self/ns/net")
-        until(lambda: all(os.readlink(f"/proc/{each.pid}/ns/net") != own for each in (host, container)), 10)
+        until(lambda: all(os.readlink(f"/proc/{each.pid}/ns/net") != own for each in (host, container)), "namespaces")
         for command in (
             f"nsenter -t {host.pid} -n ip link add host0 type veth peer name eth0 netns {container.pid}",
             f"nsenter -t {host.pid} -n ip addr add {HOST}/24 dev host0",
@@ -111,11 +111,3 @@ def network() -> Iterator[Network]:
         for process in (host, container):
             process.kill()
             process.wait()
-
-
-def until(condition: Callable[[], bool], seconds: float) -> None:
-    """Wait until something is so."""
-    end = time.monotonic() + seconds
-    while not condition():
-        assert time.monotonic() < end, f"not within {seconds} s"
-        time.sleep(0.05)

@@ -19,17 +19,11 @@ from server.door import Door
 
 from soak.load import Load, loading
 
-LONGEST = 5.0
-"""Seconds that a process is stopped, or a disk is full."""
+LONGEST = 5.0  # seconds that a process is suspended, or a disk is full
 
 
 class Scene:
-    """What can happen to the processes of a home; the loads end with the stack.
-
-    Attributes:
-        remote: the loads over the socket and over TLS.
-        hosted: the hosted loads; all but the last one were killed.
-    """
+    """Injects faults into a home's processes; its loads end with the stack."""
 
     def __init__(self, door: Door, jdk: Path, classes: Path, seed: int, stack: ExitStack) -> None:
         self._random = random.Random(seed)
@@ -47,7 +41,7 @@ class Scene:
             stack.enter_context(self._load(home, name))
             for home, name in ((door.daemon.home, "unix"), (elsewhere, "tls"))
         ]
-        self.hosted: list[Load] = []
+        self.hosted: list[Load] = []  # all but the last were killed
         self._stack = stack.enter_context(ExitStack())
         self._host()
 
@@ -59,12 +53,11 @@ class Scene:
         self.hosted.append(self._stack.enter_context(self._load(self._daemon.home, name, hosted=True)))
 
     def next_chapter(self) -> None:
-        """Begin a chapter of each load."""
         for load in (*self.remote, self.hosted[-1]):
             load.next_chapter()
 
     def strike(self) -> str:
-        """Let something happen, and say what; it is over when this returns."""
+        """Inject the next fault, wait until it is over, and return its name."""
         if not self._ahead:
             faults = self._kill_hosted, self._kill_server, self._kill_daemon, self._stop, self._fill_disk
             self._ahead = self._random.sample(faults, len(faults))

@@ -1,4 +1,4 @@
-"""The image: what an outside program reaches, who may run it, how it ends, and what is there afterwards."""
+"""The image: access from another machine, any user id, shutdown, persistence and size."""
 
 from __future__ import annotations
 
@@ -8,8 +8,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from server.daemon import until
 
-from soak.containers import BASE, CONTAINER, Network, network, podman, until
+from soak.containers import BASE, CONTAINER, Network, network, podman
 
 pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800)]
 
@@ -58,7 +59,7 @@ def test_a_java_program_elsewhere_signs_and_nothing_is_lost(
     made = f'eval "$LOGIN"; {KEYTOOL} -genkeypair -alias signer -keyalg EC -groupname secp256r1 -dname CN=signer 2>&1'
     cable.outside(made, **given)
     podman("kill", "--signal=KILL", NAME)
-    until(lambda: "true" not in podman("inspect", "--format={{.State.Running}}", NAME), 10)
+    until(lambda: "true" not in podman("inspect", "--format={{.State.Running}}", NAME), "it stops")
     again = begin(cable)
     assert "PrivateKeyEntry" in cable.outside(f'eval "$LOGIN"; {KEYTOOL} -list', **given)
     assert login().partition("HSMBRIDGE_CONFIG")[0] == given["LOGIN"].partition("HSMBRIDGE_CONFIG")[0]
@@ -70,7 +71,7 @@ def test_a_java_program_elsewhere_signs_and_nothing_is_lost(
     assert stopped < 10
 
 
-def test_it_is_ready_in_four_seconds(cable: Network, image: str) -> None:
+def test_the_container_is_ready_in_four_seconds(cable: Network, image: str) -> None:
     times = []
     for _ in range(5):
         times.append(start(cable, image))

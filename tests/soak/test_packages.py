@@ -1,4 +1,4 @@
-"""What can be published, installed where nothing is."""
+"""The published packages, installed on an empty machine."""
 
 from __future__ import annotations
 
@@ -50,11 +50,11 @@ def test_there_is_a_wheel_for_each_platform(dist: Path) -> None:
 
 def test_the_wheel_needs_neither_a_compiler_nor_a_jdk(dist: Path, image: str) -> None:
     volume = f"--volume={dist}:/dist:ro"
-    said = podman("run", "--rm", "--pull=never", "--network=host", volume, BASE, "sh", "-euc", INSTALL)
-    assert said.endswith("loaded 0\n"), said
+    output = podman("run", "--rm", "--pull=never", "--network=host", volume, BASE, "sh", "-euc", INSTALL)
+    assert output.endswith("loaded 0\n"), output
 
 
-def test_maven_central_gets_what_it_asks_for(dist: Path) -> None:
+def test_the_maven_artifacts_are_complete(dist: Path) -> None:
     for name in ("hsmbridge", "hsmbridge-testcontainers"):
         stem = f"{dist}/maven/io/hsmbridge/{name}/{__version__}/{name}-{__version__}"
         assert all(Path(f"{stem}{end}.sha1").exists() for end in (".pom", ".jar", "-sources.jar", "-javadoc.jar"))

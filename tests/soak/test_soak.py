@@ -1,9 +1,8 @@
-"""Mixed load for minutes, while workers die and daemons come and go: right results, flat memory, known latencies."""
+"""Mixed load for minutes, while daemons die and restart: correct results, flat memory, known latencies."""
 
 from __future__ import annotations
 
 import os
-import random
 import statistics
 import time
 from collections import Counter
@@ -14,23 +13,22 @@ from typing import Any
 
 import pytest
 from jdk_choice import jdks
-from server.daemon import Daemon, running
+from server.daemon import running
 from server.door import listening
+from server.test_kills import DISTURBANCES
 from short_lived import compile_java_once
 
 from bridge.jvm.jdk import release
 from soak.faults import Scene
-from soak.load import PROGRAMS, Load, assert_only_kept_keys, describe, loading
-from soak.memory import trend, watching
+from soak.load import PROGRAMS, Load, assert_only_kept_keys, loading, quantile
+from soak.memory import sample_memory, trend
 
 THREADS = 4
 SEED = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))
 FAULTS_SECONDS = float(os.environ.get("HSMBRIDGE_SOAK_SECONDS", "1800"))
 RECOVERY_SECONDS = 10.0
-UNREST_SECONDS = 5.0
-"""After a disturbance, until every thread works again."""
-INTERVAL, CALM, WARM_UP = 85.0, 600.0, 60.0
-"""Seconds between disturbances, of peace at the end, and in which a new process may grow."""
+UNREST_SECONDS = 5.0  # after a disturbance, until every thread works again
+INTERVAL, CALM, WARM_UP = 85.0, 600.0, 60.0  # seconds: between disturbances, at the end, for a new process
 
 
 @pytest.fixture(scope="module")
@@ -38,25 +36,8 @@ def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return compile_java_once(PROGRAMS, tmp_path_factory)
 
 
-def kill_the_server(daemon: Daemon) -> None:
-    daemon.kill_server()
-
-
-def kill_the_daemon(daemon: Daemon) -> None:
-    daemon.kill()
-    daemon.start()
-
-
-def restart(daemon: Daemon) -> None:
-    daemon.stop()
-    daemon.start()
-
-
-DISTURBANCES = (kill_the_server, restart, kill_the_daemon)
-
-
 def assert_right(load: Load, first: int = 0) -> None:
-    """Every result was right, every refusal documented, and none came while nothing happened, from a chapter on."""
+    """Check that all results were correct, all refusals documented, and calm chapters had none."""
     again = f"HSMBRIDGE_SEED={SEED}"
     assert load.report["problems"] == [], "\n".join([again, *load.report["problems"]])
     for number, chapter in enumerate(load.chapters[first::2]):
@@ -64,10 +45,15 @@ def assert_right(load: Load, first: int = 0) -> None:
         assert chapter["actions"] > 50, f"{again}, calm chapter {number}"
 
 
+def describe(chapter: dict[str, Any]) -> str:
+    times = "median {:.2f} ms, p99 {:.2f} ms, longest {:.0f} ms".format(*(quantile(chapter, q) for q in (0.5, 0.99, 1)))
+    return f"{chapter['actions']} operations, {times}, {sum(chapter['refused'].values())} refused"
+
+
 def latencies(chapters: list[dict[str, Any]]) -> list[str]:
     """Describe the quiet chapters, and those in which something happened."""
     calm, unrest = chapters[::2], chapters[1::2]
-    p99 = statistics.median(chapter["p99"] for chapter in calm) / 1000
+    p99 = statistics.median(quantile(chapter, 0.99) for chapter in calm)
     lines = [f"p99 of a calm chapter, median of {len(calm)}: {p99:.2f} ms"]
     lines += [f"  calm   {describe(chapter)}" for chapter in calm]
     return lines + [f"  unrest {describe(chapter)}" for chapter in unrest]
@@ -75,10 +61,11 @@ def latencies(chapters: list[dict[str, Any]]) -> list[str]:
 
 @pytest.mark.soak
 @pytest.mark.timeout(3600)
-def test_twenty_minutes(pristine_home: Path, classes: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_memory_stays_flat_for_twenty_minutes(
+    pristine_home: Path, classes: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
     """Something happens to the daemon six times, at even intervals, and nothing in the second half."""
     jdk = jdks()[-1]
-    random.seed(SEED)
     with running(pristine_home) as daemon:
 
         def pids() -> Iterable[int]:
@@ -86,8 +73,8 @@ def test_twenty_minutes(pristine_home: Path, classes: Path, capsys: pytest.Captu
 
         with (
             loading(daemon.home, jdk, classes, THREADS, SEED) as load,
-            watching(pids) as daemons,
-            watching(lambda: [load.process.pid]) as jvm,
+            sample_memory(pids) as daemons,
+            sample_memory(lambda: [load.process.pid]) as jvm,
         ):
             for disturb in 2 * DISTURBANCES:
                 time.sleep(INTERVAL - UNREST_SECONDS)
@@ -114,7 +101,9 @@ def test_twenty_minutes(pristine_home: Path, classes: Path, capsys: pytest.Captu
 
 @pytest.mark.soak
 @pytest.mark.timeout(FAULTS_SECONDS + 600)
-def test_random_faults(pristine_home: Path, classes: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_load_recovers_from_random_faults(
+    pristine_home: Path, classes: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
     """Whatever happens, all is well again ten seconds later, and nothing that returned is lost."""
     happened: Counter[str] = Counter()
     with listening(pristine_home) as door:

@@ -1,4 +1,4 @@
-"""Somebody who has the image and nothing else of this repository: in a terminal, and on an empty runner of CI."""
+"""First use with only the image: in a terminal, and on an empty CI runner."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ NAME = "hsmbridge-test"
 
 @pytest.fixture
 def machine(image: str, tmp_path: Path) -> Iterator[dict[str, str]]:
-    """The variables of a machine with Docker, a JDK, Maven and the AWS CLI, which reaches nobody by itself."""
+    """The variables of a machine with Docker, a JDK, Maven and the AWS CLI, which has no endpoint by default."""
     with docker(tmp_path) as variables:
         (tmp_path / "bin/aws").symlink_to(Path(sys.executable).with_name("aws"))
         path = f"{tmp_path}/bin:{find_jdk()}/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -44,7 +44,7 @@ def machine(image: str, tmp_path: Path) -> Iterator[dict[str, str]]:
             podman("rm", "--force", "--volumes", NAME, check=False)
 
 
-def typed(command: list[str], text: str, machine: dict[str, str], folder: Path) -> str:
+def run_script(command: list[str], text: str, machine: dict[str, str], folder: Path) -> str:
     """Give a shell all the text at once, so that a command that reads its input would take the next lines."""
     given = {"input": text, "env": machine, "cwd": folder, "start_new_session": True}  # without this terminal
     ran = subprocess.run(command, **given, capture_output=True, text=True, check=False)
@@ -60,7 +60,7 @@ def test_the_first_block_of_the_readme_signs_a_jar(machine: dict[str, str], tmp_
     block = block.replace(" hsmbridge --test", ' "$IMAGE" --test')
     begun = time.monotonic()
     # In a network of its own, where the ports are free.
-    printed = typed(["unshare", "-n", "sh", "-c", f"ip link set lo up && exec {shell}"], block, machine, tmp_path)
+    printed = run_script(["unshare", "-n", "sh", "-c", f"ip link set lo up && exec {shell}"], block, machine, tmp_path)
     seconds = time.monotonic() - begun
     print(f"{seconds:.1f} s")
     assert re.search(r"(?s)\tACTIVE\n.*jar signed\..*jar verified\..*\n[0-9a-f]{512}\n$", printed), printed
@@ -78,8 +78,8 @@ def test_a_project_builds_on_an_empty_runner(
     address = "127.0.0.2" if ci == "gitlab" else "127.0.0.1"
     (tmp_path / "hosts").write_text(f"{Path('/etc/hosts').read_text()}\n127.0.0.2 hsm\n")
     service = f'docker run -d --name {NAME} -p {address}:4566:4566 "$IMAGE"; docker exec {NAME} hsmbridge aws login'
-    typed(["sh", "-eu"], service, machine, tmp_path)
+    run_script(["sh", "-eu"], service, machine, tmp_path)
     job = f"mount --bind {tmp_path}/hosts /etc/hosts; {step} --strict-checksums"
-    said = typed(["unshare", "-m", "sh", "-eu"], job, machine, copy_of(example, tmp_path))
-    assert f"Tests run: {tests}, Failures: 0, Errors: 0, Skipped: 0" in said, said[-3000:]
-    assert re.search(r"Downloaded from hsmbridge.*/hsmbridge-testcontainers-.*\.jar", said)
+    output = run_script(["unshare", "-m", "sh", "-eu"], job, machine, copy_of(example, tmp_path))
+    assert f"Tests run: {tests}, Failures: 0, Errors: 0, Skipped: 0" in output, output[-3000:]
+    assert re.search(r"Downloaded from hsmbridge.*/hsmbridge-testcontainers-.*\.jar", output)

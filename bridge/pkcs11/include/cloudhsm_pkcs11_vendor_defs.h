@@ -1,4 +1,4 @@
-/* What AWS CloudHSM adds to Cryptoki, under the names that programs for it use.
+/* AWS CloudHSM's additions to Cryptoki, under the names that programs for it use.
  *
  * The numbers are those of the real library, except where a line says that hsmbridge chose them, because no public text
  * has them. A program that was compiled with AWS's own header needs these numbers in hsmbridge's configuration.

@@ -1,8 +1,8 @@
-/* The numbers of Cryptoki; those that 2.40 has not are of version 3. */
+/* The numbers of Cryptoki; those that 2.40 lacks are from version 3. */
 #ifndef HSMBRIDGE_PKCS11_CONSTANTS_H
 #define HSMBRIDGE_PKCS11_CONSTANTS_H
 
-/* What a slot and a token tell of themselves. */
+/* Flags of slots and tokens. */
 #define CKF_TOKEN_PRESENT 0x00000001UL
 #define CKF_REMOVABLE_DEVICE 0x00000002UL
 #define CKF_HW_SLOT 0x00000004UL
@@ -224,7 +224,7 @@
 #define CKA_ALLOWED_MECHANISMS 0x40000600UL
 #define CKA_VENDOR_DEFINED 0x80000000UL
 
-/* What a mechanism does. */
+/* Flags of mechanisms. */
 #define CKF_HW 0x00000001UL
 #define CKF_ENCRYPT 0x00000100UL
 #define CKF_DECRYPT 0x00000200UL

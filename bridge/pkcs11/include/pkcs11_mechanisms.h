@@ -1,4 +1,4 @@
-/* The numbers of Cryptoki's mechanisms, for programs that name them all; those that 2.40 has not are of version 3. */
+/* The numbers of Cryptoki's mechanisms, for programs that name them all; those that 2.40 lacks are from version 3. */
 #ifndef HSMBRIDGE_PKCS11_MECHANISMS_H
 #define HSMBRIDGE_PKCS11_MECHANISMS_H
 

@@ -1,4 +1,4 @@
-/* Does what AWS's library refuses, and prints the code of each attempt. */
+/* Tries the calls that AWS's library refuses, and prints the code of each. */
 #include "check.h"
 
 #define TRY(name, call) printf("%s 0x%lx\n", name, call)

@@ -13,24 +13,24 @@ int main(int count, char **words) {
         FLAG(CKA_CLASS, class),      FLAG(CKA_CERTIFICATE_TYPE, type), FLAG(CKA_TOKEN, yes),
         BYTES(CKA_SUBJECT, subject), BYTES(CKA_VALUE, value),          {CKA_LABEL, "first", 5},
     };
-    SAYS(CKR_TEMPLATE_INCOMPLETE, f->C_CreateObject(with, template, 3, &made));
+    EXPECT(CKR_TEMPLATE_INCOMPLETE, f->C_CreateObject(with, template, 3, &made));
     OK(f->C_CreateObject(with, template, COUNT(template), &made));
-    CK_ATTRIBUTE changes[] = {{CKA_LABEL, "second", 6}, BYTES(CKA_ID, id)}, told = BYTES(CKA_LABEL, label);
+    CK_ATTRIBUTE changes[] = {{CKA_LABEL, "second", 6}, BYTES(CKA_ID, id)}, actual = BYTES(CKA_LABEL, label);
     OK(f->C_SetAttributeValue(with, made, changes, COUNT(changes)));
-    OK(f->C_GetAttributeValue(with, made, &told, 1));
-    HOLDS(told.ulValueLen == 6 && !memcmp(label, "second", 6));
-    SAYS(CKR_ATTRIBUTE_VALUE_INVALID, f->C_SetAttributeValue(with, made, &(CK_ATTRIBUTE)FLAG(CKA_PRIVATE, yes), 1));
+    OK(f->C_GetAttributeValue(with, made, &actual, 1));
+    ASSERT(actual.ulValueLen == 6 && !memcmp(label, "second", 6));
+    EXPECT(CKR_ATTRIBUTE_VALUE_INVALID, f->C_SetAttributeValue(with, made, &(CK_ATTRIBUTE)FLAG(CKA_PRIVATE, yes), 1));
     OK(f->C_OpenSession(slot(), CKF_SERIAL_SESSION, NULL, NULL, &reading));
-    SAYS(CKR_SESSION_READ_ONLY, f->C_SetAttributeValue(reading, made, changes, COUNT(changes)));
+    EXPECT(CKR_SESSION_READ_ONLY, f->C_SetAttributeValue(reading, made, changes, COUNT(changes)));
 
     OK(f->C_Logout(with));
     OK(f->C_FindObjectsInit(with, &changes[1], 1));
     OK(f->C_FindObjects(with, &found, 1, &number));
     OK(f->C_FindObjectsFinal(with));
-    HOLDS(number == 1 && found == made);
-    SAYS(CKR_USER_NOT_LOGGED_IN, f->C_DestroyObject(with, made));
+    ASSERT(number == 1 && found == made);
+    EXPECT(CKR_USER_NOT_LOGGED_IN, f->C_DestroyObject(with, made));
     OK(f->C_Login(with, CKU_USER, TEXT(pin)));
     OK(f->C_DestroyObject(with, made));
-    SAYS(CKR_OBJECT_HANDLE_INVALID, f->C_DestroyObject(with, made));
+    EXPECT(CKR_OBJECT_HANDLE_INVALID, f->C_DestroyObject(with, made));
     return 0;
 }

@@ -1,4 +1,4 @@
-/* What the programs share: they load the module as programs for AWS do, and end at the first wrong answer. */
+/* Helpers of the test programs, which load the module as programs for AWS do, and exit at the first failure. */
 #ifndef CHECK_H
 #define CHECK_H
 
@@ -14,13 +14,13 @@ static CK_BBOOL yes = CK_TRUE;
 
 #define FAIL(...) \
     (fprintf(stderr, "%s:%d: ", __FILE__, __LINE__), fprintf(stderr, __VA_ARGS__), fputc('\n', stderr), exit(1))
-#define SAYS(code, call) \
+#define EXPECT(code, call) \
     do { \
         CK_RV said = (call); \
         if (said != (code)) FAIL("%s said 0x%lx, not 0x%lx", #call, said, (CK_RV)(code)); \
     } while (0)
-#define OK(call) SAYS(CKR_OK, call)
-#define HOLDS(condition) \
+#define OK(call) EXPECT(CKR_OK, call)
+#define ASSERT(condition) \
     do { \
         if (!(condition)) FAIL("%s", #condition); \
     } while (0)
@@ -38,12 +38,12 @@ static void load(int count, char **words) {
         if (!strcmp(words[each], "--pin")) pin = words[each + 1];
         if (!strcmp(words[each], "--library")) library = words[each + 1];
     }
-    HOLDS(pin && library);
+    ASSERT(pin && library);
     void *module = dlopen(library, RTLD_NOW);
     if (!module) FAIL("%s", dlerror());
     CK_C_GetFunctionList functions;
     *(void **)&functions = dlsym(module, "C_GetFunctionList");
-    HOLDS(functions);
+    ASSERT(functions);
     OK(functions(&f));
 }
 
@@ -51,7 +51,7 @@ static CK_SLOT_ID slot(void) {
     CK_SLOT_ID found[8];
     CK_ULONG count = COUNT(found);
     OK(f->C_GetSlotList(CK_TRUE, found, &count));
-    HOLDS(count);
+    ASSERT(count);
     return found[0];
 }
 

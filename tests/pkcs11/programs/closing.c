@@ -30,14 +30,14 @@ int main(int count, char **words) {
     load(count, words);
     OK(f->C_Initialize(NULL));
     CK_SLOT_ID found = slot();
-    for (size_t each = 0; each < THREADS; each++) HOLDS(!pthread_create(&threads[each], NULL, work, &found));
+    for (size_t each = 0; each < THREADS; each++) ASSERT(!pthread_create(&threads[each], NULL, work, &found));
     for (int each = 0; each < TIMES; each++) {
         nanosleep(&(struct timespec){.tv_nsec = 10000000}, NULL);
         OK(f->C_Finalize(NULL));
         OK(f->C_Initialize(NULL));
     }
     over = true;
-    for (size_t each = 0; each < THREADS; each++) HOLDS(!pthread_join(threads[each], NULL));
-    HOLDS(session());
+    for (size_t each = 0; each < THREADS; each++) ASSERT(!pthread_join(threads[each], NULL));
+    ASSERT(session());
     return 0;
 }

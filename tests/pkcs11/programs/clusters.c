@@ -7,13 +7,13 @@ int main(int count, char **words) {
     CK_SLOT_ID slots[3];
     CK_ULONG found = COUNT(slots);
     OK(f->C_GetSlotList(CK_TRUE, slots, &found));
-    HOLDS(found == 2);
+    ASSERT(found == 2);
     CK_SESSION_HANDLE sessions[2];
     for (int each = 0; each < 2; each++) {
         OK(f->C_OpenSession(slots[each], CKF_SERIAL_SESSION | CKF_RW_SESSION, NULL, NULL, &sessions[each]));
         CK_SESSION_INFO info;
         OK(f->C_GetSessionInfo(sessions[each], &info));
-        HOLDS(info.slotID == slots[each] && info.state == CKS_RW_PUBLIC_SESSION);
+        ASSERT(info.slotID == slots[each] && info.state == CKS_RW_PUBLIC_SESSION);
         OK(f->C_Login(sessions[each], CKU_USER, TEXT(pin)));
     }
     CK_ATTRIBUTE label = {CKA_LABEL, TEXT("of the first")};
@@ -25,7 +25,7 @@ int main(int count, char **words) {
     for (int each = 0; each < 2; each++) {
         OK(f->C_FindObjectsInit(sessions[each], &label, 1));
         OK(f->C_FindObjects(sessions[each], &key, 1, &found));
-        HOLDS(found == (each ? 0 : 1));
+        ASSERT(found == (each ? 0 : 1));
         OK(f->C_FindObjectsFinal(sessions[each]));
     }
     return 0;

@@ -18,19 +18,19 @@ int main(int count, char **words) {
         CK_ULONG length = sizeof whole;
         OK(f->C_DigestInit(with, &mechanism));
         OK(f->C_Digest(with, TEXT("abc"), whole, &length));
-        HOLDS(length == hashes[each].length && !memcmp(whole, hashes[each].begins, 4));
+        ASSERT(length == hashes[each].length && !memcmp(whole, hashes[each].begins, 4));
         OK(f->C_DigestInit(with, &mechanism));
         OK(f->C_DigestUpdate(with, TEXT("a")));
         OK(f->C_DigestUpdate(with, TEXT("bc")));
         length = sizeof parts;
         OK(f->C_DigestFinal(with, parts, &length));
-        HOLDS(!memcmp(whole, parts, length));
+        ASSERT(!memcmp(whole, parts, length));
     }
-    SAYS(CKR_MECHANISM_INVALID, f->C_DigestInit(with, &(CK_MECHANISM){CKM_MD5, NULL, 0}));
+    EXPECT(CKR_MECHANISM_INVALID, f->C_DigestInit(with, &(CK_MECHANISM){CKM_MD5, NULL, 0}));
     CK_ULONG much = 1500000;
     CK_BYTE *random = calloc(much, 1), zeros[64] = {0};
     OK(f->C_GenerateRandom(with, random, much));
-    HOLDS(memcmp(random, zeros, 64) && memcmp(random + much - 64, zeros, 64));
+    ASSERT(memcmp(random, zeros, 64) && memcmp(random + much - 64, zeros, 64));
 
     /* Data that need more than one message, first with no room for the digest. */
     CK_MECHANISM sha = {CKM_SHA256, NULL, 0};
@@ -39,9 +39,9 @@ int main(int count, char **words) {
     OK(f->C_DigestInit(with, &sha));
     OK(f->C_Digest(with, random, much, whole, &length));
     OK(f->C_DigestInit(with, &sha));
-    SAYS(CKR_BUFFER_TOO_SMALL, f->C_Digest(with, random, much, again, &little));
-    HOLDS(little == sizeof again);
+    EXPECT(CKR_BUFFER_TOO_SMALL, f->C_Digest(with, random, much, again, &little));
+    ASSERT(little == sizeof again);
     OK(f->C_Digest(with, random, much, again, &little));
-    HOLDS(!memcmp(whole, again, sizeof whole));
+    ASSERT(!memcmp(whole, again, sizeof whole));
     return 0;
 }

@@ -1,10 +1,10 @@
-/* A child of a program that uses the module begins anew, or not at all, and disturbs nobody. */
+/* A forked child must initialize the module again, and does not disturb its parent. */
 #include "check.h"
 
 #include <sys/wait.h>
 #include <unistd.h>
 
-static void signs(CK_SESSION_HANDLE with, CK_OBJECT_HANDLE key) {
+static void sign(CK_SESSION_HANDLE with, CK_OBJECT_HANDLE key) {
     CK_MECHANISM signing = {CKM_ECDSA_SHA256, NULL, 0};
     CK_BYTE signature[64];
     CK_ULONG length = sizeof signature;
@@ -18,21 +18,21 @@ int main(int count, char **words) {
     ec_pair(with, &public, &private);
     for (int child = 0; child < 4; child++) {
         if (fork()) continue;
-        SAYS(CKR_CRYPTOKI_NOT_INITIALIZED, f->C_SignInit(with, &(CK_MECHANISM){CKM_ECDSA, NULL, 0}, private));
+        EXPECT(CKR_CRYPTOKI_NOT_INITIALIZED, f->C_SignInit(with, &(CK_MECHANISM){CKM_ECDSA, NULL, 0}, private));
         if (child % 2) return 0;
         OK(f->C_Initialize(NULL));
         CK_SESSION_HANDLE own = session();
         OK(f->C_Login(own, CKU_USER, TEXT(pin)));
         ec_pair(own, &public, &private);
-        signs(own, private);
+        sign(own, private);
         OK(f->C_Finalize(NULL));
         return 0;
     }
     int status;
     for (int child = 0; child < 4; child++) {
-        signs(with, private);
-        HOLDS(wait(&status) > 0 && status == 0);
+        sign(with, private);
+        ASSERT(wait(&status) > 0 && status == 0);
     }
-    signs(with, private);
+    sign(with, private);
     return 0;
 }

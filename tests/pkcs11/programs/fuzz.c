@@ -1,5 +1,4 @@
-/* Gives answers that no daemon sends to what reads them, and values that programs make up to what writes requests; made
- * with AddressSanitizer, which ends it at the first error.
+/* Feeds invalid answers to the module's readers, and made-up values to its writers; built with AddressSanitizer.
  *
  * libFuzzer calls LLVMFuzzerTestOneInput; without it, main does so with as many seeded inputs as it is told.
  */
@@ -52,7 +51,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
 
 #ifndef LIBFUZZER
 int main(int count, char **words) {
-    /* What a daemon does send, of which others are made. */
+    /* A valid answer, from which the others are derived. */
     static const uint8_t right[] = {0x94, 0xc4, 3,   'a', 'b',  'c', 0x11, 0x92, 0x92, 1, 0xc4, 1, 1, 0x92, 3,
                                     0xc4, 2,    'x', 'y', 0xc4, 8,   1,    2,    3,    4, 5,    6, 7, 8};
     uint8_t input[64];

@@ -1,23 +1,23 @@
-/* Keys that are imported, wrapped, unwrapped, derived, found and told of. */
+/* Import, wrap, unwrap, derive, find and read keys. */
 #include "check.h"
 
 static CK_SESSION_HANDLE with;
 static CK_OBJECT_CLASS secret_class = CKO_SECRET_KEY, private_class = CKO_PRIVATE_KEY;
 static CK_KEY_TYPE aes = CKK_AES, ec = CKK_EC;
 
-static CK_ULONG found(CK_ATTRIBUTE *template, CK_ULONG count, CK_OBJECT_HANDLE *keys, CK_ULONG most) {
+static CK_ULONG find(CK_ATTRIBUTE *template, CK_ULONG count, CK_OBJECT_HANDLE *keys, CK_ULONG most) {
     CK_ULONG number, counted;
     OK(f->C_FindObjectsInit(with, template, count));
-    SAYS(CKR_OPERATION_ACTIVE, f->C_FindObjectsInit(with, template, count));
+    EXPECT(CKR_OPERATION_ACTIVE, f->C_FindObjectsInit(with, template, count));
     OK(f->C_FindObjects(with, NULL, most, &counted));
     OK(f->C_FindObjects(with, keys, most, &number));
-    HOLDS(counted == number);
+    ASSERT(counted == number);
     OK(f->C_FindObjectsFinal(with));
-    SAYS(CKR_OPERATION_NOT_INITIALIZED, f->C_FindObjectsFinal(with));
+    EXPECT(CKR_OPERATION_NOT_INITIALIZED, f->C_FindObjectsFinal(with));
     return number;
 }
 
-static void imports(void) {
+static void check_import(void) {
     /* AES-128 of FIPS 197, appendix B. */
     CK_BYTE value[] = {0x2b, 0x7e, 0x15, 0x16, 0x28, 0xae, 0xd2, 0xa6, 0xab, 0xf7, 0x15, 0x88, 0x09, 0xcf, 0x4f, 0x3c};
     CK_BYTE plain[] = {0x32, 0x43, 0xf6, 0xa8, 0x88, 0x5a, 0x30, 0x8d, 0x31, 0x31, 0x98, 0xa2, 0xe0, 0x37, 0x07, 0x34};
@@ -33,32 +33,34 @@ static void imports(void) {
     OK(f->C_CreateObject(with, template, COUNT(template), &key));
     OK(f->C_EncryptInit(with, &ecb, key));
     OK(f->C_Encrypt(with, plain, sizeof plain, out, &length));
-    HOLDS(!memcmp(out, cipher, sizeof cipher));
-    SAYS(CKR_KEY_FUNCTION_NOT_PERMITTED, f->C_DecryptInit(with, &ecb, key));
-    HOLDS(found(&template[4], 1, &again, 1) == 1 && again == key);
+    ASSERT(!memcmp(out, cipher, sizeof cipher));
+    EXPECT(CKR_KEY_FUNCTION_NOT_PERMITTED, f->C_DecryptInit(with, &ecb, key));
+    ASSERT(find(&template[4], 1, &again, 1) == 1 && again == key);
 
-    CK_ATTRIBUTE told[] = {FLAG(CKA_VALUE_LEN, value_length), {CKA_LABEL, read, sizeof read}, {CKA_LABEL, NULL, 0}};
-    OK(f->C_GetAttributeValue(with, key, told, COUNT(told)));
-    HOLDS(value_length == 16 && told[1].ulValueLen == 8 && !memcmp(read, label, 8) && told[2].ulValueLen == 8);
+    CK_ATTRIBUTE attributes[] = {
+        FLAG(CKA_VALUE_LEN, value_length), {CKA_LABEL, read, sizeof read}, {CKA_LABEL, NULL, 0}};
+    OK(f->C_GetAttributeValue(with, key, attributes, COUNT(attributes)));
+    ASSERT(value_length == 16 && attributes[1].ulValueLen == 8 && !memcmp(read, label, 8) &&
+           attributes[2].ulValueLen == 8);
     CK_ATTRIBUTE small = {CKA_LABEL, read, 3}, sensitive = {CKA_VALUE, read, sizeof read},
                  unknown = {CKA_MODULUS, read, sizeof read};
-    SAYS(CKR_BUFFER_TOO_SMALL, f->C_GetAttributeValue(with, key, &small, 1));
-    SAYS(CKR_ATTRIBUTE_SENSITIVE, f->C_GetAttributeValue(with, key, &sensitive, 1));
-    SAYS(CKR_ATTRIBUTE_TYPE_INVALID, f->C_GetAttributeValue(with, key, &unknown, 1));
-    HOLDS(small.ulValueLen == CK_UNAVAILABLE_INFORMATION && sensitive.ulValueLen == CK_UNAVAILABLE_INFORMATION);
+    EXPECT(CKR_BUFFER_TOO_SMALL, f->C_GetAttributeValue(with, key, &small, 1));
+    EXPECT(CKR_ATTRIBUTE_SENSITIVE, f->C_GetAttributeValue(with, key, &sensitive, 1));
+    EXPECT(CKR_ATTRIBUTE_TYPE_INVALID, f->C_GetAttributeValue(with, key, &unknown, 1));
+    ASSERT(small.ulValueLen == CK_UNAVAILABLE_INFORMATION && sensitive.ulValueLen == CK_UNAVAILABLE_INFORMATION);
     OK(f->C_DestroyObject(with, key));
-    SAYS(CKR_OBJECT_HANDLE_INVALID, f->C_DestroyObject(with, key));
-    HOLDS(found(&template[4], 1, &again, 1) == 0);
+    EXPECT(CKR_OBJECT_HANDLE_INVALID, f->C_DestroyObject(with, key));
+    ASSERT(find(&template[4], 1, &again, 1) == 0);
 }
 
-static void wraps(CK_MECHANISM_TYPE type, void *parameter, CK_ULONG size, CK_OBJECT_HANDLE wrapping,
-                  CK_OBJECT_HANDLE unwrapping) {
+static void check_wrap(CK_MECHANISM_TYPE type, void *parameter, CK_ULONG size, CK_OBJECT_HANDLE wrapping,
+                       CK_OBJECT_HANDLE unwrapping) {
     CK_MECHANISM mechanism = {type, parameter, size};
     CK_OBJECT_HANDLE public, private, key = aes_key(with), back;
     CK_BYTE wrapped[3000];
     CK_ULONG length = 0;
     OK(f->C_WrapKey(with, &mechanism, wrapping, key, NULL, &length));
-    HOLDS(length >= 32);
+    ASSERT(length >= 32);
     OK(f->C_WrapKey(with, &mechanism, wrapping, key, wrapped, &length));
     CK_ATTRIBUTE of_secret[] = {FLAG(CKA_CLASS, secret_class), FLAG(CKA_KEY_TYPE, aes), FLAG(CKA_ENCRYPT, yes)};
     OK(f->C_UnwrapKey(with, &mechanism, unwrapping, wrapped, length, of_secret, COUNT(of_secret), &back));
@@ -66,7 +68,7 @@ static void wraps(CK_MECHANISM_TYPE type, void *parameter, CK_ULONG size, CK_OBJ
     CK_ATTRIBUTE first = BYTES(CKA_CHECK_VALUE, check[0]), second = BYTES(CKA_CHECK_VALUE, check[1]);
     OK(f->C_GetAttributeValue(with, key, &first, 1));
     OK(f->C_GetAttributeValue(with, back, &second, 1));
-    HOLDS(!memcmp(check[0], check[1], 3));
+    ASSERT(!memcmp(check[0], check[1], 3));
     if (type == CKM_RSA_PKCS_OAEP || type == CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD) return;
 
     ec_pair(with, &public, &private);
@@ -76,27 +78,27 @@ static void wraps(CK_MECHANISM_TYPE type, void *parameter, CK_ULONG size, CK_OBJ
     CK_ATTRIBUTE of_private[] = {FLAG(CKA_CLASS, private_class), FLAG(CKA_KEY_TYPE, ec), FLAG(CKA_SIGN, yes)};
     OK(f->C_UnwrapKey(with, &mechanism, unwrapping, wrapped, length, of_private, COUNT(of_private), &back));
     wrapped[length - 1] ^= 1;
-    SAYS(CKR_WRAPPED_KEY_INVALID,
-         f->C_UnwrapKey(with, &mechanism, unwrapping, wrapped, length, of_private, COUNT(of_private), &back));
+    EXPECT(CKR_WRAPPED_KEY_INVALID,
+           f->C_UnwrapKey(with, &mechanism, unwrapping, wrapped, length, of_private, COUNT(of_private), &back));
 }
 
-static void derives(void) {
+static void check_derive(void) {
     CK_OBJECT_HANDLE public[2], private[2], secret[2];
     CK_BYTE point[67], check[2][3];
     CK_ULONG length = 32;
     ec_pair(with, &public[0], &private[0]);
     ec_pair(with, &public[1], &private[1]);
     for (int side = 0; side < 2; side++) {
-        CK_ATTRIBUTE others = BYTES(CKA_EC_POINT, point), told = BYTES(CKA_CHECK_VALUE, check[side]);
+        CK_ATTRIBUTE others = BYTES(CKA_EC_POINT, point), attributes = BYTES(CKA_CHECK_VALUE, check[side]);
         OK(f->C_GetAttributeValue(with, public[1 - side], &others, 1));
         CK_ECDH1_DERIVE_PARAMS parameter = {CKD_CLOUDHSM_X963_SHA256_KDF, 0, NULL, 65, point + 2};
         CK_MECHANISM ecdh = {CKM_ECDH1_DERIVE, &parameter, sizeof parameter};
         CK_ATTRIBUTE template[] = {FLAG(CKA_CLASS, secret_class), FLAG(CKA_KEY_TYPE, aes), FLAG(CKA_VALUE_LEN, length),
                                    FLAG(CKA_ENCRYPT, yes)};
         OK(f->C_DeriveKey(with, &ecdh, private[side], template, COUNT(template), &secret[side]));
-        OK(f->C_GetAttributeValue(with, secret[side], &told, 1));
+        OK(f->C_GetAttributeValue(with, secret[side], &attributes, 1));
     }
-    HOLDS(!memcmp(check[0], check[1], 3));
+    ASSERT(!memcmp(check[0], check[1], 3));
 
     CK_SP800_108_COUNTER_FORMAT counter = {32};
     CK_SP800_108_DKM_LENGTH_FORMAT format = {SP800_108_DKM_LENGTH_SUM_OF_KEYS, 32};
@@ -116,37 +118,37 @@ static void derives(void) {
     };
     CK_OBJECT_HANDLE base = aes_key(with);
     for (int side = 0; side < 2; side++) {
-        CK_ATTRIBUTE told = BYTES(CKA_CHECK_VALUE, check[side]);
+        CK_ATTRIBUTE attributes = BYTES(CKA_CHECK_VALUE, check[side]);
         OK(f->C_DeriveKey(with, &kdf, base, template, COUNT(template), &secret[side]));
-        OK(f->C_GetAttributeValue(with, secret[side], &told, 1));
+        OK(f->C_GetAttributeValue(with, secret[side], &attributes, 1));
         parameter = (CK_SP800_108_KDF_PARAMS){CKM_AES_CMAC, COUNT(in_order), in_order};
     }
-    HOLDS(!memcmp(check[0], check[1], 3));
+    ASSERT(!memcmp(check[0], check[1], 3));
 }
 
 int main(int count, char **words) {
     with = begin(count, words);
     CK_OBJECT_HANDLE public, private, wrapping = aes_key(with);
-    imports();
-    wraps(CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD, NULL, 0, wrapping, wrapping);
-    wraps(CKM_CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD, NULL, 0, wrapping, wrapping);
-    wraps(CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD, NULL, 0, wrapping, wrapping);
+    check_import();
+    check_wrap(CKM_CLOUDHSM_AES_KEY_WRAP_NO_PAD, NULL, 0, wrapping, wrapping);
+    check_wrap(CKM_CLOUDHSM_AES_KEY_WRAP_PKCS5_PAD, NULL, 0, wrapping, wrapping);
+    check_wrap(CKM_CLOUDHSM_AES_KEY_WRAP_ZERO_PAD, NULL, 0, wrapping, wrapping);
     CK_BYTE iv[12] = {0};
     CK_GCM_PARAMS gcm = {iv, sizeof iv, 0, NULL, 0, 128};
-    wraps(CKM_AES_GCM, &gcm, sizeof gcm, wrapping, wrapping);
+    check_wrap(CKM_AES_GCM, &gcm, sizeof gcm, wrapping, wrapping);
     rsa_pair(with, &public, &private);
     CK_RSA_PKCS_OAEP_PARAMS oaep = {CKM_SHA256, CKG_MGF1_SHA256, CKZ_DATA_SPECIFIED, NULL, 0};
-    wraps(CKM_RSA_PKCS_OAEP, &oaep, sizeof oaep, public, private);
+    check_wrap(CKM_RSA_PKCS_OAEP, &oaep, sizeof oaep, public, private);
     CK_RSA_AES_KEY_WRAP_PARAMS both = {256, &oaep};
     CK_MECHANISM rsa_aes = {CKM_RSA_AES_KEY_WRAP, &both, sizeof both};
     CK_BYTE wrapped[1000];
     CK_ULONG length = sizeof wrapped;
     OK(f->C_WrapKey(with, &rsa_aes, public, wrapping, wrapped, &length));
-    SAYS(CKR_WRAPPING_KEY_HANDLE_INVALID, f->C_WrapKey(with, &rsa_aes, 4711, wrapping, wrapped, &length));
-    SAYS(CKR_KEY_HANDLE_INVALID, f->C_WrapKey(with, &rsa_aes, public, 4711, wrapped, &length));
+    EXPECT(CKR_WRAPPING_KEY_HANDLE_INVALID, f->C_WrapKey(with, &rsa_aes, 4711, wrapping, wrapped, &length));
+    EXPECT(CKR_KEY_HANDLE_INVALID, f->C_WrapKey(with, &rsa_aes, public, 4711, wrapped, &length));
     gcm.ulIvLen = 11;
     CK_MECHANISM short_iv = {CKM_AES_GCM, &gcm, sizeof gcm};
-    SAYS(CKR_MECHANISM_PARAM_INVALID, f->C_WrapKey(with, &short_iv, wrapping, wrapping, wrapped, &length));
-    derives();
+    EXPECT(CKR_MECHANISM_PARAM_INVALID, f->C_WrapKey(with, &short_iv, wrapping, wrapping, wrapped, &length));
+    check_derive();
     return 0;
 }

@@ -17,7 +17,7 @@ int main(int count, char **words) {
     CK_BYTE data[16] = {0}, result[16];
     struct sigaction action = {.sa_handler = count_signal};
     struct itimerval often = {.it_interval = {.tv_usec = 50}, .it_value = {.tv_usec = 50}};
-    HOLDS(!sigaction(SIGALRM, &action, NULL) && !setitimer(ITIMER_REAL, &often, NULL));
+    ASSERT(!sigaction(SIGALRM, &action, NULL) && !setitimer(ITIMER_REAL, &often, NULL));
     while (came < 3000) {
         CK_ULONG length = sizeof result;
         OK(f->C_EncryptInit(with, &ecb, key));

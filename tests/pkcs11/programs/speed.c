@@ -1,4 +1,4 @@
-/* Signs as long as it is told, line by line: `ec` or `rsa`, threads, seconds. Answers how many signatures a second. */
+/* Reads lines of `ec` or `rsa`, threads and seconds; prints the signatures per second for each. */
 #include "check.h"
 
 #include <pthread.h>
@@ -42,7 +42,7 @@ int main(int count, char **words) {
         until = start + seconds;
         pthread_t thread[MOST_THREADS];
         long counts[MOST_THREADS], sum = 0;
-        for (int each = 0; each < threads; each++) HOLDS(!pthread_create(&thread[each], NULL, work, &counts[each]));
+        for (int each = 0; each < threads; each++) ASSERT(!pthread_create(&thread[each], NULL, work, &counts[each]));
         for (int each = 0; each < threads; each++) {
             pthread_join(thread[each], NULL);
             sum += counts[each];

@@ -29,7 +29,7 @@ int main(int count, char **words) {
     shared = begin(count, words);
     ec_pair(shared, &public, &private);
     pthread_t threads[THREADS];
-    for (size_t each = 0; each < THREADS; each++) HOLDS(!pthread_create(&threads[each], NULL, work, (void *)each));
-    for (size_t each = 0; each < THREADS; each++) HOLDS(!pthread_join(threads[each], NULL));
+    for (size_t each = 0; each < THREADS; each++) ASSERT(!pthread_create(&threads[each], NULL, work, (void *)each));
+    for (size_t each = 0; each < THREADS; each++) ASSERT(!pthread_join(threads[each], NULL));
     return 0;
 }

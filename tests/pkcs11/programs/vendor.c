@@ -1,21 +1,5 @@
-/* What only CloudHSM names: Ed25519 and ML-DSA by vendor numbers. */
-#include "check.h"
-
-static CK_SESSION_HANDLE with;
-
-static void signs(CK_MECHANISM_TYPE type, void *parameter, CK_ULONG size, CK_OBJECT_HANDLE public,
-                  CK_OBJECT_HANDLE private, CK_ULONG expected) {
-    CK_MECHANISM mechanism = {type, parameter, size};
-    CK_BYTE signature[5000];
-    CK_ULONG length = sizeof signature;
-    OK(f->C_SignInit(with, &mechanism, private));
-    OK(f->C_Sign(with, TEXT("data"), signature, &length));
-    HOLDS(length == expected);
-    OK(f->C_VerifyInit(with, &mechanism, public));
-    OK(f->C_Verify(with, TEXT("data"), signature, length));
-    OK(f->C_VerifyInit(with, &mechanism, public));
-    SAYS(CKR_SIGNATURE_INVALID, f->C_Verify(with, TEXT("date"), signature, length));
-}
+/* Ed25519 and ML-DSA by CloudHSM's vendor numbers. */
+#include "signing.h"
 
 int main(int count, char **words) {
     with = begin(count, words);
@@ -25,9 +9,9 @@ int main(int count, char **words) {
     CK_ATTRIBUTE of_public[] = {BYTES(CKA_EC_PARAMS, ed25519), FLAG(CKA_VERIFY, yes)},
                  of_private[] = {FLAG(CKA_SIGN, yes)};
     OK(f->C_GenerateKeyPair(with, &ec, of_public, 2, of_private, 1, &public, &private));
-    signs(CKM_CLOUDHSM_EDDSA, NULL, 0, public, private, 64);
+    check_signing(CKM_CLOUDHSM_EDDSA, NULL, 0, private, public, 4, 1, 64);
     CK_EDDSA_PARAMS hashed = {CK_TRUE, 0, NULL};
-    signs(CKM_CLOUDHSM_EDDSA, &hashed, sizeof hashed, public, private, 64);
+    check_signing(CKM_CLOUDHSM_EDDSA, &hashed, sizeof hashed, private, public, 4, 1, 64);
 
     static const CK_CLOUDHSM_ML_DSA_PARAMETER_SET_TYPE SETS[] = {CKP_CLOUDHSM_ML_DSA_44, CKP_CLOUDHSM_ML_DSA_65,
                                                                  CKP_CLOUDHSM_ML_DSA_87};
@@ -37,10 +21,10 @@ int main(int count, char **words) {
         CK_ATTRIBUTE first[] = {FLAG(CKA_CLOUDHSM_PARAMETER_SET, set), FLAG(CKA_VERIFY, yes)};
         CK_ATTRIBUTE second[] = {FLAG(CKA_CLOUDHSM_PARAMETER_SET, set), FLAG(CKA_SIGN, yes)};
         OK(f->C_GenerateKeyPair(with, &ml_dsa, first, 2, second, 2, &public, &private));
-        signs(CKM_CLOUDHSM_ML_DSA, NULL, 0, public, private, LENGTHS[each]);
-        CK_ATTRIBUTE told_set = FLAG(CKA_CLOUDHSM_PARAMETER_SET, same);
-        OK(f->C_GetAttributeValue(with, public, &told_set, 1));
-        HOLDS(same == set);
+        check_signing(CKM_CLOUDHSM_ML_DSA, NULL, 0, private, public, 4, 1, LENGTHS[each]);
+        CK_ATTRIBUTE attribute = FLAG(CKA_CLOUDHSM_PARAMETER_SET, same);
+        OK(f->C_GetAttributeValue(with, public, &attribute, 1));
+        ASSERT(same == set);
     }
     return 0;
 }

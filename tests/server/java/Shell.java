@@ -1,5 +1,6 @@
 package io.hsmbridge.socket;
 
+import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
 import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.MessageReader;
@@ -8,11 +9,10 @@ import io.hsmbridge.engine.Method;
 import io.hsmbridge.quorum.Approval;
 import java.io.DataInputStream;
 import java.io.EOFException;
+import java.io.File;
 import java.io.IOException;
-import java.io.InputStream;
 import java.lang.reflect.InvocationTargetException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.SecureRandom;
@@ -21,7 +21,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -65,10 +64,7 @@ public final class Shell {
   private void start(long number, String method, MessageReader arguments) throws Exception {
     Runnable work = () -> answer(number, method, arguments);
     if (method.equals("interrupt")) {
-      Thread thread = threads.get(arguments.number());
-      if (thread != null) {
-        thread.interrupt();
-      }
+      threads.get(arguments.number()).interrupt();
       send(number, 0, null);
     } else if (virtual) {
       threads.put(number, (Thread) Thread.class.getMethod("startVirtualThread", Runnable.class).invoke(null, work));
@@ -106,10 +102,8 @@ public final class Shell {
         engine = SocketEngine.open(endpoint(in.template()), options(in.template()));
         return null;
       case "interrupted":
-        // The next command, with the thread's flag set; answers with the flag, and keeps the result to itself.
         Thread.currentThread().interrupt();
-        run(in.text(), in);
-        return Thread.interrupted();
+        return run("reportInterrupt", in);
       case "reportInterrupt":
         // The next command; answers with the thread's flag at its end.
         run(in.text(), in);
@@ -122,7 +116,7 @@ public final class Shell {
         crowd((int) in.number(), (int) in.number());
         return null;
       case "readLogin":
-        // Later, in place of the credentials of the system.
+        // Sets the source of fresh logins.
         String user = in.text();
         byte[] password = in.bytes();
         engine.readLoginFrom(receiver -> receiver.accept(user, password));
@@ -130,11 +124,9 @@ public final class Shell {
       case "wiped":
         return Echo.isWiped(in.bytes());
       case "insert":
-        Object provider =
-            Class.forName("com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider").getConstructor().newInstance();
-        return Security.insertProviderAt((java.security.Provider) provider, 1);
+        return Security.insertProviderAt(new CloudHsmProvider(), 1);
       case "hosted":
-        // Of the provider that stands first.
+        // Random bytes from the first provider.
         byte[] random = new byte[(int) in.number()];
         SecureRandom.getInstance("AES-CTR-DRBG", Security.getProviders()[0]).nextBytes(random);
         return random;
@@ -166,36 +158,23 @@ public final class Shell {
 
   private static SSLContext context(Map<String, Object> where) throws Exception {
     KeyManagerFactory keys = KeyManagerFactory.getInstance("PKIX");
-    keys.init(store((String) where.get("store")), PASSWORD);
+    keys.init(KeyStore.getInstance(new File((String) where.get("store")), PASSWORD), PASSWORD);
     TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
-    trust.init(store((String) where.get("trust")));
+    trust.init(KeyStore.getInstance(new File((String) where.get("trust")), PASSWORD));
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
     return context;
   }
 
-  private static KeyStore store(String path) throws Exception {
-    KeyStore store = KeyStore.getInstance("PKCS12");
-    try (InputStream file = Files.newInputStream(Path.of(path))) {
-      store.load(file, PASSWORD);
-    }
-    return store;
-  }
-
-  private static ClientOptions options(Map<String, Object> given) {
-    ClientOptions standard = new ClientOptions(true, null, Map.of());
-    Map<String, Object> rules = new HashMap<>(given);
-    Object connect = rules.remove("connect");
-    Object request = rules.remove("request");
-    Object retry = rules.remove("retry");
-    Object connections = rules.remove("connections");
+  private static ClientOptions options(Map<String, Object> options) {
+    ClientOptions usual = new ClientOptions(true, null, Map.of());
     return new ClientOptions(
-        connect == null ? standard.connectTimeout() : Duration.ofMillis((Long) connect),
-        request == null ? standard.requestTimeout() : Duration.ofMillis((Long) request),
-        retry == null || (Boolean) retry,
-        connections == null ? standard.maxConnections() : ((Long) connections).intValue(),
-        (String) rules.remove("cluster"),
-        rules);
+        options.get("connect") instanceof Long millis ? Duration.ofMillis(millis) : usual.connectTimeout(),
+        options.get("request") instanceof Long millis ? Duration.ofMillis(millis) : usual.requestTimeout(),
+        (Boolean) options.getOrDefault("retry", true),
+        options.get("connections") instanceof Long count ? count.intValue() : usual.maxConnections(),
+        null,
+        Map.of());
   }
 
   private static Object decode(String kind, byte[] message) throws Exception {

@@ -1,19 +1,21 @@
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 
-/** What happened to the operations that began in a part of the run. */
+/** The counts and latencies of the operations that began in one part of the run. */
 final class Chapter {
 
   private final AtomicLong actions = new AtomicLong();
-  private final Latencies latencies = new Latencies();
-  private final Map<String, AtomicLong> refused = new ConcurrentHashMap<>();
+  private final Map<String, Long> refused = new ConcurrentHashMap<>();
+
+  /** Counts by nanoseconds, rounded up by at most an eighth. */
+  private final Map<Long, Long> latencies = new ConcurrentHashMap<>();
 
   void done(long nanos) {
     actions.incrementAndGet();
-    latencies.add(nanos);
+    long step = Math.max(Long.highestOneBit(nanos) / 8, 1);
+    latencies.merge((nanos / step + 1) * step, 1L, Long::sum);
   }
 
   long actions() {
@@ -21,19 +23,17 @@ final class Chapter {
   }
 
   void refused(String what) {
-    refused.computeIfAbsent(what, unused -> new AtomicLong()).incrementAndGet();
+    refused.merge(what, 1L, Long::sum);
   }
 
   String asJson() {
-    String refusals =
-        new TreeMap<>(refused)
-            .entrySet().stream()
-                .map(entry -> Load.quoted(entry.getKey()) + ": " + entry.getValue())
-                .collect(Collectors.joining(", "));
-    return "{\"actions\": " + actions
-        + ", \"p50\": " + latencies.quantile(0.5)
-        + ", \"p99\": " + latencies.quantile(0.99)
-        + ", \"most\": " + latencies.quantile(1)
-        + ", \"refused\": {" + refusals + "}}";
+    String format = "{\"actions\": %s, \"latencies\": %s, \"refused\": %s}";
+    return format.formatted(actions, asJson(latencies), asJson(refused));
+  }
+
+  private static String asJson(Map<?, Long> counts) {
+    return counts.entrySet().stream()
+        .map(entry -> Load.quoted(entry.getKey().toString()) + ": " + entry.getValue())
+        .collect(Collectors.joining(", ", "{", "}"));
   }
 }

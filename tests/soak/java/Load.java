@@ -13,33 +13,33 @@ import java.util.List;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
 /**
- * Mixed load on the daemon from a plain JVM. Arguments: threads, seed. Says on standard output, line by line, which
- * token keys it tries to make, has made and destroys, and how much of the heap is in use. A number on standard
- * input is answered after so many more operations, an empty line begins a new chapter, and the end of standard input ends
- * the load; then a report of each chapter follows.
+ * Mixed load on the daemon from a plain JVM. Arguments: threads, seed. It prints the token keys that it tries to
+ * create, has created and destroys, and the heap in use. On standard input, a number waits for that many operations, an
+ * empty line begins a chapter, and the end stops the load and prints a report.
  */
 public final class Load {
 
   private static final long STUCK_NANOS = 60_000_000_000L;
-  private static final int MOST_PROBLEMS = 20;
+  private static final int MAX_PROBLEMS = 20;
 
   /** Begins the labels of the keys, so that several loads can share a home. */
   static final String NAME = System.getenv().getOrDefault("LOAD_NAME", "t");
 
-  private static final long PAUSE_MILLIS = Long.parseLong(System.getenv().getOrDefault("LOAD_PAUSE_MS", "0"));
+  static final long PAUSE_NANOS = 1_000_000 * Long.parseLong(System.getenv().getOrDefault("LOAD_PAUSE_MS", "0"));
 
   private final Queue<String> problems = new ConcurrentLinkedQueue<>();
   private final List<Chapter> chapters = new ArrayList<>();
-  private volatile Chapter chapter = new Chapter();
-  private volatile boolean over;
+  volatile Chapter chapter = new Chapter();
+  private volatile boolean stopped;
 
-  /** Held for reading by whoever works. */
+  /** Held for reading during an operation. */
   final ReadWriteLock resting = new ReentrantReadWriteLock();
 
   private Load() {}
@@ -63,7 +63,7 @@ public final class Load {
     }
     chapters.add(chapter);
     threads.forEach(Thread::start);
-    say("ready");
+    System.out.println("ready");
     Thread observer = new Thread(() -> observe(workers, threads), "observer");
     observer.setDaemon(true);
     observer.start();
@@ -78,19 +78,19 @@ public final class Load {
         long end = chapter.actions() + Long.parseLong(line);
         await(() -> chapter.actions() >= end);
         resting.writeLock().lock();
-        sayHeap();
+        printHeap();
         resting.writeLock().unlock();
       }
-      say("done");
+      System.out.println("done");
     }
-    over = true;
+    stopped = true;
     for (Thread thread : threads) {
       thread.join(STUCK_NANOS / 1_000_000);
       if (thread.isAlive()) {
-        stuck(thread);
+        reportStuck(thread);
       }
     }
-    say("report " + report());
+    System.out.println("report " + report());
   }
 
   private void await(BooleanSupplier condition) throws InterruptedException {
@@ -104,7 +104,7 @@ public final class Load {
     }
   }
 
-  private void sayHeap() {
+  private void printHeap() {
     System.gc();
     // As it was right after the collection: what threads have reserved since would count as used.
     long used =
@@ -112,62 +112,36 @@ public final class Load {
             .filter(pool -> pool.getType() == MemoryType.HEAP)
             .mapToLong(pool -> pool.getCollectionUsage().getUsed())
             .sum();
-    say("heap " + used);
+    System.out.println("heap " + used);
   }
 
   private void observe(List<Worker> workers, List<Thread> threads) {
-    while (!over) {
-      sayHeap();
+    while (!stopped) {
+      printHeap();
       for (int i = 0; i < workers.size(); i++) {
         long since = workers.get(i).since;
         if (since != 0 && System.nanoTime() - since > STUCK_NANOS) {
-          stuck(threads.get(i));
+          reportStuck(threads.get(i));
         }
       }
-      try {
-        Thread.sleep(1_000);
-      } catch (InterruptedException e) {
-        throw new IllegalStateException("nobody interrupts the observer", e);
-      }
+      LockSupport.parkNanos(1_000_000_000);
     }
   }
 
-  private void stuck(Thread thread) {
+  private void reportStuck(Thread thread) {
     Exception where = new IllegalStateException("stuck");
     where.setStackTrace(thread.getStackTrace());
     problem(thread.getName(), where);
   }
 
-  boolean isOver() {
-    return over || problems.size() >= MOST_PROBLEMS;
-  }
-
-  /** Leaves the machine to others for a while; the variable {@code LOAD_PAUSE_MS} says for how long. */
-  void pause() {
-    if (PAUSE_MILLIS > 0) {
-      try {
-        Thread.sleep(PAUSE_MILLIS);
-      } catch (InterruptedException e) {
-        throw new IllegalStateException("nobody interrupts the load", e);
-      }
-    }
-  }
-
-  Chapter chapter() {
-    return chapter;
+  boolean isStopped() {
+    return stopped || problems.size() >= MAX_PROBLEMS;
   }
 
   void problem(String where, Throwable e) {
     StringWriter trace = new StringWriter();
     e.printStackTrace(new PrintWriter(trace));
     problems.add(where + ": " + trace);
-  }
-
-  void say(String line) {
-    synchronized (System.out) {
-      System.out.println(line);
-      System.out.flush();
-    }
   }
 
   private String report() {

@@ -13,7 +13,7 @@ import javax.crypto.SecretKey;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.SecretKeySpec;
 
-/** Persistent keys that all threads use from begin to end; the secret ones have twins in software. */
+/** Token keys that all threads use throughout; the AES key has a twin in software. */
 final class Stock {
 
   final Provider provider;
@@ -21,23 +21,20 @@ final class Stock {
   final KeyPair rsa;
   final SecretKey aes;
   final SecretKey aesTwin;
-  final SecretKey hmac;
-  final SecretKey hmacTwin;
 
   Stock(Provider provider, Random random) throws Exception {
     this.provider = provider;
     ec = pair("EC", KeyAttribute.EC_PARAMS, EcParams.EC_CURVE_PRIME256);
     rsa = pair("RSA", KeyAttribute.MODULUS_BITS, 2048);
-    aesTwin = new SecretKeySpec(bytes(random), "AES");
-    aes = imported("AES", KeyType.AES, aesTwin);
-    hmacTwin = new SecretKeySpec(bytes(random), "HmacSHA256");
-    hmac = imported("GenericSecret", KeyType.GENERIC_SECRET, hmacTwin);
-  }
-
-  private static byte[] bytes(Random random) {
-    byte[] bytes = new byte[32];
-    random.nextBytes(bytes);
-    return bytes;
+    byte[] value = new byte[32];
+    random.nextBytes(value);
+    aesTwin = new SecretKeySpec(value, "AES");
+    KeyAttributesMap attributes = new KeyAttributesMap();
+    attributes.put(KeyAttribute.KEY_TYPE, KeyType.AES);
+    attributes.put(KeyAttribute.VALUE, value);
+    attributes.put(KeyAttribute.TOKEN, true);
+    attributes.put(KeyAttribute.LABEL, "stock AES");
+    aes = SecretKeyFactory.getInstance("AES", provider).generateSecret(attributes);
   }
 
   private KeyPair pair(String algorithm, KeyAttribute attribute, Object value) throws Exception {
@@ -52,15 +49,6 @@ final class Stock {
     KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm, provider);
     generator.initialize(attributes);
     return generator.generateKeyPair();
-  }
-
-  private SecretKey imported(String algorithm, KeyType type, SecretKey twin) throws Exception {
-    KeyAttributesMap attributes = new KeyAttributesMap();
-    attributes.put(KeyAttribute.KEY_TYPE, type);
-    attributes.put(KeyAttribute.VALUE, twin.getEncoded());
-    attributes.put(KeyAttribute.TOKEN, true);
-    attributes.put(KeyAttribute.LABEL, "stock " + algorithm);
-    return SecretKeyFactory.getInstance(algorithm, provider).generateSecret(attributes);
   }
 
   /** Generates an AES key. */

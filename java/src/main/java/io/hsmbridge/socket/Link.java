@@ -44,7 +44,7 @@ final class Link {
    *
    * @param loggedIn whether somebody is logged in; before, the daemon accepts only short requests
    * @throws HsmException if the daemon refuses, or the arguments cannot be sent; the link remains usable
-   * @throws IOException if the connection breaks; {@link #wasSent} tells whether the request may have been carried out
+   * @throws IOException if the connection breaks; {@link #wasSent} reports whether the request may have arrived
    */
   <T> T exchange(Method method, Result<T> result, boolean loggedIn, long deadline, Object... arguments)
       throws IOException {
@@ -57,7 +57,7 @@ final class Link {
       }
       return read(roundTrip(request, deadline), result);
     } finally {
-      // Passwords, keys, and what is encrypted or has been decrypted.
+      // The buffer may hold passwords, keys or plaintext.
       writer.wipeUsed();
     }
   }

@@ -1,4 +1,4 @@
-"""The module alone, with answers that no daemon sends and values that programs make up."""
+"""Fuzz the native module with invalid answers and made-up attributes, under the sanitizers."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ import pytest
 
 from bridge.pkcs11 import build
 
-_SANITIZED = ("-std=c11", "-D_DEFAULT_SOURCE", "-g", "-O1", "-fsanitize=address,undefined", "-fno-sanitize-recover=all")
+_SANITIZED = ("-std=c11", "-D_DEFAULT_SOURCE", "-g", "-fsanitize=address,undefined", "-fno-sanitize-recover=all")
 
 
 @pytest.mark.parametrize(
     "inputs", [20_000, pytest.param(50_000_000, marks=[pytest.mark.soak, pytest.mark.timeout(3600)])]
 )
-def test_no_input_makes_it_read_or_write_beside_its_memory(tmp_path: Path, inputs: int) -> None:
+def test_no_input_causes_a_memory_error(tmp_path: Path, inputs: int) -> None:
     native = build.HEADERS.parent / "native"
     sources = [Path(__file__).parent / "programs/fuzz.c", *native.glob("*.c")]
     command = [
