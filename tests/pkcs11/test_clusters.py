@@ -70,9 +70,8 @@ def test_a_relay_is_restarted_without_leaking_descriptors(
     server.configure(home, "--config", file, "-a", f"127.0.0.1:{server.port}")
     command, inherited = tmp_path / "hsmbridge", tmp_path / "inherited"
     # List the descriptors that a child of the host program would inherit at this moment.
-    command.write_text(
-        f"#!/bin/sh\ngrep -L 'flags:.*2......$' /proc/$PPID/fdinfo/* >{inherited}\nexec {Path(sys.executable).with_name('hsmbridge')} \"$@\"\n"
-    )
+    real = Path(sys.executable).with_name("hsmbridge")
+    command.write_text(f"#!/bin/sh\ngrep -L 'flags:.*2......$' /proc/$PPID/fdinfo/* >{inherited}\nexec {real} \"$@\"\n")
     command.chmod(0o755)
     open_now = (name for name in os.listdir("/proc/self/fd") if os.path.lexists(f"/proc/self/fd/{name}"))
     before = {name for name in open_now if os.get_inheritable(int(name))}

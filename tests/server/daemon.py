@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import shutil
 import signal
 import tempfile
@@ -82,6 +83,11 @@ class Daemon:
         self.process.wait()
         self.process = None
 
+    def kill_and_start(self) -> None:
+        self.kill()
+        time.sleep(0.5)
+        self.start()
+
     def facts(self) -> Any:
         """Return its status file."""
         return json.loads((self.home / "serve.json").read_text())
@@ -103,6 +109,10 @@ class Daemon:
     def alice(self, **options: object) -> Peer:
         """Connect, and log alice in."""
         return Peer.unix(self.socket).open_session(("alice", PASSWORDS["alice"]), **options)
+
+    def assert_serves(self) -> None:
+        with self.alice() as peer:
+            assert peer.call("random", 1)
 
     def kill_server(self) -> None:
         """Kill the serving process, and wait for its successor."""
@@ -168,15 +178,11 @@ def with_constants(pristine: Path, *options: str, constants: str) -> Iterator[Da
 
 def descendants(pid: int) -> list[int]:
     """Return the ids of a process's living children, their children, and so on."""
-    return [each for child in _children(pid) for each in (child, *descendants(child))]
-
-
-def _children(pid: int) -> list[int]:
-    try:
-        threads = [int(name) for name in os.listdir(f"/proc/{pid}/task")]
-        return [int(each) for tid in threads for each in Path(f"/proc/{pid}/task/{tid}/children").read_text().split()]
-    except (FileNotFoundError, ProcessLookupError):
-        return []
+    children = []
+    with suppress(FileNotFoundError, ProcessLookupError):
+        files = Path(f"/proc/{pid}/task").glob("*/children")
+        children = [int(each) for file in files for each in file.read_text().split()]
+    return [each for child in children for each in (child, *descendants(child))]
 
 
 def is_alive(pid: int) -> bool:
@@ -190,14 +196,10 @@ def is_alive(pid: int) -> bool:
 
 def memory(pid: int) -> int:
     """Return a process's anonymous memory in bytes, including pages shared since a fork; raises ProcessLookupError."""
-    try:
-        rollup = Path(f"/proc/{pid}/smaps_rollup").read_text()
-    except FileNotFoundError:
-        raise ProcessLookupError from None
-    fields = dict(line.split(":", 1) for line in rollup.splitlines()[1:])
-    if "Anonymous" not in fields:
-        raise ProcessLookupError
-    return int(fields["Anonymous"].split()[0]) * 1024
+    with suppress(FileNotFoundError):
+        if found := re.search(r"^Anonymous: +(\d+) kB", Path(f"/proc/{pid}/smaps_rollup").read_text(), re.MULTILINE):
+            return int(found[1]) * 1024
+    raise ProcessLookupError
 
 
 def open_files(pid: int) -> list[str]:

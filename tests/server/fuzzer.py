@@ -146,13 +146,8 @@ class Fuzzer:
 
     def _broken_ending(self) -> bytes:
         """Return the end of a peer that leaves in mid-frame, or sends a false length."""
-        match self._random.randrange(4):
-            case 0:
-                return struct.pack(">I", self._random.choice((0, MIB + 1, 2**31, 2**32 - 1)))
-            case 1:
-                return struct.pack(">I", MIB) + bytes(self._random.randrange(100_000))
-            case 2:
-                return bytes(self._random.randint(1, 3))
-            case _:
-                request = self._request()
-                return with_length(request)[: -self._random.randint(1, len(request))]
+        rng, request = self._random, self._request()
+        invalid_length = struct.pack(">I", rng.choice((0, MIB + 1, 2**31, 2**32 - 1)))
+        long_start = struct.pack(">I", MIB) + bytes(rng.randrange(100_000))
+        cut_request = with_length(request)[: -rng.randint(1, len(request))]
+        return rng.choice((invalid_length, long_start, bytes(rng.randint(1, 3)), cut_request))

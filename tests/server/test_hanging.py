@@ -24,8 +24,7 @@ def test_a_suspended_serving_process_is_replaced(pristine_home: Path) -> None:
     constants = "supervisor._CHECK_SECONDS, server._CHECK_SECONDS = 0.4, 0.05"
     with with_constants(pristine_home, constants=constants) as daemon, closing(connect(f"unix:{daemon.socket}")) as old:
         os.kill(daemon.server(), signal.SIGSTOP)
-        with daemon.alice() as peer:
-            assert peer.call("random", 1)
+        daemon.assert_serves()
         with refused(ReturnCode.DEVICE_REMOVED) as refusal:
             old.random(1)
         assert "TLS" not in refusal.message

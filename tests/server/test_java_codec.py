@@ -39,12 +39,6 @@ def test_values_survive_a_round_trip(client: Shell, template: object, number: in
         assert_round_trip(client, kind, value)
 
 
-@pytest.mark.parametrize("length", [0, 1, 15, 16, 31, 32, 255, 256, 65_535, 65_536, 1_044_480])
-def test_every_length_has_its_header(client: Shell, length: int) -> None:
-    assert_round_trip(client, "bytes", bytes(length))
-    assert_round_trip(client, "text", "ü" * (length // 2))
-
-
 @pytest.mark.parametrize("edge", [0, 2**7, 2**8, 2**15, 2**16, 2**31, 2**32, 2**63, -32, -(2**7), -(2**15), -(2**31)])
 def test_numbers_at_the_edges_of_their_forms_are_read(client: Shell, edge: int) -> None:
     for number in (edge - 1, edge, edge + 1):
@@ -54,11 +48,13 @@ def test_numbers_at_the_edges_of_their_forms_are_read(client: Shell, edge: int) 
             assert_refused(client, "number", msgpack.packb(number), "63 bits")
 
 
-@pytest.mark.parametrize("size", [15, 16, 200, 65_535, 65_536])
-def test_maps_and_arrays_of_every_form_are_read(client: Shell, size: int) -> None:
-    assert_round_trip(client, "numbers", [1] * size)
-    template = {str(number): True for number in range(size)}
-    assert_round_trip(client, "template", template)
+@pytest.mark.parametrize("size", [0, 1, 15, 16, 31, 32, 255, 256, 65_535, 65_536, 1_044_480])
+def test_every_size_has_its_header(client: Shell, size: int) -> None:
+    assert_round_trip(client, "bytes", bytes(size))
+    assert_round_trip(client, "text", "ü" * (size // 2))
+    if size <= 65_536:
+        assert_round_trip(client, "numbers", [1] * size)
+        assert_round_trip(client, "template", {str(number): True for number in range(size)})
 
 
 @pytest.mark.parametrize(

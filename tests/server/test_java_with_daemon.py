@@ -83,8 +83,7 @@ def test_virtual_threads_survive_a_killed_daemon(classes: Path, daemon: Daemon) 
         threads = [pool.submit(load) for _ in range(8)]
         try:
             until(lambda: len(outcomes) > 50, "the load runs")
-            daemon.kill()
-            daemon.start()
+            daemon.kill_and_start()
             count = len(outcomes)
             until(lambda: len(outcomes) > count + 50 and set(outcomes[-50:]) == {"fine"}, "the load continues")
         finally:

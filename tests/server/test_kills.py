@@ -33,18 +33,12 @@ def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return compile_java_once(PROGRAMS, tmp_path_factory)
 
 
-def kill_the_daemon(daemon: Daemon) -> None:
-    daemon.kill()
-    time.sleep(0.5)
-    daemon.start()
-
-
 def restart(daemon: Daemon) -> None:
     daemon.stop()
     daemon.start()
 
 
-DISTURBANCES = (Daemon.kill_server, restart, kill_the_daemon)
+DISTURBANCES = (Daemon.kill_server, restart, Daemon.kill_and_start)
 
 
 def memory_of_all(daemon: Daemon, load: Load) -> list[int]:

@@ -15,7 +15,7 @@ import pytest
 from conftest import PASSWORDS
 from engine.keys import refused
 
-from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role
+from bridge.engine import Attribute, MechanismType, ReturnCode, Role
 from bridge.server import endpoint
 from bridge.server.client import RemoteSession, connect
 from bridge.server.link import Link
@@ -102,7 +102,7 @@ def test_a_failed_hello_mentions_tls_only_if_that_may_be_the_cause(where: str, e
 
 
 def test_the_daemons_final_message_is_raised() -> None:
-    with scripted_link(frame(0, int(ReturnCode.SESSION_COUNT), "The daemon is full.")) as link:
+    with scripted_link(frame(0, ReturnCode.SESSION_COUNT, "The daemon is full.")) as link:
         with refused(ReturnCode.SESSION_COUNT, "The daemon is full."):
             link.call("hello")
         with refused(ReturnCode.DEVICE_REMOVED):
@@ -110,7 +110,7 @@ def test_the_daemons_final_message_is_raised() -> None:
 
 
 def test_an_unknown_code_becomes_a_general_error() -> None:
-    with scripted_link(frame(1, 0x7FFF_0000, "It is something new.")) as link, refused(ReturnCode.GENERAL_ERROR, "new"):
+    with scripted_link(frame(1, 0x7FFF_0000, "It is new.")) as link, refused(ReturnCode.GENERAL_ERROR, "new"):
         link.call("info")
 
 
@@ -207,12 +207,10 @@ def test_no_password_is_sent_to_another_users_daemon(shared: Daemon, monkeypatch
 
 def test_unusable_tls_files_are_named(tmp_path: Path) -> None:
     files = {name: tmp_path / name for name in ("ca", "certificate", "key")}
-    for wrong in files:
+    for missing in files.values():
         for path in files.values():
             path.write_bytes(b"nonsense")
             path.chmod(0o600)
-        files[wrong].unlink()
-        with pytest.raises(HsmError) as caught:
-            connect("127.0.0.1:1", ca=files["ca"], certificate=files["certificate"], key=files["key"])
-        assert caught.value.code is ReturnCode.TOKEN_NOT_PRESENT
-        assert str(tmp_path) in caught.value.message
+        missing.unlink()
+        with refused(ReturnCode.TOKEN_NOT_PRESENT, str(tmp_path)):
+            connect("127.0.0.1:1", **files)

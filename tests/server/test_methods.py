@@ -41,6 +41,11 @@ def valid(shared: Daemon) -> Iterator[Valid]:
         yield peer, all_calls(peer)
 
 
+def assert_bad_arguments(peer: Peer, *request: object) -> None:
+    with refused(ReturnCode.ARGUMENTS_BAD):
+        peer.call(*request)
+
+
 def test_docs_java_daemon_and_tests_list_the_same_methods() -> None:
     page = (ROOT / "docs" / "protocol.md").read_text()
     of_java, others = page.split("## Methods")[1].split("Words are strings")[0].split("All other methods")
@@ -99,10 +104,8 @@ def test_optional_arguments_are_accepted_and_type_checked(valid: Valid, method: 
     for position, kind in enumerate(kinds):
         for wrong in WRONG[kind]:
             if not (kind == "approval" and wrong is None):
-                with refused(ReturnCode.ARGUMENTS_BAD):
-                    alice.call(method, *right, *more[:position], wrong, *more[position + 1 :])
-    with refused(ReturnCode.ARGUMENTS_BAD):
-        alice.call(method, *right, *more, None)
+                assert_bad_arguments(alice, method, *right, *more[:position], wrong, *more[position + 1 :])
+    assert_bad_arguments(alice, method, *right, *more, None)
 
 
 WRONG_APPROVALS: list[dict[str, object]] = [
@@ -120,10 +123,8 @@ def test_a_malformed_approval_is_refused(valid: Valid) -> None:
     alice, calls = valid
     sign = calls["sign"]
     for approval in WRONG_APPROVALS:
-        with refused(ReturnCode.ARGUMENTS_BAD):
-            alice.call("sign", *sign, approval)
-        with refused(ReturnCode.ARGUMENTS_BAD):
-            alice.call("createUser", "crypto-user", "carol", b"carols-password", approval)
+        assert_bad_arguments(alice, "sign", *sign, approval)
+        assert_bad_arguments(alice, "createUser", "crypto-user", "carol", b"carols-password", approval)
 
 
 def test_unknown_words_and_wrong_elements_are_refused(valid: Valid) -> None:
@@ -136,8 +137,7 @@ def test_unknown_words_and_wrong_elements_are_refused(valid: Valid) -> None:
         "generateKey": (M.AES_KEY_GEN, AES, [1], {}),
         "importKeys": ([1],),
     }.items():
-        with refused(ReturnCode.ARGUMENTS_BAD):
-            alice.call(method, *arguments)
+        assert_bad_arguments(alice, method, *arguments)
 
 
 def test_a_wrong_number_of_arguments_is_refused(valid: Valid) -> None:
@@ -145,8 +145,7 @@ def test_a_wrong_number_of_arguments_is_refused(valid: Valid) -> None:
     for method, right in calls.items():
         for wrong in (right[:-1], (*right, None), (*right, *right, 1)):
             if wrong != right:
-                with refused(ReturnCode.ARGUMENTS_BAD):
-                    alice.call(method, *wrong)
+                assert_bad_arguments(alice, method, *wrong)
 
 
 WRONG: dict[str, list[object]] = {
@@ -168,12 +167,10 @@ def test_an_argument_of_the_wrong_type_is_refused(valid: Valid) -> None:
     for method, right in calls.items():
         for position, kind in enumerate(ALL[method]):
             for wrong in WRONG[kind]:
-                with refused(ReturnCode.ARGUMENTS_BAD):
-                    peer.call(method, *right[:position], wrong, *right[position + 1 :])
+                assert_bad_arguments(peer, method, *right[:position], wrong, *right[position + 1 :])
 
 
 @pytest.mark.parametrize("method", ["", "Info", "hello", "__init__", "open_session", "keys", "info ", "x" * 1000])
 def test_an_unknown_method_is_refused(valid: Valid, method: str) -> None:
-    with refused(ReturnCode.ARGUMENTS_BAD):
-        valid[0].call(method)
+    assert_bad_arguments(valid[0], method)
     assert valid[0].call("info")

@@ -44,8 +44,7 @@ def test_the_daemon_exits(pristine_home: Path, trouble: Callable[[Path], None]) 
         if daemon.home.exists():
             assert process(daemon.home, {}, "status").returncode == 3
             daemon.start()
-            with daemon.alice() as peer:
-                assert peer.call("random", 1)
+            daemon.assert_serves()
         else:
             ran = process(daemon.home, {}, "serve")
             assert (ran.returncode, "There is no HSM in" in ran.stderr) == (1, True)

@@ -91,15 +91,6 @@ def test_stopping_does_not_wait_for_stalled_peers(pristine_home: Path) -> None:
         assert "is killed" not in daemon.errors.read_text()
 
 
-def test_serve_stop_ends_all_processes(daemon: Daemon) -> None:
-    pids = daemon.pids()
-    ran = process(daemon.home, {}, "serve", "--stop")
-    assert (ran.returncode, ran.stderr) == (0, "")
-    assert daemon.process.wait(10) == 0
-    assert not any(map(is_alive, pids))
-    assert process(daemon.home, {}, "serve", "--stop").returncode == 0
-
-
 def assert_refused(ran: CompletedProcess[str], path: Path) -> None:
     assert (ran.returncode, str(path) in ran.stderr, "Traceback" in ran.stderr) == (1, True, False), ran.stderr
 
@@ -107,8 +98,7 @@ def assert_refused(ran: CompletedProcess[str], path: Path) -> None:
 def test_one_home_has_one_daemon(daemon: Daemon) -> None:
     second = process(daemon.home, {}, "serve", "--foreground")
     assert_refused(second, daemon.home)
-    with daemon.alice() as peer:
-        assert peer.call("random", 1)
+    daemon.assert_serves()
 
 
 @pytest.mark.parametrize("name", [LOCK, LOG])
@@ -125,12 +115,12 @@ def test_parallel_starts_on_demand_share_one_daemon(pristine_home: Path) -> None
             ran = list(pool.map(lambda _: process(home, {}, "serve", "--on-demand"), range(5)))
         assert [(each.stderr, each.returncode) for each in ran] == [("", 0)] * 5
         daemon = Daemon(home)
-        with daemon.alice() as peer:
-            assert peer.call("random", 1)
+        daemon.assert_serves()
         pid = daemon.facts()["pid"]
         workers = descendants(pid)
         assert process(home, {}, "serve", "--stop").returncode == 0
         until(lambda: not any(map(is_alive, [pid, *workers])), "all of it ends")
+        assert process(home, {}, "serve", "--stop").returncode == 0, "nothing to stop is not an error"
 
 
 def test_a_start_waits_for_a_stopping_daemon(daemon: Daemon) -> None:
@@ -142,8 +132,7 @@ def test_a_start_waits_for_a_stopping_daemon(daemon: Daemon) -> None:
         ran = process(daemon.home, {}, "serve", "--on-demand")
     assert (ran.returncode, ran.stderr) == (0, "")
     assert daemon.process.wait(1) == 0
-    with daemon.alice() as peer:
-        assert peer.call("random", 1)
+    daemon.assert_serves()
     assert process(daemon.home, {}, "serve", "--stop").returncode == 0
 
 

@@ -61,11 +61,10 @@ WRONG_HELLO_CODES = {ReturnCode.ARGUMENTS_BAD, ReturnCode.FUNCTION_FAILED, Retur
 @pytest.mark.parametrize("arguments", WRONG_HELLOS, ids=repr)
 def test_a_wrong_hello_is_refused(shared: Daemon, arguments: tuple[object, ...]) -> None:
     with Peer.unix(shared.socket) as peer:
-        with pytest.raises(HsmError) as caught:
-            peer.call("hello", *arguments)
-        assert caught.value.code in WRONG_HELLO_CODES
-        if caught.value.code is not ReturnCode.SESSION_HANDLE_INVALID:
-            assert peer.is_ended()
+        peer.send("hello", *arguments)
+        code = peer.receive()[1]
+        assert code in WRONG_HELLO_CODES
+        assert code == ReturnCode.SESSION_HANDLE_INVALID or peer.is_ended()
 
 
 @pytest.mark.parametrize("method", ["info", "login", "random", "close", "nothing"])

@@ -6,9 +6,10 @@ import dataclasses
 
 import msgpack
 import pytest
+from engine.keys import refused
 
 from bridge.contract.records import InvalidValue, from_wire, to_wire
-from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, ReturnCode, Role
+from bridge.engine import Attribute, KeyInfo, KeyType, ReturnCode, Role
 from bridge.engine.quorum import Approval, KeyQuorum, Service, Signature, Timeouts, TokenInfo
 from bridge.engine.settings import HsmType, Mode, MtlsEnforcement, QuorumValues, Settings, TrustAnchor
 from bridge.engine.users import UserInfo
@@ -63,7 +64,6 @@ def test_only_fields_with_defaults_may_be_missing() -> None:
         with pytest.raises(InvalidValue, match=field.name):
             from_wire(Settings, {field.name: 1.5})
     whole = to_wire(UserInfo(Role.ADMIN, "admin", 1, True, 5, False, True))
-    assert isinstance(whole, dict)
     for name in whole:
         with pytest.raises(InvalidValue, match=name):
             from_wire(UserInfo, {each: value for each, value in whole.items() if each != name})
@@ -73,10 +73,8 @@ def test_only_fields_with_defaults_may_be_missing() -> None:
 
 def test_an_unknown_attribute_is_refused() -> None:
     whole = to_wire(VALUES[-1])
-    assert isinstance(whole, dict)
-    with pytest.raises(HsmError) as caught:
+    with refused(ReturnCode.ATTRIBUTE_TYPE_INVALID):
         from_wire(KeyInfo, {**whole, "shared_with": (), "attributes": {"NOTHING": 1}})
-    assert caught.value.code is ReturnCode.ATTRIBUTE_TYPE_INVALID
 
 
 def test_a_boolean_is_not_accepted_as_a_number() -> None:

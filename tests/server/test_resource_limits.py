@@ -109,8 +109,7 @@ def test_a_memory_shortage_is_named_and_temporary(daemon: Daemon) -> None:
         with refused(ReturnCode.DEVICE_MEMORY, "ulimit -v"):
             peer.call("login", "nobody", os.urandom(8).hex().encode())
         resource.prlimit(server, resource.RLIMIT_AS, before)
-    with daemon.alice() as peer:
-        assert peer.call("random", 1)
+    daemon.assert_serves()
 
 
 def test_clients_that_do_not_read_cannot_take_the_last_threads(daemon: Daemon) -> None:

@@ -59,9 +59,7 @@ def test_the_units_match_the_command_and_its_socket(kind: str) -> None:
     service, listener = (UNITS / kind / f"hsmbridge.{suffix}" for suffix in ("service", "socket"))
     program, verb, *options = shlex.split(value(service, "ExecStart"))
     assert Path(program).name == "hsmbridge"
-    command = cli.get_command(click.Context(cli), verb)
-    assert command is not None
-    assert command.make_context(verb, options).params["foreground"] is True
+    assert cli.get_command(click.Context(cli), verb).make_context(verb, options).params["foreground"] is True
     home = value(service, "Environment").removeprefix("HSMBRIDGE_HOME=")
     assert value(listener, "ListenStream") == f"{home}/engine.sock"
     assert value(listener, "SocketMode") == "0600"

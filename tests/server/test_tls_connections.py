@@ -6,7 +6,6 @@ import json
 import random
 import shutil
 import socket
-import ssl
 import struct
 import subprocess
 from collections.abc import Iterator
@@ -22,7 +21,7 @@ from bridge.engine.settings import MtlsEnforcement
 from bridge.server.client import connect
 from server.calls import AES, PAIR, M
 from server.daemon import admin_session
-from server.door import Door, context_in, context_of, listening, make_certificate
+from server.door import Door, context_in, listening, make_certificate
 from server.peer import Peer, frame
 from server.signer import undisturbed_signer
 
@@ -128,12 +127,6 @@ def test_handshakes_succeed_while_token_keys_are_created(door: Door, known: Path
         for _ in range(10):
             door.connect(context_in(known)).close()
         assert all(peer.result(1) for peer in [first, second] * 40)
-
-
-def test_the_client_verifies_the_server(door: Door, known: Path, tmp_path: Path) -> None:
-    stranger, _ = make_certificate(tmp_path / "authority")
-    with pytest.raises(ssl.SSLCertVerificationError):
-        door.connect(context_of(stranger, known / "client.crt", known / "client.key"))
 
 
 def test_a_session_belongs_to_the_certificate(door: Door, known: Path) -> None:

@@ -59,7 +59,13 @@ class Scene:
     def strike(self) -> str:
         """Inject the next fault, wait until it is over, and return its name."""
         if not self._ahead:
-            faults = self._kill_hosted, self._kill_server, self._kill_daemon, self._stop, self._fill_disk
+            faults = (
+                self._kill_hosted,
+                self._daemon.kill_server,
+                self._daemon.kill_and_start,
+                self._stop,
+                self._fill_disk,
+            )
             self._ahead = self._random.sample(faults, len(faults))
         fault = self._ahead.pop()
         fault()
@@ -69,13 +75,6 @@ class Scene:
         self.hosted[-1].kill()
         self._stack.close()
         self._host()
-
-    def _kill_server(self) -> None:
-        self._daemon.kill_server()
-
-    def _kill_daemon(self) -> None:
-        self._daemon.kill()
-        self._daemon.start()
 
     def _stop(self) -> None:
         # The daemon may replace it meanwhile; its number may be another process's then, this descriptor never is.
