@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import socket
 import struct
 from collections.abc import Callable, Iterator
@@ -199,8 +198,7 @@ def test_an_unusable_endpoint_is_refused(where: str, code: ReturnCode, monkeypat
 
 
 def test_no_password_is_sent_to_another_users_daemon(shared: Daemon, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(endpoint, "_ROOT", -1)
-    monkeypatch.setattr(os, "getuid", lambda: 12345)
+    monkeypatch.setattr(endpoint, "uid_of", lambda _: 12345)
     with refused(ReturnCode.DEVICE_REMOVED, "12345", "no password"):
         connect(f"unix:{shared.socket}")
 
