@@ -50,7 +50,7 @@ def xks(
     stop: bool,
     status: bool,
 ) -> None:
-    """Let AWS KMS encrypt with AES keys of the HSM.
+    """Serve the HSM's AES keys to AWS KMS.
 
     Starts an external key store proxy in the background, unless one is running. Prints variables with its address and
     with the file of its first access key. It serves the keys of the crypto user who logs in, by their labels. Without

@@ -10,7 +10,6 @@ from typing import Any, NamedTuple
 from bridge.speed.contenders import Contender
 from bridge.speed.operations import BUFFER, MIB, OPERATIONS, TRANSPORTS, Case
 
-MIN_ROUNDS = 5
 _WARM_UP_BATCHES = 3
 _WARM_UP_CALLS = 10_000  # After this many calls, a JVM has fully compiled the code.
 _MAX_WARM_UP_FACTOR = 2  # The warm-up takes at most this many times as long as the measurement.
@@ -26,10 +25,6 @@ class Result(NamedTuple):
     def rate(self, name: str) -> float:
         """Return a contender's median rate."""
         return statistics.median(self.rates[name])
-
-    def spread(self, name: str) -> float:
-        """Return the spread of a contender's rates."""
-        return spread(self.rates[name])
 
     def time_ratio(self, ours: str, theirs: str) -> Ratio:
         """Return our time per operation divided by theirs."""
@@ -57,7 +52,7 @@ def spread(values: Sequence[float]) -> float:
 class Effort(NamedTuple):
     """The length of a measurement: the number of rounds, and the seconds per contender in each round."""
 
-    rounds: int = MIN_ROUNDS
+    rounds: int = 5
     seconds: float = 1.0
 
 
@@ -112,7 +107,9 @@ def _format_result(result: Result) -> str:
     lines.append(f"  {'':<14}{'time':>12}{'a second':>14}{'spread':>9}{heads}")
     for name in [*ours, *peers]:
         ratios = (f"{result.time_ratio(each, name).value:.2f}" if name in peers else "" for each in compared)
-        figures = f"{_time_text(result, name):>12}{_rate_text(result, name):>14}{f'±{result.spread(name) / 2:.0%}':>9}"
+        figures = (
+            f"{_time_text(result, name):>12}{_rate_text(result, name):>14}{f'±{spread(result.rates[name]) / 2:.0%}':>9}"
+        )
         lines.append(f"  {name:<14}{figures}" + "".join(f"{ratio:>17}" for ratio in ratios))
     lines += [f"  {name:<14}does not support this" for name in result.unable]
     return "\n".join(line.rstrip() for line in lines)
@@ -139,7 +136,7 @@ def as_json(results: Sequence[Result]) -> list[dict[str, Any]]:
             "size": result.case.size,
             "threads": result.case.threads,
             "contenders": {
-                name: {"rate": result.rate(name), "spread": result.spread(name), "rates": rates}
+                name: {"rate": result.rate(name), "spread": spread(rates), "rates": rates}
                 for name, rates in result.rates.items()
             },
             "unable": list(result.unable),

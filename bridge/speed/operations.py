@@ -8,7 +8,6 @@ from __future__ import annotations
 import os
 from collections.abc import Callable, Iterator
 from functools import partial
-from itertools import repeat
 from typing import Any, NamedTuple
 
 from cryptography.hazmat.primitives import hashes, hmac
@@ -63,10 +62,8 @@ def _stream(mode: type[CBC] | type[CTR], size: int) -> Work:
 
 def buffer_sizes(size: int) -> Iterator[int]:
     """Yield the sizes of a stream's buffers."""
-    whole, rest = divmod(size, BUFFER)
-    yield from repeat(BUFFER, whole)
-    if rest:
-        yield rest
+    for start in range(0, size, BUFFER):
+        yield min(BUFFER, size - start)
 
 
 def _hmac(size: int) -> Work:

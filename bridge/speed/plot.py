@@ -12,13 +12,12 @@ from bridge.engine import HsmError, ReturnCode
 from bridge.installation import command_to_add
 from bridge.speed.measurement import Result
 
-SUFFIXES = (".svg", ".png")
 _INCHES_PER_BAR = 0.28
 
 
 def check_can_plot(path: Path) -> None:
     """Check the file and matplotlib before anything is measured."""
-    if path.suffix not in SUFFIXES:
+    if path.suffix not in (".svg", ".png"):
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A plot is an .svg or a .png file, not {path.name}.")
     folder = path.absolute().parent
     if not folder.is_dir() or not os.access(path if path.exists() else folder, os.W_OK):

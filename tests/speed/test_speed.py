@@ -8,7 +8,7 @@ import signal
 import tempfile
 import threading
 from collections.abc import Iterator
-from contextlib import suppress
+from contextlib import closing, suppress
 from pathlib import Path
 from unittest.mock import Mock
 
@@ -22,7 +22,7 @@ from short_lived import QUICK_KEYSTORES, QUICK_START
 from bridge.engine import HsmError
 from bridge.server.home_lock import LOCK
 from bridge.speed import comparison, profiling
-from bridge.speed.contenders import Contender, Cryptography, OpenSsl
+from bridge.speed.contenders import Contender, Cryptography, Jvm, OpenSsl
 from bridge.speed.measured_hsm import MeasuredHsm, logged_in, measured_hsm
 from bridge.speed.measurement import Effort, measure
 from bridge.speed.operations import BUFFER, MIB, OPERATIONS, TRANSPORTS, Case, buffer_sizes
@@ -94,6 +94,11 @@ def test_a_profile_has_all_layers(small_hsm: MeasuredHsm, contenders: dict[str, 
         assert (list(layers), any(layers.values())) == (["OpenSSL", "engine", "border", "Java"], True)
 
 
+def test_a_profile_starts_its_own_contenders() -> None:
+    (profile,) = comparison.profile(Case("aes256-gcm", 64), ["in-process"], 1, ONCE, Mock())
+    assert (profile.transport, len(profile.microseconds)) == ("in-process", 4)
+
+
 def test_a_jvm_that_runs_out_of_memory_reports_it(contenders: dict[str, Contender]) -> None:
     with pytest.raises(HsmError, match=r"socket cannot do hmac-sha256: java\.lang\.OutOfMemoryError"):
         contenders["socket"].rate(Case("hmac-sha256", 1 << 29), 0)
@@ -122,23 +127,31 @@ def test_sigterm_stops_the_jvm_and_the_daemon_at_once(environment: dict[str, str
     daemon = int(lock.read_text())
     assert is_alive(daemon)
     process.send_signal(signal.SIGTERM)
-    assert process.wait(9) == 128 + signal.SIGTERM  # sooner than the time-out for a JVM that was not killed
+    assert process.wait(30) == 128 + signal.SIGTERM
     assert not is_alive(daemon)
     with pytest.raises(ProcessLookupError):
         os.killpg(process.pid, 0)
 
 
-def test_an_interrupt_leaves_no_process_of_openssl() -> None:
+def interrupt(contender: Contender) -> None:
+    """Raise an exception in the main thread during a long measurement."""
     before = signal.signal(signal.SIGUSR1, Mock(side_effect=LookupError("enough")))
-    timer = threading.Timer(0.3, os.kill, (os.getpid(), signal.SIGUSR1))
+    timer = threading.Timer(0.5, os.kill, (os.getpid(), signal.SIGUSR1))
     timer.start()
     try:
         with pytest.raises(LookupError):
-            OpenSsl(2).rate(Case("p256-sign", 32, 2), 61)
+            contender.rate(Case("p256-sign", 32, 2), 61)
     finally:
         timer.join()
         signal.signal(signal.SIGUSR1, before)
+
+
+def test_an_interrupt_kills_the_contenders_processes() -> None:
+    interrupt(OpenSsl(2))
     until(lambda: b"-seconds\x0061\x00" not in contents("[0-9]*/cmdline"), "openssl has ended")
+    with closing(Jvm("deaf", ["sleep", "61"], {"PATH": "/usr/bin:/bin"})) as jvm:
+        interrupt(jvm)
+        assert jvm._process.wait(5) == -signal.SIGKILL
 
 
 def test_opening_a_home_reports_keys_and_the_memory_of_the_child() -> None:

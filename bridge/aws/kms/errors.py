@@ -17,5 +17,4 @@ invalid_ciphertext = partial(AwsError, "InvalidCiphertextException", "")  # AWS 
 
 def wrong_origin(key: Record) -> AwsError:
     """Return the error for an operation that keys of this origin do not support."""
-    message = f"{key['Arn']} origin is {key['Origin']} which is not valid for this operation."
-    return unsupported(message)
+    return unsupported(f"{key['Arn']} origin is {key['Origin']} which is not valid for this operation.")

@@ -46,8 +46,7 @@ class Grants(KmsBase):
     """The operations on grants."""
 
     def create_grant(self, call: Call) -> Record:
-        params = call.params
-        key = self.find(call, params["KeyId"])
+        params, key = call.params, self.find(call, call.params["KeyId"])
         require_enabled(key)
         check_replica_ready(call, key)
         if len(_GRANTEES & params.keys()) != 1 or params.keys() >= _RETIRING:
@@ -81,7 +80,6 @@ class Grants(KmsBase):
             **{name: params[name] for name in ("Name", *_GRANTEES, *_RETIRING) if params.get(name)},
             **({"Constraints": constraints} if constraints else {}),
         }
-        place = place_of(key)
         with self.records.transaction():
             known = self._grants_of(key)
             for grant in known:
@@ -90,7 +88,7 @@ class Grants(KmsBase):
             if len(known) >= MAX_GRANTS_PER_KEY:
                 raise limit_exceeded(f"{key['Arn']} has {MAX_GRANTS_PER_KEY} grants, which is the limit.")
             grant = {**wanted, "GrantId": secrets.token_hex(32), "CreationDate": call.now}
-            self.records.put(GRANT, place, grant["GrantId"], grant)
+            self.records.put(GRANT, place_of(key), grant["GrantId"], grant)
         return _grant_response(grant)
 
     def _grants_of(self, key: Record) -> Sequence[Record]:
@@ -98,10 +96,8 @@ class Grants(KmsBase):
 
     def list_grants(self, call: Call) -> Record:
         key, params = self.find(call, call.params["KeyId"]), call.params
-        names = ("GrantId", *_GRANTEES)
-        found = [
-            each for each in self._grants_of(key) if all(params.get(name) in (None, each.get(name)) for name in names)
-        ]
+        wanted = {name: params[name] for name in ("GrantId", *_GRANTEES) if params.get(name) is not None}
+        found = [grant for grant in self._grants_of(key) if wanted.items() <= grant.items()]
         return kms_page("Grants", found, params, "GrantId", 50)
 
     def list_retirable_grants(self, call: Call) -> Record:
@@ -134,11 +130,8 @@ class Grants(KmsBase):
         (developer guide, "grant-delete").
         """
         key, caller, action = self.find(call, grant["KeyId"]), call.caller, "kms:RetireGrant"
-        context = {
-            **call_conditions(call, None),
-            **key_conditions(key),
-            **constraint_conditions(grant.get("Constraints") or {}),
-        }
+        constraints = grant.get("Constraints") or {}
+        context = call_conditions(call, None) | key_conditions(key) | constraint_conditions(constraints)
         resource = Resource(key["Arn"], key["_tags"], context=context)
         named = {grant.get("RetiringPrincipal"), "RetireGrant" in grant["Operations"] and grant.get("GranteePrincipal")}
         if named & {caller.principal, caller.arn}:
@@ -206,8 +199,8 @@ def _satisfies(constraints: Mapping[str, Any], context: Mapping[str, str] | None
     if context is None:
         return True
     equal, subset = constraints.get("EncryptionContextEquals"), constraints.get("EncryptionContextSubset") or {}
-    params = _pairs(context)
-    return (equal is None or _pairs(equal) == params) and not _pairs(subset) - params
+    pairs = _pairs(context)
+    return (equal is None or _pairs(equal) == pairs) and not _pairs(subset) - pairs
 
 
 def _pairs(context: Mapping[str, str]) -> Counter[tuple[str, str]]:

@@ -121,8 +121,8 @@ class KeyImport(KmsBase):
         return {"KeyId": key["Arn"], "KeyMaterialId": wanted}
 
     def delete_expired_material(self, key: Record, now: float) -> None:
-        materials = [name for name, each in import_info(key).items() if each.get("ValidTo", math.inf) <= now]
-        self._delete_materials(key, materials)
+        expired = [name for name, each in import_info(key).items() if each.get("ValidTo", math.inf) <= now]
+        self._delete_materials(key, expired)
 
     def _delete_materials(self, key: Record, materials: Collection[str]) -> None:
         """Delete imported materials. Deleting one that is pending rotation also cancels that rotation."""
@@ -132,9 +132,8 @@ class KeyImport(KmsBase):
             self.hsm_of(key).destroy(backing_key(key, material))
         with self.records.transaction():
             key = self.reload(key)
-            key["_imports"] = {
-                name: without(each) if name in materials else each for name, each in import_info(key).items()
-            }
+            info = import_info(key)
+            key["_imports"] = info | {name: without(info[name]) for name in materials if name in info}
             if key.get("_next") in materials and not is_replica(key):
                 del key["_next"]
             self.save(key)

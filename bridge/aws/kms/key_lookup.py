@@ -51,9 +51,7 @@ _log = logging.getLogger(__name__)
 _IDENTIFIER = re.compile(r"[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|mrk-[0-9a-f]{32}")
 _ARN = re.compile(r"arn:aws[a-z-]*:kms:([a-z0-9-]+):([0-9]{12}):(key|alias)/(.+)")
 
-_BAD_CIPHERTEXT = {
-    *(ReturnCode.AEAD_DECRYPT_FAILED, ReturnCode.ENCRYPTED_DATA_INVALID, ReturnCode.ENCRYPTED_DATA_LEN_RANGE)
-}
+_BAD_DATA = {ReturnCode.AEAD_DECRYPT_FAILED, ReturnCode.ENCRYPTED_DATA_INVALID, ReturnCode.ENCRYPTED_DATA_LEN_RANGE}
 _BAD_INPUT = {ReturnCode.PUBLIC_KEY_INVALID, ReturnCode.SIGNATURE_INVALID, ReturnCode.SIGNATURE_LEN_RANGE}
 
 
@@ -216,7 +214,7 @@ class KmsBase:
         try:
             return self.run_in_hsm(key, lambda hsm: hsm.use(operation, backing_key(key, material), kind, *arguments))
         except HsmError as error:
-            if error.code in _BAD_CIPHERTEXT:
+            if error.code in _BAD_DATA:
                 raise invalid_ciphertext() from None
             if error.code is ReturnCode.PUBLIC_KEY_INVALID:
                 raise invalid_input("") from None
@@ -234,7 +232,7 @@ class KmsBase:
         try:
             return work()
         except HsmError as error:
-            if error.code in _BAD_INPUT | _BAD_CIPHERTEXT:
+            if error.code in _BAD_INPUT | _BAD_DATA:
                 raise
         try:
             # The cluster may have different HSMs since KMS logged in.

@@ -117,14 +117,14 @@ class KmsKeys(KeyStores):
         key = self.find(call, call.params["KeyId"])
         uses = service_model("kms").shape_for("KeyLastUsageTrackingOperation").metadata["enum"]
         last: Record = {}
-        date = begun = key["CreationDate"]
+        date = created = key["CreationDate"]
         for event in self.trail.events(key["Arn"]):
-            date = max(begun, datetime.fromisoformat(event["eventTime"]).timestamp())
+            date = max(created, datetime.fromisoformat(event["eventTime"]).timestamp())
             named = key["Arn"] in (each["ARN"] for each in event.get("resources", ()))
             if named and event["eventName"] in uses and not last:
                 last = {"Operation": event["eventName"], "Timestamp": date}
                 last |= {"CloudTrailEventId": event["eventID"], "KmsRequestId": event["requestID"]}
-        return {"KeyId": key["KeyId"], "KeyLastUsage": last, "TrackingStartDate": date, "KeyCreationDate": begun}
+        return {"KeyId": key["KeyId"], "KeyLastUsage": last, "TrackingStartDate": date, "KeyCreationDate": created}
 
     def list_keys(self, call: Call) -> Record:
         """The account's own keys come first, paged by ID. Shared keys follow, paged by ARN."""
@@ -171,14 +171,14 @@ class KmsKeys(KeyStores):
         days = call.params.get("PendingWindowInDays") or _DEFAULT_DELETION_DAYS
         if days not in DELETION_DAYS:
             raise invalid_input(f"PendingWindowInDays must be between {DELETION_DAYS[0]} and {DELETION_DAYS[-1]}")
-        planned: Record = {"KeyState": "PendingDeletion", "DeletionDate": call.now + days * DAY}
+        schedule: Record = {"KeyState": "PendingDeletion", "DeletionDate": call.now + days * DAY}
         with self.modify_key(call) as key:
             check_replica_ready(call, key)
             if replicas(key):
-                planned = {"KeyState": "PendingReplicaDeletion"}
+                schedule = {"KeyState": "PendingReplicaDeletion"}
                 key["PendingDeletionWindowInDays"] = days
-            key |= planned
-        return {"KeyId": key["Arn"], "PendingWindowInDays": days, **planned}
+            key |= schedule
+        return {"KeyId": key["Arn"], "PendingWindowInDays": days, **schedule}
 
     def cancel_key_deletion(self, call: Call) -> Record:
         with self.records.transaction():
@@ -202,9 +202,8 @@ class KmsKeys(KeyStores):
         with self.records.transaction():
             for alias in key["_aliases"]:
                 self.records.delete(ALIAS, place, alias)
-            for name, grant in self.records.all(GRANT, place).items():
-                if grant["KeyId"] == key["Arn"]:
-                    self.records.delete(GRANT, place, name)
+            for grant in list(self.records.by_key_id(GRANT, place, key["Arn"])):
+                self.records.delete(GRANT, place, grant["GrantId"])
             self.records.delete(KEY, place, key["KeyId"])
             if is_replica(key):
                 self._remove_replica(self.reload(key | key["MultiRegionConfiguration"]["PrimaryKey"]), key)

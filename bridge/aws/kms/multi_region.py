@@ -33,24 +33,24 @@ class MultiRegion(KmsBase):
 
     def replicate_key(self, call: Call) -> Record:
         """The replica is usable at once, although the response has the state ``Creating``."""
-        params, there = call.params, call.place._replace(region=call.params["ReplicaRegion"])
+        params, target = call.params, call.place._replace(region=call.params["ReplicaRegion"])
         with self.records.transaction():
             key = self._find_primary(call)
-            name, arn = key["KeyId"], there.arn("kms", f"key/{key['KeyId']}")
-            if not is_region(there.region) or arn.split(":")[1] != key["Arn"].split(":")[1]:
-                raise unsupported(f"{key['Arn']} cannot be replicated to {there.region}.")
-            if self.records.get(KEY, there, name):
+            name, arn = key["KeyId"], target.arn("kms", f"key/{key['KeyId']}")
+            if not is_region(target.region) or arn.split(":")[1] != key["Arn"].split(":")[1]:
+                raise unsupported(f"{key['Arn']} cannot be replicated to {target.region}.")
+            if self.records.get(KEY, target, name):
                 message = "You can create only one replica of each primary key in each AWS Region."
                 raise AwsError("AlreadyExistsException", message)
-            policy, tags = requested_policy(call._replace(place=there)), merge_tags({}, params)
+            policy, tags = requested_policy(call._replace(place=target)), merge_tags({}, params)
             own = {"Arn": arn, "CreationDate": call.now, "Description": params.get("Description") or ""}
             own |= {"_policy": policy, "_policy_form": POLICY_FORMAT, "_tags": tags, "_aliases": [], "_imports": {}}
-            self.records.put(KEY, there, name, without(key, "_shared_with") | own)
-            key["MultiRegionConfiguration"]["ReplicaKeys"].append({"Arn": arn, "Region": there.region})
+            self.records.put(KEY, target, name, without(key, "_shared_with") | own)
+            key["MultiRegionConfiguration"]["ReplicaKeys"].append({"Arn": arn, "Region": target.region})
             self.save(key)
             replica = self.reload(key | own)
         call.additions.ready_times[f"{arn} is creating"] = call.now + PROPAGATION_SECONDS
-        self.trail.record_service_event(self.source, there, "CreateKey", with_event(replica, {})[EVENT])
+        self.trail.record_service_event(self.source, target, "CreateKey", with_event(replica, {})[EVENT])
         metadata = without(self.key_metadata(replica | {"KeyState": "Creating"}), "CurrentKeyMaterialId")
         response = {"ReplicaKeyMetadata": metadata, "ReplicaPolicy": replica["_policy"]}
         return response | ({"ReplicaTags": params["Tags"]} if tags else {})
@@ -61,8 +61,8 @@ class MultiRegion(KmsBase):
             require_enabled(new)
             here = {"Arn": new["Arn"], "Region": call.params["PrimaryRegion"]}
             others = [before["PrimaryKey"] if each == here else each for each in before["ReplicaKeys"]]
-            now = {"MultiRegionKeyType": "PRIMARY", "PrimaryKey": here, "ReplicaKeys": others}
-            self.save(new | {"MultiRegionConfiguration": now})
+            related = {"MultiRegionKeyType": "PRIMARY", "PrimaryKey": here, "ReplicaKeys": others}
+            self.save(new | {"MultiRegionConfiguration": related})
         for each in (here, before["PrimaryKey"]):
             call.additions.ready_times[f"{each['Arn']} is updating"] = call.now + PROPAGATION_SECONDS
 

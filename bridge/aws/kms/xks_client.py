@@ -171,8 +171,8 @@ class ExternalKey(NamedTuple):
     def _encrypt(self, key: str, plaintext: bytes, aad: bytes) -> bytes:
         """Return IV, ciphertext and tag, then the metadata and their length."""
         params = {"plaintext": plaintext, "additionalAuthenticatedData": aad, "encryptionAlgorithm": "AES_GCM"}
-        request = params | {"ciphertextDataIntegrityValueAlgorithm": "SHA_256"}
-        sealed = self.proxy.send(f"keys/{self.name}/encrypt", request, partial(_parse_ciphertext, aad), key)
+        params["ciphertextDataIntegrityValueAlgorithm"] = "SHA_256"
+        sealed = self.proxy.send(f"keys/{self.name}/encrypt", params, partial(_parse_ciphertext, aad), key)
         return sealed.iv + sealed.ciphertext + sealed.tag + sealed.metadata + bytes([len(sealed.metadata)])
 
     def _decrypt(self, key: str, data: bytes, aad: bytes) -> bytes:

@@ -59,16 +59,12 @@ public final class Speed {
   private static String run(List<Operation> operations, long milliseconds) throws Exception {
     long start = System.nanoTime();
     long end = start + milliseconds * 1_000_000;
-    List<Callable<Long>> tasks = new ArrayList<>();
-    for (Operation operation : operations) {
-      tasks.add(() -> repeat(operation, end));
-    }
+    List<Callable<Long>> tasks = operations.stream().<Callable<Long>>map(each -> () -> repeat(each, end)).toList();
     long done = 0;
     for (Future<Long> result : POOL.invokeAll(tasks)) {
       done += result.get();
     }
-    long nanoseconds = System.nanoTime() - start;
-    return done + " " + nanoseconds;
+    return done + " " + (System.nanoTime() - start);
   }
 
   private static long repeat(Operation operation, long end) throws Exception {
