@@ -74,11 +74,6 @@ _KEYS = (
     ("ec-signer", "-keyalg EC -groupname secp256r1", "SHA256withECDSA"),
 )
 
-_LIST = """
-# The keys in the HSM.
-hsmbridge keys
-"""
-
 
 @click.command(epilog=environment("JAVA_HOME"))
 @file_option("--keep", metavar="DIR", text="Work in DIR, which must be new or empty, and keep everything there.")
@@ -100,7 +95,7 @@ def demo(keep: Path | None) -> None:
         walk.run(_PREPARE)
         for key, kind, algorithm in _KEYS:
             walk.run(_SIGN.format(key=key, kind=kind, algorithm=algorithm), expected_line="jar verified.")
-        walk.run(_LIST)
+        walk.run("\n# The keys in the HSM.\nhsmbridge keys")
         if keep:
             write_login(folder / LOGIN, walk.variables)
             click.echo(
@@ -128,7 +123,7 @@ class Walkthrough:
     """Runs and shows commands in one folder, with their own environment."""
 
     def __init__(self, folder: Path, environment: Mapping[str, str]) -> None:
-        """Print the folder and the variables. The HSM goes into the subfolder ``hsm``."""
+        """Print the folder and the variables. The HSM is in the subfolder ``hsm``."""
         self._folder = folder
         self._jdk = find_jdk()
         self.variables = {"HSMBRIDGE_HOME": str(folder / "hsm"), **environment}

@@ -50,10 +50,8 @@ from bridge.quoting import for_shell, printable
 @file_option("--keystore", text="Keystore file for the certificates; by default NAME.cloudhsm.p12.")
 @click.option("--extractable", is_flag=True, help="Make the keys extractable; by default they are not.")
 @click.option("--skip-unsupported", "skip", is_flag=True, help="Skip keys and certificates that are not supported.")
-@click.option("--replace", "overwrite", is_flag=True, help="Replace an alias's certificates in the keystore file.")
-def import_(
-    file: Path, label: str | None, keystore: Path | None, extractable: bool, skip: bool, overwrite: bool
-) -> None:
+@click.option("--replace", "renew", is_flag=True, help="Replace an alias's certificates in the keystore file.")
+def import_(file: Path, label: str | None, keystore: Path | None, extractable: bool, skip: bool, renew: bool) -> None:
     """Import the keys of FILE into the HSM, and its certificates into a CloudHSM keystore file.
 
     FILE is JKS, JCEKS, PKCS#12, PEM, DER, an OpenSSH key or a .NET RSAKeyValue, of up to 64 MiB. Private keys can be
@@ -76,7 +74,7 @@ def import_(
         missing = _missing_keys(session, user, source, extractable) if content.keys else []
         batch_size = MAX_ENTRIES if connection().endpoint else len(source.keys)
         handles: list[int] = []
-        with stage_certificates(keystore, source, replace=overwrite) as publish:
+        with stage_certificates(keystore, source, replace=renew) as publish:
             try:
                 for first in range(0, len(missing), batch_size):
                     handles += _import_keys(session, missing[first : first + batch_size], extractable, progress)
@@ -153,19 +151,14 @@ def _missing_keys(session: Session, user: str, source: Source, extractable: bool
     """Return the keys that were not imported before. Refuse if a different key has the label of one."""
     missing = []
     for key in source.keys:
-        found = [
-            handle
-            for object_class in (ObjectClass.PRIVATE_KEY, ObjectClass.SECRET_KEY)
-            for handle in session.find({Attribute.LABEL: key.alias, Attribute.CLASS: object_class})
-        ]
+        found = session.find({Attribute.LABEL: key.alias, Attribute.CLASS: ObjectClass.PRIVATE_KEY})
+        found = found + session.find({Attribute.LABEL: key.alias, Attribute.CLASS: ObjectClass.SECRET_KEY})
         if not found:
             missing.append(key)
         elif len(found) > 1 or not _is_imported(session, session.info(found[0]), user, key, extractable):
-            raise HsmError(
-                ReturnCode.ARGUMENTS_BAD,
-                f"The alias {key.alias!r} is in use by {describe(found[0], key.alias)}: delete that key, or change "
-                "its label, with `hsmbridge key`. Nothing was changed.",
-            )
+            why = f"The alias {key.alias!r} is in use by {describe(found[0], key.alias)}"
+            remedy = "delete that key, or change its label, with `hsmbridge key`"
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"{why}: {remedy}. Nothing was changed.")
     return missing
 
 
@@ -228,21 +221,21 @@ def _supported_entries(session: Session, source: Source, progress: Progress, *, 
         for why, aliases in refused.items()
     ]
     rest = replace(source, keys=keys)
-    bad_certificates = _unreadable_certificates(rest)
-    for why in dict.fromkeys(bad_certificates.values()):
-        hidden = {der for der, reason in bad_certificates.items() if reason == why}
+    rejected = _unreadable_certificates(rest)
+    for why in dict.fromkeys(rejected.values()):
+        hidden = {der for der, reason in rejected.items() if reason == why}
         aliases = [name for name, chain in rest.chains.items() if any(found.der in hidden for found in chain)]
         reasons.append(f"Java cannot read a certificate of {_quoted_list(aliases)}: {why}.")
-    uncertified = {key.alias: why for key in keys if (why := _certificate_problem(key, bad_certificates))}
+    uncertified = {key.alias: why for key in keys if (why := _certificate_problem(key, rejected))}
     reasons += uncertified.values()
     keys = [replace(key, chain=()) if key.alias in uncertified else key for key in keys]
     if reasons and not (skip and keys):
         advice = " There is no other key in the file."
         if keys:
-            without = ", without these certificates" if bad_certificates or uncertified else ""
+            without = ", without these certificates" if rejected or uncertified else ""
             advice = f" Give --skip-unsupported to import the rest{without}."
         raise HsmError(ReturnCode.DATA_INVALID, f"{' '.join(reasons)}{advice} Nothing was changed.")
-    return _truncate_chains(replace(rest, keys=keys), bad_certificates), reasons
+    return _truncate_chains(replace(rest, keys=keys), rejected), reasons
 
 
 def _key_problem(session: Session, key: SourceKey) -> str:
@@ -261,9 +254,9 @@ def _key_problem(session: Session, key: SourceKey) -> str:
     return ""
 
 
-def _certificate_problem(key: SourceKey, bad_certificates: Mapping[bytes, str]) -> str:
+def _certificate_problem(key: SourceKey, rejected: Mapping[bytes, str]) -> str:
     """Return the reason that Java cannot use this key with its certificate, or an empty string."""
-    if not key.chain or key.chain[0].der in bad_certificates:
+    if not key.chain or key.chain[0].der in rejected:
         return ""
     if key.chain[0].public_key not in (key.value, public_key_of(key.value)):
         return f"The certificate of {key.alias!r} is for another key."
@@ -293,15 +286,14 @@ def _unreadable_certificates(source: Source) -> Mapping[bytes, str]:
     return keystores.find_unreadable({found.der for chain in source.chains.values() for found in chain})
 
 
-def _truncate_chains(source: Source, bad_certificates: Mapping[bytes, str]) -> Source:
+def _truncate_chains(source: Source, rejected: Mapping[bytes, str]) -> Source:
     """Cut each chain before the first certificate that Java cannot read."""
     keys = [
-        replace(key, chain=tuple(takewhile(lambda found: found.der not in bad_certificates, key.chain)))
-        for key in source.keys
+        replace(key, chain=tuple(takewhile(lambda found: found.der not in rejected, key.chain))) for key in source.keys
     ]
     # Half a surrogate pair, which Java allows in an alias, is written as an escape.
     trusted = {name.encode(errors="backslashreplace").decode(): found for name, found in source.trusted.items()}
-    return Source(keys, {name: found for name, found in trusted.items() if found.der not in bad_certificates})
+    return Source(keys, {name: found for name, found in trusted.items() if found.der not in rejected})
 
 
 def _quoted_list(aliases: Iterable[str]) -> str:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import textwrap
-from pathlib import Path
 from typing import Any
 
 import click
@@ -15,7 +14,6 @@ from bridge.cli.hsm_in_use import warn_if_hsm_changes
 from bridge.cli.jdk_tools import FIRST_KEY
 from bridge.cli.new_home import NEW_HOME, make_home, new_home_options
 from bridge.engine.settings import Mode
-from bridge.production.twin import Plan
 from bridge.quoting import for_shell, printable
 from bridge.store import default_home
 
@@ -48,15 +46,15 @@ def init(**options: Any) -> None:
     with warn_if_hsm_changes():
         created = make_home(default_home(), 1, **options)
     home, sealed = created.home, created.passphrase is not None
+    export_home = [f"export {HOME}={for_shell(home)}"] if has_home_option() else []
+    hsms = "an HSM" if created.plan.hsms == 1 else f"{created.plan.hsms} HSMs"
+    headline = f"Created {hsms}{' in FIPS mode' if created.plan.mode is Mode.FIPS else ''} in {printable(home)}"
     if created.user is None:
-        click.echo(f"Created {_describe(created.plan)} in {printable(home)}, which nobody has activated.")
+        click.echo(f"{headline}, which nobody has activated.")
         activate = ["hsmbridge cluster activate", "hsmbridge user create --username alice --role crypto-user"]
-        _show_next(sealed, *_export_home(home), *activate)
+        _show_next(sealed, *export_home, *activate)
         return
-    click.echo(
-        f"Created {_describe(created.plan)} in {printable(home)}, with the admin 'admin' and the crypto user "
-        f"{created.user.lower()!r}."
-    )
+    click.echo(f"{headline}, with the admin 'admin' and the crypto user {created.user.lower()!r}.")
     if created.plan.users or created.plan.keys:
         click.echo(
             f"It is a twin with {len(created.plan.keys):,} new keys. All users of a role have the same password."
@@ -64,15 +62,10 @@ def init(**options: Any) -> None:
     first_key = FIRST_KEY + (_PASSWORD_OPTIONS if os.environ.get(_KEYSTORE_PASSWORD) else "")
     if created.login is None:
         click.echo("Keep the passwords: without them its keys are lost.")
-        _show_next(sealed, *_export_home(home), first_key, "hsmbridge keys")
+        _show_next(sealed, *export_home, first_key, "hsmbridge keys")
         return
     click.echo(f"The login is in {printable(created.login)}, which only you can read; use it in any new terminal.")
     _show_next(sealed and not created.keeps_passphrase, f". {for_shell(created.login)}", first_key)
-
-
-def _export_home(home: Path) -> list[str]:
-    """Return the command that later commands need to find the home, if any."""
-    return [f"export {HOME}={for_shell(home)}"] if has_home_option() else []
 
 
 def _show_next(sealed: bool, *commands: str) -> None:
@@ -83,7 +76,3 @@ def _show_next(sealed: bool, *commands: str) -> None:
         click.echo(f"  unset {ENDPOINT} HSMBRIDGE_CONFIG")
     for command in commands:
         click.echo(textwrap.indent(command, "  "))
-
-
-def _describe(plan: Plan) -> str:
-    return ("an HSM" if plan.hsms == 1 else f"{plan.hsms} HSMs") + (" in FIPS mode" if plan.mode is Mode.FIPS else "")

@@ -37,8 +37,7 @@ from bridge.quoting import for_shell, printable
 _Hash = SHA256 | SHA384 | SHA512 | None
 
 _MAX_LISTED = 5
-_CLOCK_SKEW = timedelta(minutes=5)
-"""Allows for hosts whose clock is behind."""
+_CLOCK_SKEW = timedelta(minutes=5)  # for hosts whose clock is behind
 
 _LOGIN = "HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSM_USER", "HSM_PASSWORD"
 _shared_options = options(
@@ -118,14 +117,8 @@ def self_signed(
       hsmbridge jarsigner -keystore keys.p12 -storetype CloudHSM app.jar signer
     """
     name, now = _parse_subject(subject, label), datetime.now(UTC)
-    builder = (
-        x509.CertificateBuilder()
-        .subject_name(name)
-        .issuer_name(name)
-        .serial_number(x509.random_serial_number())
-        .not_valid_before(now - _CLOCK_SKEW)
-        .not_valid_after(now + timedelta(days=days))
-    )
+    builder = x509.CertificateBuilder().subject_name(name).issuer_name(name).serial_number(x509.random_serial_number())
+    builder = builder.not_valid_before(now - _CLOCK_SKEW).not_valid_after(now + timedelta(days=days))
     if hosts:
         builder = builder.add_extension(_alternative_names(hosts), critical=False)
     with login_session() as (session, user):
@@ -171,11 +164,8 @@ def _parse_subject(text: str | None, label: str) -> x509.Name:
 
 def _subject_error(text: str, why: str = "") -> HsmError:
     reason = f" ({why.rstrip('.')})" if why else ""
-    return HsmError(
-        ReturnCode.ARGUMENTS_BAD,
-        f"A certificate cannot have the subject {text!r}{reason}: give one such as --subject "
-        '"CN=signer, O=Example, C=DE".',
-    )
+    remedy = 'give one such as --subject "CN=signer, O=Example, C=DE"'
+    return HsmError(ReturnCode.ARGUMENTS_BAD, f"A certificate cannot have the subject {text!r}{reason}: {remedy}.")
 
 
 def _alternative_names(hosts: tuple[str, ...]) -> x509.SubjectAlternativeName:
@@ -195,11 +185,8 @@ def _private_key(session: Session, user: str, label: str) -> KeyInfo:
             f"`hsmbridge key set-attribute --filter key-reference={reference(found[0])} --name label --value NEW`.",
         )
     if not (others := session.find({Attribute.CLASS: ObjectClass.PRIVATE_KEY})):
-        raise HsmError(
-            ReturnCode.OBJECT_HANDLE_INVALID,
-            f"Crypto user {user!r} has no private keys: `hsmbridge keytool -genkeypair … -storetype CloudHSM` makes "
-            "one, with its certificate.",
-        )
+        remedy = "`hsmbridge keytool -genkeypair … -storetype CloudHSM` makes one, with its certificate"
+        raise HsmError(ReturnCode.OBJECT_HANDLE_INVALID, f"Crypto user {user!r} has no private keys: {remedy}.")
     labels = sorted({str(session.info(handle).attributes[Attribute.LABEL]) for handle in others})
     listed = ", ".join(map(repr, labels[:_MAX_LISTED])) + (
         f" and {len(labels) - _MAX_LISTED} more" if labels[_MAX_LISTED:] else ""

@@ -13,12 +13,10 @@ _FALSE = (
 """``TRUSTED`` is false too, but callers cannot set it."""
 
 
-def template(
-    object_class: ObjectClass, key_type: KeyType, label: str, attributes: Attributes, *, session: bool
-) -> dict[Attribute, Value]:
+def template(kind: ObjectClass, key_type: KeyType, label: str, attributes: Attributes, *, session: bool) -> Attributes:
     """Return the template of a new token or ``session`` key: the defaults, overridden by ``attributes``."""
     defaults: dict[Attribute, Value] = {name: name in _TRUE for name in (*_TRUE, *_FALSE)}
-    defaults = {name: value for name, value in defaults.items() if object_class in RULES[name].classes}
+    defaults = {name: value for name, value in defaults.items() if kind in RULES[name].classes}
     if key_type in (KeyType.AES, KeyType.GENERIC_SECRET):
         defaults |= {Attribute.SIGN: True, Attribute.VERIFY: True}
     defaults |= {Attribute.LABEL: label, **attributes}

@@ -63,11 +63,9 @@ def _merge(path: Path, content: bytes | None, source: Source, replace: bool) -> 
         chain, present = [certificate.der for certificate in found], file.chain(alias)
         # The same chain, or a longer one, is not a conflict: the source was imported before.
         if chain[: len(present)] != present and not replace:
-            raise HsmError(
-                ReturnCode.ARGUMENTS_BAD,
-                f"The keystore file {path} has the alias {alias!r} already: choose another file with --keystore, or "
-                "give --replace. Nothing was changed.",
-            )
+            remedy = "choose another file with --keystore, or give --replace. Nothing was changed."
+            why = f"The keystore file {path} has the alias {alias!r} already: {remedy}"
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, why)
         file.put(alias, chain, of_key=alias not in source.trusted)
     return file.content()
 

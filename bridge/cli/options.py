@@ -34,6 +34,12 @@ def choice_option(name: str, choices: Iterable[str], text: str) -> Decorator:
     return click.option(name, required=True, type=click.Choice([str(choice) for choice in choices]), help=text)
 
 
+def bytes_options(name: str, what: str) -> Decorator:
+    """Add an option with Base64, and its ``-path`` variant for a file."""
+    in_base64 = click.option(name, metavar="BASE64", help=f"The {what}.")
+    return options(in_base64, file_option(f"{name}-path", text=f"File with the {what}."))
+
+
 def host_option(text: str) -> Decorator:
     """Add ``--host``, which may be repeated; the parameter is ``hosts``."""
     return click.option("--host", "hosts", metavar="NAME_OR_IP", multiple=True, help=text)
@@ -50,15 +56,13 @@ class VariadicOption(click.Option):
         return f"{super().make_metavar(ctx)}..."
 
 
-def repeat_variadic_options(
-    arguments: Sequence[str], names: Collection[str], commands: Collection[str] = ()
-) -> list[str]:
+def repeat_variadic_options(words: Sequence[str], names: Collection[str], commands: Collection[str] = ()) -> list[str]:
     """Rewrite ``--filter a b`` as ``--filter a --filter b`` for click, up to the first of a group's ``commands``."""
     result: list[str] = []
     option, has_value = None, False
-    for position, argument in enumerate(arguments):
+    for position, argument in enumerate(words):
         if argument == "--" or argument in commands:
-            return [*result, *arguments[position:]]
+            return [*result, *words[position:]]
         name, equals, _ = argument.partition("=")
         if argument.startswith("-"):
             option, has_value = (name if name in names else None), bool(equals)

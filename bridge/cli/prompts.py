@@ -56,9 +56,7 @@ def ask_secret(
 def _prompt(variable: str, prompt: str, check: Check, **settings: Any) -> str:
     hint = _saved_login_hint() if variable in LOGIN_VARIABLES else ""
     if not sys.stdin.isatty():
-        raise click.UsageError(
-            f"{variable} is not set, and standard input is no terminal to ask on.{hint and ' '}{hint}"
-        )
+        raise click.UsageError(f"{variable} is not set, and standard input is not a terminal. {hint}".rstrip())
     _show_hint_once(hint)
 
     def validate(value: str) -> str:

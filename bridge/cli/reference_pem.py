@@ -43,15 +43,13 @@ def reference_pem(key: KeyInfo) -> bytes:
     public = load_der_public_key(info)
     placeholder = MARK + key.handle.to_bytes(8, "big")
     if isinstance(public, RSAPublicKey):
-        kind, der = "RSA PRIVATE KEY", _rsa_placeholder(public, int.from_bytes(placeholder))
-    elif isinstance(public, EllipticCurvePublicKey):
-        kind, der = (
-            "EC PRIVATE KEY",
-            _ec_placeholder(public, placeholder, cast(bytes, key.attributes[Attribute.EC_PARAMS])),
-        )
-    else:
-        raise _key_error(key, f"{KeyType(number(key.attributes, Attribute.KEY_TYPE)).title} keys have no reference-pem")
-    return encode_pem(kind, der)
+        numbers = public.public_numbers()
+        fields = [0, numbers.n, numbers.e, int.from_bytes(placeholder), 1, 1, 1, 1, 1]
+        return encode_pem("RSA PRIVATE KEY", DerSequence(fields).encode())
+    if isinstance(public, EllipticCurvePublicKey):
+        params = cast(bytes, key.attributes[Attribute.EC_PARAMS])
+        return encode_pem("EC PRIVATE KEY", _ec_placeholder(public, placeholder, params))
+    raise _key_error(key, f"{KeyType(number(key.attributes, Attribute.KEY_TYPE)).title} keys have no reference-pem")
 
 
 def cloudhsm_reference_pem(key: KeyInfo) -> bytes:
@@ -59,11 +57,8 @@ def cloudhsm_reference_pem(key: KeyInfo) -> bytes:
     if key.attributes[Attribute.KEY_TYPE] not in (KeyType.RSA, KeyType.EC):
         return uri_pem(key)
     placeholder = reference_pem(key)
-    return (
-        uri_pem(key) + placeholder
-        if key.attributes[Attribute.LABEL] or key.attributes.get(Attribute.ID)
-        else placeholder
-    )
+    has_name = key.attributes[Attribute.LABEL] or key.attributes.get(Attribute.ID)
+    return uri_pem(key) + placeholder if has_name else placeholder
 
 
 def uri_pem(key: KeyInfo) -> bytes:
@@ -96,11 +91,6 @@ def ksp_reference(key: KeyInfo) -> bytes:
         "public-key": base64_text(info if isinstance(info, bytes) else b""),
     }
     return f"{json.dumps(value, indent=2)}\n".encode()
-
-
-def _rsa_placeholder(public: RSAPublicKey, placeholder: int) -> bytes:
-    numbers = public.public_numbers()
-    return DerSequence([0, numbers.n, numbers.e, placeholder, 1, 1, 1, 1, 1]).encode()
 
 
 def _ec_placeholder(public: EllipticCurvePublicKey, placeholder: bytes, params: bytes) -> bytes:

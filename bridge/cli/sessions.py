@@ -12,18 +12,11 @@ from pathlib import Path
 
 import click
 
+from bridge.cli import login_file
 from bridge.cli.additions import note_command, note_login
 from bridge.cli.cluster_home import find_home
 from bridge.cli.connection import DEFAULT_HSM, Connection, connection, home_of
-from bridge.cli.login_file import (
-    ADMIN_PASSWORD,
-    PASSWORD,
-    PASSWORD_VARIABLES,
-    USER,
-    disable_password,
-    first_login,
-    read_login,
-)
+from bridge.cli.login_file import ADMIN_PASSWORD, PASSWORD, PASSWORD_VARIABLES, USER
 from bridge.cli.prompts import ask, ask_passphrase, ask_secret, encode_password, password_rule
 from bridge.cluster import Cluster
 from bridge.cluster.login_checks import NotActivated
@@ -57,7 +50,7 @@ class Credentials:
             if error.code is not ReturnCode.PIN_INCORRECT or isinstance(error, NotActivated) or source is None:
                 raise
             if self.saved_in:
-                disable_password(self.saved_in, PASSWORD_VARIABLES[self.role])
+                login_file.disable_password(self.saved_in, PASSWORD_VARIABLES[self.role])
                 source = f"the cluster's first start, and is not tried again: set {PASSWORD_VARIABLES[self.role]}"
             raise HsmError(error.code, f"{error.message} The password came from {source}.") from None
 
@@ -167,10 +160,10 @@ def _own_credentials(role: Role, where: Connection | None = None) -> Credentials
     """Return the login of admin, or of the crypto user ``HSM_USER``, from variables or a prompt."""
     home, variable = home_of(where) if where else local_home(), PASSWORD_VARIABLES[role]
     # `hsmbridge aws --ready` generates the passwords of its cluster, so the user cannot type them.
-    known = first_login(home) if home and home.parent == default_home().resolve() / CLUSTERS else {}
+    known = login_file.first_login(home) if home and home.parent == default_home().resolve() / CLUSTERS else {}
     name = "admin" if role is Role.ADMIN else known.get(USER) or ask(USER, "Crypto user")
     if home and variable in known and not os.environ.get(variable):
-        is_saved = read_login(home / LOGIN).get(variable) == known[variable]
+        is_saved = login_file.read_login(home / LOGIN).get(variable) == known[variable]
         return Credentials(role, name, encode_password(known[variable]), home / LOGIN if is_saved else None)
     who = name if role is Role.ADMIN else f"crypto user {name}"
     return Credentials(role, name, encode_password(ask_secret(variable, f"Password of {who}")))
@@ -188,7 +181,7 @@ def login_password(role: Role, name: str, option: str | None) -> bytes:
     password = option or _password_from_environment(role, name.lower())
     if password is None:
         if not sys.stdin.isatty():
-            raise click.UsageError("--password is not given, and standard input is no terminal to ask on.")
+            raise click.UsageError("--password is not given, and standard input is not a terminal.")
         password = click.prompt("Enter password", hide_input=True, err=True)
     return encode_password(str(password))
 

@@ -48,9 +48,7 @@ def test_every_verb_has_help_with_an_example_and_its_environment(tmp_path: Path,
 
 @pytest.mark.parametrize("command", [words for words in ALL if words[0] in COMMANDS], ids=" ".join)
 def test_examples_use_existing_options(tmp_path: Path, command: tuple[str, ...]) -> None:
-    examples = run(tmp_path, {}, *command, "--help").stdout.partition("Example:\n")[2].partition("\n\n")[0]
-    lines = [line.split() for line in examples.replace("\\\n", "").splitlines()]
-    own = [words[1:] for words in lines if words[0] == "hsmbridge" and "<" not in words]
+    own = [words for words in examples(tmp_path, *command) if "<" not in words]
     assert own
     for words in own:
         assert run(tmp_path, {}, *words, "--help").exit_code == 0, words
@@ -59,7 +57,7 @@ def test_examples_use_existing_options(tmp_path: Path, command: tuple[str, ...])
 def examples(home: Path, *command: str) -> list[list[str]]:
     """Return the words of each command in the example of a command's help, without the first."""
     shown = run(home, {}, *command, "--help").stdout.partition("Example:\n")[2].partition("\n\n")[0]
-    return [shlex.split(line)[1:] for line in shown.replace("\\\n", "").splitlines()]
+    return [shlex.split(line)[1:] for line in shown.replace("\\\n", "").splitlines() if line.split()[0] == "hsmbridge"]
 
 
 def test_examples_work_with_the_keys_of_readme_and_other_examples(
@@ -161,3 +159,8 @@ def test_usage_errors_show_no_control_characters(tmp_path: Path, arguments: tupl
     assert result.exit_code == 2
     assert "Error: forged" in result.stderr.splitlines()[-1]
     assert "\x1b" not in result.stderr
+
+
+@pytest.mark.parametrize("words", ["key wrap rsa-aes -h", "help key wrap rsa-aes", "key help wrap rsa-aes"])
+def test_help_is_requested_as_with_aws(tmp_path: Path, words: str) -> None:
+    assert "--hash-function" in run(tmp_path, {}, *words.split()).stdout

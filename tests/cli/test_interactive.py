@@ -106,7 +106,7 @@ def test_passwords_may_come_from_the_environment_of_that_user(home: Path) -> Non
     lines = [f"login --username {name} --role crypto-user" for name in ("alice", "bob")]
     result = script(home, lines[0], "logout", lines[1], environment=ALICE)
     assert [envelope["error_code"] for envelope in envelopes(result.stdout)] == [0, 0]
-    assert "no terminal to ask on" in result.stderr
+    assert "is not a terminal" in result.stderr
 
 
 def test_help_may_precede_or_follow_a_command(home: Path) -> None:

@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
-from pathlib import Path
-
 import click
 import pytest
 
 from bridge.cli.connection import CONNECTION_OPTIONS
 from bridge.cli.verbs import COMMANDS, Verbs
-from cli.command import run
 
 USER = "username role"
 NEW_KEY = "session share-crypto-users"
@@ -23,6 +20,7 @@ WRAP = "payload-filter wrapping-filter path payload-approval wrapping-approval"
 UNWRAP = f"filter data data-path key-type-class label attributes {NEW_KEY} {QUORUM} approval"
 SIGN = "key-filter data data-path data-type approval"
 VERIFY = "key-filter data data-path data-type signature signature-path"
+ENCODINGS = "cloudhsm-reference-pem reference-pem pkcs11-provider-pem pem ksp-key-reference masked-object"
 CLUSTERS = "source-cluster-id destination-cluster-id"
 
 OPTIONS = {
@@ -119,10 +117,7 @@ CHOICES = {
     ("key share", "role"): "crypto-user",
     ("key unwrap aes-gcm", "key-type-class"): "aes des3 ec-private generic-secret rsa-private",
     ("key import pem", "key-type-class"): "ec-public rsa-public",
-    (
-        "key generate-file",
-        "encoding",
-    ): "cloudhsm-reference-pem reference-pem pkcs11-provider-pem pem ksp-key-reference masked-object",
+    ("key generate-file", "encoding"): ENCODINGS,
     ("crypto sign ecdsa", "hash-function"): "sha1 sha224 sha256 sha384 sha512",
     ("crypto sign ecdsa", "data-type"): "raw digest",
     ("crypto sign rsa-pkcs-pss", "mgf"): "mgf1-sha1 mgf1-sha224 mgf1-sha256 mgf1-sha384 mgf1-sha512",
@@ -165,10 +160,3 @@ def test_option_has_the_choices_of_cloudhsm_cli(command: str, option: str) -> No
     kind = options_of(command)[option].type
     assert isinstance(kind, click.Choice)
     assert list(kind.choices) == CHOICES[command, option].split()
-
-
-@pytest.mark.parametrize("words", ["key wrap rsa-aes -h", "help key wrap rsa-aes", "key help wrap rsa-aes"])
-def test_help_is_requested_as_with_aws(home: Path, words: str) -> None:
-    result = run(home, {}, *words.split())
-    assert result.exit_code == 0
-    assert "--hash-function" in result.stdout

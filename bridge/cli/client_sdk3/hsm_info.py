@@ -78,14 +78,9 @@ def user_type_name(user: UserInfo) -> str:
     return next(name for name, role in TYPES.items() if role is user.role)
 
 
-def users_by_number(session: Session) -> dict[int, UserInfo]:
-    """Return the users by number."""
-    return {user.number: user for user in session.users()}
-
-
 def user_by_number(session: Session, number: int) -> UserInfo:
     """Return the user with this number."""
-    users = users_by_number(session)
+    users = {user.number: user for user in session.users()}
     if number not in users:
         raise CommandError(f"There is no user {number}; `listUsers` shows the numbers.")
     return users[number]
@@ -93,7 +88,7 @@ def user_by_number(session: Session, number: int) -> UserInfo:
 
 def owner_text(session: Session, key: KeyInfo) -> str:
     """Describe a key's owner, shares and quorum."""
-    numbers = {user.name: number for number, user in users_by_number(session).items() if user.role is Role.CRYPTO_USER}
+    numbers = {user.name: user.number for user in session.users() if user.role is Role.CRYPTO_USER}
     text = f"\n\tOwned by user {numbers.get(key.owner, 0)}\n"
     if key.shared_with:
         shared = "".join(f"\t\t {number}\n" for number in sorted(numbers.get(name, 0) for name in key.shared_with))

@@ -18,20 +18,8 @@ from bridge.engine.settings import MtlsEnforcement, TrustAnchor
 from bridge.engine.users import FIRST_ADMIN
 
 mtls = group("mtls", "Set mutual TLS between client and HSM.")
-cluster = group(
-    "cluster",
-    "Make clusters, add and remove HSMs, and set their mutual TLS.",
-    *(
-        cluster_hsms.create,
-        cluster_hsms.list_,
-        cluster_hsms.add,
-        cluster_hsms.remove,
-        cluster_hsms.stop,
-        cluster_hsms.start,
-    ),
-    *(cluster_backups.backup, cluster_backups.restore, cluster_backups.clone),
-    mtls,
-)
+_COMMANDS = *cluster_hsms.COMMANDS, cluster_backups.backup, cluster_backups.restore, cluster_backups.clone, mtls
+cluster = group("cluster", "Make clusters, add and remove HSMs, and set their mutual TLS.", *_COMMANDS)
 
 
 @cluster.command("activate")

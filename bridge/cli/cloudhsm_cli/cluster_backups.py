@@ -66,9 +66,7 @@ def backup(file: Path, key_file: Path | None) -> dict[str, object]:
 @click.option("--mode", type=click.Choice([mode.value for mode in Mode]), help="Refuse a backup of another mode.")
 @click.option("--hsm-type", type=click.Choice([kind.value for kind in HsmType]), help="Refuse another HSM type.")
 @passphrase_option
-def restore(
-    file: Path, key_file: Path | None, mode: str | None, hsm_type: str | None, sealed: bool
-) -> dict[str, object]:
+def restore(file: Path, key_file: Path | None, mode: str | None, hsm_type: str | None, sealed: bool) -> object:
     """Create a clone of a cluster from the backup in FILE.
 
     The clone is a new cluster with one HSM, in an empty or new folder. It starts with the same users, passwords, keys
@@ -85,11 +83,8 @@ def restore(
     found = unseal(file, data, passphrase)
     settings = found.settings
     if mode not in (None, settings.mode.value) or hsm_type not in (None, settings.hsm_type.value):
-        raise HsmError(
-            ReturnCode.ACTION_PROHIBITED,
-            f"The backup {file} is of an {settings.hsm_type.value} in {settings.mode.value} mode, which cannot be "
-            "changed: leave out --mode and --hsm-type.",
-        )
+        why = f"The backup {file} is of an {settings.hsm_type} in {settings.mode} mode, which cannot be changed"
+        raise HsmError(ReturnCode.ACTION_PROHIBITED, f"{why}: leave out --mode and --hsm-type.")
     with warn_if_hsm_changes():
         return _restore_into(found, home, new_passphrase(sealed))
 

@@ -41,10 +41,8 @@ def chosen_home() -> Path:
     """Return the command's home; raises ``ARGUMENTS_BAD`` if options or variables name a daemon."""
     home = local_home()
     if home is None:
-        raise HsmError(
-            ReturnCode.ARGUMENTS_BAD,
-            "This command needs the cluster's folder, not a daemon: run it where the folder is, and give --home.",
-        )
+        why = "This command needs the cluster's folder, not a daemon: run it where the folder is, and give --home."
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, why)
     note_command(home)
     return home
 
@@ -162,3 +160,6 @@ def _hsm_json(member: Device) -> dict[str, object]:
     }
     faults = describe_faults(member.membership.faults)
     return {**fields, "faults": faults} if faults else fields
+
+
+COMMANDS = create, list_, add, remove, stop, start

@@ -42,12 +42,6 @@ def approval_option(name: str = "--approval", what: str = "the operation") -> De
     return file_option(name, text=text, callback=_callback(lambda path: path and read_approval(path)))
 
 
-def bytes_options(name: str, what: str) -> Decorator:
-    """Add an option with Base64, and its ``-path`` variant for a file."""
-    in_base64 = click.option(name, metavar="BASE64", help=f"The {what}.")
-    return options(in_base64, file_option(f"{name}-path", text=f"File with the {what}."))
-
-
 def role_option(*roles: Role) -> Decorator:
     """Add ``--role``, whose value is a :class:`Role`."""
     names = [role.value for role in roles or (Role.ADMIN, Role.CRYPTO_USER)]

@@ -6,11 +6,11 @@ from pathlib import Path
 from typing import Any
 
 from bridge.cli.cloudhsm_cli.command_classes import group
-from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, bytes_options, filter_option
+from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option
 from bridge.cli.file_io import base64_text, option_bytes
 from bridge.cli.key_and_user_json import reference
 from bridge.cli.mechanisms.signing import SIGNINGS, Signing, ecdsa_to_der, ecdsa_to_raw
-from bridge.cli.options import options
+from bridge.cli.options import bytes_options, options
 from bridge.cli.sessions import session_with_login
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.quorum import Approval

@@ -24,11 +24,9 @@ _PROMPT = "aws-cloudhsm > "
 
 _BUILT_IN = {"help": "Show help.", "quit": "Leave.", "exit": "Leave."}
 _ATTRIBUTES = tuple(f"{field}=" for field in FIELDS)
+_FILTERS = ("--filter", "--key-filter", "--payload-filter", "--wrapping-filter")
 _VALUES = {
-    **dict.fromkeys(
-        ("--filter", "--key-filter", "--payload-filter", "--wrapping-filter"),
-        ("key-reference=0x", *(f"attr.{attribute}" for attribute in _ATTRIBUTES)),
-    ),
+    **dict.fromkeys(_FILTERS, ("key-reference=0x", *(f"attr.{attribute}" for attribute in _ATTRIBUTES))),
     **dict.fromkeys(("--attributes", "--public-attributes", "--private-attributes"), _ATTRIBUTES),
     "--name": tuple(FIELDS),
     "--value": ("true", "false"),

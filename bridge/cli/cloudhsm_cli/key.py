@@ -77,9 +77,7 @@ def delete(filter: KeyFilter) -> dict[str, str]:
 @click.option("--value", required=True, help="New value: text, true or false, or hexadecimal digits.")
 @click.option("--as-admin", is_flag=True, help="Log in as the admin, who can set trusted, and nothing else.")
 @approval_option()
-def set_attribute(
-    filter: KeyFilter, name: str, value: str, as_admin: bool, approval: Approval | None
-) -> dict[str, str]:
+def set_attribute(filter: KeyFilter, name: str, value: str, as_admin: bool, approval: Approval | None) -> object:
     """Change an attribute of a key.
 
     Only an admin can set trusted, on anybody's key. The owner changes the other attributes.
@@ -103,7 +101,7 @@ def _share_options(text: str) -> Decorator:
 @key.command("share")
 @_share_options("The crypto user who may use the key from now on.")
 def share(filter: KeyFilter, username: str, role: Role, approval: Approval | None) -> dict[str, str]:
-    """Let another crypto user use a key. Only you, its owner, can change or delete it."""
+    """Share a key with another crypto user. Only you, its owner, can change or delete it."""
     with session_with_login(role) as session:
         session.share(filter.one(session), username, approval=approval)
     return {"message": "Key shared successfully"}

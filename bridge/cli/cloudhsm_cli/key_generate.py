@@ -13,24 +13,16 @@ from bridge.cli.key_and_user_json import new_key_json, parse_value
 from bridge.cli.key_defaults import template
 from bridge.cli.options import Decorator, VariadicOption, choice_option, options
 from bridge.cli.sessions import session_with_login
-from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, Role
+from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, Role, limits
 from bridge.engine.attributes import Attributes
-from bridge.engine.limits import (
-    MAX_GENERIC_SECRET_BYTES,
-    MAX_QUORUM,
-    MAX_RSA_BITS,
-    MIN_QUORUM,
-    MIN_RSA_BITS,
-    RSA_BITS_STEP,
-)
+from bridge.engine.limits import MAX_QUORUM, MIN_QUORUM
 from bridge.engine.post_quantum import PARAMETER_SETS
 from bridge.engine.quorum import KeyQuorum
 
-_Values = Mapping[str, Any]
-"""The values of a command's options, by name."""
+_Values = Mapping[str, Any]  # of a command's options, by name
 
 _ED25519 = "ed25519"
-_RSA_SIZES = f"{MIN_RSA_BITS} to {MAX_RSA_BITS}, in steps of {RSA_BITS_STEP}."
+_RSA_SIZES = f"{limits.MIN_RSA_BITS} to {limits.MAX_RSA_BITS}, in steps of {limits.RSA_BITS_STEP}."
 _CURVES = ("prime256v1", "secp256r1", "secp224r1", "secp384r1", "secp256k1", "secp521r1", _ED25519)
 """In the order in which cloudhsm-cli names them."""
 
@@ -75,7 +67,7 @@ pair = group("generate-asymmetric-pair", "Generate a key pair.")
 
 @symmetric.command("aes")
 @_secret_key_options("16, 24 or 32")
-def aes(**values: Any) -> dict[str, object]:
+def aes(**values: Any) -> object:
     """Generate an AES key.
 
     By default it is extractable, and can only sign and verify (CMAC).
@@ -88,8 +80,8 @@ def aes(**values: Any) -> dict[str, object]:
 
 
 @symmetric.command("generic-secret")
-@_secret_key_options(f"1 to {MAX_GENERIC_SECRET_BYTES}")
-def generic_secret(**values: Any) -> dict[str, object]:
+@_secret_key_options(f"1 to {limits.MAX_GENERIC_SECRET_BYTES}")
+def generic_secret(**values: Any) -> object:
     """Generate a key for HMAC and key derivation."""
     return _generate_secret(KeyType.GENERIC_SECRET, MechanismType.GENERIC_SECRET_KEY_GEN, values)
 
@@ -98,7 +90,7 @@ def generic_secret(**values: Any) -> dict[str, object]:
 @_PAIR_OPTIONS
 @click.option("--modulus-size-bits", "bits", required=True, type=int, metavar="N", help=_RSA_SIZES)
 @click.option("--public-exponent", required=True, type=click.IntRange(0), metavar="E", help="Usually 65537.")
-def rsa(bits: int, public_exponent: int, **values: Any) -> dict[str, object]:
+def rsa(bits: int, public_exponent: int, **values: Any) -> object:
     """Generate an RSA key pair. Use attributes to enable the operations you need.
 
     Example:
@@ -110,14 +102,14 @@ def rsa(bits: int, public_exponent: int, **values: Any) -> dict[str, object]:
           --modulus-size-bits 2048 --public-exponent 65537
     """
     exponent = public_exponent.to_bytes(max(1, (public_exponent.bit_length() + 7) // 8))
-    value: Attributes = {Attribute.MODULUS_BITS: bits, Attribute.PUBLIC_EXPONENT: exponent}
-    return _generate_pair(KeyType.RSA, MechanismType.RSA_PKCS_KEY_PAIR_GEN, value, values)
+    size: Attributes = {Attribute.MODULUS_BITS: bits, Attribute.PUBLIC_EXPONENT: exponent}
+    return _generate_pair(KeyType.RSA, MechanismType.RSA_PKCS_KEY_PAIR_GEN, size, values)
 
 
 @pair.command("ec")
 @_PAIR_OPTIONS
 @choice_option("--curve", _CURVES, "Curve of the keys.")
-def ec(curve: str, **values: Any) -> dict[str, object]:
+def ec(curve: str, **values: Any) -> object:
     """Generate an EC key pair. Use attributes to enable the operations you need.
 
     Example:
@@ -140,30 +132,30 @@ def ec(curve: str, **values: Any) -> dict[str, object]:
     type=click.Choice([known.name for known in PARAMETER_SETS], case_sensitive=False),
     help="Parameter set of the keys.",
 )
-def ml_dsa(mldsa_algorithm: str, **values: Any) -> dict[str, object]:
+def ml_dsa(mldsa_algorithm: str, **values: Any) -> object:
     """Generate an ML-DSA key pair. Use attributes to enable the operations you need."""
-    value = dict([parse_value("mldsa-algorithm", mldsa_algorithm)])
-    return _generate_pair(KeyType.ML_DSA, MechanismType.ML_DSA_KEY_PAIR_GEN, value, values)
+    size = dict([parse_value("mldsa-algorithm", mldsa_algorithm)])
+    return _generate_pair(KeyType.ML_DSA, MechanismType.ML_DSA_KEY_PAIR_GEN, size, values)
 
 
 def _generate_secret(key_type: KeyType, mechanism: MechanismType, values: _Values) -> dict[str, object]:
-    new = _template(ObjectClass.SECRET_KEY, key_type, values, "", {Attribute.VALUE_LEN: values["length"]})
+    new = options_template(ObjectClass.SECRET_KEY, key_type, values, "", {Attribute.VALUE_LEN: values["length"]})
     with session_with_login(Role.CRYPTO_USER) as hsm:
         return {"key": new_key_json(hsm, hsm.generate_key(mechanism, new, **_sharing_arguments(values)))}
 
 
-def _generate_pair(
-    key_type: KeyType, mechanism: MechanismType, value: Attributes, values: _Values
-) -> dict[str, object]:
-    public = _template(ObjectClass.PUBLIC_KEY, key_type, values, "public_", value)
-    private = _template(ObjectClass.PRIVATE_KEY, key_type, values, "private_", {})
+def _generate_pair(key_type: KeyType, mechanism: MechanismType, size: Attributes, values: _Values) -> object:
+    public = options_template(ObjectClass.PUBLIC_KEY, key_type, values, "public_", size)
+    private = options_template(ObjectClass.PRIVATE_KEY, key_type, values, "private_", {})
     with session_with_login(Role.CRYPTO_USER) as hsm:
         public_key, private_key = hsm.generate_key_pair(mechanism, public, private, **_sharing_arguments(values))
         return {"public_key": new_key_json(hsm, public_key), "private_key": new_key_json(hsm, private_key)}
 
 
-def _template(kind: ObjectClass, key_type: KeyType, values: _Values, prefix: str, size: Attributes) -> Attributes:
-    """Return a key's template from the options whose names begin with ``prefix``."""
+def options_template(
+    kind: ObjectClass, key_type: KeyType, values: _Values, prefix: str, size: Attributes
+) -> Attributes:
+    """Return a new key's template from ``size`` and from the options whose names begin with ``prefix``."""
     attributes = {**size, **values[f"{prefix}attributes"]}
     return template(kind, key_type, values[f"{prefix}label"], attributes, session=values["session"])
 

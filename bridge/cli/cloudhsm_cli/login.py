@@ -75,10 +75,8 @@ def mfa_token_sign(context: click.Context, token: Path) -> dict[str, str]:
 def logout() -> str:
     """Log out of interactive mode. This deletes your session keys."""
     if not (interactive := interactive_session()):
-        raise HsmError(
-            ReturnCode.USER_NOT_LOGGED_IN,
-            "Nobody is logged in: a single command logs in and out by itself. Use `hsmbridge interactive`.",
-        )
+        why = "Nobody is logged in: a single command logs in and out by itself. Use `hsmbridge interactive`."
+        raise HsmError(ReturnCode.USER_NOT_LOGGED_IN, why)
     interactive.session.logout()
     return "Logout successful"
 

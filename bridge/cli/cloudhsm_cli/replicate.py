@@ -98,11 +98,8 @@ def _clone_sessions(source: str, destination: str, default: Role) -> Iterator[tu
         raise HsmError(ReturnCode.ARGUMENTS_BAD, why)
     with _reuse_or_open(sides[0]) as origin, _reuse_or_open(sides[1]) as target:
         if origin.lineage != target.lineage:
-            raise HsmError(
-                ReturnCode.ACTION_PROHIBITED,
-                f"Clusters {source} and {destination} are not clones: one must be made from a backup of the other, or "
-                "both from one backup.",
-            )
+            rule = "one must be made from a backup of the other, or both from one backup"
+            raise HsmError(ReturnCode.ACTION_PROHIBITED, f"Clusters {source} and {destination} are not clones: {rule}.")
         # The user logs in to the interactive session with `login`.
         own, login = interactive.session if interactive else None, None
         if origin is not own:
@@ -112,9 +109,9 @@ def _clone_sessions(source: str, destination: str, default: Role) -> Iterator[tu
         if target is not own:
             # Clones start with the same users, so reuse the login unless variables name another.
             has_own_login = any(name.startswith(_DESTINATION) and os.environ[name] for name in os.environ)
-            _log_in(
-                destination, target, credentials(default, _DESTINATION) if has_own_login or login is None else login
-            )
+            if has_own_login or login is None:
+                login = credentials(default, _DESTINATION)
+            _log_in(destination, target, login)
         yield origin, target
 
 

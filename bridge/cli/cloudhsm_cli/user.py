@@ -24,13 +24,8 @@ from bridge.engine.quorum import Approval
 _switch = partial(click.option, type=bool, is_flag=False, flag_value=True, default=False, metavar="[true|false]")
 mfa = group("change-mfa", "Change a user's second factor.")
 approver_key = group("token-sign", "Change the key that a user approves with.")
-user = group(
-    "user",
-    "Manage users.",
-    mfa,
-    group("change-quorum", "Register the key that a user approves with.", approver_key),
-    replicate.user,
-)
+quorum = group("change-quorum", "Register the key that a user approves with.", approver_key)
+user = group("user", "Manage users.", mfa, quorum, replicate.user)
 
 
 @user.command("create")

@@ -24,9 +24,7 @@ from bridge.engine.attributes import Attributes
 from bridge.engine.private_key_parsing import load_private_key
 from bridge.text import strip_bom_and_newline
 
-Progress = Callable[[str, int, int], None]
-"""Called with the task, the number of finished items, and the total."""
-
+Progress = Callable[[str, int, int], None]  # task, finished items, total
 _Key = TypeVar("_Key")
 
 
@@ -163,9 +161,7 @@ def unique_names(names: Iterable[str], others: Iterable[str] = ()) -> list[str]:
     return result
 
 
-def build_chains(
-    keys: Sequence[tuple[SourceKey, bytes]], loose: Sequence[LooseCertificate], default_name: str
-) -> Source:
+def build_chains(keys: list[tuple[SourceKey, bytes]], loose: list[LooseCertificate], default_name: str) -> Source:
     """Attach a chain to each key; each comes with its ID in the file. Other certificates become trusted entries."""
     candidates: dict[object, list[LooseCertificate]] = {}
     for found in loose:

@@ -45,8 +45,7 @@ _PBKDF2, _PBES2_SCHEME, _PBMAC1 = (f"1.2.840.113549.1.5.{last}" for last in (12,
 _SCRYPT = "1.3.6.1.4.1.11591.4.11"
 _RC2 = "1.2.840.113549.3.2"
 
-_Decrypt = Callable[[bytes, bytes, bytes], bytes]
-"""Decrypts with a key and an IV."""
+_Decrypt = Callable[[bytes, bytes, bytes], bytes]  # key, IV, data
 
 
 def _cbc(cipher: Any, **settings: Any) -> _Decrypt:
@@ -67,13 +66,9 @@ def _rc4(key: bytes, _: bytes, data: bytes) -> bytes:
 
 _des, _triple_des = _cbc(DES), _cbc(DES3)
 
-_PKCS12 = {
-    f"1.2.840.113549.1.12.1.{last}": scheme
-    for last, scheme in enumerate(
-        ((_rc4, 16), (_rc4, 5), (_triple_des, 24), (_triple_des, 16), (_rc2, 16), (_rc2, 5)), 1
-    )
-}
-"""The algorithms of PKCS#12 (RFC 7292, appendix C), with the length of their keys in bytes."""
+_PKCS12_CIPHERS = (_rc4, 16), (_rc4, 5), (_triple_des, 24), (_triple_des, 16), (_rc2, 16), (_rc2, 5)
+_PKCS12 = {f"1.2.840.113549.1.12.1.{last}": cipher for last, cipher in enumerate(_PKCS12_CIPHERS, 1)}
+"""The algorithms of PKCS#12 (RFC 7292, appendix C), with their key lengths in bytes."""
 
 _PBES1 = {
     "1.2.840.113549.1.5.3": (_des, "md5"),
@@ -146,11 +141,7 @@ def verify_mac(mac: bytes, content: bytes, password: str) -> bool:
 
 
 def derive(digest: Any, purpose: int, password: str, salt: bytes, iterations: int, length: int) -> bytes:
-    """Derive ``length`` bytes from one of a password's :func:`password_forms` (RFC 7292, appendix B.2).
-
-    ``purpose`` is 1 for a key, 2 for an IV, 3 for a MAC key. ``digest`` is a constructor of :mod:`hashlib`. There is at
-    least one byte of salt, and one iteration.
-    """
+    """Derive bytes from a password (RFC 7292, appendix B.2). ``digest`` is a constructor of :mod:`hashlib`."""
     block = digest().block_size
     blocks = _fill_blocks(salt, block) + _fill_blocks(password.encode("utf-16-be"), block)
     result = b""
@@ -172,7 +163,6 @@ def _utf_8(password: str) -> bytes:
 
 
 def _fill_blocks(data: bytes, block: int) -> bytes:
-    """Repeat data to fill whole blocks."""
     return (data * block)[: -(-len(data) // block) * block]
 
 
@@ -201,7 +191,6 @@ def _prf(scheme: bytes) -> str:
 
 
 def _derive_pbes2_key(derivation: bytes, password: str, length: int | None) -> bytes:
-    """Derive a key with PBKDF2 or scrypt."""
     name, parameters = algorithm(derivation)
     secret = _utf_8(password)
     if name == _SCRYPT:

@@ -11,17 +11,9 @@ from Cryptodome.IO import PEM
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-from bridge.cli.import_formats import diagnosis, openssh_and_dotnet, pbe
+from bridge.cli.import_formats import diagnosis, entries, openssh_and_dotnet, pbe
 from bridge.cli.import_formats.certificates import parse_certificate
-from bridge.cli.import_formats.entries import (
-    LooseCertificate,
-    Passwords,
-    Source,
-    SourceKey,
-    Unreadable,
-    build_chains,
-    unique_names,
-)
+from bridge.cli.import_formats.entries import LooseCertificate, Passwords, Source, SourceKey, Unreadable
 from bridge.cli.reference_pem import MARK
 from bridge.der import INTEGER, OCTET_STRING, SEQUENCE, length_of, parts, to_der
 from bridge.engine import Attribute
@@ -40,7 +32,7 @@ def read_pem(blocks: Sequence[Block], default_name: str, passwords: Passwords) -
     found = [block for block in blocks if block.kind.endswith("PRIVATE KEY")]
     keys = [
         _parse_key(alias, _decrypt_block(block, alias if found[1:] else "", passwords))
-        for alias, block in zip(unique_names(default_name for _ in found), found, strict=True)
+        for alias, block in zip(entries.unique_names(default_name for _ in found), found, strict=True)
     ]
     try:
         loose = [
@@ -50,7 +42,7 @@ def read_pem(blocks: Sequence[Block], default_name: str, passwords: Passwords) -
         raise Unreadable("a certificate in it is damaged") from None
     if not keys and not loose:
         raise Unreadable(diagnosis.explain_pem([block.kind for block in blocks]))
-    source = build_chains([(key, b"") for key in keys], loose, default_name)
+    source = entries.build_chains([(key, b"") for key in keys], loose, default_name)
     if keys and loose and not any(key.chain for key in source.keys):
         # The certificate is meant for the key but does not match it; the import reports that.
         return Source([replace(key, chain=(loose[0].certificate,)) for key in keys], {})
@@ -60,7 +52,7 @@ def read_pem(blocks: Sequence[Block], default_name: str, passwords: Passwords) -
 def read_der(der: bytes, default_name: str, passwords: Passwords) -> Source:
     """Read one private key, or certificates."""
     with suppress(ValueError, IndexError):
-        return build_chains([], _certificates(der), default_name)
+        return entries.build_chains([], _certificates(der), default_name)
     return Source([_parse_key(default_name, _decrypt_pkcs8(der, "", passwords))], {})
 
 
@@ -91,7 +83,7 @@ def _decrypt_block(block: Block, alias: str, passwords: Passwords) -> bytes:
 
 
 def _decrypt_pkcs8(der: bytes, alias: str, passwords: Passwords) -> bytes:
-    """Return a key in DER, decrypted if it is encrypted PKCS#8."""
+    """Decrypt a key if it is encrypted PKCS#8; otherwise return it unchanged."""
     if _first_tags(der) != [SEQUENCE, OCTET_STRING]:
         return der
     try:

@@ -19,24 +19,24 @@ _TEMPORARY_AES_BITS = 256
 _NO_OPTIONS = options()
 
 
-def _no_parameter() -> None:
+def _no_parameter(**_: object) -> None:
     return None
 
 
-def _gcm(aad: str | None, tag_length_bits: int, iv: str | None = None) -> Gcm:
+def _gcm(aad: str | None, tag_length_bits: int, iv: str | None = None, **_: object) -> Gcm:
     return Gcm(parse_hex("--iv", iv), parse_hex("--aad", aad), tag_length_bits)
 
 
-def _oaep(hash_name: str, mgf: str) -> Oaep:
+def _oaep(hash_name: str, mgf: str, **_: object) -> Oaep:
     return Oaep(HASHES[hash_name], MGFS[mgf])
 
 
-def _rsa_aes(hash_name: str, mgf: str) -> RsaAesKeyWrap:
+def _rsa_aes(hash_name: str, mgf: str, **_: object) -> RsaAesKeyWrap:
     return RsaAesKeyWrap(_TEMPORARY_AES_BITS, HASHES[hash_name], MGFS[mgf])
 
 
 class Wrapping(NamedTuple):
-    """A wrapping mechanism. ``title`` and ``note`` are for help; ``parameter`` gets the values of ``options``."""
+    """A wrapping mechanism. ``title`` and ``note`` are for help; ``parameter`` gets all option values by name."""
 
     mechanism: MechanismType
     title: str

@@ -29,8 +29,7 @@ _SERVICE, _VALUE, _FILE = "service", "value", "file"
 
 _RULE = "=" * 21
 _COMMENT = re.compile(r"#.*")
-_LINE = re.compile(r"([A-Za-z ]+?)\s*=([^;\n]*);")
-"""A ``name = value;`` entry in an approval file."""
+_LINE = re.compile(r"([A-Za-z ]+?)\s*=([^;\n]*);")  # name = value;
 
 
 def _service(args: Arguments) -> Service:

@@ -18,18 +18,18 @@ from bridge.engine.quorum import Service
 _SERVER, _KIND = "server", "certificate-type"
 
 
-def _enter(tool: ManagementTool, args: Arguments) -> None:
+def _enter_server_mode(tool: ManagementTool, args: Arguments) -> None:
     tool.selected = tool.server(args.number(_SERVER))
     click.echo("\nServer is in 'E2' mode...\n")
 
 
-def _leave(tool: ManagementTool, args: Arguments) -> None:
+def _leave_server_mode(tool: ManagementTool, args: Arguments) -> None:
     if tool.selected is None:
         raise Quit
     tool.selected = None
 
 
-def _encrypt(tool: ManagementTool, args: Arguments) -> None:
+def _enable_e2e(tool: ManagementTool, args: Arguments) -> None:
     for server in tool.targets():
         click.echo(f"E2E enabled on server {server}")
 
@@ -59,13 +59,9 @@ def _certificate(tool: ManagementTool, args: Arguments) -> None:
 
 
 def _sync_key(tool: ManagementTool, args: Arguments) -> None:
-    source, destination, handle = (
-        tool.require_server_mode("syncKey"),
-        tool.server(args.number(_SERVER)),
-        args.number(KEY),
-    )
+    source, destination = tool.require_server_mode("syncKey"), tool.server(args.number(_SERVER))
     try:
-        masked = source.session.extract_masked(handle)
+        masked = source.session.extract_masked(args.number(KEY))
         # Within a clone, let its HSMs synchronise the new key.
         session = destination.session if source.cluster is destination.cluster else destination.replicating_session
         session.insert_masked(masked)
@@ -92,10 +88,10 @@ def _sync_user(tool: ManagementTool, args: Arguments) -> None:
 
 
 COMMANDS: Mapping[str, Command[ManagementTool]] = {
-    "server": Command(_enter, "Enter server mode: commands go to one HSM, until `exit`.", f"<{_SERVER}>"),
-    "exit": Command(_leave, "Leave server mode."),
+    "server": Command(_enter_server_mode, "Send commands to one HSM only, until `exit`.", f"<{_SERVER}>"),
+    "exit": Command(_leave_server_mode, "Leave server mode."),
     "quit": Command(quit_tool, "End the tool."),
-    "enable_e2e": Command(_encrypt, "Does nothing: connections are always encrypted."),
+    "enable_e2e": Command(_enable_e2e, "Does nothing: connections are always encrypted."),
     "info": Command(_info, "Show the connection to an HSM.", f"<what> <{_SERVER}>"),
     "getHSMInfo": Command(_describe, "Describe the HSMs. No login is needed."),
     "getCert": Command(_certificate, "Save the customer's root (4) or cluster certificate (8).", f"<{FILE}> <{_KIND}>"),

@@ -55,13 +55,11 @@ def _info(tool: ManagementTool, args: Arguments) -> None:
 
 def _get(tool: ManagementTool, args: Arguments) -> None:
     handle, number = args.number(KEY), args.number(_ATTRIBUTE)
-    tool.report(
-        "getAttribute",
-        lambda server: (
-            f"\nAttribute Value on server {server}:\n{format_attributes(server.session.info(handle), number)}"
-        ),
-        args.get(FILE),
-    )
+
+    def value(server: Server) -> str:
+        return f"\nAttribute Value on server {server}:\n{format_attributes(server.session.info(handle), number)}"
+
+    tool.report("getAttribute", value, args.get(FILE))
 
 
 def _set(tool: ManagementTool, args: Arguments) -> None:

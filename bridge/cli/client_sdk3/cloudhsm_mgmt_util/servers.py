@@ -32,8 +32,7 @@ DEFAULT_CONFIG = Path("/opt/cloudhsm/etc/cloudhsm_mgmt_util.cfg")
 """The configuration file that scripts name. AWS's configure writes it; here it need not exist."""
 
 
-Entry = tuple[str, Path]
-"""An entry of ``servers`` in a configuration file: an HSM's address (empty for all), and its cluster's home."""
+Entry = tuple[str, Path]  # an HSM's address (empty for all), and its cluster's home
 
 
 @dataclass

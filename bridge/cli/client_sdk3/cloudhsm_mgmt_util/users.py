@@ -10,7 +10,7 @@ import click
 
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import Server
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import ManagementTool
-from bridge.cli.client_sdk3.hsm_info import parse_user_type, user_type_name, users_by_number, yes_or_no
+from bridge.cli.client_sdk3.hsm_info import parse_user_type, user_type_name, yes_or_no
 from bridge.cli.client_sdk3.syntax import Arguments, Command, CommandError
 from bridge.cli.file_io import base64_text, read
 from bridge.cli.login_file import renew_login
@@ -115,13 +115,11 @@ def _delete(tool: ManagementTool, args: Arguments) -> None:
         masked[server.number] = server.session.extract_masked_user(role, args[NAME])
         server.session.delete_user(role, args[NAME], approval)
 
+    def restore(server: Server) -> None:
+        server.session.insert_masked_user(masked[server.number])
+
     click.echo(f"Deleting user {_name_and_type(args)} on {len(tool.targets())} nodes")
-    tool.run_on_each(
-        "deleteUser",
-        delete,
-        lambda server: server.session.insert_masked_user(masked[server.number]),
-        prompt_on_error=True,
-    )
+    tool.run_on_each("deleteUser", delete, restore, prompt_on_error=True)
 
 
 def _change_password(tool: ManagementTool, args: Arguments) -> None:
@@ -151,11 +149,11 @@ def _change_password(tool: ManagementTool, args: Arguments) -> None:
 
 def _list(tool: ManagementTool, args: Arguments) -> None:
     def users(server: Server) -> str:
-        found = users_by_number(server.session)
+
         rows = [
-            f"{number:>10}{'':14}{user_type_name(user):<16}{user.name:<40}{yes_or_no(user.quorum):>3}{user.failures:>16}"
-            f"{yes_or_no(user.mfa):>17}\n"
-            for number, user in found.items()
+            f"{user.number:>10}{'':14}{user_type_name(user):<16}{user.name:<40}"
+            f"{yes_or_no(user.quorum):>3}{user.failures:>16}{yes_or_no(user.mfa):>17}\n"
+            for user in server.session.users()
         ]
         return f"Users on server {server}:\nNumber of users found:{len(rows)}\n\n{_TITLES}\n{''.join(rows)}"
 

@@ -12,7 +12,7 @@ from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool, with_status
 from bridge.cli.client_sdk3.syntax import Arguments, Command
 from bridge.cli.key_defaults import template
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ObjectClass, ReturnCode
-from bridge.engine.attributes import Attributes, Value
+from bridge.engine.attributes import Attributes
 from bridge.engine.curves import curve_named
 from bridge.engine.policy import require_room_for_copies
 from bridge.engine.quorum import NO_QUORUM, KeyQuorum
@@ -49,16 +49,14 @@ STORAGE_OPTIONS = "[-sess] [-id <key-id>] [-min_srv <number>] [-timeout <seconds
 _NEW = f"-l <label> [-nex] {STORAGE_OPTIONS} [-u <user-ids>] [-m_value <0..8>]"
 
 
-def key_template(
-    tool: KeyTool, args: Arguments, object_class: ObjectClass, key_type: KeyType, value: Attributes
-) -> dict[Attribute, Value]:
+def key_template(tool: KeyTool, args: Arguments, kind: ObjectClass, key_type: KeyType, value: Attributes) -> Attributes:
     """Return the template of a new key, from the options, its usage, and the attributes of its ``value``."""
     if "-min_srv" in args:
         require_room_for_copies(args.number("-min_srv"), len(tool.cluster.reachable_hsms()))
-    chosen = {**KEY_USAGE[object_class, key_type], Attribute.ID: os.fsencode(args.get("-id", ""))}
-    if object_class is not ObjectClass.PUBLIC_KEY:
+    chosen = {**KEY_USAGE[kind, key_type], Attribute.ID: os.fsencode(args.get("-id", ""))}
+    if kind is not ObjectClass.PUBLIC_KEY:
         chosen[Attribute.EXTRACTABLE] = "-nex" not in args
-    return template(object_class, key_type, args["-l"], {**value, **chosen}, session="-sess" in args)
+    return template(kind, key_type, args["-l"], {**value, **chosen}, session="-sess" in args)
 
 
 def shared_users(tool: KeyTool, args: Arguments) -> list[str]:
@@ -88,7 +86,7 @@ def _generate_rsa(tool: KeyTool, args: Arguments) -> str:
         Attribute.MODULUS_BITS: args.number("-m"),
         Attribute.PUBLIC_EXPONENT: exponent.to_bytes(exponent.bit_length() // 8 + 1).lstrip(b"\0"),
     }
-    return _generate_pair(tool, args, MechanismType.RSA_PKCS_KEY_PAIR_GEN, KeyType.RSA, size)
+    return _generate_pair(tool, args, KeyType.RSA, size)
 
 
 def _generate_ec(tool: KeyTool, args: Arguments) -> str:
@@ -96,18 +94,14 @@ def _generate_ec(tool: KeyTool, args: Arguments) -> str:
     if number not in _CURVES:
         raise HsmError(ReturnCode.CURVE_NOT_SUPPORTED, f"The HSM has no curve {number}; it has 2, 14 and 16.")
     curve: Attributes = {Attribute.EC_PARAMS: curve_named(_CURVES[number][0]).params}
-    return _generate_pair(tool, args, MechanismType.EC_KEY_PAIR_GEN, KeyType.EC, curve)
+    return _generate_pair(tool, args, KeyType.EC, curve)
 
 
-def _generate_pair(
-    tool: KeyTool, args: Arguments, mechanism: MechanismType, key_type: KeyType, size: Attributes
-) -> str:
-    public, private = tool.session.generate_key_pair(
-        mechanism,
-        key_template(tool, args, ObjectClass.PUBLIC_KEY, key_type, size),
-        key_template(tool, args, ObjectClass.PRIVATE_KEY, key_type, {}),
-        *_sharing(tool, args),
-    )
+def _generate_pair(tool: KeyTool, args: Arguments, key_type: KeyType, size: Attributes) -> str:
+    mechanism = MechanismType.RSA_PKCS_KEY_PAIR_GEN if key_type is KeyType.RSA else MechanismType.EC_KEY_PAIR_GEN
+    new_public = key_template(tool, args, ObjectClass.PUBLIC_KEY, key_type, size)
+    new_private = key_template(tool, args, ObjectClass.PRIVATE_KEY, key_type, {})
+    public, private = tool.session.generate_key_pair(mechanism, new_public, new_private, *_sharing(tool, args))
     tool.report_for(private)
     return f"\n\tCfm3GenerateKeyPair:    public key handle: {public}    private key handle: {private}\n"
 

@@ -26,8 +26,7 @@ _PUBLISHED: Mapping[ReturnCode, tuple[int, str]] = {
 }
 """User guide, pages of deleteKey, genECCKeyPair, verify and Error2String."""
 
-Handler = Callable[["KeyTool", Arguments], str | None]
-"""Runs a command and returns its output, if any."""
+Handler = Callable[["KeyTool", Arguments], str | None]  # runs a command, and returns its output
 
 
 class KeyTool:
@@ -105,7 +104,7 @@ def with_status(
 
 
 without_status = partial(with_status, status=False, at_end=True)
-"""For a command that goes to one HSM: the return code comes last."""
+"""For a command that runs on one HSM: the return code comes last."""
 
 
 def error_status(error: HsmError) -> tuple[int, str]:

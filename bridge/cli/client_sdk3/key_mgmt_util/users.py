@@ -6,14 +6,7 @@ from collections.abc import Mapping
 
 import click
 
-from bridge.cli.client_sdk3.hsm_info import (
-    certificate,
-    hsm_info_text,
-    parse_user_type,
-    user_type_name,
-    users_by_number,
-    yes_or_no,
-)
+from bridge.cli.client_sdk3.hsm_info import certificate, hsm_info_text, parse_user_type, user_type_name, yes_or_no
 from bridge.cli.client_sdk3.key_mgmt_util.tool import SUCCESS, KeyTool, return_code_text, with_status, without_status
 from bridge.cli.client_sdk3.syntax import Arguments, Command, CommandError, quit_tool
 from bridge.cli.prompts import encode_password
@@ -37,11 +30,11 @@ def _log_out(tool: KeyTool, args: Arguments) -> None:
 
 
 def _list(tool: KeyTool, args: Arguments) -> str:
-    users = users_by_number(tool.session)
+    users = tool.session.users()
     rows = "".join(
-        f"\t{index:<9}{number:>9}{'':6}{user_type_name(user):<16}{user.name:<26}{yes_or_no(user.quorum):<3}{user.failures:>15}"
-        f"{yes_or_no(user.mfa):>17}\n"
-        for index, (number, user) in enumerate(users.items(), 1)
+        f"\t{index:<9}{user.number:>9}{'':6}{user_type_name(user):<16}{user.name:<26}"
+        f"{yes_or_no(user.quorum):<3}{user.failures:>15}{yes_or_no(user.mfa):>17}\n"
+        for index, user in enumerate(users, 1)
     )
     return f"\n\tNumber Of Users found {len(users)}\n\n\t{_TITLES}\n{rows}"
 

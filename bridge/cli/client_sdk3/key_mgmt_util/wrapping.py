@@ -105,7 +105,6 @@ def _attributes_from_options(tool: KeyTool, args: Arguments) -> Attributes:
 
 
 def _parse_header(path: str, content: bytes) -> tuple[Attributes, bytes]:
-    """Return the attributes and the wrapped key of a file with a header."""
     try:
         if not content.startswith(_MARK):
             raise ValueError
