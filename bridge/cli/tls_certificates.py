@@ -46,7 +46,7 @@ def create(hosts: tuple[str, ...]) -> dict[str, object]:
 @home_command(certs)
 @_host_option
 def renew(hosts: tuple[str, ...]) -> dict[str, object]:
-    """Issue a new server certificate from the same CA. A running daemon uses it at once.
+    """Renew the server's certificate, with the same CA. A running daemon uses it at once.
 
     It covers the same hosts as the old one, unless you give --host.
     """

@@ -25,7 +25,7 @@ cluster = group("cluster", "Make clusters, add and remove HSMs, and set their mu
 @cluster.command("activate")
 @password_option("The admin's first password")
 def activate(password: str | None) -> str:
-    """Set the first password of the user admin, which makes a new HSM usable."""
+    """Set the admin's first password. This makes a new HSM usable."""
     with session_without_login() as session:
         session.activate(new_password(FIRST_ADMIN, password))
     return "Cluster activation successful"
@@ -71,7 +71,7 @@ def anchors() -> dict[str, object]:
 
 @mtls.command("get-enforcement")
 def get_enforcement() -> dict[str, str]:
-    """Show whether clients need a certificate (`cluster`) or not (`none`). No login is needed."""
+    """Show whether clients need a certificate. `cluster` means yes, `none` no. No login is needed."""
     with session_without_login() as session:
         return {"mtls-enforcement-level": session.mtls_enforcement().value}
 

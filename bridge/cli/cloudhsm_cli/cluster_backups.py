@@ -39,7 +39,7 @@ _ENVIRONMENT = environment("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", _PASSPHRASE
 @click.argument("file", type=click.Path(path_type=Path))
 @file_option("--key-file", text="Encrypt with this file instead of a passphrase. A missing file is generated.")
 def backup(file: Path, key_file: Path | None) -> dict[str, object]:
-    """Write a backup of the running cluster to FILE, replacing any file of that name.
+    """Back up the running cluster to FILE. An existing file is replaced.
 
     It holds all users, keys, policies and certificates, and is encrypted with a passphrase.
 
@@ -93,7 +93,7 @@ def restore(file: Path, key_file: Path | None, mode: str | None, hsm_type: str |
 @click.argument("folder", type=click.Path(path_type=Path))
 @passphrase_option
 def clone(folder: Path, sealed: bool) -> dict[str, object]:
-    """Clone the running cluster into FOLDER, which must be empty or new.
+    """Clone the running cluster into FOLDER. It must be empty or new.
 
     This combines `backup` and `restore`. If the cluster's master key has a passphrase, the clone gets the same one.
     """

@@ -112,7 +112,7 @@ def remove(hsm: str) -> dict[str, object]:
 @click.command("stop-hsm", cls=HomeCommand)
 @_hsm_argument
 def stop(hsm: str) -> dict[str, object]:
-    """Stop an HSM, so that programs cannot reach it until `start-hsm`.
+    """Stop an HSM. Programs cannot reach it until `start-hsm`.
 
     HSM is its identifier or address from `hsmbridge cluster list`.
     """
@@ -134,7 +134,7 @@ def start(hsm: str) -> dict[str, object]:
 
 @click.command("list", cls=HomeCommand)
 def list_() -> dict[str, object]:
-    """List the cluster's HSMs: address, serial number, power, number of keys and users, and injected faults."""
+    """List the cluster's HSMs. Each has an address, serial number, power state, key and user count, and any faults."""
     with open_cluster(chosen_home()) as cluster:
         return _list_hsms(cluster)
 

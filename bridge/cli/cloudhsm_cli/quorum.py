@@ -76,7 +76,7 @@ def delete(scope: str) -> str:
 
 @tokens.command("list-quorum-values")
 def list_values() -> dict[str, int]:
-    """List how many approvals each service needs; 1 means none. No login is needed."""
+    """List how many approvals each service needs. 1 means none. No login is needed."""
     with session_without_login() as session:
         return {service.value: value for service, value in session.quorum_values().items()}
 

@@ -45,7 +45,7 @@ def create(username: str, role: Role, password: str | None, approval: Approval |
 @user_options
 @approval_option()
 def delete(username: str, role: Role, approval: Approval | None) -> dict[str, object]:
-    """Delete a user who owns no keys and is not logged in. You must be an admin."""
+    """Delete a user. You must be an admin, and the user must own no keys and not be logged in."""
     with session_with_login(Role.ADMIN) as session:
         return brief_user(session.delete_user(role, username, approval=approval))
 
