@@ -10,7 +10,7 @@ RUN python3 -m venv /opt/hsmbridge \
  && pip install --no-cache-dir '/source[aws]' \
  && pip uninstall --yes pip \
  && cd /opt/hsmbridge/lib/python3*/site-packages \
- && served=$(python3 -c 'from bridge.aws.server_files import SERVICES; print(*SERVICES, sep="|")') \
+ && served=$(python3 -c 'from bridge.aws.service_names import SERVICES; print(*SERVICES, sep="|")') \
  && find botocore/data -mindepth 1 -maxdepth 1 -type d -regextype egrep ! -regex ".*/($served)" -exec rm -r {} + \
  && rm -r Cryptodome/SelfTest \
  && find . -name '*.so' -exec strip --strip-unneeded {} +

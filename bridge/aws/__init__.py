@@ -1,1 +1,1 @@
-"""AWS's own interfaces over HTTP, for the clusters on this machine."""
+"""AWS's HTTP APIs for the clusters on this machine."""

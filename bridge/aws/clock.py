@@ -1,19 +1,18 @@
-"""The time by which resources change, which users can move for the rules that speak of days."""
+"""The clock of AWS's resources. Users can move it forward to test rules that take days."""
 
 from __future__ import annotations
 
 import time
 
-from bridge.aws.records import Place, Records
+from bridge.aws.records import GLOBAL, Records
 from bridge.engine.errors import HsmError, ReturnCode
 
-_KIND, _NOWHERE, _NAME = "clock", Place("", ""), "clock"
-_MOST_YEARS = 100
-"""That it can be ahead; Python's dates end with the year 9999."""
+_RECORD = "clock", GLOBAL, "clock"
+_MAX_YEARS_AHEAD = 100  # Python's dates end with the year 9999
 
 
 class Clock:
-    """The real time, and as much ahead of it as somebody has moved it, for good."""
+    """The real time plus a stored offset."""
 
     def __init__(self, records: Records) -> None:
         self._records = records
@@ -23,14 +22,14 @@ class Clock:
         return time.time() + self.ahead()
 
     def ahead(self) -> float:
-        """Return by how many seconds it was moved."""
-        found = self._records.get(_KIND, _NOWHERE, _NAME)
-        return float(found["ahead"]) if found else 0.0
+        """Return the offset in seconds."""
+        record = self._records.get(*_RECORD)
+        return float(record["ahead"]) if record else 0.0
 
     def move(self, seconds: float) -> None:
-        """Move it forward; raises HsmError if that is too far."""
+        """Move the clock forward permanently; raise HsmError if that is too far."""
         with self._records.transaction():
             ahead = self.ahead() + seconds
-            if ahead > _MOST_YEARS * 365 * 86400:
-                raise HsmError(ReturnCode.ARGUMENTS_BAD, f"The clock can be at most {_MOST_YEARS} years ahead.")
-            self._records.put(_KIND, _NOWHERE, _NAME, {"ahead": ahead})
+            if ahead > _MAX_YEARS_AHEAD * 365 * 86400:
+                raise HsmError(ReturnCode.ARGUMENTS_BAD, f"The clock can be at most {_MAX_YEARS_AHEAD} years ahead.")
+            self._records.put(*_RECORD, {"ahead": ahead})

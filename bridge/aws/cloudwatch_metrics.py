@@ -1,7 +1,4 @@
-"""The metrics of the HSMs, sampled once a minute and kept as long as CloudWatch keeps them.
-
-CloudHSM user guide, "hsm-metrics-cw"; CloudWatch keeps points of one minute for 15 days.
-"""
+"""Sample the HSMs' metrics once a minute, and store them for 15 days as CloudWatch does ("hsm-metrics-cw")."""
 
 from __future__ import annotations
 
@@ -27,14 +24,10 @@ from bridge.store.errors import translate_errors
 from bridge.store.files import write_new
 
 FILE = "metrics.db"
-
-REQUESTS = "Requests"
-"""What programs ask of a cluster; AWS has no such metric."""
-
+REQUESTS = "Requests"  # to a cluster; AWS has no such metric
 MINUTE = 60
-_KEPT = 15 * 24 * 60 * MINUTE
-_MOST = 1_000_000
-"""Samples in all; the oldest go first."""
+_RETENTION_SECONDS = 15 * 24 * 60 * MINUTE
+_MAX_SAMPLES = 1_000_000  # the oldest are deleted first
 
 _TABLE = """
 CREATE TABLE IF NOT EXISTS samples (
@@ -44,7 +37,7 @@ CREATE TABLE IF NOT EXISTS samples (
 """
 _INDEX = "CREATE INDEX IF NOT EXISTS by_hsm ON samples (account, region, cluster, hsm, time)"
 _INSERT = "INSERT INTO samples (account, region, cluster, hsm, time, content) VALUES (?, ?, ?, ?, ?, ?)"
-_FORGET = (
+_DELETE_OLD = (
     "DELETE FROM samples WHERE number <= (SELECT max(number) FROM samples) - ?",
     "DELETE FROM samples WHERE number < (SELECT number FROM samples WHERE time >= ? ORDER BY number LIMIT 1)",
 )
@@ -61,11 +54,7 @@ _log = logging.getLogger(__name__)
 
 
 class Sample(NamedTuple):
-    """The metrics of an HSM in one minute, by CloudWatch's names.
-
-    ``cluster`` and ``hsm`` are identifiers; ``hsm`` is empty for what the cluster says as a whole. ``time`` is the
-    beginning of the minute, in seconds since 1970.
-    """
+    """An HSM's metrics for the minute that starts at ``time``. ``hsm`` is empty for metrics of the cluster."""
 
     cluster: str
     hsm: str
@@ -74,12 +63,12 @@ class Sample(NamedTuple):
 
 
 class Samples:
-    """The samples in a database; any thread may use it."""
+    """The database of samples. Thread-safe."""
 
     def __init__(self, file: Path) -> None:
         self._file, self._folder = file, file.parent
         self._lock = threading.Lock()
-        with translate_errors(self._folder), self._replacing_damaged():
+        with translate_errors(self._folder), self._reset_if_damaged():
             self._open()
 
     def _open(self) -> None:
@@ -88,37 +77,37 @@ class Samples:
         self._database = connect(self._file, "PRAGMA journal_mode = WAL", "PRAGMA synchronous = OFF", _TABLE, _INDEX)
 
     @contextmanager
-    def _replacing_damaged(self) -> Iterator[None]:
-        """Begin anew if a power failure has damaged the database: the server matters more than old metrics."""
+    def _reset_if_damaged(self) -> Iterator[None]:
+        """Start over if a power failure damaged the database: the server matters more than old metrics."""
         try:
             yield
         except sqlite3.OperationalError:
             raise
         except sqlite3.DatabaseError:
-            _log.warning("the metrics were damaged and begin anew")
+            _log.warning("the metrics database was damaged and has been reset")
             for each in self._folder.glob(f"{self._file.name}*"):
                 each.unlink()
             self._open()
 
     def add(self, place: Place, samples: Sequence[Sample]) -> None:
-        """Add what the HSMs of a place said, and forget what is too old."""
+        """Add samples, and delete the expired ones."""
         rows = [(*place, *sample[:3], json.dumps(sample.values)) for sample in samples]
-        with self._lock, translate_errors(self._folder), self._replacing_damaged():
+        with self._lock, translate_errors(self._folder), self._reset_if_damaged():
             self._database.execute("BEGIN")
             self._database.executemany(_INSERT, rows)
-            for statement, limit in zip(_FORGET, (_MOST, samples[0].time - _KEPT), strict=True):
+            for statement, limit in zip(_DELETE_OLD, (_MAX_SAMPLES, samples[0].time - _RETENTION_SECONDS), strict=True):
                 self._database.execute(statement, (limit,))
             self._database.execute("COMMIT")
 
     def between(self, place: Place, cluster: str, start: float, end: float, hsm: str = "") -> Iterator[Sample]:
-        """Return the samples of a cluster from one time on and before another, of all HSMs or of one."""
-        return self._asked(_BETWEEN, *place, cluster, start, end, hsm)
+        """Return a cluster's samples from ``start`` up to but excluding ``end``, of one HSM or of all."""
+        return self._query(_BETWEEN, *place, cluster, start, end, hsm)
 
     def newest(self, place: Place, since: float) -> Iterator[Sample]:
-        """Return the newest sample of each HSM that has one from a time on."""
-        return self._asked(_NEWEST, *place, since)
+        """Return the newest sample of each HSM that has one since a time."""
+        return self._query(_NEWEST, *place, since)
 
-    def _asked(self, statement: str, *values: str | float) -> Iterator[Sample]:
+    def _query(self, statement: str, *values: str | float) -> Iterator[Sample]:
         with self._lock, translate_errors(self._folder):
             rows = self._database.execute(statement, values).fetchall()
         return (Sample(cluster, hsm, time, json.loads(content)) for cluster, hsm, time, content in rows)
@@ -128,64 +117,60 @@ class Samples:
         self._database.close()
 
 
-def take(records: Records, homes: Homes, samples: Samples, answered: dict[Path, int], now: float) -> None:
-    """Ask all HSMs, and keep what they say.
-
-    The daemon of the default home serves the clusters in it. ``answered`` has the requests until the last time, by the
-    homes of clusters; it is brought up to date.
-    """
+def take_samples(records: Records, homes: Homes, samples: Samples, request_totals: dict[Path, int], now: float) -> None:
+    """Sample all HSMs. ``request_totals`` has each home's last request count, and is updated."""
     minute = int(now // MINUTE * MINUTE)
     by_place: dict[Place, list[Sample]] = {}
-    there = homes.all()
+    existing = homes.all()
     for place, cluster, _ in records.scan(CLUSTER):
-        if cluster not in there:
+        if cluster not in existing:
             continue
-        served = homes.folder(cluster)
+        cluster_home = homes.folder(cluster)
         try:
-            said: dict[str, Mapping[str, float]] = {
-                hsm.membership.identifier: _values(homes.home, served, hsm) for hsm in homes.devices(cluster)
+            by_hsm: dict[str, Mapping[str, float]] = {
+                hsm.membership.identifier: _hsm_metrics(homes.home, cluster_home, hsm) for hsm in homes.devices(cluster)
             }
-            said[""] = {REQUESTS: _new_requests(served, answered)}
+            by_hsm[""] = {REQUESTS: _new_requests(cluster_home, request_totals)}
         except HsmError as error:
-            _log.warning("an HSM cannot be asked", extra={"cluster": cluster, "reason": error.message})
+            _log.warning("an HSM cannot be sampled", extra={"cluster": cluster, "reason": error.message})
             continue
-        found = [Sample(cluster, hsm, minute, values) for hsm, values in said.items()]
+        found = [Sample(cluster, hsm, minute, values) for hsm, values in by_hsm.items()]
         by_place.setdefault(place, []).extend(found)
     for place, taken in by_place.items():
         samples.add(place, taken)
 
 
-def _counts(home: Path) -> bool:
-    """Tell whether a daemon counts in a home; one that starts has its lock a moment before its counters."""
+def _has_counters(home: Path) -> bool:
+    """Return whether a home's daemon has counters. A starting daemon takes its lock shortly before that."""
     return is_served(home) and (home / COUNTERS).exists()
 
 
-def _new_requests(home: Path, answered: dict[Path, int]) -> int:
-    """Return how many requests the daemon of a home has answered since the last time; none at the first."""
-    counts = read(home / COUNTERS).requests.values() if _counts(home) else ()
+def _new_requests(home: Path, request_totals: dict[Path, int]) -> int:
+    """Return the number of requests that a home's daemon answered since the last sample; 0 the first time."""
+    counts = read(home / COUNTERS).requests.values() if _has_counters(home) else ()
     total = sum(each.succeeded + each.failed for each in counts)
-    before = answered.get(home, total)
-    answered[home] = total
-    # A new daemon begins at 0.
+    before = request_totals.get(home, total)
+    request_totals[home] = total
+    # A restarted daemon counts from 0.
     return total - before if total >= before else total
 
 
-def _values(home: Path, served: Path, hsm: Device) -> Mapping[str, float]:
-    """Return what an HSM says now."""
-    inside = count_contents(hsm.folder)
-    daemons = [daemon for daemon in {home, served} if _counts(daemon)]
-    tallies = [read_tally(daemon, served) for daemon in daemons]
+def _hsm_metrics(home: Path, cluster_home: Path, hsm: Device) -> Mapping[str, float]:
+    """Return an HSM's current metrics. The default home's daemon also serves the clusters inside it."""
+    usage = count_contents(hsm.folder)
+    daemons = [daemon for daemon in {home, cluster_home} if _has_counters(daemon)]
+    tallies = [read_tally(daemon, cluster_home) for daemon in daemons]
     values = {
         "HsmUnhealthy": int(not hsm.membership.reachable),
         "HsmKeysSessionOccupied": sum(tally.keys.get(str(hsm.membership.number), 0) for tally in tallies),
-        "HsmKeysTokenOccupied": inside.keys,
+        "HsmKeysTokenOccupied": usage.keys,
         "HsmSessionCount": sum(tally.sessions for tally in tallies),
-        "HsmUsersAvailable": max(inside.max_users - inside.users, 0),
+        "HsmUsersAvailable": max(usage.max_users - usage.users, 0),
     }
     if hsm.settings.hsm_type is HsmType.HSM1_MEDIUM:
         counted = [read(daemon / COUNTERS).scalars for daemon in daemons]
         values |= {
-            "HsmUsersMax": inside.max_users,
+            "HsmUsersMax": usage.max_users,
             "HsmSslCtxsOccupied": sum(scalars[Scalar.TLS_CONNECTIONS] for scalars in counted),
             "InterfaceEth2OctetsInput": sum(scalars[Scalar.BYTES_IN] for scalars in counted),
             "InterfaceEth2OctetsOutput": sum(scalars[Scalar.BYTES_OUT] for scalars in counted),

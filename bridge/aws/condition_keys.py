@@ -1,7 +1,7 @@
-"""The condition keys that policies can have, and those that a request has.
+"""The condition keys that policies may use, and their values for a request.
 
-Those in the table are AWS's: of the IAM user guide, "reference_policies_condition-keys", and of each service's page in
-the service authorization reference. Requests of users with access keys do not have all of them, here as with AWS.
+The table lists AWS's keys: IAM user guide, "reference_policies_condition-keys", and each service's page in the service
+authorization reference. As with AWS, a request does not have all of them.
 """
 
 from __future__ import annotations
@@ -83,42 +83,45 @@ _KEYS: Mapping[str, str] = {
         TaskPolicyArn TokenType TransitiveTagKeys
         """,
 }
-"""By service; a star stands for a name that the policy's author chooses, such as that of a tag."""
+"""By service. A star stands for a name that the policy's author chooses, such as a tag key."""
 
-_OF_SESSIONS = """
+_ROLE_SESSION_KEYS = """
     codebuild:BuildArn codebuild:ProjectArn glue:CredentialIssuingService glue:RoleAssumedBy identitystore:UserId
     lambda:SourceFunctionArn ssm:SourceInstanceArn
     """
-"""Those of other services that the requests of a role to any service have."""
+"""Keys of other services that a role's requests to any service can have."""
 
-_NAMES = [*_OF_SESSIONS.split(), *(f"{service}:{name}" for service, names in _KEYS.items() for name in names.split())]
+_NAMES = [
+    *_ROLE_SESSION_KEYS.split(),
+    *(f"{service}:{name}" for service, names in _KEYS.items() for name in names.split()),
+]
 _KNOWN = re.compile("|".join(re.escape(name).replace(r"\*", ".+") for name in _NAMES), re.IGNORECASE)
 
-_OF_PROVIDER = re.compile(r"(?:saml|[a-z0-9-]+(?:\.[a-z0-9-]+)+(?:/[^:]*)?):.+", re.IGNORECASE)
-"""What an identity provider says of its users, such as ``accounts.google.com:sub``."""
+_PROVIDER_KEY = re.compile(r"(?:saml|[a-z0-9-]+(?:\.[a-z0-9-]+)+(?:/[^:]*)?):.+", re.IGNORECASE)
+"""An identity provider's claim, such as ``accounts.google.com:sub``."""
 
-_OF_SERVICE = re.compile(r"([a-z0-9-]+):.+", re.IGNORECASE)
+_SERVICE_KEY = re.compile(r"([a-z0-9-]+):.+", re.IGNORECASE)
 
 
 @lru_cache(maxsize=1024)
-def is_known(key: str, services: frozenset[str]) -> bool:
-    """Tell whether a statement can have a condition key, whose case does not count.
+def is_known_key(key: str, services: frozenset[str]) -> bool:
+    """Return whether a statement may use a condition key, ignoring case.
 
-    ``services`` are the prefixes of the statement's actions, in lower case, or ``*`` for all. Services that are not
-    served here have keys that are not in the table.
+    ``services`` are the lower-case prefixes of its actions, or ``*``. Any key of a service that hsmbridge lacks is
+    accepted.
     """
     if "${" in key:
         return False  # only values have variables
-    if _KNOWN.fullmatch(key) or _OF_PROVIDER.fullmatch(key):
+    if _KNOWN.fullmatch(key) or _PROVIDER_KEY.fullmatch(key):
         return True
-    found = _OF_SERVICE.fullmatch(key)
-    if found is None or (service := found[1].lower()) in _KEYS:
+    match = _SERVICE_KEY.fullmatch(key)
+    if match is None or (service := match[1].lower()) in _KEYS:
         return False
     return service in services or not (services & {"*", *_KEYS})
 
 
 def context_of(resource: Resource, call: Call) -> Context:
-    """Return the condition keys that the request of a user or a role has."""
+    """Return the condition keys of a request."""
     removed = call.params.get("TagKeyList") or call.params.get("TagKeys") or ()
     changed_tags = [*resource.new_tags, *removed]
     caller, client = call.caller, call.client
@@ -133,29 +136,27 @@ def context_of(resource: Resource, call: Call) -> Context:
         "aws:PrincipalIsAWSService": "false",
         "aws:RequestedRegion": call.place.region,
         "aws:ResourceAccount": resource.arn.split(":")[4] if resource.arn != "*" else caller.account,
-        "aws:SecureTransport": _is_secure(client.address),
+        "aws:SecureTransport": _secure_transport(client.address),
         "aws:SourceIp": client.address,
         "aws:ViaAWSMCPService": "false",
         "aws:ViaAWSService": "false",
-        **(caller.vouched_for or _of_principal(caller)),
+        **(caller.web_identity or _principal_keys(caller)),
         **resource.context,
     }
 
 
-def _of_principal(caller: Caller) -> Context:
-    """Return the condition keys that requests with an access key have."""
+def _principal_keys(caller: Caller) -> Context:
     return {
         "aws:PrincipalAccount": caller.account,
         "aws:PrincipalArn": caller.principal,
         "aws:PrincipalType": "AssumedRole" if caller.is_role else "User",
         "aws:userid": caller.identifier,
         **({} if caller.is_role else {"aws:username": caller.user}),
-        **(_of_session(caller.session) if caller.session else {}),
+        **(_session_keys(caller.session) if caller.session else {}),
     }
 
 
-def _of_session(session: Session) -> Context:
-    """Return the condition keys that only requests with temporary credentials have."""
+def _session_keys(session: Session) -> Context:
     return {
         **session.federated,
         **{f"aws:PrincipalTag/{key}": value for key, value in session.tags.items()},
@@ -170,8 +171,8 @@ def _date(seconds: float) -> str:
 
 
 @lru_cache(maxsize=64)
-def _is_secure(address: str) -> str:
-    """Tell whether nobody else can read a request: one on this machine stands for AWS's HTTPS."""
+def _secure_transport(address: str) -> str:
+    """Return ``aws:SecureTransport``. A request over loopback stands in for AWS's HTTPS."""
     with suppress(ValueError):
         return str(ip_address(address).is_loopback).lower()
     return "false"

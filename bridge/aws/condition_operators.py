@@ -1,4 +1,4 @@
-"""Conditions of policies: operators, patterns and variables.
+"""Condition operators, wildcards and variables of policies.
 
 IAM user guide, "reference_policies_elements_condition_operators" and "reference_policies_variables".
 """
@@ -17,47 +17,43 @@ from ipaddress import ip_address, ip_network
 from typing import Any
 
 Context = Mapping[str, str | Sequence[str]]
-"""The condition keys that a request has, such as ``aws:RequestTag/team``, with their values."""
+"""A request's condition keys, such as ``aws:RequestTag/team``, with their values."""
 
 Variables = Context | None
-"""What variables stand for; None in policies of the old version, which have none."""
+"""The values of policy variables; None for the old policy version, which has no variables."""
 
 _VARIABLE = re.compile(r"\$\{([^}]*?)(?:, *'([^'}]*)')?\}")
-_WILD = re.compile(r"([*?])")
+_WILDCARD = re.compile(r"([*?])")
 _TOKENS = re.compile(r"(\$\{[^}]*\}|[*?])")
-_BEGUN = re.compile(r"\$\{[^}]*\}?")  # also one that does not end, so that a search takes linear time
-_SIGNS = ("*", "?", "$")
-"""What variables write that would mean something else without them."""
+_VARIABLE_START = re.compile(r"\$\{[^}]*\}?")  # also matches an unclosed variable, so the search is linear
+_ESCAPED = ("*", "?", "$")  # written as ${*} to lose their special meaning
 
 
 def value_of(key: str, context: Context) -> str | Sequence[str] | None:
-    """Return the value of a condition key, whose case does not count; None if the request does not have it."""
+    """Return the value of a condition key, ignoring the key's case; None if the request lacks it."""
     found = context.get(key)
     if found is None:
         found = next((value for name, value in context.items() if name.lower() == key.lower()), None)
     return found
 
 
-def like(value: str, pattern: str, variables: Variables) -> bool:
-    """Tell whether a text is as a pattern with ``*``, ``?`` and variables such as ``${aws:username}``."""
+def matches_pattern(value: str, pattern: str, variables: Variables) -> bool:
+    """Return whether a value matches a pattern with ``*``, ``?`` and variables such as ``${aws:username}``."""
     return pattern == "*" or ((glob := _glob(pattern, variables)) is not None and fnmatchcase(value, glob))
 
 
-def _like_arn(value: str, pattern: str, variables: Variables) -> bool:
-    """Tell whether each of the six parts of an ARN is as that of a pattern; only the last one can have colons.
-
-    It is inferred that a pattern with fewer parts is like nothing.
-    """
+def _matches_arn(value: str, pattern: str, variables: Variables) -> bool:
+    """Match the six parts of an ARN one by one. That a pattern with fewer parts never matches is inferred."""
     glob = "arn:*:*:*:*:*" if pattern == "*" else _glob(pattern, variables) or ""
     parts, patterns = value.split(":", 5), glob.split(":", 5)
     return len(parts) == len(patterns) == 6 and all(map(fnmatchcase, parts, patterns))
 
 
 def _glob(pattern: str, variables: Variables) -> str | None:
-    """Return a pattern as :mod:`fnmatch` takes it; None if the request has no value for one of its variables."""
+    """Convert a pattern for :mod:`fnmatch`; None if one of its variables has no value."""
     pieces = []
-    for piece in (_WILD if variables is None else _TOKENS).split(pattern):
-        text = _filled(piece, variables)
+    for piece in (_WILDCARD if variables is None else _TOKENS).split(pattern):
+        text = _resolve(piece, variables)
         if text is None:
             return None
         pieces.append(piece if piece in ("*", "?") else escape(text))
@@ -65,75 +61,74 @@ def _glob(pattern: str, variables: Variables) -> str | None:
 
 
 @lru_cache(maxsize=1024)
-def completed(arn: str) -> str:
-    """Return the pattern of a resource with a star for each of an ARN's six parts that it lacks."""
-    return arn if arn == "*" else arn + ":*" * (5 - _BEGUN.sub("", arn).count(":"))
+def complete_arn(arn: str) -> str:
+    """Pad a resource pattern to an ARN's six parts with stars."""
+    return arn if arn == "*" else arn + ":*" * (5 - _VARIABLE_START.sub("", arn).count(":"))
 
 
-def keys_in(text: str) -> Iterator[str]:
-    """Return the condition keys that the variables of a text name; one that does not end is returned as it is."""
-    for token in _BEGUN.findall(text):
+def variable_keys(text: str) -> Iterator[str]:
+    """Yield the condition keys that the variables in a text name. An unclosed variable is yielded whole."""
+    for token in _VARIABLE_START.findall(text):
         variable = _VARIABLE.fullmatch(token)
-        if variable is None or variable[1] not in _SIGNS:
+        if variable is None or variable[1] not in _ESCAPED:
             yield variable[1] if variable else token
 
 
-def _filled(text: str, variables: Variables) -> str | None:
-    """Return a text, or the value of the variable that it is; None if the request has none."""
+def _resolve(text: str, variables: Variables) -> str | None:
+    """Return a variable's value (None if it has none), or any other text unchanged."""
     variable = None if variables is None else _VARIABLE.fullmatch(text)
     if variables is None or variable is None:
         return text
     name, default = variable.groups()
-    found = name if name in _SIGNS else value_of(name, variables)
+    found = name if name in _ESCAPED else value_of(name, variables)
     return found if isinstance(found, str) else default
 
 
 Test = Callable[[str, str, Variables], bool]
-"""Takes the request's value, one that a policy names, and what variables in that stand for."""
+"""Compares the request's value with one of the policy's."""
 
 
-def _on(convert: Callable[[str], Any], compare: Callable[[Any, Any], bool]) -> Test:
-    return lambda given, wanted, variables: compare(convert(given), convert(_with_values(wanted, variables)))
+def _comparison(convert: Callable[[str], Any], compare: Callable[[Any, Any], bool]) -> Test:
+    return lambda actual, wanted, variables: compare(convert(actual), convert(_substitute(wanted, variables)))
 
 
-def _with_values(text: str, variables: Variables) -> str:
-    """Return a text with the values of its variables; raises ValueError if the request has not all of them."""
-    parts = [_filled(token, variables) for token in _TOKENS.split(text)]
+def _substitute(text: str, variables: Variables) -> str:
+    """Replace all variables in a text; raise ValueError if one has no value."""
+    parts = [_resolve(token, variables) for token in _TOKENS.split(text)]
     if None in parts:
         raise ValueError(text)
     return "".join(filter(None, parts))
 
 
-def _time(text: str) -> datetime:
+def _parse_time(text: str) -> datetime:
     if re.fullmatch(r"[0-9]{9,11}(?:\.[0-9]+)?", text):
         return datetime.fromtimestamp(float(text), UTC)
     moment = datetime.fromisoformat(text.replace("Z", "+00:00"))
     return moment if moment.tzinfo else moment.replace(tzinfo=UTC)
 
 
-def _truth(text: str) -> bool:
+def _parse_bool(text: str) -> bool:
     return ("false", "true").index(text.lower()) == 1
 
 
-def _arn(text: str) -> str:
+def _parse_arn(text: str) -> str:
     if not text.startswith(("arn:", "*")):
         raise ValueError(text)
     return text
 
 
-_READERS: Mapping[str, Callable[[str], object]] = {
-    "Arn": _arn,
+_PARSERS: Mapping[str, Callable[[str], object]] = {
+    "Arn": _parse_arn,
     "Binary": lambda text: b64decode(text, validate=True),
-    "Bool": _truth,
-    "Date": _time,
+    "Bool": _parse_bool,
+    "Date": _parse_time,
     "IpAddress": lambda text: ip_network(text, strict=False),
-    "Null": _truth,
+    "Null": _parse_bool,
     "Numeric": float,
 }
-"""What reads the values of operators with these names; others take any text."""
+"""Parsers for the values of operators whose names contain these words. Other operators accept any text."""
 
-_WITH_VARIABLES = ("Arn", "Bool")
-"""Those of them whose values can have variables, with AWS too."""
+_WITH_VARIABLES = ("Arn", "Bool")  # of these, the ones whose values can have variables, as with AWS
 
 _COMPARISONS: Mapping[str, Callable[[Any, Any], bool]] = {
     "Equals": operator.eq,
@@ -144,64 +139,65 @@ _COMPARISONS: Mapping[str, Callable[[Any, Any], bool]] = {
 }
 
 _TESTS: Mapping[str, Test] = {
-    "StringEquals": _on(str, operator.eq),
-    "StringEqualsIgnoreCase": _on(str.lower, operator.eq),
-    "StringLike": like,
-    "ArnEquals": _like_arn,
-    "ArnLike": _like_arn,
-    "BinaryEquals": lambda given, wanted, _: given.encode() == b64decode(wanted),
-    "Bool": _on(_truth, operator.eq),
-    "IpAddress": lambda given, wanted, _: ip_address(given) in ip_network(wanted, strict=False),
-    **{f"Numeric{name}": _on(float, compare) for name, compare in _COMPARISONS.items()},
-    **{f"Date{name}": _on(_time, compare) for name, compare in _COMPARISONS.items()},
+    "StringEquals": _comparison(str, operator.eq),
+    "StringEqualsIgnoreCase": _comparison(str.lower, operator.eq),
+    "StringLike": matches_pattern,
+    "ArnEquals": _matches_arn,
+    "ArnLike": _matches_arn,
+    "BinaryEquals": lambda actual, wanted, _: actual.encode() == b64decode(wanted),
+    "Bool": _comparison(_parse_bool, operator.eq),
+    "IpAddress": lambda actual, wanted, _: ip_address(actual) in ip_network(wanted, strict=False),
+    **{f"Numeric{name}": _comparison(float, compare) for name, compare in _COMPARISONS.items()},
+    **{f"Date{name}": _comparison(_parse_time, compare) for name, compare in _COMPARISONS.items()},
 }
 
 _NEGATED = re.compile("(?:String|Arn|Numeric|Date)Not(?:Equals|EqualsIgnoreCase|Like)|NotIpAddress")
 
 
-def operator_of(name: str) -> tuple[str, str, bool] | None:
-    """Return the set operator, the operator itself, and whether a missing key is as good as a right one.
-
-    There is none of a wrong name.
-    """
+def parse_operator(name: str) -> tuple[str, str, bool] | None:
+    """Split an operator into set operator, base operator and whether it has ``IfExists``; None if unknown."""
     scope, _, rest = name.rpartition(":")
-    plain = rest.removesuffix("IfExists")
-    known = plain == "Null" or (plain.replace("Not", "") if _NEGATED.fullmatch(plain) else plain) in _TESTS
-    return (scope, plain, plain != rest) if known and scope in ("", "ForAllValues", "ForAnyValue") else None
+    base = rest.removesuffix("IfExists")
+    known = base == "Null" or (base.replace("Not", "") if _NEGATED.fullmatch(base) else base) in _TESTS
+    return (scope, base, base != rest) if known and scope in ("", "ForAllValues", "ForAnyValue") else None
 
 
-def is_readable(name: str, value: str) -> bool:
-    """Tell whether an operator can read a value: with another one a Deny would deny nothing."""
+def is_valid_value(name: str, value: str) -> bool:
+    """Return whether an operator can parse a value. With an invalid value, a Deny would deny nothing."""
     try:
-        for kind, read in _READERS.items():
+        for kind, parse in _PARSERS.items():
             if kind in name and not (kind in _WITH_VARIABLES and "${" in value):
-                read(value)
+                parse(value)
     except ValueError:
         return False
     return True
 
 
-def holds(name: str, wanted: Sequence[Any], given: str | Sequence[str] | None, variables: Variables) -> bool:
-    """Tell whether a policy's ``wanted`` values fit those that a request has; None if it lacks the key."""
-    found = operator_of(name)
+def condition_holds(name: str, wanted: Sequence[Any], actual: str | Sequence[str] | None, variables: Variables) -> bool:
+    """Return whether a request's values (None if it lacks the key) satisfy an operator and the policy's values."""
+    found = parse_operator(name)
     if found is None:
         return False
-    scope, plain, if_exists = found
+    scope, base, if_exists = found
     texts = [str(each).lower() if isinstance(each, bool) else str(each) for each in wanted]
-    if plain == "Null":
-        return any((text.lower() == "true") is (given is None) for text in texts)
-    negated, test = "Not" in plain, _TESTS[plain.replace("Not", "")]
-    if given is None:
+    if base == "Null":
+        return any((text.lower() == "true") is (actual is None) for text in texts)
+    negated, test = "Not" in base, _TESTS[base.replace("Not", "")]
+    if actual is None:
         return if_exists or scope == "ForAllValues" or (negated and not scope)
-    values = [given] if isinstance(given, str) else list(given)
+    values = [actual] if isinstance(actual, str) else list(actual)
 
     def matches(value: str, text: str) -> bool:
         try:
             return test(value, text, variables)
-        except ValueError:  # a variable without a value is like nothing
+        except ValueError:  # a variable without a value matches nothing
             return False
 
-    def fits(value: str) -> bool:
+    def satisfies(value: str) -> bool:
         return any(matches(value, text) for text in texts) is not negated
 
-    return all(map(fits, values)) if scope == "ForAllValues" or (negated and not scope) else any(map(fits, values))
+    return (
+        all(map(satisfies, values))
+        if scope == "ForAllValues" or (negated and not scope)
+        else any(map(satisfies, values))
+    )

@@ -1,7 +1,4 @@
-"""EC2, as far as the clients of a cluster ask it: regions, zones, networks, and clusters' security groups.
-
-Programs make networks, tag them and delete them before and after their clusters.
-"""
+"""The part of EC2 that a cluster's clients use: regions, zones, VPCs, subnets and security groups."""
 
 from __future__ import annotations
 
@@ -13,25 +10,22 @@ from typing import Any
 
 from bridge.aws.cloudhsm.resource_records import CLUSTER, HSM
 from bridge.aws.errors import AwsError
-from bridge.aws.records import Record, Records, public_fields
+from bridge.aws.records import Record, Records, public_fields, tag_dict, tag_list
 from bridge.aws.service_interface import Call, Resource, Service
 from bridge.aws.service_models import regions
 from bridge.aws.subnets import SUBNET, VPC, ZONES, Subnets, no_subnet, zone_id
 
-_OTHER_NAMES = {"cidr": "cidrblock"}
-"""Filters that are not called as the member that they look at."""
+_FILTER_ALIASES = {"cidr": "cidrblock"}  # filters whose name differs from their member's
 
-_MISSING = {
+_NOT_FOUND_CODES = {
     "VpcId": "InvalidVpcID.NotFound",
     "GroupId": "InvalidGroup.NotFound",
     "NetworkInterfaceId": "InvalidNetworkInterfaceID.NotFound",
     **dict.fromkeys(("ZoneName", "ZoneId", "RegionName"), "InvalidParameterValue"),
 }
-"""The codes of refusals of what is not there."""
-
 _SUBNET = re.compile("subnet-[0-9a-f]{8,17}")
 
-_OPERATIONS: Mapping[str, Sequence[str]] = {
+_RESOURCE_KINDS: Mapping[str, Sequence[str]] = {
     "CreateSubnet": (SUBNET, VPC),
     "CreateVpc": (VPC,),
     "DeleteSubnet": (SUBNET,),
@@ -39,22 +33,20 @@ _OPERATIONS: Mapping[str, Sequence[str]] = {
     "DescribeVpcAttribute": (VPC,),
     "ModifyVpcAttribute": (VPC,),
 }
-"""The kinds of networks that operations are about, with the new one first; the others are about none."""
+"""The kinds of networks that each operation acts on, the new one first."""
 
-_CONDITIONS: Mapping[str, Mapping[str, str]] = {
+_CONDITION_KEYS: Mapping[str, Mapping[str, str]] = {
     SUBNET: {"AvailabilityZone": "AvailabilityZone", "SubnetID": "SubnetId"},
     VPC: {"Tenancy": "InstanceTenancy", "VpcID": "VpcId"},
 }
-"""Condition keys of networks, and the members of their records."""
+"""Condition keys of networks, and the record members that hold their values."""
 
-_VPC_SIZES = range(16, 29)
-"""Bits of a VPC's block that are the same in all its addresses."""
-
-_USUAL_ATTRIBUTES = {"enableDnsSupport": True, "enableDnsHostnames": False, "enableNetworkAddressUsageMetrics": False}
+_VPC_PREFIX_LENGTHS = range(16, 29)
+_DEFAULT_ATTRIBUTES = {"enableDnsSupport": True, "enableDnsHostnames": False, "enableNetworkAddressUsageMetrics": False}
 
 
 class Ec2(Service):
-    """The networks, and what describes them."""
+    """The service ``ec2``."""
 
     source = "ec2.amazonaws.com"
     denied = "UnauthorizedOperation"
@@ -64,59 +56,65 @@ class Ec2(Service):
         self._subnets = Subnets(records)
 
     def required_permissions(self, call: Call) -> Iterable[tuple[str, Resource]]:
-        """See :meth:`Service.required_permissions`.
+        """Return the permissions, as the service authorization reference lists them.
 
-        The resources and their condition keys are those of the service authorization reference. That a new network
-        with tags takes CreateTags too is from the EC2 user guide, "supported-iam-actions-tagging".
+        Creating a network with tags also requires CreateTags (EC2 user guide, "supported-iam-actions-tagging").
         """
-        given, action, region = call.params, f"ec2:{call.operation}", {"ec2:Region": call.place.region}
-        kinds, tagged, new = _OPERATIONS.get(call.operation, ()), given.get("Resources") or (), _tags_of_new(given)
+        params, action, region = call.params, f"ec2:{call.operation}", {"ec2:Region": call.place.region}
+        kinds, tagged, new = (
+            _RESOURCE_KINDS.get(call.operation, ()),
+            params.get("Resources") or (),
+            _requested_tags(params),
+        )
         for kind in kinds:
-            if identifier := given.get(f"{kind.capitalize()}Id"):
-                yield action, self._network(call, kind, identifier)
+            if identifier := params.get(f"{kind.capitalize()}Id"):
+                yield action, self._network_resource(call, kind, identifier)
             else:
-                made = Resource(call.place.arn("ec2", f"{kind}/*"), new_tags=new, context=region)
-                yield action, made
+                created = Resource(call.place.arn("ec2", f"{kind}/*"), new_tags=new, context=region)
+                yield action, created
                 if new:
-                    yield "ec2:CreateTags", made._replace(context=region | {"ec2:CreateAction": call.operation})
+                    yield "ec2:CreateTags", created._replace(context=region | {"ec2:CreateAction": call.operation})
         for identifier in tagged:
-            changed = {tag["Key"]: tag.get("Value") or "" for tag in given.get("Tags") or ()}
-            yield action, self._network(call, identifier.partition("-")[0], identifier)._replace(new_tags=changed)
+            changed = tag_dict(params.get("Tags"))
+            yield (
+                action,
+                self._network_resource(call, identifier.partition("-")[0], identifier)._replace(new_tags=changed),
+            )
         if not kinds and not tagged:
             yield action, Resource(context=region)
-        # The caller may do it, or this would not go on.
-        if given.get("DryRun"):
+        # This line is reached only if all permissions above were granted.
+        if params.get("DryRun"):
             raise AwsError("DryRunOperation", "Request would have succeeded, but DryRun flag is set.", 412)
 
-    def _network(self, call: Call, kind: str, identifier: str) -> Resource:
-        """Return a network as policies see it, also if it is not there."""
-        place, conditions = call.place, _CONDITIONS.get(kind, {})
-        known = (conditions and self._records.get(kind, place, identifier)) or {}
-        tags = {tag["Key"]: tag["Value"] for tag in known.get("Tags", ())}
+    def _network_resource(self, call: Call, kind: str, identifier: str) -> Resource:
+        """Return a network as a resource for policies, even if it does not exist."""
+        place, conditions = call.place, _CONDITION_KEYS.get(kind, {})
+        network = (conditions and self._records.get(kind, place, identifier)) or {}
+        tags = tag_dict(network.get("Tags"))
         context = {"ec2:Region": place.region, **{f"ec2:ResourceTag/{key}": value for key, value in tags.items()}}
-        context |= {f"ec2:{name}": known[member] for name, member in conditions.items() if known}
-        if kind == SUBNET and known:
-            context["ec2:AvailabilityZoneId"] = zone_id(known["AvailabilityZone"])
-            context["ec2:Vpc"] = place.arn("ec2", f"{VPC}/{known['VpcId']}")
+        context |= {f"ec2:{name}": network[member] for name, member in conditions.items() if network}
+        if kind == SUBNET and network:
+            context["ec2:AvailabilityZoneId"] = zone_id(network["AvailabilityZone"])
+            context["ec2:Vpc"] = place.arn("ec2", f"{VPC}/{network['VpcId']}")
         for name, value in call.params.items():
             if name.startswith("Enable"):
                 context |= {"ec2:Attribute": name, f"ec2:Attribute/{name}": str(value.get("Value")).lower()}
         return Resource(place.arn("ec2", f"{kind}/{identifier}"), tags, context=context)
 
     def describe_vpcs(self, call: Call) -> Record:
-        return {"Vpcs": _chosen(call, self._subnets.vpcs(call.place), "VpcId")}
+        return {"Vpcs": _select(call, self._subnets.vpcs(call.place), "VpcId")}
 
     def describe_subnets(self, call: Call) -> Record:
-        """See DescribeSubnets; one that is named is there."""
+        """Describe subnets. Naming an unknown subnet creates it."""
         named = call.params.get("SubnetIds") or ()
         for identifier in named:
             if not _SUBNET.fullmatch(identifier):
                 raise no_subnet(identifier)
         found = self._subnets.find(call.place, named) if named else self._subnets.all(call.place)
-        return {"Subnets": _chosen(call, found)}
+        return {"Subnets": _select(call, found)}
 
     def describe_availability_zones(self, call: Call) -> Record:
-        """See DescribeAvailabilityZones; those that have subnets are there."""
+        """Describe the zones that have subnets."""
         region = call.place.region
         names = sorted({subnet["AvailabilityZone"] for subnet in self._subnets.all(call.place)})
         zones = [
@@ -132,18 +130,18 @@ class Ec2(Service):
             }
             for name in names
         ]
-        return {"AvailabilityZones": _chosen(call, zones, "ZoneName", "ZoneId")}
+        return {"AvailabilityZones": _select(call, zones, "ZoneName", "ZoneId")}
 
     def describe_regions(self, call: Call) -> Record:
-        """See DescribeRegions; those that have CloudHSM are there."""
+        """Describe the regions that have CloudHSM."""
         found = [
             {"RegionName": name, "Endpoint": f"ec2.{name}.amazonaws.com", "OptInStatus": "opt-in-not-required"}
             for name in regions()
         ]
-        return {"Regions": _chosen(call, found, "RegionName")}
+        return {"Regions": _select(call, found, "RegionName")}
 
     def describe_security_groups(self, call: Call) -> Record:
-        """See DescribeSecurityGroups; each cluster has one, in which its HSMs are reached."""
+        """Describe the security group of each cluster."""
         groups = [
             {
                 "GroupId": cluster["SecurityGroup"],
@@ -164,10 +162,10 @@ class Ec2(Service):
             for cluster in self._records.all(CLUSTER, call.place).values()
             if cluster["State"] != "DELETED"
         ]
-        return {"SecurityGroups": _chosen(call, groups, "GroupId")}
+        return {"SecurityGroups": _select(call, groups, "GroupId")}
 
     def describe_network_interfaces(self, call: Call) -> Record:
-        """See DescribeNetworkInterfaces; each HSM has one."""
+        """Describe the network interface of each HSM."""
         interfaces = [
             {
                 "NetworkInterfaceId": hsm["EniId"],
@@ -182,40 +180,37 @@ class Ec2(Service):
             for hsm in self._records.all(HSM, call.place).values()
             if "EniId" in hsm
         ]
-        return {"NetworkInterfaces": _chosen(call, interfaces, "NetworkInterfaceId")}
+        return {"NetworkInterfaces": _select(call, interfaces, "NetworkInterfaceId")}
 
     def create_vpc(self, call: Call) -> Record:
-        _require_known(call, "CidrBlock", "InstanceTenancy", "TagSpecifications")
-        block = _block(call)
-        if block.prefixlen not in _VPC_SIZES:
-            raise AwsError("InvalidVpc.Range", f"The CIDR '{block}' is invalid: it has /16 to /28.")
+        _require_supported(call, "CidrBlock", "InstanceTenancy", "TagSpecifications")
+        block = _cidr_block(call)
+        if block.prefixlen not in _VPC_PREFIX_LENGTHS:
+            raise AwsError("InvalidVpc.Range", f"The CIDR '{block}' is invalid: the prefix must be /16 to /28.")
         tenancy = call.params.get("InstanceTenancy") or "default"
         vpc = self._subnets.add_vpc(call.place, CidrBlock=str(block), InstanceTenancy=tenancy, Tags=_new_tags(call))
         return {"Vpc": public_fields(vpc)}
 
     def create_subnet(self, call: Call) -> Record:
-        _require_known(call, "VpcId", "CidrBlock", "AvailabilityZone", "TagSpecifications")
-        place, block = call.place, _block(call)
+        _require_supported(call, "VpcId", "CidrBlock", "AvailabilityZone", "TagSpecifications")
+        place, block = call.place, _cidr_block(call)
         zones = [f"{place.region}{letter}" for letter in ZONES]
         wanted = call.params.get("AvailabilityZone")
         if wanted and wanted not in zones:
             raise AwsError("InvalidParameterValue", f"Value ({wanted}) for parameter availabilityZone is invalid.")
         with self._records.transaction():
             vpc = self._vpc(call)
-            if not block.subnet_of(IPv4Network(vpc["CidrBlock"])):
-                raise AwsError(
-                    "InvalidSubnet.Range", f"The CIDR '{block}' is invalid: it is not in {vpc['CidrBlock']}."
-                )
+            if not block.subnet_of(outer := IPv4Network(vpc["CidrBlock"])):
+                raise AwsError("InvalidSubnet.Range", f"The CIDR '{block}' is invalid: it is not in {outer}.")
             others = [each for each in self._subnets.all(place) if each["VpcId"] == vpc["VpcId"]]
             for other in others:
                 if block.overlaps(IPv4Network(other["CidrBlock"])):
-                    raise AwsError(
-                        "InvalidSubnet.Conflict", f"The CIDR '{block}' conflicts with that of {other['SubnetId']}."
-                    )
+                    message = f"The CIDR '{block}' conflicts with that of {other['SubnetId']}."
+                    raise AwsError("InvalidSubnet.Conflict", message)
             taken = {other["AvailabilityZone"] for other in others}
             zone = wanted or next((zone for zone in zones if zone not in taken), zones[0])
-            made = self._subnets.add(place, vpc, zone[-1], CidrBlock=str(block), Tags=_new_tags(call))
-        return {"Subnet": public_fields(made)}
+            created = self._subnets.add(place, vpc, zone[-1], CidrBlock=str(block), Tags=_new_tags(call))
+        return {"Subnet": public_fields(created)}
 
     def delete_subnet(self, call: Call) -> None:
         identifier = call.params["SubnetId"]
@@ -224,7 +219,7 @@ class Ec2(Service):
                 raise no_subnet(identifier)
             for cluster in self._records.all(CLUSTER, call.place).values():
                 if cluster["State"] != "DELETED" and identifier in cluster["SubnetMapping"].values():
-                    raise _needed(f"subnet '{identifier}'", cluster["ClusterId"])
+                    raise _dependency_error(f"subnet '{identifier}'", cluster["ClusterId"])
             self._subnets.delete(call.place, identifier)
 
     def delete_vpc(self, call: Call) -> None:
@@ -232,48 +227,45 @@ class Ec2(Service):
             identifier = self._vpc(call)["VpcId"]
             for subnet in self._subnets.all(call.place):
                 if subnet["VpcId"] == identifier:
-                    raise _needed(f"vpc '{identifier}'", subnet["SubnetId"])
+                    raise _dependency_error(f"vpc '{identifier}'", subnet["SubnetId"])
             self._records.delete(VPC, call.place, identifier)
 
     def create_tags(self, call: Call) -> None:
-        new = {tag["Key"]: tag.get("Value", "") for tag in call.params["Tags"]}
-        self._tag(call, lambda tags: tags | new)
+        self._update_tags(call, lambda tags: tags | tag_dict(call.params["Tags"]))
 
     def delete_tags(self, call: Call) -> None:
-        """See DeleteTags; without any, all go, and one that has a value goes only if it is the resource's."""
-        gone = call.params.get("Tags")
+        """Delete the named tags, or all if none is named. A tag with a value is deleted only if the value matches."""
+        deleted = call.params.get("Tags")
 
-        def goes(key: str, value: str) -> bool:
-            return not gone or any(key == tag["Key"] and value == tag.get("Value", value) for tag in gone)
+        def is_deleted(key: str, value: str) -> bool:
+            return not deleted or any(key == tag["Key"] and value == tag.get("Value", value) for tag in deleted)
 
-        self._tag(call, lambda tags: {key: value for key, value in tags.items() if not goes(key, value)})
+        self._update_tags(call, lambda tags: {key: value for key, value in tags.items() if not is_deleted(key, value)})
 
-    def _tag(self, call: Call, change: Callable[[dict[str, str]], dict[str, str]]) -> None:
+    def _update_tags(self, call: Call, change: Callable[[dict[str, str]], dict[str, str]]) -> None:
         with self._records.transaction():
             for identifier in call.params["Resources"]:
                 kind = identifier.partition("-")[0]
                 found = self._records.get(kind, call.place, identifier) if kind in (VPC, SUBNET) else None
                 if found is None:
                     raise AwsError("InvalidID", f"The ID '{identifier}' is not valid")
-                tags = change({tag["Key"]: tag["Value"] for tag in found.get("Tags", ())})
-                found["Tags"] = [{"Key": key, "Value": value} for key, value in tags.items()]
+                found["Tags"] = tag_list(change(tag_dict(found.get("Tags"))))
                 self._records.put(kind, call.place, identifier, found)
 
     def describe_vpc_attribute(self, call: Call) -> Record:
         name, vpc = call.params["Attribute"], self._vpc(call)
-        value = vpc.get("_attributes", {}).get(name, _USUAL_ATTRIBUTES[name])
+        value = vpc.get("_attributes", {}).get(name, _DEFAULT_ATTRIBUTES[name])
         return {"VpcId": vpc["VpcId"], name[:1].upper() + name[1:]: {"Value": value}}
 
     def modify_vpc_attribute(self, call: Call) -> None:
         with self._records.transaction():
             vpc = self._vpc(call)
-            given = {name: call.params.get(name[:1].upper() + name[1:]) for name in _USUAL_ATTRIBUTES}
-            changed = {name: wanted["Value"] for name, wanted in given.items() if wanted}
+            params = {name: call.params.get(name[:1].upper() + name[1:]) for name in _DEFAULT_ATTRIBUTES}
+            changed = {name: wanted["Value"] for name, wanted in params.items() if wanted}
             vpc["_attributes"] = vpc.get("_attributes", {}) | changed
             self._records.put(VPC, call.place, vpc["VpcId"], vpc)
 
     def _vpc(self, call: Call) -> Record:
-        """Return the VPC that a call names."""
         identifier = call.params["VpcId"]
         for vpc in self._subnets.vpcs(call.place):
             if vpc["VpcId"] == identifier:
@@ -281,24 +273,21 @@ class Ec2(Service):
         raise AwsError("InvalidVpcID.NotFound", f"The vpc ID '{identifier}' does not exist")
 
 
-def _chosen(call: Call, items: Sequence[Record], *members: str) -> Sequence[Record]:
-    """Return the items that a call names by these members, and that its filters leave.
-
-    Raises AwsError for an unknown name, and ``InvalidParameterValue`` for a filter that looks at nothing.
-    """
+def _select(call: Call, items: Sequence[Record], *members: str) -> Sequence[Record]:
+    """Return the items that a call selects by these members and by its filters. Unknown names raise AwsError."""
     for member in members:
         wanted = call.params.get(f"{member}s") or ()
         if unknown := set(wanted) - {item[member] for item in items}:
-            raise AwsError(_MISSING[member], f"There is no {member} '{min(unknown)}'")
+            raise AwsError(_NOT_FOUND_CODES[member], f"There is no {member} '{min(unknown)}'")
         items = [item for item in items if not wanted or item[member] in wanted]
     for each in call.params.get("Filters") or ():
         name, wanted = each.get("Name", ""), each.get("Values") or ()
-        items = [item for item in items if _fits(item, name, wanted)]
+        items = [item for item in items if _matches_filter(item, name, wanted)]
     return [public_fields(item) for item in items]
 
 
-def _fits(item: Mapping[str, Any], name: str, wanted: Sequence[str]) -> bool:
-    tags = {tag["Key"]: tag["Value"] for tag in item.get("Tags", ())}
+def _matches_filter(item: Mapping[str, Any], name: str, wanted: Sequence[str]) -> bool:
+    tags = tag_dict(item.get("Tags"))
     if name == "tag-key":
         texts = list(tags)
     elif name.startswith("tag:"):
@@ -306,20 +295,19 @@ def _fits(item: Mapping[str, Any], name: str, wanted: Sequence[str]) -> bool:
     else:
         plain = name.replace("-", "").lower()
         members = {member.lower(): value for member, value in item.items()}
-        value = members.get(_OTHER_NAMES.get(plain, plain))
+        value = members.get(_FILTER_ALIASES.get(plain, plain))
         if value is None:
             raise AwsError("InvalidParameterValue", f"The filter '{name}' is invalid")
         texts = [str(value).lower() if isinstance(value, bool) else str(value)]
     return any(fnmatchcase(text, pattern.replace("[", "[[]")) for text in texts for pattern in wanted)
 
 
-def _require_known(call: Call, *members: str) -> None:
-    """Refuse what a network here cannot have."""
+def _require_supported(call: Call, *members: str) -> None:
     if unknown := {name for name, value in call.params.items() if value and name not in members}:
-        raise AwsError("UnsupportedOperation", f"hsmbridge's networks have no {min(unknown)}.")
+        raise AwsError("UnsupportedOperation", f"hsmbridge's networks do not support {min(unknown)}.")
 
 
-def _block(call: Call) -> IPv4Network:
+def _cidr_block(call: Call) -> IPv4Network:
     text = call.params.get("CidrBlock")
     if not text:
         raise AwsError("MissingParameter", "The request must contain the parameter CidrBlock")
@@ -330,14 +318,12 @@ def _block(call: Call) -> IPv4Network:
 
 
 def _new_tags(call: Call) -> list[Record]:
-    return [{"Key": key, "Value": value} for key, value in _tags_of_new(call.params).items()]
+    return tag_list(_requested_tags(call.params))
 
 
-def _needed(what: str, by: str) -> AwsError:
+def _dependency_error(what: str, by: str) -> AwsError:
     return AwsError("DependencyViolation", f"The {what} has dependencies and cannot be deleted: {by} is in it.")
 
 
-def _tags_of_new(given: Mapping[str, Any]) -> dict[str, str]:
-    """Return the tags that an input has for a new network."""
-    listed = (tag for each in given.get("TagSpecifications") or () for tag in each.get("Tags") or ())
-    return {tag["Key"]: tag.get("Value") or "" for tag in listed}
+def _requested_tags(params: Mapping[str, Any]) -> dict[str, str]:
+    return tag_dict(tag for each in params.get("TagSpecifications") or () for tag in each.get("Tags") or ())

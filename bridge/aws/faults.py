@@ -1,72 +1,68 @@
-"""Refusals that somebody ordered, to see how a program goes on after them."""
+"""Fault injection for AWS's API: ``hsmbridge aws fault`` makes the next calls of an operation fail."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
+from functools import partial
 from typing import Any
 
 from bridge.aws.errors import AwsError
-from bridge.aws.records import Place, Records
-from bridge.aws.server_files import SERVICES
+from bridge.aws.records import GLOBAL, Record, Records
 from bridge.aws.service_models import description, service_model
+from bridge.aws.service_names import SERVICES
 
-_KIND, _NOWHERE = "fault", Place("", "")
-_THROTTLED = "ThrottlingException"
-"""Every operation can have it, so that the models do not say so."""
+_KIND = "fault"
+_THROTTLED = "ThrottlingException"  # every operation can return it, so the models do not list it
+_invalid = partial(AwsError, "ValidationError")
 
 
 class Faults:
-    """The orders, as records, since they come from another process than the server's."""
+    """Pending faults. They are stored as records because another process adds them."""
 
     def __init__(self, records: Records) -> None:
         self._records = records
 
     def order(self, name: str, operation: str, code: str, times: int = 1) -> None:
-        """Make the next calls of an operation fail, in place of what was ordered before; 0 times for none.
+        """Make the next ``times`` calls of an operation fail with one of its documented errors; 0 cancels the fault.
 
-        Service and operation are named as in AWS's command line; the operation also as in the API. The code is that of
-        an error which AWS documents for the operation. Raises ``ValidationError`` if one of the three is unknown.
+        The operation is named as in the AWS CLI or in the API. Unknown names raise ``ValidationError``.
         """
         if name not in SERVICES:
-            raise AwsError("ValidationError", f"There is no service {name!r}, but {', '.join(SERVICES)}.")
+            raise _invalid(f"There is no service {name!r}. Choose from {', '.join(SERVICES)}.")
         model, wanted = service_model(name), operation.replace("-", "").lower()
-        found = next((each for each in model.operation_names if each.lower() == wanted), None)
-        if found is None:
-            raise AwsError("ValidationError", f"The service {name} has no operation {operation!r}.")
-        asked = model.operation_model(found)
-        shapes = description(name)["shapes"]
-        errors = {_THROTTLED: 400, **{shape.error_code: _status(shapes[shape.name]) for shape in asked.error_shapes}}
+        api_name = next((each for each in model.operation_names if each.lower() == wanted), None)
+        if api_name is None:
+            raise _invalid(f"The service {name} has no operation {operation!r}.")
+        shapes, documented = description(name)["shapes"], model.operation_model(api_name).error_shapes
+        errors = {_THROTTLED: 400, **{shape.error_code: _http_status(shapes[shape.name]) for shape in documented}}
         if code not in errors:
-            raise AwsError("ValidationError", f"{asked.name} has no error {code!r}, but {', '.join(sorted(errors))}.")
-        content = {"code": code, "status": errors[code], "times": times}
-        with self._records.transaction():
-            self._records.delete(_KIND, _NOWHERE, f"{name} {asked.name}")
-            if times:
-                self._records.put(_KIND, _NOWHERE, f"{name} {asked.name}", content)
+            raise _invalid(f"{api_name} has no error {code!r}. Choose from {', '.join(sorted(errors))}.")
+        self._store(f"{name} {api_name}", {"code": code, "status": errors[code], "times": times})
 
-    def ordered(self) -> list[str]:
-        """Say what is ordered, in a sentence for each operation."""
-        orders = self._records.all(_KIND, _NOWHERE)
-        calls = {name: "call" if order["times"] == 1 else f"{order['times']} calls" for name, order in orders.items()}
-        return [f"The next {calls[name]} of {name} will fail with {orders[name]['code']}." for name in orders]
+    def _store(self, key: str, fault: Record) -> None:
+        if fault["times"]:
+            self._records.put(_KIND, GLOBAL, key, fault)
+        else:
+            self._records.delete(_KIND, GLOBAL, key)
 
-    def meet(self, name: str, operation: str) -> None:
-        """Refuse a call of an operation if that is ordered."""
+    def describe(self) -> list[str]:
+        """Return one sentence for each pending fault."""
+        faults = self._records.all(_KIND, GLOBAL)
+        calls = {name: "call" if order["times"] == 1 else f"{order['times']} calls" for name, order in faults.items()}
+        return [f"The next {calls[name]} of {name} will fail with {faults[name]['code']}." for name in faults]
+
+    def inject(self, name: str, operation: str) -> None:
+        """Raise the pending fault of an operation, if there is one."""
         key = f"{name} {operation}"
-        if self._records.get(_KIND, _NOWHERE, key) is None:
+        if self._records.get(_KIND, GLOBAL, key) is None:
             return
         with self._records.transaction():
-            ordered = self._records.get(_KIND, _NOWHERE, key)
-            if ordered is None:  # another call was the last to fail
+            fault = self._records.get(_KIND, GLOBAL, key)
+            if fault is None:  # another call used up the fault
                 return
-            ordered["times"] -= 1
-            if ordered["times"]:
-                self._records.put(_KIND, _NOWHERE, key, ordered)
-            else:
-                self._records.delete(_KIND, _NOWHERE, key)
-        raise AwsError(ordered["code"], f"{operation} failed: `hsmbridge aws fault` ordered it.", ordered["status"])
+            self._store(key, fault | {"times": fault["times"] - 1})
+        raise AwsError(fault["code"], f"{operation} failed: `hsmbridge aws fault` ordered it.", fault["status"])
 
 
-def _status(error: Mapping[str, Any]) -> int:
-    """Return the HTTP status of an error."""
+def _http_status(error: Mapping[str, Any]) -> int:
     return int(error.get("error", {}).get("httpStatusCode", 500 if error.get("fault") else 400))

@@ -1,4 +1,4 @@
-"""Interfaces with signed requests as applications for HTTP servers."""
+"""The ASGI application for signed requests: routes, and limits for the body's size and time."""
 
 from __future__ import annotations
 
@@ -18,21 +18,18 @@ from starlette.types import Scope
 from bridge.aws.errors import AwsError
 from bridge.aws.request_signatures import HttpRequest
 from bridge.aws.service_interface import Client
-from bridge.aws.wire_formats import Response as Answer
+from bridge.aws.wire_formats import Response as ApiResponse
 from bridge.overriding import override
 
-MAX_BODY_BYTES = 1024 * 1024
-"""Bytes of a request's body: what CloudWatch and CloudWatch Logs take at most."""
+MAX_BODY_BYTES = 1024 * 1024  # the limit of CloudWatch and CloudWatch Logs
+_BODY_TIMEOUT_SECONDS = 30.0
 
-_SECONDS = 30.0
-"""How long a client may take to send it."""
-
-_HEAD_START = 0.025
-"""Seconds that a request may keep the next one waiting: short ones are a tenth quicker in a row than side by side."""
+_HEAD_START_SECONDS = 0.025
+"""How long a request may delay the next one. Short requests run 10 % faster in sequence than in parallel."""
 
 
 class _QueryRoute(Route):
-    """A route for URLs that name an action or have a signature; browsers ask for the same path without."""
+    """A route for URLs with an action or a signature. Browsers request the same path without them."""
 
     @override
     def matches(self, scope: Scope) -> tuple[Match, Scope]:
@@ -41,68 +38,67 @@ class _QueryRoute(Route):
 
 
 def application(
-    answering: Callable[[HttpRequest, Client], Answer],
-    refusal: Callable[[HttpRequest, AwsError], Answer],
+    handle: Callable[[HttpRequest, Client], ApiResponse],
+    refuse: Callable[[HttpRequest, AwsError], ApiResponse],
     *others: BaseRoute,
 ) -> Starlette:
-    """Return an application that gets each request with POST, whatever its path, and calls in the query of a GET.
+    """Return an application for every POST, and for a GET with a call in its query. ``others`` match first.
 
-    ``answering`` runs in a thread, beside the answers to other requests. ``refusal`` answers a request whose body
-    nobody reads. The routes in ``others`` come first.
+    ``handle`` runs in a worker thread. ``refuse`` responds to a request whose body cannot be read.
     """
     last = asyncio.Event()
     last.set()
 
-    async def answer(request: Request) -> Response:
+    async def endpoint(request: Request) -> Response:
         nonlocal last
-        # As it was signed: the path before it is decoded.
+        # The signature covers the path before it is decoded.
         scope, host = request.scope, request.headers.get("host", "")
         path, query = scope["raw_path"].decode("latin-1"), scope["query_string"].decode("latin-1")
         headers = {name: value.strip() for name, value in request.headers.items()}
         received = HttpRequest(request.method, f"http://{host}{path}{'?' if query else ''}{query}", headers, b"")
         try:
-            received = received._replace(body=await body_of(request))
+            received = received._replace(body=await read_body(request))
         except AwsError as error:
-            found = refusal(received, error)
+            response = refuse(received, error)
         except ClientDisconnect:
             return Response()
         else:
-            before, last = last, (passed := asyncio.Event())
-            asyncio.get_running_loop().call_later(_HEAD_START, passed.set)
-            await before.wait()
-            found = await run_in_threadpool(answering, received, client_of(request))
-            passed.set()
-        return Response(found.body, found.status, found.headers)
+            previous, last = last, (done := asyncio.Event())
+            asyncio.get_running_loop().call_later(_HEAD_START_SECONDS, done.set)
+            await previous.wait()
+            response = await run_in_threadpool(handle, received, client_of(request))
+            done.set()
+        return Response(response.body, response.status, response.headers)
 
-    return Starlette(routes=[_QueryRoute("/", answer), *others, Route("/{path:path}", answer, methods=["POST"])])
+    return Starlette(routes=[_QueryRoute("/", endpoint), *others, Route("/{path:path}", endpoint, methods=["POST"])])
 
 
 def client_of(request: Request) -> Client:
-    """Return who sends a request."""
+    """Describe the sender of a request."""
     agent, referer = (request.headers.get(name, "") for name in ("user-agent", "referer"))
     address = request.client.host if request.client else ""
-    # That of an IPv4 client, if the server listens with IPv6.
+    # An IPv6 listener sees IPv4 clients with this prefix.
     address = address.removeprefix("::ffff:") if "." in address else address
     return Client(address, agent, referer, host_of(request.headers))
 
 
 def host_of(headers: Headers) -> str:
-    """Return the name or the address by which a client knows this server; empty if it says none."""
+    """Return the host name or address in the Host header, or an empty string."""
     try:
         return urlsplit(f"//{headers.get('host', '')}").hostname or ""
     except ValueError:
         return ""
 
 
-async def body_of(request: Request) -> bytes:
-    """Read a body up to its limit; raises AwsError if it is too long, or comes too slowly."""
+async def read_body(request: Request) -> bytes:
+    """Read a request's body; raise AwsError if it is too long or arrives too slowly."""
     too_long = AwsError("RequestEntityTooLargeException", f"A request has at most {MAX_BODY_BYTES} bytes.", 413)
-    # h11 has refused a length that is no number.
+    # h11 has already refused a length that is not a number.
     if int(request.headers.get("content-length", 0)) > MAX_BODY_BYTES:
         raise too_long
     body = bytearray()
     try:
-        async with asyncio.timeout(_SECONDS):
+        async with asyncio.timeout(_BODY_TIMEOUT_SECONDS):
             async for part in request.stream():
                 body += part
                 if len(body) > MAX_BODY_BYTES:

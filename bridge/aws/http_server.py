@@ -1,4 +1,4 @@
-"""HTTP servers that a verb starts, in the background or not, and ends."""
+"""Start and stop the HTTP servers of ``hsmbridge aws`` and ``hsmbridge xks``, and manage their connections."""
 
 from __future__ import annotations
 
@@ -27,126 +27,113 @@ from bridge.store.errors import translate_errors
 from bridge.store.home import options_for_hsm
 
 _GRACE_SECONDS = 5
-
-_AT_ONCE = 4096
-"""Bytes of one client's that are taken before others have their turn."""
-
-_PATIENCE_SECONDS = 30.0
-"""How long a client may take to begin a request, once or twice."""
+_BYTES_PER_TURN = 4096  # read from one client before others get their turn
+_IDLE_CHECK_SECONDS = 30.0  # a client has one to two such periods to send a request
 
 
 class Server(Protocol):
-    """A server that holds its folder's lock and listens, and does not run yet."""
+    """A server that holds its folder's lock and listens, but does not run yet."""
 
     def run(self, ready: Callable[[], None]) -> None:
         """Serve until told to stop, and clean up."""
 
     def close(self) -> None:
-        """Let go of the lock and the address; a process that serves in the background keeps them."""
+        """Release the lock and the socket. A background process that serves keeps its copies."""
 
 
 @dataclass
 class Launcher:
-    """A verb of ``hsmbridge`` that starts a server, one for each folder.
-
-    The folder has the server's log, its lock and what it says of itself. ``make`` makes the server, or raises
-    :class:`AlreadyServed` if there is one.
-    """
+    """Starts a folder's server for the command ``name``. ``make`` raises :class:`AlreadyServed` if one runs."""
 
     name: str
     folder: Path
     make: Callable[[], Server]
 
-    def start(self, *, any_will_do: bool = False) -> ServerInfo:
-        """Start a server that outlives this process, and return when it serves; ``any_will_do`` takes one that runs.
-
-        Raises ``ACTION_PROHIBITED`` if one runs otherwise, ``FUNCTION_FAILED`` if it does not start, and whatever
-        making it raises.
-        """
+    def start(self, *, reuse: bool = False) -> ServerInfo:
+        """Start a background server and wait until it serves. If one runs already, raise HsmError unless ``reuse``."""
         try:
             with translate_errors(self.folder), closing(self.make()) as server:
-                # If the log cannot be written, say so while somebody can read it.
+                # Report an unwritable log now, while the user can see the error.
                 os.close(open_log(self.folder))
                 run_in_background(self.folder, lambda ready, _: server.run(ready))
         except AlreadyServed:
-            if not any_will_do:
-                raise self._running() from None
+            if not reuse:
+                raise self._already_running_error() from None
         return read_server_info(self.folder, self.name)
 
     def serve(self, ready: Callable[[ServerInfo], None]) -> None:
-        """Serve in this process until told to stop, and log to standard error; raise HsmError if another does."""
+        """Serve in this process until told to stop, logging to standard error; raise HsmError if a server runs."""
         start_log()
         try:
             with translate_errors(self.folder):
                 self.make().run(lambda: ready(read_server_info(self.folder, self.name)))
         except AlreadyServed:
-            raise self._running() from None
+            raise self._already_running_error() from None
 
-    def _running(self) -> HsmError:
+    def _already_running_error(self) -> HsmError:
         url = read_server_info(self.folder, self.name)["url"]
         stop = f"hsmbridge {self.name} --stop{options_for_hsm(self.folder.parent)}"
         return HsmError(ReturnCode.ACTION_PROHIBITED, f"A server runs already, at {url}: `{stop}` ends it.")
 
 
 class Connection(H11Protocol):
-    """A connection that ends if no request comes, and keeps neither others waiting nor the server from ending."""
+    """A connection that closes when idle, and blocks neither other clients nor shutdown."""
 
     @override
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override]
         super().connection_made(transport)
-        self._rest = bytearray()
-        self._look(self)
+        self._buffer = bytearray()
+        self._check_idle(self)
 
     @override
     def data_received(self, data: bytes) -> None:
-        is_first = not self._rest
-        self._rest += data
+        is_first = not self._buffer
+        self._buffer += data
         if is_first:
-            self._take()
+            self._parse_part()
 
-    def _take(self) -> None:
-        """Take a part of what came, and the next when others had their turn: it may be thousands of tiny chunks."""
-        part = bytes(self._rest[:_AT_ONCE])
+    def _parse_part(self) -> None:
+        """Parse a part of the buffer, and the rest after others had their turn: it may be thousands of tiny chunks."""
+        part = bytes(self._buffer[:_BYTES_PER_TURN])
         super().data_received(part)
-        del self._rest[: len(part)]
+        del self._buffer[: len(part)]
         if self.transport.is_closing():
-            self._rest.clear()
-        elif self._rest:
+            self._buffer.clear()
+        elif self._buffer:
             self.transport.pause_reading()
-            self.loop.call_soon(self._take)
+            self.loop.call_soon(self._parse_part)
         elif not self.flow.read_paused:
             self.transport.resume_reading()
 
-    def _look(self, last: object) -> None:
-        """End it if nothing was asked since the last look; strangers could open all that there can be."""
-        waits = getattr(self.cycle, "response_complete", True)  # before the first request there is None
-        if waits and self.cycle is last:
+    def _check_idle(self, last: object) -> None:
+        """Close the connection if it was idle since the last check, so that strangers cannot use up all sockets."""
+        idle = getattr(self.cycle, "response_complete", True)  # cycle is None before the first request
+        if idle and self.cycle is last:
             self.transport.abort()
         else:
-            self._next_look = self.loop.call_later(_PATIENCE_SECONDS, self._look, self.cycle if waits else self)
+            self._idle_timer = self.loop.call_later(_IDLE_CHECK_SECONDS, self._check_idle, self.cycle if idle else self)
 
     @override
     def connection_lost(self, exc: Exception | None) -> None:
-        self._next_look.cancel()
+        self._idle_timer.cancel()
         super().connection_lost(exc)
 
     @override
     def shutdown(self) -> None:
         super().shutdown()
         if self.transport.is_closing() and not self.transport.get_write_buffer_size():
-            # TLS would wait until the client says goodbye too, which one that keeps idle connections never does.
+            # TLS would wait for the client's close, which a client with a connection pool never sends.
             self.transport.abort()
 
 
 class HttpServer(uvicorn.Server):
-    """Tells when it serves, and ends with its folder."""
+    """A uvicorn server that reports when it is ready, and stops when its folder is deleted."""
 
-    def __init__(self, app: ASGIApp, ready: Callable[[], None], has_home: Callable[[], bool], **more: Any) -> None:
-        """Take an application, and further settings of uvicorn."""
+    def __init__(self, app: ASGIApp, ready: Callable[[], None], has_home: Callable[[], bool], **settings: Any) -> None:
         super().__init__(
             uvicorn.Config(
                 app,
-                http=more.pop("http", Connection),
+                http=settings.pop("http", Connection),
                 ws="none",
                 lifespan="off",
                 log_config=None,
@@ -155,7 +142,7 @@ class HttpServer(uvicorn.Server):
                 server_header=False,
                 proxy_headers=False,
                 timeout_graceful_shutdown=_GRACE_SECONDS,
-                **more,
+                **settings,
             )
         )
         self._ready = ready
@@ -163,7 +150,7 @@ class HttpServer(uvicorn.Server):
 
     def serve_at(self, listener: socket.socket) -> None:
         """Serve until told to stop."""
-        # uvicorn raises the signal that ended it once more, when all is done.
+        # After shutdown, uvicorn raises the signal that stopped it again.
         for number in (signal.SIGTERM, signal.SIGINT):
             signal.signal(number, lambda *_: None)
         self.run([listener])

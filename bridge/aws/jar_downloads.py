@@ -1,4 +1,4 @@
-"""The jars, for everybody who reaches the server: Java programs need nothing else of hsmbridge."""
+"""Serve the jars without a login, so that Java programs need nothing else from hsmbridge."""
 
 from __future__ import annotations
 
@@ -10,17 +10,16 @@ from starlette.responses import FileResponse, PlainTextResponse, Response
 from starlette.routing import Mount, Route
 from starlette.staticfiles import StaticFiles
 
-MAVEN = Path(sys.prefix, "share/hsmbridge/maven")
-"""Where the Containerfile puts the Maven repository."""
+MAVEN = Path(sys.prefix, "share/hsmbridge/maven")  # the Containerfile puts the repository there
 
 
 def routes() -> list[Route | Mount]:
-    """Return the routes of the provider's jar, and of the Maven repository."""
+    """Return the routes of the provider's jar and the Maven repository."""
     missing = PlainTextResponse("Only the container has a Maven repository. `make packages` makes one.\n", 404)
     return [Route("/hsmbridge.jar", _jar), Mount("/maven", StaticFiles(directory=MAVEN) if MAVEN.is_dir() else missing)]
 
 
 def _jar(_: Request) -> Response:
-    from bridge.jvm import jar_path  # loads JPype, which the server needs for nothing else
+    from bridge.jvm import jar_path  # imports JPype, which the server does not otherwise need
 
     return FileResponse(jar_path(), media_type="application/java-archive")

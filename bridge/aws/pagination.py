@@ -1,4 +1,4 @@
-"""Pages of lists, and the tokens with which callers ask for the next one, which they may have changed."""
+"""Pagination of lists. Tokens come from callers, so they may be invalid."""
 
 from __future__ import annotations
 
@@ -12,68 +12,76 @@ from typing import Any
 from bridge.aws.errors import AwsError
 from bridge.aws.records import Record
 
-_LARGEST = {50: 100, 100: 1000}
-"""The largest page of KMS, by its usual size; that a higher Limit is no error is inferred."""
+_MAX_KMS_PAGE = {50: 100, 100: 1000}  # by default size; that a higher Limit is not an error is inferred
 
 
-def number_in(token: str) -> int | None:
-    """Return the number that a token is; None if it is none that a page can have."""
+def parse_token(token: str) -> int | None:
+    """Parse a numeric token; None if it is invalid."""
     return int(token) if re.fullmatch(r"[0-9]{1,18}", token) else None
 
 
-def page(
-    records: Iterable[Record], given: Mapping[str, Any], most: int, *by: str, newest: bool = True
-) -> tuple[Sequence[Record], dict[str, str]]:
-    """Return a page of records as CloudHSM has it, and the token of the next one as answers have that.
+def offset_of(token: str | None, error: AwsError) -> int:
+    """Return the offset in a numeric token, or 0 without a token; raise ``error`` if it is invalid."""
+    offset = parse_token(token or "0")
+    if offset is None:
+        raise error
+    return offset
 
-    The records are sorted by the members ``by``, in which no two are the same; with ``newest`` the greatest comes
-    first. A page has ``most`` records if the call does not say. Raises ``CloudHsmInvalidRequestException`` for a wrong
-    token.
-    """
+
+def next_token(member: str, end: int, length: int) -> dict[str, str]:
+    """Return the output member with the numeric token of the next page; empty after the last page."""
+    return {member: str(end)} if end < length else {}
+
+
+def cloudhsm_page(
+    records: Iterable[Record], params: Mapping[str, Any], default_size: int, *by: str, newest: bool = True
+) -> tuple[Sequence[Record], dict[str, str]]:
+    """Return a page of CloudHSM records, sorted by the unique members ``by``, and the member ``NextToken``."""
 
     def order(record: Record) -> list[Any]:
         return [record[member] for member in by]
 
-    listed = sorted(records, key=order, reverse=newest)
-    if token := given.get("NextToken"):
+    ordered = sorted(records, key=order, reverse=newest)
+    if token := params.get("NextToken"):
         try:
             last = json.loads(base64.urlsafe_b64decode(token))
-            listed = [record for record in listed if (order(record) < last if newest else order(record) > last)]
+            ordered = [record for record in ordered if (order(record) < last if newest else order(record) > last)]
         except (ValueError, TypeError):
-            raise AwsError(
-                "CloudHsmInvalidRequestException", "The NextToken is not one that the service gave."
-            ) from None
-    size = given.get("MaxResults") or most
-    if len(listed) <= size:
-        return listed, {}
-    last = json.dumps(order(listed[size - 1])).encode()
-    return listed[:size], {"NextToken": base64.urlsafe_b64encode(last).decode()}
+            raise AwsError("CloudHsmInvalidRequestException", "The NextToken is invalid.") from None
+    size = params.get("MaxResults") or default_size
+    if len(ordered) <= size:
+        return ordered, {}
+    last = json.dumps(order(ordered[size - 1])).encode()
+    return ordered[:size], {"NextToken": base64.urlsafe_b64encode(last).decode()}
 
 
-def kms_page_bounds(given: Mapping[str, Any], most: int = 100) -> tuple[str, int]:
-    """Return after which record a call's page begins, and how many records show whether there is another page.
-
-    A page has ``most`` records if the call does not say. Raises ``InvalidMarkerException`` for a wrong marker.
-    """
+def kms_page_bounds(params: Mapping[str, Any], default_size: int = 100) -> tuple[str, int]:
+    """Return the name after which a page starts, and its size plus one, which shows whether another follows."""
     try:
-        last = base64.b64decode(given.get("Marker") or "", validate=True).decode()
+        last = base64.b64decode(params.get("Marker") or "", validate=True).decode()
     except ValueError:
         raise AwsError("InvalidMarkerException", "") from None
-    return last, min(given.get("Limit") or most, _LARGEST[most]) + 1
+    return last, min(params.get("Limit") or default_size, _MAX_KMS_PAGE[default_size]) + 1
 
 
-def kms_page(member: str, records: Iterable[Record], given: Mapping[str, Any], by: str, most: int = 100) -> Record:
+def kms_page(
+    member: str, records: Iterable[Record], params: Mapping[str, Any], by: str, default_size: int = 100
+) -> Record:
     """Return a KMS output with one page of records in ``member``, sorted by the unique text member ``by``.
 
     ``records`` must include at least those that :func:`kms_page_bounds` asks for.
     """
-    last, enough = kms_page_bounds(given, most)
-    listed = sorted((record for record in records if record[by] > last), key=itemgetter(by))
-    if len(listed) < enough:
-        return {member: listed, "Truncated": False}
-    return {member: listed[: enough - 1], "Truncated": True, "NextMarker": kms_marker(listed[enough - 2][by])}
+    last, fetch_count = kms_page_bounds(params, default_size)
+    ordered = sorted((record for record in records if record[by] > last), key=itemgetter(by))
+    if len(ordered) < fetch_count:
+        return {member: ordered, "Truncated": False}
+    return {
+        member: ordered[: fetch_count - 1],
+        "Truncated": True,
+        "NextMarker": kms_marker(ordered[fetch_count - 2][by]),
+    }
 
 
 def kms_marker(last: str) -> str:
-    """Return KMS's marker for the page that begins after a text."""
+    """Return KMS's marker for the page that starts after a name."""
     return base64.b64encode(last.encode()).decode()

@@ -1,4 +1,4 @@
-"""The address at which a container is published, which it cannot see from inside."""
+"""The address at which a container is published. It cannot see it from inside, so HSMBRIDGE_HOST supplies it."""
 
 from __future__ import annotations
 
@@ -15,20 +15,19 @@ _ADDRESS = re.compile(r"(?:http://)?(?:(?P<host>[\w.-]+|\[[0-9a-f:.]+\])(?::(?P<
 _IPV6 = re.compile(r"[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]*", re.IGNORECASE)
 
 
-def published(host: str = "", port: int = 0) -> Address:
-    """Return the address by which other machines know the server, or these defaults; refuse a malformed variable."""
+def published_address(host: str = "", port: int = 0) -> Address:
+    """Return the address that other machines use, or these defaults; raise HsmError if the variable is malformed."""
     text = setting(HOST).strip()
     if not text or _IPV6.fullmatch(text):
         return Address(text or host, port)
-    found = _ADDRESS.fullmatch(text)
-    if found is None or not 0 < int(found["port"] or 1) < 65536:
-        raise HsmError(
-            ReturnCode.ARGUMENTS_BAD, f"{HOST} is no address: write HOST or HOST:PORT, as in localhost:4567."
-        )
-    return Address(found["host"].strip("[]"), int(found["port"] or port))
+    match = _ADDRESS.fullmatch(text)
+    if match is None or not 0 < int(match["port"] or 1) < 65536:
+        message = f"{HOST} is not an address: write HOST or HOST:PORT, as in localhost:4567."
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, message)
+    return Address(match["host"].strip("[]"), int(match["port"] or port))
 
 
-def published_url(own: str, host: str = "") -> str:
-    """Return a server's own URL as other machines know it; raises as :func:`published`."""
-    parts = urlsplit(own)
-    return f"http://{published(host or parts.hostname or '', parts.port or 80)}"
+def published_url(url: str, host: str = "") -> str:
+    """Return a server's URL as other machines see it."""
+    parts = urlsplit(url)
+    return f"http://{published_address(host or parts.hostname or '', parts.port or 80)}"

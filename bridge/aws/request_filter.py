@@ -1,4 +1,4 @@
-"""Refuses requests for other services, from pages of other origins, or too many, before anybody reads their bodies."""
+"""The first checks of every request, before its body is read: service, host name, origin and rate limit."""
 
 from __future__ import annotations
 
@@ -12,20 +12,18 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.types import ASGIApp, Receive, Scope, Send
 
-from bridge.aws.api import absent_service, is_form, refusal
-from bridge.aws.console.routes import greet
+from bridge.aws.api import absent_service_error, error_response, is_form
+from bridge.aws.console.routes import cross_site_page
 from bridge.aws.errors import AwsError
 from bridge.aws.http_app import host_of
 from bridge.aws.request_signatures import HttpRequest
 
-RATE, BURST = 1000, 2000
-"""Requests that are answered in a second, and at once after a pause."""
-
-_PRIVATE = (".localhost", ".internal", ".local", ".test")
+RATE, BURST = 1000, 2000  # requests per second, and at once after a pause
+_PRIVATE_SUFFIXES = (".localhost", ".internal", ".local", ".test")
 
 
 def is_loopback(name: str) -> bool:
-    """Tell whether a host can only be this machine."""
+    """Return whether a host can only be this machine."""
     try:
         return name == "localhost" or ip_address(name).is_loopback
     except ValueError:
@@ -33,64 +31,60 @@ def is_loopback(name: str) -> bool:
 
 
 def is_private(name: str) -> bool:
-    """Tell whether a host is an address, or has a name that nobody can register."""
+    """Return whether a host is an IP address, or a name that nobody can register."""
     try:
         ip_address(name)
         return True
     except ValueError:
-        return name != "" and ("." not in name or name.endswith(_PRIVATE))
+        return name != "" and ("." not in name or name.endswith(_PRIVATE_SUFFIXES))
 
 
 @dataclass
-class Guard:
-    """Stands before an application.
-
-    ``known_as`` tells whether the server can have the host name that a client asks for. That shows up a page whose own
-    name leads here.
-    """
+class RequestFilter:
+    """Middleware that filters requests. ``is_own_host`` checks the Host header against DNS rebinding."""
 
     app: ASGIApp
-    known_as: Callable[[str], bool] = is_loopback
+    is_own_host: Callable[[str], bool] = is_loopback
     clock: Callable[[], float] = time.monotonic
 
     def __post_init__(self) -> None:
-        self._left, self._looked = float(BURST), self.clock()
+        self._tokens, self._refilled_at = float(BURST), self.clock()
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         """Pass a request on, or refuse it."""
         if scope["type"] == "http":
             headers, query = Headers(scope=scope), scope["query_string"].decode("latin-1")
             request = HttpRequest(scope["method"], f"?{query}", dict(headers.items()), b"")
-            refused: AwsError | None = None
-            # First, since clients of S3 put the bucket's name in front of the host's.
-            if not is_form(request) and (absent := absent_service(request)):
-                refused = absent
-            elif not self.known_as(host_of(headers)):
-                message = "This server answers only by its address, and not by a name that anybody can have."
-                refused = AwsError("AccessDeniedException", message, 403)
-            elif not _is_from_here(request):
+            error: AwsError | None = None
+            # Check this first: S3 clients put the bucket's name in front of the host name.
+            if not is_form(request) and (absent := absent_service_error(request)):
+                error = absent
+            elif not self.is_own_host(host_of(headers)):
+                message = "This server must be called by its address, not by a public host name."
+                error = AwsError("AccessDeniedException", message, 403)
+            elif not _is_same_origin(request):
                 if scope["method"] == "GET" and headers.get("sec-fetch-mode") == "navigate":
-                    return await greet(Request(scope))(scope, receive, send)
-                refused = AwsError("AccessDeniedException", "Pages of other origins may not ask anything here.", 403)
-            elif not self._has_room():
-                refused = AwsError("ThrottlingException", "Rate exceeded")
-            if refused:
-                answer = refusal(request, refused)
-                return await Response(answer.body, answer.status, answer.headers)(scope, receive, send)
+                    return await cross_site_page(Request(scope))(scope, receive, send)
+                error = AwsError("AccessDeniedException", "Requests from pages of other origins are not allowed.", 403)
+            elif not self._take_token():
+                error = AwsError("ThrottlingException", "Rate exceeded")
+            if error:
+                response = error_response(request, error)
+                return await Response(response.body, response.status, response.headers)(scope, receive, send)
         await self.app(scope, receive, send)
 
-    def _has_room(self) -> bool:
+    def _take_token(self) -> bool:
         now = self.clock()
-        self._left = min(self._left + (now - self._looked) * RATE, BURST)
-        self._looked = now
-        if self._left < 1:
+        self._tokens = min(self._tokens + (now - self._refilled_at) * RATE, BURST)
+        self._refilled_at = now
+        if self._tokens < 1:
             return False
-        self._left -= 1
+        self._tokens -= 1
         return True
 
 
-def _is_from_here(request: HttpRequest) -> bool:
-    """Tell whether no page of another origin sent a request; browsers name none in a GET to other than loopback."""
+def _is_same_origin(request: HttpRequest) -> bool:
+    """Return whether no foreign page sent a request. Browsers mark no GET to a non-loopback address."""
     headers, in_url = request.headers, request.method != "POST" and is_form(request)
     by_browser = in_url and headers.get("user-agent", "").startswith("Mozilla/") and "accept-language" in headers
     same = headers.get("origin") in (None, f"http://{headers.get('host', '')}")

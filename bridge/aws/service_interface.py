@@ -1,4 +1,4 @@
-"""One call of an operation, and what answers it."""
+"""The interface that every service implements, and its types: the call, the caller and the resources."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import base64
 import hashlib
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import lru_cache
-from typing import Any, NamedTuple, Protocol
+from typing import Any, NamedTuple
 
 from bridge.aws.additions import Additions
 from bridge.aws.errors import AwsError
@@ -14,39 +14,26 @@ from bridge.aws.records import Place
 from bridge.engine import HsmError
 
 EVENT = "_event"
-"""The member of an output that is not for the caller: what the log of calls has besides, with CloudTrail's names."""
+"""Output member that the caller never sees: extra fields for the CloudTrail event."""
 
 HEADERS = "_headers"
-"""The member of an output that the answer has as HTTP headers, where the service's model has no place for it."""
+"""Output member with HTTP response headers, for data that the service's model has no place for."""
 
 
 class Session(NamedTuple):
-    """The part of a caller's identity that only temporary credentials have.
+    """The part of a caller's identity that only temporary credentials have. Field names are stored."""
 
-    Attributes:
-        role: the name of a role's session; empty for a user.
-        issued: when it began, in seconds since 1970.
-        transitive: the keys of the tags that it passes on to the sessions of other roles.
-        source_identity: who is behind it; empty if nobody said so.
-        policy: that limits what the role may do; None if there is none.
-        federated: what an identity provider says of the user, as conditions name it; empty without one.
-    """
-
-    role: str = ""
+    role: str = ""  # the role session's name; empty for a user
     issued: float = 0
     tags: Mapping[str, str] = {}
-    transitive: Sequence[str] = ()
+    transitive: Sequence[str] = ()  # keys of the tags that chained role sessions inherit
     source_identity: str = ""
-    policy: Mapping[str, Any] | None = None
-    federated: Mapping[str, str] = {}
+    policy: Mapping[str, Any] | None = None  # limits the role's permissions
+    federated: Mapping[str, str] = {}  # an identity provider's claims, as condition keys
 
 
 class Caller(NamedTuple):
-    """The user or the role that calls, by its name in an account of twelve digits, with its IAM policies.
-
-    ``access_key`` signed the request; it is empty for somebody for whom an identity provider vouches. Only temporary
-    credentials have a ``session``.
-    """
+    """The calling user or role with its IAM policies. ``access_key`` is empty for a web identity."""
 
     account: str
     user: str
@@ -56,45 +43,45 @@ class Caller(NamedTuple):
 
     @property
     def is_role(self) -> bool:
-        """Whether somebody has assumed a role."""
+        """Whether the caller has assumed a role."""
         return self.session is not None and bool(self.session.role)
 
     @property
-    def vouched_for(self) -> Mapping[str, str]:
-        """What an identity provider says of a caller who has no access key yet; empty for others."""
+    def web_identity(self) -> Mapping[str, str]:
+        """The identity provider's claims, for a caller who has no access key yet; empty for others."""
         return {} if self.access_key or self.session is None else self.session.federated
 
     @property
     def principal(self) -> str:
-        """The Amazon resource name of the user, of the role, or of the identity provider."""
-        if self.vouched_for:
-            return self.vouched_for["aws:FederatedProvider"]
+        """The ARN of the user, role or identity provider."""
+        if self.web_identity:
+            return self.web_identity["aws:FederatedProvider"]
         return f"arn:aws:iam::{self.account}:{'role' if self.is_role else 'user'}/{self.user}"
 
     @property
     def arn(self) -> str:
-        """The Amazon resource name of the caller: a role's session has one of its own."""
+        """The caller's ARN. A role session has its own."""
         if self.session is None or not self.session.role:
             return self.principal
-        # Without the path that the role's name may begin with.
+        # This ARN omits the role's path.
         return f"arn:aws:sts::{self.account}:assumed-role/{self.user.rpartition('/')[2]}/{self.session.role}"
 
     @property
     def identifier(self) -> str:
-        """The unique identifier of the caller, such as ``AIDAJQABLZS4A3QDU576Q``."""
+        """The caller's unique ID, such as ``AIDAJQABLZS4A3QDU576Q``."""
         name = unique_identifier(self.principal)
         return f"{name}:{self.session.role}" if self.session is not None and self.session.role else name
 
 
 @lru_cache(maxsize=1024)
 def unique_identifier(arn: str) -> str:
-    """Return the identifier that AWS would give a user or a role of that name once only."""
+    """Derive a unique ID in AWS's format from the ARN of a user or role."""
     digest = hashlib.sha256(arn.encode()).digest()
     return f"{'AROA' if ':role/' in arn else 'AIDA'}{base64.b32encode(digest).decode()[:17]}"
 
 
 class Client(NamedTuple):
-    """The program that asks; ``host`` is its name for the server, or empty if nobody knows."""
+    """The HTTP client. ``host`` is the name that it used for the server, if known."""
 
     address: str = "127.0.0.1"
     agent: str = ""
@@ -103,94 +90,72 @@ class Client(NamedTuple):
 
 
 class Call(NamedTuple):
-    """A call of an operation such as ``CreateCluster``, with the input that was checked against the service's model.
-
-    ``place`` says whose resources it is about, and where. ``now`` is in seconds since 1970, by the service's clock.
-    ``identifier`` is the request's, and ``additions`` are the server's: what hsmbridge calls by itself is in no report.
-    ``exists`` tells whether there is a principal of some name.
-    """
+    """A call of an operation such as ``CreateCluster``, with input that was validated against the service's model."""
 
     operation: str
     params: Mapping[str, Any]
     caller: Caller
     place: Place
-    now: float
+    now: float  # seconds since 1970 on the service's clock
     request_id: str
     client: Client = Client()
-    additions: Additions = Additions()
+    additions: Additions = Additions()  # the default keeps hsmbridge's own calls out of the report
     principal_exists: Callable[[str], bool] = lambda _: False
 
 
 class Outcome(NamedTuple):
-    """The outcome of a call, for logs, with CloudTrail's names.
-
-    ``source`` is the service's name there, and ``facts`` are more members of the event. Either ``answered`` has the
-    output, or ``refused`` says why there is none.
-    """
+    """The outcome of a call, with CloudTrail's field names. It has either a response or an error."""
 
     source: str
-    given: Mapping[str, Any] | None
-    answered: Mapping[str, Any] | None
-    facts: Mapping[str, Any] = {}
-    refused: AwsError | None = None
+    request: Mapping[str, Any] | None
+    response: Mapping[str, Any] | None
+    extra_fields: Mapping[str, Any] = {}
+    error: AwsError | None = None
 
 
 class Resource(NamedTuple):
     """The resource of an action, as policies see it.
 
-    Attributes:
-        arn: its Amazon resource name, or ``*``.
-        tags: that it has.
-        new_tags: that the request gives it.
-        policy: its own, without which nobody may use it; None for a resource that has none.
-        granted: tells whether somebody has granted an action on it to the caller, or to the caller's account if its own
-            policy allows the action too; None if the grant is so new that AWS may not know it.
-        context: what else conditions can ask for, with its names.
-        shown: its name in refusals, if that is not its Amazon resource name.
-        legacy_arn: another name by which policies know it too.
+    ``granted(action, own_policy_allows)`` returns whether a grant allows the action, or None if the grant is too new
+    for AWS. A grant to the caller's account counts only if the caller's own policy allows the action too.
     """
 
     arn: str = "*"
     tags: Mapping[str, str] = {}
-    new_tags: Mapping[str, str] = {}
-    policy: Mapping[str, Any] | None = None
+    new_tags: Mapping[str, str] = {}  # set by the request
+    policy: Mapping[str, Any] | None = None  # if the resource has one, it must allow the action
     granted: Callable[[str, bool], bool | None] = lambda *_: False
-    context: Mapping[str, str | list[str]] = {}
-    display_name: str = ""
-    legacy_arn: str = ""
+    context: Mapping[str, str | list[str]] = {}  # further condition keys
+    display_name: str = ""  # replaces the ARN in error messages
+    legacy_arn: str = ""  # a second ARN that policies can match
 
 
-class Service(Protocol):
-    """A service: has a method for each operation, named in snake case, that takes the call and returns the output.
+class Service:
+    """Base class of services. Each operation is a snake-case method that takes the call and returns the output.
 
-    AWS's API reference documents those; a docstring there says only what is different here. ``source`` is its name in
-    the log of calls, such as ``cloudhsm.amazonaws.com``. ``denied`` is the code with which it refuses what a policy
-    does not allow.
+    AWS's API reference documents the operations, so their docstrings only describe differences.
     """
 
-    source: str
-    denied: str = "AccessDeniedException"
+    source: str  # CloudTrail's eventSource
+    denied: str = "AccessDeniedException"  # the error code if policies deny a call
 
     def run_due_tasks(self, now: float) -> None:
-        """Do what time brings, such as the end of a creation; called before each call, and now and then without one."""
-        return  # most services have nothing that changes by itself
+        """Make the changes that are due, such as finishing a creation. Runs before each call and on a timer."""
 
     def close(self) -> None:
-        """End what the service has started."""
-        return  # most services start nothing
+        """Stop everything that the service has started."""
 
     def required_permissions(self, call: Call) -> Iterable[tuple[str, Resource]]:
-        """Return the actions that a call takes, each with what it is done to; none for what everybody may do."""
+        """Return the actions and resources that policies must allow; none if everybody may make the call."""
         return ()
 
     def check_quotas(self, call: Call) -> None:
-        """Count a call for the service's quotas; raise AwsError if it is throttled."""
-        return  # most services have none
+        """Count a call against the service's quotas; raise AwsError if it is throttled."""
 
-    def vouched(self, call: Call) -> Caller:
-        """Return who calls an operation that takes another proof than a signature; raise AwsError if it is none."""
+    def authenticate(self, call: Call) -> Caller:
+        """Return the caller of an operation that takes a proof other than a signature, or raise AwsError."""
         raise AwsError("UnknownOperationException", f"hsmbridge has no {call.operation}.", 501)
 
     def translate_error(self, error: HsmError) -> AwsError:
-        """Return the service's refusal for one of an HSM."""
+        """Convert an HSM's error to the service's."""
         return AwsError("InternalFailure", error.message, 500)

@@ -1,4 +1,4 @@
-"""AWS's published service models, as botocore ships them, and what they say of a request's input."""
+"""AWS's published service models, as botocore ships them, and input validation against them."""
 
 from __future__ import annotations
 
@@ -13,29 +13,27 @@ from botocore.regions import EndpointResolver
 
 from bridge.aws.errors import AwsError
 
-_SECRETS = {"tokenType"}
-"""Shapes that are secret though their model does not say so: session tokens."""
-
-_LONGEST_QUOTED = 1024
+_SECRET_SHAPES = {"tokenType"}  # session tokens are secret, though the model does not mark them
+_MAX_QUOTED_LENGTH = 1024
 
 _SEPARATORS = r" \u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000"
 _SIGNS = r"!-/:-@\[-`{-~\u00a1-\u00bf\u2010-\u27ff"
-_JAVA: Mapping[str, str] = {
+_JAVA_CLASSES: Mapping[str, str] = {
     **dict.fromkeys((r"\p{L}", r"\p{N}"), r"\w"),
     **dict.fromkeys((r"\p{Z}", r"\p{Zs}"), _SEPARATORS),
     **dict.fromkeys((r"\p{P}", r"\p{S}"), _SIGNS),
     r"\p{M}": r"\u0300-\u036f",
     r"\w-_": r"\w\-_",
 }
-"""What the models' patterns, which are Java's, have inside brackets that Python writes otherwise."""
+"""Python's spelling of the Java character classes in the models' patterns."""
 
-_WIDER = {"XksProxyUriEndpointType": r"https://[a-zA-Z0-9.-]+(:[0-9]{1,5})?"}
-"""Patterns in the place of a shape's own: on one machine, proxies have ports."""
+_PATTERN_OVERRIDES = {"XksProxyUriEndpointType": r"https://[a-zA-Z0-9.-]+(:[0-9]{1,5})?"}
+"""Replacements for the patterns of shapes: local proxies need a port."""
 
 
 @cache
 def description(name: str) -> Mapping[str, Any]:
-    """Return what AWS publishes of a service."""
+    """Return a service's model as raw JSON."""
     return dict(Loader().load_service_model(name, "service-2"))
 
 
@@ -46,21 +44,20 @@ def service_model(name: str) -> ServiceModel:
 
 
 @cache
-def answering(operation: OperationModel) -> OperationModel:
-    """Return an operation whose input is the output of another."""
-    name, known = operation.name, description(operation.service_model.service_name)
-    output = known["operations"][name]["output"]
-    named = {"locationName": output.get("resultWrapper", f"{name}Result"), **output}
-    metadata = {"targetPrefix": "", "jsonVersion": "", **known["metadata"]}
-    operations = {name: {"http": {"requestUri": "/"}, "input": named}}
-    return ServiceModel({"metadata": metadata, "operations": operations, "shapes": known["shapes"]}).operation_model(
-        name
-    )
+def mirror_operation(operation: OperationModel) -> OperationModel:
+    """Return a mirror operation whose input is this operation's output, so botocore can serialize it."""
+    name, raw = operation.name, description(operation.service_model.service_name)
+    output = raw["operations"][name]["output"]
+    result = {"locationName": output.get("resultWrapper", f"{name}Result"), **output}
+    metadata = {"targetPrefix": "", "jsonVersion": "", **raw["metadata"]}
+    operations = {name: {"http": {"requestUri": "/"}, "input": result}}
+    model = ServiceModel({"metadata": metadata, "operations": operations, "shapes": raw["shapes"]})
+    return model.operation_model(name)
 
 
 @cache
 def _endpoints() -> EndpointResolver:
-    """Return what botocore knows of regions; its sessions would also ask for the user's profile, which may be gone."""
+    """Load botocore's regions without a session, which would need the user's profile to exist."""
     return EndpointResolver(Loader().load_data("endpoints"))
 
 
@@ -76,25 +73,25 @@ def _all_regions() -> Collection[str]:
 
 
 def is_region(name: str) -> bool:
-    """Tell whether AWS has a region; newer ones have CloudHSM before botocore knows that."""
+    """Return whether AWS has a region. New regions have CloudHSM before botocore lists them for it."""
     return name in _all_regions()
 
 
 class InvalidInput(AwsError):
-    """A refusal of input that the model does not allow, at ``paths`` such as ``tagList.1.member.key``."""
+    """An error for input that violates the model, at ``paths`` such as ``tagList.1.member.key``."""
 
-    def __init__(self, faults: Mapping[str, str], service_name: str) -> None:
-        errors = "error" if len(faults) == 1 else "errors"
+    def __init__(self, violations: Mapping[str, str], service_name: str) -> None:
+        errors = "error" if len(violations) == 1 else "errors"
         code = "InvalidParameterException" if service_name == "logs" else "ValidationException"
-        super().__init__(code, f"{len(faults)} validation {errors} detected: {'; '.join(faults)}")
-        self.paths = tuple(faults.values())
+        super().__init__(code, f"{len(violations)} validation {errors} detected: {'; '.join(violations)}")
+        self.paths = tuple(violations.values())
 
 
-def validate(operation: OperationModel, given: Mapping[str, Any]) -> None:
-    """Refuse input that the model does not allow: InvalidInput, with AWS's words for each thing that is wrong."""
+def validate(operation: OperationModel, params: Mapping[str, Any]) -> None:
+    """Raise InvalidInput, with AWS's words for each violation, unless the model allows the input."""
     shape = operation.input_shape
-    if shape is not None and (faults := dict(_wrong(shape, given, ""))):
-        raise InvalidInput(faults, operation.service_model.service_name)
+    if shape is not None and (violations := dict(_violations(shape, params, ""))):
+        raise InvalidInput(violations, operation.service_model.service_name)
 
 
 _TYPES: Mapping[str, tuple[type, ...]] = {
@@ -108,34 +105,33 @@ _TYPES: Mapping[str, tuple[type, ...]] = {
 }
 
 
-def _wrong(shape: Shape, value: Any, path: str) -> Iterator[tuple[str, str]]:
-    """Describe what is wrong with a value, and return the path of it, which names it as AWS does."""
+def _violations(shape: Shape, value: Any, path: str) -> Iterator[tuple[str, str]]:
+    """Yield a message and the path for each violation in a value."""
     types = _TYPES.get(shape.type_name)
     if types is not None and (not isinstance(value, types) or (bool not in types and isinstance(value, bool))):
         yield f"Value at '{path}' failed to satisfy constraint: Member must be of type {shape.type_name}", path
         return
-    for rule in _broken(shape, value):
-        quoted = "" if _is_secret(shape) else f"'{_quoted(value)}' "
+    for rule in _broken_rules(shape, value):
+        quoted = "" if _is_secret(shape) else f"'{_shorten(value)}' "
         yield f"Value {quoted}at '{path}' failed to satisfy constraint: Member must {rule}", path
     if shape.type_name == "structure":
         for name in shape.required_members:
             if value.get(name) is None:
-                absent = _joined(path, name)
+                absent = _member_path(path, name)
                 yield f"Value null at '{absent}' failed to satisfy constraint: Member must not be null", absent
         for name, inner in value.items():
             if name in shape.members and inner is not None:
-                yield from _wrong(shape.members[name], inner, _joined(path, name))
+                yield from _violations(shape.members[name], inner, _member_path(path, name))
     elif shape.type_name == "list":
         for number, inner in enumerate(value, 1):
-            yield from _wrong(shape.member, inner, f"{path}.{number}.member")
+            yield from _violations(shape.member, inner, f"{path}.{number}.member")
     elif shape.type_name == "map":
         for key, inner in value.items():
-            yield from _wrong(shape.key, key, path)
-            yield from _wrong(shape.value, inner, f"{path}.{key}.member")
+            yield from _violations(shape.key, key, path)
+            yield from _violations(shape.value, inner, f"{path}.{key}.member")
 
 
-def _broken(shape: Shape, value: Any) -> Iterator[str]:
-    """Return the rules of a shape that a value breaks."""
+def _broken_rules(shape: Shape, value: Any) -> Iterator[str]:
     rules = shape.metadata
     sized = isinstance(value, str | bytes | list | dict)
     size, what = (len(value), "have length") if sized else (value, "have value")
@@ -144,7 +140,7 @@ def _broken(shape: Shape, value: Any) -> Iterator[str]:
     if "min" in rules and size < rules["min"]:
         yield f"{what} greater than or equal to {rules['min']}"
     if isinstance(value, str):
-        wanted = _WIDER.get(shape.name, rules.get("pattern"))
+        wanted = _PATTERN_OVERRIDES.get(shape.name, rules.get("pattern"))
         if wanted and not pattern(wanted).fullmatch(value):
             yield f"satisfy regular expression pattern: {wanted}"
         if rules.get("enum") and value not in rules["enum"]:
@@ -152,22 +148,19 @@ def _broken(shape: Shape, value: Any) -> Iterator[str]:
 
 
 def _is_secret(shape: Shape) -> bool:
-    return shape.type_name == "blob" or shape.name in _SECRETS or bool(shape.metadata.get("sensitive"))
+    return shape.type_name == "blob" or shape.name in _SECRET_SHAPES or bool(shape.metadata.get("sensitive"))
 
 
-def logged(shape: Shape | None, value: Any) -> Any:
-    """Return what a log has of an input or an output, with CloudTrail's names.
-
-    It has no bytes, and nothing that the model calls sensitive.
-    """
+def for_log(shape: Shape | None, value: Any) -> Any:
+    """Return an input or output with CloudTrail's field names, without bytes and sensitive members."""
     if shape is None or value is None:
         return value
     if shape.type_name == "list":
-        return [logged(shape.member, inner) for inner in value] if isinstance(value, list | tuple) else None
+        return [for_log(shape.member, inner) for inner in value] if isinstance(value, list | tuple) else None
     if shape.type_name != "structure" or not isinstance(value, Mapping):
         return value
     return {
-        name[:1].lower() + name[1:]: logged(shape.members[name], inner)
+        lower_first(name): for_log(shape.members[name], inner)
         for name, inner in value.items()
         if name in shape.members and not _is_secret(shape.members[name])
     }
@@ -175,17 +168,21 @@ def logged(shape: Shape | None, value: Any) -> Any:
 
 @cache
 def pattern(text: str) -> re.Pattern[str]:
-    """Return a model's pattern."""
-    for java, python in _JAVA.items():
+    """Compile a model's pattern."""
+    for java, python in _JAVA_CLASSES.items():
         text = text.replace(java, python)
     return re.compile(text)
 
 
-def _quoted(value: Any) -> str:
+def _shorten(value: Any) -> str:
     text = str(value)
-    return text if len(text) <= _LONGEST_QUOTED else f"{text[:_LONGEST_QUOTED]}..."
+    return text if len(text) <= _MAX_QUOTED_LENGTH else f"{text[:_MAX_QUOTED_LENGTH]}..."
 
 
-def _joined(path: str, name: str) -> str:
-    inner = name[:1].lower() + name[1:]
-    return f"{path}.{inner}" if path else inner
+def lower_first(name: str) -> str:
+    """Return a member's name as errors and CloudTrail spell it."""
+    return name[:1].lower() + name[1:]
+
+
+def _member_path(path: str, name: str) -> str:
+    return f"{path}.{lower_first(name)}" if path else lower_first(name)

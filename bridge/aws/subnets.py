@@ -1,4 +1,4 @@
-"""The networks of the emulated AWS: each region has a VPC from the beginning, with as many subnets as anybody names."""
+"""VPCs and subnets. Each region starts with a default VPC, and naming an unknown subnet creates it."""
 
 from __future__ import annotations
 
@@ -10,61 +10,54 @@ from typing import Any
 from bridge.aws.errors import AwsError
 from bridge.aws.records import Place, Record, Records
 
-VPC, SUBNET = "vpc", "subnet"
-"""Kinds of records, and the beginnings of identifiers."""
-
-_DELETED = "deleted-subnet"
-"""The kind of record that keeps one from being there again because somebody names it."""
+VPC, SUBNET = "vpc", "subnet"  # kinds of records, and prefixes of IDs
+_DELETED = "deleted-subnet"  # kind of record that stops a deleted subnet from being created again by name
 
 ZONES = "abcdef"
-"""The letters of the zones of a region."""
-
-_FIRST = 3
-"""Subnets that are there from the beginning, each in a zone of its own."""
-
-_MOST = 254
+_DEFAULT_SUBNETS = 3  # each in its own zone
+_MAX_BLOCKS = 254  # VPCs in all, and subnets per VPC
 
 
 def block_of(network: Record) -> str:
-    """Return the part of 127.0.0.0/8 from which HSMs in a network have their addresses, whatever its CIDR block is."""
+    """Return the part of 127.0.0.0/8 that HSMs in a network really use, whatever its CIDR block is."""
     return str(network.get("_block", network["CidrBlock"]))
 
 
 class Subnets:
-    """VPCs and subnets, as EC2 describes them."""
+    """VPCs and subnets, stored as EC2 describes them."""
 
     def __init__(self, records: Records) -> None:
         self._records = records
 
     def vpcs(self, place: Place) -> Sequence[Record]:
-        """Return the VPCs of a place; the first is the default one."""
+        """Return the VPCs of a place, the default one first."""
         first = self.vpc(place)
         return [first, *(each for each in self._records.all(VPC, place).values() if each != first)]
 
     def vpc(self, place: Place) -> Record:
-        """Return the default VPC of a place."""
+        """Return the default VPC of a place, creating it if necessary."""
         with self._records.transaction():
             for found in self._records.all(VPC, place).values():
                 if found["IsDefault"]:
                     return found
             vpc = self.add_vpc(place, IsDefault=True, _attributes={"enableDnsHostnames": True})
-            self._add_usual(place, vpc)
+            self._add_default_subnets(place, vpc)
         return vpc
 
-    def _add_usual(self, place: Place, vpc: Record) -> Sequence[Record]:
-        return [self.add(place, vpc, zone, DefaultForAz=True) for zone in ZONES[:_FIRST]]
+    def _add_default_subnets(self, place: Place, vpc: Record) -> Sequence[Record]:
+        return [self.add(place, vpc, zone, DefaultForAz=True) for zone in ZONES[:_DEFAULT_SUBNETS]]
 
     def add_vpc(self, place: Place, **members: Any) -> Record:
-        """Add a VPC, with what is not said as it usually is."""
-        # 127.0.0.0/16 is for the HSMs of clusters that AWS's interfaces did not make. At random, so that several
-        # installations on one machine hardly get in each other's way.
+        """Add a VPC; ``members`` override the defaults."""
+        # 127.0.0.0/16 is for clusters that were not created through AWS's API. The block is random, so that several
+        # installations on one machine rarely collide.
         taken = {block_of(each) for _, _, each in self._records.scan(VPC)}
-        blocks = [block for number in range(1, _MOST + 1) if (block := f"127.{number}.0.0/16") not in taken]
+        blocks = [block for number in range(1, _MAX_BLOCKS + 1) if (block := f"127.{number}.0.0/16") not in taken]
         if not blocks:
             raise AwsError("VpcLimitExceeded", "The maximum number of VPCs has been reached.")
         block = secrets.choice(blocks)
         vpc = {
-            "VpcId": _identifier(VPC),
+            "VpcId": _new_id(VPC),
             "CidrBlock": block,
             "State": "available",
             "IsDefault": False,
@@ -84,17 +77,16 @@ class Subnets:
         found = self._records.all(SUBNET, place).values()
         return sorted(found, key=lambda subnet: (subnet["AvailabilityZone"], subnet["SubnetId"]))
 
-    def usual(self, place: Place) -> Sequence[Record]:
-        """Return the subnets that are there from the beginning, or new ones if somebody has deleted them all."""
+    def default_subnets(self, place: Place) -> Sequence[Record]:
+        """Return the default subnets, recreating them if all were deleted."""
         with self._records.transaction():
             found = [subnet for subnet in self.all(place) if subnet["DefaultForAz"]]
-            return found or self._add_usual(place, self.vpc(place))
+            return found or self._add_default_subnets(place, self.vpc(place))
 
     def find(self, place: Place, identifiers: Sequence[str]) -> Sequence[Record]:
-        """Return subnets by their identifiers.
+        """Return subnets by ID, creating unknown ones in unused zones if possible.
 
-        One that nobody has named before is there from now on, if possible in a zone that none of the others is in.
-        Raises ``InvalidSubnetID.NotFound`` if there are too many, or it was deleted.
+        Raises ``InvalidSubnetID.NotFound`` for a deleted subnet, or if the VPC is full.
         """
         with self._records.transaction():
             vpc = self.vpc(place)
@@ -113,10 +105,10 @@ class Subnets:
         return found
 
     def add(self, place: Place, vpc: Record, zone: str, **members: Any) -> Record:
-        """Add a subnet to a VPC, in the zone with a letter; what is not said is as it usually is."""
+        """Add a subnet to a VPC in the zone with this letter; ``members`` override the defaults."""
         taken = {block_of(each) for each in self._records.all(SUBNET, place).values()}
-        blocks = (block_of(vpc).replace(".0.0/16", f".{number}.0/24") for number in range(_MOST))
-        identifier = members.get("SubnetId") or _identifier(SUBNET)
+        blocks = (block_of(vpc).replace(".0.0/16", f".{number}.0/24") for number in range(_MAX_BLOCKS))
+        identifier = members.get("SubnetId") or _new_id(SUBNET)
         block = next((block for block in blocks if block not in taken), None)
         if block is None:
             raise no_subnet(identifier)
@@ -146,15 +138,15 @@ class Subnets:
 
 
 def zone_id(name: str) -> str:
-    """Return the identifier of a zone, such as ``apse2-az1`` for ``ap-southeast-2a``."""
+    """Return a zone's ID, such as ``apse2-az1`` for ``ap-southeast-2a``."""
     region, words = name[:-1], re.findall(r"gov|north|south|east|west|central", name)
     return f"{region[:2]}{''.join(word[0] for word in words)}{region[-1]}-az{ord(name[-1]) - ord('a') + 1}"
 
 
 def no_subnet(identifier: str) -> AwsError:
-    """Return the refusal of a subnet that is not there."""
+    """Return the error for a subnet that does not exist."""
     return AwsError("InvalidSubnetID.NotFound", f"The subnet ID '{identifier}' does not exist")
 
 
-def _identifier(kind: str) -> str:
+def _new_id(kind: str) -> str:
     return f"{kind}-{secrets.token_hex(9)[:17]}"

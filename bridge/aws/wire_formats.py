@@ -1,7 +1,7 @@
-"""The forms in which AWS's clients ask, and are answered: JSON, CBOR, and forms with XML.
+"""The wire formats of AWS's API: JSON, CBOR, and the query protocol with XML responses.
 
-botocore reads answers and writes requests by a service's model. A service does the opposite with the same shapes. So a
-request is read here as if it were an answer, and an answer is written as if it were a request.
+botocore parses responses and serializes requests, and a server does the opposite with the same shapes. So we parse a
+request as if it were a response, and serialize a response as if it were a request.
 """
 
 from __future__ import annotations
@@ -19,16 +19,16 @@ from botocore.serialize import create_serializer
 from botocore.utils import parse_timestamp
 
 from bridge.aws.errors import AwsError
-from bridge.aws.service_models import answering
+from bridge.aws.service_models import mirror_operation
 
 _parser, _serializer = cache(create_parser), cache(partial(create_serializer, include_validation=False))
-_MOST_FIELDS = 1000
+_MAX_FIELDS = 1000
 
-_UNREADABLE = (ResponseParserError, ValueError, TypeError, AttributeError, ArithmeticError, RuntimeError, MemoryError)
-"""What botocore's parsers raise for a body that is too deep, has a time that no clock shows, and so on."""
+_PARSE_ERRORS = (ResponseParserError, ValueError, TypeError, AttributeError, ArithmeticError, RuntimeError, MemoryError)
+"""botocore's parsers raise these for a body that is nested too deeply, has an impossible time, and so on."""
 
 _TEXTS = {"type": "structure", "members": {name: {"shape": "Text"} for name in ("__type", "message", "Message")}}
-_REFUSAL = ServiceModel(
+_ERROR_MODEL = ServiceModel(
     {
         "metadata": {"targetPrefix": "", "jsonVersion": ""},
         "operations": {"Refuse": {"http": {}, "input": {"shape": "Texts"}}},
@@ -37,9 +37,9 @@ _REFUSAL = ServiceModel(
 ).operation_model("Refuse")
 
 
-FORM_CODES: Mapping[str, tuple[str, str]] = {
+QUERY_CODES: Mapping[str, tuple[str, str]] = {
     "AccessDeniedException": ("AccessDenied", "UnauthorizedOperation"),
-    "ExpiredWebToken": ("ExpiredTokenException", "ExpiredTokenException"),  # STS's own, unlike the next
+    "ExpiredWebToken": ("ExpiredTokenException", "ExpiredTokenException"),  # STS's own error, unlike the next one
     "ExpiredTokenException": ("ExpiredToken", "RequestExpired"),
     "IncompleteSignatureException": ("IncompleteSignature", "IncompleteSignature"),
     "InvalidSignatureException": ("SignatureDoesNotMatch", "AuthFailure"),
@@ -49,9 +49,9 @@ FORM_CODES: Mapping[str, tuple[str, str]] = {
     "UnrecognizedClientException": ("InvalidClientTokenId", "AuthFailure"),
     "ValidationException": ("ValidationError", "ValidationError"),
 }
-"""Refusals that every service has, with their codes for clients that send forms, and for those of EC2.
+"""Codes of the common errors in the query protocol, and in EC2's variant of it.
 
-"Common errors" of each API reference; SignatureDoesNotMatch, ExpiredToken and Throttling as clients know them.
+From "Common errors" in each API reference; SignatureDoesNotMatch, ExpiredToken and Throttling as clients know them.
 """
 
 _STATUS: Mapping[str, int] = {
@@ -61,74 +61,71 @@ _STATUS: Mapping[str, int] = {
     "InvalidAction": 400,
     "RequestLimitExceeded": 503,
 }
-"""The HTTP status of codes that the services with JSON answer with another one."""
+"""Query protocol codes whose HTTP status differs from that of the JSON services."""
 
 _MESSAGES: Mapping[str, str] = {
     "AuthFailure": "AWS was not able to validate the provided access credentials: {}",
     "MissingAuthenticationToken": "Request is missing Authentication Token",
     "RequestExpired": "Request has expired.",
 }
-"""The messages of codes that the services with JSON answer with another one, which the braces stand for."""
+"""Query protocol codes with their own message. ``{}`` stands for the original message."""
 
 
 class Response(NamedTuple):
-    """An HTTP answer."""
+    """An HTTP response."""
 
     status: int
     headers: Mapping[str, str]
     body: bytes
 
 
-class Form:
-    """A form that botocore reads and writes by a service's model: its name there, and the headers of answers."""
+class WireFormat:
+    """A format that botocore parses and serializes: its protocol name there, and the response headers."""
 
     protocol: str
     headers: Mapping[str, str]
 
-    def checked(self, body: bytes) -> bytes:
-        """Return a body that can be read; raises what botocore's parsers raise."""
+    def check_body(self, body: bytes) -> bytes:
+        """Return the body in a form that botocore can parse, or raise as its parsers do."""
         return body
 
     def read(self, operation: OperationModel, body: bytes) -> dict[str, Any]:
-        """Return the input of a request; raises ``SerializationException`` if it cannot be read."""
+        """Return the input of a request, or raise ``SerializationException``."""
         try:
-            answer = {"status_code": 200, "headers": {}, "body": self.checked(body)}
-            given: dict[str, Any] = _parser(self.protocol).parse(answer, operation.input_shape)
-        except _UNREADABLE:
+            response = {"status_code": 200, "headers": {}, "body": self.check_body(body)}
+            params: dict[str, Any] = _parser(self.protocol).parse(response, operation.input_shape)
+        except _PARSE_ERRORS:
             raise AwsError("SerializationException", "The body of the request cannot be read.") from None
-        del given["ResponseMetadata"]
-        return given
+        del params["ResponseMetadata"]
+        return params
 
-    def write(self, operation: OperationModel, result: Mapping[str, Any], request: str) -> Response:
-        """Return the answer with a result; ``request`` is the identifier of the request."""
-        return self._response(200, _written(self.protocol, operation, result), request)
+    def write(self, operation: OperationModel, result: Mapping[str, Any], request_id: str) -> Response:
+        """Return the response with a result."""
+        return self._response(200, _serialize_result(self.protocol, operation, result), request_id)
 
-    def refuse(self, error: AwsError, request: str, model: ServiceModel | None) -> Response:
-        """Return the answer with a refusal of a service; None if nobody knows which was asked.
-
-        A refusal without a text has no message.
-        """
-        name, code = _names(error.code, model)
+    def refuse(self, error: AwsError, request_id: str, model: ServiceModel | None) -> Response:
+        """Return the response with an error. ``model`` is None if the service is unknown."""
+        name, code = _error_names(error.code, model)
         texts = {"message": error.message, "Message": error.message} if error.message else {}
-        content = {"__type": name, **texts}
-        answer = self._response(_STATUS.get(code, error.status), _serialized(self.protocol, _REFUSAL, content), request)
-        older = {"x-amzn-query-error": f"{code};{_culprit(error)}"} if code else {}
-        return answer._replace(headers={**answer.headers, "x-amzn-ErrorType": name, **older})
+        body = _serialize(self.protocol, _ERROR_MODEL, {"__type": name, **texts})
+        response = self._response(_STATUS.get(code, error.status), body, request_id)
+        query_error = {"x-amzn-query-error": f"{code};{_fault_side(error)}"} if code else {}
+        return response._replace(headers={**response.headers, "x-amzn-ErrorType": name, **query_error})
 
-    def _response(self, status: int, body: bytes, request: str) -> Response:
-        return Response(status, {**self.headers, "x-amzn-RequestId": request}, body)
+    def _response(self, status: int, body: bytes, request_id: str) -> Response:
+        return Response(status, {**self.headers, "x-amzn-RequestId": request_id}, body)
 
 
-class Json(Form):
-    """JSON, as most services have it."""
+class Json(WireFormat):
+    """JSON, which most services use."""
 
     protocol = "json"
 
     def __init__(self, version: str = "1.1") -> None:
         self.headers = {"Content-Type": f"application/x-amz-json-{version}"}
 
-    def checked(self, body: bytes) -> bytes:
-        """Refuse what is no object, and half a surrogate pair, which is no text."""
+    def check_body(self, body: bytes) -> bytes:
+        """Refuse a body that is not an object, or has an unpaired surrogate."""
         text = (body or b"{}").decode()
         content = json.loads(text)
         if not isinstance(content, dict):
@@ -138,19 +135,19 @@ class Json(Form):
         return body
 
 
-class Cbor(Form):
+class Cbor(WireFormat):
     """Smithy's RPC v2 with CBOR, which newer clients prefer."""
 
     protocol = "smithy-rpc-v2-cbor"
     headers: Mapping[str, str] = {"Content-Type": "application/cbor", "smithy-protocol": "rpc-v2-cbor"}
 
-    def checked(self, body: bytes) -> bytes:
-        """Return an empty map for nothing."""
+    def check_body(self, body: bytes) -> bytes:
+        """Replace an empty body with an empty map."""
         return b"\xa0" if body in (b"", b"\xf6") else body
 
 
-class Query(Form):
-    """A form that is answered in XML; with ``ec2``, as EC2 has both."""
+class Query(WireFormat):
+    """The query protocol: form fields in, XML out. ``ec2`` selects EC2's variant."""
 
     headers: Mapping[str, str] = {"Content-Type": "text/xml"}
 
@@ -158,93 +155,92 @@ class Query(Form):
         self._ec2 = ec2
 
     def read(self, operation: OperationModel, body: bytes) -> dict[str, Any]:
-        """See :meth:`Form.read`."""
-        fields, shape = fields_of(body), operation.input_shape
+        """Parse the form fields."""
+        fields, shape = parse_fields(body), operation.input_shape
         try:
-            return {} if shape is None else self._value(shape, fields, "") or {}
-        except _UNREADABLE as error:
+            return {} if shape is None else self._parse_value(shape, fields, "") or {}
+        except _PARSE_ERRORS as error:
             raise _malformed(error) from None
 
-    def write(self, operation: OperationModel, result: Mapping[str, Any], request: str) -> Response:
-        """See :meth:`Form.write`."""
+    def write(self, operation: OperationModel, result: Mapping[str, Any], request_id: str) -> Response:
+        """Return the result as XML."""
         name, namespace = f"{operation.name}Response", operation.service_model.metadata["xmlNamespace"]
-        content = _written("rest-xml", operation, result).decode()
+        content = _serialize_result("rest-xml", operation, result).decode()
         if self._ec2:
-            # Its members are in the answer itself.
-            content = f"{content.partition('>')[2].rpartition('</')[0]}<requestId>{request}</requestId>"
+            # EC2 has no Result element around the members.
+            content = f"{content.partition('>')[2].rpartition('</')[0]}<requestId>{request_id}</requestId>"
         else:
-            content += f"<ResponseMetadata><RequestId>{request}</RequestId></ResponseMetadata>"
-        return self._xml(200, f'<{name} xmlns="{namespace}">{content}</{name}>', request)
+            content += f"<ResponseMetadata><RequestId>{request_id}</RequestId></ResponseMetadata>"
+        return self._xml(200, f'<{name} xmlns="{namespace}">{content}</{name}>', request_id)
 
-    def refuse(self, error: AwsError, request: str, model: ServiceModel | None) -> Response:
-        """See :meth:`Form.refuse`."""
-        code = _names(error.code, model)[1] or FORM_CODES.get(error.code, (error.code, error.code))[self._ec2]
+    def refuse(self, error: AwsError, request_id: str, model: ServiceModel | None) -> Response:
+        """Return the error with the query protocol's code."""
+        code = _error_names(error.code, model)[1] or QUERY_CODES.get(error.code, (error.code, error.code))[self._ec2]
         message = _MESSAGES.get(code, "{}").format(error.message)
-        why = {"Type": _culprit(error), "Code": code, "Message": message}
-        return self._refusal(_STATUS.get(code, error.status), why, request)
+        details = {"Type": _fault_side(error), "Code": code, "Message": message}
+        return self._error_response(_STATUS.get(code, error.status), details, request_id)
 
-    def _refusal(self, status: int, error: Mapping[str, str], request: str) -> Response:
-        why = f"<Code>{escape(error['Code'])}</Code><Message>{escape(error['Message'])}</Message>"
+    def _error_response(self, status: int, error: Mapping[str, str], request_id: str) -> Response:
+        details = f"<Code>{escape(error['Code'])}</Code><Message>{escape(error['Message'])}</Message>"
         if self._ec2:
-            root = f"<Response><Errors><Error>{why}</Error></Errors><RequestID>{request}</RequestID></Response>"
+            root = f"<Response><Errors><Error>{details}</Error></Errors><RequestID>{request_id}</RequestID></Response>"
         else:
-            fault = f"<Error><Type>{error['Type']}</Type>{why}</Error>"
-            root = f"<ErrorResponse>{fault}<RequestId>{request}</RequestId></ErrorResponse>"
-        return self._xml(status, root, request)
+            fault = f"<Error><Type>{error['Type']}</Type>{details}</Error>"
+            root = f"<ErrorResponse>{fault}<RequestId>{request_id}</RequestId></ErrorResponse>"
+        return self._xml(status, root, request_id)
 
-    def _xml(self, status: int, root: str, request: str) -> Response:
+    def _xml(self, status: int, root: str, request_id: str) -> Response:
         body = f"<?xml version='1.0' encoding='utf-8'?>\n{root}"
-        return self._response(status, body.encode(errors="xmlcharrefreplace"), request)
+        return self._response(status, body.encode(errors="xmlcharrefreplace"), request_id)
 
-    def _value(self, shape: Shape, fields: Mapping[str, str], prefix: str) -> Any:
-        """Return the value of a shape, whose fields begin with the prefix; None if there are none."""
+    def _parse_value(self, shape: Shape, fields: Mapping[str, str], prefix: str) -> Any:
+        """Parse the fields that begin with ``prefix``; None if there are none."""
         if shape.type_name == "structure":
             found = {
-                name: self._value(member, fields, _under(prefix, self._name(member, name)))
+                name: self._parse_value(member, fields, _join(prefix, self._field_name(member, name)))
                 for name, member in shape.members.items()
             }
             return {name: value for name, value in found.items() if value is not None} or None
         if shape.type_name == "list":
             flat = self._ec2 or shape.serialization.get("flattened")
-            start = prefix if flat else _under(prefix, shape.member.serialization.get("name", "member"))
+            start = prefix if flat else _join(prefix, shape.member.serialization.get("name", "member"))
             items: list[Any] = []
             while any(name == (at := f"{start}.{len(items) + 1}") or name.startswith(f"{at}.") for name in fields):
-                items.append(self._value(shape.member, fields, at))
+                items.append(self._parse_value(shape.member, fields, at))
             return items or None
         text = fields.get(prefix)
         return None if text is None else _SCALARS.get(shape.type_name, str)(text)
 
-    def _name(self, member: Shape, name: str) -> str:
-        """Return the name that a member has in a form."""
-        given = member.serialization
+    def _field_name(self, member: Shape, name: str) -> str:
+        params = member.serialization
         if self._ec2:
-            own = given.get("queryName") or given.get("name", name)
-            return str(own[:1].upper() + own[1:])
-        return str(given.get("name", name))
+            field = params.get("queryName") or params.get("name", name)
+            return str(field[:1].upper() + field[1:])
+        return str(params.get("name", name))
 
 
 class QueryForJson(Query):
-    """A form whose client accepts JSON, as those do that check a presigned URL of STS."""
+    """The query protocol with JSON responses, for clients that check a presigned STS URL."""
 
     headers: Mapping[str, str] = {"Content-Type": "application/json"}
 
-    def write(self, operation: OperationModel, result: Mapping[str, Any], request: str) -> Response:
-        """See :meth:`Form.write`."""
-        written = json.loads(_written("json", operation, result) or "null")
-        content = {f"{operation.name}Result": written, "ResponseMetadata": {"RequestId": request}}
-        return self._response(200, json.dumps({f"{operation.name}Response": content}).encode(), request)
+    def write(self, operation: OperationModel, result: Mapping[str, Any], request_id: str) -> Response:
+        """Return the result as JSON."""
+        serialized = json.loads(_serialize_result("json", operation, result) or "null")
+        content = {f"{operation.name}Result": serialized, "ResponseMetadata": {"RequestId": request_id}}
+        return self._response(200, json.dumps({f"{operation.name}Response": content}).encode(), request_id)
 
-    def _refusal(self, status: int, error: Mapping[str, str], request: str) -> Response:
-        return self._response(status, json.dumps({"Error": error, "RequestId": request}).encode(), request)
+    def _error_response(self, status: int, error: Mapping[str, str], request_id: str) -> Response:
+        return self._response(status, json.dumps({"Error": error, "RequestId": request_id}).encode(), request_id)
 
 
 class S3(Query):
-    """Refusals as the clients of S3 read them."""
+    """Errors in the format that S3 clients read."""
 
-    def refuse(self, error: AwsError, request: str, model: ServiceModel | None) -> Response:
-        """See :meth:`Form.refuse`; this service is not here."""
-        why = f"<Code>NotImplemented</Code><Message>{escape(error.message)}</Message>"
-        return self._xml(error.status, f"<Error>{why}<RequestId>{request}</RequestId></Error>", request)
+    def refuse(self, error: AwsError, request_id: str, model: ServiceModel | None) -> Response:
+        """Report that hsmbridge has no S3."""
+        details = f"<Code>NotImplemented</Code><Message>{escape(error.message)}</Message>"
+        return self._xml(error.status, f"<Error>{details}<RequestId>{request_id}</RequestId></Error>", request_id)
 
 
 _SCALARS: Mapping[str, Callable[[str], object]] = {
@@ -257,17 +253,17 @@ _SCALARS: Mapping[str, Callable[[str], object]] = {
 }
 
 
-def _under(prefix: str, name: str) -> str:
+def _join(prefix: str, name: str) -> str:
     return f"{prefix}.{name}" if prefix else name
 
 
-def fields_of(body: bytes) -> dict[str, str]:
-    """Return the fields of a form; raises ``MalformedQueryString`` if it cannot be read, or has too many."""
+def parse_fields(body: bytes) -> dict[str, str]:
+    """Parse form fields; raise ``MalformedQueryString`` if they are invalid or too many."""
     try:
-        pairs = parse_qsl(body.decode(), keep_blank_values=True, max_num_fields=_MOST_FIELDS)
+        pairs = parse_qsl(body.decode(), keep_blank_values=True, max_num_fields=_MAX_FIELDS)
     except ValueError as error:
         raise _malformed(error) from None
-    if len(fields := dict(pairs)) < len(set(pairs)):  # no signature covers the order in a query
+    if len(fields := dict(pairs)) < len(set(pairs)):  # the signature does not cover the order of fields
         raise _malformed("a field has two values")
     return fields
 
@@ -276,24 +272,23 @@ def _malformed(reason: object) -> AwsError:
     return AwsError("MalformedQueryString", f"The form cannot be read: {reason}.")
 
 
-def _names(code: str, model: ServiceModel | None) -> tuple[str, str]:
-    """Return the name of an error's shape, and its code for older clients if the service has had another protocol."""
+def _error_names(code: str, model: ServiceModel | None) -> tuple[str, str]:
+    """Return an error's shape name, and its query protocol code if the service used that protocol before."""
     if model is not None and "awsQueryCompatible" in model.metadata:
         for shape in model.error_shapes:
             if code in (shape.name, shape.error_code):
                 return shape.name, shape.error_code
-        return code, FORM_CODES.get(code, (code,))[0]
+        return code, QUERY_CODES.get(code, (code,))[0]
     return code, ""
 
 
-def _culprit(error: AwsError) -> str:
+def _fault_side(error: AwsError) -> str:
     return "Receiver" if error.status >= 500 else "Sender"
 
 
-def _written(protocol: str, operation: OperationModel, result: Mapping[str, Any]) -> bytes:
-    """Return a result; nothing for an operation that has none."""
-    return b"" if operation.output_shape is None else _serialized(protocol, answering(operation), result)
+def _serialize_result(protocol: str, operation: OperationModel, result: Mapping[str, Any]) -> bytes:
+    return b"" if operation.output_shape is None else _serialize(protocol, mirror_operation(operation), result)
 
 
-def _serialized(protocol: str, model: OperationModel, content: Mapping[str, Any]) -> bytes:
+def _serialize(protocol: str, model: OperationModel, content: Mapping[str, Any]) -> bytes:
     return bytes(_serializer(protocol).serialize_to_request(content, model)["body"])

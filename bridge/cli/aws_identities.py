@@ -12,7 +12,7 @@ import click
 
 from bridge.aws.additions import Additions, allows_any_principal
 from bridge.aws.errors import AwsError
-from bridge.aws.identities import PROVIDER, ROLE, Identities
+from bridge.aws.identities import FIRST_ACCOUNT, PROVIDER, ROLE, Identities
 from bridge.aws.policies import IDENTITY, TRUST, policy_size, principals_of, read_policy
 from bridge.aws.records import Records
 from bridge.aws.server_files import CREDENTIALS, DATABASE, aws_folder, read_server_info
@@ -29,13 +29,13 @@ from bridge.store.use_counts import Uses
 if TYPE_CHECKING:
     from bridge.aws.credentials_file import Profiles
 
-_LONGEST = {"user": 6144, "role": 10240, "trust": 2048}
-"""The characters of one policy with AWS. Users and roles can have several there, and here one that stands for all."""
+_MAX_POLICY_SIZES = {"user": 6144, "role": 10240, "trust": 2048}
+"""AWS's limits for one policy. With AWS a user or role can have several; here one policy stands for all."""
 
 
 @contextmanager
 def aws_records() -> Iterator[Records]:
-    """Open what the server keeps."""
+    """Open the server's database."""
     with closing(Records(aws_folder(default_home()) / DATABASE)) as records:
         yield records
 
@@ -50,27 +50,23 @@ def _profiles() -> Iterator[Profiles]:
         yield profiles
 
 
-def _policy_in(file: Path, purpose: str = "user") -> Any:
-    """Return the policy of a user or a role, or a trust policy, if the server's options allow it.
-
-    A refusal names the file.
-    """
+def _read_policy_file(file: Path, purpose: str = "user", any_principal: bool = False) -> Any:
+    """Read and validate a user's, role's or trust policy, with the running server's options. Errors name the file."""
     content, folder = read(file), aws_folder(default_home())
-    served = read_server_info(folder) if is_served(folder) else {}
-    strictness = strictness_from_env().or_stricter(Strictness(served.get("as_aws", Strictness.OFF)))
+    server = read_server_info(folder) if is_served(folder) else {}
+    strictness = strictness_from_env().or_stricter(Strictness(server.get("as_aws", Strictness.OFF)))
     with aws_records() as records, closing(Uses(folder)) as uses:
-        additions = Additions(uses, strictness, any_principal=served.get("any_principal") or allows_any_principal())
-        # The endpoints of test suites leave no facts, and know the user `test`.
-        known = Identities(records, tests=served.get("test_credentials", not served))
+        additions = Additions(uses, strictness, any_principal=server.get("any_principal") or any_principal)
+        # The endpoints of test suites write no server info, and have the user `test`.
+        principals = Identities(records, tests=server.get("test_credentials", not server))
         try:
             policy = read_policy(content, TRUST if purpose == "trust" else IDENTITY)
-            if policy_size(json.dumps(policy, ensure_ascii=False)) > _LONGEST[purpose]:
+            if policy_size(json.dumps(policy, ensure_ascii=False)) > _MAX_POLICY_SIZES[purpose]:
                 additions.use("big-policy", purpose, "LimitExceeded")
             for group, name in principals_of(policy):
-                if not known.exists(name):
-                    additions.check_unknown_principal(
-                        name, "MalformedPolicyDocument", TRUST.wrong_principal.format(group, name)
-                    )
+                if not principals.exists(name):
+                    text = TRUST.wrong_principal.format(group, name)
+                    additions.check_unknown_principal(name, "MalformedPolicyDocument", text)
         except AwsError as error:
             raise AwsError(error.code, f"{file}: {error.message}") from None
     return policy
@@ -78,29 +74,28 @@ def _policy_in(file: Path, purpose: str = "user") -> Any:
 
 _name_argument = click.argument("name")
 _account_option = click.option(
-    "--account", metavar="NUMBER", default="111122223333", show_default=True, help="Twelve digits."
+    "--account", metavar="NUMBER", default=FIRST_ACCOUNT, show_default=True, help="12 digits."
 )
 
-identities = CommandGroup()
-"""Has these commands, for ``aws`` to take over."""
+identities = CommandGroup()  # `hsmbridge aws` takes over these commands
 
 
 @home_command(identities, "add-user")
 @_name_argument
 @_account_option
-@file_option("--policy", text="What the user may do; see set-policy.")
+@file_option("--policy", text="The user's IAM policy; see set-policy.")
 def add_user(name: str, account: str, policy: Path | None) -> None:
     """Add a user with an access key.
 
-    AWS's clients use the key with the profile NAME. The user may do nothing before there is a policy. A user whose key
-    you removed gets a new one.
+    AWS's clients use the key through the profile NAME. A user without a policy has no permissions. If you removed
+    the user's key, this creates a new one.
 
     Example:
       hsmbridge aws add-user alice --policy auditor.json
       aws --profile alice sts get-caller-identity
     """
     with _profiles() as profiles:
-        profiles.add(name, account, _policy_in(policy) if policy else None)
+        profiles.add(name, account, _read_policy_file(policy) if policy else None)
     click.echo(f"The profile {name} has the user's access key.")
 
 
@@ -108,50 +103,51 @@ def add_user(name: str, account: str, policy: Path | None) -> None:
 @_name_argument
 @click.argument("file", type=click.Path(path_type=Path))
 def set_policy(name: str, file: Path) -> None:
-    """Give a user the IAM policy in FILE.
-
-    It takes the place of the one before.
-    """
+    """Replace a user's IAM policy with FILE."""
     with _profiles() as profiles:
-        profiles.set_policy(name, _policy_in(file))
+        profiles.set_policy(name, _read_policy_file(file))
 
 
 @home_command(identities, "remove-key")
 @_name_argument
 def remove_key(name: str) -> None:
-    """Take a user's access key back."""
+    """Revoke a user's access key."""
     with _profiles() as profiles:
         profiles.remove_key(name)
 
 
 @home_command(identities, "add-role")
 @_name_argument
-@file_option("--policy", required=True, text="What the role may do.")
-@file_option("--trust", text="Who may assume it; by default the account's users.")
+@file_option("--policy", required=True, text="The role's IAM policy.")
+@file_option("--trust", text="The trust policy; by default it trusts the account's users.")
 @_account_option
 @click.option(
     "--max-session-duration",
-    "longest",
+    "max_seconds",
     metavar="SECONDS",
     type=click.IntRange(3600, 43200),
     default=3600,
     show_default=True,
-    help="How long a session can last.",
+    help="The maximum length of a session.",
 )
-def add_role(name: str, policy: Path, trust: Path | None, account: str, longest: int) -> None:
+@click.pass_context
+def add_role(
+    context: click.Context, /, name: str, policy: Path, trust: Path | None, account: str, max_seconds: int
+) -> None:
     """Add a role, or replace it.
 
-    Programs assume it with STS. Without --trust, every user of the account can whose own policy allows sts:AssumeRole.
-    NAME may have a path before it, as in team/app.
+    Programs assume it with STS. Without --trust, any user of the account whose policy allows sts:AssumeRole can.
+    NAME may start with a path, as in team/app.
 
     Example:
       hsmbridge aws add-role app --policy app.json
       aws sts assume-role --role-arn arn:aws:iam::111122223333:role/app --role-session-name test
     """
+    any_principal = bool(context.parent and context.parent.params["any_principal"]) or allows_any_principal()
+    role_policy = _read_policy_file(policy, "role")
+    trust_policy = _read_policy_file(trust, "trust", any_principal) if trust else None
     with aws_records() as records:
-        Identities(records).put_role(
-            name, account, _policy_in(policy, "role"), _policy_in(trust, "trust") if trust else None, longest
-        )
+        Identities(records).put_role(name, account, role_policy, trust_policy, max_seconds)
 
 
 @home_command(identities, "remove-role")
@@ -176,31 +172,31 @@ _issuer_argument = click.argument("issuer")
     multiple=True,
     default=("sts.amazonaws.com",),
     show_default=True,
-    help="For whom its tokens are; may be repeated.",
+    help="An audience that its tokens may have; can be repeated.",
 )
 @_account_option
 def add_identity_provider(issuer: str, keys: Path, audiences: tuple[str, ...], account: str) -> None:
-    """Let roles trust the web identities of an OpenID Connect provider.
+    """Add an OpenID Connect provider that roles can trust.
 
-    Pods and CI jobs have tokens of one. ISSUER is its URL, as in the tokens.
+    Pods and CI jobs get their tokens from such a provider. ISSUER is its URL, as in the tokens.
 
     Example:
       kubectl get --raw /openid/v1/jwks >jwks.json
       hsmbridge aws add-identity-provider https://kubernetes.default.svc.cluster.local --keys jwks.json
     """
     try:
-        found = json.loads(read(keys))
+        key_set = json.loads(read(keys))
     except ValueError:
-        raise AwsError("ValidationError", f"{keys} is no JSON.") from None
+        raise AwsError("ValidationError", f"{keys} is not valid JSON.") from None
     with aws_records() as records:
-        Identities(records).put_provider(issuer, account, found, audiences)
+        Identities(records).put_provider(issuer, account, key_set, audiences)
 
 
 @home_command(identities, "remove-identity-provider")
 @_issuer_argument
 @_account_option
 def remove_identity_provider(issuer: str, account: str) -> None:
-    """Take no more tokens of an identity provider."""
+    """Remove an identity provider, and stop accepting its tokens."""
     with aws_records() as records:
         Identities(records).delete(PROVIDER, account, issuer)
 

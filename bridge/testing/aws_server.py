@@ -21,7 +21,8 @@ from bridge.aws.cloudhsm.ready_cluster import Users, begin_cluster, finish_clust
 from bridge.aws.http_server import HttpServer
 from bridge.aws.identities import FIRST_REGION
 from bridge.aws.server import Interfaces, Options
-from bridge.aws.server_files import aws_folder, endpoint_variables
+from bridge.aws.server_files import aws_folder
+from bridge.aws.service_names import endpoint_variables
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.strictness import Strictness
 from bridge.privacy import forget_secrets
@@ -114,7 +115,7 @@ class _Server:
         assert isinstance(clusters, CloudHsm)  # noqa: S101 - for mypy
         users = Users(secrets.token_hex(12).encode(), plan.user or "alice", secrets.token_hex(12).encode())
         identifier = begin_cluster(clusters, now, plan)
-        finish_cluster(clusters, now, identifier, lambda: users, plan)
+        finish_cluster(clusters, now, identifier, users, plan)
         home = clusters.homes.folder(identifier)
         set_strictness(home, strictness.or_stricter(self._strictness))
         return {

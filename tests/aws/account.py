@@ -66,10 +66,10 @@ class Account:
         self.identities = Identities(self.users, clock)
         self.services = {**services, "sts": Sts(self.identities), "iam": Iam(self.identities)}
         self.faults = Faults(self.users)
-        self.api = Api(self.services, self.identities, clock, self._note, self.faults.meet)
+        self.api = Api(self.services, self.identities, clock, self._note, self.faults.inject)
 
     def _note(self, call: Call, outcome: Outcome) -> None:
-        self.trail.append((call.operation, outcome.source, outcome.refused.code if outcome.refused else None))
+        self.trail.append((call.operation, outcome.source, outcome.error.code if outcome.error else None))
 
     def close(self) -> None:
         for service in self.services.values():

@@ -149,4 +149,4 @@ class Customer(Account):
         self.hsm.homes.change_type(cluster, HsmType.HSM1_MEDIUM)
         record = self.hsm.records.get("cluster", self.hsm.home_place, cluster)
         assert record is not None
-        self.hsm.change("cluster", self.hsm.home_place, record, HsmType="hsm1.medium")
+        self.hsm.update("cluster", self.hsm.home_place, record, HsmType="hsm1.medium")

@@ -12,8 +12,8 @@ from aws.account import Account, Clock
 from aws.customer import Customer
 from bridge.aws.errors import AwsError
 from bridge.aws.records import Records
-from bridge.aws.server_files import SERVICES
 from bridge.aws.service_models import pattern, service_model
+from bridge.aws.service_names import SERVICES
 from bridge.aws.wire_formats import Cbor, Json, Query
 
 
@@ -46,7 +46,7 @@ def test_each_service_has_its_own_words_for_an_unknown_key(
 ) -> None:
     client = region.client(name, user="gone")
     for key in next(user["access-keys"] for user in region.identities.users() if user["user"] == "gone"):
-        region.identities.take_back(key)
+        region.identities.revoke_key(key)
     with pytest.raises(ClientError) as refusal:
         getattr(client, operation)()
     answer = refusal.value.response

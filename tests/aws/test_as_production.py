@@ -22,7 +22,7 @@ from bridge.aws.cloudhsm import AT_ONCE, REALISTIC, CloudHsm, Homes
 from bridge.aws.cloudhsm.ready_cluster import Users, begin_cluster, finish_cluster
 from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.records import Records
-from bridge.aws.server import Options, services
+from bridge.aws.server import Options, create_services
 from bridge.aws.server_files import DATABASE, aws_folder
 from bridge.cli.aws_variables import FIRST_CLUSTER
 from bridge.cli.first_cluster import make_ready
@@ -111,12 +111,12 @@ def test_clusters_are_as_strict_as_the_last_start(strict: Container) -> None:
 @pytest.mark.parametrize(("as_aws", "delays"), [(Strictness.ON, AT_ONCE), (Strictness.LIMITS, REALISTIC)])
 def test_limits_bring_the_delays_but_not_for_a_ready_cluster(tmp_path: Path, as_aws: Strictness, delays: Any) -> None:
     with closing(Records(aws_folder(tmp_path) / DATABASE)) as records, closing(TrailFile(tmp_path / "trail")) as trail:
-        offered = services(tmp_path, records, trail, Options(as_aws=as_aws))
+        offered = create_services(tmp_path, records, trail, Options(as_aws=as_aws))
         clusters = offered["cloudhsmv2"]
         assert isinstance(clusters, CloudHsm)
         clusters.daemons, plan = None, plan_of(hsms=2)
         cluster = begin_cluster(clusters, 1, plan)
-        finish_cluster(clusters, 1, cluster, lambda: Users(b"admin-password", "alice", b"alice-password"), plan)
+        finish_cluster(clusters, 1, cluster, Users(b"admin-password", "alice", b"alice-password"), plan)
         assert (clusters.delays, len(clusters.homes.devices(cluster))) == (delays, 2)
         for each in offered.values():
             each.close()
@@ -154,7 +154,7 @@ def test_a_mistake_makes_nothing(
 
 def test_the_shape_goes_with_ready(tmp_path: Path) -> None:
     result = run(tmp_path, {}, "aws", "--mode", "FIPS")
-    assert (result.exit_code, "go with --ready" in result.stderr) == (2, True)
+    assert (result.exit_code, "require --ready" in result.stderr) == (2, True)
     assert run(tmp_path, {"HSMBRIDGE_MODE": "FIPS"}, "aws", "--status").exit_code == 3
 
 
@@ -183,16 +183,16 @@ def test_a_volume_of_an_older_image_has_the_plain_shape(tmp_path: Path) -> None:
     with closing(Records(aws_folder(home) / DATABASE)) as records:
         records.put(*FIRST_CLUSTER, {"cluster": Homes(home).all().pop(), "ready": True})
     make_ready(home, mode="NON_FIPS", hsm_type="hsm2m.medium", hsms=1)
-    with pytest.raises(HsmError, match="was made without --twin"):
+    with pytest.raises(HsmError, match="was created without --twin"):
         make_ready(home, [str(twin_in(tmp_path))])
 
 
 def test_a_cluster_that_ready_did_not_make_takes_no_shape(home: Path) -> None:
-    with pytest.raises(HsmError, match="was made without --mode"):
+    with pytest.raises(HsmError, match="was created without --mode"):
         make_ready(home, mode="FIPS")
 
 
-@pytest.mark.parametrize(("owner", "name"), [(Homes, "create"), (Homes, "identify"), (members, "add")])
+@pytest.mark.parametrize(("owner", "name"), [(Homes, "create"), (Homes, "write_identity"), (members, "add")])
 def test_a_start_that_was_killed_is_redone_as_the_next_one_says(tmp_path: Path, owner: object, name: str) -> None:
     home, twin = tmp_path / "home", [str(twin_in(tmp_path))]
     with pytest.raises(KeyboardInterrupt), patch.object(owner, name, side_effect=KeyboardInterrupt):

@@ -29,7 +29,7 @@ def refused(call: Callable[[], object]) -> bool:
 def test_a_change_that_could_not_be_recorded_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     file = TrailFile(tmp_path / "cloudtrail.jsonl")
     file.require_room("CreateKey")
-    monkeypatch.setattr(cloudtrail, "_ROOM", 2**80)
+    monkeypatch.setattr(cloudtrail, "_MIN_FREE_BYTES", 2**80)
     assert refused(lambda: file.require_room("CreateKey"))
     file.require_room("Encrypt")
     file.close()

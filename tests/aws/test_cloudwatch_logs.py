@@ -91,7 +91,7 @@ def test_events_are_the_records_and_come_in_pages_both_ways(account: Watching, l
 
 
 def test_events_are_found_by_words_and_time(logs: Any, group: str, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("bridge.aws.cloudwatch_logs._AT_ONCE", 3)
+    monkeypatch.setattr("bridge.aws.cloudwatch_logs._READ_BATCH", 3)
 
     def found(pattern: str = "", **given: Any) -> list[dict[str, Any]]:
         pages = logs.get_paginator("filter_log_events").paginate(

@@ -127,7 +127,7 @@ def test_refusals_have_no_names_and_patterns_of_the_api(customer: Customer, visi
         "Choose a subnet": visitor.submit("/create", "create", type="hsm2m.medium", mode="FIPS", days="30"),
         "Choose a file in PEM": visitor.submit(page, "initialize", signed="\x00\x01", anchor=""),
         "The cluster certificate is not for this": visitor.submit(page, "initialize", signed=signed, anchor=signed),
-        "has a value that AWS does not take": visitor.submit(page, "delete-hsm", hsm="mine"),
+        "has a value that AWS does not accept": visitor.submit(page, "delete-hsm", hsm="mine"),
         "There is no backup mine": visitor.http.get("/console/backups/mine"),
     }
     for message, answer in refusals.items():
@@ -191,7 +191,7 @@ def test_backups_are_kept_copied_deleted_and_restored(customer: Customer, visito
     assert "Ready" in text(visitor.submit(page, "restore"))
     given = {"type": "hsm2m.medium", "source": name, "days": "90", "subnet": "subnet-11111111"}
     clone = visitor.submit(f"/create?backup={name}", "create", **given)
-    assert f"Made from {name}" in text(clone)
+    assert f"Created from {name}" in text(clone)
 
 
 def test_users_and_keys_are_shown_to_who_is_logged_in(customer: Customer, visitor: Visitor) -> None:
@@ -201,14 +201,14 @@ def test_users_and_keys_are_shown_to_who_is_logged_in(customer: Customer, visito
     customer.add_hsm(cluster)
     customer.initialize(cluster)
     differ = visitor.submit(f"/clusters/{cluster}", "activate", password="first-password", again="another")
-    assert "two passwords that differ" in text(differ)
+    assert "two passwords differ" in text(differ)
     first = visitor.submit(f"/clusters/{cluster}", "activate", password="first-password", again="first-password")
     assert re.findall(r"<option[^>]*>([a-z-]+)</option>", first.text.partition("<main")[2]) == ["admin"]
     wrong = visitor.submit(page, "log-in", role="admin", name="admin", password="wrong-password")
     assert (wrong.status_code, "first-password" in wrong.text) == (400, False)
     shown = text(visitor.submit(page, "log-in", role="admin", name="admin", password="first-password"))
     assert "logged in as admin admin" in shown
-    assert "You see no key yet. Crypto users make keys" in shown
+    assert "No keys yet. Crypto users create keys" in shown
     visitor.submit(page, "create-user", role="crypto-user", name="alice", password="alice-password")
     with closing(Cluster(customer.home(cluster))) as opened:
         session = opened.open_session()
@@ -216,13 +216,13 @@ def test_users_and_keys_are_shown_to_who_is_logged_in(customer: Customer, visito
         new_aes(session, TOKEN=True, LABEL="<b>pay\u202ements\x07")
         session.logout()
     assert "<b>pay\\u202ements\\u0007 AES 256, secret key alice" in visitor.read(page)
-    assert "see no key with" in visitor.read(f"{page}?label=ledger")
+    assert "No key has exactly" in visitor.read(f"{page}?label=ledger")
     owner = visitor.submit(page, "delete-user", role="crypto-user", name="alice")
     assert "owns 1 keys" in text(owner)
     visitor.submit(page, "log-in", role="crypto-user", name="alice", password="alice-password")
     (reference,) = re.findall(r'name="key" value="(\w+)"', visitor.http.get(f"/console{page}").text)
-    assert "You see no key" in text(visitor.submit(page, "delete-key", key=reference))
-    assert "no key reference" in text(visitor.submit(page, "delete-key", key="payments"))
+    assert "No keys yet" in text(visitor.submit(page, "delete-key", key=reference))
+    assert "not a key reference" in text(visitor.submit(page, "delete-key", key="payments"))
     visitor.submit(page, "log-in", role="admin", name="admin", password="first-password")
     assert "alice is deleted" in text(visitor.submit(page, "delete-user", role="crypto-user", name="alice"))
     visitor.submit(page, "log-out")
@@ -254,7 +254,7 @@ def test_a_second_factor_signs_for_the_login(customer: Customer, visitor: Visito
     assert "logged in as admin admin" in shown
     assert "A new password removes the second factor" in shown
     visitor.submit(page, "log-out")
-    assert "signed too long ago" in text(visitor.submit(page, "log-in", **given, signature=first))
+    assert "signature is too old" in text(visitor.submit(page, "log-in", **given, signature=first))
 
 
 def test_the_type_of_hsms_is_chosen(customer: Customer, visitor: Visitor) -> None:
@@ -276,21 +276,21 @@ def test_the_type_of_hsms_is_chosen(customer: Customer, visitor: Visitor) -> Non
 
 def test_pages_say_that_the_clock_was_moved(customer: Customer, visitor: Visitor) -> None:
     customer.clock.now = time.time()
-    assert "moved the clock" not in visitor.read("/")
+    assert "was moved to" not in visitor.read("/")
     customer.clock.move(DAY)
-    assert "moved the clock" in visitor.read("/")
+    assert "was moved to" in visitor.read("/")
 
 
 def test_the_audit_log_is_searched(customer: Customer, visitor: Visitor) -> None:
     cluster = customer.new_cluster()
     page = f"/clusters/{cluster}/log"
-    assert "Nothing like this in the last hour" in visitor.read(page)
+    assert "No matches in the last hour" in visitor.read(page)
     customer.add_hsm(cluster)
     with closing(Cluster(customer.home(cluster))) as opened, pytest.raises(HsmError):
         opened.open_session().login(Role.CRYPTO_USER, "mallory", b"a-password")
     assert "CN_LOGIN" in visitor.read(f"{page}?search=mallory&last=week")
     assert "CN_LOGIN" in visitor.read(f"{page}?after={'9' * 5000}")
-    assert "Nothing like this" in visitor.read(f"{page}?search=mallory+-CN_LOGIN")
+    assert "No matches" in visitor.read(f"{page}?search=mallory+-CN_LOGIN")
     refused = visitor.http.get(f"/console{page}?search=%7B")
     assert (refused.status_code, "Invalid filter pattern" in text(refused)) == (400, True)
 

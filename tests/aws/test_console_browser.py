@@ -63,10 +63,10 @@ def test_a_person_makes_a_cluster_and_looks_at_it(served: Served, browser: Any, 
     page.get_by_role("button", name="Initialize cluster").click()
 
     page.get_by_label("Password of admin").fill("first-password")
-    page.get_by_label("The same once more").fill("first-password")
+    page.get_by_label("Repeat the password").fill("first-password")
     page.get_by_role("button", name="Activate cluster").click()
     page.get_by_role("button", name="Log in with a second factor").click()
-    page.get_by_label("Signature that this prints").wait_for()
+    page.get_by_label("Printed signature").wait_for()
     require_room(page)
     page.get_by_label("Role").select_option("admin")
     page.get_by_role("textbox", name="User").fill("admin")
@@ -92,7 +92,7 @@ def test_a_person_makes_a_cluster_and_looks_at_it(served: Served, browser: Any, 
 
     page.get_by_role("link", name="Backups").first.click()
     page.get_by_role("link", name="backup-").first.click()
-    page.get_by_role("button", name="Keep for good").click()
+    page.get_by_role("button", name="Keep forever").click()
     page.get_by_role("button", name="Copy to this region").click()
     page.get_by_text("Delete this backup").click()
     page.get_by_role("button", name="Delete backup").click()

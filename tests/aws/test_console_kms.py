@@ -77,7 +77,7 @@ def test_a_key_is_made_in_a_key_store(customer: Customer, visitor: Visitor) -> N
     assert f'<option value="{place}" disabled>store, not connected</option>' in offered
     store.connect()
     key, shown = create(visitor, store=place)
-    assert f"Place {store.cluster}" in shown
+    assert f"Key store {store.cluster}" in shown
     assert f"{key} Enabled SYMMETRIC_DEFAULT Encrypt and decrypt {store.cluster}" in visitor.read("/kms")
 
 
@@ -89,4 +89,4 @@ def test_all_keys_are_on_pages_and_those_of_others_have_no_details(customer: Cus
     client.put_key_policy(KeyId=hidden, Policy=nobody, BypassPolicyLockoutSafetyCheck=True)
     pages = "".join(visitor.pages("/kms"))
     assert sorted(re.findall(r'href="/console/kms/([0-9a-f-]{36})"', pages)) == sorted(keys)
-    assert f"{hidden} You may not see more of it" in visitor.read("/kms")
+    assert f"{hidden} You may not view this key's details" in visitor.read("/kms")

@@ -54,7 +54,7 @@ def test_without_a_login_pages_lead_to_it(customer: Customer, visitor: Visitor) 
 def test_a_wrong_secret_is_refused(customer: Customer, visitor: Visitor, secret: str) -> None:
     key = customer.identities.add_user("grace")
     answer = visitor.http.post("/console/login", data={"key": key, "secret": secret})
-    assert (answer.status_code, "secret is another" in text(answer)) == (403, True)
+    assert (answer.status_code, "secret is wrong" in text(answer)) == (403, True)
 
 
 def test_a_login_ends_with_its_access_key_and_with_the_log_out(customer: Customer, visitor: Visitor) -> None:
@@ -68,7 +68,7 @@ def test_a_login_ends_with_its_access_key_and_with_the_log_out(customer: Custome
         visitor.log_in(key, customer.identities.secret(key))
     logins = visitor.console.sessions._sessions
     assert len(logins) == 1
-    customer.identities.take_back(key)
+    customer.identities.revoke_key(key)
     assert "Secret access key" in visitor.read("/")
     assert not logins
 

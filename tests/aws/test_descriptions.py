@@ -18,7 +18,7 @@ OTHER = "444455556666"
 
 def test_clusters_come_in_pages_the_newest_first(tmp_path: Path) -> None:
     customer = Customer(tmp_path)
-    customer.hsm.most_clusters = 10
+    customer.hsm.max_clusters = 10
     made = []
     for _ in range(5):
         made.append(customer.new_cluster())

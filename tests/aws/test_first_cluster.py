@@ -21,7 +21,7 @@ from server.daemon import until
 from aws.container import Container, free_ports
 from bridge.aws.api import Api
 from bridge.aws.cloudhsm import CloudHsm, Homes
-from bridge.aws.cloudhsm.certificates import signed
+from bridge.aws.cloudhsm.certificates import sign_with_new_ca
 from bridge.aws.cloudhsm.ready_cluster import Users, begin_cluster, finish_cluster
 from bridge.aws.identities import ADMINISTRATOR, FIRST_ACCOUNT, Identities
 from bridge.aws.records import Place, Records
@@ -62,7 +62,7 @@ def test_each_cluster_has_a_port_that_configure_writes(container: Container) -> 
     given = {"ClusterId": made}
     service.create_hsm(**given, AvailabilityZone="us-east-1a")
     (known,) = service.describe_clusters(Filters={"clusterIds": [made]})["Clusters"]
-    certificate, authority = signed(known["Certificates"]["ClusterCsr"])
+    certificate, authority = sign_with_new_ca(known["Certificates"]["ClusterCsr"])
     service.initialize_cluster(**given, SignedCert=certificate, TrustAnchor=authority)
     service.describe_clusters()
     container.home.with_name("customer.crt").write_text(authority)
@@ -83,13 +83,13 @@ def test_the_outside_address_is_that_of_the_request_or_of_a_variable(tmp_path: P
     with closing(Records(aws_folder(tmp_path) / DATABASE)) as records:
         clusters = CloudHsm(records, Homes(tmp_path), Place(FIRST_ACCOUNT, "us-east-1"), outside=Address("::", 1))
         cluster = begin_cluster(clusters, 0)
-        finish_cluster(clusters, 0, cluster, lambda: Users(b"admin-password", "alice", b"alice-password"))
+        finish_cluster(clusters, 0, cluster, Users(b"admin-password", "alice", b"alice-password"))
         api = Api({"cloudhsmv2": clusters}, Identities(records), lambda: 0.0, lambda *_: None)
 
         def shown(host: str) -> str:
             caller, client = Caller(FIRST_ACCOUNT, "admin", "key", (ADMINISTRATOR,)), Client(host=host)
             call = Call("DescribeClusters", {}, caller, clusters.home_place, 0.0, "", client)
-            return str(api.carry_out("cloudhsmv2", call)["Clusters"][0]["Hsms"][0]["EniIp"])
+            return str(api.execute("cloudhsmv2", call)["Clusters"][0]["Hsms"][0]["EniIp"])
 
         assert [shown(host) for host in ("localhost", "10.0.0.7", "hsm")] == ["127.0.0.1", "10.0.0.7", "hsm"]
         for named in ("hsm.example", "hsm.example:4567"):
@@ -104,11 +104,11 @@ def test_a_cluster_keeps_its_port_while_it_has_no_hsm(tmp_path: Path) -> None:
 
         def made() -> str:
             cluster = begin_cluster(clusters, 0)
-            finish_cluster(clusters, 0, cluster, lambda: users)
+            finish_cluster(clusters, 0, cluster, users)
             return cluster
 
         def ports() -> dict[str, int]:
-            return {home.name: address.port for home, address in clusters.served().items() if address}
+            return {home.name: address.port for home, address in clusters.served_homes().items() if address}
 
         first, second = made(), made()
         assert sorted(ports().values()) == [5000, 5001]
@@ -182,7 +182,7 @@ def test_a_home_with_a_cluster_stays_as_it_is(home: Path) -> None:
 
 def test_ports_for_others_take_an_address(tmp_path: Path) -> None:
     result = run(tmp_path, {}, "aws", "--hsm-ports", "2223")
-    assert (result.exit_code, "goes with --listen" in result.stderr) == (2, True)
+    assert (result.exit_code, "requires --listen" in result.stderr) == (2, True)
 
 
 def test_a_kept_password_that_was_changed_elsewhere_locks_nobody_out(tmp_path: Path) -> None:

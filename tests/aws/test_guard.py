@@ -15,9 +15,9 @@ from starlette.applications import Starlette
 from starlette.testclient import TestClient
 
 from bridge.aws.errors import AwsError
-from bridge.aws.request_filter import BURST, RATE, Guard, is_private
+from bridge.aws.request_filter import BURST, RATE, RequestFilter, is_private
 from bridge.aws.service_models import service_model
-from bridge.aws.wire_formats import Cbor, Json, Query, fields_of
+from bridge.aws.wire_formats import Cbor, Json, Query, parse_fields
 
 
 def test_a_client_that_asks_too_often_is_told_so() -> None:
@@ -26,7 +26,7 @@ def test_a_client_that_asks_too_often_is_told_so() -> None:
     async def answer(_scope: object, _receive: object, send: Any) -> None:
         await send({"type": "http.response.start", "status": 200})
 
-    guard = Guard(answer, clock=lambda: now[0])
+    guard = RequestFilter(answer, clock=lambda: now[0])
 
     async def send(message: MutableMapping[str, Any]) -> None:
         if message["type"] == "http.response.start":
@@ -59,7 +59,7 @@ def test_a_link_elsewhere_leads_to_a_page_that_leads_on() -> None:
     async def ask(_scope: object, _receive: object, _send: object) -> None:
         pytest.fail("the console was asked")
 
-    browser = TestClient(Guard(ask), "http://localhost")
+    browser = TestClient(RequestFilter(ask), "http://localhost")
     followed = {"Sec-Fetch-Site": "cross-site", "Sec-Fetch-Mode": "navigate"}
     for path, further in (("/", "/console/"), ("/console/login?code=x&y", "/console/login?code=x&amp;y")):
         answer = browser.get(path, headers=followed)
@@ -80,7 +80,7 @@ def test_a_link_elsewhere_leads_to_a_page_that_leads_on() -> None:
 def test_each_client_can_read_why(protocol: str, headers: dict[str, str], monkeypatch: pytest.MonkeyPatch) -> None:
     """Otherwise it does not try again."""
     monkeypatch.setattr("bridge.aws.request_filter.BURST", 0)
-    answer = TestClient(Guard(Starlette()), "http://localhost").post("/", headers=headers)
+    answer = TestClient(RequestFilter(Starlette()), "http://localhost").post("/", headers=headers)
     content = {"status_code": answer.status_code, "headers": answer.headers, "body": answer.content, "context": {}}
     assert create_parser(protocol).parse(content, None)["Error"]["Code"] in ("Throttling", "ThrottlingException")
 
@@ -123,4 +123,4 @@ def test_a_time_that_no_clock_shows_is_refused(form: Any) -> None:
 
 def test_a_form_has_only_so_many_fields() -> None:
     with pytest.raises(AwsError, match="cannot be read"):
-        fields_of(b"a&" * 1001)
+        parse_fields(b"a&" * 1001)

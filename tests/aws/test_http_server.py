@@ -22,7 +22,7 @@ from bridge.aws.request_signatures import HttpRequest
 
 @pytest.mark.parametrize("sent", [b"", b"GET / HTTP/1.1\r\n", b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\nGET"])
 def test_who_asks_for_nothing_is_sent_away(sent: bytes, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(http_server, "_PATIENCE_SECONDS", 0.05)
+    monkeypatch.setattr(http_server, "_IDLE_CHECK_SECONDS", 0.05)
     config = uvicorn.Config(Starlette(), ws="none", lifespan="off", log_config=None)
 
     async def ends() -> bool:

@@ -111,5 +111,5 @@ def test_a_user_of_an_earlier_version_gets_a_date(tmp_path: Path) -> None:
         first = records.get("user", place, "old")
         assert first is not None
         assert first.keys() == {"policies", "created"}
-        Identities(records).begin()
+        Identities(records).migrate()
         assert records.get("user", place, "old") == first

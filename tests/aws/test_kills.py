@@ -34,7 +34,7 @@ records = Records(folder / "aws" / "state.db")
 service = CloudHsm(records, Homes(folder, lambda: None), Place("111122223333", "eu-central-1"))
 for name in ("fsync", "rename", "replace", "unlink", "rmdir"):
     setattr(os, name, mortal(getattr(os, name)))
-Records._ask = mortal(Records._ask)
+Records._execute = mortal(Records._execute)
 service.run_due_tasks(float(sys.argv[3]))
 """
 

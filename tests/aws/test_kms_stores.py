@@ -20,7 +20,7 @@ from bridge.aws.kms import Kms
 from bridge.aws.kms.backing_hsms import BackingHsm
 from bridge.aws.kms.ciphertexts import context_aad, decode_ciphertext
 from bridge.aws.records import Records
-from bridge.aws.server import Options, services
+from bridge.aws.server import Options, create_services
 from bridge.cluster import Cluster, members
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session
 from bridge.engine.parameters import Gcm
@@ -114,7 +114,9 @@ def test_the_server_passes_the_asymmetric_option_on(tmp_path: Path) -> None:
     (tmp_path / "aws").mkdir()
     for switched_on in (False, True):
         records = Records(tmp_path / "state.db")
-        offered = services(tmp_path, records, TrailFile(tmp_path / "trail"), Options(asymmetric_key_stores=switched_on))
+        offered = create_services(
+            tmp_path, records, TrailFile(tmp_path / "trail"), Options(asymmetric_key_stores=switched_on)
+        )
         kms = Account(tmp_path, offered, records, Clock()).services["kms"]
         assert isinstance(kms, Kms)
         assert kms.asymmetric is switched_on

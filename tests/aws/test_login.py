@@ -21,9 +21,10 @@ from starlette.testclient import TestClient
 
 from aws.container import Container, free_ports
 from bridge.aws import jar_downloads
-from bridge.aws.server import Options, verb
-from bridge.aws.server_files import SERVICES, aws_folder
+from bridge.aws.server import Options, launcher
+from bridge.aws.server_files import aws_folder
 from bridge.aws.service_models import service_model
+from bridge.aws.service_names import SERVICES
 from bridge.cli.aws_variables import FORMATS, Login
 from bridge.jvm import jar_path
 from bridge.server.listeners import Address
@@ -63,7 +64,7 @@ def test_the_addresses_are_those_at_which_it_is_published(
 def test_what_is_no_address_is_refused(container: Container, tmp_path: Path, named: str) -> None:
     for home, arguments in ((container.home, ["login"]), (tmp_path, ["--foreground"])):
         result = run(home, {"HSMBRIDGE_HOST": named}, "aws", *arguments)
-        assert (result.exit_code, result.stdout, "HSMBRIDGE_HOST is no address" in result.stderr) == (1, "", True)
+        assert (result.exit_code, result.stdout, "HSMBRIDGE_HOST is not an address" in result.stderr) == (1, "", True)
 
 
 def test_the_variables_have_the_names_of_aws_models() -> None:
@@ -77,7 +78,7 @@ def test_other_services_stay_where_they_are(container: Container) -> None:
     printed = run(container.home, earlier, "aws", "--services", "kms").stdout
     assert re.findall(r"(\w+) AWS_ENDPOINT_URL_(\w+)", printed) == [("unset", "IAM"), ("export", "KMS")]
     result = run(container.home, {}, "aws", "--services", "kms,s3")
-    assert (result.exit_code, result.stdout, "name some of cloudhsmv2,kms," in result.stderr) == (2, "", True)
+    assert (result.exit_code, result.stdout, "choose from cloudhsmv2,kms," in result.stderr) == (2, "", True)
     assert run(container.home, {}, "aws", "--services", "kms", "login").exit_code == 2
     again = container.run_here("aws", "login", "--services", "kms")
     left = container.elsewhere(f"export AWS_ENDPOINT_URL_EC2=http://127.0.0.1:9\n{again}\nenv")
@@ -121,7 +122,7 @@ def test_login_gives_up_without_a_server(tmp_path: Path) -> None:
 def test_the_record_of_a_killed_server_is_not_taken_for_the_new_ones(tmp_path: Path) -> None:
     record = aws_folder(tmp_path) / "serve.json"
     record.write_text(json.dumps({"pid": os.getpid()}))  # a container has the same process ids each time
-    verb(tmp_path, Options()).make().close()
+    launcher(tmp_path, Options()).make().close()
     assert not record.exists()
 
 

@@ -110,22 +110,22 @@ def test_conditions(name: str, key: str, value: Any, holds: bool) -> None:
     ("change", "message"),
     [
         ({"Effect": "allow"}, "Allow or Deny"),
-        ({"Actions": "*"}, "no Actions"),
+        ({"Actions": "*"}, "cannot have Actions"),
         ({"Action": None}, "Action of a statement"),
         ({"Action": {"s3": "*"}}, "Action of a statement"),
         ({"NotAction": "*"}, 'either "Action" or "NotAction"'),
         ({"Condition": ["x"]}, "Condition"),
         ({"Condition": {"StringEqual": {"a": "b"}}}, "StringEqual"),
         ({"Condition": {"StringEquals": {"a": {"b": "c"}}}}, "condition on a"),
-        ({"Condition": {"NotIpAddress": {"aws:SourceIp": "10.0.0.0/33"}}}, "does not take '10.0.0.0/33'"),
-        ({"Condition": {"DateLessThan": {"aws:CurrentTime": ["2026-13-01"]}}}, "does not take '2026-13-01'"),
-        ({"Condition": {"NumericEquals": {"a": "one"}}}, "does not take 'one'"),
-        ({"Condition": {"Bool": {"aws:SecureTransport": "no"}}}, "does not take 'no'"),
-        ({"Condition": {"ArnLike": {"aws:PrincipalArn": "alice"}}}, "does not take 'alice'"),
-        ({"Condition": {"NumericEquals": {"a": "${aws:username}"}}}, "does not take '.*username"),
-        ({"Condition": {"NotIpAddress": {"aws:SourceIp": "${aws:SourceIp}"}}}, "does not take '.*SourceIp"),
+        ({"Condition": {"NotIpAddress": {"aws:SourceIp": "10.0.0.0/33"}}}, "does not accept '10.0.0.0/33'"),
+        ({"Condition": {"DateLessThan": {"aws:CurrentTime": ["2026-13-01"]}}}, "does not accept '2026-13-01'"),
+        ({"Condition": {"NumericEquals": {"a": "one"}}}, "does not accept 'one'"),
+        ({"Condition": {"Bool": {"aws:SecureTransport": "no"}}}, "does not accept 'no'"),
+        ({"Condition": {"ArnLike": {"aws:PrincipalArn": "alice"}}}, "does not accept 'alice'"),
+        ({"Condition": {"NumericEquals": {"a": "${aws:username}"}}}, "does not accept '.*username"),
+        ({"Condition": {"NotIpAddress": {"aws:SourceIp": "${aws:SourceIp}"}}}, "does not accept '.*SourceIp"),
         ({"Condition": {"StringEquals": {"aws:ResourceTag/${aws:username}": "x"}}}, "condition key aws:ResourceTag"),
-        ({"Principal": {"AWS": "*"}}, "no Principal"),
+        ({"Principal": {"AWS": "*"}}, "cannot have Principal"),
         ({"Sid": "a b"}, "Sid"),
         ({"Action": []}, "Action of a statement"),
         ({"Action": "DeleteCluster"}, "'DeleteCluster' matches nothing"),
@@ -161,7 +161,7 @@ def test_what_is_no_policy_is_refused(policy: object) -> None:
 def test_statements_have_names_of_their_own() -> None:
     statement = {"Sid": "a", "Effect": "Allow", "Action": "*", "Resource": "*"}
     require_policy({"Statement": [statement, statement | {"Sid": "b"}]})
-    with pytest.raises(AwsError, match="is there once"):
+    with pytest.raises(AwsError, match="must be unique"):
         require_policy({"Statement": [statement, statement]})
 
 
@@ -179,7 +179,7 @@ def test_a_resource_with_many_variables_that_do_not_end_is_read() -> None:
 def test_an_element_that_is_there_twice_is_refused() -> None:
     """Of two, JSON readers keep the last."""
     twice = '"Condition": {"StringEquals": {"aws:username": "bob"}, "StringEquals": {"aws:PrincipalType": "User"}}'
-    with pytest.raises(AwsError, match="StringEquals is there twice"):
+    with pytest.raises(AwsError, match="StringEquals appears twice"):
         read_policy(f'{{"Statement": {{"Effect": "Deny", "Action": "*", "Resource": "*", {twice}}}}}')
 
 

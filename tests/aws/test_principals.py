@@ -131,7 +131,7 @@ def test_a_server_with_the_option_takes_any_principal_in_trust_policies_too(tmp_
     try:
         assert new_key(server.client("kms"), Policy=naming(GONE))
         server.run(*add_role(tmp_path, GONE))
-        assert "users and roles that are not there" in server.run("--status")
+        assert "users and roles that do not exist" in server.run("--status")
         assert server.start("--any-principal") == server.start() == server.variables
     finally:
         server.run("--stop")

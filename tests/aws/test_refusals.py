@@ -138,9 +138,14 @@ def test_every_documented_error_can_be_ordered(account: Customer) -> None:
 @pytest.mark.parametrize(
     ("name", "operation", "code", "reason"),
     [
-        ("s3", "list-buckets", "NoSuchBucket", "no service 's3', but cloudhsmv2, kms"),
+        ("s3", "list-buckets", "NoSuchBucket", "no service 's3'. Choose from cloudhsmv2, kms"),
         ("kms", "sing", "KMSInternalException", "no operation 'sing'"),
-        ("cloudhsmv2", "create-hsm", "CloudHsmTagException", "CreateHsm has no error 'CloudHsmTagException', but"),
+        (
+            "cloudhsmv2",
+            "create-hsm",
+            "CloudHsmTagException",
+            "CreateHsm has no error 'CloudHsmTagException'. Choose from",
+        ),
     ],
 )
 def test_only_documented_errors_are_ordered(
@@ -250,12 +255,12 @@ def test_a_second_hsm_waits_for_the_activation(customer: Customer) -> None:
 
 def test_an_account_has_only_so_much(tmp_path: Path) -> None:
     customer = Customer(tmp_path)
-    customer.hsm.most_clusters, customer.hsm.most_hsms = 2, 1
+    customer.hsm.max_clusters, customer.hsm.max_hsms = 2, 1
     first, second = customer.new_cluster(), customer.new_cluster()
-    with pytest.raises(ClientError, match="has 2 clusters in this region, as many as it can have"):
+    with pytest.raises(ClientError, match="has 2 clusters in this region, which is the limit"):
         customer.new_cluster()
     customer.add_hsm(first)
-    with pytest.raises(ClientError, match="as many HSMs as it can have"):
+    with pytest.raises(ClientError, match="reached its limit of HSMs"):
         customer.add_hsm(second)
     customer.cloudhsm.delete_cluster(ClusterId=second)
     customer.described(second)
@@ -273,9 +278,9 @@ def test_only_the_customers_certificate_initializes(customer: Customer) -> None:
     signed, anchor = ours.sign(csr), ours.certificate
     expired = datetime(2021, 1, 1, tzinfo=UTC)
     for certificate, trusted, reason in [
-        ("none", anchor, "SignedCert is no X.509 certificate"),
-        (signed, "none", "TrustAnchor is no X.509 certificate"),
-        (anchor, anchor, "another public key than the cluster's CSR"),
+        ("none", anchor, "SignedCert is not an X.509 certificate"),
+        (signed, "none", "TrustAnchor is not an X.509 certificate"),
+        (anchor, anchor, "its public key differs from the CSR's"),
         (signed, other.certificate, "did not sign the SignedCert"),
         (intermediate.sign(csr), intermediate.certificate, "neither self-signed nor a chain"),
         (ours.sign(csr, expired), anchor, "SignedCert has expired"),

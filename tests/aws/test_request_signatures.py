@@ -39,15 +39,15 @@ def refusal(account: Account, request: HttpRequest) -> str:
 
 
 def test_strangers_leave_nothing_in_memory(account: Account, signed: HttpRequest) -> None:
-    given, known = signed.headers["authorization"], set(account.users._read)
+    given, known = signed.headers["authorization"], set(account.users._cache)
     for key in ("A" * 60_000, "B" * 60_000):
         header = {"authorization": given.replace("Credential=AKIA", f"Credential={key}")}
         assert account.api.answer(signed._replace(headers=signed.headers | header)).status == 403
-    assert set(account.users._read) == known
+    assert set(account.users._cache) == known
 
 
 def test_strangers_learn_nothing_of_a_disk_that_fails(account: Account, signed: HttpRequest, tmp_path: Path) -> None:
-    account.users._read.clear()
+    account.users._cache.clear()
     account.users.close()
     answer = account.api.answer(signed)
     assert (answer.status, str(tmp_path) in answer.body.decode()) == (500, False)
@@ -84,7 +84,7 @@ def test_a_signature_must_be_whole(account: Account, signed: HttpRequest, given:
 def test_a_key_must_be_known(account: Account, signed: HttpRequest) -> None:
     for user in account.identities.users():
         for key in user["access-keys"]:
-            account.identities.take_back(key)
+            account.identities.revoke_key(key)
     assert refusal(account, signed) == "InvalidClientTokenId"
 
 

@@ -36,7 +36,7 @@ from bridge.aws.errors import AwsError
 from bridge.aws.http_app import MAX_BODY_BYTES
 from bridge.aws.identities import ADMINISTRATOR, Identities
 from bridge.aws.records import Records
-from bridge.aws.server import services
+from bridge.aws.server import create_services
 from bridge.aws.server_files import aws_folder
 from bridge.engine import HsmError, ReturnCode
 from bridge.installation import command_to_add
@@ -226,7 +226,10 @@ def test_clients_stay_in_their_region_and_find_the_homes_cluster_there(
         Profiles(records, credentials).begin()
         aws_folder(tmp_path)
         account = Account(
-            tmp_path, services(tmp_path, records, TrailFile(tmp_path / "trail"), server.Options()), records, Clock()
+            tmp_path,
+            create_services(tmp_path, records, TrailFile(tmp_path / "trail"), server.Options()),
+            records,
+            Clock(),
         )
         clusters = account.services["cloudhsmv2"]
         assert isinstance(clusters, CloudHsm)
@@ -255,7 +258,7 @@ def test_roles_come_and_go(served: Served, auditor: Path) -> None:
 def test_a_name_that_no_profile_can_have_is_refused(served: Served, name: str) -> None:
     result = run(served.home, {}, "aws", "add-user", name)
     assert result.exit_code == 1
-    assert "is no user" in result.stderr
+    assert "is not a valid user" in result.stderr
 
 
 def test_a_policy_must_be_one(served: Served, auditor: Path) -> None:
@@ -263,9 +266,9 @@ def test_a_policy_must_be_one(served: Served, auditor: Path) -> None:
     assert "Actoin" in served.refused("set-policy", "admin", auditor)
     assert "none.json" in served.refused("set-policy", "admin", auditor.with_name("none.json"))
     for content, why in (
-        (b'{\n  "Statement": oops', "it is no JSON, from line 2, column 16 on."),
-        (b"\xff\xfe\xff", "it is no JSON, since it is not text in UTF-8."),
-        (b"[" * 100_000, "too many lists"),
+        (b'{\n  "Statement": oops', "invalid JSON at line 2, column 16."),
+        (b"\xff\xfe\xff", "it is not UTF-8 text."),
+        (b"[" * 100_000, "nested too deeply"),
     ):
         auditor.write_bytes(content)
         for command, *option in (("add-user", "--policy"), ("set-policy",)):
@@ -327,7 +330,7 @@ def test_a_body_that_is_too_long_is_refused_before_it_is_read(served: Served) ->
 
 
 def test_time_goes_on_whatever_fails(monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture) -> None:
-    monkeypatch.setattr(server, "_LOOK_SECONDS", 0)
+    monkeypatch.setattr(server, "_TIMER_SECONDS", 0)
     ended, failures = threading.Event(), [RuntimeError("defect"), HsmError(ReturnCode.DEVICE_ERROR, "disk full")]
 
     def step() -> None:
@@ -335,7 +338,7 @@ def test_time_goes_on_whatever_fails(monkeypatch: pytest.MonkeyPatch, caplog: py
             raise failures.pop()
         ended.set()
 
-    server._let_time_pass([step], ended)
+    server._run_timer([step], ended)
     assert [record.message for record in caplog.records] == ["resources could not be changed"] * 2
 
 

@@ -42,7 +42,7 @@ def test_no_thread_is_told_that_all_is_new_before_it_is(records: Records, tmp_pa
             super().clear()
 
     records.refresh()
-    records._read = Read()
+    records._cache = Read()
     with closing(Records(tmp_path / "records.db")) as others:
         others.put("key", PLACE, "one", {"state": "new"})
     records.refresh()

@@ -92,7 +92,7 @@ def test_a_policy_that_names_the_action_of_the_console(region: Customer, action:
     policy = {"Statement": [{"Effect": "Allow", "Action": [action], "Resource": "*"}]}
     caller, place = Caller(FIRST_ACCOUNT, "officer", "key", (policy,)), Place(FIRST_ACCOUNT, REGION)
     with recording(region, LIMITS) as rows:
-        region.api.permit("cloudhsmv2", Call("Connect", {"ClusterId": "cluster-1"}, caller, place, 0, ""))
+        region.api.authorize_action("cloudhsmv2", Call("Connect", {"ClusterId": "cluster-1"}, caller, place, 0, ""))
         assert rows().get(("connect-action", ""), 0) == count
 
 

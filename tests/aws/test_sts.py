@@ -75,7 +75,7 @@ def test_credentials_end(region: Customer, kms: Any, role: str) -> None:
     assert region.users.get("session-key", Place("", ""), given["AccessKeyId"]) is None
     session.encrypt(KeyId=key, Plaintext=b"x")
     for access_key in next(user["access-keys"] for user in region.identities.users() if user["user"] == "short"):
-        region.identities.take_back(access_key)
+        region.identities.revoke_key(access_key)
     with refused("UnrecognizedClientException"):
         session.encrypt(KeyId=key, Plaintext=b"x")
     other = region.client_with(assumed(region.client("sts")), "kms")
@@ -245,7 +245,7 @@ def test_the_size_of_a_token(region: Customer, role: str, least: int, size: int,
 def test_the_account_of_an_access_key_is_known_after_its_end(region: Customer) -> None:
     sts, key = region.client("sts"), region.identities.add_user("gone", OTHERS)
     assert sts.get_access_key_info(AccessKeyId=key)["Account"] == OTHERS
-    region.identities.take_back(key)
+    region.identities.revoke_key(key)
     assert sts.get_access_key_info(AccessKeyId=key)["Account"] == OTHERS
     with refused("ValidationError", "Access key ID is not valid."):
         sts.get_access_key_info(AccessKeyId="A" * 20)
@@ -281,10 +281,10 @@ def test_what_would_not_be_heeded_is_refused(region: Customer, role: str, given:
 @pytest.mark.parametrize(
     ("name", "account", "trusted", "message"),
     [
-        ("a b", ACCOUNT, None, "is no role"),
-        ("app", "1", None, "is no role"),
-        ("other/app", ACCOUNT, None, "has that name already"),
-        ("b", ACCOUNT, policy({"Principal": "*", "Action": "sts:*"}, Resource="*"), "no Resource"),
+        ("a b", ACCOUNT, None, "is not a valid role"),
+        ("app", "1", None, "is not a valid role"),
+        ("other/app", ACCOUNT, None, "already has that name"),
+        ("b", ACCOUNT, policy({"Principal": "*", "Action": "sts:*"}, Resource="*"), "cannot have a Resource"),
         ("b", ACCOUNT, policy({"Action": "sts:*"}), "Principal"),
     ],
 )

@@ -31,12 +31,12 @@ def test_subnets_are_there_for_whoever_names_them(subnets: Subnets) -> None:
 
 
 def test_clusters_made_elsewhere_always_have_subnets(subnets: Subnets) -> None:
-    first = subnets.usual(HERE)
+    first = subnets.default_subnets(HERE)
     subnets.delete(HERE, first[0]["SubnetId"])
-    assert subnets.usual(HERE) == first[1:]
+    assert subnets.default_subnets(HERE) == first[1:]
     for subnet in first[1:]:
         subnets.delete(HERE, subnet["SubnetId"])
-    assert len(subnets.usual(HERE)) == 3
+    assert len(subnets.default_subnets(HERE)) == 3
 
 
 def test_a_region_has_only_so_many_subnets(subnets: Subnets) -> None:

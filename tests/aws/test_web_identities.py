@@ -118,7 +118,7 @@ def test_a_pod_gets_its_role(region: Customer, sts: Any, key: Any, header: dict[
         (token(**{f"{AWS}tags": ["team"]}), "InvalidIdentityToken", "one string"),
         (token(**{f"{AWS}tags/principal_tags/team": "a" * 257}), "ValidationError", "equal to 256"),
         (token(**{f"{AWS}tags/transitive_tag_keys": ["team"]}), "InvalidParameterValue", "must be included"),
-        (token(**{f"{AWS}roles": ROLE}), "InvalidIdentityToken", "does not heed"),
+        (token(**{f"{AWS}roles": ROLE}), "InvalidIdentityToken", "does not support"),
     ],
 )
 def test_a_token_must_be_right(sts: Any, given: str, code: str, message: str) -> None:
@@ -127,10 +127,10 @@ def test_a_token_must_be_right(sts: Any, given: str, code: str, message: str) ->
 
 
 def test_strangers_leave_nothing_in_memory(region: Customer, sts: Any) -> None:
-    known = set(region.users._read)
+    known = set(region.users._cache)
     with refused("InvalidIdentityToken"):
         assumed(sts, token(iss="https://" + "a" * 9000))
-    assert set(region.users._read) == known
+    assert set(region.users._cache) == known
 
 
 def test_only_roles_that_trust_the_provider_are_assumed(region: Customer, sts: Any) -> None:
@@ -157,13 +157,17 @@ def test_a_role_that_denies_everybody_is_not_assumed(region: Customer, sts: Any,
 
 @pytest.mark.parametrize("issuer", ["oidc.example.com", "https://aws", "https://oidc.example.com:443", "https://a b.c"])
 def test_an_issuer_is_a_url_without_a_port(region: Customer, issuer: str) -> None:
-    with pytest.raises(AwsError, match="is no issuer"):
+    with pytest.raises(AwsError, match="is not an issuer"):
         region.identities.put_provider(issuer, ACCOUNT, key_set(), [])
 
 
 def test_providers_come_and_go(served: Served, tmp_path: Path) -> None:
     file = tmp_path / "jwks.json"
-    for content, why in (("{", "no JSON"), ('{"keys": []}', "no JSON Web Key Set"), ("[]", "no JSON Web Key Set")):
+    for content, why in (
+        ("{", "not valid JSON"),
+        ('{"keys": []}', "not a JSON Web Key Set"),
+        ("[]", "not a JSON Web Key Set"),
+    ):
         file.write_text(content)
         assert why in served.refused("add-identity-provider", ISSUER, "--keys", file)
     file.write_text(json.dumps(key_set()))

@@ -1,6 +1,6 @@
-"""The certificates of a cluster: how its first HSM shows that it is one, and what the customer signs.
+"""A cluster's certificates: its CSR, the first HSM's certificate chain, and checks of the customer's signature.
 
-The roots are this emulation's own and say so. Real HSMs have AWS's and their maker's.
+The roots are hsmbridge's own, and their names show it. Real HSMs have roots from AWS and the manufacturer.
 """
 
 from __future__ import annotations
@@ -27,10 +27,9 @@ from bridge.store.errors import translate_errors
 from bridge.store.files import make_folder, replace_file
 
 AWS_ROOT, MAKER_ROOT = "AWS_CloudHSM_Root-G1.crt", "liquid_security_certificate.crt"
-"""The files of the roots, as they are called where AWS and the maker publish theirs."""
+"""File names of the roots, as AWS and the manufacturer publish them."""
 
-_FROM, _UNTIL = datetime(2018, 1, 1, tzinfo=UTC), datetime(2099, 12, 31, tzinfo=UTC)
-"""Whatever the clock of the service says."""
+_NOT_BEFORE, _NOT_AFTER = datetime(2018, 1, 1, tzinfo=UTC), datetime(2099, 12, 31, tzinfo=UTC)  # for any clock
 
 
 class _Authority(NamedTuple):
@@ -48,8 +47,8 @@ class _Authority(NamedTuple):
             .issuer_name(self.name)
             .public_key(key)
             .serial_number(x509.random_serial_number())
-            .not_valid_before(_FROM)
-            .not_valid_after(_UNTIL)
+            .not_valid_before(_NOT_BEFORE)
+            .not_valid_after(_NOT_AFTER)
             .add_extension(x509.BasicConstraints(ca=ca, path_length=None), critical=True)
             .sign(self.key, SHA256())
         )
@@ -57,30 +56,27 @@ class _Authority(NamedTuple):
 
 
 def hsm_certificates(folder: Path, key: bytes, mode: Mode) -> dict[str, str]:
-    """Return the certificates of a cluster whose first HSM was just made.
-
-    ``key`` is the cluster's private key, in PEM. The folder has the two roots, and users find their certificates there;
-    it is made when it is first needed.
-    """
-    own = _loaded(key)
+    """Return the certificates of a new cluster with the PEM private ``key``. ``folder`` holds the two roots."""
+    cluster_key = _load_key(key)
     kind = r"\, for FIPS mode" if mode is Mode.FIPS else ""
     common = f"HSM:{secrets.token_hex(16).upper()}:PARTN:1{kind}"
     name = x509.Name.from_rfc4514_string(f"CN={common},O=Marvell,L=SanJose,OU=LS2,ST=CA,C=US")
     hardware = _Authority.new("emulated hardware")
     aws, maker = (
-        _root(folder / file).issue(hardware.name, hardware.key.public_key(), ca=True) for file in (AWS_ROOT, MAKER_ROOT)
+        _load_or_create_root(folder / file).issue(hardware.name, hardware.key.public_key(), ca=True)
+        for file in (AWS_ROOT, MAKER_ROOT)
     )
-    request = x509.CertificateSigningRequestBuilder().subject_name(name).sign(own, SHA256())
+    request = x509.CertificateSigningRequestBuilder().subject_name(name).sign(cluster_key, SHA256())
     return {
         "ClusterCsr": request.public_bytes(Encoding.PEM).decode(),
-        "HsmCertificate": hardware.issue(name, own.public_key(), ca=False),
+        "HsmCertificate": hardware.issue(name, cluster_key.public_key(), ca=False),
         "AwsHardwareCertificate": aws,
         "ManufacturerHardwareCertificate": maker,
     }
 
 
-def kept(folder: Path, certificates: Mapping[str, str]) -> Mapping[str, bytes]:
-    """Return the files that the HSM keeps of what :func:`hsm_certificates` returned."""
+def certificate_files(folder: Path, certificates: Mapping[str, str]) -> Mapping[str, bytes]:
+    """Return the files in which an HSM stores the result of :func:`hsm_certificates`."""
     return {
         MAKER: (folder / MAKER_ROOT).read_bytes(),
         HARDWARE: certificates["ManufacturerHardwareCertificate"].encode(),
@@ -88,47 +84,46 @@ def kept(folder: Path, certificates: Mapping[str, str]) -> Mapping[str, bytes]:
     }
 
 
-def signed(request: str) -> tuple[str, str]:
-    """Return the certificate for a cluster's CSR, and that of the customer's CA: a new one, whose key nobody keeps."""
+def sign_with_new_ca(request: str) -> tuple[str, str]:
+    """Sign a cluster's CSR with a throwaway CA, and return the certificate and the CA's."""
     customer = _Authority.new("customer")
     csr = x509.load_pem_x509_csr(request.encode())
     certificate = customer.issue(csr.subject, csr.public_key(), ca=False)
     return certificate, customer.issue(customer.name, customer.key.public_key(), ca=True)
 
 
-def _root(path: Path) -> _Authority:
+def _load_or_create_root(path: Path) -> _Authority:
     if not path.exists():
         root = _Authority.new(f"emulation of {path.stem}")
         with translate_errors(path.parent):
             make_folder(path.parent)
-            # The certificate comes last: without it the key counts for nothing.
+            # Write the certificate last: a key without it is ignored.
             replace_file(path.with_suffix(".key"), private_pem(root.key))
             replace_file(path, root.issue(root.name, root.key.public_key(), ca=True).encode(), private=False)
     with translate_errors(path.parent):
         name = x509.load_pem_x509_certificate(path.read_bytes()).subject
-        return _Authority(name, _loaded(path.with_suffix(".key").read_bytes()))
+        return _Authority(name, _load_key(path.with_suffix(".key").read_bytes()))
 
 
 def new_key() -> bytes:
-    """Return a new private key of a cluster, in PEM."""
+    """Return a new private key for a cluster, in PEM."""
     return private_pem(rsa.generate_private_key(65537, 2048))
 
 
-def _loaded(key: bytes) -> CertificateIssuerPrivateKeyTypes:
+def _load_key(key: bytes) -> CertificateIssuerPrivateKeyTypes:
     return cast(CertificateIssuerPrivateKeyTypes, load_key_file(key))
 
 
 def require_signed(request: str, signed: str, anchor: str, now: datetime) -> None:
-    """Refuse a certificate that is not the customer's for a cluster (user guide, "initialize-cluster").
+    """Refuse a certificate unless the customer's CA issued it for the CSR (user guide, "initialize-cluster").
 
-    ``request`` is the cluster's CSR. ``anchor`` is the certificate of the CA that signed; those above it may follow.
-    The refusal is ``CloudHsmInvalidRequestException``.
+    ``anchor`` is the issuing CA's certificate, optionally followed by its chain.
     """
-    certificate, *_ = _read(signed, "SignedCert")
-    chain = _read(anchor, "TrustAnchor")
+    certificate, *_ = _parse_certificates(signed, "SignedCert")
+    chain = _parse_certificates(anchor, "TrustAnchor")
     csr = x509.load_pem_x509_csr(request.encode())
     if certificate.public_key() != csr.public_key():
-        raise invalid("The SignedCert is not for this cluster: it has another public key than the cluster's CSR.")
+        raise invalid("The SignedCert is not for this cluster: its public key differs from the CSR's.")
     for below, above in zip([certificate, *chain], [*chain, chain[-1]], strict=True):
         try:
             below.verify_directly_issued_by(above)
@@ -144,16 +139,16 @@ def require_signed(request: str, signed: str, anchor: str, now: datetime) -> Non
     for each in chain:
         found = [extension.value for extension in each.extensions]
         if found and not any(isinstance(value, x509.BasicConstraints) and value.ca for value in found):
-            raise invalid("The TrustAnchor has extensions, and no BasicConstraints among them that make it a CA.")
+            raise invalid("The TrustAnchor has extensions, but no BasicConstraints that make it a CA.")
 
 
-def _read(text: str, name: str) -> Sequence[x509.Certificate]:
+def _parse_certificates(text: str, name: str) -> Sequence[x509.Certificate]:
     try:
         found = x509.load_pem_x509_certificates(text.encode())
-        # Some fields are only read when they are asked for.
+        # Some fields are parsed only on access.
         for each in found:
             len(each.extensions)
             each.public_key()
     except (ValueError, TypeError):
-        raise invalid(f"The {name} is no X.509 certificate in PEM.") from None
+        raise invalid(f"The {name} is not an X.509 certificate in PEM.") from None
     return found

@@ -1,4 +1,4 @@
-"""HSMs that ``hsmbridge cluster`` adds to a cluster of AWS's interfaces, or removes from it."""
+"""Keep AWS's records, backups and logs up to date when ``hsmbridge cluster`` adds or removes an HSM."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from bridge.store import Passphrase
 
 
 class CliHooks:
-    """The commands for the cluster in a home; they raise HsmError as :class:`Homes` does."""
+    """The hooks for one cluster."""
 
     def __init__(self, records: Records, homes: Homes, place: Place, cluster: Record) -> None:
         self._place, self._cluster = place, cluster
@@ -29,9 +29,9 @@ class CliHooks:
 
     @contextmanager
     def adding(self, address: str) -> Iterator[Membership]:
-        """Make a backup, and have the block add an HSM in the zone with the fewest; an empty address is for any.
+        """Back up, then let the block add an HSM in the zone with the fewest. An empty address means any.
 
-        Raises ``ARGUMENTS_BAD`` if no subnet has the address, or nobody has activated the cluster.
+        Raises ``ARGUMENTS_BAD`` if no subnet has the address, or the cluster is not activated.
         """
         try:
             hsm = self._new_hsm(address or None)
@@ -54,18 +54,18 @@ class CliHooks:
 
     @contextmanager
     def removing(self, identifier: str) -> Iterator[None]:
-        """Keep the log of an HSM that the block removes, and make a backup."""
+        """Save the log of the HSM that the block removes, then back up."""
         homes, cluster = self._service.homes, self._cluster["ClusterId"]
         for device in homes.devices(cluster):
             if device.membership.identifier == identifier:
-                homes.keep_log(self._place, cluster, device)
+                homes.save_log(self._place, cluster, device)
         yield
         self._service.back_up(self._place, self._cluster, self._now)
 
 
 @contextmanager
 def cli_hooks(file: Path, home: Path, passphrase: Passphrase) -> Iterator[CliHooks | None]:
-    """Return the commands for the cluster in a home; None if AWS's interfaces, with records in a file, have none."""
+    """Yield the hooks for the cluster in a home, or None if the database ``file`` has no record of it."""
     with closing(Records(file)) as records:
         found = {name: (place, cluster) for place, name, cluster in records.scan(CLUSTER)}.get(home.name)
         yield CliHooks(records, Homes(home.parents[1], passphrase), *found) if found else None

@@ -1,4 +1,4 @@
-"""Files behind the records: a home for each cluster, a sealed file for each backup, and old logs."""
+"""The files behind the records: a home for each cluster, a sealed file for each backup, and logs of deleted HSMs."""
 
 from __future__ import annotations
 
@@ -32,14 +32,9 @@ from bridge.store.sqlite import DATABASE
 
 
 class Homes:
-    """Each method may be called again after a kill, and then does what is left to do.
-
-    All raise HsmError as :class:`bridge.cluster.Cluster` does. The clusters are in the default ``home``, and the roots
-    of certificates in ``roots``. ``passphrase`` asks for that of master keys.
-    """
+    """The files of all clusters in the default ``home``. After a kill, calling a method again finishes its work."""
 
     def __init__(self, home: Path, passphrase: Passphrase = passphrase_from_environment) -> None:
-        """Take what there is."""
         self.home = home
         self._backups = home / SERVICE / "backups"
         self.roots = home / SERVICE / "roots"
@@ -52,13 +47,13 @@ class Homes:
         return self.home if not folder.exists() and cluster == cluster_identifier(self.home) else folder
 
     def all(self) -> set[str]:
-        """Return the identifiers of the clusters that have a home."""
+        """Return the IDs of the clusters that have a home."""
         found = {path.parent.name for path in self.home.glob(f"{CLUSTERS}/cluster-*/{DATABASE}")}
         own = cluster_identifier(self.home)
         return found if own is None else found | {own}
 
-    def reachable(self) -> list[Path]:
-        """Return the homes of the clusters that clients know by a certificate."""
+    def initialized(self) -> list[Path]:
+        """Return the homes of the initialized clusters, which have a certificate."""
         return [path.parents[1] for path in self.home.glob(f"{CLUSTERS}/cluster-*/{IDENTITY}/{CERTIFICATE}")]
 
     def devices(self, cluster: str) -> Sequence[Device]:
@@ -67,11 +62,11 @@ class Homes:
         return devices(folder) if (folder / DATABASE).exists() else ()
 
     def open(self, cluster: str) -> Cluster:
-        """Return a cluster for whoever logs in to it, and closes it."""
+        """Open a cluster. The caller must close it."""
         return Cluster(self.folder(cluster), self.passphrase)
 
     def create(self, cluster: str, hsm_type: HsmType, mode: Mode, hsm: Membership, key: Callable[[], bytes]) -> None:
-        """Make the home of a cluster with its first HSM, which nobody has activated, and a new private key."""
+        """Create a cluster's home, with an unactivated first HSM and a new private key."""
         if not self.devices(cluster):
             create_unactivated_home(
                 self.folder(cluster),
@@ -83,12 +78,12 @@ class Homes:
             )
 
     def identity(self, cluster: str, name: str) -> bytes:
-        """Return a file of a cluster's identity."""
+        """Read a file of a cluster's identity."""
         folder = self.folder(cluster)
         with translate_errors(folder):
             return (folder / IDENTITY / name).read_bytes()
 
-    def identify(self, cluster: str, files: Mapping[str, bytes]) -> None:
+    def write_identity(self, cluster: str, files: Mapping[str, bytes]) -> None:
         """Write files of a cluster's identity."""
         folder = self.folder(cluster)
         with translate_errors(folder):
@@ -102,36 +97,36 @@ class Homes:
                 members.add(opened, hsm.address, hsm.identifier)
 
     def remove(self, cluster: str, hsm: str) -> None:
-        """Remove an HSM; with the last one the home is gone."""
-        there = {each.membership.identifier: each.membership for each in self.devices(cluster)}
-        if there.keys() == {hsm}:
+        """Remove an HSM. Removing the last one deletes the home."""
+        memberships = {each.membership.identifier: each.membership for each in self.devices(cluster)}
+        if memberships.keys() == {hsm}:
             self.drop(cluster)
-        elif hsm in there:
+        elif hsm in memberships:
             with closing(self.open(cluster)) as opened:
-                if there[hsm].power is Power.OFF:
+                if memberships[hsm].power is Power.OFF:
                     # It may have the only copy of a key.
                     members.start(opened, hsm)
                 members.remove(opened, hsm)
 
     def drop(self, cluster: str) -> None:
-        """Remove the home of a cluster, as a whole."""
+        """Delete a cluster's home atomically."""
         folder = self.folder(cluster)
         if folder == self.home:
             raise HsmError(ReturnCode.ACTION_PROHIBITED, f"{folder} holds other clusters too: remove it yourself.")
         with translate_errors(folder):
             if folder.exists():
-                gone = draft_of(folder)
-                folder.rename(gone)
+                draft = draft_of(folder)
+                folder.rename(draft)
                 sync(folder.parent)
-                shutil.rmtree(gone)
+                shutil.rmtree(draft)
 
     def limit_writes(self, cluster: str) -> None:
-        """Keep users, policies and token keys of a cluster as they are, until its type has changed."""
+        """Freeze a cluster's users, policies and token keys until its type has changed."""
         with closing(self.open(cluster)) as opened, opened.lock:
             members.update_membership(members.existing_hsms(opened), limited_write=True)
 
     def change_type(self, cluster: str, hsm_type: HsmType) -> None:
-        """Make the HSMs of a cluster those of another type."""
+        """Change the type of a cluster's HSMs."""
         with closing(self.open(cluster)) as opened, opened.lock:
             for hsm in opened.all():
                 with hsm.transaction(local=True) as transaction:
@@ -141,39 +136,39 @@ class Homes:
     def back_up(self, cluster: str, name: str) -> None:
         """Write a backup of a cluster."""
         with closing(self.open(cluster)) as opened:
-            taken = backup.take(opened)
+            contents = backup.take(opened)
         with translate_errors(self._backups):
             secret = self.secret(self._backups).hex()
-            replace_file(self._backups / name, seal(taken, secret, _quiet, random=True))
+            replace_file(self._backups / name, seal(contents, secret, _ignore_progress, random=True))
 
     def restore(self, cluster: str, name: str, hsm_type: HsmType, hsm: Membership) -> None:
-        """Make the home of a cluster with an HSM from a backup."""
+        """Create a cluster's home with one HSM from a backup."""
         if self.devices(cluster):
             return
-        found = self._unsealed(name)
+        found = self._read_backup(name)
         settings = encode(replace(found.settings, hsm_type=hsm_type))
         records = [settings if each[0] == SETTINGS_NAME else each for each in found.records]
         backup.restore(
             replace(found, records=records),
             self.folder(cluster),
             self.passphrase(),
-            _quiet,
+            _ignore_progress,
             identifier=hsm.identifier,
             address=hsm.address,
         )
 
-    def _unsealed(self, name: str) -> Backup:
+    def _read_backup(self, name: str) -> Backup:
         file = self._backups / name
         with translate_errors(self._backups):
             return unseal(file, file.read_bytes(), self.secret(self._backups).hex())
 
     def certificates(self, name: str) -> dict[str, str]:
-        """Return what shows of the certificates of a cluster that begins with a backup."""
-        found = self._unsealed(name).files.get(f"{IDENTITY}/{CERTIFICATE}")
+        """Return the ``Certificates`` member of a cluster that is restored from a backup."""
+        found = self._read_backup(name).files.get(f"{IDENTITY}/{CERTIFICATE}")
         return {"ClusterCertificate": found.decode()} if found else {}
 
     def has_backup(self, name: str) -> bool:
-        """Tell whether there is a backup."""
+        """Return whether a backup's file exists."""
         return (self._backups / name).exists()
 
     def copy_backup(self, name: str, copy: str) -> None:
@@ -181,15 +176,15 @@ class Homes:
         with translate_errors(self._backups):
             replace_file(self._backups / copy, (self._backups / name).read_bytes())
 
-    def forget_backup(self, name: str) -> None:
+    def delete_backup(self, name: str) -> None:
         """Delete a backup."""
         with translate_errors(self._backups):
             (self._backups / name).unlink(missing_ok=True)
 
-    def forget_others(self, known: Collection[str]) -> None:
-        """Delete the backups that a killed process left behind: nobody knows them, and they are the newest.
+    def delete_orphaned_backups(self, known: Collection[str]) -> None:
+        """Delete backup files that a killed process left: those without a record that are newer than all others.
 
-        Older ones are of records that somebody lost, and may have the only copies of keys.
+        Older unknown files belong to lost records, and may hold the only copies of keys.
         """
         with suppress(FileNotFoundError):
             times = {path: path.stat().st_mtime_ns for path in self._backups.iterdir() if path.name != MASTER_KEY}
@@ -199,7 +194,7 @@ class Homes:
                     path.unlink()
 
     def secret(self, folder: Path) -> bytes:
-        """Return a secret that a folder keeps (32 bytes), as homes keep their master keys; the first call makes it."""
+        """Return a folder's 32-byte secret, stored like a master key. The first call creates it."""
         with translate_errors(folder):
             if not (folder / MASTER_KEY).exists():
                 make_folder(folder)
@@ -208,21 +203,21 @@ class Homes:
                 sync(folder)
             return read_master_key(folder, self.passphrase)
 
-    def keep_log(self, place: Place, cluster: str, hsm: Device) -> None:
-        """Copy the audit log of an HSM that is about to go; see :func:`bridge.store.read_audit`."""
+    def save_log(self, place: Place, cluster: str, hsm: Device) -> None:
+        """Save the audit log of an HSM that is about to be deleted."""
         copy_audit(hsm.folder, self._logs.joinpath(*place, cluster, hsm.membership.identifier))
 
-    def logged(self, place: Place) -> set[str]:
-        """Return the identifiers of the clusters that had such HSMs."""
+    def clusters_with_logs(self, place: Place) -> set[str]:
+        """Return the IDs of the clusters with saved logs."""
         return {path.parents[1].name for path in self._logs.joinpath(*place).glob(f"*/*/{DATABASE}")}
 
     def logs(self, place: Place, cluster: str) -> Mapping[str, Path]:
-        """Return the folders with the logs of such HSMs by their identifiers."""
-        if cluster not in self.logged(place):
-            return {}  # a caller may have named any path
+        """Return the folders of a cluster's saved logs by HSM ID."""
+        if cluster not in self.clusters_with_logs(place):
+            return {}  # the name comes from a caller, and could be any path
         found = self._logs.joinpath(*place, cluster).glob(f"*/{DATABASE}")
         return {path.parent.name: path.parent for path in found}
 
 
-def _quiet(*_: Any) -> None:
-    """Tell nobody how far it is."""
+def _ignore_progress(*_: Any) -> None:
+    """Ignore progress reports."""

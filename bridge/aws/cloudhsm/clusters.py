@@ -1,4 +1,4 @@
-"""Clusters and their HSMs: created, initialised, described, modified and deleted."""
+"""Operations on clusters and HSMs: create, initialize, describe, modify and delete."""
 
 from __future__ import annotations
 
@@ -9,24 +9,25 @@ from ipaddress import IPv4Address, IPv4Network
 from typing import Any
 
 from bridge.aws.cloudhsm.certificates import require_signed
+from bridge.aws.cloudhsm.quotas_and_delays import DEFAULT_RETENTION, REALISTIC, RETENTION_DAYS, ROLLBACK_SECONDS
 from bridge.aws.cloudhsm.resource_records import (
     BACKUP,
     CLUSTER,
-    DAY,
     HSM,
     PORT,
-    REALISTIC,
     Resources,
-    chosen,
+    apply_filters,
+    hsm_record,
     invalid,
     is_changing,
     missing,
     named_backup,
     new_tags,
+    require_ready,
 )
 from bridge.aws.errors import AwsError
-from bridge.aws.pagination import page
-from bridge.aws.published_address import published
+from bridge.aws.pagination import cloudhsm_page
+from bridge.aws.published_address import published_address
 from bridge.aws.records import Place, Record, public_fields
 from bridge.aws.service_interface import HEADERS, Call
 from bridge.aws.subnets import block_of
@@ -36,34 +37,29 @@ from bridge.engine.settings import HsmType
 from bridge.store.certificate_files import CUSTOMER_CA
 
 CREATABLE = HsmType.HSM2M_MEDIUM.value
-_RETENTION = range(7, 380)
-_PAGE = 25
-_ROLLBACK = DAY
-
-_RESERVED = 4
-"""Addresses at the beginning of a subnet that nobody gets."""
-
-PORTS = "x-hsmbridge-ports"
-"""The header with the ports of the clusters that other machines reach, for which DescribeClusters has no member."""
+_PAGE_SIZE = 25
+_RESERVED_ADDRESSES = 4  # at the start of a subnet
+PORTS = "x-hsmbridge-ports"  # header with the clusters' published ports; DescribeClusters has no member for them
 
 
 class Clusters(Resources):
     """The operations on clusters and their HSMs."""
 
     def create_cluster(self, call: Call) -> Record:
-        """See CreateCluster; a cluster from a backup is ready when it has an HSM."""
-        given, place = call.params, call.place
-        if given["HsmType"] != CREATABLE:
+        """Create a cluster. One from a backup is usable as soon as it has an HSM."""
+        params, place = call.params, call.place
+        if params["HsmType"] != CREATABLE:
             raise invalid("Provided HsmType is not supported.")
-        retention = _retention(given.get("BackupRetentionPolicy") or {"Type": "DAYS", "Value": "90"})
-        listed = new_tags(given.get("TagList"))
+        retention = _retention(params.get("BackupRetentionPolicy") or DEFAULT_RETENTION)
+        listed = new_tags(params.get("TagList"))
         with self.records.transaction():
-            there = [each for each in self.records.all(CLUSTER, place).values() if each["State"] != "DELETED"]
-            if len(there) >= self.most_clusters:
-                raise invalid(f"The account has {len(there)} clusters in this region, as many as it can have.")
-            source = self._source(call)
+            existing = [each for each in self.records.all(CLUSTER, place).values() if each["State"] != "DELETED"]
+            if len(existing) >= self.max_clusters:
+                raise invalid(f"The account has {len(existing)} clusters in this region, which is the limit.")
+            source = self._source_backup(call)
             identifier = new_identifier("cluster")
-            subnets, mode, more = self._chosen_subnets(place, given["SubnetIds"]), _mode(given.get("Mode"), source), {}
+            subnets = self._require_subnets(place, params["SubnetIds"])
+            mode, more = _mode(params.get("Mode"), source), {}
             if source:
                 # The backup may be deleted before the cluster has an HSM.
                 self.homes.copy_backup(source["BackupId"], identifier)
@@ -75,9 +71,9 @@ class Clusters(Resources):
                 call.now,
                 subnets,
                 BackupRetentionPolicy=retention,
-                HsmType=given["HsmType"],
+                HsmType=params["HsmType"],
                 Mode=mode,
-                NetworkType=given.get("NetworkType") or "IPV4",
+                NetworkType=params.get("NetworkType") or "IPV4",
                 State="CREATE_IN_PROGRESS",
                 TagList=listed,
                 _due=call.now + self.delays.create_cluster,
@@ -86,10 +82,10 @@ class Clusters(Resources):
         for subnet in subnets:
             if subnet.get("_only_named"):
                 call.additions.use("any-subnet", subnet["SubnetId"])
-        return {"Cluster": self._shown(call, cluster)}
+        return {"Cluster": self._describe(call, cluster)}
 
-    def _source(self, call: Call) -> Record | None:
-        """Return the backup that a new cluster begins with, of this account or shared by another."""
+    def _source_backup(self, call: Call) -> Record | None:
+        """Return the backup to restore, which this account owns or another one shares."""
         if not (name := call.params.get("SourceBackupId")):
             return None
         place, identifier = named_backup(call, name)
@@ -97,11 +93,9 @@ class Clusters(Resources):
         own = place == call.place
         if found is None or not (own or self.is_shared(call, found, "cloudhsm:CreateCluster")):
             raise missing(BACKUP, name)
-        if found["BackupState"] != "READY":
-            raise invalid(f"The backup '{identifier}' is not READY.")
-        return found
+        return require_ready(found)
 
-    def _chosen_subnets(self, place: Place, identifiers: list[str]) -> Sequence[Record]:
+    def _require_subnets(self, place: Place, identifiers: list[str]) -> Sequence[Record]:
         try:
             subnets = self.subnets.find(place, identifiers)
         except AwsError as error:
@@ -113,58 +107,58 @@ class Clusters(Resources):
         return subnets
 
     def describe_clusters(self, call: Call) -> Record:
-        """See DescribeClusters; deleted clusters are there for a day, for those who ask for them."""
+        """Describe clusters. Deleted ones remain for a day, but only filters find them."""
         filters = {
             "clusterIds": lambda each: each["ClusterId"],
             "vpcIds": lambda each: each["VpcId"],
-            "states": lambda each: self._shown(call, each)["State"],
+            "states": lambda each: self._describe(call, each)["State"],
         }
-        found = chosen(self.records.all(CLUSTER, call.place).values(), call.params, filters)
+        found = apply_filters(self.records.all(CLUSTER, call.place).values(), call.params, filters)
         if not {"clusterIds", "states"} & (call.params.get("Filters") or {}).keys():
             found = [each for each in found if each["State"] != "DELETED"]
-        listed, more = page(found, call.params, _PAGE, "CreateTimestamp", "ClusterId")
+        listed, more = cloudhsm_page(found, call.params, _PAGE_SIZE, "CreateTimestamp", "ClusterId")
         ports = ",".join(str(cluster[PORT]) for cluster in listed if PORT in cluster)
         headers = {HEADERS: {PORTS: ports}} if ports else {}
-        shown = [self._shown(call, cluster) for cluster in listed]
-        for hsm in (hsm for cluster in shown for hsm in cluster["Hsms"]):
+        described = [self._describe(call, cluster) for cluster in listed]
+        for hsm in (hsm for cluster in described for hsm in cluster["Hsms"]):
             call.additions.ready_times.pop(hsm["HsmId"], None)
-        return {"Clusters": shown, **more, **headers}
+        return {"Clusters": described, **more, **headers}
 
     def modify_cluster(self, call: Call) -> Record:
-        """See ModifyCluster: how long backups are kept, and the move to newer HSMs, with the way back for a day."""
-        given, place = call.params, call.place
-        if not (given.get("HsmType") or given.get("BackupRetentionPolicy")):
+        """Change the backup retention or the HSM type. A change of type can be rolled back for a day."""
+        params, place = call.params, call.place
+        if not (params.get("HsmType") or params.get("BackupRetentionPolicy")):
             raise invalid("Specify an HsmType or a BackupRetentionPolicy.")
         with self.records.transaction():
             cluster = self.cluster(call)
-            if policy := given.get("BackupRetentionPolicy"):
+            if policy := params.get("BackupRetentionPolicy"):
                 cluster["BackupRetentionPolicy"] = _retention(policy)
-            if (wanted := given.get("HsmType")) and wanted != cluster["HsmType"]:
+            if (wanted := params.get("HsmType")) and wanted != cluster["HsmType"]:
                 self._change_type(call, cluster, wanted)
             self.save(CLUSTER, place, cluster)
             for backup in self.records.all(BACKUP, place).values():
                 if backup.get("ClusterId") == cluster["ClusterId"] and backup["BackupState"] == "READY":
-                    self.change(BACKUP, place, backup, _due=self.expiry(place, backup))
-        return {"Cluster": self._shown(call, cluster)}
+                    self.update(BACKUP, place, backup, _due=self.expiry(place, backup))
+        return {"Cluster": self._describe(call, cluster)}
 
     def _change_type(self, call: Call, cluster: Record, wanted: str) -> None:
-        back = cluster.get("_before") == wanted and cluster.get("HsmTypeRollbackExpiration", 0) > call.now
-        if not (back or (wanted == CREATABLE and cluster["HsmType"] == HsmType.HSM1_MEDIUM)):
+        is_rollback = cluster.get("_before") == wanted and cluster.get("HsmTypeRollbackExpiration", 0) > call.now
+        if not (is_rollback or (wanted == CREATABLE and cluster["HsmType"] == HsmType.HSM1_MEDIUM)):
             raise invalid("Provided HsmType is not supported.")
-        if back and cluster["State"] == "MODIFY_IN_PROGRESS":
-            # Inferred: AWS's model has this state, and no page says when a cluster is in it.
+        if is_rollback and cluster["State"] == "MODIFY_IN_PROGRESS":
+            # Inferred: AWS's model has this state, but no documentation explains it.
             cluster["State"] = "PENDING_ROLLBACK"
         elif cluster["State"] == "ACTIVE":
-            cluster |= {"State": "ROLLBACK_IN_PROGRESS" if back else "MODIFY_IN_PROGRESS", "_due": call.now}
+            cluster |= {"State": "ROLLBACK_IN_PROGRESS" if is_rollback else "MODIFY_IN_PROGRESS", "_due": call.now}
         else:
-            raise _not_in(cluster, "ACTIVE")
+            raise _wrong_state(cluster, "ACTIVE")
         cluster["_before"], cluster["HsmType"] = cluster["HsmType"], wanted
         if cluster["State"] == "ROLLBACK_IN_PROGRESS":
             call.additions.use("rollback")
-        if back:
+        if is_rollback:
             del cluster["HsmTypeRollbackExpiration"]
         else:
-            cluster["HsmTypeRollbackExpiration"] = call.now + _ROLLBACK
+            cluster["HsmTypeRollbackExpiration"] = call.now + ROLLBACK_SECONDS
 
     def delete_cluster(self, call: Call) -> Record:
         with self.records.transaction():
@@ -172,93 +166,85 @@ class Clusters(Resources):
             if self.hsms(call.place, cluster):
                 raise invalid(f"Cluster '{cluster['ClusterId']}' still contains HSMs: delete them first.")
             if is_changing(cluster["State"]):
-                raise _not_in(cluster, "UNINITIALIZED, INITIALIZED, ACTIVE")
+                raise _wrong_state(cluster, "UNINITIALIZED, INITIALIZED, ACTIVE")
             cluster |= {
                 "State": "DELETE_IN_PROGRESS",
                 "StateMessage": "The cluster is being deleted.",
                 "_due": call.now + self.delays.delete_cluster,
             }
             self.save(CLUSTER, call.place, cluster)
-        return {"Cluster": self._shown(call, cluster)}
+        return {"Cluster": self._describe(call, cluster)}
 
     def initialize_cluster(self, call: Call) -> Record:
-        given = call.params
+        params = call.params
         with self.records.transaction():
             cluster = self.cluster(call)
             if cluster["State"] != "UNINITIALIZED":
-                raise _not_in(cluster, "UNINITIALIZED")
+                raise _wrong_state(cluster, "UNINITIALIZED")
             request = cluster["Certificates"].get("ClusterCsr")
             if not request:
-                raise invalid(f"Cluster '{cluster['ClusterId']}' has no HSM, and so no CSR: create an HSM first.")
-            require_signed(request, given["SignedCert"], given["TrustAnchor"], datetime.fromtimestamp(call.now, UTC))
+                raise invalid(f"Cluster '{cluster['ClusterId']}' has no HSM and therefore no CSR: create an HSM first.")
+            require_signed(request, params["SignedCert"], params["TrustAnchor"], datetime.fromtimestamp(call.now, UTC))
             cluster |= {
                 "State": "INITIALIZE_IN_PROGRESS",
                 "StateMessage": "Cluster is initializing. State will change to INITIALIZED upon completion.",
-                "_signed": [given["SignedCert"], given["TrustAnchor"]],
+                "_signed": [params["SignedCert"], params["TrustAnchor"]],
                 "_due": call.now + self.delays.initialize,
             }
-            # From now on it can be activated, whoever looks at it meanwhile.
-            self.homes.identify(cluster["ClusterId"], {CUSTOMER_CA: given["TrustAnchor"].encode()})
+            # The cluster can be activated from now on, even if no request moves its state forward.
+            self.homes.write_identity(cluster["ClusterId"], {CUSTOMER_CA: params["TrustAnchor"].encode()})
             self.save(CLUSTER, call.place, cluster)
         return {"State": cluster["State"], "StateMessage": cluster["StateMessage"]}
 
     def create_hsm(self, call: Call) -> Record:
-        """See CreateHsm; the HSM has its address when it is there."""
-        given, place = call.params, call.place
+        """Create an HSM. It gets its address when it becomes ACTIVE."""
+        params, place = call.params, call.place
         with self.records.transaction():
             cluster = self.cluster(call)
             identifier, state = cluster["ClusterId"], cluster["State"]
-            there = self.hsms(place, cluster)
-            if there and state != "ACTIVE":
+            existing = self.hsms(place, cluster)
+            if existing and state != "ACTIVE":
                 raise not_activated(identifier)
             if state not in ("UNINITIALIZED", "INITIALIZED", "ACTIVE"):
                 raise invalid(f"Cluster '{identifier}' is {state}: wait until it is UNINITIALIZED or ACTIVE.")
-            if state != "UNINITIALIZED" and not there and self.last_backup(place, cluster) is None:
-                raise invalid(f"Cluster '{identifier}' has neither an HSM nor a backup that an HSM could begin with.")
-            if given["AvailabilityZone"] not in cluster["SubnetMapping"]:
+            if state != "UNINITIALIZED" and not existing and self.last_backup(place, cluster) is None:
+                raise invalid(f"Cluster '{identifier}' has neither an HSM nor a backup to restore one from.")
+            if params["AvailabilityZone"] not in cluster["SubnetMapping"]:
                 zones = ", ".join(sorted(cluster["SubnetMapping"]))
-                raise invalid(f"Cluster '{identifier}' has no subnet in {given['AvailabilityZone']}, only in {zones}.")
-            if len(there) >= MAX_HSMS or len(self.records.all(HSM, place)) >= self.most_hsms:
-                raise invalid("The cluster, or the account in this region, has as many HSMs as it can have.")
-            hsm = self.new_hsm(place, cluster, given["AvailabilityZone"], given.get("IpAddress"))
+                raise invalid(f"Cluster '{identifier}' has no subnet in {params['AvailabilityZone']}, only in {zones}.")
+            if len(existing) >= MAX_HSMS or len(self.records.all(HSM, place)) >= self.max_hsms:
+                raise invalid("The cluster, or the account in this region, has reached its limit of HSMs.")
+            hsm = self.new_hsm(place, cluster, params["AvailabilityZone"], params.get("IpAddress"))
             hsm |= {"State": "CREATE_IN_PROGRESS", "_due": call.now + self.delays.create_hsm}
             self.save(HSM, place, hsm)
         call.additions.ready_times[hsm["HsmId"]] = call.now + REALISTIC.create_hsm
         return {"Hsm": public_fields(hsm)}
 
     def new_hsm(self, place: Place, cluster: Record, zone: str, wanted: str | None) -> Record:
-        """Return the record of a new HSM, which has no state yet."""
-        subnet = cluster["SubnetMapping"][zone]
-        address, real = self._address(place, subnet, wanted)
-        return {
-            "HsmId": new_identifier(),
-            "ClusterId": cluster["ClusterId"],
-            "AvailabilityZone": zone,
-            "SubnetId": subnet,
-            "HsmType": cluster["HsmType"],
-            "_shown": {"EniId": f"eni-{secrets.token_hex(9)[:17]}", "EniIp": address},
-            "_address": real,
-        }
+        """Return the record of a new HSM, without a state."""
+        address, real = self._choose_address(place, cluster["SubnetMapping"][zone], wanted)
+        interface = {"EniId": f"eni-{secrets.token_hex(9)[:17]}", "EniIp": address}
+        return hsm_record(new_identifier(), cluster, zone, real) | {"_shown": interface}
 
-    def _address(self, place: Place, subnet: str, wanted: str | None) -> tuple[str, str]:
-        """Return the address that an HSM is said to have, and the one that it has on this machine.
+    def _choose_address(self, place: Place, subnet: str, wanted: str | None) -> tuple[str, str]:
+        """Return an HSM's reported address and its real one on this machine.
 
-        They differ if the caller asks for one outside 127.0.0.0/8; the last number then is the same, if it is free.
+        They differ if the caller wants one outside 127.0.0.0/8. The last octet is then the same, if it is free.
         """
         (found,) = self.subnets.find(place, [subnet])
         network = IPv4Network(block_of(found))
         hsms = self.records.all(HSM, place).values()
         taken = {each["_address"] for each in hsms}
-        free = [str(address) for address in list(network)[_RESERVED:-1] if str(address) not in taken]
+        free = [str(address) for address in list(network)[_RESERVED_ADDRESSES:-1] if str(address) not in taken]
         if not free:
             raise invalid(f"The subnet '{subnet}' has no free address.")
         if wanted is None:
-            chosen = secrets.choice(free)
-            return chosen, chosen
+            picked = secrets.choice(free)
+            return picked, picked
         try:
             address = IPv4Address(wanted)
         except ValueError:
-            raise invalid(f"'{wanted}' is no IP address.") from None
+            raise invalid(f"'{wanted}' is not an IP address.") from None
         if wanted in taken | {each.get("EniIp") or each["_shown"]["EniIp"] for each in hsms}:
             raise invalid(f"The address {wanted} is in use.")
         if not address.is_loopback:
@@ -272,47 +258,44 @@ class Clusters(Resources):
         return wanted, wanted
 
     def delete_hsm(self, call: Call) -> Record:
-        given = call.params
-        named = {name: given[name] for name in ("HsmId", "EniId", "EniIp") if given.get(name)}
+        params = call.params
+        named = {name: params[name] for name in ("HsmId", "EniId", "EniIp") if params.get(name)}
         if len(named) != 1:
             raise invalid("Specify exactly one of HsmId, EniId and EniIp.")
         ((name, value),) = named.items()
         with self.records.transaction():
             cluster = self.cluster(call)
-            there = self._published_hsms(call, cluster)
-            hsm = next((each for each in there if each.get(name) == value), None)
+            existing = self._published_hsms(call, cluster)
+            hsm = next((each for each in existing if each.get(name) == value), None)
             if hsm is None:
                 raise missing("HSM", value)
             if is_changing(hsm["State"]) or is_changing(cluster["State"]):
                 raise invalid(f"HSM '{hsm['HsmId']}' or its cluster is changing: wait until that ends.")
-            staying = [each for each in there if each["State"] != "DELETE_IN_PROGRESS"]
-            if len(staying) == 1 and self.homes.folder(cluster["ClusterId"]) == self.homes.home:
-                raise invalid(
-                    f"HSM '{hsm['HsmId']}' is the last one of the cluster that `hsmbridge init` made: remove its "
-                    "folder yourself."
-                )
-            self.change(HSM, call.place, hsm, State="DELETE_IN_PROGRESS", _due=call.now + self.delays.delete_hsm)
+            remaining = [each for each in existing if each["State"] != "DELETE_IN_PROGRESS"]
+            if len(remaining) == 1 and self.homes.folder(cluster["ClusterId"]) == self.homes.home:
+                message = f"HSM '{hsm['HsmId']}' is the last one of the cluster that `hsmbridge init` created"
+                raise invalid(f"{message}: remove its folder yourself.")
+            self.update(HSM, call.place, hsm, State="DELETE_IN_PROGRESS", _due=call.now + self.delays.delete_hsm)
         if call.additions.is_early(hsm["HsmId"]):
             call.additions.use("hsm-at-once", call.operation)
         return {"HsmId": hsm["HsmId"]}
 
     def _published_hsms(self, call: Call, cluster: Record) -> Sequence[Record]:
         """Return the HSMs of a cluster, with the address at which the caller reaches them."""
-        hsms, host = self.hsms(call.place, cluster), published(call.client.host).host
+        hsms, host = self.hsms(call.place, cluster), published_address(call.client.host).host
         if self.outside is None or not host:
             return hsms
         address = {"EniIp": "127.0.0.1" if host == "localhost" else host}
         return [hsm | address if "EniIp" in hsm else hsm for hsm in hsms]
 
-    def _shown(self, call: Call, cluster: Record) -> Any:
-        """Return a cluster as answers have it."""
+    def _describe(self, call: Call, cluster: Record) -> Any:
         hsms = [] if cluster["State"] == "DELETED" else self._published_hsms(call, cluster)
         failed = cluster["State"] == "ACTIVE" and any(hsm["State"] == "DEGRADED" for hsm in hsms)
         return public_fields(cluster | {"Hsms": hsms} | ({"State": "DEGRADED"} if failed else {}))
 
 
-def _not_in(cluster: Record, states: str) -> AwsError:
-    return invalid(f"Cluster '{cluster['ClusterId']}' is {cluster['State']}; this needs one that is {states}.")
+def _wrong_state(cluster: Record, states: str) -> AwsError:
+    return invalid(f"Cluster '{cluster['ClusterId']}' is {cluster['State']}, but must be {states}.")
 
 
 def _mode(wanted: str | None, source: Record | None) -> str:
@@ -327,11 +310,11 @@ def _mode(wanted: str | None, source: Record | None) -> str:
 
 def _retention(policy: Record) -> Record:
     value = str(policy.get("Value") or "")
-    if policy.get("Type") != "DAYS" or not value.isdecimal() or int(value) not in _RETENTION:
-        raise invalid(f"Backups are kept for {_RETENTION[0]} to {_RETENTION[-1]} DAYS.")
+    if policy.get("Type") != "DAYS" or not value.isdecimal() or int(value) not in RETENTION_DAYS:
+        raise invalid(f"Backups are kept for {RETENTION_DAYS[0]} to {RETENTION_DAYS[-1]} DAYS.")
     return {"Type": "DAYS", "Value": value}
 
 
 def not_activated(identifier: str) -> AwsError:
-    """Return the refusal of a second HSM."""
+    """Return the error for a second HSM in a cluster that is not activated."""
     return invalid(f"Cluster '{identifier}' already contains an HSM but has not yet been fully activated")

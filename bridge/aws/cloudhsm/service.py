@@ -1,4 +1,4 @@
-"""The service as the interface asks it, and the tags of its resources."""
+"""The service ``cloudhsmv2``: its permissions, its errors, and the operations on tags."""
 
 from __future__ import annotations
 
@@ -6,88 +6,82 @@ from collections.abc import Iterable, Mapping
 
 from bridge.aws.cloudhsm.backups import Backups
 from bridge.aws.cloudhsm.clusters import Clusters
+from bridge.aws.cloudhsm.quotas_and_delays import MAX_TAGS
 from bridge.aws.cloudhsm.resource_records import CLUSTER, named_backup, new_tags, tags
-from bridge.aws.cloudhsm.state_transitions import Progress
+from bridge.aws.cloudhsm.state_transitions import StateTransitions
 from bridge.aws.errors import AwsError
-from bridge.aws.pagination import page
-from bridge.aws.records import Place, Record
+from bridge.aws.pagination import cloudhsm_page
+from bridge.aws.records import Place, Record, tag_dict, tag_list
 from bridge.aws.service_interface import Call, Resource, Service
 from bridge.engine import HsmError, ReturnCode
 
-_FAILURES = (ReturnCode.DEVICE_ERROR, ReturnCode.DEVICE_MEMORY, ReturnCode.FUNCTION_FAILED)
-"""Those of the disk and the database, after which a caller may try again."""
-
-_MOST_TAGS, _PAGE = 50, 100
+_RETRYABLE_FAILURES = (ReturnCode.DEVICE_ERROR, ReturnCode.DEVICE_MEMORY, ReturnCode.FUNCTION_FAILED)
+_PAGE_SIZE = 100
 
 
-class CloudHsm(Clusters, Backups, Progress, Service):
+class CloudHsm(Clusters, Backups, StateTransitions, Service):
     """The service ``cloudhsmv2``."""
 
     source = "cloudhsm.amazonaws.com"
     denied = "CloudHsmAccessDeniedException"
 
     def required_permissions(self, call: Call) -> Iterable[tuple[str, Resource]]:
-        """See :meth:`Service.required_permissions`; the actions have the names of the operations.
+        """Return the permissions, as the service authorization reference lists them.
 
-        The service authorization reference has the backup or the cluster that an operation is about. Inferred are the
-        new cluster of CreateCluster, the cluster of DeleteHsm, and TagResource for something new with tags.
+        Inferred: the new cluster of CreateCluster, the cluster of DeleteHsm, and TagResource for a new tagged resource.
         """
-        given, place = call.params, call.place
-        action, new = f"cloudhsm:{call.operation}", tags(given)
-        if "ResourceArn" in given:
-            resource = self._known(*named_backup(call, given["ResourceArn"]), new)
+        params, place = call.params, call.place
+        action, new = f"cloudhsm:{call.operation}", tags(params)
+        if "ResourceArn" in params:
+            resource = self._resource(*named_backup(call, params["ResourceArn"]), new)
         elif call.operation == "CreateCluster":
             resource = Resource(place.arn("cloudhsm", f"{CLUSTER}/*"), new_tags=new)
-            if source := given.get("SourceBackupId"):
-                yield action, self._known(*named_backup(call, source), new)
-        elif identifier := given.get("ClusterId") or given.get("BackupId") or given.get("ResourceId"):
-            resource = self._known(place, identifier, new)
+            if source := params.get("SourceBackupId"):
+                yield action, self._resource(*named_backup(call, source), new)
+        elif identifier := params.get("ClusterId") or params.get("BackupId") or params.get("ResourceId"):
+            resource = self._resource(place, identifier, new)
         else:
             resource = Resource()
         yield action, resource
         if new and call.operation in ("CreateCluster", "CopyBackupToRegion"):
             yield "cloudhsm:TagResource", resource
 
-    def _known(self, place: Place, identifier: str, new: Mapping[str, str]) -> Resource:
-        """Return a resource as policies see it, also if it is not there."""
+    def _resource(self, place: Place, identifier: str, new: Mapping[str, str]) -> Resource:
+        """Return a resource for policies, even if it does not exist."""
         kind = identifier.partition("-")[0]
-        known = tags(self.records.get(kind, place, identifier))
-        return Resource(place.arn("cloudhsm", f"{kind}/{identifier}"), known, new)
+        current = tags(self.records.get(kind, place, identifier))
+        return Resource(place.arn("cloudhsm", f"{kind}/{identifier}"), current, new)
 
     def close(self) -> None:
         if self.daemons is not None:
-            self.daemons.end()
+            self.daemons.stop()
 
     def translate_error(self, error: HsmError) -> AwsError:
-        if error.code in _FAILURES:
+        if error.code in _RETRYABLE_FAILURES:
             return AwsError("CloudHsmInternalFailureException", error.message, 500)
         return AwsError("CloudHsmServiceException", error.message)
 
-    def _tagged(self, call: Call) -> tuple[str, Record]:
+    def _tagged_record(self, call: Call) -> tuple[str, Record]:
         identifier = call.params["ResourceId"]
         kind = identifier.partition("-")[0]
-        return kind, self.found(kind, call.place, identifier)
+        return kind, self.require(kind, call.place, identifier)
 
     def tag_resource(self, call: Call) -> None:
-        given = {tag["Key"]: tag["Value"] for tag in new_tags(call.params["TagList"])}
+        added = tag_dict(new_tags(call.params["TagList"]))
         with self.records.transaction():
-            kind, record = self._tagged(call)
-            changed = tags(record) | given
-            if len(changed) > _MOST_TAGS:
-                message = f"A resource has at most {_MOST_TAGS} tags."
-                raise AwsError("CloudHsmResourceLimitExceededException", message)
-            self._write(call, kind, record, changed)
+            kind, record = self._tagged_record(call)
+            changed = tags(record) | added
+            if len(changed) > MAX_TAGS:
+                raise AwsError("CloudHsmResourceLimitExceededException", f"A resource has at most {MAX_TAGS} tags.")
+            self.save(kind, call.place, record | {"TagList": tag_list(changed)})
 
     def untag_resource(self, call: Call) -> None:
         with self.records.transaction():
-            kind, record = self._tagged(call)
-            gone = call.params["TagKeyList"]
-            self._write(call, kind, record, {key: value for key, value in tags(record).items() if key not in gone})
-
-    def _write(self, call: Call, kind: str, record: Record, changed: dict[str, str]) -> None:
-        self.save(kind, call.place, record | {"TagList": [{"Key": key, "Value": changed[key]} for key in changed]})
+            kind, record = self._tagged_record(call)
+            remaining = [tag for tag in record["TagList"] if tag["Key"] not in call.params["TagKeyList"]]
+            self.save(kind, call.place, record | {"TagList": remaining})
 
     def list_tags(self, call: Call) -> Record:
-        _, record = self._tagged(call)
-        listed, more = page(record["TagList"], call.params, _PAGE, "Key", newest=False)
+        _, record = self._tagged_record(call)
+        listed, more = cloudhsm_page(record["TagList"], call.params, _PAGE_SIZE, "Key", newest=False)
         return {"TagList": listed, **more}

@@ -1,1 +1,1 @@
-"""The console: pages for a browser, at the address of AWS's interfaces."""
+"""The web console, served at the same address as AWS's API."""

@@ -1,4 +1,4 @@
-"""The page of a cluster's audit log, the newest events first, with a search."""
+"""The page of a cluster's audit log, newest events first, with a search."""
 
 from __future__ import annotations
 
@@ -8,67 +8,64 @@ from typing import Any
 
 from bridge.aws.cloudwatch_logs import PREFIX
 from bridge.aws.console.page import HOUR, SPANS, Page, Visit
-from bridge.aws.pagination import number_in
+from bridge.aws.pagination import parse_token
 
-_PAGE = 100
-_SECONDS = 2.0
-"""How long a page searches; the next one goes on from there."""
-
-_FIRST, _GROWTH, _LONGEST = 60_000, 4, 6 * HOUR * 1000
-"""Milliseconds that are searched at once."""
+_PAGE_SIZE = 100
+_SEARCH_SECONDS = 2.0  # per page; the next page continues the search
+_FIRST_SLICE_MS, _SLICE_GROWTH, _MAX_SLICE_MS = 60_000, 4, 6 * HOUR * 1000
 
 
 def _show(visit: Visit) -> Mapping[str, Any]:
-    cluster, last, search = visit.described(), visit.span(), visit.query.get("search", "")
+    cluster, last, search = visit.describe(), visit.span(), visit.query.get("search", "")
     content = {"cluster": cluster, "last": last, "spans": list(SPANS), "search": search}
     group, now = f"{PREFIX}{cluster['ClusterId']}", int(time.time() * 1000)
-    if not visit.ask("logs", "DescribeLogGroups", logGroupNamePrefix=group)["logGroups"]:
+    if not visit.call("logs", "DescribeLogGroups", logGroupNamePrefix=group)["logGroups"]:
         return content
-    end = min(number_in(visit.query.get("after", "")) or now + 1, now + 1)
-    events, left = _newest(visit, {"logGroupName": group, "filterPattern": search}, now - SPANS[last] * 1000, end)
-    return content | {"events": [_shown(event) for event in events], "after": left}
+    end = min(parse_token(visit.query.get("after", "")) or now + 1, now + 1)
+    query = {"logGroupName": group, "filterPattern": search}
+    events, next_end = _newest_events(visit, query, now - SPANS[last] * 1000, end)
+    return content | {"events": [_row(event) for event in events], "after": next_end}
 
 
-def _newest(
-    visit: Visit, asked: Mapping[str, Any], start: int, end: int
+def _newest_events(
+    visit: Visit, query: Mapping[str, Any], start: int, end: int
 ) -> tuple[Sequence[Mapping[str, Any]], int | None]:
-    """Return the last events from one time on and before another, the newest first, and before which time more may be.
+    """Return the newest events before ``end``, and the ``end`` of the next page or None.
 
-    CloudWatch Logs gives the oldest first, so this asks for one part of the time after another, backwards.
+    CloudWatch Logs returns the oldest first, so this searches slices of time backward.
     """
     found: list[Mapping[str, Any]] = []
-    length, until = _FIRST, time.monotonic() + _SECONDS
-    while end > start and len(found) < _PAGE and time.monotonic() < until:
+    length, deadline = _FIRST_SLICE_MS, time.monotonic() + _SEARCH_SECONDS
+    while end > start and len(found) < _PAGE_SIZE and time.monotonic() < deadline:
         begin = max(end - length, start)
-        found = [*_between(visit, asked, begin, end), *found]
-        end, length = begin, min(length * _GROWTH, _LONGEST)
-    if len(found) > _PAGE:
-        # Events of the same millisecond stay together, as the next page begins before it.
-        end = found[-_PAGE]["timestamp"]
+        found = [*_events_between(visit, query, begin, end), *found]
+        end, length = begin, min(length * _SLICE_GROWTH, _MAX_SLICE_MS)
+    if len(found) > _PAGE_SIZE:
+        # Keep events of the same millisecond together, since the next page starts before it.
+        end = found[-_PAGE_SIZE]["timestamp"]
         found = [event for event in found if event["timestamp"] >= end]
     return found[::-1], end if end > start else None
 
 
-def _between(visit: Visit, asked: Mapping[str, Any], start: int, end: int) -> Iterator[Mapping[str, Any]]:
+def _events_between(visit: Visit, query: Mapping[str, Any], start: int, end: int) -> Iterator[Mapping[str, Any]]:
     token = None
     while True:
-        page = visit.ask("logs", "FilterLogEvents", **asked, startTime=start, endTime=end - 1, nextToken=token)
+        page = visit.call("logs", "FilterLogEvents", **query, startTime=start, endTime=end - 1, nextToken=token)
         yield from page["events"]
         token = page.get("nextToken")
         if token is None:
             return
 
 
-def _shown(event: Mapping[str, Any]) -> Mapping[str, Any]:
-    """Return what a row says of an event."""
+def _row(event: Mapping[str, Any]) -> Mapping[str, Any]:
     lines = event["message"].strip().splitlines()
     fields = dict(line.split(" : ", 1) for line in lines if " : " in line)
     return {
         "time": event["timestamp"] / 1000,
         "hsm": event["logStreamName"],
-        "what": fields.get("Opcode", "").partition(" ")[0],
-        "who": fields.get("User Name", ""),
-        "answer": fields.get("Response", "").rpartition(": ")[2],
+        "opcode": fields.get("Opcode", "").partition(" ")[0],
+        "user": fields.get("User Name", ""),
+        "response": fields.get("Response", "").rpartition(": ")[2],
         "lines": lines,
     }
 

@@ -1,4 +1,4 @@
-"""The pages of clusters: the list, the form that creates one, and one cluster with all that it takes until it works."""
+"""The pages of clusters: the list, the creation form, and one cluster with its setup steps."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from starlette.responses import Response
 
 from bridge.aws.cloudhsm.clusters import CREATABLE
 from bridge.aws.cloudhsm.resource_records import is_changing
-from bridge.aws.console.page import TAG_FORMS, Done, Form, Page, Visit, asking
-from bridge.aws.console.responses import saved
+from bridge.aws.console.page import TAG_FORMS, Done, Form, Page, Visit, cloudhsm_form
+from bridge.aws.console.responses import download
 from bridge.aws.errors import AwsError
 from bridge.engine.settings import HsmType
 
@@ -22,20 +22,20 @@ _FILES: Mapping[str, tuple[str, str]] = {
     "AwsHardwareCertificate": ("AwsHardwareCertificate.crt", "AWS hardware certificate"),
     "ManufacturerHardwareCertificate": ("ManufacturerHardwareCertificate.crt", "Manufacturer hardware certificate"),
 }
-"""The certificates by the service's names: how AWS's guide calls the files, and what they are."""
+"""Each certificate's file name in AWS's guide, and its description."""
 
 
 def _list(visit: Visit) -> Mapping[str, Any]:
-    found = visit.ask("cloudhsmv2", "DescribeClusters", NextToken=visit.query.get("after"))
+    found = visit.call("cloudhsmv2", "DescribeClusters", NextToken=visit.query.get("after"))
     changing = any(is_changing(cluster["State"]) for cluster in found["Clusters"])
     return {"clusters": found["Clusters"], "after": found.get("NextToken"), "changing": changing}
 
 
-def _offer(visit: Visit) -> Mapping[str, Any]:
-    subnets = visit.ask("ec2", "DescribeSubnets")["Subnets"]
-    usual = [subnet for subnet in subnets if subnet["DefaultForAz"]]
-    chosen = visit.typed.get("subnet", []) if visit.typed else [subnet["SubnetId"] for subnet in usual]
-    vpc = usual[0]["VpcId"] if usual else ""
+def _show_create_form(visit: Visit) -> Mapping[str, Any]:
+    subnets = visit.call("ec2", "DescribeSubnets")["Subnets"]
+    defaults = [subnet for subnet in subnets if subnet["DefaultForAz"]]
+    chosen = visit.form.get("subnet", []) if visit.form else [subnet["SubnetId"] for subnet in defaults]
+    vpc = defaults[0]["VpcId"] if defaults else ""
     types = {each.value: each.value == CREATABLE for each in HsmType}
     source = visit.query.get("backup", "")
     return {"subnets": subnets, "vpc": vpc, "chosen": chosen, "types": types, "source": source}
@@ -43,21 +43,21 @@ def _offer(visit: Visit) -> Mapping[str, Any]:
 
 def _create(visit: Visit) -> Done:
     name = visit.field("name")
-    made = visit.ask(
+    cluster = visit.call(
         "cloudhsmv2",
         "CreateCluster",
         HsmType=visit.field("type"),
         Mode=visit.field("mode"),
-        SubnetIds=visit.typed.get("subnet", []),
+        SubnetIds=visit.form.get("subnet", []),
         SourceBackupId=visit.field("source"),
         BackupRetentionPolicy={"Type": "DAYS", "Value": visit.field("days")},
         TagList=[{"Key": "Name", "Value": name}] if name else None,
     )["Cluster"]["ClusterId"]
-    return Done(f"You created {made}.", f"/clusters/{made}")
+    return Done(f"You created {cluster}.", f"/clusters/{cluster}")
 
 
 def _show(visit: Visit) -> Mapping[str, Any]:
-    cluster = visit.described()
+    cluster = visit.describe()
     states = [cluster["State"], *(hsm["State"] for hsm in cluster["Hsms"])]
     # AWS notices the activation a little later.
     activated = "INITIALIZED" in states and any(each.activated for each in visit.homes.devices(cluster["ClusterId"]))
@@ -70,7 +70,7 @@ def _show(visit: Visit) -> Mapping[str, Any]:
 
 
 def _other_type(visit: Visit, cluster: Mapping[str, Any]) -> str:
-    """Return to which type the HSMs of a cluster can change: to the newer one, and back for a day; empty for none."""
+    """Return the HSM type that a cluster can change to: the newer one, or the old one for a day; or empty."""
     if cluster["State"] != "ACTIVE":
         return ""
     if cluster["HsmType"] != CREATABLE:
@@ -79,51 +79,46 @@ def _other_type(visit: Visit, cluster: Mapping[str, Any]) -> str:
 
 
 def _activate(visit: Visit) -> Done:
-    """Give the first admin a password, as ``cluster activate`` of AWS's command line does."""
-    connected = visit.connect(visit.described()["ClusterId"])
-    with closing(connected.cluster):
+    """Set the first admin's password, as ``cluster activate`` does."""
+    login = visit.connect(visit.describe()["ClusterId"])
+    with closing(login.cluster):
         if visit.secret("password") != visit.secret("again"):
-            raise AwsError("ValidationException", "You typed two passwords that differ.")
-        connected.hsm.activate(visit.secret("password"))
-    return Done("Log in as admin to create users.", f"/clusters/{visit.names['cluster']}/users")
+            raise AwsError("ValidationException", "The two passwords differ.")
+        login.hsm.activate(visit.secret("password"))
+    return Done("Log in as admin to create users.", f"/clusters/{visit.path_params['cluster']}/users")
 
 
-def _keep(visit: Visit) -> Done:
+def _set_retention(visit: Visit) -> Done:
     policy = {"Type": "DAYS", "Value": visit.field("days")}
-    visit.ask("cloudhsmv2", "ModifyCluster", ClusterId=visit.names["cluster"], BackupRetentionPolicy=policy)
+    visit.call("cloudhsmv2", "ModifyCluster", ClusterId=visit.path_params["cluster"], BackupRetentionPolicy=policy)
     return Done(f"Backups are kept for {policy['Value']} days.")
 
 
 def _certificate(visit: Visit) -> Response:
-    cluster, name = visit.described(), visit.names["name"]
+    cluster, name = visit.describe(), visit.path_params["name"]
     if name not in _FILES or name not in cluster["Certificates"]:
         raise AwsError("CloudHsmResourceNotFoundException", "The cluster has no such certificate.", 404)
-    return saved(f"{cluster['ClusterId']}_{_FILES[name][0]}", cluster["Certificates"][name])
+    return download(f"{cluster['ClusterId']}_{_FILES[name][0]}", cluster["Certificates"][name])
 
+
+_UPLOADED = "You uploaded both certificates."
 
 _FORMS: Mapping[str, Form] = {
-    "create-hsm": asking(
-        "cloudhsmv2", "CreateHsm", "You created {Hsm[HsmId]}.", ClusterId="cluster", AvailabilityZone="zone"
-    ),
-    "delete-hsm": asking("cloudhsmv2", "DeleteHsm", "You deleted {hsm}.", ClusterId="cluster", HsmId="hsm"),
-    "initialize": asking(
-        "cloudhsmv2",
-        "InitializeCluster",
-        "You uploaded both certificates.",
-        ClusterId="cluster",
-        SignedCert="signed",
-        TrustAnchor="anchor",
+    "create-hsm": cloudhsm_form("CreateHsm", "You created {Hsm[HsmId]}.", ClusterId="cluster", AvailabilityZone="zone"),
+    "delete-hsm": cloudhsm_form("DeleteHsm", "You deleted {hsm}.", ClusterId="cluster", HsmId="hsm"),
+    "initialize": cloudhsm_form(
+        "InitializeCluster", _UPLOADED, ClusterId="cluster", SignedCert="signed", TrustAnchor="anchor"
     ),
     "activate": _activate,
-    "keep": _keep,
-    "change-type": asking("cloudhsmv2", "ModifyCluster", "You chose {type}.", ClusterId="cluster", HsmType="type"),
-    "delete": asking("cloudhsmv2", "DeleteCluster", "You deleted {cluster}.", "/", ClusterId="cluster"),
+    "keep": _set_retention,
+    "change-type": cloudhsm_form("ModifyCluster", "You chose {type}.", ClusterId="cluster", HsmType="type"),
+    "delete": cloudhsm_form("DeleteCluster", "You deleted {cluster}.", "/", ClusterId="cluster"),
     **TAG_FORMS,
 }
 
 PAGES = (
     Page("/", "clusters.html", _list),
-    Page("/create", "create.html", _offer, {"create": _create}),
+    Page("/create", "create.html", _show_create_form, {"create": _create}),
     Page("/clusters/{cluster}", "cluster.html", _show, _FORMS),
     Page("/clusters/{cluster}/certificates/{name}", "", _certificate),
 )

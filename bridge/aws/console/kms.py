@@ -1,4 +1,4 @@
-"""The pages of KMS keys: the list, the form that creates one, and one key with its aliases."""
+"""The pages of KMS keys: the list, the creation form, and one key with its aliases."""
 
 from __future__ import annotations
 
@@ -7,51 +7,51 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
-from bridge.aws.console.page import Done, Form, Page, Visit, asking
-from bridge.aws.console.responses import refusal
+from bridge.aws.console.page import Done, Form, Page, Visit, kms_form
+from bridge.aws.console.responses import for_display
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.key_specs import AGREE, ENCAPSULATE, ENCRYPT, MAC, SIGN, SPECS, SYMMETRIC
-from bridge.aws.pagination import number_in
+from bridge.aws.pagination import parse_token
 
-_PAGE = 50
+_PAGE_SIZE = 50
 _USES = {
     ENCRYPT: "Encrypt and decrypt",
     SIGN: "Sign and verify",
-    MAC: "Make and verify HMACs",
+    MAC: "Generate and verify HMACs",
     AGREE: "Agree on secrets",
     ENCAPSULATE: "Encapsulate and decapsulate",
 }
 
 
 def _list(visit: Visit) -> Mapping[str, Any]:
-    found = visit.ask("kms", "ListKeys", Limit=_PAGE, Marker=visit.query.get("after"))
+    found = visit.call("kms", "ListKeys", Limit=_PAGE_SIZE, Marker=visit.query.get("after"))
     keys = []
     for key in found["Keys"]:
-        with suppress(AwsError):  # its own policy may keep this user out
-            key = visit.ask("kms", "DescribeKey", KeyId=key["KeyId"])["KeyMetadata"]
+        with suppress(AwsError):  # the key's policy may deny this user
+            key = visit.call("kms", "DescribeKey", KeyId=key["KeyId"])["KeyMetadata"]
         keys.append(key)
     return {"keys": keys, "aliases": _aliases(visit), "uses": _USES, "after": found.get("NextMarker")}
 
 
 def _aliases(visit: Visit, key: str | None = None) -> Mapping[str, Sequence[str]]:
-    """Return the aliases of a key, or of all, by the identifiers of the keys."""
+    """Return the aliases of one key, or of all keys, by key ID."""
     names, page = defaultdict[str, list[str]](list), dict[str, Any](Truncated=True)
     while page["Truncated"]:
-        page = dict(visit.ask("kms", "ListAliases", KeyId=key, Limit=100, Marker=page.get("NextMarker")))
+        page = dict(visit.call("kms", "ListAliases", KeyId=key, Limit=100, Marker=page.get("NextMarker")))
         for alias in page["Aliases"]:
             names[alias.get("TargetKeyId", "")].append(alias["AliasName"].removeprefix("alias/"))
     return names
 
 
-def _offer(visit: Visit) -> Mapping[str, Any]:
-    stores = visit.ask("kms", "DescribeCustomKeyStores")["CustomKeyStores"]
+def _show_create_form(visit: Visit) -> Mapping[str, Any]:
+    stores = visit.call("kms", "DescribeCustomKeyStores")["CustomKeyStores"]
     return {"specs": SPECS, "uses": _USES, "stores": stores}
 
 
 def _create(visit: Visit) -> Done:
     usage, _, spec = visit.field("kind").partition(" ")
     origin, _, store = visit.field("store").partition(" ")
-    made = visit.ask(
+    key = visit.call(
         "kms",
         "CreateKey",
         KeySpec=spec,
@@ -64,62 +64,61 @@ def _create(visit: Visit) -> Done:
     notice = "You created this key."
     if visit.field("alias"):
         try:
-            _name(visit, made)
+            _create_alias(visit, key)
         except AwsError as error:
-            notice = f"You created this key, but it has no alias. {refusal(error).message}"
-    return Done(notice, f"/kms/{made}")
+            notice = f"You created this key, but it has no alias. {for_display(error).message}"
+    return Done(notice, f"/kms/{key}")
 
 
-def _name(visit: Visit, key: str) -> None:
+def _create_alias(visit: Visit, key: str) -> None:
     name = visit.field("alias").removeprefix("alias/")
-    visit.ask("kms", "CreateAlias", AliasName=f"alias/{name}", TargetKeyId=key)
+    visit.call("kms", "CreateAlias", AliasName=f"alias/{name}", TargetKeyId=key)
 
 
 def _show(visit: Visit) -> Mapping[str, Any]:
-    name = visit.names["key"]
+    name = visit.path_params["key"]
     try:
-        key = visit.ask("kms", "DescribeKey", KeyId=name)["KeyMetadata"]
+        key = visit.call("kms", "DescribeKey", KeyId=name)["KeyMetadata"]
     except AwsError as error:
         if error.code != "NotFoundException":
             raise
         raise AwsError(error.code, f"There is no KMS key {name} in {visit.region}.", 404) from None
     rotation = None
     if (key["KeySpec"], key["Origin"]) == (SYMMETRIC, "AWS_KMS"):
-        with suppress(AwsError):  # who may see a key need not see this
-            rotation = visit.ask("kms", "GetKeyRotationStatus", KeyId=name)
+        with suppress(AwsError):  # a user who may describe a key may lack this permission
+            rotation = visit.call("kms", "GetKeyRotationStatus", KeyId=name)
     return {"key": key, "aliases": _aliases(visit, key["KeyId"])[key["KeyId"]], "uses": _USES, "rotation": rotation}
 
 
 def _add_alias(visit: Visit) -> Done:
-    _name(visit, visit.names["key"])
+    _create_alias(visit, visit.path_params["key"])
     return Done(f"The key has the alias {visit.field('alias')}.")
 
 
 def _remove_alias(visit: Visit) -> Done:
-    visit.ask("kms", "DeleteAlias", AliasName=f"alias/{visit.field('alias')}")
+    visit.call("kms", "DeleteAlias", AliasName=f"alias/{visit.field('alias')}")
     return Done(f"The alias {visit.field('alias')} is removed.")
 
 
 def _delete(visit: Visit) -> Done:
-    days = visit.field("days")
-    # What is no number goes as it was typed, and is refused.
-    visit.ask("kms", "ScheduleKeyDeletion", KeyId=visit.names["key"], PendingWindowInDays=number_in(days) or days)
+    days = parse_token(visit.field("days")) or visit.field("days")  # the service refuses anything but a number
+    visit.call("kms", "ScheduleKeyDeletion", KeyId=visit.path_params["key"], PendingWindowInDays=days)
     return Done("Until the key is deleted, you can restore it.")
 
 
 _FORMS: Mapping[str, Form] = {
     "add-alias": _add_alias,
     "remove-alias": _remove_alias,
-    "enable": asking("kms", "EnableKey", "Programs can use the key.", KeyId="key"),
-    "disable": asking("kms", "DisableKey", "No program can use the key.", KeyId="key"),
-    "rotate": asking("kms", "EnableKeyRotation", "The key is rotated every year.", KeyId="key"),
-    "keep": asking("kms", "DisableKeyRotation", "The key is not rotated.", KeyId="key"),
+    "enable": kms_form("EnableKey", "Programs can use the key.", KeyId="key"),
+    "disable": kms_form("DisableKey", "No program can use the key.", KeyId="key"),
+    "rotate": kms_form("EnableKeyRotation", "The key is rotated every year.", KeyId="key"),
+    "keep": kms_form("DisableKeyRotation", "The key is no longer rotated.", KeyId="key"),
     "delete": _delete,
-    "restore": asking("kms", "CancelKeyDeletion", "The key is not deleted. Enable it to use it.", KeyId="key"),
+    "restore": kms_form("CancelKeyDeletion", "The deletion is canceled. Enable the key to use it.", KeyId="key"),
 }
 
 PAGES = (
     Page("/kms", "kms.html", _list),
-    Page("/kms/create", "create_key.html", _offer, {"create": _create}),
+    Page("/kms/create", "create_key.html", _show_create_form, {"create": _create}),
     Page("/kms/{key}", "key.html", _show, _FORMS),
 )

@@ -12,44 +12,31 @@ from bridge.aws.cloudwatch import NAMESPACE, OWN_NAMESPACE
 from bridge.aws.cloudwatch_metrics import MINUTE, REQUESTS
 from bridge.aws.console.page import SPANS, Page, Visit
 
-_MOST_POINTS = 360
+_MAX_POINTS = 360
 
 _METRICS = {
-    "requests": ("Requests a minute", OWN_NAMESPACE, REQUESTS, "Average"),
+    "requests": ("Requests per minute", OWN_NAMESPACE, REQUESTS, "Average"),
     "keys": ("Keys", NAMESPACE, "HsmKeysTokenOccupied", "Maximum"),
     "session_keys": ("Session keys", NAMESPACE, "HsmKeysSessionOccupied", "Maximum"),
     "sessions": ("Sessions", NAMESPACE, "HsmSessionCount", "Maximum"),
 }
-"""What is drawn: the title, and where CloudWatch has it."""
+"""Each plot's title, namespace, metric and statistic."""
 
-_WIDTH, _HEIGHT = 600, 120
-"""Of the drawing, in its own units; pages stretch it to the room that they have."""
-
-_GAPS = 2.5
-"""Periods without a value after which a line ends, and the next one begins."""
+_WIDTH, _HEIGHT = 600, 120  # in SVG units; the page stretches the drawing
+_MAX_GAP_PERIODS = 2.5  # a longer gap between values breaks the line
 
 
 def _show(visit: Visit) -> Mapping[str, Any]:
-    cluster, last = visit.described(), visit.span()
-    period = -(-SPANS[last] // _MOST_POINTS // MINUTE) * MINUTE
+    cluster, last = visit.describe(), visit.span()
+    period = -(-SPANS[last] // _MAX_POINTS // MINUTE) * MINUTE
     end = time.time() // MINUTE * MINUTE + MINUTE
     start = end - SPANS[last]
-    queries = [
-        {
-            "Id": identifier,
-            "MetricStat": {
-                "Metric": {
-                    "Namespace": namespace,
-                    "MetricName": metric,
-                    "Dimensions": [{"Name": "ClusterId", "Value": cluster["ClusterId"]}],
-                },
-                "Period": period,
-                "Stat": statistic,
-            },
-        }
-        for identifier, (_, namespace, metric, statistic) in _METRICS.items()
-    ]
-    found = visit.ask(
+    dimensions = [{"Name": "ClusterId", "Value": cluster["ClusterId"]}]
+    queries = []
+    for identifier, (_, namespace, name, statistic) in _METRICS.items():
+        metric = {"Namespace": namespace, "MetricName": name, "Dimensions": dimensions}
+        queries.append({"Id": identifier, "MetricStat": {"Metric": metric, "Period": period, "Stat": statistic}})
+    found = visit.call(
         "cloudwatch",
         "GetMetricData",
         MetricDataQueries=queries,
@@ -68,23 +55,23 @@ def _show(visit: Visit) -> Mapping[str, Any]:
 def _plot(
     title: str, points: Sequence[tuple[float, float]], start: float, end: float, period: float
 ) -> Mapping[str, Any]:
-    """Return a plot as lines for SVG, the value at its upper edge, and the newest one if there is one."""
-    top = _round(max((value for _, value in points), default=0))
+    """Return a plot's SVG lines, the value at its top edge, and its newest value."""
+    top = _round_up(max((value for _, value in points), default=0))
     lines: list[list[str]] = []
-    before = None
-    for moment, value in points:
-        if before is None or moment - before > _GAPS * period:
+    previous = None
+    for timestamp, value in points:
+        if previous is None or timestamp - previous > _MAX_GAP_PERIODS * period:
             lines.append([])
-        x, y = _WIDTH * (moment - start) / (end - start), _HEIGHT * (1 - value / top)
-        # A line has two ends, also if there is one value.
+        x, y = _WIDTH * (timestamp - start) / (end - start), _HEIGHT * (1 - value / top)
+        # A line needs two points, even for a single value.
         lines[-1] += [f"{x:.1f},{y:.1f}"] if lines[-1] else [f"{x - 1:.1f},{y:.1f}", f"{x:.1f},{y:.1f}"]
-        before = moment
+        previous = timestamp
     drawn = [" ".join(line) for line in lines]
     return {"title": title, "lines": drawn, "top": top, "last": points[-1][1] if points else None}
 
 
-def _round(value: float) -> float:
-    """Return a round number that is not below a value, and not 0."""
+def _round_up(value: float) -> float:
+    """Round up to 1, 2 or 5 times a power of ten."""
     return next(float(step * 10**power) for power in count() for step in (1, 2, 5) if value <= step * 10**power)
 
 

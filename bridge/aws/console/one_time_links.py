@@ -1,4 +1,4 @@
-"""Links that open the console without a password, each of them once."""
+"""One-time links that open the console without a password."""
 
 from __future__ import annotations
 
@@ -8,41 +8,36 @@ from hashlib import sha256
 
 from bridge.aws.credentials_file import FIRST_USER
 from bridge.aws.identities import Identities
-from bridge.aws.records import Place, Records
+from bridge.aws.records import GLOBAL, Records
 
 PATH = "/console"
-"""Where the console is."""
-
-_KIND, _NOWHERE = "console-link", Place("", "")
-_SECONDS = 600.0
+_KIND = "console-link"
+_VALID_SECONDS = 600.0
 
 
 def new_link(records: Records, url: str) -> str:
-    """Return a link that opens the console for the first user, once, within ten minutes.
-
-    If that user has no access key, it leads to the login with another's.
-    """
+    """Return a link that logs the first user in, or a link to the login page if that user has no access key."""
     users = Identities(records).users()
     key = next((key for user in users if user["user"] == FIRST_USER for key in user["access-keys"]), None)
     if key is None:
         return f"{url}{PATH}/login"
     code, now = secrets.token_urlsafe(24), time.time()
     with records.transaction():
-        for name, link in records.all(_KIND, _NOWHERE).items():
+        for name, link in records.all(_KIND, GLOBAL).items():
             if link["until"] < now:
-                records.delete(_KIND, _NOWHERE, name)
-        records.put(_KIND, _NOWHERE, _name(code), {"key": key, "until": now + _SECONDS})
+                records.delete(_KIND, GLOBAL, name)
+        records.put(_KIND, GLOBAL, _record_name(code), {"key": key, "until": now + _VALID_SECONDS})
     return f"{url}{PATH}/login?code={code}"
 
 
 def redeem(records: Records, code: str) -> str | None:
-    """Return the access key that a link stands for, which then is used up; None if it is not valid."""
+    """Use up a link and return its access key; None if the link is invalid."""
     with records.transaction():
-        link = records.get(_KIND, _NOWHERE, _name(code))
-        records.delete(_KIND, _NOWHERE, _name(code))
+        link = records.get(_KIND, GLOBAL, _record_name(code))
+        records.delete(_KIND, GLOBAL, _record_name(code))
     return link["key"] if link and link["until"] >= time.time() else None
 
 
-def _name(code: str) -> str:
-    """Return the name of a link's record, from which nobody learns the link."""
+def _record_name(code: str) -> str:
+    """Return the name of a link's record, which does not reveal the link."""
     return sha256(code.encode()).hexdigest()

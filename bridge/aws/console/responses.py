@@ -1,4 +1,4 @@
-"""Forms that a browser sends, and answers to it, with the headers that keep pages of other origins out."""
+"""Parse the console's forms and render its responses, with headers that keep pages of other origins out."""
 
 from __future__ import annotations
 
@@ -18,11 +18,12 @@ from starlette.requests import ClientDisconnect, Request
 from starlette.responses import HTMLResponse, RedirectResponse, Response
 
 from bridge import __version__
+from bridge.aws.cloudhsm.quotas_and_delays import RETENTION_DAYS
 from bridge.aws.console.one_time_links import PATH
 from bridge.aws.errors import AwsError
-from bridge.aws.http_app import body_of
+from bridge.aws.http_app import read_body
 from bridge.aws.service_models import InvalidInput
-from bridge.engine import HsmError
+from bridge.engine import HsmError, limits
 from bridge.quoting import printable
 
 _HEADERS = {
@@ -35,7 +36,7 @@ _HEADERS = {
 }
 
 _PEM = "Choose a file in PEM, which is text and begins with -----BEGIN CERTIFICATE-----."
-_TAKEN: Mapping[str, str] = {
+_INPUT_HINTS: Mapping[str, str] = {
     "tagList": "Tags have letters, digits, spaces and _.:/=+-@, at most 128 in the key and 256 in the value.",
     "subnetIds": "Choose a subnet.",
     "signedCert": _PEM,
@@ -45,112 +46,105 @@ _TAKEN: Mapping[str, str] = {
     "pendingWindowInDays": "Choose 7 to 30 days.",
     "description": "A description has at most 8192 characters.",
 }
-"""What forms take, by the names of the services' models."""
+"""Messages for invalid input, by the member names of the services' models."""
 
-_NAMES: Mapping[str, str] = {
+_DISPLAY_NAMES: Mapping[str, str] = {
     "SignedCert": "cluster certificate",
     "TrustAnchor": "issuing certificate",
     "PendingWindowInDays": "The number of days",
     "XksKeyId": "The ID",
 }
-"""What the pages call what messages name."""
+"""The pages' words for member names in error messages."""
 
-_LOOKS = {
+_STATE_STYLES = {
     **dict.fromkeys(("Active", "Ready", "Enabled"), "good"),
     **dict.fromkeys(("Degraded", "Pending deletion", "Deleted", "Unavailable"), "bad"),
 }
 
-_MOST_FIELDS = 200
+_MAX_FIELDS = 200
 
 _BOUNDARY = re.compile(r'boundary="?([^";]{1,70})')
 _NAME = re.compile(rb'content-disposition: *form-data; *name="([^"]*)"', re.IGNORECASE)
 
 Fields = Mapping[str, list[str]]
-"""The values of each field, in their order."""
 
 
-def shown(template: str, status: int = 200, **content: Any) -> Response:
-    """Return a page, with commands as its reader types them."""
-    outside = _way_into_container()
+def render(template: str, status: int = 200, **content: Any) -> Response:
+    """Render a page. In a container, commands on it are prefixed with the way to run them there."""
+    prefix = _container_prefix()
     if content.get("refusal"):
-        content["refusal"] = content["refusal"].replace("`hsmbridge ", f"`{outside}hsmbridge ")
-    content |= {"container": bool(outside), "hsmbridge": f"{outside}hsmbridge"}
+        content["refusal"] = content["refusal"].replace("`hsmbridge ", f"`{prefix}hsmbridge ")
+    content |= {"container": bool(prefix), "hsmbridge": f"{prefix}hsmbridge"}
     return HTMLResponse(_templates().get_template(template).render(content), status, _HEADERS)
 
 
-def _way_into_container() -> str:
-    """Return the words before a command that is to run in this container; empty if this is none."""
+def _container_prefix() -> str:
+    """Return the prefix that runs a command in this container; empty outside a container."""
     if not os.environ.get("HSMBRIDGE_CONTAINER"):
         return ""
     return "kubectl exec deploy/hsm -- " if "KUBERNETES_SERVICE_HOST" in os.environ else "docker exec hsm "
 
 
-def moved(path: str) -> Response:
-    """Return what leads to another page of the console."""
+def redirect(path: str) -> Response:
+    """Redirect to another page of the console."""
     return RedirectResponse(f"{PATH}{path}", 303, _HEADERS)
 
 
-def saved(name: str, content: str) -> Response:
-    """Return a file that the browser saves."""
+def download(name: str, content: str) -> Response:
+    """Return a file download."""
     headers = {**_HEADERS, "Content-Disposition": f'attachment; filename="{name}"'}
     return Response(content, headers=headers, media_type="application/octet-stream")
 
 
-def reading(answer: Callable[[Request, Fields], Response]) -> Callable[[Request], Any]:
-    """Return what takes a request's body, and then answers in a thread, which may take long and wait for the disk."""
+def with_form_fields(handler: Callable[[Request, Fields], Response]) -> Callable[[Request], Any]:
+    """Wrap a handler: read the form first, then run it in a thread, since it may wait for the disk."""
 
-    def answered(request: Request, body: bytes) -> Response:
-        return answer(request, _fields_of(request.headers.get("content-type", ""), body))
+    def handle(request: Request, body: bytes) -> Response:
+        return handler(request, _parse_form(request.headers.get("content-type", ""), body))
 
-    async def read(request: Request) -> Response:
+    async def endpoint(request: Request) -> Response:
         try:
-            return await run_in_threadpool(answered, request, await body_of(request))
+            return await run_in_threadpool(handle, request, await read_body(request))
         except AwsError as error:
-            return shown("unreadable.html", error.status, refusal=error.message)
+            return render("unreadable.html", error.status, refusal=error.message)
         except ClientDisconnect:
             return Response()
 
-    return read
+    return endpoint
 
 
-def refusal(error: AwsError | HsmError) -> AwsError:
-    """Return what a page says of a refusal."""
+def for_display(error: AwsError | HsmError) -> AwsError:
+    """Convert an error to the words that pages use."""
     if isinstance(error, HsmError):
         return AwsError("HsmError", error.message)
     message = error.message or f"AWS does not allow this ({error.code})."
     if isinstance(error, InvalidInput):
         names = {name for path in error.paths for name in path.split(".")}
-        taken = dict.fromkeys(text for name, text in _TAKEN.items() if name in names)
-        message = " ".join(taken) or "The address or the form has a value that AWS does not take."
-    for name, words in _NAMES.items():
+        hints = dict.fromkeys(text for name, text in _INPUT_HINTS.items() if name in names)
+        message = " ".join(hints) or "The address or the form has a value that AWS does not accept."
+    for name, words in _DISPLAY_NAMES.items():
         message = message.replace(name, words)
     return AwsError(error.code, message, error.status)
 
 
-def _fields_of(kind: str, body: bytes) -> Fields:
-    """Return the fields of a form, and the texts of its files; the kind is the content type.
-
-    Raises ``ValidationException`` for a form that no browser sends.
-    """
+def _parse_form(content_type: str, body: bytes) -> Fields:
+    """Parse a form, with files as text; raise ``ValidationException`` for one that no browser would send."""
     try:
-        if kind.startswith("multipart/form-data"):
-            return _parts(kind, body)
-        return parse_qs(body.decode(), keep_blank_values=True, max_num_fields=_MOST_FIELDS)
+        if content_type.startswith("multipart/form-data"):
+            return _parse_multipart(content_type, body)
+        return parse_qs(body.decode(), keep_blank_values=True, max_num_fields=_MAX_FIELDS)
     except ValueError:
         raise AwsError("ValidationException", "The form cannot be read.") from None
 
 
-def _parts(kind: str, body: bytes) -> Fields:
-    """Read a form with files (RFC 7578).
-
-    Not with the parser for mail: parts in parts keep that busy for minutes, and anybody may send a form.
-    """
-    boundary = _BOUNDARY.search(kind)
+def _parse_multipart(content_type: str, body: bytes) -> Fields:
+    """Parse multipart data (RFC 7578). Nested parts, which anybody can send, keep the email parser busy for minutes."""
+    boundary = _BOUNDARY.search(content_type)
     if boundary is None:
-        raise ValueError(kind)
-    parts = (b"\r\n" + body).split(b"\r\n--" + boundary[1].encode("latin-1"), _MOST_FIELDS + 1)
-    if len(parts) > _MOST_FIELDS:
-        raise ValueError(kind)
+        raise ValueError(content_type)
+    parts = (b"\r\n" + body).split(b"\r\n--" + boundary[1].encode("latin-1"), _MAX_FIELDS + 1)
+    if len(parts) > _MAX_FIELDS:
+        raise ValueError(content_type)
     found: dict[str, list[str]] = {}
     for part in parts:
         head, _, content = part.partition(b"\r\n\r\n")
@@ -161,40 +155,36 @@ def _parts(kind: str, body: bytes) -> Fields:
 
 @cache
 def _templates() -> Environment:
-    """Return the templates by their files in the folder ``pages``."""
-    # What is not defined counts as false, because AWS's answers leave members out.
-    made = Environment(
+    # Undefined variables count as false, because AWS's responses omit members.
+    environment = Environment(
         loader=FileSystemLoader(Path(__file__).with_name("pages")),
         autoescape=True,
-        finalize=_text,
+        finalize=_visible_text,
         trim_blocks=True,
         lstrip_blocks=True,
     )
-    made.filters |= {"moment": _moment, "words": _words, "look": _look}
-    made.globals |= {"console": PATH, "version": __version__}
+    environment.filters |= {"moment": _format_time, "words": _format_state, "look": _state_style}
+    environment.globals |= {"console": PATH, "version": __version__, "limits": limits, "retention": RETENTION_DAYS}
     for name in ("parts.html", "cluster_parts.html"):
-        made.globals |= {key: each for key, each in vars(made.get_template(name).module).items() if callable(each)}
-    return made
+        macros = vars(environment.get_template(name).module)
+        environment.globals |= {key: each for key, each in macros.items() if callable(each)}
+    return environment
 
 
-def _text(value: object) -> object:
-    """Return what a page shows; characters that could hide or reorder others become visible.
-
-    A field that sends its value back takes that through the filter ``e``, which leaves it as it is.
-    """
+def _visible_text(value: object) -> object:
+    """Make characters visible that could hide or reorder text. Fields that send their value back use ``| e``."""
     return value if isinstance(value, Markup) else printable(value)
 
 
-def _moment(seconds: float, more: str = "") -> str:
-    """Return a time as people read it; ``:%S`` adds the second."""
+def _format_time(seconds: float, more: str = "") -> str:
+    """Format a time; ``:%S`` adds the seconds."""
     return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%d %H:%M{more}} UTC"
 
 
-def _words(state: str) -> str:
-    """Return a state, such as ``CREATE_IN_PROGRESS`` or ``PendingDeletion``, as people read it."""
+def _format_state(state: str) -> str:
+    """Format a state such as ``CREATE_IN_PROGRESS`` or ``PendingDeletion`` as words."""
     return re.sub(r"_|(?<=[a-z])(?=[A-Z])", " ", state).capitalize()
 
 
-def _look(words: str) -> str:
-    """Return how a state is coloured."""
-    return "busy" if words.endswith(("in progress", "rollback")) else _LOOKS.get(words, "plain")
+def _state_style(words: str) -> str:
+    return "busy" if words.endswith(("in progress", "rollback")) else _STATE_STYLES.get(words, "plain")

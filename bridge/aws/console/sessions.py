@@ -1,4 +1,4 @@
-"""Sessions of browsers that are logged in to the console."""
+"""The sessions of browsers that are logged in to the console."""
 
 from __future__ import annotations
 
@@ -16,15 +16,11 @@ from bridge.engine import Role
 from bridge.engine import Session as HsmSession
 
 _IDLE_SECONDS = 12 * 3600.0
-_IDLE_AT_CLUSTER_SECONDS = 15 * 60.0
-"""Sooner, because nobody can change or delete a user who is logged in."""
+_IDLE_AT_CLUSTER_SECONDS = 15 * 60.0  # shorter, because a logged-in user cannot be changed or deleted
 
 
 class Login(NamedTuple):
-    """Somebody who is logged in to a cluster, or about to be; the cluster closes with the login.
-
-    ``hsm`` is the session. ``role`` is None before the login, for which the user's second factor signs ``digest``.
-    """
+    """A login to a cluster, which closes with it. Until then ``role`` is None, and a second factor signs ``digest``."""
 
     cluster: Cluster
     hsm: HsmSession
@@ -35,58 +31,48 @@ class Login(NamedTuple):
 
 @dataclass
 class Session:
-    """A login to the console.
-
-    Attributes:
-        access_key: whose requests the pages' are.
-        used: when a page was last asked for.
-        region: that the pages show.
-        notice: what the next page tells first.
-        token: that each form sends back, so that no page of another origin can have made it.
-        logins: to clusters, by their identifiers.
-    """
+    """A login to the console."""
 
     access_key: str
-    used: float
+    used: float  # time of the last request
     region: str = field(default_factory=usual_region)
-    notice: str = ""
-    token: str = field(default_factory=lambda: secrets.token_urlsafe(24), repr=False)
-    logins: dict[str, Login] = field(default_factory=dict)
+    notice: str = ""  # for the top of the next page
+    token: str = field(default_factory=lambda: secrets.token_urlsafe(24), repr=False)  # against CSRF, in each form
+    logins: dict[str, Login] = field(default_factory=dict)  # by cluster ID
 
     def log_out(self, *clusters: str) -> None:
-        """End the logins to clusters, or to all."""
+        """Log out of these clusters, or of all."""
         for name in clusters or tuple(self.logins):
             if login := self.logins.pop(name, None):
                 login.cluster.close()
 
 
 class Sessions:
-    """The logins by what the browsers' cookies say; they end with the server."""
+    """All sessions, by cookie. They end with the server."""
 
     def __init__(self, clock: Callable[[], float] = time.monotonic) -> None:
-        """Begin with none; the clock returns seconds."""
         self._clock = clock
         self._lock = threading.Lock()
         self._sessions: dict[bytes, Session] = {}
 
     def begin(self, access_key: str) -> str:
-        """Log somebody in, and return what the cookie says."""
+        """Start a session and return its cookie."""
         cookie = secrets.token_urlsafe(24)
         with self._lock:
-            self._sessions[_name(cookie)] = Session(access_key, self._clock())
+            self._sessions[_lookup_key(cookie)] = Session(access_key, self._clock())
         return cookie
 
     def find(self, cookie: str) -> Session | None:
-        """Return the login of a browser; None if there is none, or nobody has used it for long."""
+        """Return a cookie's session; None if it is unknown or expired."""
         self.run_due_tasks()
         with self._lock:
-            found = self._sessions.get(_name(cookie))
+            found = self._sessions.get(_lookup_key(cookie))
             if found:
                 found.used = self._clock()
         return found
 
     def run_due_tasks(self) -> None:
-        """End the logins that nobody has used for long."""
+        """End idle logins."""
         now = self._clock()
         with self._lock:
             for name, session in list(self._sessions.items()):
@@ -96,19 +82,19 @@ class Sessions:
                     del self._sessions[name]
 
     def end(self, cookie: str) -> None:
-        """Log somebody out."""
+        """End a session."""
         with self._lock:
-            session = self._sessions.pop(_name(cookie), None)
+            session = self._sessions.pop(_lookup_key(cookie), None)
         if session:
             session.log_out()
 
     def close(self) -> None:
-        """Log everybody out."""
+        """End all sessions."""
         with self._lock:
             while self._sessions:
                 self._sessions.popitem()[1].log_out()
 
 
-def _name(cookie: str) -> bytes:
-    """Return by what a session is looked up, in time from which nobody learns the cookie."""
+def _lookup_key(cookie: str) -> bytes:
+    """Hash a cookie, so that the time of a lookup does not reveal it."""
     return sha256(cookie.encode()).digest()

@@ -1,4 +1,4 @@
-"""The page of a cluster's users and keys, and the login to the cluster, with a second factor for those who have one."""
+"""The page of a cluster's users and keys, and the login to the cluster, with or without a second factor."""
 
 from __future__ import annotations
 
@@ -10,51 +10,42 @@ from typing import Any
 from bridge.aws.console.page import Done, Form, Page, Visit
 from bridge.aws.console.sessions import Login
 from bridge.aws.errors import AwsError
-from bridge.aws.pagination import number_in
-from bridge.engine import Attribute, KeyInfo, KeyType, ObjectClass, Role
+from bridge.aws.pagination import parse_token
+from bridge.engine import Attribute, KeyInfo, KeyType, ObjectClass, Role, Session
 from bridge.engine.attributes import number
 from bridge.engine.key_material import size_name
 from bridge.engine.key_search import describe_keys
 from bridge.text import base64_bytes
 
-_PAGE = 50
+_PAGE_SIZE = 50
 _ROLES = {role.value: role for role in (Role.CRYPTO_USER, Role.ADMIN)}
 
 
 def _show(visit: Visit) -> Mapping[str, Any]:
-    cluster = visit.described()
+    cluster = visit.describe()
     login = visit.login(cluster["ClusterId"])
     if login is None or login.role is None:
         digest = base64.b64encode(login.digest).decode() if login else ""
-        return {"cluster": cluster, "login": None, "roles": _roles_at(visit, cluster["ClusterId"]), "digest": digest}
-    wanted, first = visit.query.get("label", ""), number_in(visit.query.get("after", "")) or 0
+        return {"cluster": cluster, "login": None, "roles": _login_roles(visit, cluster["ClusterId"]), "digest": digest}
+    wanted, first = visit.query.get("label", ""), parse_token(visit.query.get("after", "")) or 0
     handles = login.hsm.find({Attribute.LABEL: wanted} if wanted else {})
-    keys = [_shown(key) for key in describe_keys(login.hsm, handles[first : first + _PAGE])]
-    after = str(first + _PAGE) if first + _PAGE < len(handles) else None
-    people = [user for user in login.hsm.users() if user.role in _ROLES.values()]
-    return {
-        "cluster": cluster,
-        "login": login,
-        "roles": list(_ROLES),
-        "users": people,
-        "keys": keys,
-        "count": len(handles),
-        "after": after,
-        "label": wanted,
-    }
+    keys = [_key_row(key) for key in describe_keys(login.hsm, handles[first : first + _PAGE_SIZE])]
+    after = str(first + _PAGE_SIZE) if first + _PAGE_SIZE < len(handles) else None
+    users = [user for user in login.hsm.users() if user.role in _ROLES.values()]
+    keys_section = {"keys": keys, "count": len(handles), "after": after, "label": wanted}
+    return {"cluster": cluster, "login": login, "roles": list(_ROLES), "users": users, **keys_section}
 
 
-def _roles_at(visit: Visit, cluster: str) -> Sequence[str]:
-    """Return the roles in which somebody can log in: after the activation of a cluster there is only its admin."""
+def _login_roles(visit: Visit, cluster: str) -> Sequence[str]:
+    """Return the roles that have users. A newly activated cluster has only its admin."""
     if not any(device.activated for device in visit.homes.devices(cluster)):
         return []
     with closing(visit.homes.open(cluster)) as opened:
-        there = {user.role for user in opened.open_session().users()}
-    return [name for name, role in _ROLES.items() if role in there]
+        existing = {user.role for user in opened.open_session().users()}
+    return [name for name, role in _ROLES.items() if role in existing]
 
 
-def _shown(key: KeyInfo) -> Mapping[str, Any]:
-    """Return what a row says of a key."""
+def _key_row(key: KeyInfo) -> Mapping[str, Any]:
     attributes = key.attributes
     names = KeyType(number(attributes, Attribute.KEY_TYPE)), ObjectClass(number(attributes, Attribute.CLASS))
     kind, role = (name.name.replace("_", " ") for name in names)
@@ -68,8 +59,7 @@ def _shown(key: KeyInfo) -> Mapping[str, Any]:
     }
 
 
-def _role_in(visit: Visit) -> Role:
-    """Return the role that somebody chose."""
+def _selected_role(visit: Visit) -> Role:
     role = _ROLES.get(visit.field("role"))
     if role is None:
         raise AwsError("ValidationException", f"Choose a role: {' or '.join(_ROLES)}.")
@@ -77,14 +67,14 @@ def _role_in(visit: Visit) -> Role:
 
 
 def _log_in(visit: Visit) -> Done:
-    cluster, signature = visit.described()["ClusterId"], _signature(visit)
-    login = _begun(visit, cluster) if signature else visit.connect(cluster)
+    cluster, signature = visit.describe()["ClusterId"], _signature(visit)
+    login = _pending_login(visit, cluster) if signature else visit.connect(cluster)
     try:
-        role = _role_in(visit)
+        role = _selected_role(visit)
         login.hsm.login(role, visit.field("name"), visit.secret("password"), signature)
     except BaseException:
         if signature:
-            _await_factor(visit, cluster, login)  # the digest was good for one try
+            _await_signature(visit, cluster, login)  # a digest is valid for one attempt
         else:
             login.cluster.close()
         raise
@@ -95,52 +85,52 @@ def _log_in(visit: Visit) -> Done:
 
 
 def _signature(visit: Visit) -> bytes | None:
-    """Return the second factor's signature; None if there is none."""
+    """Return the second factor's signature, or None."""
     try:
         return base64_bytes(visit.field("signature")) or None
     except ValueError as error:
         raise AwsError("ValidationException", f"The signature cannot be read: {error}.") from None
 
 
-def _begun(visit: Visit, cluster: str) -> Login:
-    """Return the login for which a second factor has signed."""
+def _pending_login(visit: Visit, cluster: str) -> Login:
+    """Return the unfinished login whose digest the second factor signed."""
     login = visit.login(cluster)
     if login is None or not login.digest:
-        raise AwsError("ValidationException", "This was signed too long ago: begin with the second factor once more.")
+        raise AwsError("ValidationException", "The signature is too old. Start the login with a second factor again.")
     return login
 
 
-def _ask_second_factor(visit: Visit) -> Done:
-    cluster = visit.described()["ClusterId"]
+def _start_second_factor(visit: Visit) -> Done:
+    cluster = visit.describe()["ClusterId"]
     login = visit.connect(cluster)
     visit.session.log_out(cluster)
-    _await_factor(visit, cluster, login)
+    _await_signature(visit, cluster, login)
     return Done("")
 
 
-def _await_factor(visit: Visit, cluster: str, login: Login) -> None:
+def _await_signature(visit: Visit, cluster: str, login: Login) -> None:
     visit.session.logins[cluster] = login._replace(digest=login.hsm.mfa_token())
 
 
 def _log_out(visit: Visit) -> Done:
-    visit.login(visit.names["cluster"])
-    visit.session.log_out(visit.names["cluster"])
+    visit.login(visit.path_params["cluster"])
+    visit.session.log_out(visit.path_params["cluster"])
     return Done("You are logged out of the cluster.")
 
 
-def _create(visit: Visit) -> Done:
-    made = _login(visit).hsm.create_user(_role_in(visit), visit.field("name"), visit.secret("password"))
-    return Done(f"The {made.role.value} {made.name} is there.")
+def _create_user(visit: Visit) -> Done:
+    user = _hsm_session(visit).create_user(_selected_role(visit), visit.field("name"), visit.secret("password"))
+    return Done(f"You created the {user.role.value} {user.name}.")
 
 
-def _change(visit: Visit) -> Done:
-    changed = _login(visit).hsm.change_password(_role_in(visit), visit.field("name"), visit.secret("password"))
-    return Done(f"{changed.name} has a new password.")
+def _change_password(visit: Visit) -> Done:
+    user = _hsm_session(visit).change_password(_selected_role(visit), visit.field("name"), visit.secret("password"))
+    return Done(f"{user.name} has a new password.")
 
 
-def _delete(visit: Visit) -> Done:
-    gone = _login(visit).hsm.delete_user(_role_in(visit), visit.field("name"))
-    return Done(f"The {gone.role.value} {gone.name} is deleted.")
+def _delete_user(visit: Visit) -> Done:
+    user = _hsm_session(visit).delete_user(_selected_role(visit), visit.field("name"))
+    return Done(f"The {user.role.value} {user.name} is deleted.")
 
 
 def _delete_key(visit: Visit) -> Done:
@@ -148,25 +138,25 @@ def _delete_key(visit: Visit) -> Done:
     try:
         handle = int(reference, 16)
     except ValueError:
-        raise AwsError("ValidationException", f"{reference!r} is no key reference.") from None
-    _login(visit).hsm.destroy(handle)
+        raise AwsError("ValidationException", f"{reference!r} is not a key reference.") from None
+    _hsm_session(visit).destroy(handle)
     return Done(f"The key {reference} is deleted.")
 
 
-def _login(visit: Visit) -> Login:
-    login = visit.login(visit.names["cluster"])
+def _hsm_session(visit: Visit) -> Session:
+    login = visit.login(visit.path_params["cluster"])
     if login is None or login.role is None:
         raise AwsError("ValidationException", "Your login to the cluster has ended: log in again.")
-    return login
+    return login.hsm
 
 
 _FORMS: Mapping[str, Form] = {
     "log-in": _log_in,
-    "second-factor": _ask_second_factor,
+    "second-factor": _start_second_factor,
     "log-out": _log_out,
-    "create-user": _create,
-    "change-password": _change,
-    "delete-user": _delete,
+    "create-user": _create_user,
+    "change-password": _change_password,
+    "delete-user": _delete_user,
     "delete-key": _delete_key,
 }
 

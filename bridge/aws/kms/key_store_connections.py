@@ -6,7 +6,8 @@ import logging
 import secrets
 from functools import partial
 
-from bridge.aws.cloudhsm.resource_records import CLUSTER, REALISTIC
+from bridge.aws.cloudhsm import REALISTIC
+from bridge.aws.cloudhsm.resource_records import CLUSTER
 from bridge.aws.kms.backing_hsms import KMSUSER, BackingHsm
 from bridge.aws.kms.custom_key_stores import KeyStores, inactive_cluster, is_external, require_store_state, store_event
 from bridge.aws.kms.key_records import CONNECTED, STORE
