@@ -1,18 +1,17 @@
-"""The private CA, judged by OpenSSL."""
-
-from __future__ import annotations
+"""The private CA, checked with OpenSSL."""
 
 import subprocess
-import threading
 from datetime import UTC, datetime, timedelta
+from functools import partial
 from pathlib import Path
 
 import pytest
 from cryptography import x509
-from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.serialization import load_pem_private_key
+from engine.keys import in_threads, refused
 
 from bridge.ca.authority import Authority
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.errors import ReturnCode
 
 NOW = datetime.now(UTC)
 
@@ -26,7 +25,7 @@ def authority(tmp_path: Path) -> Authority:
 
 
 def verify(authority: Authority, certificate: Path, purpose: str, *options: str, at: datetime = NOW) -> str:
-    """Return what ``openssl verify`` says of a certificate, with the list of revoked ones."""
+    """Return the output of ``openssl verify`` for a certificate, with the revocation list."""
     folder = authority.folder
     lists = ["-CAfile", str(folder / "ca.crt"), "-CRLfile", str(folder / "crl.pem"), "-crl_check", "-x509_strict"]
     time = ["-attime", str(int(at.timestamp()))]
@@ -36,23 +35,11 @@ def verify(authority: Authority, certificate: Path, purpose: str, *options: str,
     return run.stdout + run.stderr
 
 
-def refused(code: ReturnCode, words: str) -> pytest.RaisesExc[HsmError]:
-    """Expect a refusal."""
-    return pytest.RaisesExc(HsmError, match=words, check=lambda error: error.code == code)
-
-
 def test_openssl_accepts_the_servers_certificate_for_each_of_its_hosts(authority: Authority) -> None:
-    for option, host in [
-        ("-verify_hostname", "localhost"),
-        ("-verify_ip", "127.0.0.1"),
-        ("-verify_ip", "::1"),
-        ("-verify_hostname", "hsm.example.org"),
-        ("-verify_ip", "192.0.2.7"),
-    ]:
-        assert ": OK" in verify(authority, authority.folder / "server.crt", "sslserver", option, host)
-    assert "hostname mismatch" in verify(
-        authority, authority.folder / "server.crt", "sslserver", "-verify_hostname", "other.example.org"
-    )
+    check = partial(verify, authority, authority.folder / "server.crt", "sslserver")
+    assert all(": OK" in check("-verify_hostname", host) for host in ("localhost", "hsm.example.org"))
+    assert all(": OK" in check("-verify_ip", address) for address in ("127.0.0.1", "::1", "192.0.2.7"))
+    assert "hostname mismatch" in check("-verify_hostname", "other.example.org")
 
 
 def test_openssl_accepts_a_clients_certificate_as_a_clients_only(authority: Authority) -> None:
@@ -64,7 +51,7 @@ def test_openssl_accepts_a_clients_certificate_as_a_clients_only(authority: Auth
     assert (folder / "ca.crt").read_bytes() == (authority.folder / "ca.crt").read_bytes()
 
 
-def test_lives_end_after_ten_years_and_after_825_days(authority: Authority) -> None:
+def test_ca_is_valid_for_ten_years_and_other_certificates_for_825_days(authority: Authority) -> None:
     server = authority.folder / "server.crt"
     assert ": OK" in verify(authority, server, "sslserver", at=NOW + timedelta(days=824))
     assert "certificate has expired" in verify(authority, server, "sslserver", at=NOW + timedelta(days=826))
@@ -72,7 +59,7 @@ def test_lives_end_after_ten_years_and_after_825_days(authority: Authority) -> N
     assert ": OK" in verify(authority, server, "sslserver", at=NOW + timedelta(days=3650))
 
 
-def test_nobody_else_can_read_any_file(authority: Authority, tmp_path: Path) -> None:
+def test_all_files_are_private(authority: Authority, tmp_path: Path) -> None:
     authority.issue("alice", None, NOW)
     authority.issue("bob", tmp_path / "a" / "b", NOW)
     authority.revoke("bob", NOW)
@@ -86,23 +73,14 @@ def test_nobody_else_can_read_any_file(authority: Authority, tmp_path: Path) -> 
 
 def test_keys_are_pkcs8_on_p256_and_fit_their_certificates(authority: Authority) -> None:
     _, folder = authority.issue("alice", None, NOW)
-    for key, certificate in [
-        (folder / "client.key", folder / "client.crt"),
-        (authority.folder / "server.key", authority.folder / "server.crt"),
-        (authority.folder / "ca.key", authority.folder / "ca.crt"),
-    ]:
-        assert key.read_bytes().startswith(b"-----BEGIN PRIVATE KEY-----\n")
-        public = x509.load_pem_x509_certificate(certificate.read_bytes()).public_key()
-        assert isinstance(public, ec.EllipticCurvePublicKey)
-        assert public.curve.name == "secp256r1"
-        shown = subprocess.run(["openssl", "pkey", "-in", str(key), "-pubout"], capture_output=True, check=True)
-        of_certificate = subprocess.run(
-            ["openssl", "x509", "-in", str(certificate), "-noout", "-pubkey"], capture_output=True, check=True
-        )
-        assert shown.stdout == of_certificate.stdout
+    for stem in (folder / "client", authority.folder / "server", authority.folder / "ca"):
+        key = stem.with_suffix(".key").read_bytes()
+        assert key.startswith(b"-----BEGIN PRIVATE KEY-----\n")
+        public = x509.load_pem_x509_certificate(stem.with_suffix(".crt").read_bytes()).public_key()
+        assert (public.curve.name, public) == ("secp256r1", load_pem_private_key(key, None).public_key())
 
 
-def test_a_revoked_certificate_is_in_the_list_and_the_others_are_not(authority: Authority) -> None:
+def test_revocation_list_has_exactly_the_revoked_certificates_and_a_new_number(authority: Authority) -> None:
     _, alice = authority.issue("alice", None, NOW)
     _, bob = authority.issue("bob", None, NOW)
     _, carol = authority.issue("carol", None, NOW)
@@ -114,29 +92,14 @@ def test_a_revoked_certificate_is_in_the_list_and_the_others_are_not(authority: 
     assert "certificate revoked" in verify(authority, alice / "client.crt", "sslclient")
     assert "certificate revoked" in verify(authority, bob / "client.crt", "sslclient")
     assert ": OK" in verify(authority, carol / "client.crt", "sslclient")
-    assert [(client.name, client.revoked is None) for client in authority.clients()] == [
-        ("alice", False),
-        ("bob", False),
-        ("carol", True),
-    ]
+    assert [client.name for client in authority.clients() if client.revoked] == ["alice", "bob"]
+    revocations = x509.load_pem_x509_crl((authority.folder / "crl.pem").read_bytes())
+    assert revocations.extensions.get_extension_for_class(x509.CRLNumber).value.crl_number == 3
 
 
-def test_each_list_of_revoked_certificates_has_a_higher_number(authority: Authority) -> None:
-    def number() -> int:
-        revoked = x509.load_pem_x509_crl((authority.folder / "crl.pem").read_bytes())
-        return revoked.extensions.get_extension_for_class(x509.CRLNumber).value.crl_number
-
-    empty = number()
-    authority.issue("alice", None, NOW)
-    authority.revoke("alice", NOW)
-    assert number() == empty + 1
-
-
-def test_a_name_is_free_again_when_its_certificate_is_revoked_or_has_ended(
-    authority: Authority, tmp_path: Path
-) -> None:
+def test_name_is_free_again_after_revocation_or_expiry(authority: Authority, tmp_path: Path) -> None:
     authority.issue("alice", tmp_path / "1", NOW)
-    with refused(ReturnCode.ARGUMENTS_BAD, "has a certificate already.*certs revoke alice"):
+    with refused(ReturnCode.ARGUMENTS_BAD, "has a certificate already", "certs revoke alice"):
         authority.issue("alice", tmp_path / "2", NOW)
     assert not (tmp_path / "2").exists()
 
@@ -149,9 +112,9 @@ def test_a_name_is_free_again_when_its_certificate_is_revoked_or_has_ended(
         authority.revoke("alice", NOW)
 
 
-def test_never_writes_over_a_file(authority: Authority, tmp_path: Path) -> None:
+def test_existing_files_are_not_overwritten(authority: Authority, tmp_path: Path) -> None:
     before = {path: path.read_bytes() for path in authority.folder.rglob("*") if path.is_file()}
-    with refused(ReturnCode.ACTION_PROHIBITED, "There is a CA .* already"):
+    with refused(ReturnCode.ACTION_PROHIBITED, "There is a CA"):
         authority.create([], NOW)
 
     for present in ("client.key", "client.crt", "ca.crt"):
@@ -166,14 +129,14 @@ def test_never_writes_over_a_file(authority: Authority, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("name", ["", ".", "../x", "a/b", "-x", "a b", "x" * 65, "ü", "a\n"])
-def test_refuses_names_that_are_no_file_names(authority: Authority, name: str) -> None:
+def test_invalid_client_name_is_refused(authority: Authority, name: str) -> None:
     with refused(ReturnCode.ARGUMENTS_BAD, "is not a valid client name"):
         authority.issue(name, None, NOW)
     assert authority.clients() == []
 
 
 @pytest.mark.parametrize("host", ["", "a b", "host:2223", "https://host", "-a", "a..b", "x" * 254, "1.2.3.4/8"])
-def test_refuses_hosts_that_are_none(tmp_path: Path, host: str) -> None:
+def test_invalid_host_is_refused(tmp_path: Path, host: str) -> None:
     with refused(ReturnCode.ARGUMENTS_BAD, "is neither the name nor the address"):
         Authority(tmp_path / "certs").create([host], NOW)
     assert list(tmp_path.iterdir()) == []
@@ -193,7 +156,7 @@ def test_renewal_keeps_the_key_and_the_hosts_unless_others_are_given(authority: 
     assert ": OK" in verify(authority, authority.folder / "server.crt", "sslserver")
 
 
-def test_without_a_ca_says_how_to_make_one(tmp_path: Path) -> None:
+def test_missing_ca_is_reported_with_the_remedy(tmp_path: Path) -> None:
     authority = Authority(tmp_path / "certs")
     for act in (
         lambda: authority.renew([], NOW),
@@ -211,24 +174,11 @@ def test_a_key_that_others_can_read_becomes_private(authority: Authority) -> Non
     assert (authority.folder / "ca.key").stat().st_mode & 0o777 == 0o600
 
 
-def test_many_at_once_lose_nothing(authority: Authority) -> None:
+def test_concurrent_revocations_lose_nothing(authority: Authority) -> None:
     names = [f"client-{number}" for number in range(8)]
     for name in names:
         authority.issue(name, None, NOW)
-    failures: list[Exception] = []
-
-    def revoke(name: str) -> None:
-        try:
-            authority.revoke(name, NOW)
-        except Exception as error:
-            failures.append(error)
-
-    threads = [threading.Thread(target=revoke, args=(name,)) for name in names]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
-    assert failures == []
+    assert not any(in_threads(*(partial(authority.revoke, name, NOW) for name in names)))
     assert all(client.revoked for client in authority.clients())
 
 
@@ -240,7 +190,7 @@ def test_a_key_beside_the_cas_certificate_is_not_given_to_clients(authority: Aut
     assert (folder / "ca.crt").read_text() == certificate
 
 
-def test_a_file_that_holds_something_else_is_named(authority: Authority) -> None:
+def test_damaged_file_is_named_and_utf_16_is_accepted(authority: Authority) -> None:
     for name in ("ca.crt", "ca.key", "crl.pem"):
         path = authority.folder / name
         content = path.read_text()

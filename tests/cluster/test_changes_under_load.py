@@ -1,6 +1,4 @@
-"""HSMs fail, come back, come and go under the load of eight threads of a plain JVM."""
-
-from __future__ import annotations
+"""Stop, start, add and remove HSMs under the load of eight threads of a plain JVM."""
 
 import os
 import random
@@ -37,20 +35,19 @@ def daemon(pristine_home: Path) -> Iterator[Daemon]:
 
 
 class Owner:
-    """Somebody who runs `hsmbridge cluster` at random, and leaves two HSMs at least."""
+    """Runs `hsmbridge cluster` at random, and leaves at least two HSMs running."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
         self._random = random.Random(SEED)
-        self.did: Counter[str] = Counter()
+        self.counts: Counter[str] = Counter()
         while len(self._all()) < HSMS:
             members.add(cluster)
 
     def _all(self) -> dict[str, Power]:
         return {each.membership.identifier: each.membership.power for each in members.members(self._cluster)}
 
-    def strike(self) -> None:
-        """Let something happen to an HSM."""
+    def change_an_hsm(self) -> None:
         hsms = self._all()
         on = [name for name, power in hsms.items() if power is Power.ON]
         off = [name for name in hsms if name not in on]
@@ -64,37 +61,38 @@ class Owner:
             choices.append((members.add, ""))
         act, name = self._random.choice(choices)
         act(self._cluster, name)
-        self.did[act.__name__] += 1
+        self.counts[act.__name__] += 1
 
 
-def assert_right(load: Load) -> None:
-    """Every result was right, and every refusal documented."""
-    assert load.report["problems"] == [], "\n".join([f"HSMBRIDGE_SEED={SEED}", *load.report["problems"]])
-
-
-def test_load_goes_on(daemon: Daemon, classes: Path) -> None:
-    with closing(Cluster(daemon.home)) as cluster:
-        owner = Owner(cluster)
-        with loading(daemon.home, jdks()[0], classes, THREADS, SEED, **QUICK) as load:
-            for _ in range(6):
-                owner.strike()
-                load.work(20)
-            load.next_chapter()
-            load.work(50)
-    assert_right(load)
+def assert_no_problems(load: Load, daemon: Daemon) -> None:
+    """Expect correct results, only documented errors, and no error after the last change."""
+    assert load.report["problems"] == [], f"HSMBRIDGE_SEED={SEED}"
     assert load.chapters[-1]["refused"] == {}
     assert_only_kept_keys(load, daemon)
 
 
+def test_load_continues_while_hsms_change(daemon: Daemon, classes: Path) -> None:
+    with closing(Cluster(daemon.home)) as cluster:
+        owner = Owner(cluster)
+        with loading(daemon.home, jdks()[0], classes, THREADS, SEED, **QUICK) as load:
+            for _ in range(6):
+                owner.change_an_hsm()
+                load.work(20)
+            load.next_chapter()
+            load.work(50)
+    assert_no_problems(load, daemon)
+
+
 @pytest.mark.soak
 @pytest.mark.timeout(SOAK_SECONDS + 600)
-def test_ten_minutes(daemon: Daemon, classes: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    """The daemon is killed now and then too."""
+def test_long_load_survives_changes_and_kills_of_the_daemon(
+    daemon: Daemon, classes: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
     with closing(Cluster(daemon.home)) as cluster:
         owner, end = Owner(cluster), time.monotonic() + SOAK_SECONDS
         with loading(daemon.home, jdks()[-1], classes, THREADS, SEED, LOAD_PAUSE_MS="5") as load:
             while time.monotonic() < end:
-                owner.strike()
+                owner.change_an_hsm()
                 if random.random() < 0.1:
                     daemon.kill()
                     daemon.start()
@@ -102,8 +100,6 @@ def test_ten_minutes(daemon: Daemon, classes: Path, capsys: pytest.CaptureFixtur
             time.sleep(5)
             load.next_chapter()
             load.work(1000)
-    assert_right(load)
-    assert load.chapters[-1]["refused"] == {}
-    assert_only_kept_keys(load, daemon)
+    assert_no_problems(load, daemon)
     with capsys.disabled():
-        print(f"\n{SOAK_SECONDS:g} s, HSMBRIDGE_SEED={SEED}, {dict(owner.did)}")
+        print(f"\n{SOAK_SECONDS:g} s, HSMBRIDGE_SEED={SEED}, {dict(owner.counts)}")

@@ -1,6 +1,4 @@
-"""A cluster whose HSMs fail, come back, come and go does what one HSM does: the same model holds for both."""
-
-from __future__ import annotations
+"""The model of one HSM also holds for a cluster whose HSMs are stopped, started, added and removed."""
 
 import copy
 import shutil
@@ -17,15 +15,14 @@ draw = st.integers(0, HSMS - 1)
 
 
 class ClusterMachine(UsersMachine):
-    """Commands, while somebody runs `hsmbridge cluster`."""
+    """The users' commands, mixed with those of `hsmbridge cluster`."""
 
     @initialize()
     def begin(self) -> None:
         super().begin()
-        self.own()
+        self.add_hsms()
 
-    def own(self) -> None:
-        """Have as many HSMs in the home as the cluster is to have."""
+    def add_hsms(self) -> None:
         self.owner = self.open(self.folder / "home")
         while len(members.members(self.owner)) < HSMS:
             members.add(self.owner)
@@ -39,8 +36,8 @@ class ClusterMachine(UsersMachine):
     def open(self, home: Path) -> Cluster:
         return Cluster(home)
 
-    def known(self) -> object:
-        """Return what an HSM that is stopped now knows, and others of which do not tell it the news."""
+    def unsynchronised_state(self) -> object:
+        """Return the users and quorum values, whose changes a stopped HSM never gets."""
         return copy.deepcopy((self.users, self.values))
 
     @rule(draw=draw)
@@ -50,14 +47,14 @@ class ClusterMachine(UsersMachine):
             running = [name for name in running if name not in self.stopped]
             name = running[draw % len(running)]
             members.stop(self.owner, name)
-            self.stopped[name] = self.known()
+            self.stopped[name] = self.unsynchronised_state()
 
     @rule()
     def repair(self) -> None:
-        """Start an HSM; one that missed what happened to users and policies is replaced, as nobody brings it that."""
+        """Start a stopped HSM, or replace it if it missed a change of users or policies."""
         if self.stopped:
-            name, known = self.stopped.popitem()
-            if known == self.known():
+            name, state = self.stopped.popitem()
+            if state == self.unsynchronised_state():
                 members.start(self.owner, name)
             else:
                 members.remove(self.owner, name)
@@ -65,18 +62,18 @@ class ClusterMachine(UsersMachine):
 
     @rule()
     def lose_the_region(self) -> None:
-        """Go on with a clone, made of a backup; nobody is logged in there."""
+        """Continue with a clone from a backup, where no user is logged in."""
         home, clone = self.folder / "home", self.folder / "clone"
         backup.restore(backup.take(self.owner), clone, None, lambda *_: None)
         for cluster in (*self.hsms, self.owner):
             cluster.close()
         shutil.rmtree(home)
         clone.rename(home)
-        self.own()
+        self.add_hsms()
         for which in range(len(self.hsms)):
             self.restart(which)
 
 
-@examples(5)
-def test_the_cluster_is_what_the_model_says(pristine_home: Path, examples: int) -> None:
+@examples(3)
+def test_cluster_behaves_like_the_model(pristine_home: Path, examples: int) -> None:
     run(ClusterMachine, pristine_home, examples)

@@ -1,6 +1,4 @@
-"""Clusters that come and go while a process has the HSM open."""
-
-from __future__ import annotations
+"""Clusters that are created and deleted while a process runs."""
 
 import shutil
 from collections.abc import Iterator
@@ -9,12 +7,12 @@ from pathlib import Path
 
 import pytest
 from conftest import log_in
-from engine.keys import new_aes, refused
+from engine.keys import code_of, new_aes, refused
 from server.daemon import until
 
 from bridge.cluster import Cluster, Clusters, home_of
 from bridge.cluster.identifiers import cluster_identifier
-from bridge.engine import HsmError, ReturnCode, Session
+from bridge.engine import ReturnCode
 
 
 @pytest.fixture
@@ -23,7 +21,7 @@ def clusters(home: Path) -> Iterator[Clusters]:
         yield clusters
 
 
-def test_a_cluster_is_found_as_soon_as_it_is_there(clusters: Clusters, home: Path, pristine_home: Path) -> None:
+def test_new_cluster_is_found_at_once(clusters: Clusters, home: Path, pristine_home: Path) -> None:
     assert clusters.find("blue") is clusters.find(None)
     shutil.copytree(pristine_home, home / "clusters" / "blue")
     blue = clusters.find("blue")
@@ -33,7 +31,7 @@ def test_a_cluster_is_found_as_soon_as_it_is_there(clusters: Clusters, home: Pat
         clusters.find("green")
 
 
-def test_a_cluster_that_was_removed_is_closed_and_another_of_its_name_is_another(
+def test_deleted_cluster_is_closed_and_not_confused_with_its_successor(
     clusters: Clusters, home: Path, pristine_home: Path
 ) -> None:
     shutil.copytree(pristine_home, home / "clusters" / "blue")
@@ -45,21 +43,11 @@ def test_a_cluster_that_was_removed_is_closed_and_another_of_its_name_is_another
     shutil.copytree(pristine_home, home / "clusters" / "blue")
     other = clusters.find("blue")
     assert log_in(other, "alice").find({}) == []
-    until(lambda: _is_closed(session), "the HSM that was removed is closed")
+    until(lambda: code_of(lambda: session.find({})) is ReturnCode.SESSION_CLOSED, "the HSM that was removed is closed")
 
 
-def _is_closed(session: Session) -> bool:
-    try:
-        session.find({})
-    except HsmError as error:
-        return error.code is ReturnCode.SESSION_CLOSED
-    return False
-
-
-def test_a_session_stays_with_its_hsm_when_another_takes_the_place(
-    clusters: Clusters, home: Path, pristine_home: Path
-) -> None:
-    """Or else who is logged in to one HSM would be logged in to the other."""
+def test_deleted_cluster_invalidates_its_sessions(clusters: Clusters, home: Path, pristine_home: Path) -> None:
+    """Otherwise a login to one HSM would count for its successor."""
     for _ in range(3):
         shutil.copytree(pristine_home, home / "clusters" / "blue")
         blue = clusters.find("blue")
@@ -70,7 +58,7 @@ def test_a_session_stays_with_its_hsm_when_another_takes_the_place(
 
 
 @pytest.mark.parametrize("identifier", ["..", ".", "", "../clusters/blue", "blue/", "a\0b", "x" * 300])
-def test_an_identifier_leads_nowhere_else(
+def test_identifier_cannot_name_another_path(
     home: Path, pristine_home: Path, monkeypatch: pytest.MonkeyPatch, identifier: str
 ) -> None:
     shutil.copytree(pristine_home, home / "clusters" / "blue")
@@ -84,7 +72,7 @@ def test_an_identifier_leads_nowhere_else(
         home_of(identifier)
 
 
-def test_a_home_knows_its_own_identifier(home: Path, pristine_home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_home_is_found_by_its_own_identifier(home: Path, pristine_home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     blue = home / "clusters" / "blue"
     shutil.copytree(pristine_home, blue)
     monkeypatch.setenv("HSMBRIDGE_CLUSTERS", f"green={home}")

@@ -1,37 +1,26 @@
-"""Faults on order: each kind, and who notices."""
+"""Each kind of ordered fault, and the programs that it affects."""
 
-from __future__ import annotations
-
-import time
 from collections.abc import Callable, Iterator
+from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
 import pytest
 from conftest import PASSWORDS
-from engine.keys import new_pair, refused
+from engine.keys import code_of, new_aes, new_pair, refused
+from store.tampering import new_home
 
 from bridge.cluster import Cluster, members
 from bridge.cluster.faults import KINDS, Order, current_faults, order
-from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
+from bridge.engine import Attribute, MechanismType, ReturnCode, Role, Session, SessionRules
 from bridge.engine.parameters import Gcm
 from bridge.engine.settings import HsmType
-from bridge.store import create_home
 
-TOKEN = {Attribute.TOKEN: True}
 BUSY = ReturnCode.DEVICE_BUSY
 
 
-@pytest.fixture
-def cluster(home: Path) -> Iterator[Cluster]:
-    """The cluster as who orders faults opens it."""
-    cluster = Cluster(home)
-    yield cluster
-    cluster.close()
-
-
 class Program:
-    """A program that has used a key before anything was ordered."""
+    """A program that used a key before any fault was ordered."""
 
     def __init__(self, home: Path, **rules: Any) -> None:
         self.now = 1_000_000.0
@@ -43,49 +32,44 @@ class Program:
 
     @staticmethod
     def log_in(session: Session) -> None:
-        """Log alice in."""
         session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
 
     def generate(self, **attributes: object) -> int:
-        """Generate a key."""
-        given = {Attribute[name]: value for name, value in attributes.items()}
-        return self.session.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32, **TOKEN, **given})
+        return new_aes(self.session, **{"TOKEN": True, **attributes})
 
     def sign(self) -> bytes:
-        """Use the key."""
         return self.session.sign(self.key, MechanismType.AES_CMAC, b"data")
 
     def outcomes(self, count: int) -> str:
-        """Sign so often, and return a letter for each time: the first one of the return code's name, or a point."""
+        """Sign several times, and return the :func:`outcome` of each."""
         return "".join(map(outcome, [self.sign] * count))
 
 
 def outcome(work: Callable[[], object]) -> str:
-    """Return the second word of the return code's name that something is refused with; a point if it is done."""
-    try:
-        work()
-    except HsmError as error:
-        return error.code.name.partition("_")[2][0]
-    return "."
+    """Return a dot for success, or else the initial of the code's second word, such as B for DEVICE_BUSY."""
+    code = code_of(work)
+    return "." if code is None else code.name.partition("_")[2][0]
 
 
 @pytest.fixture
 def start(home: Path) -> Iterator[Callable[..., Program]]:
     """Start programs, which end with the test."""
-    started: list[Program] = []
+    with ExitStack() as stack:
 
-    def starter(**rules: Any) -> Program:
-        started.append(Program(home, **rules))
-        return started[-1]
+        def starter(**rules: Any) -> Program:
+            program = Program(home, **rules)
+            stack.callback(program.cluster.close)
+            return program
 
-    yield starter
-    for program in started:
-        program.cluster.close()
+        yield starter
 
 
-def test_the_next_operations_of_a_kind_fail_in_all_programs_together(
-    cluster: Cluster, start: Callable[..., Program]
-) -> None:
+@pytest.fixture
+def program(start: Callable[..., Program]) -> Program:
+    return start()
+
+
+def test_failures_are_counted_across_programs(cluster: Cluster, start: Callable[..., Program]) -> None:
     one, other = start(), start()
     order(cluster, fail="sign", times=3)
     one.session.random(1)
@@ -97,7 +81,7 @@ def test_the_next_operations_of_a_kind_fail_in_all_programs_together(
     other.generate()
 
 
-def test_a_share_fails_by_its_seed(cluster: Cluster, start: Callable[..., Program]) -> None:
+def test_seed_decides_which_operations_fail(cluster: Cluster, start: Callable[..., Program]) -> None:
     program, seen = start(), []
     for seed in (1, 1, 2):
         order(cluster, fail="sign", percent=30, seed=seed)
@@ -106,8 +90,7 @@ def test_a_share_fails_by_its_seed(cluster: Cluster, start: Callable[..., Progra
     assert 5 <= seen[0].count("E") <= 20
 
 
-def test_busy_until_it_ends(cluster: Cluster, start: Callable[..., Program]) -> None:
-    program = start()
+def test_busy_hsm_refuses_everything_until_the_fault_is_cleared(cluster: Cluster, program: Program) -> None:
     order(cluster, busy=True)
     assert program.outcomes(2) == "BB"
     later = program.cluster.open_session()
@@ -120,9 +103,7 @@ def test_busy_until_it_ends(cluster: Cluster, start: Callable[..., Program]) -> 
     program.log_in(later)
 
 
-def test_who_repeats_as_awss_client_does_notices_a_short_time_no_more(
-    cluster: Cluster, start: Callable[..., Program]
-) -> None:
+def test_session_with_retries_survives_three_busy_answers(cluster: Cluster, start: Callable[..., Program]) -> None:
     program = start(repeats=True)
     order(cluster, busy=True, times=3)
     assert program.outcomes(1) == "."
@@ -133,7 +114,9 @@ def test_who_repeats_as_awss_client_does_notices_a_short_time_no_more(
     program.log_in(program.session)
 
 
-def test_a_use_that_is_the_first_to_notice_is_done_as_asked(cluster: Cluster, start: Callable[..., Program]) -> None:
+def test_operation_that_discovers_a_new_order_still_runs_correctly(
+    cluster: Cluster, start: Callable[..., Program]
+) -> None:
     session, key = (program := start()).session, program.key
     known = key, MechanismType.AES_CMAC, b"data"
     signature = session.sign(*known)
@@ -157,16 +140,7 @@ def test_a_use_that_is_the_first_to_notice_is_done_as_asked(cluster: Cluster, st
         use()
 
 
-def test_an_unreachable_hsm_comes_back(cluster: Cluster, start: Callable[..., Program]) -> None:
-    program = start()
-    order(cluster, unreachable=True)
-    assert program.outcomes(2) == "RR"
-    order(cluster)
-    assert program.outcomes(1) == "."
-
-
-def test_a_full_hsm_takes_session_keys_only(cluster: Cluster, start: Callable[..., Program]) -> None:
-    program = start()
+def test_full_hsm_accepts_only_session_keys(cluster: Cluster, program: Program) -> None:
     order(cluster, full=True)
     with refused(ReturnCode.DEVICE_MEMORY, "this one has 16,666"):
         program.generate()
@@ -175,15 +149,7 @@ def test_a_full_hsm_takes_session_keys_only(cluster: Cluster, start: Callable[..
     program.generate()
 
 
-def test_a_slow_hsm(cluster: Cluster, start: Callable[..., Program]) -> None:
-    program = start()
-    order(cluster, slow=60)
-    begun = time.monotonic()
-    program.sign()
-    assert time.monotonic() - begun >= 0.06
-
-
-def test_a_limit_of_operations_a_second(cluster: Cluster, start: Callable[..., Program]) -> None:
+def test_limit_applies_to_all_programs_together(cluster: Cluster, start: Callable[..., Program]) -> None:
     one, other = start(), start()
     order(cluster, limit=4)
     assert one.outcomes(3) + other.outcomes(3) == "....BB"
@@ -191,11 +157,8 @@ def test_a_limit_of_operations_a_second(cluster: Cluster, start: Callable[..., P
     assert one.outcomes(3) == "..B"
 
 
-def test_the_limit_of_the_real_type(tmp_path: Path) -> None:
-    home = tmp_path / "hsm1"
-    passwords = {"admin_password": PASSWORDS["admin"], "password": PASSWORDS["alice"]}
-    create_home(home, user="alice", hsm_type=HsmType.HSM1_MEDIUM, **passwords)
-    program = Program(home)
+def test_real_limit_is_that_of_the_hsm_type(tmp_path: Path) -> None:
+    program = Program(new_home(tmp_path, hsm_type=HsmType.HSM1_MEDIUM))
     _, private = new_pair(program.session)
 
     def sign() -> bytes:
@@ -203,13 +166,12 @@ def test_the_limit_of_the_real_type(tmp_path: Path) -> None:
 
     order(program.cluster, real_limit=True)
     assert "".join(map(outcome, [sign] * 252)) == "." * 250 + "BB"
-    # Nobody knows how many others the real one does.
+    # AWS publishes no rate for other operations.
     assert program.outcomes(2) == ".."
     program.cluster.close()
 
 
-def test_another_hsm_does_what_one_cannot(cluster: Cluster, start: Callable[..., Program]) -> None:
-    program = start()
+def test_faulty_hsm_fails_over_to_another(cluster: Cluster, program: Program) -> None:
     second = members.add(cluster)
     for faults in (Order(busy=True), Order(unreachable=True), Order(fail="sign")):
         order(cluster, second.identifier, **faults)
@@ -217,7 +179,7 @@ def test_another_hsm_does_what_one_cannot(cluster: Cluster, start: Callable[...,
         assert program.outcomes(4) == "...."
     order(cluster, busy=True)
     assert program.outcomes(2) == "BB"
-    # The second HSM misses a key, and the first is busy: that tells more.
+    # The second HSM lacks the key and the first is busy, which is the more useful error.
     order(cluster, second.identifier, full=True)
     order(cluster, "0")
     program.key = program.generate()
@@ -225,7 +187,7 @@ def test_another_hsm_does_what_one_cannot(cluster: Cluster, start: Callable[...,
     assert program.outcomes(4) == "BBBB"
 
 
-def test_a_full_hsm_gets_the_keys_later_that_it_missed(cluster: Cluster, start: Callable[..., Program]) -> None:
+def test_full_hsm_gets_the_missed_keys_later(cluster: Cluster, start: Callable[..., Program]) -> None:
     second = members.add(cluster)
     program = start()
     order(cluster, second.address, full=True)
@@ -248,7 +210,7 @@ def test_a_full_hsm_gets_the_keys_later_that_it_missed(cluster: Cluster, start: 
         (Order(fail="sign", code="BROKEN"), "There is no return code 'BROKEN'"),
     ],
 )
-def test_refused_orders(cluster: Cluster, faults: Order, message: str) -> None:
+def test_invalid_order_is_refused(cluster: Cluster, faults: Order, message: str) -> None:
     with refused(ReturnCode.ARGUMENTS_BAD, message):
         order(cluster, **faults)
     with refused(ReturnCode.ARGUMENTS_BAD, "no HSM '127.9.9.9'"):

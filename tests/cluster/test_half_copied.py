@@ -1,35 +1,32 @@
-"""Listings beside a program that is in the middle of a change, and after it was killed there."""
-
-from __future__ import annotations
+"""Searches while another program is copying a change, and after it was killed there."""
 
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager, suppress
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from itertools import count
-from pathlib import Path
 from typing import NoReturn
+from unittest.mock import Mock
 
 import pytest
 from conftest import PASSWORDS, log_in
-from engine.keys import new_aes, refused
+from engine.keys import new_aes, new_pair, refused
 
 from bridge.cluster import Cluster, faults, hsm_group, members
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.cluster.key_sync import apply_changes, synchronise
 from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
-from bridge.engine.curves import curve_named
 from bridge.engine.objects import Certificate
 from bridge.engine.storage import Record
 
 
 class Killed(BaseException):
-    """The end of a program, which nothing catches."""
+    """Simulates a kill: no handler catches it."""
 
 
 @dataclass
 class Programs:
-    """Two programs of alice, each with the cluster as its own process has it."""
+    """Two programs of alice, each with its own open cluster."""
 
     cluster: Cluster
     writer: Session
@@ -39,7 +36,7 @@ class Programs:
 
     @contextmanager
     def killed(self, copies: int = 0) -> Iterator[None]:
-        """Kill the writer in a block, after one HSM has its change and so many others have it too."""
+        """Kill the writer in the block, after it has changed one HSM and copied the change to ``copies`` others."""
         made = count()
 
         def copy(hsm: Hsm, put: Sequence[Record], deleted: Sequence[Record]) -> None:
@@ -52,7 +49,7 @@ class Programs:
             with pytest.raises(Killed):
                 yield
 
-    def are_alike(self) -> bool:
+    def have_same_keys(self) -> bool:
         return len({frozenset(hsm.versions().items()) for hsm in self.cluster.reachable_hsms()}) == 1
 
     def generations(self) -> list[int]:
@@ -60,41 +57,31 @@ class Programs:
 
 
 @pytest.fixture
-def two(home: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Programs]:
-    """With two HSMs; however slow the machine is, nothing happens because time has passed."""
+def two(cluster: Cluster, second: str, other: Cluster, monkeypatch: pytest.MonkeyPatch) -> Programs:
+    """Two HSMs, without the periodic synchronisation."""
     monkeypatch.setattr(hsm_group, "_SYNCHRONISE_SECONDS", 1e9)
-    with closing(Cluster(home)) as cluster, closing(Cluster(home)) as listing:
-        members.add(cluster)
-        yield Programs(cluster, log_in(cluster, "alice"), listing, log_in(listing, "alice"), monkeypatch)
+    return Programs(cluster, log_in(cluster, "alice"), other, log_in(other, "alice"), monkeypatch)
 
 
 @pytest.fixture(params=[(2, 0), (3, 0), (3, 1)], ids=str)
 def half(two: Programs, request: pytest.FixtureRequest) -> int:
-    """Two or three HSMs, and how many copies the writer makes before it is killed."""
+    """Two or three HSMs; returns the number of copies that the writer makes before it is killed."""
     hsms, copies = request.param
     if hsms == 3:
         members.add(two.cluster)
     return int(copies)
 
 
-def never(*_: object, **__: object) -> NoReturn:
+def fail_if_called(*_: object, **__: object) -> NoReturn:
     raise AssertionError("this was not needed")
 
 
-def test_a_half_made_key_is_finished(two: Programs, half: int) -> None:
+def test_half_copied_pair_is_completed(two: Programs, half: int) -> None:
     with two.killed(half):
-        new_aes(two.writer, TOKEN=True, LABEL="new")
-    assert two.lister.labels("") == ["new"]
-    assert two.are_alike()
-
-
-def test_a_half_made_pair_is_finished(two: Programs, half: int) -> None:
-    token = {Attribute.TOKEN: True, Attribute.LABEL: "pair"}
-    with two.killed(half):
-        public = {**token, Attribute.EC_PARAMS: curve_named("secp256r1").params}
-        two.writer.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, public, token)
+        new_pair(two.writer, TOKEN=True, LABEL="pair")
+    assert two.lister.labels("") == ["pair"]
     assert len(two.lister.find({Attribute.LABEL: "pair"})) == 2
-    assert two.are_alike()
+    assert two.have_same_keys()
 
 
 def test_a_half_destroyed_key_is_gone(two: Programs, half: int) -> None:
@@ -115,7 +102,7 @@ def test_a_half_changed_key_is_found_by_its_new_label(two: Programs, half: int) 
         assert {two.lister.attributes(key)[Attribute.LABEL] for _ in range(3)} == {label}
 
 
-def test_a_half_made_key_is_used_by_its_handle(two: Programs) -> None:
+def test_half_copied_key_works_by_its_handle(two: Programs) -> None:
     with two.killed():
         new_aes(two.writer, TOKEN=True)
     (key,) = (handle for hsm in two.cluster.reachable_hsms() for handle in hsm.versions())
@@ -123,7 +110,7 @@ def test_a_half_made_key_is_used_by_its_handle(two: Programs) -> None:
 
 
 @pytest.mark.parametrize("destroys", [False, True])
-def test_a_half_ended_use_ends_everywhere_once_an_hsm_refuses_it(two: Programs, half: int, destroys: bool) -> None:
+def test_half_copied_ban_applies_everywhere_once_one_hsm_refuses(two: Programs, half: int, destroys: bool) -> None:
     key, hsms = new_aes(two.writer, TOKEN=True), len(two.cluster.reachable_hsms())
 
     def signs() -> bool:
@@ -136,7 +123,7 @@ def test_a_half_ended_use_ends_everywhere_once_an_hsm_refuses_it(two: Programs, 
         two.writer.destroy(key) if destroys else two.writer.set_attributes(key, {Attribute.SIGN: False})
     assert not all(signs() for _ in range(hsms))  # the HSMs take turns
     assert not any(signs() for _ in range(hsms))
-    assert two.are_alike()
+    assert two.have_same_keys()
 
 
 def test_half_copied_certificates_are_finished(two: Programs, half: int) -> None:
@@ -154,7 +141,7 @@ def test_half_copied_certificates_are_finished(two: Programs, half: int) -> None
 
 
 @pytest.mark.parametrize("away", ["0", "1"])
-def test_an_hsm_that_was_away_does_not_undo_the_change_of_a_certificate(two: Programs, away: str) -> None:
+def test_returning_hsm_does_not_undo_the_change_of_a_certificate(two: Programs, away: str) -> None:
     other = "1" if away == "0" else "0"
     handle = two.writer.put_certificate(Certificate(0, b"value", b"subject"))
     members.stop(two.cluster, away)
@@ -180,24 +167,24 @@ def test_a_listing_waits_only_for_the_key_that_is_being_copied(two: Programs, de
             synchronise(two.cluster.refreshed_hsms())
             two.cluster.lock.__exit__()
 
-        def waiting(lock: InterProcessLock, waits: bool = True) -> None:
+        def finish_then_enter(lock: InterProcessLock, waits: bool = True) -> None:
             if waits and lock is two.listing.lock:
                 writer.submit(finish).result()
             enter(lock, waits)
 
         writer.submit(change).result()
-        two.patch.setattr(InterProcessLock, "__enter__", waiting)
+        two.patch.setattr(InterProcessLock, "__enter__", finish_then_enter)
         assert two.lister.find({Attribute.LABEL: "kept"}) == [kept]
-        assert not two.are_alike()
+        assert not two.have_same_keys()
         assert len(two.lister.find({})) == (1 if destroys else 3)
-        assert two.are_alike()
+        assert two.have_same_keys()
 
 
 def test_no_lock_is_taken_while_all_copies_are_there(two: Programs) -> None:
     key = new_aes(two.writer, TOKEN=True)
     two.writer.set_attributes(key, {Attribute.LABEL: "new"})
     two.writer.destroy(new_aes(two.writer, TOKEN=True))
-    two.patch.setattr(InterProcessLock, "__enter__", never)
+    two.patch.setattr(InterProcessLock, "__enter__", fail_if_called)
     assert log_in(two.listing, "alice").find({}) == two.lister.find({}) == [key]
 
 
@@ -210,16 +197,18 @@ def test_no_lock_is_taken_while_all_copies_are_there(two: Programs) -> None:
     ],
     ids=["full", "unreachable", "stopped"],
 )
-def test_a_key_that_no_other_hsm_takes_is_refused(two: Programs, hinder: Callable[[Cluster], object]) -> None:
+def test_key_that_no_other_hsm_accepts_is_refused_without_retrying(
+    two: Programs, hinder: Callable[[Cluster], object]
+) -> None:
     hinder(two.cluster)
-    content = two.cluster.open_session(SessionRules(min_hsms=1))
-    content.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
-    new_aes(content, TOKEN=True)
+    unchecked = two.cluster.open_session(SessionRules(min_hsms=1))
+    unchecked.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
+    new_aes(unchecked, TOKEN=True)
     before = two.generations()
     for _ in range(2):
         with refused(ReturnCode.FUNCTION_FAILED, "availability requirements"):
             two.lister.find({})
-        two.patch.setattr(hsm_group, "synchronise", never)
+        two.patch.setattr(hsm_group, "synchronise", fail_if_called)
     assert two.generations() == before
 
 
@@ -228,10 +217,10 @@ def test_a_key_counts_once_a_second_hsm_has_its_owner(two: Programs) -> None:
     members.stop(two.cluster, "1")
     admin.create_user(*user)
     members.start(two.cluster, "1")
-    content, carol = two.cluster.open_session(SessionRules(min_hsms=1)), two.listing.open_session()
-    content.login(*user)
+    unchecked, carol = two.cluster.open_session(SessionRules(min_hsms=1)), two.listing.open_session()
+    unchecked.login(*user)
     carol.login(*user)
-    key, before = new_aes(content, TOKEN=True), two.generations()
+    key, before = new_aes(unchecked, TOKEN=True), two.generations()
     with refused(ReturnCode.FUNCTION_FAILED, "availability requirements"):
         carol.find({})
     assert two.generations() == before
@@ -239,14 +228,11 @@ def test_a_key_counts_once_a_second_hsm_has_its_owner(two: Programs) -> None:
     assert log_in(two.listing, "admin").find({}) == [key]
 
 
-def test_a_copy_that_fails_is_tried_again_later(two: Programs) -> None:
-    def fail(_: object) -> NoReturn:
-        raise HsmError(ReturnCode.DEVICE_MEMORY, "The disk is full.")
-
+def test_failed_copy_is_retried_later(two: Programs) -> None:
     with two.killed():
         new_aes(two.writer, TOKEN=True)
     with two.patch.context() as patch, refused(ReturnCode.FUNCTION_FAILED, "availability requirements"):
-        patch.setattr(hsm_group, "synchronise", fail)
+        patch.setattr(hsm_group, "synchronise", Mock(side_effect=HsmError(ReturnCode.DEVICE_MEMORY, "Full.")))
         two.lister.find({})
     two.patch.setattr(hsm_group, "_SYNCHRONISE_SECONDS", -1.0)
     assert len(two.lister.find({})) == 1

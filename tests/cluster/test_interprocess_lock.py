@@ -1,33 +1,21 @@
-"""Locks of a cluster: who waits for whom."""
+"""The lock of a cluster."""
 
-from __future__ import annotations
-
-import fcntl
-import os
 import threading
-from collections.abc import Callable, Iterator
-from contextlib import closing, suppress
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
 from conftest import log_in
 from engine.keys import refused
+from store.tampering import guess_password
 
 from bridge.cluster import Cluster, interprocess_lock, members
 from bridge.cluster.interprocess_lock import InterProcessLock
-from bridge.engine import HsmError, ReturnCode, Role
+from bridge.engine import ReturnCode
 
 
-@pytest.fixture
-def cluster(home: Path) -> Iterator[Cluster]:
-    """A cluster of two HSMs."""
-    with closing(Cluster(home)) as cluster:
-        members.add(cluster)
-        yield cluster
-
-
-def ends(work: Callable[[], object], lock: InterProcessLock, seconds: float) -> bool:
-    """Tell whether a thread ends while this one has a lock; it has ended afterwards."""
+def finishes_while_locked(work: Callable[[], object], lock: InterProcessLock, seconds: float) -> bool:
+    """Return whether work in another thread finishes while this one holds the lock."""
     thread = threading.Thread(target=work)
     with lock:
         thread.start()
@@ -37,41 +25,31 @@ def ends(work: Callable[[], object], lock: InterProcessLock, seconds: float) -> 
     return ended
 
 
-def test_a_wrong_password_waits_for_no_change_of_keys(cluster: Cluster) -> None:
-    """Who counts it has a lock that a change of a key needs."""
-    members.stop(cluster, "1")
+def test_wrong_password_is_counted_without_the_clusters_lock(cluster: Cluster, second: str) -> None:
+    """Counting holds the HSM's lock, and the cluster's must never be taken after it."""
+    members.stop(cluster, second)
     session = cluster.open_session()
-
-    def guess() -> None:
-        with suppress(HsmError):
-            session.login(Role.CRYPTO_USER, "alice", b"wrong-password")
-
-    assert ends(guess, cluster.lock, 5)
+    assert finishes_while_locked(lambda: guess_password(cluster), cluster.lock, 5)
     assert [user.failures for user in session.users() if user.name == "alice"] == [1]
 
 
-def test_commands_for_all_hsms_run_one_after_the_other(cluster: Cluster, home: Path) -> None:
+def test_operation_on_all_hsms_waits_for_the_lock(cluster: Cluster, home: Path, second: str) -> None:
     """Otherwise two could use one approval, each at another HSM."""
     admin = log_in(cluster, "admin")
-    assert not ends(lambda: admin.configure(clear_extraction=True), InterProcessLock(home), 0.05)
+    assert not finishes_while_locked(lambda: admin.configure(clear_extraction=True), InterProcessLock(home), 0.05)
     assert [hsm.settings.clear_extraction for hsm in cluster.reachable_hsms()] == [True, True]
 
 
-def test_a_fork_has_no_lock_of_its_parent(tmp_path: Path) -> None:
+def test_fork_does_not_own_its_parents_lock(tmp_path: Path) -> None:
     lock = InterProcessLock(tmp_path)
     lock.__enter__()
     lock.renew_locks()  # as a fork does
-    descriptor = os.open(tmp_path, os.O_RDONLY)
-    try:
-        fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        fcntl.flock(descriptor, fcntl.LOCK_UN)
-        with lock, pytest.raises(BlockingIOError):
-            fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
-    finally:
-        os.close(descriptor)
+    InterProcessLock(tmp_path).if_free().close()
+    with lock, refused(ReturnCode.FUNCTION_FAILED):
+        InterProcessLock(tmp_path).if_free()
 
 
-def test_nobody_waits_for_ever(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_waiting_times_out(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A process may be suspended while it has the lock."""
     monkeypatch.setattr(interprocess_lock, "_TIMEOUT_SECONDS", 0.01)
     with InterProcessLock(tmp_path), refused(ReturnCode.FUNCTION_FAILED, "too long"), InterProcessLock(tmp_path):

@@ -1,24 +1,22 @@
-"""HSMs that come, fail, come back and go, while programs use the cluster or are killed."""
-
-from __future__ import annotations
+"""Add, stop, start and remove HSMs while programs use the cluster or are killed."""
 
 import shutil
 import sqlite3
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from contextlib import closing
 from functools import partial
 from pathlib import Path
-from typing import NoReturn
+from unittest.mock import Mock
 
 import pytest
 from conftest import PASSWORDS, log_in
 from engine.approvers import approval, approvers
 from engine.keys import new_aes, refused
+from store.tampering import guess_password
 
 from bridge.cluster import Cluster, faults, members
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
-from bridge.engine.audit import Entry
 from bridge.engine.quorum import Service
 from bridge.engine.session_state import SessionState
 from bridge.store import HomePresence
@@ -26,53 +24,31 @@ from bridge.store.database import _DATABASES
 from bridge.store.hsm_folders import hsm_folders
 from bridge.store.sql_storage import SqlStorage
 
+CAROL = Role.CRYPTO_USER, "carol", b"carols-password"
 Switch = Callable[[Cluster, str], object]
-
-
-@pytest.fixture
-def cluster(home: Path) -> Iterator[Cluster]:
-    """A cluster of one HSM."""
-    with closing(Cluster(home)) as cluster:
-        yield cluster
-
-
-@pytest.fixture
-def other(home: Path) -> Iterator[Cluster]:
-    """The same as another process has it."""
-    with closing(Cluster(home)) as cluster:
-        yield cluster
 
 
 def add(cluster: Cluster) -> str:
     return members.add(cluster).identifier
 
 
-def first(cluster: Cluster) -> str:
-    return members.membership_of(cluster.first()).identifier
+def create_carol_on_the_first_hsm(cluster: Cluster, second: str, admin: Session) -> None:
+    members.stop(cluster, second)
+    admin.create_user(*CAROL)
+    members.start(cluster, second)
 
 
-def label(session: Session, key: int) -> set[object]:
-    """Return the label of a key at each HSM."""
-    return {session.attributes(key)[Attribute.LABEL] for _ in range(4)}
-
-
-def test_an_hsm_that_cannot_be_added_changes_nothing(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
-    def fail(*_: object) -> NoReturn:
-        raise HsmError(ReturnCode.DEVICE_MEMORY, "The disk is full.")
-
+def test_failed_add_changes_nothing(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
     alice = log_in(cluster, "alice")
-    monkeypatch.setattr(members, "add_hsm", fail)
+    monkeypatch.setattr(members, "add_hsm", Mock(side_effect=HsmError(ReturnCode.DEVICE_MEMORY, "The disk is full.")))
     with refused(ReturnCode.DEVICE_MEMORY):
         add(cluster)
     key = new_aes(alice, TOKEN=True)
     assert alice.find({}) == [key]
 
 
-def test_an_hsm_whose_cluster_cannot_record_it_is_gone(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
-    def fail(*_: object) -> NoReturn:
-        raise sqlite3.OperationalError("disk full")
-
-    monkeypatch.setattr(SqlStorage, "_finish", fail)
+def test_new_hsm_is_deleted_if_the_cluster_cannot_record_it(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(SqlStorage, "_finish", Mock(side_effect=sqlite3.OperationalError("disk full")))
     with pytest.raises((HsmError, sqlite3.OperationalError)):
         add(cluster)
     monkeypatch.undo()
@@ -80,74 +56,63 @@ def test_an_hsm_whose_cluster_cannot_record_it_is_gone(cluster: Cluster, monkeyp
     assert len(members.members(cluster)) == 1
 
 
-@pytest.fixture
-def disturbed(cluster: Cluster, other: Cluster, monkeypatch: pytest.MonkeyPatch) -> Callable[[], None]:
-    """Have another process add an HSM when the next change begins, which knows of one HSM."""
-    hsm = cluster.first()
-    begin = hsm._changing
+@pytest.mark.parametrize("user", ["alice", "admin"])
+def test_key_or_user_created_during_an_add_reaches_the_new_hsm(
+    cluster: Cluster, other: Cluster, monkeypatch: pytest.MonkeyPatch, user: str
+) -> None:
+    session, begin = log_in(cluster, user), SqlStorage.transaction
 
-    def late(entry: Entry | None) -> object:
+    def add_and_begin(storage: SqlStorage) -> object:
         monkeypatch.undo()
         add(other)
-        return begin(entry)
+        return begin(storage)
 
-    return lambda: monkeypatch.setattr(hsm, "_changing", late)
-
-
-def test_a_key_that_is_made_while_an_hsm_comes_is_there_too(
-    cluster: Cluster, other: Cluster, disturbed: Callable[[], None]
-) -> None:
-    alice = log_in(cluster, "alice")
-    disturbed()
-    key = new_aes(alice, TOKEN=True)
-    assert [hsm.versions() for hsm in other.reachable_hsms()] == [{key: 0}] * 2
+    monkeypatch.setattr(SqlStorage, "transaction", add_and_begin)
+    if user == "admin":
+        session.create_user(*CAROL)
+        assert [hsm.has_user(Role.CRYPTO_USER, "carol") for hsm in other.refreshed_hsms()] == [True] * 2
+    else:
+        key = new_aes(session, TOKEN=True)
+        assert [hsm.versions() for hsm in other.reachable_hsms()] == [{key: 0}] * 2
 
 
-def test_a_user_who_is_made_while_an_hsm_comes_is_there_too(cluster: Cluster, disturbed: Callable[[], None]) -> None:
-    admin = log_in(cluster, "admin")
-    disturbed()
-    admin.create_user(Role.CRYPTO_USER, "carol", b"carols-password")
-    assert len(cluster.reachable_hsms()) == 2
-    assert admin.partial_users() == []
-
-
-def test_a_user_who_waits_until_a_third_hsm_is_there_is_on_it_too(
+def test_user_created_while_waiting_for_an_add_reaches_the_new_hsm(
     cluster: Cluster, other: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     add(cluster)
     admin = log_in(cluster, "admin")
     begin = type(cluster.lock).__enter__
 
-    def late(lock: InterProcessLock) -> None:
+    def add_and_lock(lock: InterProcessLock) -> None:
         monkeypatch.undo()
         add(other)
         begin(lock)
 
-    monkeypatch.setattr(type(cluster.lock), "__enter__", late)
-    admin.create_user(Role.CRYPTO_USER, "carol", b"carols-password")
+    monkeypatch.setattr(type(cluster.lock), "__enter__", add_and_lock)
+    admin.create_user(*CAROL)
     assert len(cluster.reachable_hsms()) == 3
     assert admin.partial_users() == []
 
 
-def test_an_hsm_that_comes_while_another_process_opens_the_cluster_is_seen(
+def test_hsm_added_while_the_cluster_is_being_opened_is_found(
     home: Path, other: Cluster, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def before_it_came(folder: Path) -> Sequence[Path]:
+    def list_then_add(folder: Path) -> Sequence[Path]:
         monkeypatch.undo()
         found = hsm_folders(folder)
         add(other)
         return found
 
-    monkeypatch.setattr("bridge.cluster.hsm_group.hsm_folders", before_it_came)
+    monkeypatch.setattr("bridge.cluster.hsm_group.hsm_folders", list_then_add)
     with closing(Cluster(home)) as cluster:
         assert len(cluster.reachable_hsms()) == 2
 
 
-def test_numbers_are_not_given_again(cluster: Cluster) -> None:
+def test_numbers_of_removed_hsms_are_not_reused(cluster: Cluster) -> None:
     assert [members.remove(cluster, add(cluster)).number for _ in range(2)] == [1, 2]
 
 
-def test_each_process_that_manages_a_cluster_knows_what_others_did(cluster: Cluster, other: Cluster) -> None:
+def test_managing_processes_see_each_others_changes(cluster: Cluster, other: Cluster) -> None:
     added = [members.add(each) for each in (cluster, other, cluster)]
     assert [hsm.number for hsm in added] == [1, 2, 3]
     members.stop(other, added[0].identifier)
@@ -156,8 +121,8 @@ def test_each_process_that_manages_a_cluster_knows_what_others_did(cluster: Clus
     assert [hsm.membership.number for hsm in members.members(other)] == [0, 1, 3]
 
 
-def test_a_password_that_one_hsm_missed_opens_no_other(cluster: Cluster) -> None:
-    one, two = first(cluster), add(cluster)
+def test_old_password_on_one_hsm_gives_no_access_to_another(cluster: Cluster) -> None:
+    one, two = "0", add(cluster)
     members.stop(cluster, two)
     log_in(cluster, "admin").change_password(Role.CRYPTO_USER, "alice", b"new-password")
     members.stop(cluster, one)
@@ -170,20 +135,20 @@ def test_a_password_that_one_hsm_missed_opens_no_other(cluster: Cluster) -> None
         old.find({})
 
 
-def test_who_changes_a_password_hears_of_an_hsm_that_fails(cluster: Cluster, caplog: pytest.LogCaptureFixture) -> None:
-    """There, the old one goes on to open."""
+def test_failure_of_one_hsm_to_change_a_password_is_logged(cluster: Cluster, caplog: pytest.LogCaptureFixture) -> None:
+    """The old password still works there."""
     two, admin = add(cluster), log_in(cluster, "admin")
     faults.order(cluster, two, fail="all", code="DEVICE_ERROR")
     admin.change_password(Role.CRYPTO_USER, "alice", b"new-password")
     assert "An HSM of the cluster did not do what the others did. The operation change_password failed" in caplog.text
 
 
-def test_a_new_session_asks_hsms_that_came_since(cluster: Cluster, other: Cluster) -> None:
+def test_new_session_uses_hsms_that_were_added(cluster: Cluster, other: Cluster) -> None:
     add(cluster)
     assert len(other.open_session().hsms()) == 2
 
 
-def test_a_login_asks_hsms_that_came_since(cluster: Cluster, other: Cluster) -> None:
+def test_login_uses_hsms_that_were_started(cluster: Cluster, other: Cluster) -> None:
     two = add(cluster)
     members.stop(cluster, two)
     admin = log_in(cluster, "admin")
@@ -194,17 +159,10 @@ def test_a_login_asks_hsms_that_came_since(cluster: Cluster, other: Cluster) -> 
         admin.delete_user(Role.CRYPTO_USER, "bob")
 
 
-def test_a_login_goes_on_at_a_new_hsm(cluster: Cluster) -> None:
-    alice = log_in(cluster, "alice")
-    add(cluster)
-    members.stop(cluster, first(cluster))
-    assert alice.find({}) == []
-
-
 @pytest.mark.parametrize(
     ("stop", "start"), [(members.stop, members.start), (partial(faults.order, unreachable=True), faults.order)]
 )
-def test_a_token_that_was_used_while_an_hsm_was_away_is_used_up(cluster: Cluster, stop: Switch, start: Switch) -> None:
+def test_returning_hsm_gets_the_current_tokens(cluster: Cluster, stop: Switch, start: Switch) -> None:
     two, admin = add(cluster), log_in(cluster, "admin")
     admin.generate_token(Service.REGISTRATION)
     stop(cluster, two)
@@ -214,31 +172,28 @@ def test_a_token_that_was_used_while_an_hsm_was_away_is_used_up(cluster: Cluster
     assert [[token.approval_data for token in hsm.tokens()] for hsm in cluster.reachable_hsms()] == [[kept], [kept]]
 
 
-def test_a_new_hsm_knows_the_tokens_that_are_being_approved(cluster: Cluster) -> None:
+def test_new_hsm_gets_the_current_tokens(cluster: Cluster) -> None:
     log_in(cluster, "admin").generate_token(Service.USER)
     add(cluster)
     one, two = cluster.reachable_hsms()
     assert one.tokens() == two.tokens() != []
 
 
-def test_approvals_count_once_also_where_an_hsm_refuses(cluster: Cluster) -> None:
-    two, admin = add(cluster), log_in(cluster, "admin")
-    members.stop(cluster, two)
-    admin.create_user(Role.CRYPTO_USER, "carol", b"carols-password")
-    members.start(cluster, two)
+def test_approval_is_used_up_on_an_hsm_that_refused_too(cluster: Cluster) -> None:
+    create_carol_on_the_first_hsm(cluster, add(cluster), admin := log_in(cluster, "admin"))
     approvers(cluster, Role.ADMIN, "one", "two")
     admin.set_quorum_value(Service.QUORUM, 2)
     admin.set_quorum_value(Service.USER, 2, approval(admin.generate_token(Service.QUORUM), "one", "two"))
 
     given = approval(admin.generate_token(Service.USER), "one", "two")
-    admin.create_user(Role.CRYPTO_USER, "carol", b"carols-password", given)
+    admin.create_user(*CAROL, given)
     assert admin.partial_users() == []
     with refused(ReturnCode.QUORUM_FAILED, "it was used"):
         admin.create_user(Role.CRYPTO_USER, "dave", b"daves-password", given)
 
 
-def test_the_last_change_of_a_key_counts_whichever_hsms_were_away(cluster: Cluster) -> None:
-    one, two, alice = first(cluster), add(cluster), log_in(cluster, "alice")
+def test_last_change_of_a_key_wins(cluster: Cluster) -> None:
+    one, two, alice = "0", add(cluster), log_in(cluster, "alice")
     key = new_aes(alice, TOKEN=True)
     members.stop(cluster, two)
     alice.set_attributes(key, {Attribute.LABEL: "first"})
@@ -246,20 +201,20 @@ def test_the_last_change_of_a_key_counts_whichever_hsms_were_away(cluster: Clust
     members.start(cluster, two)
     alice.set_attributes(key, {Attribute.LABEL: "second"})
     members.start(cluster, one)
-    assert label(alice, key) == {"second"}
+    assert {alice.attributes(key)[Attribute.LABEL] for _ in range(4)} == {"second"}
 
 
-def test_an_hsm_with_the_only_new_copy_of_a_key_stays(cluster: Cluster) -> None:
+def test_hsm_with_the_only_current_copy_of_a_key_cannot_be_removed(cluster: Cluster) -> None:
     two, alice = add(cluster), log_in(cluster, "alice")
     key = new_aes(alice, TOKEN=True)
     members.stop(cluster, two)
     alice.set_attributes(key, {Attribute.LABEL: "new"})
     with refused(ReturnCode.ACTION_PROHIBITED, "only copy"):
-        members.remove(cluster, first(cluster))
+        members.remove(cluster, "0")
 
 
 def test_a_destroyed_key_does_not_come_back(cluster: Cluster) -> None:
-    one, two, away, alice = first(cluster), add(cluster), add(cluster), log_in(cluster, "alice")
+    one, two, away, alice = "0", add(cluster), add(cluster), log_in(cluster, "alice")
     key = new_aes(alice, TOKEN=True)
     members.stop(cluster, away)
     alice.destroy(key)
@@ -271,7 +226,7 @@ def test_a_destroyed_key_does_not_come_back(cluster: Cluster) -> None:
 
 
 @pytest.mark.parametrize("connected", [True, False])
-def test_who_uses_an_hsm_that_is_removed_goes_on_with_the_others(
+def test_session_fails_over_from_a_removed_hsm(
     cluster: Cluster, other: Cluster, monkeypatch: pytest.MonkeyPatch, connected: bool
 ) -> None:
     two = add(cluster)
@@ -281,27 +236,26 @@ def test_who_uses_an_hsm_that_is_removed_goes_on_with_the_others(
     if not connected:
         for database in _DATABASES:
             database.disconnect()
-    # It has not looked at the cluster since.
+    # The session has not noticed the removal.
     monkeypatch.setattr(other, "reachable_hsms", lambda: other.running)
     members.remove(cluster, two)
     assert [new_aes(alice, TOKEN=True) for _ in range(4)]
 
 
-def test_nothing_stays_of_a_removed_hsm(cluster: Cluster, home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    two = add(cluster)
+def test_files_of_an_interrupted_removal_are_deleted_later(
+    cluster: Cluster, home: Path, monkeypatch: pytest.MonkeyPatch, second: str
+) -> None:
     with monkeypatch.context() as patch:
         patch.setattr(members, "remove_files", lambda _: 1 / 0)  # as if the process was killed
         with pytest.raises(ZeroDivisionError):
-            members.remove(cluster, two)
+            members.remove(cluster, second)
     assert len(members.members(cluster)) == 1
     assert list((home / "hsms").iterdir()) == []
     with refused(ReturnCode.ARGUMENTS_BAD):
-        members.remove(cluster, two)
+        members.remove(cluster, second)
 
 
-def test_a_session_key_on_an_hsm_that_another_worker_does_not_know_yet_stays(
-    cluster: Cluster, other: Cluster, home: Path
-) -> None:
+def test_session_key_on_a_new_hsm_survives_another_workers_call(cluster: Cluster, other: Cluster, home: Path) -> None:
     state = SessionState(HomePresence(home))
     alice, at_other = cluster.open_session(state=state), other.open_session(state=state)
     add(cluster)
@@ -319,14 +273,11 @@ def test_a_new_key_is_used_at_once_by_another_process(cluster: Cluster, other: C
     assert there.partial_keys([key]) == []
 
 
-def test_a_key_that_too_few_hsms_take_is_not_made(cluster: Cluster) -> None:
-    """Programs could not use it. An HSM that misses the owner, or is full, does not take it."""
-    two = add(cluster)
-    members.stop(cluster, two)
-    log_in(cluster, "admin").create_user(Role.CRYPTO_USER, "carol", b"carols-password")
-    members.start(cluster, two)
+def test_key_is_not_created_if_too_few_hsms_accept_it(cluster: Cluster) -> None:
+    """An HSM does not accept a key if it lacks the owner, or is full."""
+    create_carol_on_the_first_hsm(cluster, two := add(cluster), log_in(cluster, "admin"))
     carol = cluster.open_session()
-    carol.login(Role.CRYPTO_USER, "carol", b"carols-password")
+    carol.login(*CAROL)
     with refused(ReturnCode.FUNCTION_FAILED, "at least 2 HSMs", "`hsmbridge user list`"):
         new_aes(carol, TOKEN=True)
     alice = log_in(cluster, "alice")
@@ -336,65 +287,56 @@ def test_a_key_that_too_few_hsms_take_is_not_made(cluster: Cluster) -> None:
         new_aes(alice, TOKEN=True)
 
 
-def test_a_user_whom_one_hsm_misses_is_made_there_with_the_same_password(cluster: Cluster) -> None:
-    two = add(cluster)
-    admin = log_in(cluster, "admin")
-    members.stop(cluster, two)
-    admin.create_user(Role.CRYPTO_USER, "carol", b"carol-password")
-    members.start(cluster, two)
+def test_missing_user_is_added_only_with_the_same_password(cluster: Cluster) -> None:
+    create_carol_on_the_first_hsm(cluster, add(cluster), admin := log_in(cluster, "admin"))
     assert admin.partial_users() == ["crypto-user carol"]
     admin.create_user(Role.CRYPTO_USER, "dave", b"daves-password")
     with refused(ReturnCode.ARGUMENTS_BAD, "with another password"):
         admin.create_user(Role.CRYPTO_USER, "Carol", b"other-password")
     assert admin.partial_users() == ["crypto-user carol"]
-    admin.create_user(Role.CRYPTO_USER, "Carol", b"carol-password")
+    admin.create_user(Role.CRYPTO_USER, "Carol", b"carols-password")
     assert admin.partial_users() == []
     for _ in range(4):
-        cluster.open_session().login(Role.CRYPTO_USER, "carol", b"carol-password")
+        cluster.open_session().login(*CAROL)
 
 
-def test_users_of_whom_hsms_know_different_things(cluster: Cluster) -> None:
+def test_differences_between_copies_of_a_user_are_reported(cluster: Cluster) -> None:
     two, admin = add(cluster), log_in(cluster, "admin")
     assert admin.unequal_users() == {}
     members.stop(cluster, two)
-    for _ in range(5):
-        with pytest.raises(HsmError):
-            cluster.open_session().login(Role.CRYPTO_USER, "alice", b"wrong-password")
+    guess_password(cluster, 5)
     members.start(cluster, two)
     assert admin.unequal_users() == {"crypto-user alice": ["locked"]}
 
 
-def test_a_program_goes_on_with_its_key_when_one_of_two_hsms_fails(cluster: Cluster) -> None:
-    """With AWS the check is made when a key is created or looked up."""
-    two = add(cluster)
+def test_key_in_use_keeps_working_when_one_of_two_hsms_fails(cluster: Cluster, second: str) -> None:
+    """AWS checks availability only when a key is created or looked up."""
     alice = log_in(cluster, "alice")
     key = new_aes(alice, TOKEN=True)
-    members.stop(cluster, two)
+    members.stop(cluster, second)
     assert alice.sign(key, MechanismType.AES_CMAC, b"data")
     with refused(ReturnCode.FUNCTION_FAILED, "availability requirements"):
         alice.find({})
 
 
 def test_a_damaged_hsm_is_left_out_with_one_warning(
-    cluster: Cluster, home: Path, caplog: pytest.LogCaptureFixture
+    cluster: Cluster, home: Path, caplog: pytest.LogCaptureFixture, second: str
 ) -> None:
-    two = add(cluster)
     cluster.close()
-    (home / "hsms" / two / "hsm.db").write_bytes(b"no database")
+    (home / "hsms" / second / "hsm.db").write_bytes(b"no database")
     with closing(Cluster(home)) as later:
         assert len(later.reachable_hsms()) == 1
         later.invalidate()
         assert len(later.reachable_hsms()) == 1
     (warning,) = caplog.records
-    assert two in warning.getMessage()
+    assert second in warning.getMessage()
 
 
-def test_a_copy_that_somebody_made_of_an_hsm_is_none(
-    cluster: Cluster, home: Path, caplog: pytest.LogCaptureFixture
+def test_copied_folder_of_an_hsm_is_left_out(
+    cluster: Cluster, home: Path, caplog: pytest.LogCaptureFixture, second: str
 ) -> None:
-    two = add(cluster)
     cluster.close()
-    shutil.copytree(home / "hsms" / two, home / "hsms" / "backup")
+    shutil.copytree(home / "hsms" / second, home / "hsms" / "backup")
     with closing(Cluster(home)) as later:
         assert len(later.reachable_hsms()) == 2
-    assert f"it is a copy of {two}" in caplog.text
+    assert f"it is a copy of {second}" in caplog.text

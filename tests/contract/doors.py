@@ -1,6 +1,4 @@
-"""One cluster, with a program at each of its doors and an owner who changes things from elsewhere."""
-
-from __future__ import annotations
+"""One cluster with a program at each door, and an owner who changes it from another process."""
 
 import subprocess
 import sys
@@ -34,7 +32,7 @@ _COMMAND = (
 
 
 class Java:
-    """The program java/Uses.java, in the shape of a session."""
+    """A proxy for java/Uses.java, with the methods of a session."""
 
     def __init__(self, process: subprocess.Popen[str]) -> None:
         self._process = process
@@ -67,11 +65,11 @@ class Java:
 
 
 class Doors:
-    """The programs, and those who change what they may do.
+    """The programs, and the sessions that change their permissions.
 
     Attributes:
-        programs: by the name of their door; each has the methods of a session that use keys.
-        cluster: as another process has it. Its clock stands still, and is a day ahead.
+        programs: by the name of their door; each has a session's methods that use keys.
+        cluster: opened as by another process; its clock is stopped, a day ahead.
         remote_admin: a session over mutual TLS.
     """
 
@@ -85,7 +83,7 @@ class Doors:
         self.remote_admin.login(Role.ADMIN, "admin", PASSWORDS["admin"])
 
     def log_in(self, name: str = "bob", password: bytes = PASSWORDS["bob"]) -> set[ReturnCode]:
-        """Log each program in; return the refusals."""
+        """Log each program in, and return the codes of the errors."""
         refusals = set()
         for program in self.programs.values():
             try:
@@ -98,18 +96,16 @@ class Doors:
         return refusals
 
     def log_out(self) -> None:
-        """Log each program out."""
         for program in self.programs.values():
             program.logout()
 
     def hsms(self) -> list[str]:
-        """Return the identifiers of the HSMs."""
         return [members.membership_of(hsm).identifier for hsm in members.existing_hsms(self.cluster)]
 
 
 @contextmanager
 def open_doors(pristine: Path, classes: Path) -> Iterator[Doors]:
-    """Serve a copy of a home, and start the programs; nobody is logged in to them."""
+    """Serve a copy of a home, and start the programs without a login."""
     with ExitStack() as stack:
         tls = stack.enter_context(listening(pristine))
         home, client = tls.daemon.home, tls.client("tests")
@@ -121,21 +117,21 @@ def open_doors(pristine: Path, classes: Path) -> Iterator[Doors]:
                 stack.enter_context(subprocess.Popen(command, stdin=pipe, stdout=pipe, env=environment, text=True))
             )
 
-        def closed(opened: Any) -> Any:
+        def close_later(opened: Any) -> Any:
             return stack.enter_context(closing(opened))
 
         arguments = (*QUICK_START, "-cp", f"{jar_path()}:{classes}", "io.hsmbridge.socket.Uses")
         programs = {
-            "in process": closed(Cluster(home)).open_session(),
+            "in process": close_later(Cluster(home)).open_session(),
             "hosted Java": java(sys.executable, "-c", _COMMAND, "java", *arguments),
             "Java": java(find_jdk() / "bin" / "java", *arguments, tls.daemon.socket),
-            "TLS": closed(tls.session(client)),
+            "TLS": close_later(tls.session(client)),
         }
         with pytest.MonkeyPatch.context() as patch:
             for name, value in environment.items():
                 patch.setenv(name, value)
             module = build.build()
             for door, room in zip(C_DOORS, (256, None), strict=True):
-                programs[door] = closed(Program(module, home.parent, room))
+                programs[door] = close_later(Program(module, home.parent, room))
         tomorrow = time.time() + 86_400
-        yield Doors(programs, closed(Cluster(home, clock=lambda: tomorrow)), closed(tls.session(client)))
+        yield Doors(programs, close_later(Cluster(home, clock=lambda: tomorrow)), close_later(tls.session(client)))

@@ -1,6 +1,4 @@
-"""Whatever ends a permission ends it with the next call, at each door, however often the key was used before."""
-
-from __future__ import annotations
+"""A revoked permission ends with the next call at every door, however often the key was used before."""
 
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -30,7 +28,7 @@ M, R = MechanismType, ReturnCode
 USES = ("sign", "verify", "encrypt", "decrypt")
 DIGEST, IV = bytes(range(32)), Iv(bytes(16))
 BOB, PASSWORD, ANOTHER = (Role.CRYPTO_USER, "bob"), PASSWORDS["bob"], b"another-password"
-GOES_ON = None
+WORKS = None
 
 
 @pytest.fixture(scope="module", params=[1, 3], ids=["one HSM", "three HSMs"])
@@ -69,12 +67,12 @@ class Use:
             getattr(program, self.name)(self.key, *self.arguments)
         except HsmError as error:
             return error.code
-        return GOES_ON
+        return WORKS
 
-    def works(self, *programs: Any) -> None:
-        """Use the key until each HSM remembers it; by default in all programs."""
+    def warm_up(self, *programs: Any) -> None:
+        """Use the key until each HSM has cached the permission; by default in all programs."""
         for program in programs or self.doors.programs.values():
-            assert {self.outcome(program) for _ in range(len(self.hsms) + 1)} == {GOES_ON}, (self.name, program)
+            assert {self.outcome(program) for _ in range(len(self.hsms) + 1)} == {WORKS}, (self.name, program)
 
 
 Step = Callable[[Use], object]
@@ -84,16 +82,16 @@ class Row(NamedTuple):
     """A change, and the outcome of the next call.
 
     Attributes:
-        lift: lets the use work again.
-        in_cluster: whether three HSMs answer so too; otherwise the use goes on.
-        uses: that it stops; the others go on.
-        doors: at which it stops them; empty for all.
-        once: whether it stops only one call, so that each program needs it anew.
+        undo: makes the use work again.
+        in_cluster: whether three HSMs give this outcome too; otherwise the use works.
+        uses: the uses that it stops.
+        doors: the doors at which it stops them; empty for all.
+        once: whether it stops only one call, so that it is repeated for each program.
     """
 
     change: Step
     outcome: ReturnCode | None
-    lift: Step = lambda _: None
+    undo: Step = lambda _: None
     in_cluster: bool = True
     uses: Sequence[str] = USES
     doors: Sequence[str] = ()
@@ -104,7 +102,7 @@ def steps(*each: Step) -> Step:
     return lambda use: [step(use) for step in each]
 
 
-def not_done(code: ReturnCode, step: Step) -> Step:
+def expect_refusal(code: ReturnCode, step: Step) -> Step:
     def attempt(use: Use) -> None:
         with refused(code):
             step(use)
@@ -163,13 +161,13 @@ def order(words: str) -> Step:
 
 
 def use_up_the_limit(use: Use) -> None:
-    """Take all that the HSMs do in a second. That second does not pass, because alice's clock is ahead."""
+    """Use up one second's operations. That second never passes, because alice's clock is ahead."""
     for _ in range(5000 if use.name == "sign" else 4):
         if use.outcome(use.alice) is R.DEVICE_BUSY:
             return
 
 
-def ordered(words: str, outcome: ReturnCode | None, **fields: Any) -> dict[str, Row]:
+def fault_row(words: str, outcome: ReturnCode | None, **fields: Any) -> dict[str, Row]:
     change = steps(order(words), use_up_the_limit) if "limit" in words else order(words)
     return {f"fault {words}": Row(change, outcome, order("--clear"), **fields)}
 
@@ -183,19 +181,19 @@ TABLE = {
     "key destroyed": Row(lambda use: use.alice.destroy(use.key), NO_KEY, Use.make_key),
     "key unshared": Row(lambda use: use.alice.unshare(use.key, "bob"), NO_KEY, share),
     "usage forbidden": Row(allow(False), R.KEY_FUNCTION_NOT_PERMITTED, allow(True)),
-    "label changed": Row(lambda use: use.alice.set_attributes(use.key, {Attribute.LABEL: "new"}), GOES_ON),
+    "label changed": Row(lambda use: use.alice.set_attributes(use.key, {Attribute.LABEL: "new"}), WORKS),
     "logout": Row(log_out, NO_LOGIN, log_in()),
     "another user logs in": Row(steps(log_out, log_in(ANOTHER, name="carol")), NO_KEY, NEW_LOGIN),
-    "user deleted while logged in": Row(not_done(R.USER_ALREADY_LOGGED_IN, delete), GOES_ON),
+    "user deleted while logged in": Row(expect_refusal(R.USER_ALREADY_LOGGED_IN, delete), WORKS),
     "user deleted": Row(
         steps(log_out, delete, log_in(PASSWORD, R.PIN_INCORRECT)), NO_LOGIN, steps(create, share, log_in())
     ),
-    "user deleted and made anew": Row(steps(log_out, delete, create, log_in()), NO_KEY, share),
-    "user locked while logged in": Row(lock, GOES_ON, steps(log_out, set_password(PASSWORD), log_in())),
+    "user deleted and created again": Row(steps(log_out, delete, create, log_in()), NO_KEY, share),
+    "user locked while logged in": Row(lock, WORKS, steps(log_out, set_password(PASSWORD), log_in())),
     "user locked": Row(
         steps(lock, log_out, log_in(PASSWORD, R.PIN_LOCKED)), NO_LOGIN, steps(set_password(PASSWORD), log_in())
     ),
-    "password changed while logged in": Row(not_done(R.USER_ALREADY_LOGGED_IN, set_password(ANOTHER)), GOES_ON),
+    "password changed while logged in": Row(expect_refusal(R.USER_ALREADY_LOGGED_IN, set_password(ANOTHER)), WORKS),
     "password changed": Row(
         steps(log_out, set_password(ANOTHER), log_in(PASSWORD, R.PIN_INCORRECT, R.PIN_LOCKED)),  # six programs try it
         NO_LOGIN,
@@ -208,81 +206,84 @@ TABLE = {
     "one HSM stopped": Row(
         manage(members.stop, FIRST), R.DEVICE_REMOVED, manage(members.start, FIRST), in_cluster=False
     ),
-    **ordered("--unreachable", R.DEVICE_REMOVED),
-    **ordered("--unreachable --hsm {use.hsms[0]}", R.DEVICE_REMOVED, in_cluster=False),
-    **ordered("--busy", R.DEVICE_BUSY),
-    **ordered("--full", GOES_ON),
-    **ordered("--limit 1", R.DEVICE_BUSY),
-    **ordered("--real-limit", R.DEVICE_BUSY, uses=["sign"]),
-    **ordered("--fail {use.name}", R.DEVICE_ERROR),
-    **ordered("--fail verify", R.DEVICE_ERROR, uses=["verify"]),
-    **ordered("--fail all --hsm {use.hsms[0]}", R.DEVICE_ERROR, in_cluster=False),
-    **ordered("--fail all --code GENERAL_ERROR", R.GENERAL_ERROR),
-    **ordered("--fail {use.name} --times 1", R.DEVICE_ERROR, once=True),
-    **ordered("--fail {use.name} --percent 10 --seed 9", R.DEVICE_ERROR, once=True),  # the first of twelve
+    **fault_row("--unreachable", R.DEVICE_REMOVED),
+    **fault_row("--unreachable --hsm {use.hsms[0]}", R.DEVICE_REMOVED, in_cluster=False),
+    **fault_row("--busy", R.DEVICE_BUSY),
+    **fault_row("--full", WORKS),
+    **fault_row("--limit 1", R.DEVICE_BUSY),
+    **fault_row("--real-limit", R.DEVICE_BUSY, uses=["sign"]),
+    **fault_row("--fail {use.name}", R.DEVICE_ERROR),
+    **fault_row("--fail verify", R.DEVICE_ERROR, uses=["verify"]),
+    **fault_row("--fail all --hsm {use.hsms[0]}", R.DEVICE_ERROR, in_cluster=False),
+    **fault_row("--fail all --code GENERAL_ERROR", R.GENERAL_ERROR),
+    **fault_row("--fail {use.name} --times 1", R.DEVICE_ERROR, once=True),
+    **fault_row("--fail {use.name} --percent 10 --seed 9", R.DEVICE_ERROR, once=True),  # the first of twelve
 }
 
 IN_CLUSTERS = {
-    "HSM removed": Row(manage(members.remove, slice(2, 3)), GOES_ON, lambda use: members.add(use.doors.cluster)),
-    "the only running HSM gives way to others": Row(
-        steps(manage(members.stop, OTHERS), Use.works, manage(members.start, OTHERS), manage(members.stop, FIRST)),
-        GOES_ON,
+    "HSM removed": Row(manage(members.remove, slice(2, 3)), WORKS, lambda use: members.add(use.doors.cluster)),
+    "other HSMs replace the only running one": Row(
+        steps(manage(members.stop, OTHERS), Use.warm_up, manage(members.start, OTHERS), manage(members.stop, FIRST)),
+        WORKS,
         manage(members.start, FIRST),
     ),
     "only an HSM with the old password is left": Row(
         steps(
             *(log_out, manage(members.stop, FIRST), set_password(ANOTHER), manage(members.start, FIRST)),
-            *(log_in(ANOTHER), Use.works, manage(members.stop, OTHERS)),
+            *(log_in(ANOTHER), Use.warm_up, manage(members.stop, OTHERS)),
         ),
         NO_LOGIN,
-        steps(manage(members.start, OTHERS), Use.works, log_out, set_password(PASSWORD), log_in()),
+        steps(manage(members.start, OTHERS), Use.warm_up, log_out, set_password(PASSWORD), log_in()),
     ),
 }
 
 
-def expected(row: Row, use: Use, door: str) -> ReturnCode | None:
+def expected_outcome(row: Row, use: Use, door: str) -> ReturnCode | None:
     if use.name not in row.uses or door not in (row.doors or [door]) or not (row.in_cluster or len(use.hsms) == 1):
-        return GOES_ON
+        return WORKS
     # PKCS#11 has no code for a busy HSM.
     return R.FUNCTION_FAILED if row.outcome is R.DEVICE_BUSY and door in C_DOORS else row.outcome
 
 
-def walk(row: Row, use: Use, names: Sequence[str]) -> None:
+def check_row(row: Row, use: Use, names: Sequence[str]) -> None:
     programs = [use.doors.programs[name] for name in names]
-    # Clients wait before they ask a busy HSM again, so they do it side by side.
+    # Clients pause before they retry a busy HSM, so run them in parallel.
     is_busy = row.outcome is R.DEVICE_BUSY
-    use.works(*programs)
+    use.warm_up(*programs)
     row.change(use)
     try:
         for _ in range(1 if row.once or is_busy else len(use.hsms) + 1):
             with ThreadPoolExecutor(len(names)) as pool:
                 outcomes = dict(zip(names, (pool.map if is_busy else map)(use.outcome, programs), strict=True))
-            assert outcomes == {name: expected(row, use, name) for name in names}, use.name
+            assert outcomes == {name: expected_outcome(row, use, name) for name in names}, use.name
         if row.once:
-            use.works(*programs)
+            use.warm_up(*programs)
     finally:
-        row.lift(use)
-    use.works(*programs)
+        row.undo(use)
+    use.warm_up(*programs)
 
 
-def walk_all(row: Row, doors: Doors) -> None:
+def check_uses(title: str, row: Row, doors: Doors, config: pytest.Config) -> None:
+    """Check a row with all uses in a thorough run; otherwise with one that it stops, chosen by the row's title."""
     names = list(doors.programs)
-    for first, name in enumerate(USES, 2):
-        # Four programs share the daemon. For one use each, it is the first to meet the change.
+    sample = row.uses[(len(title) + len(doors.hsms())) % len(row.uses)]
+    for name in USES if config.getoption("--every-jdk") else [sample]:
+        # Four programs share the daemon. Each is the first to meet the change with one of the uses.
+        first = 2 + USES.index(name)
         use, turn = Use(doors, name), names[first:] + names[:first]
         for group in [[door] for door in turn] if row.once else [turn]:
-            walk(row, use, group)
+            check_row(row, use, group)
 
 
 @pytest.mark.parametrize("row", TABLE)
-def test_the_next_call(doors: Doors, row: str) -> None:
-    walk_all(TABLE[row], doors)
+def test_change_applies_to_the_next_call(doors: Doors, row: str, pytestconfig: pytest.Config) -> None:
+    check_uses(row, TABLE[row], doors, pytestconfig)
 
 
 @pytest.mark.parametrize("row", IN_CLUSTERS)
 @pytest.mark.parametrize("doors", [3], indirect=True, ids=["three HSMs"])
-def test_the_next_call_in_a_cluster(doors: Doors, row: str) -> None:
-    walk_all(IN_CLUSTERS[row], doors)
+def test_change_of_the_cluster_applies_to_the_next_call(doors: Doors, row: str, pytestconfig: pytest.Config) -> None:
+    check_uses(row, IN_CLUSTERS[row], doors, pytestconfig)
 
 
 def test_each_option_of_the_command_has_a_row() -> None:
@@ -293,19 +294,19 @@ def test_each_option_of_the_command_has_a_row() -> None:
 @pytest.mark.parametrize("name", USES)
 def test_a_slow_hsm_delays_the_next_call(doors: Doors, name: str) -> None:
     use = Use(doors, name)
-    use.works()
+    use.warm_up()
     order(SLOW)(use)
     seconds = {}
     for door, program in doors.programs.items():
         began = time.monotonic()
-        assert use.outcome(program) is GOES_ON
+        assert use.outcome(program) is WORKS
         seconds[door] = time.monotonic() - began
     order("--clear")(use)
     assert min(seconds.values()) >= 0.005, seconds
 
 
 @pytest.mark.parametrize("name", USES)
-def test_each_use_has_one_record_while_the_switch_is_on(doors: Doors, name: str) -> None:
+def test_each_use_is_audited_once_while_audit_crypto_is_on(doors: Doors, name: str) -> None:
     def records() -> int:
         total = 0
         for hsm in doors.cluster.reachable_hsms():
@@ -314,23 +315,23 @@ def test_each_use_has_one_record_while_the_switch_is_on(doors: Doors, name: str)
         return total
 
     use = Use(doors, name)
-    use.works()
+    use.warm_up()
     for is_on in (True, False):
         doors.admin.configure(audit_crypto=is_on)
         for door, program in doors.programs.items():
             before = records()
-            use.works(program)
+            use.warm_up(program)
             assert records() - before == is_on * (len(use.hsms) + 1), door
 
 
-def test_fips_mode_looks_at_each_hash(doors: Doors) -> None:
+def test_fips_mode_checks_the_digest_of_every_call(doors: Doors) -> None:
     use = Use(doors, "sign")
     for door, program in doors.programs.items():
-        use.works(program)
+        use.warm_up(program)
         use.arguments = M.ECDSA, DIGEST[:20]
         assert use.outcome(program) is (R.ENCRYPTED_DATA_INVALID if door in C_DOORS else R.MECHANISM_INVALID), door
         use.arguments = M.ECDSA, DIGEST
-        use.works(program)
+        use.warm_up(program)
 
 
 def test_one_approval_gives_one_signature(doors: Doors) -> None:

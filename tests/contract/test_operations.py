@@ -1,6 +1,6 @@
-"""A method that a session gets needs one more line to work through clusters and daemons."""
+"""A new method of a session needs only one more line to work through clusters and daemons."""
 
-from __future__ import annotations
+from __future__ import annotations  # the contract reads annotations as text
 
 import inspect
 from collections.abc import Iterable
@@ -22,50 +22,50 @@ from bridge.server import client
 
 
 class Extended(Session):
-    """A session that can do more."""
+    """A session with one more operation."""
 
     @operation(quick=True, later=1)
     def labels_like(self, templates: Iterable[Attributes], quorum: KeyQuorum | None = None) -> list[str]:
-        """Return the labels of keys, and what was given for later."""
+        """Return the labels of matching keys, and a text for the newer argument."""
         found = [self.attributes(handle)[Attribute.LABEL] for each in templates for handle in self.find(each)]
         return [str(label) for label in found] + ([] if quorum is None else [f"used by {quorum.use}"])
 
 
-class Line:
-    """Carries requests as a daemon's connection does."""
+class FakeLink:
+    """Executes requests as a daemon's connection does."""
 
     def __init__(self, session: Session) -> None:
         self.requests: list[tuple[object, ...]] = []
-        self._served = RequestContext(
+        self._context = RequestContext(
             session, "/hsm", methods={each.method: method_of(each) for each in operations_of(Extended)}
         )
 
     def call(self, method: str, *arguments: object) -> Any:
         self.requests.append((method, *arguments))
-        given = msgpack.unpackb(msgpack.packb(arguments), use_list=False)
-        answer, failed = execute(1, method, self._served, given)
-        _, code, result = msgpack.unpackb(answer[4:], use_list=False)
+        received = msgpack.unpackb(msgpack.packb(arguments), use_list=False)
+        response, failed = execute(1, method, self._context, received)
+        _, code, result = msgpack.unpackb(response[4:], use_list=False)
         if failed:
             raise HsmError(ReturnCode(code), result)
         return result
 
 
-def test_a_new_method_works_through_every_door(session: Session, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_new_method_gets_its_codecs_from_its_signature(session: Session, monkeypatch: pytest.MonkeyPatch) -> None:
     session.__class__ = Extended
     new_aes(session, LABEL="one")
     new_aes(session, LABEL="two")
-    line = Line(session)
+    link = FakeLink(session)
     monkeypatch.setattr(client, "_OPERATIONS", {each.name: each for each in operations_of(Extended)})
-    labels_like, remote = forward(Extended.labels_like), client.RemoteSession(line)
+    labels_like, remote = forward(Extended.labels_like), client.RemoteSession(link)
     templates = [{Attribute.LABEL: "two"}, {Attribute.LABEL: "one"}]
     assert labels_like(remote, templates) == ["two", "one"]
     assert labels_like(remote, templates, quorum=KeyQuorum(manage=0, use=2)) == ["two", "one", "used by 2"]
-    assert line.requests[0] == ("labelsLike", [{"LABEL": "two"}, {"LABEL": "one"}])
+    assert link.requests[0] == ("labelsLike", [{"LABEL": "two"}, {"LABEL": "one"}])
     with refused(ReturnCode.ARGUMENTS_BAD):
         labels_like(remote, [{Attribute.LABEL: "two"}], quorum=5)
 
 
-def test_a_type_that_does_not_travel_is_found_at_once() -> None:
+def test_type_without_a_codec_fails_at_once() -> None:
     with pytest.raises(KeyError):
         codec_of("Path")
 

@@ -1,6 +1,4 @@
-"""The tally in a home, and the report that is made of it."""
-
-from __future__ import annotations
+"""The counts of uses in a home, and the report about them."""
 
 import gc
 import json
@@ -16,6 +14,7 @@ import pytest
 from cli.command import answer, refusal, run
 from conftest import PASSWORDS
 from engine.keys import new_aes, new_pair
+from store.tampering import new_home
 
 from bridge.cluster import Cluster
 from bridge.engine import MechanismType, Role
@@ -23,7 +22,6 @@ from bridge.engine.additions import ADDITIONS
 from bridge.engine.settings import HsmType
 from bridge.engine.strictness import Strictness
 from bridge.production.report import Use, collect, lines, report_of
-from bridge.store import create_home
 from bridge.store.home import set_strictness
 from bridge.store.use_counts import Uses, clear_uses, read_uses
 
@@ -31,7 +29,7 @@ ROOT = Path(__file__).parents[2]
 P256, RSA = Use("sign", "EC secp256r1"), Use("sign", "RSA 2048")
 
 
-def work(home: Path, *additions: tuple[str, ...]) -> None:
+def run_program(home: Path, *additions: tuple[str, ...]) -> None:
     with closing(Cluster(home)) as cluster:
         session = cluster.open_session()
         session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
@@ -46,9 +44,9 @@ def work(home: Path, *additions: tuple[str, ...]) -> None:
 
 
 def test_operations_are_counted_exactly_and_add_up_over_runs(home):
-    work(home)
+    run_program(home)
     gc.collect()
-    work(home)
+    run_program(home)
     assert collect(home) == {
         P256: 400,
         Use("verify", "EC secp256r1"): 2,
@@ -88,7 +86,7 @@ def test_many_places_leave_room_for_every_row(tmp_path):
     assert (tmp_path / "uses/0").stat().st_size == 128 * 1024
 
 
-def test_a_running_program_counts_on_after_clearing(tmp_path):
+def test_running_program_keeps_counting_after_a_clear(tmp_path):
     with closing(Uses(tmp_path)) as uses:
         counter = uses.counter("sign")
         counter[0] += 5
@@ -98,7 +96,7 @@ def test_a_running_program_counts_on_after_clearing(tmp_path):
     assert read_uses(tmp_path) == {Use("sign"): 1}
 
 
-def test_closing_does_not_disturb_who_still_counts(tmp_path):
+def test_counters_stay_valid_after_close(tmp_path):
     uses = Uses(tmp_path)
     counter = uses.counter("sign")
     uses.close()
@@ -108,21 +106,21 @@ def test_closing_does_not_disturb_who_still_counts(tmp_path):
 
 
 @pytest.mark.parametrize("content", [b"", b"\xff" * 1000, b"\x01" * 300_000])
-def test_a_damaged_tally_keeps_nobody_from_working(home, content):
+def test_damaged_counts_do_not_stop_programs(home, content):
     (home / "uses").mkdir()
     (home / "uses/0").write_bytes(content)
-    work(home)
+    run_program(home)
     assert run(home, {}, "report").exit_code == 0
 
 
 def test_programs_work_where_nothing_can_be_counted(home):
     (home / "uses").write_bytes(b"")
-    work(home)
+    run_program(home)
     assert not collect(home)
 
 
 def test_the_report_names_row_evidence_and_place(home):
-    work(home, ("ecdsa-p1363", "SHA256withECDSAinP1363Format", "A.b(A.java:7)"), ("hkdf", "", "\x1b[2J"))
+    run_program(home, ("ecdsa-p1363", "SHA256withECDSAinP1363Format", "A.b(A.java:7)"), ("hkdf", "", "\x1b[2J"))
     printed = run(home, {}, "report").stdout
     assert printed.startswith("This would fail in production.\n\nAWS refuses\n  ecdsa-p1363 (seen: tests/facts/java/")
     assert "    at A.b(A.java:7)\n\nAWS may refuse\n  hkdf (inferred)\n" in printed
@@ -133,9 +131,9 @@ def test_the_report_names_row_evidence_and_place(home):
 
 def test_check_fails_for_a_refused_row_and_for_no_run_at_all(home):
     assert run(home, {}, "report", "--check").exit_code == 3
-    work(home, ("hkdf",))
+    run_program(home, ("hkdf",))
     assert run(home, {}, "report", "--check").exit_code == 0
-    work(home, ("keytool-ec",))
+    run_program(home, ("keytool-ec",))
     assert run(home, {}, "report", "--check").exit_code == 3
     assert run(home, {}, "report", "--clear").stdout == ""
     assert run(home, {}, "report").stdout == "Nothing has been recorded: run your tests first.\n"
@@ -147,23 +145,20 @@ def test_there_is_no_report_of_a_folder_without_an_hsm(tmp_path):
 
 def test_status_mentions_the_report(home):
     assert "hsmbridge report" not in run(home, {}, "status").stdout
-    work(home, ("keytool-ec",))
+    run_program(home, ("keytool-ec",))
     assert "This would fail in production. `hsmbridge report" in run(home, {}, "status").stdout
     assert json.loads(run(home, {}, "status", "--json").stdout)["data"]["production"] == "fails"
 
 
-def test_status_says_why_an_hsm_is_strict(home):
+def test_status_explains_the_strict_mode(home):
     set_strictness(home, Strictness.LIMITS)
     assert f"strict with all programs while {home}/as-aws exists" in run(home, {}, "status").stdout
     assert json.loads(run(home, {}, "status", "--json").stdout)["data"]["as-aws"] == "limits"
 
 
 def test_an_hsm1_is_deprecated_and_slower(tmp_path):
-    home = tmp_path / "home"
-    create_home(
-        home, admin_password=b"password", user="alice", password=PASSWORDS["alice"], hsm_type=HsmType.HSM1_MEDIUM
-    )
-    work(home)
+    home = new_home(tmp_path / "home", hsm_type=HsmType.HSM1_MEDIUM)
+    run_program(home)
     report = answer(run(home, {"HSMBRIDGE_RATE": "750"}, "report", "--json"))
     assert ([each["row"] for each in report["deprecated"]], report["hsms"]) == (["hsm1"], 3)
 
@@ -201,7 +196,7 @@ def test_the_slowest_operation_counts_however_rare_it_was_in_the_test():
     assert report_of(uses)["hsms"] is report_of({Use("encrypt", "AES"): 5}, 3000)["hsms"] is None
 
 
-def test_the_page_is_the_table(tmp_path):
-    """Mend it with ``hsmbridge report --table``."""
+def test_docs_contain_the_current_table(tmp_path):
+    """Update the page with ``hsmbridge report --table``."""
     page = (ROOT / "docs/additions.md").read_text()
     assert page[page.index("## ") :].strip() == run(tmp_path, {}, "report", "--table").stdout.strip()

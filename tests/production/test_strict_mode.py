@@ -1,6 +1,4 @@
-"""The rows that the engine notices itself, in both modes, and how strictness reaches a session."""
-
-from __future__ import annotations
+"""The additions that the engine detects itself, in both modes, and how the strict mode reaches a session."""
 
 import itertools
 import re
@@ -16,6 +14,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from engine.keys import P256, import_both, new_aes, new_pair, private_info, public_info, refused, software_rsa
 from server.daemon import running
 from server.door import listening
+from store.tampering import new_home
 
 from bridge.cluster import Cluster, Clusters, members
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Role, Session, SessionRules
@@ -33,7 +32,6 @@ from bridge.server.client import connect
 from bridge.server.metrics import Counters
 from bridge.server.peer_identity import identity_of_user
 from bridge.server.sessions import Sessions
-from bridge.store import create_home
 from bridge.store.home import set_strictness
 
 A, M = Attribute, MechanismType
@@ -45,7 +43,7 @@ Open = Callable[..., Session]
 
 @pytest.fixture
 def cluster(home: Path) -> Iterator[Cluster]:
-    """With a clock that stands still."""
+    """A cluster with a stopped clock."""
     with closing(Cluster(home, clock=lambda: 1_800_000_000.0)) as opened:
         yield opened
 
@@ -95,15 +93,14 @@ NEEDS: dict[str, Callable[[Session], object]] = {
 
 @pytest.mark.parametrize("as_aws", [OFF, LIMITS])
 @pytest.mark.parametrize("row", NEEDS)
-def test_what_needs_a_type_or_a_mode_works_and_is_recorded_alone(home, log_in, row, as_aws):
+def test_use_that_needs_a_type_or_mode_works_and_records_only_its_row(home, log_in, row, as_aws):
     NEEDS[row](log_in(as_aws=as_aws))
     assert rows(home) == {row}
 
 
 @pytest.mark.parametrize("row", NEEDS)
-def test_what_the_type_or_the_mode_refuses_casts_doubt(tmp_path, row):
-    home, password = tmp_path / "hsm1", PASSWORDS["alice"]
-    create_home(home, admin_password=password, user="alice", password=password, hsm_type=HsmType.HSM1_MEDIUM)
+def test_use_that_the_type_or_mode_refuses_gives_may_fail(tmp_path, row):
+    home, password = new_home(tmp_path / "hsm1", hsm_type=HsmType.HSM1_MEDIUM), PASSWORDS["alice"]
     with closing(Cluster(home)) as cluster, closing(cluster.open_session()) as session:
         session.login(Role.CRYPTO_USER, "alice", password)
         with pytest.raises(HsmError):
@@ -170,7 +167,7 @@ def test_keys_in_clear_need_a_setting(home, log_in):
     assert rows(home) == {"clear-keys"}
 
 
-def test_the_strict_mode_wants_keys_on_two_hsms_unless_the_check_is_off(home, cluster, log_in):
+def test_strict_mode_requires_two_copies_of_a_key_unless_the_check_is_off(home, cluster, log_in):
     key = new_aes(log_in(), TOKEN=True)
     assert rows(home) == {"key-on-one-hsm"}
     strict = log_in(as_aws=ON)
@@ -201,7 +198,7 @@ def test_the_real_rate_applies_with_the_limits_only(home, log_in):
     assert rows(home) == {"rate"}
 
 
-def test_a_stranger_takes_nothing_of_the_rate(home, cluster):
+def test_session_without_a_login_does_not_use_up_the_rate(home, cluster):
     with refused(ReturnCode.USER_NOT_LOGGED_IN):
         cluster.open_session(SessionRules(as_aws=LIMITS)).sign(1, M.ECDSA, bytes(32))
     assert not list(home.glob("rate-*"))
@@ -225,7 +222,7 @@ def test_an_empty_file_makes_a_home_strict_too(home, log_in):
     assert log_in().strictness is ON
 
 
-def test_what_a_stranger_says_is_recorded_only_after_a_login(home, cluster):
+def test_additions_before_login_are_recorded_only_after_it(home, cluster):
     session = cluster.open_session(SessionRules(as_aws=ON, door=Door.NETWORK))
     with refused(ReturnCode.FUNCTION_NOT_SUPPORTED, "no such algorithm: NONEwith… for provider CloudHSM"):
         session.use_addition("ecdsa-p1363", "NONEwith…")
@@ -249,7 +246,7 @@ def test_the_stricter_of_home_and_client_counts(home, log_in, of_home, asked):
     assert log_in(as_aws=asked).strictness is max(of_home, asked, key=[OFF, ON, LIMITS].index)
 
 
-def test_own_sessions_are_neither_strict_nor_recorded(home, log_in):
+def test_internal_sessions_are_neither_strict_nor_recorded(home, log_in):
     set_strictness(home, ON)
     plain_ecdh(log_in(internal=True))
     assert not collect(home)
@@ -274,7 +271,7 @@ def test_a_daemon_is_strict_with_all_unless_a_program_started_it(pristine_home):
             assert ("  strict  " in run(daemon.home, {}, "status").stdout) is (expected is not OFF)
 
 
-def test_with_the_limits_the_owner_has_no_more_clients_than_aws_takes(home, cluster):
+def test_limits_allow_the_owner_no_more_than_900_clients(home, cluster):
     sessions = Sessions(Clusters(cluster), {}, lambda _: None, Counters(home / "metrics", []))
     ours, theirs = socket.socketpair()
     with ours, theirs:
@@ -314,7 +311,7 @@ def test_a_row_is_refused_only_if_aws_is_known_to_refuse_it(row):
     assert "/" not in row.source or (ROOT / row.source).is_file()
 
 
-def test_the_source_names_only_rows_and_all_that_the_page_does_not_leave_to_the_reader():
+def test_every_row_is_used_in_the_source_or_documented_as_unchecked():
     files = [*ROOT.glob("bridge/**/*.py"), *ROOT.glob("java/src/main/**/*.java")]
     source = "".join(file.read_text() for file in files if file != ROOT / "bridge/engine/additions.py")
     named = set(re.findall(r'use_addition[(,] ?(?:[\w.]+, )*"([\w-]+)"', source))

@@ -1,4 +1,4 @@
-"""Twins from the answers of cloudhsm-cli and the AWS CLI, and from files that are written by hand."""
+"""Twins from the output of cloudhsm-cli and the AWS CLI, and from handwritten files."""
 
 import json
 import os
@@ -45,7 +45,7 @@ def page(*keys: Any, **more: Any) -> dict[str, Any]:
     return {"error_code": 0, "data": {"matched_keys": list(keys), **more}}
 
 
-def saved(folder: Path, *contents: Any) -> list[Path]:
+def save_files(folder: Path, *contents: Any) -> list[Path]:
     files = [folder / f"{number}.json" for number in range(len(contents))]
     for file, content in zip(files, contents, strict=True):
         file.write_text(content if isinstance(content, str) else json.dumps(content, indent=2))
@@ -53,7 +53,7 @@ def saved(folder: Path, *contents: Any) -> list[Path]:
 
 
 def without_values(keys: list[Any]) -> tuple[list[str], list[list[str]]]:
-    """Return keys without what a twin has anew, and the labels of those that have one value."""
+    """Return the keys without their values, and the groups of labels that share one value."""
     together = defaultdict(list)
     for each in keys:
         del each["key-reference"]
@@ -125,14 +125,14 @@ def test_a_twin_lists_as_its_original_but_for_the_values(tmp_path: Path) -> None
         cluster.open_session().login(Role.ADMIN, "carol", b"admin-password")
 
 
-def test_a_few_fields_are_enough(tmp_path: Path) -> None:
+def test_missing_attributes_get_defaults(tmp_path: Path) -> None:
     keys = [
         key("data", key_length_bytes=32.0, sign="true"),
         key("signer", EC, derive=True),
         key("old", {"key-type": "des3"}, local=False),
     ]
     keys += [key("ed", {"key-type": "ec", "curve": "ed25519", "class": name}) for name in ("public-key", "private-key")]
-    plan = plan_of(saved(tmp_path, {"matched_keys": keys}))
+    plan = plan_of(save_files(tmp_path, {"matched_keys": keys}))
     assert (plan.user, plan.notes) == (None, ())
     create(tmp_path / "home", plan, **QUICK)
     found = keys_of(tmp_path / "home", "alice")
@@ -143,10 +143,10 @@ def test_a_few_fields_are_enough(tmp_path: Path) -> None:
     assert without_values(found)[1] == [["ed", "ed"], ["signer", "signer:Public"]]
 
 
-def test_the_cluster_gives_the_shape_and_options_count_more(tmp_path: Path) -> None:
+def test_file_sets_type_mode_and_size_and_options_override_it(tmp_path: Path) -> None:
     hsms = [{"State": "ACTIVE"}, {"State": "DEGRADED"}, {}, {"State": "DELETE_IN_PROGRESS"}]
     cluster = {"HsmType": "hsm2m.medium", "Mode": "FIPS", "Hsms": hsms, "Certificates": {}}
-    files = saved(tmp_path, {"Clusters": [{"State": "DELETED"}, cluster]})
+    files = save_files(tmp_path, {"Clusters": [{"State": "DELETED"}, cluster]})
     plan, other = plan_of(files), plan_of(files, hsm_type="hsm1.medium", hsms=1)
     assert (plan.hsm_type, plan.mode, plan.hsms) == (HsmType.HSM2M_MEDIUM, Mode.FIPS, 3)
     assert (other.hsm_type, other.mode, other.hsms) == (HsmType.HSM1_MEDIUM, Mode.FIPS, 1)
@@ -154,7 +154,7 @@ def test_the_cluster_gives_the_shape_and_options_count_more(tmp_path: Path) -> N
     assert (made["mode"], len(made["hsms"])) == ("fips", 3)
 
 
-def test_what_cannot_be_the_same_is_said_on_standard_error(tmp_path: Path) -> None:
+def test_unavoidable_differences_are_reported(tmp_path: Path) -> None:
     signs = [{"strategy": "token-sign", "status": "enabled"}]
     users = [
         {"username": "admin", "role": "unactivated-admin", "locked": "false"},
@@ -162,7 +162,7 @@ def test_what_cannot_be_the_same_is_said_on_standard_error(tmp_path: Path) -> No
         {"username": "Dan", "role": "crypto-user", "locked": "true", "mfa": signs, "quorum": signs},
     ]
     keys = page(key("brief", token=False), key("odd", extractable=True, never_extractable=True))
-    files = saved(tmp_path, {"users": users}, keys)
+    files = save_files(tmp_path, {"users": users}, keys)
     made = process(tmp_path / "home", ENVIRONMENT, "init", "--twin", files[0], "--twin", files[1])
     assert made.returncode == 0
     assert made.stderr.splitlines() == [
@@ -177,7 +177,7 @@ def test_what_cannot_be_the_same_is_said_on_standard_error(tmp_path: Path) -> No
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le"])
-def test_files_are_taken_as_people_save_them(tmp_path: Path, encoding: str) -> None:
+def test_files_may_have_prompts_and_any_common_encoding(tmp_path: Path, encoding: str) -> None:
     keys = json.dumps(page(key('schlüssel "{', owner="bob")), indent=2, ensure_ascii=False)
     text = (
         f'PS C:\\> cloudhsm-cli user list\n{{"users": [{{"username": "bob"}}]}}\n\naws-cloudhsm > key list\n{keys}\n$ '
@@ -188,9 +188,9 @@ def test_files_are_taken_as_people_save_them(tmp_path: Path, encoding: str) -> N
     assert (plan.user, [each.key.label for each in plan.keys]) == ("bob", ['schlüssel "{'])
 
 
-def test_the_default_user_is_not_that_of_kms(tmp_path: Path) -> None:
+def test_default_user_is_not_kmsuser(tmp_path: Path) -> None:
     keys = page(key("", owner="kmsuser"), key("", owner="kmsuser"), key("a", owner="app"))
-    assert plan_of(saved(tmp_path, keys)).user == "app"
+    assert plan_of(save_files(tmp_path, keys)).user == "app"
 
 
 WHOLE = json.dumps(page(key("a"), key("b")), indent=2)
@@ -200,7 +200,7 @@ QUORUM = {"key-info": {"key-quorum-values": {"manage-key-quorum-value": 2, "use-
 
 
 @pytest.mark.parametrize(
-    ("contents", "there", "message"),
+    ("contents", "text_at_place", "message"),
     [
         ([WHOLE[: WHOLE.index('"b"') + 2]], '"b', "The file is cut"),
         ([WHOLE[WHOLE.index('"b"') :]], '"b"', "No JSON output begins here"),
@@ -240,20 +240,27 @@ QUORUM = {"key-info": {"key-quorum-values": {"manage-key-quorum-value": 2, "use-
         ([{"Clusters": []}], "{", "0 clusters"),
     ],
 )
-def test_a_mistake_is_refused_with_its_place(tmp_path: Path, contents: list[Any], there: str, message: str) -> None:
-    files = saved(tmp_path, *contents)
+def test_a_mistake_is_refused_with_its_place(
+    tmp_path: Path, contents: list[Any], text_at_place: str, message: str
+) -> None:
+    files = save_files(tmp_path, *contents)
     with pytest.raises(HsmError, match=message) as refused:
         plan_of(files)
     file, line, column = refused.value.message.partition(": ")[0].split(", ")
     assert file == str(files[-1])
-    assert files[-1].read_text().split("\n")[int(line.split()[1]) - 1][int(column.split()[1]) - 1 :].startswith(there)
+    assert (
+        files[-1]
+        .read_text()
+        .split("\n")[int(line.split()[1]) - 1][int(column.split()[1]) - 1 :]
+        .startswith(text_at_place)
+    )
     assert "very-secret" not in refused.value.message
 
 
-def test_too_many_keys_are_refused_at_the_first_without_room(tmp_path: Path) -> None:
+def test_error_names_the_first_key_beyond_the_limit(tmp_path: Path) -> None:
     lines = ",\n".join(json.dumps(key(str(number), EC)) for number in range(1700))
     with pytest.raises(HsmError, match=r"line 1667, column 1: An hsm2m.medium holds 3,333 halves .* have 3,400"):
-        plan_of(saved(tmp_path, f'{{"matched_keys": [{lines}]}}'))
+        plan_of(save_files(tmp_path, f'{{"matched_keys": [{lines}]}}'))
 
 
 @pytest.mark.parametrize(
@@ -261,15 +268,15 @@ def test_too_many_keys_are_refused_at_the_first_without_room(tmp_path: Path) -> 
 )
 def test_init_refuses_a_file_before_it_asks_for_passwords(tmp_path: Path, name: str, message: str) -> None:
     (tmp_path / "folder").mkdir()
-    saved(tmp_path, "\n")
+    save_files(tmp_path, "\n")
     refused = run(tmp_path / "home", {}, "init", "--twin", tmp_path / name)
     assert refused.exit_code == 1
     assert f"{tmp_path / name} cannot be read: {message}" in refused.stderr
     assert not (tmp_path / "home").exists()
 
 
-def test_an_unactivated_hsm_is_no_twin_with_users(tmp_path: Path) -> None:
-    refused = run(tmp_path / "home", {}, "init", "--unactivated", "--twin", *saved(tmp_path, BOB))
+def test_unactivated_twin_cannot_have_users(tmp_path: Path) -> None:
+    refused = run(tmp_path / "home", {}, "init", "--unactivated", "--twin", *save_files(tmp_path, BOB))
     assert (refused.exit_code, "no users and keys" in refused.stderr) == (2, True)
 
 
@@ -286,18 +293,18 @@ def press_ctrl_c(_what: str, done: int, _total: int) -> None:
         ({"users": [{"username": f"user{number}"} for number in range(248)]}, None, HsmError),
     ],
 )
-def test_nothing_stays_of_a_twin_that_is_not_finished(
+def test_unfinished_twin_leaves_no_files(
     tmp_path: Path, contents: Any, progress: Callable[[str, int, int], None] | None, error: type[BaseException]
 ) -> None:
-    plan = plan_of(saved(tmp_path, contents), hsm_type="hsm1.medium", hsms=2)
+    plan = plan_of(save_files(tmp_path, contents), hsm_type="hsm1.medium", hsms=2)
     with pytest.raises(error):
         create(tmp_path / "home", plan, progress=progress, **QUICK)
     assert os.listdir(tmp_path) == ["0.json"]
 
 
-def test_a_cluster_that_exists_is_filled_on_all_its_hsms(tmp_path: Path) -> None:
+def test_existing_cluster_is_filled_on_all_its_hsms(tmp_path: Path) -> None:
     create(tmp_path / "home", plan_of(hsms=2), **QUICK)
-    plan = plan_of(saved(tmp_path, page(key("a", owner="bob"), key("b"))))
+    plan = plan_of(save_files(tmp_path, page(key("a", owner="bob"), key("b"))))
     with closing(Cluster(tmp_path / "home")) as cluster:
         fill(cluster, plan, b"admin-password", b"another-password")
         with pytest.raises(HsmError, match="The label 'a' is in use"):

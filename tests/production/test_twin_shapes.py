@@ -31,7 +31,7 @@ def test_a_home_has_the_shape_of_its_plan(tmp_path: Path, beside: bool) -> None:
     assert list(tmp_path.iterdir()) == [home]
 
 
-def test_what_nobody_says_is_the_usual() -> None:
+def test_plan_has_defaults() -> None:
     plan = plan_of()
     assert (plan.hsm_type, plan.mode, plan.hsms, plan.user) == (HsmType.HSM2M_MEDIUM, Mode.NON_FIPS, None, None)
     assert plan_of(hsm_type="hsm1.medium").mode is Mode.FIPS
@@ -47,7 +47,7 @@ def test_what_nobody_says_is_the_usual() -> None:
         ({"hsm_type": "hsm1.medium", "mode": "NON_FIPS"}, "does not exist in the mode non-fips"),
     ],
 )
-def test_a_shape_that_no_cluster_has_is_refused(options: dict[str, Any], message: str) -> None:
+def test_impossible_type_mode_or_size_is_refused(options: dict[str, Any], message: str) -> None:
     with pytest.raises(HsmError, match=message):
         plan_of(**options)
 
@@ -59,7 +59,7 @@ def test_a_new_hsm1_is_recorded(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("command", ["init --as-aws", "--as-aws cluster create"])
-def test_the_strict_mode_refuses_a_new_hsm1_before_it_asks(tmp_path: Path, command: str) -> None:
+def test_strict_mode_refuses_a_new_hsm1_before_asking_for_passwords(tmp_path: Path, command: str) -> None:
     refused = run(tmp_path / "home", {"HSMBRIDGE_AS_AWS": ""}, *command.split(), "--hsm-type", "hsm1.medium")
     assert (refused.exit_code, "Provided HsmType is not supported" in refused.output) == (1, True)
     assert list(tmp_path.iterdir()) == []

@@ -1,6 +1,4 @@
-"""The release of commit c591f45: its wheel, and a home with what its commands wrote beside it."""
-
-from __future__ import annotations
+"""The release of commit c591f45: its wheel, and a home and files that its commands wrote."""
 
 import json
 import os
@@ -24,7 +22,7 @@ HERE = Path(__file__).parent
 
 @pytest.fixture
 def released() -> Iterator[Path]:
-    """The folder that it wrote: the home ``home``, files, and ``facts.json`` with what it said of them."""
+    """A folder with the ``home``, other files, and ``facts.json``."""
     folder = Path(tempfile.mkdtemp(prefix="hb", dir="/tmp"))  # short enough for a Unix socket
     with tarfile.open(HERE / "c591f45.tar.gz") as archive:
         archive.extractall(folder, filter="data")
@@ -41,28 +39,27 @@ class Package:
 
     @property
     def jar(self) -> Path:
-        """The provider."""
         return self.folder / "bridge" / "jvm" / "hsmbridge.jar"
 
-    def started(self, program: str, *arguments: str | Path, **environment: str) -> subprocess.Popen[str]:
-        """Start a program in Python that uses it, and neither this version nor any variable of hsmbridge but these."""
+    def start(self, program: str, *arguments: str | Path, **environment: str) -> subprocess.Popen[str]:
+        """Start a program with this package instead of the current one, and only these variables of hsmbridge."""
         path = os.pathsep.join([str(self.folder), sysconfig.get_path("purelib")])
         environment = clean_environment(self.folder, {**environment, "PYTHONPATH": path})
-        # Without ``site`` nothing puts the hsmbridge that is installed before it.
+        # With -S, the installed hsmbridge is not on the path.
         command = (sys.executable, "-S", "-c", program, *arguments)
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
         return subprocess.Popen(command, env=environment, cwd=self.folder, text=True, **pipes)
 
 
-@pytest.fixture
-def package(tmp_path: Path) -> Package:
-    """The released version itself."""
+@pytest.fixture(scope="session")
+def package(tmp_path_factory: pytest.TempPathFactory) -> Package:
+    folder = tmp_path_factory.mktemp("package")
     with zipfile.ZipFile(HERE / "hsmbridge-0.1.0-py3-none-any.whl") as wheel:
-        wheel.extractall(tmp_path / "package")  # noqa: S202 - this project made it
-    return Package(tmp_path / "package")
+        wheel.extractall(folder)  # noqa: S202 - this project made it
+    return Package(folder)
 
 
 @pytest.fixture
 def facts(released: Path) -> Any:
-    """What the released version said of the home's keys, users and settings."""
+    """The home's keys, users and settings, as the released version reported them."""
     return json.loads((released / "facts.json").read_text())

@@ -1,7 +1,5 @@
 """A home of the released version opens, whole and unchanged, and so do the files beside it."""
 
-from __future__ import annotations
-
 import hashlib
 import shutil
 import sqlite3
@@ -12,7 +10,7 @@ from typing import Any
 
 import pytest
 from cli.command import ALICE, answer, run
-from conftest import PASSWORDS
+from conftest import log_in
 from cryptography.hazmat.primitives.asymmetric.padding import PKCS1v15
 from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey
 from cryptography.hazmat.primitives.asymmetric.utils import Prehashed
@@ -31,44 +29,29 @@ DIGEST = hashlib.sha256(b"hsmbridge").digest()
 
 @pytest.fixture
 def hsm(released: Path) -> Iterator[Hsm]:
-    hsm = open_home(released / "home")
-    yield hsm
-    hsm.close()
+    with closing(open_home(released / "home")) as hsm:
+        yield hsm
 
 
-@pytest.fixture
-def session(hsm: Hsm) -> Session:
-    session = hsm.open_session()
-    session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
-    return session
-
-
-@pytest.fixture
-def admin(hsm: Hsm) -> Session:
-    session = hsm.open_session()
-    session.login(Role.ADMIN, "admin", PASSWORDS["admin"])
-    return session
-
-
-def plain(value: object) -> object:
+def to_json(value: object) -> object:
     if isinstance(value, bytes):
         return value.hex()
-    return {name.name: plain(inner) for name, inner in value} if isinstance(value, tuple) else value
+    return {name.name: to_json(inner) for name, inner in value} if isinstance(value, tuple) else value
 
 
-def labelled(session: Session, label: str, **more: object) -> int:
+def find_by_label(session: Session, label: str, **more: object) -> int:
     (handle,) = session.find({Attribute.LABEL: label, **{Attribute[name]: value for name, value in more.items()}})
     return handle
 
 
-def test_keys_are_what_they_were(session: Session, facts: Any) -> None:
+def test_keys_are_unchanged(session: Session, facts: Any) -> None:
     found = {
         str(handle): {
             "owner": info.owner,
             "shared_with": sorted(info.shared_with),
             "quorum": list(info.quorum),
             "value_length": info.value_length,
-            "attributes": {name.name: plain(value) for name, value in info.attributes.items()},
+            "attributes": {name.name: to_json(value) for name, value in info.attributes.items()},
         }
         for handle in session.find({})
         if (info := session.info(handle)).attributes[Attribute.LABEL] != "tool"
@@ -76,16 +59,14 @@ def test_keys_are_what_they_were(session: Session, facts: Any) -> None:
     assert found == facts["keys"]
 
 
-def test_keys_do_what_they_did(session: Session, facts: Any) -> None:
-    public = labelled(session, "ec", CLASS=2)
-    session.verify(public, MechanismType.ECDSA, DIGEST, bytes.fromhex(facts["ecdsa"]))
-    session.verify(
-        public, MechanismType.ECDSA, DIGEST, session.sign(labelled(session, "ec", CLASS=3), MechanismType.ECDSA, DIGEST)
-    )
-    assert session.encrypt(labelled(session, "aes"), MechanismType.AES_ECB, bytes(16)).hex() == facts["ecb"]
+def test_keys_give_the_same_results(session: Session, facts: Any) -> None:
+    public, private = (find_by_label(session, "ec", CLASS=number) for number in (2, 3))
+    for signature in (bytes.fromhex(facts["ecdsa"]), session.sign(private, MechanismType.ECDSA, DIGEST)):
+        session.verify(public, MechanismType.ECDSA, DIGEST, signature)
+    assert session.encrypt(find_by_label(session, "aes"), MechanismType.AES_ECB, bytes(16)).hex() == facts["ecb"]
 
 
-def test_users_settings_and_names_are_what_they_were(hsm: Hsm, admin: Session, facts: Any) -> None:
+def test_users_settings_and_serial_number_are_unchanged(hsm: Hsm, admin: Session, facts: Any) -> None:
     users = [[value if isinstance(value, int) else str(value) for value in user] for user in hsm.open_session().users()]
     # The admin has logged in since then, and nobody else.
     assert users == facts["users"]
@@ -100,21 +81,23 @@ def test_users_settings_and_names_are_what_they_were(hsm: Hsm, admin: Session, f
     assert admin.lineage.hex() == facts["lineage"]
 
 
-def test_approvers_keys_and_the_second_factor_go_on(hsm: Hsm, admin: Session, released: Path) -> None:
+def test_approvals_and_second_factor_still_work(hsm: Hsm, admin: Session, released: Path) -> None:
     key = load_pem_private_key((released / "approver.pem").read_bytes(), None)
     assert isinstance(key, RSAPrivateKey)
 
-    def signed(digest: bytes) -> bytes:
+    def sign_digest(digest: bytes) -> bytes:
         return key.sign(digest, PKCS1v15(), Prehashed(SHA256()))
 
     carol = hsm.open_session()
     with refused(ReturnCode.PIN_INCORRECT):
         carol.login(Role.CRYPTO_USER, "carol", b"carol-password")
-    carol.login(Role.CRYPTO_USER, "carol", b"carol-password", signed(carol.mfa_token()))
+    carol.login(Role.CRYPTO_USER, "carol", b"carol-password", sign_digest(carol.mfa_token()))
     with refused(ReturnCode.QUORUM_REQUIRED):
         admin.create_user(Role.CRYPTO_USER, "dave", b"dave-password")
     data = admin.generate_token(Service.USER)
-    approvals = [Signature(name, Role.ADMIN, signed(hashlib.sha256(data).digest())) for name in ("admin", "deputy")]
+    approvals = [
+        Signature(name, Role.ADMIN, sign_digest(hashlib.sha256(data).digest())) for name in ("admin", "deputy")
+    ]
     admin.create_user(Role.CRYPTO_USER, "dave", b"dave-password", Approval(data, tuple(approvals)))
 
 
@@ -122,7 +105,7 @@ def test_masked_objects_open(hsm: Hsm, session: Session, released: Path) -> None
     masked = (released / "aes.masked").read_bytes()
     with refused(ReturnCode.ACTION_PROHIBITED):
         session.insert_masked(masked)
-    aes = labelled(session, "aes")
+    aes = find_by_label(session, "aes")
     before = session.info(aes)
     session.destroy(aes)
     after = session.info(session.insert_masked(masked))
@@ -130,12 +113,10 @@ def test_masked_objects_open(hsm: Hsm, session: Session, released: Path) -> None
     assert hsm.masker.unmask((released / "bob.masked").read_bytes()).name == "bob"
 
 
-def test_copies_that_are_migrated_apart_stay_clones(released: Path) -> None:
+def test_separately_migrated_copies_stay_clones(released: Path) -> None:
     shutil.copytree(released / "home", released / "copy")
     clones = [open_home(released / name) for name in ("home", "copy")]
-    here, there = (clone.open_session() for clone in clones)
-    for session in (here, there):
-        session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
+    here, there = (log_in(clone, "alice") for clone in clones)
     key = here.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 16, Attribute.TOKEN: True})
     assert there.lineage == here.lineage
     assert there.info(there.insert_masked(here.extract_masked(key))).owner == "alice"
@@ -143,19 +124,18 @@ def test_copies_that_are_migrated_apart_stay_clones(released: Path) -> None:
         clone.close()
 
 
-def test_the_audit_log_goes_on(released: Path, facts: Any) -> None:
+def test_audit_log_continues(released: Path, facts: Any) -> None:
     home = released / "home"
     before = list(read_audit(home))
     assert len(before) == facts["audit"]
     assert verify_audit(home, lambda: None) >= facts["audit"]
-    hsm = open_home(home)
-    hsm.open_session().login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
-    hsm.close()
+    with closing(open_home(home)) as hsm:
+        log_in(hsm, "alice")
     assert verify_audit(home, lambda: None) > facts["audit"]
     assert list(read_audit(home))[: len(before)] == before
 
 
-def test_the_files_of_its_commands_are_read(released: Path) -> None:
+def test_files_of_the_released_commands_are_read(released: Path) -> None:
     home = released / "home"
     clients = answer(run(home, {}, "certs", "list"))["clients"]
     assert {client["name"]: client["revoked"] is None for client in clients} == {"app": True, "gone": False}
@@ -168,7 +148,7 @@ def test_the_files_of_its_commands_are_read(released: Path) -> None:
 
 
 @pytest.mark.parametrize("table", ["settings", "tokens", "users", "objects"])
-def test_a_home_that_is_not_as_old_as_it_says_is_refused(released: Path, table: str) -> None:
+def test_lowered_schema_version_does_not_hide_removed_records(released: Path, table: str) -> None:
     """Otherwise a removed table would bring the defaults back."""
     with closing(sqlite3.connect(released / "home" / "hsm.db")) as connection, connection:
         connection.execute("UPDATE schema_version SET version = 1")
@@ -177,7 +157,7 @@ def test_a_home_that_is_not_as_old_as_it_says_is_refused(released: Path, table: 
         open_home(released / "home")
 
 
-def test_a_home_that_the_released_version_has_open_is_not_migrated_beneath_it(released: Path, package: Package) -> None:
+def test_home_is_not_migrated_while_the_released_version_has_it_open(released: Path, package: Package) -> None:
     home = released / "home"
     program = (
         "import sys; from pathlib import Path; from bridge.engine import Role; from bridge.store import open_home\n"
@@ -185,7 +165,7 @@ def test_a_home_that_the_released_version_has_open_is_not_migrated_beneath_it(re
         "print('open', flush=True); sys.stdin.readline()\n"
         "session.login(Role.CRYPTO_USER, 'alice', b'alice-password'); print(len(session.find({})))"
     )
-    with package.started(program, home) as process:
+    with package.start(program, home) as process:
         assert process.stdout.readline() == "open\n"
         with refused(ReturnCode.FUNCTION_FAILED, "older hsmbridge", "hsmbridge serve --stop"):
             open_home(home)
@@ -193,29 +173,25 @@ def test_a_home_that_the_released_version_has_open_is_not_migrated_beneath_it(re
     open_home(home).close()
 
 
-def test_a_home_that_can_only_be_read_opens_as_it_is(
-    released: Path, facts: Any, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_read_only_home_opens_without_migration(released: Path, facts: Any, monkeypatch: pytest.MonkeyPatch) -> None:
     home = released / "home"
     before = (home / "hsm.db").read_bytes()
     monkeypatch.setattr("bridge.store.sqlite.is_read_only", lambda path: True)
     monkeypatch.setattr("bridge.store.opening.is_read_only", lambda path: True)
-    hsm = open_home(home)
-    session = hsm.open_session()
-    session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
-    assert session.encrypt(labelled(session, "aes"), MechanismType.AES_ECB, bytes(16)).hex() == facts["ecb"]
-    hsm.close()
+    with closing(open_home(home)) as hsm:
+        session = log_in(hsm, "alice")
+        assert session.encrypt(find_by_label(session, "aes"), MechanismType.AES_ECB, bytes(16)).hex() == facts["ecb"]
     assert verify_audit(home, lambda: None) == facts["audit"]
     assert (home / "hsm.db").read_bytes() == before
 
 
-def test_its_serial_number_is_told_also_without_a_login(released: Path, facts: Any) -> None:
+def test_serial_number_is_listed_without_a_login(released: Path, facts: Any) -> None:
     with closing(Cluster(released / "home")) as cluster:
         (member,) = members.members(cluster)
     assert member.serial.hex().upper() == facts["serial"]
 
 
-def test_it_becomes_a_cluster(released: Path) -> None:
+def test_home_can_become_a_cluster(released: Path) -> None:
     with closing(Cluster(released / "home")) as cluster:
         members.add(cluster)
         one, two = cluster.reachable_hsms()

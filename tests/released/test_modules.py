@@ -1,7 +1,5 @@
 """The PKCS#11 modules of the released commits work with a daemon of this version; the archives hold their sources."""
 
-from __future__ import annotations
-
 import subprocess
 import tarfile
 from collections.abc import Iterator
@@ -33,19 +31,19 @@ def module(
 
 
 @pytest.mark.parametrize("topic", ["digests", "threads"])
-def test_a_program_runs(module: Module, tmp_path: Path, topic: str) -> None:
+def test_c_program_works(module: Module, tmp_path: Path, topic: str) -> None:
     subprocess.run([*CC, PROGRAMS / f"{topic}.c", "-o", tmp_path / topic, "-ldl"], check=True)
     assert module.run(*module.arguments(tmp_path / topic)) == ""
 
 
-def test_the_token_is_described(module: Module, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_token_info_equals_the_current_modules(module: Module, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     for name, value in module.environment.items():
         monkeypatch.setenv(name, value)
-    told = []
+    infos = []
     for path in (module.path, build.build()):
         program, info = Program(path, tmp_path), create_string_buffer(256)
         program._call("C_GetTokenInfo", program.slot, addressof(info))
         program.close()
-        told.append(info.raw)
-    assert told[0].startswith(b"hsm1 ")
-    assert told[0] == told[1]
+        infos.append(info.raw)
+    assert infos[0].startswith(b"hsm1 ")
+    assert infos[0] == infos[1]

@@ -1,6 +1,4 @@
-"""The jar and the client in Python of the released version work with a daemon of this one, over its own home."""
-
-from __future__ import annotations
+"""The released jar and Python client work with the current daemon, and the other way round."""
 
 import subprocess
 import sys
@@ -60,7 +58,7 @@ def test_the_jar_of_the_released_version_works(daemon: Daemon, package: Package,
 
 
 def test_the_client_in_python_of_the_released_version_works(daemon: Daemon, package: Package) -> None:
-    with package.started(CLIENT, package.folder, daemon.socket) as process:
+    with package.start(CLIENT, package.folder, daemon.socket) as process:
         assert process.communicate()[0].splitlines() == [
             "alice y 7",
             "['admin', 'app_user', 'alice', 'bob', 'carol', 'deputy'] 3600 []",
@@ -68,9 +66,9 @@ def test_the_client_in_python_of_the_released_version_works(daemon: Daemon, pack
         ]
 
 
-def test_a_daemon_that_a_program_of_the_released_version_started_makes_way(released: Path, package: Package) -> None:
+def test_current_daemon_replaces_a_released_one_that_started_on_demand(released: Path, package: Package) -> None:
     home = released / "home"
-    with package.started(COMMAND, "serve", "--on-demand", HSMBRIDGE_HOME=str(home)) as old:
+    with package.start(COMMAND, "serve", "--on-demand", HSMBRIDGE_HOME=str(home)) as old:
         assert old.wait(PATIENCE) == 0
     try:
         # Another program's start changes nothing; the user's takes its place.
@@ -87,7 +85,7 @@ def test_commands_work_with_a_daemon_of_the_released_version(released: Path, pac
     home = released / "home"
     there = {**ADMIN, **ALICE, "HSMBRIDGE_ENDPOINT": f"unix:{home}/engine.sock"}
     command = partial(run, Path("/nonexistent"), there)
-    with package.started(COMMAND, "serve", "--workers=1", HSMBRIDGE_HOME=str(home)) as old:
+    with package.start(COMMAND, "serve", "--workers=1", HSMBRIDGE_HOME=str(home)) as old:
         assert old.wait(PATIENCE) == 0
     try:
         (anchor,) = answer(command("cluster", "mtls", "list-trust-anchors"))["trust_anchors"]

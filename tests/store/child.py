@@ -1,56 +1,51 @@
-"""Another process that has the same home open; run as a program by the tests, see store/processes.py.
+"""A program that opens a home and runs commands; store/processes.py starts it.
 
-Reads commands from stdin, one JSON list a line, and answers each with one line, ``{"ok": result}`` or
-``{"error": code, "message": text}``. With ``churn SEED`` it makes and destroys keys until it is killed, and writes
-one line when an operation begins and one when it has returned.
+Each line of input is a JSON list. The reply is one line: ``{"ok": result}`` or ``{"error": code, "message": text}``.
 """
 
-from __future__ import annotations
-
-import dataclasses
 import json
 import os
 import random
 import signal
 import sys
-import threading
-from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from itertools import count
 from pathlib import Path
-from typing import Any
 
-from bridge.engine import Attribute, Hsm, HsmError, MechanismType, Role, Session
-from bridge.engine.attributes import Value
+from bridge.engine import Attribute, Hsm, HsmError, MechanismType, Role
 from bridge.engine.curves import curve_named
-from bridge.engine.storage import Transaction
 from bridge.store import open_home
 from bridge.store.change_counter import ChangeCounter
 
 
-def say(content: object) -> None:
+def reply(content: object) -> None:
     # One write: a killed process leaves a whole line or none.
     os.write(1, json.dumps(content).encode() + b"\n")
 
 
-class Child:
-    """The commands."""
+class Commands:
+    def __init__(self, hsm: Hsm) -> None:
+        self.hsm, self.session = hsm, hsm.open_session()
 
-    def __init__(self, hsm: Hsm, session: Session) -> None:
-        self.hsm, self.session = hsm, session
+    def run(self, command: list) -> dict[str, object]:
+        """Run a method of this class, or else of the session."""
+        name, *arguments = command
+        try:
+            return {"ok": getattr(self if hasattr(self, name) else self.session, name)(*arguments)}
+        except HsmError as error:
+            return {"error": error.code.name, "message": error.message}
 
-    def login(self, name: str, password: str, role: str = "crypto-user") -> None:
+    def login(self, name: str, password: str) -> None:
         self.session = self.hsm.open_session()
-        self.session.login(Role(role), name, password.encode())
-
-    def logout(self) -> None:
-        self.session.logout()
+        self.session.login(Role.ADMIN if name == "admin" else Role.CRYPTO_USER, name, password.encode())
 
     def aes(self, label: str, token: bool = True) -> int:
-        template: dict[Attribute, Value] = {Attribute.VALUE_LEN: 16, Attribute.LABEL: label, Attribute.TOKEN: token}
+        template = {Attribute.VALUE_LEN: 16, Attribute.LABEL: label, Attribute.TOKEN: token}
         return self.session.generate_key(MechanismType.AES_KEY_GEN, template)
 
     def pair(self, label: str) -> tuple[int, int]:
-        both: dict[Attribute, Value] = {Attribute.TOKEN: True, Attribute.LABEL: label}
+        both = {Attribute.TOKEN: True, Attribute.LABEL: label}
         public = {Attribute.EC_PARAMS: curve_named("secp256r1").params, **both}
         return self.session.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, public, both)
 
@@ -60,111 +55,60 @@ class Child:
     def find(self, label: str | None = None) -> list[int]:
         return self.session.find({} if label is None else {Attribute.LABEL: label})
 
-    def label(self, handle: int, label: str | None = None) -> object:
-        if label is not None:
-            self.session.set_attributes(handle, {Attribute.LABEL: label})
-        return self.session.attributes(handle)[Attribute.LABEL]
-
-    def destroy(self, handle: int) -> None:
-        self.session.destroy(handle)
+    def relabel(self, handle: int, label: str) -> None:
+        self.session.set_attributes(handle, {Attribute.LABEL: label})
 
     def change_password(self, name: str, password: str) -> None:
         self.session.change_password(Role.CRYPTO_USER, name, password.encode())
 
-    def configure(self, changes: dict[str, bool]) -> None:
-        self.hsm.configure(**changes)
+    def configure(self) -> None:
+        self.hsm.configure(clear_extraction=True)
 
-    def settings(self) -> list[object]:
-        return list(dataclasses.asdict(self.hsm.settings).values())[:3]
+    def die(self, after_commit: bool) -> None:
+        """Be killed in the next transaction: after it is announced, or after it is committed."""
+        announce, begin = ChangeCounter.set, self.hsm._storage.transaction
 
-    def die(self, when: str) -> None:
-        """Have this process killed at a moment of its next transaction."""
-        if when == "between announcement and commit":
-            announce = ChangeCounter.set
+        @contextmanager
+        def commit_and_die():
+            with begin() as transaction:
+                yield transaction
+            signal.raise_signal(signal.SIGKILL)
 
-            def kill(announced: ChangeCounter, generation: int) -> None:
-                announce(announced, generation)
-                os.kill(os.getpid(), signal.SIGKILL)
-
-            ChangeCounter.set = kill  # type: ignore[method-assign, assignment]
-        elif when == "between commit and return":
-            storage = self.hsm._storage
-            begin = storage.transaction
-
-            @contextmanager
-            def transaction() -> Iterator[Transaction]:
-                with begin() as inner:
-                    yield inner
-                os.kill(os.getpid(), signal.SIGKILL)
-
-            storage.transaction = transaction  # type: ignore[method-assign]
+        if after_commit:
+            self.hsm._storage.transaction = commit_and_die
         else:
-            raise ValueError(when)
+            ChangeCounter.set = lambda *arguments: announce(*arguments) or signal.raise_signal(signal.SIGKILL)
 
-    def create_many(self, prefix: str, count: int) -> list[int]:
-        return [self.aes(f"{prefix}{number}") for number in range(count)]
+    def together(self, *commands: list) -> list[object]:
+        """Run each command in its own thread."""
+        with ThreadPoolExecutor(len(commands)) as pool:
+            return list(pool.map(self.run, commands))
 
-    def together(self, *commands: list[Any]) -> list[object]:
-        """Run commands in as many threads of this process."""
-        results: list[object] = [None] * len(commands)
-
-        def work(index: int, command: list[Any]) -> None:
-            results[index] = answer(self, command)
-
-        threads = [threading.Thread(target=work, args=(n, command)) for n, command in enumerate(commands)]
-        for thread in threads:
-            thread.start()
-        for thread in threads:
-            thread.join()
-        return results
-
-    def forked(self, in_child: list[Any], in_parent: list[Any]) -> list[object]:
-        """Run one command in a fork of this process, and after it another one here."""
+    def forked(self, in_child: list, in_parent: list) -> list[object]:
+        """Run one command in a fork, and then another here."""
         reader, writer = os.pipe()
-        pid = os.fork()
-        if pid == 0:
-            os.write(writer, json.dumps(answer(self, in_child)).encode())
+        if os.fork() == 0:
+            os.write(writer, json.dumps(self.run(in_child)).encode())
             os._exit(0)
         os.close(writer)
-        with os.fdopen(reader, "rb") as pipe:
-            there = json.loads(pipe.read() or b"null")
-        os.waitpid(pid, 0)
-        return [there, answer(self, in_parent)]
+        os.wait()
+        return [json.loads(os.read(reader, 4096)), self.run(in_parent)]
 
     def churn(self, seed: int) -> None:
-        rng = random.Random(seed)
-        mine: list[int] = []
-        for number in range(10**9):
-            if mine and rng.random() < 0.4:
-                handle = mine.pop(rng.randrange(len(mine)))
-                say(["destroying", handle])
-                self.destroy(handle)
-                say(["destroyed", handle])
+        """Create and destroy keys until killed, and print a line before and after each operation."""
+        rng, handles = random.Random(seed), []
+        for number in count():
+            if handles and rng.random() < 0.4:
+                reply(["destroying", handle := handles.pop(rng.randrange(len(handles)))])
+                self.session.destroy(handle)
+                reply(["destroyed", handle])
             else:
-                say(["making", f"{seed}-{number}"])
-                pair = self.pair(f"{seed}-{number}")
-                say(["made", f"{seed}-{number}", *pair])
-                mine += pair
-
-
-def answer(child: Child, command: list[Any]) -> dict[str, object]:
-    method: Callable[..., object] = getattr(child, command[0])
-    try:
-        return {"ok": method(*command[1:])}
-    except HsmError as error:
-        return {"error": error.code.name, "message": error.message}
-    except Exception as error:
-        return {"error": type(error).__name__, "message": str(error)}
-
-
-def main(home: str, *_: str) -> None:
-    hsm = open_home(Path(home))
-    child = Child(hsm, hsm.open_session())
-    say("ready")
-    for line in sys.stdin:
-        say(answer(child, json.loads(line)))
-    hsm.close()
+                reply(["creating", label := f"{seed}-{number}"])
+                handles += self.pair(label)
+                reply(["created", label, *handles[-2:]])
 
 
 if __name__ == "__main__":
-    main(*sys.argv[1:])
+    commands = Commands(open_home(Path(sys.argv[1])))
+    for line in sys.stdin:
+        reply(commands.run(json.loads(line)))

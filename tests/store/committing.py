@@ -1,10 +1,8 @@
-"""A process that commits numbers until it is killed, and says which: ``python -m store.committing DATABASE NAME``.
+"""Commit numbers until killed, and print them: ``python -m store.committing DATABASE NAME``.
 
-SQLite before 3.51.3 loses commits if another process begins the log anew in the few instructions in which a checkpoint
-starts. Here these take milliseconds.
+SQLite before 3.51.3 loses commits if another process restarts the log during the first instructions of a checkpoint.
+This program stretches them to milliseconds.
 """
-
-from __future__ import annotations
 
 import _sqlite3
 import ctypes
@@ -23,7 +21,7 @@ _Unmap = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.c_size_t)
 
 
 class _FileSystem(ctypes.Structure):
-    """``sqlite3_vfs``: three numbers, sixteen pointers, and what replaces and returns a call of the system."""
+    """``sqlite3_vfs``: three numbers, sixteen pointers, and the functions that set and get a system call."""
 
     _fields_ = [
         ("numbers", ctypes.c_int * 3),
@@ -34,10 +32,9 @@ class _FileSystem(ctypes.Structure):
 
 
 def slow_checkpoints(rng: random.Random) -> object:
-    """Have checkpoints pause after they have read where the log ends; return what must live as long as SQLite is used.
+    """Make checkpoints pause in ``munmap``, after they read the end of the log; keep the returned callback alive.
 
-    There a checkpoint unmaps the database if another process has committed. A Python that hides its SQLite from others
-    has no such pauses.
+    It does nothing if this Python hides its SQLite.
     """
     library = ctypes.CDLL(getattr(_sqlite3, "__file__", None))
     if not hasattr(library, "sqlite3_vfs_find"):
@@ -74,7 +71,7 @@ def commit(path: Path, name: int) -> None:
                 connection.execute("INSERT INTO numbers VALUES (?, ?, ?)", (name, number, rng.randbytes(300)))
         os.write(sys.stdout.fileno(), f"{name} {last}\n".encode())
         with database.writing():
-            pass  # now the log may be in the database, and not begun anew for a while
+            pass  # now the log may be in the database, and not restarted for a while
         time.sleep(rng.choice((0, 0, 0.004, 0.02)))
         # Both connections map the database: one writes next, and the other may make a checkpoint.
         with database.reading() as one, database.reading() as other:

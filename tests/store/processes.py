@@ -1,26 +1,20 @@
-"""Starting other processes on a home, and talking to them."""
-
-from __future__ import annotations
+"""Start other processes on a home, and send them commands."""
 
 import json
 import os
-import subprocess
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any, BinaryIO
 
 import forking
-import pytest
 from conftest import PASSWORDS
 
 from bridge.engine import HsmError, ReturnCode
 
-PROGRAM = Path(__file__).with_name("child.py")
-
 
 def start(*arguments: str, **options: Any) -> tuple[forking.Process, BinaryIO]:
-    """Start a Python program, and return it with its standard output; for the options see :func:`forking.start`."""
+    """Start a Python program, and return it with its standard output; see :func:`forking.start` for the options."""
     output, stdout = os.pipe()
     process = forking.start(arguments, os.environ, stdout=stdout, stderr=2, **options)
     os.close(stdout)
@@ -28,70 +22,47 @@ def start(*arguments: str, **options: Any) -> tuple[forking.Process, BinaryIO]:
 
 
 class Process:
-    """Another process that has a home open."""
+    """A program that answers each line of JSON with one, such as store/child.py."""
 
-    def __init__(self, home: Path) -> None:
+    def __init__(self, *arguments: str) -> None:
         stdin, commands = os.pipe()
-        self._process, self._answers = start(str(PROGRAM), str(home), stdin=stdin)
+        self.process, self.output = start(*arguments, stdin=stdin)
         os.close(stdin)
         self._commands = os.fdopen(commands, "wb", 0)
-        assert self._read() == "ready"
 
     def begin(self, *command: object) -> None:
-        """Send a command."""
         self._commands.write(json.dumps(command).encode() + b"\n")
 
     def end(self) -> Any:
-        """Return the answer to the oldest unanswered command, or raise what it ended with."""
-        answer = self._read()
-        if answer is None:
+        """Return the result of the oldest pending command, or raise its error; EOFError if the process died."""
+        if not (line := self.output.readline()):
             raise EOFError
-        return result(answer)
+        if "error" in (reply := json.loads(line)):
+            raise HsmError(ReturnCode[reply["error"]], reply["message"])
+        return reply["ok"]
 
     def __call__(self, *command: object) -> Any:
         self.begin(*command)
         return self.end()
 
-    def _read(self) -> Any:
-        line = self._answers.readline()
-        return json.loads(line) if line else None
-
     def kill(self) -> bytes:
-        """Kill the process, and return what it said that nobody has read."""
-        self._process.kill()
-        self._process.wait()
-        with self._commands, self._answers:
-            return self._answers.read()
-
-    def stop(self) -> None:
-        """Let the process end in order, or make it end."""
+        """Kill the process, and return its unread output."""
+        self.process.kill()
+        self.process.wait()
         self._commands.close()
-        try:
-            self._process.wait(10)
-        except subprocess.TimeoutExpired:
-            self._process.kill()
-            self._process.wait()
-        self._answers.close()
-
-
-def result(answer: dict[str, Any]) -> Any:
-    """Return what an answer holds, or raise it; an error that is not the HSM's fails the test."""
-    if "error" not in answer:
-        return answer["ok"]
-    if answer["error"] not in ReturnCode.__members__:
-        pytest.fail(f"the process ended a command with {answer['error']}: {answer['message']}")
-    raise HsmError(ReturnCode[answer["error"]], answer["message"])
+        if self.output.closed:
+            return b""
+        with self.output:
+            return self.output.read()
 
 
 @contextmanager
 def processes(home: Path, count: int, user: str = "alice") -> Iterator[list[Process]]:
-    """Start processes, and log a user in to each."""
-    started: list[Process] = []
-    try:
-        for _ in range(count):
-            started.append(Process(home))
-            started[-1]("login", user, PASSWORDS[user].decode())
-        yield started
-    finally:
+    """Start processes of store/child.py, and log a user in to each."""
+    with ExitStack() as stack:
+        started = [Process(str(Path(__file__).with_name("child.py")), str(home)) for _ in range(count)]
         for process in started:
-            process.stop()
+            stack.callback(process.kill)
+        for process in started:
+            process("login", user, PASSWORDS[user].decode())
+        yield started

@@ -1,6 +1,4 @@
-"""Keys and users of every kind, for properties of what encodes them."""
-
-from __future__ import annotations
+"""Hypothesis strategies for keys and users."""
 
 from hypothesis import strategies as st
 
@@ -20,18 +18,13 @@ OF_KIND: dict[type, st.SearchStrategy[Value]] = {
 SIMPLE = {name: OF_KIND[rule.kind] for name, rule in RULES.items() if rule.kind is not tuple}
 TEMPLATES = st.fixed_dictionaries({}, optional=SIMPLE).map(lambda template: tuple(sorted(template.items())))
 OF_KIND[tuple] = TEMPLATES
-ATTRIBUTES = st.fixed_dictionaries(
-    {
-        Attribute.CLASS: st.sampled_from(ObjectClass),
-        Attribute.KEY_TYPE: st.sampled_from(KeyType),
-        Attribute.LABEL: TEXT,
-    },
-    optional={
-        name: OF_KIND[rule.kind]
-        for name, rule in RULES.items()
-        if name not in SECRET_VALUES | {Attribute.CLASS, Attribute.KEY_TYPE, Attribute.LABEL}
-    },
-)
+REQUIRED = {
+    Attribute.CLASS: st.sampled_from(ObjectClass),
+    Attribute.KEY_TYPE: st.sampled_from(KeyType),
+    Attribute.LABEL: TEXT,
+}
+OPTIONAL = {name: OF_KIND[rule.kind] for name, rule in RULES.items() if name not in {*SECRET_VALUES, *REQUIRED}}
+ATTRIBUTES = st.fixed_dictionaries(REQUIRED, optional=OPTIONAL)
 OBJECTS = st.builds(
     HsmObject,
     handle=st.integers(0, 2**63 - 1),
@@ -42,13 +35,7 @@ OBJECTS = st.builds(
     quorum=st.builds(KeyQuorum, st.integers(0, 8), st.integers(0, 8)),
     version=st.integers(0, 2**60),
 )
-HASHES = st.builds(
-    PasswordHash,
-    salt=st.binary(min_size=16, max_size=16),
-    memory_kib=st.integers(8, 2**31),
-    iterations=st.integers(1, 100),
-    digest=st.binary(min_size=32, max_size=32),
-)
+HASHES = st.builds(PasswordHash, st.binary(), st.integers(8, 2**31), st.integers(1, 100), st.binary())
 USERS = st.builds(
     User,
     role=st.sampled_from(Role),

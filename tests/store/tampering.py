@@ -1,76 +1,79 @@
-"""Changing a home behind the HSM's back, and what must then be true."""
-
-from __future__ import annotations
+"""Create and open homes, change them behind the HSM's back, and check that it notices."""
 
 import sqlite3
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-import pytest
 from conftest import PASSWORDS, log_in
-from engine.keys import expect_code, new_aes, new_pair
+from engine.keys import code_of, new_aes, new_pair, refused
 
-from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Role, Session
-from bridge.store import open_home
+from bridge.engine import Attribute, Hsm, MechanismType, ReturnCode, Role, Session
+from bridge.store import create_home, open_home
 from bridge.store.codec import object_name
 
 DIGEST = bytes(range(32))
-Row = tuple[Any, ...]
+WRONG_VALUES = ("text", "", 0, -1, 10**12, -(2**63), 1.5, b"\xff")
+"""SQLite stores any type in any column."""
 
 
-def execute(home: Path, statement: str, values: Sequence[object] = ()) -> list[Row]:
-    """Run one SQL statement on a home's database, as an intruder would."""
+def new_home(home: Path, **options: Any) -> Path:
+    create_home(home, admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"], **options)
+    return home
+
+
+def opened(home: Path) -> closing[Hsm]:
+    return closing(open_home(home))
+
+
+def guess_password(hsm: Hsm, times: int = 1, name: str = "alice") -> None:
+    for _ in range(times):
+        with refused(ReturnCode.PIN_INCORRECT):
+            hsm.open_session().login(Role.CRYPTO_USER, name, b"wrong-password")
+
+
+def flip_bit(content: bytes, at: int) -> bytes:
+    return content[:at] + bytes([content[at] ^ (1 << at % 8)]) + content[at + 1 :]
+
+
+def execute(home: Path, statement: str, values: Sequence[object] = ()) -> list[tuple[Any, ...]]:
+    """Run one SQL statement on a home's database."""
     with closing(sqlite3.connect(home / "hsm.db")) as connection, connection:
+        connection.execute("PRAGMA synchronous = OFF")
         return connection.execute(statement, tuple(values)).fetchall()
 
 
 @contextmanager
 def tampered(home: Path, statement: str, values: Sequence[object] = ()) -> Iterator[None]:
-    """Run a statement, and put the database back afterwards."""
-    database = home / "hsm.db"
-    content = database.read_bytes()
+    """Run a statement, and restore the database afterwards."""
+    content = (home / "hsm.db").read_bytes()
     execute(home, statement, values)
-    try:
-        yield
-    finally:
-        for name in ("hsm.db-wal", "hsm.db-shm"):
-            (home / name).unlink(missing_ok=True)
-        database.write_bytes(content)
-
-
-@contextmanager
-def opened(home: Path) -> Iterator[Hsm]:
-    hsm = open_home(home)
-    try:
-        yield hsm
-    finally:
-        hsm.close()
+    yield
+    for name in ("hsm.db-wal", "hsm.db-shm"):
+        (home / name).unlink(missing_ok=True)
+    (home / "hsm.db").write_bytes(content)
 
 
 @dataclass(frozen=True)
 class Stock:
-    """A home with keys of alice, that nobody has open."""
+    """A closed home with alice's EC private keys ``victim`` and ``bystander``, and the victim's public key."""
 
     home: Path
     victim: int
-    """An EC private key."""
     public: int
-    """Its public half."""
     bystander: int
-    """Another EC private key."""
 
-    def row(self, handle: int) -> Row:
-        (row,) = execute(
-            self.home, "SELECT name, generation, readable, sealed FROM records WHERE name = ?", [object_name(handle)]
-        )
-        return row
+    def row(self, handle: int) -> tuple[Any, ...]:
+        return execute(self.home, "SELECT * FROM records WHERE name = ?", [object_name(handle)])[0]
+
+    def break_record(self, handle: int, change: str = "readable = x'00'") -> None:
+        execute(self.home, f"UPDATE records SET {change} WHERE name = ?", [object_name(handle)])
 
 
 def stock(home: Path) -> Stock:
-    """Make keys in a home."""
+    """Create keys in a home."""
     with opened(home) as hsm:
         session = log_in(hsm, "alice")
         public, victim = new_pair(session, TOKEN=True, LABEL="victim")
@@ -79,101 +82,37 @@ def stock(home: Path) -> Stock:
     return Stock(home, victim, public, bystander)
 
 
-def uses(session: Session, handle: int) -> dict[str, Callable[[], object]]:
-    """Everything that can be done with a private key."""
-    return {
-        "sign": lambda: session.sign(handle, MechanismType.ECDSA, DIGEST),
-        "attributes": lambda: session.attributes(handle),
-        "set_attributes": lambda: session.set_attributes(handle, {Attribute.LABEL: "x"}),
-        "destroy": lambda: session.destroy(handle),
-    }
-
-
-def assert_unusable(session: Session, handle: int, named: int | None = None, *names: str) -> None:
-    """Expect uses of a key (all by default) to be refused, with DEVICE_ERROR and its name if it is to be named."""
-    for name, use in uses(session, handle).items():
-        if names and name not in names:
-            continue
-        with pytest.raises(HsmError) as caught:
-            use()
-        if named is not None:
-            assert caught.value.code is ReturnCode.DEVICE_ERROR, name
-            assert f"0x{named:016x}" in caught.value.message, name
-
-
-def assert_key_is_named(home: Path, stock_: Stock, named: int, *names: str) -> None:
-    """Expect a key with a broken record to be named and never used, and the others to work by handle."""
-    with opened(home) as hsm:
-        session = log_in(hsm, "alice")
-        assert_unusable(session, named, named, *names)
-        for template in ({}, {Attribute.LABEL: "any that it may have had"}):
-            with pytest.raises(HsmError, match=f"0x{named:016x}") as caught:
-                session.find(template)
-            assert caught.value.code is ReturnCode.DEVICE_ERROR
-        if named != stock_.victim:
-            assert_unusable(session, stock_.victim)
-        assert session.sign(stock_.bystander, MechanismType.ECDSA, DIGEST)
-
-
-def assert_is_detected(home: Path, stock_: Stock, named: int) -> None:
-    """Expect a broken record to be named: by the home, which does not open, or by every use of the key."""
-    try:
-        open_home(home).close()
-    except HsmError as error:
-        expect_code(error, ReturnCode.DEVICE_ERROR)
-        if f"0x{named:016x}" not in error.message:
-            pytest.fail(f"not named: {error.message}")
-    else:
-        assert_key_is_named(home, stock_, named)
+def assert_unusable(session: Session, handle: int, is_named: bool = True) -> None:
+    """Expect every use of a private key to be refused; by default with DEVICE_ERROR and its handle."""
+    for use in (
+        lambda: session.sign(handle, MechanismType.ECDSA, DIGEST),
+        lambda: session.attributes(handle),
+        lambda: session.set_attributes(handle, {Attribute.LABEL: "x"}),
+        lambda: session.destroy(handle),
+    ):
+        if is_named:
+            with refused(ReturnCode.DEVICE_ERROR, f"0x{handle:016x}"):
+                use()
+        else:
+            assert code_of(use) is not None
 
 
 def assert_home_is_refused(home: Path, *texts: str) -> None:
-    """Expect that the home does not open, and that the message says what to do."""
-    with pytest.raises(HsmError) as caught, opened(home):
-        pass
-    assert caught.value.code is ReturnCode.DEVICE_ERROR, caught.value
-    for text in (str(home), *texts):
-        assert text in caught.value.message
+    with refused(ReturnCode.DEVICE_ERROR, str(home), *texts):
+        open_home(home)
 
 
-def assert_every_byte_counts(home: Path, table: str, column: str, where: str, *texts: str) -> None:
-    """Change each byte of a value, one at a time, and expect that whoever reads the whole state is refused.
-
-    That is what opening a home does, which takes ten times as long; it is tried with the first byte.
-    """
+def assert_every_byte_is_protected(home: Path, table: str, column: str, where: str, *texts: str) -> None:
+    """Change each byte of a value in turn; only the first change reopens the home, which is ten times as slow."""
     update = f"UPDATE {table} SET {column} = ? {where}"
     ((original,),) = execute(home, f"SELECT {column} FROM {table} {where}")
-    changes = [
-        original[:at] + bytes([original[at] ^ (1 << at % 8)]) + original[at + 1 :] for at in range(len(original))
-    ]
-    assert changes
-    with tampered(home, update, changes[:1]):
+    with tampered(home, update, [flip_bit(original, 0)]):
         assert_home_is_refused(home, *texts)
     with opened(home) as hsm, closing(sqlite3.connect(home / "hsm.db", isolation_level=None)) as connection:
         connection.execute("PRAGMA synchronous = OFF")
-        for changed in changes:
-            connection.execute(update, [changed])
-            with pytest.raises(HsmError) as caught:
+        for at in range(len(original)):
+            connection.execute(update, [flip_bit(original, at)])
+            with refused(ReturnCode.DEVICE_ERROR, str(home), *texts):
                 hsm._storage.changes_since(0)
-            assert caught.value.code is ReturnCode.DEVICE_ERROR
-            assert all(text in caught.value.message for text in (str(home), *texts)), caught.value.message
-            connection.execute(update, [original])
+        connection.execute(update, [original])
         assert hsm._storage.changes_since(0).users
-
-
-def refused_or_unusable(stock_: Stock, handle: int) -> None:
-    """Expect the home to be refused, or at least this key to be unusable and what is found to be refused."""
-    try:
-        hsm = open_home(stock_.home)
-    except HsmError as error:
-        expect_code(error, ReturnCode.DEVICE_ERROR)
-        return
-    try:
-        session = hsm.open_session()
-        session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
-        assert_unusable(session, handle)
-        with pytest.raises(HsmError) as caught:
-            session.find({})
-        assert caught.value.code is ReturnCode.DEVICE_ERROR
-    finally:
-        hsm.close()

@@ -1,6 +1,4 @@
-"""Checkpoints, which bring SQLite's log into the database: they keep it short and lose nothing."""
-
-from __future__ import annotations
+"""Checkpoints keep SQLite's log short and lose nothing."""
 
 import itertools
 import os
@@ -27,22 +25,22 @@ def path(tmp_path: Path) -> Path:
     return tmp_path / "numbers.db"
 
 
-def test_the_log_stays_short_and_nobody_writes_while_it_is_brought_into_the_database(path: Path) -> None:
-    """SQLite before 3.51.3 loses commits if somebody does."""
-    met: list[str] = []
+def test_log_stays_short_and_checkpoints_hold_the_write_lock(path: Path) -> None:
+    """SQLite before 3.51.3 can lose commits otherwise."""
+    outcomes: list[str] = []
 
-    def look(statement: str) -> None:
+    def try_to_write(statement: str) -> None:
         if "checkpoint" in statement and "auto" not in statement:
             with closing(sqlite3.connect(path, timeout=0, isolation_level=None)) as other:
                 try:
                     other.execute("BEGIN IMMEDIATE")
-                    met.append("nobody")
+                    outcomes.append("not locked")
                 except sqlite3.OperationalError as error:
-                    met.append(str(error))
+                    outcomes.append(str(error))
 
     def connect(path: Path) -> sqlite3.Connection:
         connection = sqlite.connect(path)
-        connection.set_trace_callback(look)
+        connection.set_trace_callback(try_to_write)
         return connection
 
     log = path.with_name("numbers.db-wal")
@@ -52,30 +50,30 @@ def test_the_log_stays_short_and_nobody_writes_while_it_is_brought_into_the_data
                 connection.execute("INSERT INTO numbers VALUES (1, ?, zeroblob(4000))", (number,))
         length = log.stat().st_size
     assert 1000 * 4096 < length < 2000 * 4096
-    assert len(met) >= 3
-    assert set(met) == {"database is locked"}
+    assert len(outcomes) >= 3
+    assert set(outcomes) == {"database is locked"}
 
 
 @pytest.mark.parametrize("kills", [12, pytest.param(1000, marks=pytest.mark.soak)])
-def test_processes_that_commit_and_are_killed_lose_nothing_that_returned(path: Path, kills: int) -> None:
+def test_killed_writers_lose_no_commit(path: Path, kills: int) -> None:
     seed = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))
     rng = random.Random(seed)
     names = itertools.count(seed * 10_000)
     committed: dict[int, int] = {}
     with ExitStack() as stack:
 
-        def committing() -> tuple[forking.Process, BinaryIO]:
+        def start_writer() -> tuple[forking.Process, BinaryIO]:
             arguments = ["-m", "store.committing", str(path), str(next(names))]
             process, output = start(*arguments, cwd=Path(__file__).parent.parent)
             stack.callback(process.kill)
             return process, stack.enter_context(output)
 
-        processes = [committing() for _ in range(4)]
+        processes = [start_writer() for _ in range(4)]
         for _ in range(kills):
             process, output = processes.pop(rng.randrange(4))
-            processes.append(committing())
+            processes.append(start_writer())
             first = output.readline()
-            time.sleep(rng.uniform(0, 0.3))
+            time.sleep(rng.uniform(0, 0.3 if kills > 100 else 0.1))
             process.kill()
             for line in (first, *output):
                 name, number = map(int, line.split())

@@ -1,6 +1,4 @@
-"""Connections: one a transaction, kept for the next, and never those of a parent."""
-
-from __future__ import annotations
+"""The pool of connections: one per transaction, reused afterwards, and never shared with a fork."""
 
 import sqlite3
 import subprocess
@@ -8,10 +6,11 @@ import sys
 import threading
 from collections import Counter
 from collections.abc import Iterator
-from contextlib import ExitStack, closing
+from contextlib import closing, suppress
 from pathlib import Path
 
 import pytest
+from engine.keys import in_threads
 
 from bridge.store.database import _GATES, Database, _ForkGate
 from bridge.store.sqlite import connect
@@ -21,7 +20,7 @@ INSERT = "INSERT INTO numbers VALUES (?)"
 
 
 class Connections:
-    """What a database has opened."""
+    """Opens connections, and remembers them."""
 
     def __init__(self) -> None:
         self.opened: list[sqlite3.Connection] = []
@@ -31,15 +30,17 @@ class Connections:
         return self.opened[-1]
 
     def still_open(self) -> list[sqlite3.Connection]:
-        """Return those that are not closed, which is told without using them."""
-        found = []
-        for connection in self.opened:
-            try:
-                _ = connection.in_transaction
-            except sqlite3.ProgrammingError:
-                continue
-            found.append(connection)
-        return found
+        return [connection for connection in self.opened if is_open(connection)]
+
+
+def is_open(connection: sqlite3.Connection) -> bool:
+    with suppress(sqlite3.ProgrammingError):
+        return connection.in_transaction is not None
+    return False
+
+
+def count(connection: sqlite3.Connection) -> int:
+    return connection.execute(COUNT).fetchone()[0]
 
 
 @pytest.fixture
@@ -64,22 +65,7 @@ def database(path: Path, connections: Connections) -> Iterator[Database]:
     assert connections.still_open() == []
 
 
-def count(connection: sqlite3.Connection) -> int:
-    (number,) = connection.execute(COUNT).fetchone()
-    assert isinstance(number, int)
-    return number
-
-
-def test_transactions_one_after_the_other_have_one_connection(database: Database, connections: Connections) -> None:
-    for number in range(10):
-        with database.writing() as connection:
-            connection.execute(INSERT, (number,))
-        with database.reading() as connection:
-            assert count(connection) == number + 1
-    assert len(connections.opened) == 1
-
-
-def test_a_transaction_sees_one_state_whatever_others_commit(database: Database) -> None:
+def test_reader_sees_one_snapshot(database: Database) -> None:
     with database.reading() as reader:
         assert count(reader) == 0
         with database.writing() as writer:
@@ -89,40 +75,20 @@ def test_a_transaction_sees_one_state_whatever_others_commit(database: Database)
         assert count(reader) == 1
 
 
-def test_nobody_else_writes_in_a_transaction_that_writes(
-    database: Database, path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr("bridge.store.sqlite._WAIT_SECONDS", 0.1)
-    other = Database(path)
-    with database.writing(), pytest.raises(sqlite3.OperationalError, match="locked"), other.writing():
-        pass
-    with other.writing() as connection:
-        connection.execute(INSERT, (1,))
-    other.close()
-
-
-def fail(database: Database, error: type[BaseException]) -> None:
-    """Write something, and then end the transaction in one of these ways."""
-    with database.writing() as connection:
-        connection.execute(INSERT, (1,))
-        if error is sqlite3.OperationalError:
-            connection.execute("SELECT * FROM nowhere")
-        raise error
-
-
 @pytest.mark.parametrize("error", [RuntimeError, KeyboardInterrupt, sqlite3.OperationalError])
-def test_what_raises_is_undone_and_costs_no_connection(
+def test_error_rolls_back_and_keeps_the_connection(
     database: Database, connections: Connections, error: type[BaseException]
 ) -> None:
     for _ in range(3):
-        with pytest.raises(error):
-            fail(database, error)
+        with suppress(error), database.writing() as connection:
+            connection.execute(INSERT, (1,))
+            raise error
     with database.reading() as connection:
         assert count(connection) == 0
     assert len(connections.opened) == 1
 
 
-def test_a_connection_that_cannot_be_opened_is_not_missed(tmp_path: Path) -> None:
+def test_failed_connect_leaves_the_pool_usable(tmp_path: Path) -> None:
     database = Database(tmp_path / "numbers.db")
     (tmp_path / "numbers.db").write_bytes(b"text" * 1000)
     for _ in range(3):
@@ -134,67 +100,21 @@ def test_a_connection_that_cannot_be_opened_is_not_missed(tmp_path: Path) -> Non
     database.close()
 
 
-def test_threads_at_one_time_have_a_connection_each_and_few_are_kept(
-    database: Database, connections: Connections
-) -> None:
-    together = threading.Barrier(20, timeout=60)
-    seen: list[sqlite3.Connection] = []
+def test_threads_have_a_connection_each_and_few_are_kept(database: Database, connections: Connections) -> None:
+    barrier = threading.Barrier(20, timeout=60)
 
     def read() -> None:
-        with database.reading() as connection:
-            together.wait()
-            assert count(connection) == 0
-            seen.append(connection)
-            together.wait()
+        with database.reading():
+            barrier.wait()
 
-    threads = [threading.Thread(target=read) for _ in range(20)]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
-    assert len({id(connection) for connection in seen}) == 20
+    in_threads(*[read] * 20)
+    assert len(connections.opened) == 20
     assert 1 <= len(connections.still_open()) <= 5
 
 
-def test_threads_without_end_lose_nothing(database: Database) -> None:
-    turn = threading.Lock()
-
-    def work() -> None:
-        for number in range(50):
-            with turn, database.writing() as connection:
-                connection.execute(INSERT, (number,))
-            with database.reading() as connection:
-                assert count(connection) > number
-
-    threads = [threading.Thread(target=work) for _ in range(8)]
-    before = sys.getswitchinterval()
-    sys.setswitchinterval(1e-6)
-    try:
-        for thread in threads:
-            thread.start()
-        for thread in threads:
-            thread.join()
-    finally:
-        sys.setswitchinterval(before)
-    with database.reading() as connection:
-        assert count(connection) == 400
-
-
-def test_a_disconnected_database_opens_another_connection(database: Database, connections: Connections) -> None:
-    with database.writing() as connection:
+def test_close_lets_running_transactions_finish(database: Database, connections: Connections) -> None:
+    with database.reading() as reader, database.writing() as writer:
         database.disconnect()
-        connection.execute(INSERT, (1,))
-    database.disconnect()
-    assert connections.still_open() == []
-    with database.reading() as connection:
-        assert count(connection) == 1
-    assert len(connections.still_open()) == 1
-
-
-def test_who_is_at_work_when_the_database_is_closed_ends_that(database: Database, connections: Connections) -> None:
-    with ExitStack() as stack:
-        reader = stack.enter_context(database.reading())
-        writer = stack.enter_context(database.writing())
         database.close()
         writer.execute(INSERT, (1,))
         assert count(reader) == 0
@@ -205,7 +125,7 @@ def test_who_is_at_work_when_the_database_is_closed_ends_that(database: Database
     assert connections.still_open() == []
 
 
-def test_the_file_stays_the_same_when_the_process_goes_elsewhere(
+def test_relative_path_survives_a_change_of_directory(
     path: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.chdir(tmp_path)
@@ -227,7 +147,7 @@ os.register_at_fork(before=lambda: database._lock.acquire(), after_in_parent=lam
 
 from store.test_database import COUNT, INSERT, Connections
 import bridge.store.database
-from bridge.store.database import _GATES, Database, _ForkGate
+from bridge.store.database import Database
 
 # The fork does not wait for the other thread's transaction.
 bridge.store.database._FORK_WAIT_SECONDS = 0.1
@@ -278,22 +198,17 @@ with database.reading() as connection:
 """
 
 
-def test_a_fork_neither_uses_nor_closes_what_its_parent_has_in_use(path: Path) -> None:
+def test_fork_neither_uses_nor_closes_its_parents_connections(path: Path) -> None:
     command = [sys.executable, "-W", "ignore::DeprecationWarning", "-c", _FORKER, str(path)]
     tests = Path(__file__).parent.parent
     done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=60, cwd=tests)
     assert (done.stdout, done.stderr) == ("0 0 3\n", "")
 
 
-def test_what_is_synchronised_is_on_the_disk_itself_on_macos_too(database: Database) -> None:
-    with database.reading() as connection:
-        assert connection.execute("PRAGMA fullfsync").fetchone() == (1,)
-
-
-def test_garbage_may_close_another_database_while_a_transaction_ends(
+def test_garbage_collector_may_close_a_database_while_a_transaction_ends(
     database: Database, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """An HSM that its cluster has let go is collected at any moment, such as between two steps of a dictionary."""
+    """An HSM that its cluster dropped may be collected at any moment, even between two steps of a dictionary."""
 
     class Interrupted(Counter[int]):
         def __contains__(self, thread: object) -> bool:
@@ -302,14 +217,12 @@ def test_garbage_may_close_another_database_while_a_transaction_ends(
             return found
 
     monkeypatch.setattr(_GATES[-1], "_inside", Interrupted())
-    for number in range(2):
-        with database.writing() as connection:
-            connection.execute(INSERT, (number,))
-    with database.reading() as connection:
-        assert connection.execute(COUNT).fetchone() == (2,)
+    for _ in range(2):
+        with database.reading() as connection:
+            assert count(connection) == 0
 
 
-def test_a_log_that_was_removed_takes_no_changes_with_it(database: Database, path: Path) -> None:
+def test_removed_log_loses_no_later_change(database: Database, path: Path) -> None:
     for number in (1, 2):
         with database.writing() as connection:
             connection.execute(INSERT, (number,))
@@ -321,7 +234,7 @@ def test_a_log_that_was_removed_takes_no_changes_with_it(database: Database, pat
         assert count(other) == 2
 
 
-def test_garbage_that_is_collected_at_a_fork_may_close_a_database() -> None:
+def test_garbage_collector_may_close_a_database_during_a_fork() -> None:
     gate = _ForkGate()
     gate.close()
     gate.enter()

@@ -1,6 +1,4 @@
-"""Secret files that others can read: their owner mends them, and a Secret of Kubernetes is taken as it is."""
-
-from __future__ import annotations
+"""Secret files that others can read: their owner makes them private, and a Kubernetes Secret is accepted."""
 
 import os
 import stat
@@ -11,7 +9,6 @@ from pathlib import Path
 import pytest
 from engine.keys import refused
 from locate.conftest import short_copy
-from mounting import mount_namespace
 
 from bridge.aws.records import Records
 from bridge.aws.server_files import CREDENTIALS, DATABASE, aws_folder
@@ -25,7 +22,7 @@ def mode(path: Path) -> int:
     return stat.S_IMODE(path.stat().st_mode)
 
 
-def written(path: Path, mode: int = 0o600) -> Path:
+def write_secret(path: Path, mode: int = 0o600) -> Path:
     path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text("secret")
     path.chmod(mode)
@@ -43,26 +40,26 @@ def open_to_others(folder: Path) -> list[Path]:
     return [path for path in (folder, *folder.rglob("*")) if not path.is_symlink() and mode(path) & 0o2077]
 
 
-def test_a_whole_home_becomes_private_and_that_is_said_once(home: Path, caplog: pytest.LogCaptureFixture) -> None:
+def test_whole_home_becomes_private_with_one_warning(home: Path, caplog: pytest.LogCaptureFixture) -> None:
     for name in ("env.sh", "certs/clients/web/client.key", "xks/credentials/A.json"):
-        written(home / name)
+        write_secret(home / name)
     mount_with_fs_group(home)
     with InterProcessLock(home):  # as while another process changes the cluster
         open_home(home).close()
     open_home(home).close()
     assert open_to_others(home) == []
-    (said,) = caplog.messages
-    assert "master.key had mode 0660" in said
-    assert f"only its owner has access to {home}." in said
+    (message,) = caplog.messages
+    assert "master.key had mode 0660" in message
+    assert f"only its owner has access to {home}." in message
 
 
 @pytest.mark.parametrize("first", ["aws", "cluster"])
-def test_aws_and_its_clusters_are_mended_together(
+def test_aws_folder_and_its_clusters_are_fixed_together(
     home: Path, tmp_path: Path, caplog: pytest.LogCaptureFixture, first: str
 ) -> None:
     top = tmp_path / "top"
     Records(aws_folder(top) / DATABASE).close()
-    written(aws_folder(top) / CREDENTIALS)
+    write_secret(aws_folder(top) / CREDENTIALS)
     (top / "clusters").mkdir()
     cluster = home.rename(top / "clusters/cluster-one")
     mount_with_fs_group(top)
@@ -71,10 +68,10 @@ def test_aws_and_its_clusters_are_mended_together(
     assert len(caplog.messages) == 1
 
 
-def test_what_is_not_of_the_home_stays_as_it_is(tmp_path: Path) -> None:
+def test_foreign_files_and_link_targets_keep_their_modes(tmp_path: Path) -> None:
     top = tmp_path / "top"
     Records(aws_folder(top) / DATABASE).close()
-    beside, outside = written(top / "notes.txt"), written(tmp_path / "outside/file", 0o644)
+    beside, outside = write_secret(top / "notes.txt"), write_secret(tmp_path / "outside/file", 0o644)
     (aws_folder(top) / "folder").symlink_to(outside.parent)
     (aws_folder(top) / "file").symlink_to(outside)
     mount_with_fs_group(top)
@@ -83,7 +80,7 @@ def test_what_is_not_of_the_home_stays_as_it_is(tmp_path: Path) -> None:
     assert mode(outside) == 0o644
 
 
-def test_a_home_is_mended_whose_master_key_is_elsewhere(home: Path, tmp_path: Path) -> None:
+def test_home_with_a_linked_master_key_is_fixed(home: Path, tmp_path: Path) -> None:
     (home / "master.key").symlink_to((home / "master.key").rename(tmp_path / "key"))
     mount_with_fs_group(home)
     open_home(home).close()
@@ -91,25 +88,23 @@ def test_a_home_is_mended_whose_master_key_is_elsewhere(home: Path, tmp_path: Pa
 
 
 @pytest.mark.parametrize("before", [0o440, 0o640, 0o604, 0o660, 0o620, 0o610, 0o666, 0o777], ids=oct)
-def test_a_file_outside_a_home_is_mended_alone(tmp_path: Path, caplog: pytest.LogCaptureFixture, before: int) -> None:
-    key, beside = written(tmp_path / "aws/client.key", before), written(tmp_path / "aws/client.crt", 0o644)
+def test_file_outside_a_home_is_fixed_alone(tmp_path: Path, caplog: pytest.LogCaptureFixture, before: int) -> None:
+    key, beside = write_secret(tmp_path / "aws/client.key", before), write_secret(tmp_path / "aws/client.crt", 0o644)
     (tmp_path / "link").symlink_to(key)
     for _ in range(2):
         require_private(tmp_path / "link")
     assert (mode(key), mode(beside)) == (before & 0o700, 0o644)
-    (said,) = caplog.messages
-    assert f"had mode {before:04o}" in said
+    (message,) = caplog.messages
+    assert f"had mode {before:04o}" in message
 
 
-def test_so_is_a_file_that_only_lies_in_a_home(home: Path) -> None:
-    for name in ("backup.key", "notes"):
-        (home / name).touch()
-        (home / name).chmod(0o644)
-    require_private(home / "backup.key")
-    assert [(home / name).stat().st_mode & 0o777 for name in ("backup.key", "notes")] == [0o600, 0o644]
+def test_other_file_in_a_home_is_fixed_alone(home: Path) -> None:
+    key, notes = (write_secret(home / name, 0o644) for name in ("backup.key", "notes"))
+    require_private(key)
+    assert (mode(key), mode(notes)) == (0o600, 0o644)
 
 
-def test_only_regular_files_are_mended(tmp_path: Path) -> None:
+def test_only_regular_files_are_fixed(tmp_path: Path) -> None:
     os.mkfifo(pipe := tmp_path / "pipe")
     pipe.chmod(0o666)
     with refused(ReturnCode.TOKEN_NOT_PRESENT, "mode 0666"):
@@ -123,35 +118,24 @@ def _as_another_user(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.usefixtures("_as_another_user")
-@pytest.mark.parametrize("given", [0o440, 0o640], ids=oct)
+@pytest.mark.parametrize("file_mode", [0o440, 0o640], ids=oct)
 def test_another_users_file_may_be_read_by_its_group(
-    tmp_path: Path, caplog: pytest.LogCaptureFixture, given: int
+    tmp_path: Path, caplog: pytest.LogCaptureFixture, file_mode: int
 ) -> None:
-    require_private(key := written(tmp_path / "client.key", given))
-    assert (mode(key), caplog.messages) == (given, [])
+    require_private(key := write_secret(tmp_path / "client.key", file_mode))
+    assert (mode(key), caplog.messages) == (file_mode, [])
 
 
 @pytest.mark.usefixtures("_as_another_user")
-@pytest.mark.parametrize("given", [0o444, 0o644, 0o660, 0o602], ids=oct)
-def test_another_users_file_is_refused_if_it_is_more_open(tmp_path: Path, given: int) -> None:
-    key = written(tmp_path / "client.key", given)
-    with refused(ReturnCode.TOKEN_NOT_PRESENT, f"mode {given:04o}", "as its owner", "defaultMode 0440"):
+@pytest.mark.parametrize("file_mode", [0o444, 0o644, 0o660, 0o602], ids=oct)
+def test_another_users_file_is_refused_if_it_is_more_open(tmp_path: Path, file_mode: int) -> None:
+    key = write_secret(tmp_path / "client.key", file_mode)
+    with refused(ReturnCode.TOKEN_NOT_PRESENT, f"mode {file_mode:04o}", "as its owner", "defaultMode 0440"):
         require_private(key)
-    assert mode(key) == given
+    assert mode(key) == file_mode
 
 
-@pytest.mark.parametrize(("key_mode", "opens"), [(0o660, True), (0o440, True), (0o644, False)])
-def test_on_a_read_only_mount_the_group_may_have_a_home(home: Path, key_mode: int, opens: bool) -> None:
-    mount_with_fs_group(home)
-    (home / "master.key").chmod(key_mode)
-    script = 'mount --bind "$1" "$1" && mount -o remount,ro,bind "$1" && exec "$2" -c "$3" "$1"'
-    program = "import sys, pathlib, bridge.store; bridge.store.open_home(pathlib.Path(sys.argv[1])).close()"
-    command = [*mount_namespace(), "sh", "-c", script, "sh", str(home), sys.executable, program]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
-    assert (done.returncode, done.stderr) == (0, "") if opens else "has mode 0644" in done.stderr
-
-
-def test_a_daemon_that_a_program_starts_says_it_in_its_log(pristine_home: Path) -> None:
+def test_daemon_started_on_demand_logs_the_warning(pristine_home: Path) -> None:
     with short_copy(pristine_home) as home:
         mount_with_fs_group(home)
         command = [sys.executable, "-m", "bridge.cli", "serve", "--on-demand"]

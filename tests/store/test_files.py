@@ -1,12 +1,11 @@
-"""Files that are written anew: who may read them, and what happens where they cannot be replaced."""
-
-from __future__ import annotations
+"""Replace files and create folders atomically."""
 
 import errno
 import os
 import stat
 from contextlib import suppress
 from pathlib import Path
+from unittest.mock import Mock
 
 import pytest
 
@@ -43,13 +42,10 @@ def test_a_file_keeps_its_owner(path: Path) -> None:
 
 
 @pytest.mark.parametrize("content", [NEW, b""])
-def test_a_file_that_cannot_be_replaced_is_written_in_its_place(
+def test_file_that_cannot_be_replaced_is_overwritten_in_place(
     path: Path, content: bytes, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def refuse(*_: object) -> None:
-        raise OSError(errno.EROFS, "the folder is read-only")
-
-    monkeypatch.setattr(files, "write_new", refuse)
+    monkeypatch.setattr(files, "write_new", Mock(side_effect=OSError(errno.EROFS, "the folder is read-only")))
     before = path.stat().st_ino
     replace_file(path, content)
     assert (path.read_bytes(), mode(path), path.stat().st_ino) == (content, 0o600, before)
@@ -57,18 +53,15 @@ def test_a_file_that_cannot_be_replaced_is_written_in_its_place(
         replace_file(path.with_name("new"), content)
 
 
-def test_what_cannot_be_written_leaves_the_old_file_alone(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    def fail(_: int) -> None:
-        raise OSError(errno.ENOSPC, "full")
-
-    monkeypatch.setattr(os, "fsync", fail)
+def test_failed_write_keeps_the_old_file(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(os, "fsync", Mock(side_effect=OSError(errno.ENOSPC, "full")))
     with pytest.raises(OSError, match="full"):
         replace_file(path, NEW)
     assert path.read_bytes() == OLD
     assert [each.name for each in path.parent.iterdir()] == ["file"]
 
 
-def test_a_folder_that_a_killed_process_left_is_removed_and_no_other(tmp_path: Path) -> None:
+def test_only_drafts_of_killed_processes_are_removed(tmp_path: Path) -> None:
     others = [tmp_path / name for name in (".hsmbridge-20261221", ".hsmbridge-unfinished-business", ".home")]
     left = tmp_path / f".hsmbridge-unfinished-{'0f' * 8}"
     for folder in (*others, left):
@@ -83,7 +76,7 @@ def test_a_folder_that_a_killed_process_left_is_removed_and_no_other(tmp_path: P
     assert (tmp_path / "two").is_dir()
 
 
-def test_an_unfinished_folder_is_removed_after_an_error(tmp_path: Path) -> None:
+def test_draft_is_removed_after_an_error(tmp_path: Path) -> None:
     with suppress(ZeroDivisionError), draft_folder(tmp_path / "one") as one:
         (one / "file").touch()
         raise ZeroDivisionError

@@ -1,18 +1,15 @@
-"""Processes that fork with a home open: SQLite's locks belong to the process that took them, and end with it."""
+"""Forks with an open home: SQLite's locks belong to the process that took them, and end with it."""
 
-from __future__ import annotations
-
-import subprocess
-import sys
 from pathlib import Path
 
-from conftest import PASSWORDS
+import forking
 
-from bridge.engine import Attribute, Hsm, Role
-from bridge.store import open_home, verify_audit
+from bridge.store import verify_audit
+from store.processes import Process
+from store.tampering import opened
 
 _LOGGED_IN = """
-import os, signal, sys, threading
+import json, os, signal, sys, threading
 from pathlib import Path
 from bridge.engine import Attribute, MechanismType, Role
 from bridge.store import open_home
@@ -23,19 +20,19 @@ def make(label):
 
 hsm = open_home(Path(sys.argv[1]))
 session = hsm.open_session()
-session.login(Role.CRYPTO_USER, "alice", sys.argv[2].encode())
+session.login(Role.CRYPTO_USER, "alice", b"alice-password")
 """
 
 _FORKER = """
 make("before")
 if os.fork():
-    os._exit(0)  # as who starts a daemon
+    os._exit(0)  # as a daemon's parent does
 make("first")
 print("ready", flush=True)
 for label in sys.stdin:
     if os.fork() == 0:
         try:
-            make(label.strip())
+            make(*json.loads(label))
             print("made", flush=True)
         except Exception as error:
             print(error, flush=True)
@@ -45,38 +42,23 @@ for label in sys.stdin:
 """
 
 
-def labels(hsm: Hsm) -> set[str]:
-    """Return the labels of alice's keys."""
-    session = hsm.open_session()
-    session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
-    return {str(session.attributes(handle)[Attribute.LABEL]) for handle in session.find({})}
+def labels(home: Path) -> set[str]:
+    with opened(home) as hsm:
+        return {key.label for key in hsm.all()}
 
 
-def test_what_a_forked_process_wrote_is_there_whoever_opened_the_home_meanwhile(home: Path) -> None:
-    process = subprocess.Popen(
-        [sys.executable, "-c", _LOGGED_IN + _FORKER, str(home), PASSWORDS["alice"].decode()],
-        stdin=subprocess.PIPE,
-        stdout=subprocess.PIPE,
-        text=True,
-    )
-    assert process.stdin is not None
-    assert process.stdout is not None
-    with process:
-        assert process.stdout.readline() == "ready\n"
-        assert process.wait(60) == 0
-        expected = {"before", "first"}
-        for label in ("second", "third"):
-            # Whoever closes the database last puts its log into it and removes the log.
-            other = open_home(home)
-            assert labels(other) == expected
-            other.close()
-            process.stdin.write(f"{label}\n")
-            process.stdin.flush()
-            assert process.stdout.readline() == "made\n"
-            expected.add(label)
-    last = open_home(home)
-    assert labels(last) == expected
-    last.close()
+def test_writes_of_a_fork_survive_when_another_process_closes_the_home(home: Path) -> None:
+    """The last process to close a database copies its log into it and removes the log."""
+    program = Process("-c", _LOGGED_IN + _FORKER, str(home))
+    assert (program.output.readline(), program.process.wait(60)) == (b"ready\n", 0)
+    expected = {"before", "first"}
+    for label in ("second", "third"):
+        assert labels(home) == expected
+        program.begin(label)
+        assert program.output.readline() == b"made\n"
+        expected.add(label)
+    program.kill()
+    assert labels(home) == expected
 
 
 _BUSY_FORKER = """
@@ -115,12 +97,9 @@ print(*outcomes)
 """
 
 
-def test_a_fork_goes_on_while_threads_of_its_parent_change_keys(home: Path) -> None:
-    """None of them waits for a lock, of Python or of SQLite, that only its parent would let go; two threads fork."""
-    command = [sys.executable, "-c", _LOGGED_IN + _BUSY_FORKER, str(home), PASSWORDS["alice"].decode()]
-    done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=True)
-    assert done.stdout.split() == ["0"] * 20, done.stdout
-    hsm = open_home(home)
-    assert labels(hsm) >= {f"child {number}" for number in range(20)}
-    hsm.close()
+def test_fork_works_while_threads_of_its_parent_change_keys(home: Path) -> None:
+    """No fork waits for a lock, of Python or SQLite, that only its parent can release; two threads fork."""
+    done = forking.run(["-c", _LOGGED_IN + _BUSY_FORKER, str(home)], {})
+    assert done.stdout.split() == ["0"] * 20, done
+    assert labels(home) >= {f"child {number}" for number in range(20)}
     assert verify_audit(home, lambda: "") > 0

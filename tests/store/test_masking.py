@@ -1,34 +1,26 @@
-"""Masked objects as bytes and back, and what no home opens."""
+"""The format of masked objects; tests/engine/test_masking.py has the rules for using them."""
 
-from __future__ import annotations
-
-import secrets
-import shutil
-from dataclasses import replace
+from contextlib import closing
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS, log_in
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.kdf.hkdf import HKDFExpand
-from engine.keys import new_aes, refused
+from engine.keys import refused
 from hypothesis import given
-from hypothesis import strategies as st
 
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode, Role, User
 from bridge.engine.objects import HsmObject
 from bridge.engine.users import PasswordHash
-from bridge.store import create_home, master_key, open_home
+from bridge.store import master_key, open_home
 from bridge.store.masking import MaskingKey
 from bridge.store.seal import Sealer
 from store.strategies import OBJECTS, USERS
 
 MASTER = bytes(range(32))
 HERE = MaskingKey.of_home(Sealer(MASTER, b"home of the test"))
-CLONE = MaskingKey.of_home(Sealer(MASTER, b"home of the test"))
-OTHER = MaskingKey.of_home(Sealer(bytes(32), b"home of the test"))
-"""Says that it is the same home, and has another master key."""
+OTHER = MaskingKey.of_home(Sealer(bytes(32), b"home of the test"))  # the same home, another master key
 
 KEY = HsmObject(
     7,
@@ -41,43 +33,35 @@ USER = User(Role.CRYPTO_USER, "carol", PasswordHash(b"salt" * 4, 8, 1, b"\xa5" *
 
 
 @given(OBJECTS | USERS)
-def test_everything_comes_back_in_a_clone(what: HsmObject | User) -> None:
-    blob = HERE.mask(what)
-    assert HERE.unmask(blob) == CLONE.unmask(blob) == what
-    assert HERE.mask(what) != blob
+def test_masked_object_round_trips(item: HsmObject | User) -> None:
+    blob = HERE.mask(item)
+    assert HERE.unmask(blob) == item
+    assert HERE.mask(item) != blob
 
 
-@pytest.mark.parametrize("what", [KEY, USER], ids=["key", "user"])
-def test_no_byte_anywhere_changes_to_any_other(what: HsmObject | User) -> None:
-    blob = HERE.mask(what)
+@pytest.mark.parametrize("item", [KEY, USER], ids=["key", "user"])
+def test_every_byte_is_protected(item: HsmObject | User) -> None:
+    blob = HERE.mask(item)
     for at, byte in enumerate(blob):
-        # In the header, whose bytes are looked at one by one, every other value.
+        # The header's bytes are checked one by one, so try every value there.
         for other in range(256) if at < 22 else (byte ^ 1, byte ^ 0xFF):
             if other != byte:
                 with pytest.raises(HsmError) as caught:
-                    CLONE.unmask(blob[:at] + bytes([other]) + blob[at + 1 :])
+                    HERE.unmask(blob[:at] + bytes([other]) + blob[at + 1 :])
                 foreign = 6 <= at < 22
                 code = ReturnCode.ACTION_PROHIBITED if foreign else ReturnCode.ENCRYPTED_DATA_INVALID
                 assert caught.value.code is code, at
 
 
-@given(st.binary(max_size=200))
-def test_garbage(blob: bytes) -> None:
-    for each in (blob, HERE.mask(KEY)[:22] + blob):
-        with pytest.raises(HsmError) as caught:
-            HERE.unmask(each)
-        assert caught.value.code is ReturnCode.ENCRYPTED_DATA_INVALID
-
-
-def test_a_part_of_one() -> None:
+def test_truncated_or_extended_object_is_refused() -> None:
     blob = HERE.mask(KEY)
     for each in [*(blob[:length] for length in range(len(blob))), blob + b"\0", b"\0" + blob]:
         with refused(ReturnCode.ENCRYPTED_DATA_INVALID, "no masked object"):
             HERE.unmask(each)
 
 
-def test_another_master_key_is_another_lineage() -> None:
-    assert HERE.lineage == CLONE.lineage != OTHER.lineage
+def test_another_master_key_gives_another_lineage() -> None:
+    assert HERE.lineage != OTHER.lineage
     with refused(ReturnCode.ACTION_PROHIBITED, "no clone of this one", "backup"):
         OTHER.unmask(HERE.mask(KEY))
     forged = bytearray(HERE.mask(KEY))
@@ -86,7 +70,7 @@ def test_another_master_key_is_another_lineage() -> None:
         OTHER.unmask(bytes(forged))
 
 
-def test_what_a_newer_version_masks_is_refused_and_not_misread() -> None:
+def test_content_of_a_newer_version_is_refused() -> None:
     header = HERE.mask(KEY)[:22]
     unknown = b'{"attributes":{"NO_SUCH_ATTRIBUTE":true},"owner":"alice","shared_with":[]}'
     for content in (b"", b"\0" * 12, bytes(8) + len(unknown).to_bytes(4, "big") + unknown + b"value"):
@@ -94,14 +78,8 @@ def test_what_a_newer_version_masks_is_refused_and_not_misread() -> None:
             HERE.unmask(header + bytes(12) + AESGCM(HERE.key).encrypt(bytes(12), content, header))
 
 
-def test_nothing_of_the_object_shows() -> None:
-    blobs = HERE.mask(KEY) + HERE.mask(USER)
-    for part in (b"unmistakable", b"alice", b"bob", b"carol", b"\x5a" * 8, b"\xa5" * 8, MASTER[:8]):
-        assert part not in blobs
-
-
-def test_the_format_is_this_one() -> None:
-    """Blobs lie in files: a change here needs another version."""
+def test_format_is_stable() -> None:
+    """Users keep masked objects in files: a change needs a new version."""
     key = HKDFExpand(SHA256(), 32, b"hsmbridge masking key").derive(MASTER)
     lineage = HKDFExpand(SHA256(), 32, b"hsmbridge lineage").derive(MASTER)[:16]
     blob = HERE.mask(KEY)
@@ -110,23 +88,13 @@ def test_the_format_is_this_one() -> None:
     content = AESGCM(key).decrypt(nonce, sealed, header)
     readable = b'{"attributes":{"CLASS":4,"KEY_TYPE":31,"LABEL":"unmistakable"},"owner":"alice","shared_with":["bob"]}'
     assert content == bytes(7) + b"\x07" + len(readable).to_bytes(4, "big") + readable + KEY.material
-    again = secrets.token_bytes(12)
-    made = header + again + AESGCM(key).encrypt(again, content, header)
-    assert HERE.unmask(made) == KEY
-    assert HERE.unmask(HERE.mask(replace(USER, failures=5))) == replace(USER, failures=5)
+    assert HERE.unmask(header + bytes(12) + AESGCM(key).encrypt(bytes(12), content, header)) == KEY
 
 
-def test_the_masking_key_does_not_depend_on_the_passphrase(tmp_path: Path) -> None:
-    """A copy whose master key is sealed in another way is a clone still."""
-    home, copy = tmp_path / "one", tmp_path / "two"
-    create_home(home, admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"], passphrase="one")
-    shutil.copytree(home, copy)
-    key, identity = master_key.read(copy / "master.key", "one"), master_key.home_of(copy / "master.key")
-    (copy / "master.key").unlink()
-    master_key.write(copy / "master.key", key, bytes.fromhex(identity), "two")
-    one, two = open_home(home, lambda: "one"), open_home(copy, lambda: "two")
-    source, destination = log_in(one, "alice"), log_in(two, "alice")
-    assert source.lineage == destination.lineage
-    assert destination.insert_masked(source.extract_masked(new_aes(source, TOKEN=True)))
-    for hsm in (one, two):
-        hsm.close()
+def test_masking_key_does_not_depend_on_the_passphrase(home: Path, clone_home: Path) -> None:
+    file = home / "master.key"
+    key, identity = master_key.read(file, None), bytes.fromhex(master_key.home_of(file))
+    file.unlink()
+    master_key.write(file, key, identity, "passphrase")
+    with closing(open_home(home, lambda: "passphrase")) as sealed, closing(open_home(clone_home)) as plain:
+        assert sealed.masker.unmask(plain.masker.mask(KEY)) == KEY

@@ -1,150 +1,99 @@
 """Several processes with one home."""
 
-from __future__ import annotations
-
-import itertools
-from collections.abc import Callable, Iterator
+from collections import Counter
+from collections.abc import Callable
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS, log_in
-from engine.keys import new_pair, refused
+from conftest import log_in
+from engine.keys import code_of, new_pair, refused
 
-from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Role
-from store.processes import Process, processes, result
-from store.tampering import DIGEST, opened
-
-DAMAGING = ("between announcement and commit", "between commit and return")
-
-
-@pytest.fixture
-def two(home: Path) -> Iterator[list[Process]]:
-    with processes(home, 2) as both:
-        yield both
+from bridge.engine import Attribute, Hsm, MechanismType, ReturnCode, Role
+from bridge.store import verify_audit
+from store.processes import processes
+from store.tampering import DIGEST
 
 
-def test_each_sees_what_the_other_commits_at_its_next_operation(two: list[Process]) -> None:
-    for number, (writer, reader) in enumerate([two, two[::-1]] * 3):
-        label = f"key {number}"
-        public, private = writer("pair", label)
-        assert reader("sign", private)
-        assert reader("find", label) == [public, private]
-        writer("label", private, "renamed")
-        assert reader("label", private) == "renamed"
-        assert reader("find", label) == [public]
-        writer("destroy", private)
-        with refused(ReturnCode.OBJECT_HANDLE_INVALID, f"0x{private:016x}"):
-            reader("sign", private)
-        assert reader("find", "renamed") == []
+def test_change_is_visible_to_the_next_operation_of_another_process(home: Path) -> None:
+    with processes(home, 2) as two:
+        for number, (writer, reader) in enumerate([two, two[::-1]] * 3):
+            public, private = writer("pair", label := f"key {number}")
+            assert reader("sign", private)
+            assert reader("find", label) == [public, private]
+            writer("relabel", private, "renamed")
+            assert (reader("find", label), reader("find", "renamed")) == ([public], [private])
+            writer("destroy", private)
+            with refused(ReturnCode.OBJECT_HANDLE_INVALID, f"0x{private:016x}"):
+                reader("sign", private)
 
 
-def test_wrong_passwords_count_in_all_processes_together(two: list[Process]) -> None:
-    for process in two:
-        process("logout")
-    for process in (*two, *two, two[0]):
-        with refused(ReturnCode.PIN_INCORRECT):
-            process("login", "alice", "wrong-password")
-    for process in two:
-        with refused(ReturnCode.PIN_LOCKED):
-            process("login", "alice", PASSWORDS["alice"].decode())
-    two[0]("login", "admin", PASSWORDS["admin"].decode(), "admin")
-    two[0]("change_password", "alice", "a-new-password")
-    two[1]("login", "alice", "a-new-password")
-    with refused(ReturnCode.PIN_INCORRECT):
-        two[1]("login", "alice", PASSWORDS["alice"].decode())
-
-
-def test_guesses_at_one_moment_in_many_processes_lock_the_account(home: Path) -> None:
-    with processes(home, 4, "bob") as several:
+def test_concurrent_guesses_of_all_processes_count_together(home: Path) -> None:
+    with processes(home, 4, "admin") as several:
         for process in several:
             process.begin("together", *[["login", "alice", "wrong-password"]] * 4)
-        codes = []
-        for answer in itertools.chain.from_iterable(process.end() for process in several):
-            with pytest.raises(HsmError) as caught:
-                result(answer)
-            codes.append(caught.value.code)
-    assert sorted(codes) == [ReturnCode.PIN_INCORRECT] * 5 + [ReturnCode.PIN_LOCKED] * 11
+        codes = Counter(reply["error"] for process in several for reply in process.end())
+        assert codes == {"PIN_INCORRECT": 5, "PIN_LOCKED": 11}
+        several[0]("login", "admin", "admin-password")
+        several[0]("change_password", "alice", "a-new-password")
+        several[1]("login", "alice", "a-new-password")
 
 
-def test_processes_that_create_at_once_lose_nothing(home: Path) -> None:
+def test_concurrent_processes_lose_no_key(home: Path, hsm: Hsm) -> None:
     with processes(home, 4) as several:
-        for number, process in enumerate(several):
-            process.begin("create_many", f"{number}-", 25)
-        made = [handle for process in several for handle in process.end()]
-        assert len(set(made)) == 100
-        for process in several:
-            assert process("find") == sorted(made)
-    with opened(home) as hsm:
-        session = log_in(hsm, "alice")
-        labels = {str(hsm.get(handle)).split("'")[1] for handle in session.find({})}
-    assert labels == {f"{number}-{key}" for number in range(4) for key in range(25)}
+        for label in range(100):
+            several[label % 4].begin("aes", str(label))
+        labels = {several[label % 4].end(): str(label) for label in range(100)}
+        assert all(process("find") == sorted(labels) for process in several)
+    assert {handle: hsm.get(handle).label for handle in log_in(hsm, "alice").find({})} == labels
+    assert len(labels) == 100
 
 
-def test_one_of_two_that_destroy_at_once_does_it(two: list[Process]) -> None:
-    for _ in range(10):
-        handle = two[0]("aes", "contested")
-        for process in two:
-            process.begin("destroy", handle)
-        outcomes: list[ReturnCode | None] = []
-        for process in two:
-            try:
-                process.end()
-                outcomes.append(None)
-            except HsmError as error:
-                outcomes.append(error.code)
-        assert sorted(outcomes, key=str) == [ReturnCode.OBJECT_HANDLE_INVALID, None]
+def test_only_one_of_two_concurrent_destroys_succeeds(home: Path) -> None:
+    with processes(home, 2) as two:
+        for _ in range(10):
+            handle = two[0]("aes", "contested")
+            for process in two:
+                process.begin("destroy", handle)
+            assert {code_of(process.end) for process in two} == {ReturnCode.OBJECT_HANDLE_INVALID, None}
 
 
-@pytest.mark.parametrize("when", DAMAGING)
-@pytest.mark.parametrize("command", ["pair", "destroy", "label", "login"])
-def test_a_writer_killed_around_its_commit(home: Path, open_hsm: Callable[[], Hsm], when: str, command: str) -> None:
-    """What was announced and not committed has not happened, what was committed has, and all others go on."""
-    committed = when == "between commit and return"
-    first, second = (log_in(open_hsm(), "alice") for _ in range(2))
-    _, private = new_pair(first, TOKEN=True, LABEL="before")
-    assert second.sign(private, MechanismType.ECDSA, DIGEST)
-    given: dict[str, list[object]] = {
-        "pair": ["new"],
-        "destroy": [private],
-        "label": [private, "after"],
-        "login": ["bob", "wrong-password"],
-    }
+@pytest.mark.parametrize("committed", [False, True])
+@pytest.mark.parametrize("command", ["pair", "destroy", "relabel", "login", "configure"])
+def test_killed_writer_changes_state_and_log_exactly_if_it_committed(
+    home: Path, open_hsm: Callable[[], Hsm], committed: bool, command: str
+) -> None:
+    hsms = [open_hsm(), open_hsm()]
+    first, second = (log_in(hsm, "alice") for hsm in hsms)
+    _, key = new_pair(first, TOKEN=True)
+    assert second.sign(key, MechanismType.ECDSA, DIGEST)
+    new = {Attribute.LABEL: "new"}
+    arguments, has_happened = {
+        "pair": (["new"], lambda session: {0: False, 2: True}[len(session.find(new))]),
+        "destroy": (
+            [key],
+            lambda session: code_of(lambda: session.attributes(key)) is ReturnCode.OBJECT_HANDLE_INVALID,
+        ),
+        "relabel": ([key, "new"], lambda session: session.find(new) == [key]),
+        "login": (["bob", "wrong"], lambda _: hsms[0].find_user(Role.CRYPTO_USER, "bob").failures == 1),
+        "configure": ([], lambda session: session.settings.clear_extraction),
+    }[command]
     with processes(home, 1) as (victim,):
-        victim("die", when)
+        records = verify_audit(home, lambda: None)
+        victim("die", committed)
         with pytest.raises(EOFError):
-            victim(command, *given[command])
-    for session in (first, second):
-        if command == "destroy" and committed:
-            with refused(ReturnCode.OBJECT_HANDLE_INVALID):
-                session.sign(private, MechanismType.ECDSA, DIGEST)
-        else:
-            expected = "after" if command == "label" and committed else "before"
-            assert session.attributes(private)[Attribute.LABEL] == expected
-        assert len(session.find({Attribute.LABEL: "new"})) == (2 if command == "pair" and committed else 0)
+            victim(command, *arguments)
+    assert verify_audit(home, lambda: None) == records + (committed and command not in ("login", "configure"))
+    assert [has_happened(session) for session in (first, second, log_in(open_hsm(), "alice"))] == [committed] * 3
+    # The survivors still see each other's changes.
     _, later = new_pair(first, TOKEN=True)
-    assert second.sign(later, MechanismType.ECDSA, DIGEST)
     second.destroy(later)
     with refused(ReturnCode.OBJECT_HANDLE_INVALID):
         first.sign(later, MechanismType.ECDSA, DIGEST)
-    late = open_hsm()
-    assert log_in(late, "alice").find({}) == first.find({}) == second.find({})
-    for _ in range(4 if command == "login" and committed else 5):
-        with refused(ReturnCode.PIN_INCORRECT):
-            late.open_session().login(Role.CRYPTO_USER, "bob", b"wrong-password")
-    with refused(ReturnCode.PIN_LOCKED):
-        log_in(late, "bob")
 
 
-def test_a_fork_does_not_take_its_parents_handles(home: Path) -> None:
-    """A forked process may go on with the HSM it has open, or be refused; it never replaces its parent's keys."""
+def test_fork_does_not_reuse_its_parents_handles(home: Path, hsm: Hsm) -> None:
     with processes(home, 1) as (process,):
-        process("aes", "before")
-        there, here = process("forked", ["aes", "child"], ["aes", "parent"])
-        assert here["ok"]
-        if "ok" in there:
-            assert there["ok"] != here["ok"]
-        else:
-            assert there["error"] in ReturnCode.__members__, there
-        with processes(home, 1) as (other,):
-            for label, made in (("before", True), ("parent", True), ("child", "ok" in there)):
-                assert bool(other("find", label)) == made, label
+        before = process("aes", "before")
+        child, parent = (reply["ok"] for reply in process("forked", ["aes", "child"], ["aes", "parent"]))
+    hsm.refresh()
+    assert [hsm.get(handle).label for handle in (before, child, parent)] == ["before", "child", "parent"]

@@ -1,7 +1,5 @@
 """The cost of a change, in seals that are opened and entries of the ledger that are made."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 
@@ -13,7 +11,7 @@ from bridge.engine import Hsm, Role, Session
 from bridge.store.seal import Sealer
 
 
-def test_a_change_costs_the_same_however_many_records_there_are(
+def test_cost_of_a_change_does_not_depend_on_the_number_of_records(
     hsm: Hsm, admin: Session, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     done = []

@@ -1,58 +1,85 @@
-"""The tables of a home, whichever schema it had when it was made."""
+"""The database schema, and homes of schema version 1."""
 
-from __future__ import annotations
-
+import shutil
+import sqlite3
+from contextlib import closing
 from pathlib import Path
 
 import pytest
-from engine.keys import refused
+from conftest import log_in
+from engine.keys import new_aes
 
-from bridge.engine import ReturnCode
-from bridge.store import schema
-from store.tampering import Row, execute, opened
+from bridge.engine import Attribute
+from bridge.engine.audit import Opcode
+from bridge.engine.settings import Settings
+from bridge.store import open_home, read_audit, schema, verify_audit
+from store.tampering import assert_home_is_refused, execute, opened, tampered
 
-# As every home of this version has it: a change needs a version, and a migration, of its own.
-TABLES: list[Row] = [
-    (
-        "hsm",
-        "CREATE TABLE hsm (home_id BLOB NOT NULL, generation INTEGER NOT NULL, next_handle INTEGER NOT NULL, "
-        "ledger BLOB NOT NULL)",
-    ),
-    (
-        "records",
-        "CREATE TABLE records (name BLOB PRIMARY KEY, generation INTEGER NOT NULL, readable BLOB, sealed BLOB)",
-    ),
-    ("audit", "CREATE TABLE audit (sequence INTEGER PRIMARY KEY, content BLOB NOT NULL, link BLOB NOT NULL)"),
-    (
-        "audit_head",
-        "CREATE TABLE audit_head (length INTEGER NOT NULL, reboots INTEGER NOT NULL, generation INTEGER NOT NULL, "
-        "sealed BLOB NOT NULL)",
-    ),
-    ("schema_version", "CREATE TABLE schema_version (version INTEGER NOT NULL)"),
+OLD = Path(__file__).with_name("schema_1")
+CATALOG = "SELECT name, sql FROM sqlite_master WHERE type = 'table' ORDER BY rowid"
+SETTINGS = "FROM records WHERE name = CAST('settings' AS BLOB)"
+
+# A change needs a new schema version and a migration.
+TABLES = [
+    "hsm (home_id BLOB NOT NULL, generation INTEGER NOT NULL, next_handle INTEGER NOT NULL, ledger BLOB NOT NULL)",
+    "records (name BLOB PRIMARY KEY, generation INTEGER NOT NULL, readable BLOB, sealed BLOB)",
+    "audit (sequence INTEGER PRIMARY KEY, content BLOB NOT NULL, link BLOB NOT NULL)",
+    "audit_head (length INTEGER NOT NULL, reboots INTEGER NOT NULL, generation INTEGER NOT NULL, sealed BLOB NOT NULL)",
+    "schema_version (version INTEGER NOT NULL)",
 ]
 
-CATALOG = "SELECT name, sql FROM sqlite_master WHERE type = 'table' ORDER BY rowid"
+
+@pytest.fixture
+def old_home(tmp_path: Path) -> Path:
+    """A home as the first release wrote it; alice gave one wrong password."""
+    home = tmp_path / "old"
+    home.mkdir(mode=0o700)
+    with closing(sqlite3.connect(home / "hsm.db")) as connection:
+        connection.executescript((OLD / "hsm.sql").read_text())
+    shutil.copyfile(OLD / "key.json", home / "master.key").chmod(0o600)
+    return home
 
 
-def test_a_new_home_has_these_tables(home: Path) -> None:
-    assert execute(home, CATALOG) == TABLES
+def test_schema_is_stable(home: Path) -> None:
+    assert [sql for _, sql in execute(home, CATALOG)] == [f"CREATE TABLE {table}" for table in TABLES]
     assert execute(home, "SELECT * FROM schema_version") == [(schema.VERSION,)] == [(6,)]
-    ((pages,), (encoding,)) = (execute(home, f"PRAGMA {name}")[0] for name in ("page_size", "encoding"))
-    assert (pages, encoding) == (4096, "UTF-8")
+    assert execute(home, "PRAGMA page_size") + execute(home, "PRAGMA encoding") == [(4096,), ("UTF-8",)]
 
 
-def test_a_home_of_schema_version_1_has_the_same_tables_and_records_once_it_was_opened(old_home: Path) -> None:
-    before = execute(old_home, "SELECT generation, readable, sealed FROM objects ORDER BY handle")
-    with opened(old_home):
-        pass
-    assert {name for name, _ in execute(old_home, CATALOG)} == {name for name, _ in TABLES}
-    keys = "SELECT generation, readable, sealed FROM records WHERE substr(name, 1, 3) = x'6b6579' ORDER BY name"
-    assert execute(old_home, keys) == before
+def test_migration_keeps_the_keys_and_gives_default_settings(old_home: Path) -> None:
+    with opened(old_home) as hsm:
+        assert hsm.settings == Settings()
+        session = log_in(hsm, "alice")
+        labels = {handle: session.attributes(handle)[Attribute.LABEL] for handle in session.find({})}
+        assert labels == {0x40000: "ec", 0x40001: "ec", 0x40002: "rsa", 0x40003: "rsa", 0x40004: "aes"}
+        assert session.attributes(0x40001)[Attribute.EXTRACTABLE] is False
+    assert execute(old_home, "SELECT version FROM schema_version") == [(schema.VERSION,)]
+    assert {name for name, _ in execute(old_home, CATALOG)} == {table.split()[0] for table in TABLES}
+
+
+def test_migrated_home_gets_protected_settings_and_audit_log(old_home: Path) -> None:
+    assert (list(read_audit(old_home)), verify_audit(old_home, lambda: None)) == ([], 0)
+    with opened(old_home) as hsm:
+        hsm.configure(clear_extraction=True)
+        key = new_aes(log_in(hsm, "alice"), TOKEN=True)
+    assert [record.event.opcode for record in read_audit(old_home)] == [Opcode.LOGIN, Opcode.GENERATE_KEY]
+    with opened(old_home) as hsm:
+        assert hsm.settings == Settings(clear_extraction=True)
+        assert key in log_in(hsm, "alice").find({})
+    assert verify_audit(old_home, lambda: None) == 3
+    for statement in (f"DELETE {SETTINGS}", "DELETE FROM audit_head"):
+        with tampered(old_home, statement):
+            assert_home_is_refused(old_home, "a record was removed")
+
+
+def test_migrated_home_refuses_the_settings_of_another(old_home: Path, home: Path) -> None:
+    open_home(old_home).close()
+    execute(old_home, "INSERT INTO records VALUES (?, ?, ?, ?)", execute(home, f"SELECT * {SETTINGS}")[0])
+    assert_home_is_refused(old_home, "settings")
 
 
 @pytest.mark.parametrize("statement", ["UPDATE objects SET handle = 'text' WHERE handle = 262144", "DROP TABLE users"])
-def test_what_was_changed_outside_is_not_migrated(old_home: Path, statement: str) -> None:
+def test_tampered_home_is_not_migrated(old_home: Path, statement: str) -> None:
     execute(old_home, statement)
-    with refused(ReturnCode.DEVICE_ERROR, str(old_home)), opened(old_home):
-        pass
+    assert_home_is_refused(old_home)
     assert execute(old_home, "SELECT version FROM schema_version") == [(1,)]

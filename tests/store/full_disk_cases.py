@@ -1,0 +1,99 @@
+"""A home on a full disk, which is a small tmpfs; test_mounted_disks.py runs these tests."""
+
+import subprocess
+from contextlib import suppress
+from itertools import count
+from pathlib import Path
+
+import pytest
+from conftest import PASSWORDS, log_in
+from engine.keys import code_of, new_aes, refused
+
+from bridge.cluster import Cluster, backup
+from bridge.engine import Attribute, ReturnCode, Role
+from bridge.store import open_home, read_audit, verify_audit
+from store.tampering import new_home
+
+
+@pytest.fixture
+def disk(tmp_path: Path, request: pytest.FixtureRequest) -> Path:
+    (disk := tmp_path / "disk").mkdir()
+    subprocess.run(
+        ["mount", "-t", "tmpfs", "-o", f"size={getattr(request, 'param', '700k')}", "tmpfs", disk], check=True
+    )
+    return disk
+
+
+def fill(disk: Path) -> None:
+    with (disk / "ballast").open("wb", buffering=0) as file, suppress(OSError):
+        while True:
+            file.write(bytes(512))
+
+
+def disk_is_full(disk: Path):
+    return refused(ReturnCode.DEVICE_MEMORY, "full", str(disk))
+
+
+def test_change_that_does_not_fit_is_refused_and_the_rest_stays(disk: Path) -> None:
+    session, labels = log_in(open_home(new_home(disk / "home")), "alice"), {}
+    for _ in range(4):
+        with disk_is_full(disk):
+            for label in map(str, count(len(labels))):
+                labels[new_aes(session, TOKEN=True, LABEL=label)] = label
+    assert len(labels) > 10
+    assert session.find({}) == sorted(labels)
+    subprocess.run(["mount", "-o", "remount,size=4M", disk], check=True)
+    labels[new_aes(session, TOKEN=True, LABEL="again")] = "again"
+    for each in (session, log_in(open_home(disk / "home"), "alice")):
+        assert {handle: each.attributes(handle)[Attribute.LABEL] for handle in each.find({})} == labels
+
+
+def test_operation_that_cannot_be_audited_is_refused(disk: Path) -> None:
+    home = new_home(disk / "home")
+    first, hsm, sessions = log_in(open_home(home), "alice"), open_home(home), []
+    handle = new_aes(first, TOKEN=True)
+    fill(disk)
+    assert first.attributes(handle)
+    with disk_is_full(disk):
+        for _ in range(1000):
+            sessions.append(hsm.open_session())
+            sessions[-1].login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
+    assert not sessions.pop().logged_in
+    assert len(list(read_audit(home))) == 7 + len(sessions)
+    for call in (
+        lambda: log_in(open_home(home), "alice"),
+        lambda: first.destroy(handle),
+        lambda: first.wrap(handle, 1, handle),
+    ) * 3:
+        with disk_is_full(disk):
+            call()
+    (disk / "ballast").unlink()
+    new_aes(first, TOKEN=True)
+    assert verify_audit(home, lambda: None) == 8 + len(sessions)
+
+
+@pytest.mark.parametrize("disk", ["4k", "100k"], indirect=True)
+def test_home_that_does_not_fit_is_not_created(disk: Path, home: Path) -> None:
+    taken = backup.take(Cluster(home))
+    for create in (new_home, lambda folder: backup.restore(taken, folder, None, lambda *_: None)):
+        with disk_is_full(disk):
+            create(disk / "home")
+        assert list(disk.iterdir()) == []
+
+
+def test_wrong_passwords_are_counted_in_memory_while_the_disk_is_full(disk: Path) -> None:
+    hsm = open_home(new_home(disk / "home"))
+    fill(disk)
+    for _ in range(40):
+        assert code_of(lambda: hsm.open_session().login(Role.CRYPTO_USER, "alice", b"wrong-password"))
+    (disk / "ballast").unlink()
+    with refused(ReturnCode.PIN_LOCKED):
+        log_in(hsm, "alice")
+
+
+def test_home_is_created_on_a_mount_point(disk: Path) -> None:
+    """Containers mount a volume at the home's own path."""
+    handle = new_aes(log_in(open_home(new_home(disk)), "alice"), TOKEN=True)
+    assert log_in(open_home(disk), "alice").find({}) == [handle]
+    assert all(path.stat().st_mode & 0o777 == (0o700 if path.is_dir() else 0o600) for path in (disk, *disk.rglob("*")))
+    assert list(disk.parent.iterdir()) == [disk]
