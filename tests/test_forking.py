@@ -1,7 +1,5 @@
 """Processes that a test process has started end with it, however that ends."""
 
-from __future__ import annotations
-
 import signal
 import subprocess
 import sys

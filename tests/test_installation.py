@@ -1,7 +1,5 @@
 """The command that adds an extra's packages, for each way to install hsmbridge."""
 
-from __future__ import annotations
-
 import shlex
 import sys
 import tomllib

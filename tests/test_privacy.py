@@ -1,7 +1,5 @@
 """Other programs of the same user cannot read a server's variables or memory."""
 
-from __future__ import annotations
-
 import ctypes
 import json
 import os

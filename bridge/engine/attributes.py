@@ -8,7 +8,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 from enum import Enum, IntEnum
-from types import MappingProxyType
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.limits import MAX_ATTRIBUTE_NUMBER
@@ -111,11 +110,16 @@ def number(attributes: Attributes, name: Attribute) -> int:
     return int(value)
 
 
+def required_number(template: Attributes, name: Attribute, need: str) -> int:
+    """Return a number from a new key's template; if it is absent, raise ``TEMPLATE_INCOMPLETE`` with ``need``."""
+    if name not in template:
+        raise HsmError(ReturnCode.TEMPLATE_INCOMPLETE, f"{need}, the attribute {name.name}.")
+    return number(template, name)
+
+
 def key_type_of(attributes: Attributes) -> KeyType:
     """Return the requested ``KEY_TYPE``; raises ``TEMPLATE_INCOMPLETE`` or ``ATTRIBUTE_VALUE_INVALID``."""
-    if Attribute.KEY_TYPE not in attributes:
-        raise HsmError(ReturnCode.TEMPLATE_INCOMPLETE, "The new key needs its type, the attribute KEY_TYPE.")
-    value = number(attributes, Attribute.KEY_TYPE)
+    value = required_number(attributes, Attribute.KEY_TYPE, "The new key needs its type")
     if value not in KEY_TYPES:
         raise HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, f"There is no KEY_TYPE 0x{value:x}.")
     return KeyType(value)
@@ -170,47 +174,45 @@ def _engine_rule(kind: type[bool] | type[int] | type[bytes], *classes: ObjectCla
     return Rule(kind, Origin.ENGINE, Change.NEVER, frozenset(classes) or _ALL)
 
 
-RULES: Mapping[Attribute, Rule] = MappingProxyType(
-    {
-        Attribute.CLASS: Rule(int, Origin.IMPORT),
-        Attribute.KEY_TYPE: Rule(int, Origin.IMPORT),
-        Attribute.TOKEN: _flag(Change.TO_TRUE, False),
-        Attribute.PRIVATE: _flag(Change.NEVER, True),
-        Attribute.LABEL: Rule(str, Origin.CALLER, Change.FREELY, default=""),
-        Attribute.ID: Rule(bytes, Origin.CALLER, Change.FREELY, default=b""),
-        Attribute.TRUSTED: Rule(bool, Origin.ENGINE, Change.BY_ADMIN, _ALL, False),
-        Attribute.SENSITIVE: _flag(Change.TO_TRUE, True, SECRET, PRIVATE),
-        Attribute.EXTRACTABLE: _flag(Change.TO_FALSE, True, SECRET, PRIVATE),
-        Attribute.WRAP_WITH_TRUSTED: _flag(Change.TO_TRUE, False, SECRET, PRIVATE),
-        Attribute.ENCRYPT: _flag(Change.FREELY, True, SECRET, PUBLIC),
-        Attribute.DECRYPT: _flag(Change.FREELY, True, SECRET, PRIVATE),
-        Attribute.WRAP: _flag(Change.FREELY, True, SECRET, PUBLIC),
-        Attribute.UNWRAP: _flag(Change.FREELY, True, SECRET, PRIVATE),
-        Attribute.SIGN: _flag(Change.FREELY, True, SECRET, PRIVATE),
-        Attribute.VERIFY: _flag(Change.FREELY, True, SECRET, PUBLIC),
-        Attribute.DERIVE: _flag(Change.FREELY, False),
-        Attribute.MODIFIABLE: _flag(Change.TO_FALSE, True),
-        Attribute.DESTROYABLE: _flag(Change.FREELY, True),
-        Attribute.WRAP_TEMPLATE: Rule(tuple, Origin.CALLER, classes=frozenset({SECRET, PUBLIC}), default=()),
-        Attribute.UNWRAP_TEMPLATE: Rule(tuple, Origin.CALLER, classes=frozenset({SECRET, PRIVATE}), default=()),
-        Attribute.DERIVE_TEMPLATE: Rule(tuple, Origin.CALLER, classes=frozenset({SECRET, PRIVATE}), default=()),
-        Attribute.LOCAL: _engine_rule(bool),
-        Attribute.NEVER_EXTRACTABLE: _engine_rule(bool, SECRET, PRIVATE),
-        Attribute.ALWAYS_SENSITIVE: _engine_rule(bool, SECRET, PRIVATE),
-        Attribute.CHECK_VALUE: _engine_rule(bytes),
-        Attribute.CREATED: _engine_rule(int),
-        Attribute.PUBLIC_KEY_INFO: Rule(bytes, Origin.IMPORT, classes=frozenset({PUBLIC, PRIVATE})),
-        Attribute.PRIVATE_KEY_INFO: Rule(bytes, Origin.IMPORT, classes=frozenset({PRIVATE})),
-        Attribute.VALUE: Rule(bytes, Origin.IMPORT, classes=frozenset({SECRET})),
-        Attribute.VALUE_LEN: Rule(int, Origin.CALLER, classes=frozenset({SECRET})),
-        Attribute.MODULUS: _engine_rule(bytes, PUBLIC, PRIVATE),
-        Attribute.MODULUS_BITS: Rule(int, Origin.CALLER, classes=frozenset({PUBLIC, PRIVATE})),
-        Attribute.PUBLIC_EXPONENT: Rule(bytes, Origin.CALLER, classes=frozenset({PUBLIC, PRIVATE})),
-        Attribute.EC_PARAMS: Rule(bytes, Origin.CALLER, classes=frozenset({PUBLIC, PRIVATE})),
-        Attribute.EC_POINT: _engine_rule(bytes, PUBLIC, PRIVATE),
-        Attribute.PARAMETER_SET: Rule(int, Origin.CALLER, classes=frozenset({PUBLIC, PRIVATE})),
-    }
-)
+RULES: Mapping[Attribute, Rule] = {
+    Attribute.CLASS: Rule(int, Origin.IMPORT),
+    Attribute.KEY_TYPE: Rule(int, Origin.IMPORT),
+    Attribute.TOKEN: _flag(Change.TO_TRUE, False),
+    Attribute.PRIVATE: _flag(Change.NEVER, True),
+    Attribute.LABEL: Rule(str, Origin.CALLER, Change.FREELY, default=""),
+    Attribute.ID: Rule(bytes, Origin.CALLER, Change.FREELY, default=b""),
+    Attribute.TRUSTED: Rule(bool, Origin.ENGINE, Change.BY_ADMIN, _ALL, False),
+    Attribute.SENSITIVE: _flag(Change.TO_TRUE, True, SECRET, PRIVATE),
+    Attribute.EXTRACTABLE: _flag(Change.TO_FALSE, True, SECRET, PRIVATE),
+    Attribute.WRAP_WITH_TRUSTED: _flag(Change.TO_TRUE, False, SECRET, PRIVATE),
+    Attribute.ENCRYPT: _flag(Change.FREELY, True, SECRET, PUBLIC),
+    Attribute.DECRYPT: _flag(Change.FREELY, True, SECRET, PRIVATE),
+    Attribute.WRAP: _flag(Change.FREELY, True, SECRET, PUBLIC),
+    Attribute.UNWRAP: _flag(Change.FREELY, True, SECRET, PRIVATE),
+    Attribute.SIGN: _flag(Change.FREELY, True, SECRET, PRIVATE),
+    Attribute.VERIFY: _flag(Change.FREELY, True, SECRET, PUBLIC),
+    Attribute.DERIVE: _flag(Change.FREELY, False),
+    Attribute.MODIFIABLE: _flag(Change.TO_FALSE, True),
+    Attribute.DESTROYABLE: _flag(Change.FREELY, True),
+    Attribute.WRAP_TEMPLATE: Rule(tuple, Origin.CALLER, classes=frozenset({SECRET, PUBLIC}), default=()),
+    Attribute.UNWRAP_TEMPLATE: Rule(tuple, Origin.CALLER, classes=frozenset({SECRET, PRIVATE}), default=()),
+    Attribute.DERIVE_TEMPLATE: Rule(tuple, Origin.CALLER, classes=frozenset({SECRET, PRIVATE}), default=()),
+    Attribute.LOCAL: _engine_rule(bool),
+    Attribute.NEVER_EXTRACTABLE: _engine_rule(bool, SECRET, PRIVATE),
+    Attribute.ALWAYS_SENSITIVE: _engine_rule(bool, SECRET, PRIVATE),
+    Attribute.CHECK_VALUE: _engine_rule(bytes),
+    Attribute.CREATED: _engine_rule(int),
+    Attribute.PUBLIC_KEY_INFO: Rule(bytes, Origin.IMPORT, classes=frozenset({PUBLIC, PRIVATE})),
+    Attribute.PRIVATE_KEY_INFO: Rule(bytes, Origin.IMPORT, classes=frozenset({PRIVATE})),
+    Attribute.VALUE: Rule(bytes, Origin.IMPORT, classes=frozenset({SECRET})),
+    Attribute.VALUE_LEN: Rule(int, Origin.CALLER, classes=frozenset({SECRET})),
+    Attribute.MODULUS: _engine_rule(bytes, PUBLIC, PRIVATE),
+    Attribute.MODULUS_BITS: Rule(int, Origin.CALLER, classes=frozenset({PUBLIC, PRIVATE})),
+    Attribute.PUBLIC_EXPONENT: Rule(bytes, Origin.CALLER, classes=frozenset({PUBLIC, PRIVATE})),
+    Attribute.EC_PARAMS: Rule(bytes, Origin.CALLER, classes=frozenset({PUBLIC, PRIVATE})),
+    Attribute.EC_POINT: _engine_rule(bytes, PUBLIC, PRIVATE),
+    Attribute.PARAMETER_SET: Rule(int, Origin.CALLER, classes=frozenset({PUBLIC, PRIVATE})),
+}
 
 SECRET_VALUES = frozenset({Attribute.VALUE, Attribute.PRIVATE_KEY_INFO})
 """Attributes that hold key bytes; they can be given, but never read."""

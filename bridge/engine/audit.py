@@ -13,10 +13,7 @@ from typing import Literal
 from bridge.engine.attributes import ObjectClass
 from bridge.engine.errors import ReturnCode
 from bridge.engine.objects import HsmObject
-from bridge.engine.users import Actor
-
-APPLIANCE_USER = "internal(APPLIANCE_USER)"
-"""The role of the user that AWS synchronises HSMs with."""
+from bridge.engine.users import Actor, Role
 
 
 class LogType(IntEnum):
@@ -173,7 +170,7 @@ class Entry:
 
     def events(self, time: int) -> list[Event]:
         """Return the events of a success at a time in microseconds; none for AWS's own logins."""
-        if self.opcode is Opcode.LOGIN and self.user is not None and self.user.role.value == APPLIANCE_USER:
+        if self.opcode is Opcode.LOGIN and self.user is not None and self.user.role is Role.APPLIANCE_USER:
             return []
         return [self._event(time, *handles, 0) for handles in self._new_keys or [self._key]]
 

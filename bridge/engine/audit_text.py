@@ -5,15 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 
-from bridge.engine.audit import APPLIANCE_USER, Event, LogType, Opcode, Record
+from bridge.engine.audit import Event, LogType, Opcode, Record
 from bridge.engine.errors import ReturnCode
+from bridge.engine.users import Role
 from bridge.quoting import printable
 
 _USER_TYPES = {
-    "crypto-user": "CN_CRYPTO_USER (1)",
-    "admin": "CN_CRYPTO_OFFICER (2)",
-    APPLIANCE_USER: "CN_APPLIANCE_USER (5)",
-    "unactivated-admin": "CN_CRYPTO_PRE_OFFICER (6)",
+    Role.CRYPTO_USER: "CN_CRYPTO_USER (1)",
+    Role.ADMIN: "CN_CRYPTO_OFFICER (2)",
+    Role.APPLIANCE_USER: "CN_APPLIANCE_USER (5)",
+    Role.UNACTIVATED_ADMIN: "CN_CRYPTO_PRE_OFFICER (6)",
 }
 
 _NO_SUCH_USER = "157:HSM Error: user isn't initialized or user with this name doesn't exist"
@@ -54,7 +55,7 @@ def _lines(record: Record) -> Iterator[str]:
         user = event.user or event.actor
         if user is not None:
             yield f"User Name : {printable(user.name)}"
-            yield f"User Type : {_USER_TYPES[user.role.value]}"
+            yield f"User Type : {_USER_TYPES[user.role]}"
 
 
 def _response(event: Event) -> str:

@@ -52,7 +52,6 @@ class State(Locking):
         clock: Callable[[], float],
         profiles: Mapping[HsmType, Profile] = PROFILES,
     ) -> None:
-        """Read the whole state; the clock returns seconds since 1970."""
         self._storage = storage
         self.read_only = storage.read_only
         self.is_current: Callable[[int], bool] = storage.is_current
@@ -232,15 +231,12 @@ class State(Locking):
             self._apply(self._storage.changes_since(self.generation))
 
     def _require_reachable(self) -> None:
-        if not self.membership.reachable:
-            why = (
-                "`hsmbridge fault` ordered it"
-                if self.membership.faults.unreachable
-                else f"it is {self.membership.power}"
-            )
+        membership = self.membership
+        if not membership.reachable:
+            why = "`hsmbridge fault` ordered it" if membership.faults.unreachable else f"it is {membership.power}"
             raise HsmError(
                 ReturnCode.DEVICE_REMOVED,
-                f"HSM {self.membership.identifier} is disconnected: {why}. "
+                f"HSM {membership.identifier} is disconnected: {why}. "
                 "`hsmbridge cluster list` shows the HSMs of the cluster.",
             )
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import re
+from typing import cast
 
 from cryptography.exceptions import InternalError, UnsupportedAlgorithm
 from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey, RSAPrivateNumbers, RSAPublicKey
@@ -17,8 +18,7 @@ from bridge.engine.key_material import (
     PrivateKey,
     PublicKey,
     check_rsa_bits,
-    supported_private,
-    supported_public,
+    require_supported,
     type_of,
     unsupported_error,
 )
@@ -59,17 +59,13 @@ def import_private(der: bytes) -> PrivateKey:
     except _MALFORMED as error:
         _refuse_unknown_algorithm(error)
         invalid = "The value given for import is not a valid unencrypted PKCS#8 private key."
-        raise HsmError(
-            ReturnCode.ATTRIBUTE_VALUE_INVALID, str(error) if isinstance(error, UnusableKey) else invalid
-        ) from None
-    supported = supported_private(key)
+        raise _invalid_key(str(error) if isinstance(error, UnusableKey) else invalid) from None
+    require_supported(key)
     if not _PKCS8.match(der):
-        raise HsmError(
-            ReturnCode.ATTRIBUTE_VALUE_INVALID,
-            "The private key is in PKCS#1 or SEC 1, not in PKCS#8: `openssl pkcs8 -topk8 -nocrypt` converts it.",
+        raise _invalid_key(
+            "The private key is in PKCS#1 or SEC 1, not in PKCS#8: `openssl pkcs8 -topk8 -nocrypt` converts it."
         )
-    _check_size(supported)
-    return supported
+    return cast("PrivateKey", key)
 
 
 def _refuse_unknown_algorithm(error: Exception) -> None:
@@ -119,18 +115,14 @@ def import_public(der: bytes) -> PublicKey:
         key = load_der_public_key(der)
     except _MALFORMED as error:
         _refuse_unknown_algorithm(error)
-        raise HsmError(
-            ReturnCode.ATTRIBUTE_VALUE_INVALID,
-            "The value given for import is not a valid X.509 SubjectPublicKeyInfo.",
-        ) from None
-    supported = supported_public(key)
+        raise _invalid_key("The value given for import is not a valid X.509 SubjectPublicKeyInfo.") from None
+    require_supported(key)
     if not _X509.match(der):
-        raise HsmError(
-            ReturnCode.ATTRIBUTE_VALUE_INVALID,
+        raise _invalid_key(
             "The public key is in PKCS#1, not in X.509: `openssl rsa -RSAPublicKey_in -pubout` converts it.",
         )
-    _check_size(supported)
-    return supported
+    _check_size(key)
+    return cast("PublicKey", key)
 
 
 def import_value(template: Attributes) -> Key:
@@ -194,27 +186,27 @@ def _require_type(key: PrivateKey | PublicKey, template: Attributes) -> PrivateK
 def _check_encoding(der: bytes) -> None:
     """Refuse input that must not reach the parser."""
     if len(der) > MAX_ENCODED_KEY_BYTES:
-        raise HsmError(
-            ReturnCode.ATTRIBUTE_VALUE_INVALID,
-            f"An encoded key may not have more than {MAX_ENCODED_KEY_BYTES} bytes; this one has {len(der)}.",
+        raise _invalid_key(
+            f"An encoded key may not have more than {MAX_ENCODED_KEY_BYTES} bytes; this one has {len(der)}."
         )
     if any(oid in der[:_OID_WITHIN] for oid in _DIFFIE_HELLMAN):
         raise unsupported_error("a Diffie-Hellman key")
 
 
-def _check_size(key: PrivateKey | PublicKey) -> None:
+def _check_size(key: object) -> None:
     if not isinstance(key, RSAPrivateKey | RSAPublicKey):
         return
     check_rsa_bits(key.key_size, private=isinstance(key, RSAPrivateKey))
     public = key.public_key() if isinstance(key, RSAPrivateKey) else key
     numbers = public.public_numbers()
     if numbers.n % 2 == 0:
-        raise HsmError(
-            ReturnCode.ATTRIBUTE_VALUE_INVALID, "The modulus is even: it is not a product of two odd primes."
-        )
+        raise _invalid_key("The modulus is even: it is not a product of two odd primes.")
     if numbers.e.bit_length() > MAX_RSA_EXPONENT_BITS:
-        raise HsmError(
-            ReturnCode.ATTRIBUTE_VALUE_INVALID,
+        raise _invalid_key(
             f"The public exponent of an RSA key has at most {MAX_RSA_EXPONENT_BITS} bits; "
-            f"this one has {numbers.e.bit_length()}.",
+            f"this one has {numbers.e.bit_length()}."
         )
+
+
+def _invalid_key(message: str) -> HsmError:
+    return HsmError(ReturnCode.ATTRIBUTE_VALUE_INVALID, message)

@@ -96,7 +96,7 @@ class KeyManagement(Part):
         """Import an operation's software key as a session key; only a public key if implicit import is off."""
         with self._context.audit(Opcode.CREATE_OBJECT) as entry:
             if SECRET_VALUES & template.keys():
-                policy.require_implicit_import(switched_on=self._hsm.settings.implicit_import)
+                policy.require_implicit_import(self._hsm.settings)
                 self._context.use_addition("software-key-in-init")
             return self._import([{**template, Attribute.TOKEN: False}], entry)[0]
 
@@ -191,7 +191,7 @@ class KeyManagement(Part):
                 transaction.delete(obj)
 
     def share(self, handle: int, name: str, approval: Approval | None = None) -> None:
-        """Let another crypto user use a token key, but not delete, wrap, share, change or derive from it.
+        """Share a token key: the other crypto user may use it, but not delete, wrap, share, change or derive from it.
 
         Raises ``ARGUMENTS_BAD`` if there is no such crypto user, or the key is already shared with that user.
         """

@@ -105,18 +105,16 @@ def _describe_numbers(key: PublicKey) -> dict[Attribute, Value]:
         }
     if isinstance(key, EllipticCurvePublicKey):
         point = key.public_bytes(Encoding.X962, PublicFormat.UncompressedPoint)
-        return {
-            Attribute.EC_PARAMS: curve_named(key.curve.name).params,
-            Attribute.EC_POINT: encode_value(OCTET_STRING, point),
-        }
+        return _describe_point(curve_named(key.curve.name).params, point)
     if isinstance(key, Ed25519PublicKey):
-        return {
-            Attribute.EC_PARAMS: ED25519_PARAMS,
-            Attribute.EC_POINT: encode_value(OCTET_STRING, key.public_bytes_raw()),
-        }
+        return _describe_point(ED25519_PARAMS, key.public_bytes_raw())
     if isinstance(key, MlKemPublicKey):
         return {Attribute.PARAMETER_SET: next(known for known, kinds in ML_KEM_SETS.items() if isinstance(key, kinds))}
     return {Attribute.PARAMETER_SET: parameter_set_of(key).number}
+
+
+def _describe_point(params: bytes, point: bytes) -> dict[Attribute, Value]:
+    return {Attribute.EC_PARAMS: params, Attribute.EC_POINT: encode_value(OCTET_STRING, point)}
 
 
 def unsigned_bytes(value: int) -> bytes:
@@ -124,22 +122,12 @@ def unsigned_bytes(value: int) -> bytes:
     return value.to_bytes((value.bit_length() + 7) // 8 or 1, "big")
 
 
-def supported_private(key: object) -> PrivateKey:
-    """Return an imported private key; raises ``KEY_TYPE_INCONSISTENT`` or ``CURVE_NOT_SUPPORTED``."""
-    if isinstance(key, EllipticCurvePrivateKey):
+def require_supported(key: object) -> None:
+    """Refuse a kind of key that cannot be imported: ``KEY_TYPE_INCONSISTENT`` or ``CURVE_NOT_SUPPORTED``."""
+    if isinstance(key, EllipticCurvePrivateKey | EllipticCurvePublicKey):
         curve_named(key.curve.name)
-    if isinstance(key, PrivateKey) and not isinstance(key, MlKemPrivateKey):
-        return key
-    raise unsupported_error(re.sub("(Private|Public)Key$", "", type(key).__name__))
-
-
-def supported_public(key: object) -> PublicKey:
-    """Return an imported public key; raises as :func:`supported_private`."""
-    if isinstance(key, EllipticCurvePublicKey):
-        curve_named(key.curve.name)
-    if isinstance(key, PublicKey) and not isinstance(key, MlKemPublicKey):
-        return key
-    raise unsupported_error(re.sub("(Private|Public)Key$", "", type(key).__name__))
+    if not isinstance(key, PrivateKey | PublicKey) or isinstance(key, MlKemPrivateKey | MlKemPublicKey):
+        raise unsupported_error(re.sub("(Private|Public)Key$", "", type(key).__name__))
 
 
 def unsupported_error(kind: str) -> HsmError:

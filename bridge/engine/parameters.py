@@ -159,11 +159,10 @@ def encode(parameter: Parameter) -> bytes:
     return encoded
 
 
-_FIELDS: dict[ParameterClass, tuple[tuple[str, bool], ...]] = {}
+_FIELDS: dict[ParameterClass, tuple[tuple[str, bool], ...]] = {}  # each field's name, and whether it holds bytes
 
 
 def _fields(kind: ParameterClass) -> tuple[tuple[str, bool], ...]:
-    """Return the names of the fields, and whether each holds bytes."""
     if kind not in _FIELDS:
         hints = get_type_hints(kind)
         _FIELDS[kind] = tuple((item.name, hints[item.name] is bytes) for item in dataclasses.fields(kind))

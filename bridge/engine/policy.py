@@ -85,9 +85,9 @@ def require_wrappable(obj: HsmObject, user: str, wrapping: HsmObject) -> None:
             )
 
 
-def require_implicit_import(*, switched_on: bool) -> None:
-    """Refuse to import a private or secret key for an operation while implicit import is off: ``ACTION_PROHIBITED``."""
-    if not switched_on:
+def require_implicit_import(settings: Settings) -> None:
+    """Refuse to import an operation's private or secret key while implicit import is off: ``ACTION_PROHIBITED``."""
+    if not settings.implicit_import:
         raise HsmError(
             ReturnCode.ACTION_PROHIBITED,
             "The HSM works with its own keys only, because implicit import is switched off. Import the key first: "

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from types import MappingProxyType
 
 from cryptography.hazmat.primitives.asymmetric import mlkem
 from cryptography.hazmat.primitives.asymmetric.mldsa import (
@@ -47,7 +46,7 @@ PARAMETER_SETS = (
 )
 
 
-BY_NUMBER: Mapping[object, ParameterSet] = MappingProxyType({known.number: known for known in PARAMETER_SETS})
+BY_NUMBER: Mapping[object, ParameterSet] = {known.number: known for known in PARAMETER_SETS}
 
 
 def parameter_set_of(key: MlDsaPublicKey) -> ParameterSet:

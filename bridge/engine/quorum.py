@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import secrets
 import struct
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable
 from dataclasses import dataclass
 from enum import StrEnum
 from typing import NamedTuple
@@ -19,12 +19,7 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_der_public_key
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.limits import (
-    APPROVER_KEY_BITS,
-    DEFAULT_TOKEN_SECONDS,
-    MAX_QUORUM,
-    MIN_QUORUM,
-)
+from bridge.engine.limits import APPROVER_KEY_BITS, DEFAULT_TOKEN_SECONDS, MAX_QUORUM, MIN_QUORUM
 from bridge.engine.users import Actor, Role
 from bridge.pem import public_key
 
@@ -56,15 +51,8 @@ ADMIN_SERVICES = (Service.USER, Service.QUORUM, Service.CLUSTER)
 KEY_SERVICES = (Service.KEY_USAGE, Service.KEY_MANAGEMENT)
 """Each key has its own quorum values for these."""
 
-# 3 and 4 are CloudHSM's; its other numbers are not published.
-_NUMBERS: Mapping[Service, int] = {
-    Service.USER: 3,
-    Service.QUORUM: 4,
-    Service.CLUSTER: 5,
-    Service.REGISTRATION: 6,
-    Service.KEY_USAGE: 7,
-    Service.KEY_MANAGEMENT: 8,
-}
+# Services are numbered in their order. 3 and 4 are CloudHSM's; its other numbers are not published.
+_NUMBERS = {service: number for number, service in enumerate(Service, 3)}
 
 
 class KeyQuorum(NamedTuple):

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from enum import StrEnum
-from types import MappingProxyType
 from typing import NamedTuple
 
 from bridge.engine.attributes import Attribute, KeyType
@@ -51,32 +50,30 @@ class Profile:
 
 _ONLY_IN_KMS = {KeyType.ML_KEM: "ML-KEM exists in KMS only"}
 
-PROFILES: Mapping[HsmType, Profile] = MappingProxyType(
-    {
-        HsmType.HSM1_MEDIUM: Profile(
-            hsm_type=HsmType.HSM1_MEDIUM,
-            keys=MAX_KEYS_HSM1,
-            asymmetric_keys=MAX_KEYS_HSM1,
-            users=MAX_USERS_HSM1,
-            modes=(Mode.FIPS,),
-            key_bans=MappingProxyType({**_ONLY_IN_KMS, KeyType.ML_DSA: "ML-DSA exists on hsm2m.medium only"}),
-            fixed=frozenset({Attribute.ID, Attribute.DERIVE, Attribute.EXTRACTABLE}),
-            services=(Service.USER, Service.QUORUM),
-        ),
-        HsmType.HSM2M_MEDIUM: Profile(
-            hsm_type=HsmType.HSM2M_MEDIUM,
-            keys=MAX_KEYS,
-            asymmetric_keys=MAX_ASYMMETRIC_KEYS,
-            users=MAX_USERS,
-            modes=(Mode.NON_FIPS, Mode.FIPS),
-            key_bans=MappingProxyType(_ONLY_IN_KMS),
-            fixed=frozenset(),
-        ),
-    }
-)
+PROFILES: Mapping[HsmType, Profile] = {
+    HsmType.HSM1_MEDIUM: Profile(
+        hsm_type=HsmType.HSM1_MEDIUM,
+        keys=MAX_KEYS_HSM1,
+        asymmetric_keys=MAX_KEYS_HSM1,
+        users=MAX_USERS_HSM1,
+        modes=(Mode.FIPS,),
+        key_bans=({**_ONLY_IN_KMS, KeyType.ML_DSA: "ML-DSA exists on hsm2m.medium only"}),
+        fixed=frozenset({Attribute.ID, Attribute.DERIVE, Attribute.EXTRACTABLE}),
+        services=(Service.USER, Service.QUORUM),
+    ),
+    HsmType.HSM2M_MEDIUM: Profile(
+        hsm_type=HsmType.HSM2M_MEDIUM,
+        keys=MAX_KEYS,
+        asymmetric_keys=MAX_ASYMMETRIC_KEYS,
+        users=MAX_USERS,
+        modes=(Mode.NON_FIPS, Mode.FIPS),
+        key_bans=(_ONLY_IN_KMS),
+        fixed=frozenset(),
+    ),
+}
 """User guide, "cluster-hsm-types", "cloudhsm_cli-key-attributes-table", "quorum-auth-chsm-cli-service-names"."""
 
-FIPS_KEY_BANS: Mapping[KeyType, str] = MappingProxyType({KeyType.EC_EDWARDS: "Ed25519 exists in non-FIPS mode only"})
+FIPS_KEY_BANS: Mapping[KeyType, str] = {KeyType.EC_EDWARDS: "Ed25519 exists in non-FIPS mode only"}
 """The key types that FIPS mode lacks, each with a reason for messages."""
 
 

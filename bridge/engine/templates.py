@@ -178,18 +178,11 @@ def change(
             )
         if not by_admin:
             allowed = Change.NEVER if attribute in fixed else rule.change
-            if not _may_become(allowed, value):
+            one_way = (allowed is Change.TO_TRUE and value is True) or (allowed is Change.TO_FALSE and value is False)
+            if allowed is not Change.FREELY and not one_way:
                 raise _refused_change(obj, attribute, value, allowed)
         _check_value(attribute, value, obj.object_class)
     return {**obj.attributes, **changes}
-
-
-def _may_become(rule: Change, value: Value) -> bool:
-    return (
-        rule is Change.FREELY
-        or (rule is Change.TO_TRUE and value is True)
-        or (rule is Change.TO_FALSE and value is False)
-    )
 
 
 def _refused_change(obj: HsmObject, attribute: Attribute, value: Value, rule: Change) -> HsmError:

@@ -233,10 +233,7 @@ def add_user(context: Context, transaction: Transaction, new: User, approval: Ap
         raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is a {new.role.value} {new.name!r} already.")
     limit = context.hsm.profile.users
     if len(users) >= limit:
-        raise HsmError(
-            ReturnCode.DEVICE_MEMORY,
-            f"The HSM has {limit:,} users, the maximum; delete others first.",
-        )
+        raise HsmError(ReturnCode.DEVICE_MEMORY, f"The HSM has {limit:,} users, the maximum; delete others first.")
     if len(users) >= MAX_USERS_HSM1:
         context.use_addition("hsm2m-only", "users")
     approve(context, transaction, approval, Service.USER)

@@ -1,7 +1,5 @@
 """Approvers, their keys, and their approvals."""
 
-from __future__ import annotations
-
 import hashlib
 from functools import cache
 from pathlib import Path

@@ -1,7 +1,5 @@
 """The test's HSM, in memory unless the test needs a home; its clone; and an unrelated HSM."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path

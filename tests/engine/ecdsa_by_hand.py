@@ -4,8 +4,6 @@ The private key d gives the nonce of a signature (r, s) over the number e: k = (
 and only if the x-coordinate of k·G is r modulo n.
 """
 
-from __future__ import annotations
-
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from bridge.engine.curves import CURVES

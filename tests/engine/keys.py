@@ -1,7 +1,5 @@
 """Keys, assertions and small helpers that many tests use."""
 
-from __future__ import annotations
-
 import subprocess
 import threading
 from collections.abc import Callable, Iterator

@@ -1,7 +1,5 @@
 """An HSM whose state is in the memory of one test: the engine's decisions need no disk."""
 
-from __future__ import annotations
-
 import copy
 import itertools
 import secrets

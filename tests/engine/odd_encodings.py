@@ -1,7 +1,5 @@
 """Keys and certificates as other programs write them, put together by hand."""
 
-from __future__ import annotations
-
 from base64 import encodebytes
 from collections.abc import Iterator
 

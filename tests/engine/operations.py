@@ -1,7 +1,5 @@
 """One working call of every operation of every mechanism, for matrices over all of them."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from functools import cache
 from typing import NamedTuple

@@ -1,7 +1,5 @@
 """Changing the attributes of an existing key."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

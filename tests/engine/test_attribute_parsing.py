@@ -1,7 +1,5 @@
 """Parsing names and untyped values into attributes."""
 
-from __future__ import annotations
-
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st

@@ -1,7 +1,5 @@
 """The events and details in the audit log."""
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Callable
 from pathlib import Path

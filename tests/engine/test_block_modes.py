@@ -1,7 +1,5 @@
 """AES and Triple DES in ECB, CBC and CTR, against pycryptodomex; tests/wycheproof has CMAC and AES's key sizes."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from typing import Any, NamedTuple

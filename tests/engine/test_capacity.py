@@ -1,7 +1,5 @@
 """The number of keys that each type of HSM holds, and the other limits of the types."""
 
-from __future__ import annotations
-
 import random
 from collections import Counter
 from collections.abc import Callable, Iterator
@@ -18,16 +16,7 @@ from bridge.engine import Attribute, Hsm, KeyType, MechanismType, ObjectClass, R
 from bridge.engine.quorum import Service
 from bridge.engine.settings import PROFILES, HsmType, Mode, MtlsEnforcement, Profile, Settings
 from bridge.store import create_home, open_home
-from engine.keys import (
-    NO_PAD,
-    P256,
-    Template,
-    in_threads,
-    new_aes,
-    new_pair,
-    private_info,
-    refused,
-)
+from engine.keys import NO_PAD, P256, Template, in_threads, new_aes, new_pair, private_info, refused
 from engine.memory import Memory, in_memory
 from engine.operations import Use, import_template, new_key, prepare
 
@@ -37,7 +26,7 @@ Opener = Callable[[], Hsm]
 
 
 def counts(hsm: Hsm) -> tuple[int, int]:
-    """Return how many token keys there are, and how many asymmetric ones."""
+    """Return the numbers of token keys and of asymmetric ones."""
     return hsm.count(), hsm.count(asymmetric=True)
 
 
@@ -132,27 +121,24 @@ def test_concurrent_keys_do_not_exceed_the_limit(open_small: Opener) -> None:
     assert counts(open_small()) == (SMALL.keys, 0)
 
 
-def test_every_process_counts_the_keys_correctly(open_hsm: Opener) -> None:
-    rng = random.Random(7)
-    machines = [open_hsm(), open_hsm()]
+def test_every_process_has_the_same_counts_and_labels(open_hsm: Callable[[], Hsm]) -> None:
+    rng, machines, labels = random.Random(7), [open_hsm(), open_hsm()], {}
     sessions = [log_in(hsm, "alice") for hsm in machines]
     for _ in range(60):
-        session = rng.choice(sessions)
-        keys = session.find({Attribute.TOKEN: True})
-        action = rng.randrange(4)
+        session, action, label = rng.choice(sessions), rng.randrange(4), rng.choice("ab")
         if action == 0:
-            new_pair(session, TOKEN=rng.random() < 0.7)
-        elif action == 1 and keys:
-            session.destroy(rng.choice(keys))
-        elif action == 2 and keys:
-            session.set_attributes(rng.choice(keys), {Attribute.LABEL: str(rng.random())})
+            labels |= dict.fromkeys(new_pair(session, TOKEN=True, LABEL=label), label)
+        elif action == 1 and labels:
+            session.destroy(key := rng.choice(sorted(labels)))
+            del labels[key]
+        elif action == 2 and labels:
+            session.set_attributes(key := rng.choice(sorted(labels)), {Attribute.LABEL: label})
+            labels[key] = label
         else:
-            new_aes(session, TOKEN=True)
-        token = session.find({Attribute.TOKEN: True})
-        secret = session.find({Attribute.TOKEN: True, Attribute.CLASS: ObjectClass.SECRET_KEY})
-        expected = (len(token), len(token) - len(secret))
-        for hsm in machines:
-            hsm.refresh()
+            labels[new_aes(session, TOKEN=True, LABEL=label)] = label
+        expected = len(labels), len(labels) - len(session.find({Attribute.CLASS: ObjectClass.SECRET_KEY}))
+        for hsm, each in zip(machines, sessions, strict=True):
+            assert each.find({Attribute.LABEL: "a"}) == sorted(key for key in labels if labels[key] == "a")
             assert counts(hsm) == expected
     assert counts(open_hsm()) == expected
 

@@ -1,7 +1,5 @@
 """Heavy work waits only for work of the same kind."""
 
-from __future__ import annotations
-
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 

@@ -1,7 +1,5 @@
 """Key derivation: ECDH with and without a KDF, and the AES-CMAC counter KDF; tests/wycheproof has HKDF."""
 
-from __future__ import annotations
-
 import hashlib
 import random
 

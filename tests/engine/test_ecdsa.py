@@ -1,7 +1,5 @@
 """EC key pairs and ECDSA."""
 
-from __future__ import annotations
-
 import random
 
 import pytest

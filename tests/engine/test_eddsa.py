@@ -1,7 +1,5 @@
 """Ed25519 and Ed25519ph."""
 
-from __future__ import annotations
-
 import hashlib
 
 import pytest
@@ -55,6 +53,8 @@ def test_wrong_signatures_are_refused(session: Session, parameter: Eddsa) -> Non
     for position in (0, 15, 31, 32, 47, 63):
         with refused(ReturnCode.SIGNATURE_INVALID):
             session.verify(public, EDDSA, bytes(64), flipped(signature, position), parameter)
+    with refused(ReturnCode.SIGNATURE_INVALID):
+        session.verify(public, EDDSA, bytes(64), signature[:32] + b"\xff" * 32, parameter)  # S beyond the order
     other = PREHASHED if parameter is PURE else PURE
     for data, given in ((b"1" + bytes(63), parameter), (bytes(64), other)):
         with refused(ReturnCode.SIGNATURE_INVALID):

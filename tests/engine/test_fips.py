@@ -1,7 +1,5 @@
 """FIPS mode: the operations and keys that it bans, and those that it allows."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

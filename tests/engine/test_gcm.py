@@ -1,7 +1,5 @@
 """AES-GCM: IVs, tags and limits; tests/wycheproof has the vectors."""
 
-from __future__ import annotations
-
 import pytest
 from Cryptodome.Cipher import AES
 

@@ -1,7 +1,5 @@
 """Generic secrets and HMAC; tests/wycheproof has the vectors."""
 
-from __future__ import annotations
-
 import pytest
 
 from bridge.engine import Attribute, KeyType, MechanismType, ReturnCode, Session

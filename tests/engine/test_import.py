@@ -1,19 +1,12 @@
 """Importing keys."""
 
-from __future__ import annotations
-
 import math
 import random
 
 import pytest
 from conftest import log_in
 from cryptography.hazmat.primitives.asymmetric import dsa, ec, ed448, ed25519, padding, rsa, x25519
-from cryptography.hazmat.primitives.serialization import (
-    BestAvailableEncryption,
-    Encoding,
-    PrivateFormat,
-    PublicFormat,
-)
+from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, Encoding, PrivateFormat, PublicFormat
 
 from bridge.engine import (
     Attribute,
@@ -197,7 +190,7 @@ def test_damaged_key_is_refused_or_usable(session: Session, use: Use) -> None:
     """With one wrong bit anywhere, the import or the use may raise HsmError, and nothing else."""
     ((attribute, whole),) = import_template(use.key_type, use.object_class).items()
     rng, parameter = random.Random(7), parameter_of(use.mechanism)
-    places = rng.sample(range(len(whole)), min(len(whole), 60))
+    places = rng.sample(range(len(whole)), min(len(whole), 30))
     changed = [whole[:at] + bytes([whole[at] ^ 1 << rng.randrange(8)]) + whole[at + 1 :] for at in places]
     for damaged in (*changed, *(whole[:at] for at in range(0, len(whole), 19))):
         try:

@@ -1,7 +1,5 @@
 """Every flag against every operation: each allows or forbids its own operation, and no other."""
 
-from __future__ import annotations
-
 import pytest
 
 from bridge.engine import Attribute, Hsm, KeyType, MechanismType, ObjectClass, ReturnCode, Session

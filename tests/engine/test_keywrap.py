@@ -1,7 +1,5 @@
 """AES key wrap: CloudHSM's PKCS#5 padding, and refusals; tests/wycheproof has the vectors of the two RFCs."""
 
-from __future__ import annotations
-
 import pytest
 from Cryptodome.Cipher import AES
 from Cryptodome.Util.Padding import pad

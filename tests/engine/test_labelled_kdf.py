@@ -1,7 +1,5 @@
 """CloudHSM's counter KDF with a label and a context, against OpenSSL and a version written by hand."""
 
-from __future__ import annotations
-
 import hmac
 import random
 

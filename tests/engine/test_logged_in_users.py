@@ -1,7 +1,5 @@
 """A user who is logged in to another session cannot be deleted or changed."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from pathlib import Path
 

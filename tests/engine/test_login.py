@@ -1,7 +1,5 @@
 """Users, roles, passwords and lockout."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any

@@ -1,7 +1,5 @@
 """Replicating users between clones."""
 
-from __future__ import annotations
-
 from dataclasses import replace
 
 import pytest

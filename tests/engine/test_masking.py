@@ -1,7 +1,5 @@
 """Replicating keys between clones, which are copies of one home."""
 
-from __future__ import annotations
-
 import base64
 from dataclasses import replace
 from pathlib import Path

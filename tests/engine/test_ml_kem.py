@@ -1,7 +1,5 @@
 """ML-KEM: the mechanism of KMS's own HSMs, which no cluster has."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """ML-DSA; tests/wycheproof has the vectors."""
 
-from __future__ import annotations
-
 import pytest
 from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PrivateKey, MLDSA65PrivateKey
 from cryptography.hazmat.primitives.serialization import load_der_public_key

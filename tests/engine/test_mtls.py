@@ -1,7 +1,5 @@
 """Trust anchors and the enforcement of mutual TLS, as policy of the HSM."""
 
-from __future__ import annotations
-
 import datetime
 import ssl
 
@@ -93,6 +91,8 @@ def test_enforcement_is_enabled_only_over_mutual_tls(hsm: Hsm, admin: Session) -
         admin.set_mtls_enforcement(MtlsEnforcement.CLUSTER)
     log_in(hsm, "admin", SessionRules(door=Door.CERTIFICATE)).set_mtls_enforcement(MtlsEnforcement.CLUSTER)
     assert hsm.open_session().mtls_enforcement() is MtlsEnforcement.CLUSTER
+    with refused(ReturnCode.DEVICE_REMOVED, "no client certificate"):
+        log_in(hsm, "alice", SessionRules(door=Door.SOCKET))
     admin.set_mtls_enforcement(MtlsEnforcement.NONE)
 
 

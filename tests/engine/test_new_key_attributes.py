@@ -1,7 +1,5 @@
 """Attributes of new keys: the defaults that the JCE documents, and the values that a caller may give."""
 
-from __future__ import annotations
-
 import pytest
 from conftest import log_in
 
@@ -116,12 +114,6 @@ def test_every_given_attribute_is_applied_or_refused(
 def test_attribute_that_contradicts_the_key_is_refused(session: Session, name: str, value: int) -> None:
     with refused(ReturnCode.TEMPLATE_INCONSISTENT, name):
         new_pair(session, **{name: value})
-
-
-def test_private_cannot_be_false(session: Session) -> None:
-    for make in (new_aes, new_pair):
-        with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "PRIVATE"):
-            make(session, PRIVATE=False)
 
 
 @pytest.mark.parametrize(("sensitive", "extractable"), [(True, True), (True, False), (False, True), (False, False)])

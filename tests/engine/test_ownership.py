@@ -1,6 +1,4 @@
-"""Who sees which keys, beyond the table of tests/matrix: handles, admins and trusted keys."""
-
-from __future__ import annotations
+"""Visibility of keys beyond the table of tests/matrix: handles, admins and trusted keys."""
 
 from collections.abc import Callable
 

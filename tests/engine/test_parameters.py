@@ -1,7 +1,5 @@
 """Parameters of mechanisms as bytes."""
 
-from __future__ import annotations
-
 import dataclasses
 from typing import get_args
 

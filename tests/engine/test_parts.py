@@ -1,7 +1,5 @@
 """The parts of a session."""
 
-from __future__ import annotations
-
 from collections import Counter
 
 from bridge.engine import Session

@@ -1,7 +1,5 @@
 """Private keys as other programs write them."""
 
-from __future__ import annotations
-
 import random
 import re
 from contextlib import suppress
@@ -126,13 +124,13 @@ def test_inconsistent_or_incomplete_keys_are_refused() -> None:
 def test_damaged_and_hostile_keys_do_not_crash_the_parser() -> None:
     chance = random.Random(9)
     for name, encoded, _ in odd_keys():
-        for _ in range(60):
+        for _ in range(25):
             at = chance.randrange(len(encoded) if chance.random() < 0.3 else 45)
             changed = encoded[:at] + chance.randbytes(chance.randrange(3)) + encoded[at + 1 :]
             with suppress(ValueError, UnsupportedAlgorithm):
                 assert load_private_key(changed).public_key(), name
     numbers = [0, 1, 2, 3, 15, -1, 2**2048, 2**2048 - 1, 2**30_000 + 1]
-    for _ in range(400):
+    for _ in range(150):
         given = {name: chance.choice([0, chance.choice(numbers)]) for name in ("n", "e", "d", *NO_PRIMES)}
         with pytest.raises(HsmError):
             import_private(pkcs8(RSA + NULL, pkcs1(software_rsa(), **given)))

@@ -1,7 +1,5 @@
 """Quorum authentication of admins: values, tokens and approvals."""
 
-from __future__ import annotations
-
 import hashlib
 import struct
 from collections.abc import Callable

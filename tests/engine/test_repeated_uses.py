@@ -3,8 +3,6 @@
 tests/contract/test_ended_permissions.py has the changes that each door sees.
 """
 
-from __future__ import annotations
-
 import gc
 from collections.abc import Callable
 from pathlib import Path

@@ -1,7 +1,5 @@
 """RSA key pairs, and PKCS#1 v1.5 and PSS signatures; tests/wycheproof has the vectors."""
 
-from __future__ import annotations
-
 import itertools
 
 import pytest
@@ -157,3 +155,12 @@ def test_pss_refuses_wrong_lengths_and_unknown_hashes(session: Session, digest: 
     for length in (0, 255, 257):
         with refused(ReturnCode.SIGNATURE_LEN_RANGE, "256", str(length)):
             session.verify(public, PSS, bytes(size), bytes(length), Pss(digest, digest, 0))
+
+
+def test_raw_signature_needs_a_number_below_the_modulus(session: Session) -> None:
+    public, private = import_both(session, software_rsa())
+    for data, code in ((bytes(257), ReturnCode.DATA_LEN_RANGE), (b"\xff" * 256, ReturnCode.DATA_INVALID)):
+        with refused(code):
+            session.sign(private, MechanismType.RSA_X_509, data)
+    with refused(ReturnCode.SIGNATURE_INVALID):
+        session.verify(public, MechanismType.RSA_X_509, b"data", b"\xff" * 256)

@@ -1,7 +1,5 @@
 """RSA encryption and key wrapping; tests/wycheproof has the vectors of PKCS#1 v1.5 and OAEP."""
 
-from __future__ import annotations
-
 import random
 from dataclasses import replace
 
@@ -10,16 +8,7 @@ from cryptography.hazmat.primitives.keywrap import aes_key_unwrap_with_padding
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode, Session
 from bridge.engine.parameters import Oaep, RsaAesKeyWrap
-from engine.keys import (
-    AES_KEY,
-    GENERIC_KEY,
-    flipped,
-    import_both,
-    import_secret,
-    refused,
-    software_rsa,
-    value_of,
-)
+from engine.keys import AES_KEY, GENERIC_KEY, flipped, import_both, import_secret, refused, software_rsa, value_of
 
 PKCS1 = MechanismType.RSA_PKCS
 OAEP = MechanismType.RSA_PKCS_OAEP

@@ -1,7 +1,5 @@
 """Session keys, searching, and the end of a session."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 
@@ -21,6 +19,7 @@ from bridge.engine import (
     key_search,
     login,
 )
+from bridge.engine.limits import MAX_DATA_BYTES
 from engine.keys import P256, code_of, new_aes, new_pair, refused, run_after
 
 ECDSA = MechanismType.ECDSA
@@ -212,3 +211,17 @@ def test_closed_hsm_refuses_operations(open_hsm: Callable[[], Hsm]) -> None:
     ):
         with pytest.raises(HsmError):
             operation()
+
+
+def test_random_returns_at_most_one_message(session: Session) -> None:
+    assert len(session.random(MAX_DATA_BYTES)) == MAX_DATA_BYTES
+    for count in (-1, MAX_DATA_BYTES + 1):
+        with refused(ReturnCode.ARGUMENTS_BAD, str(count)):
+            session.random(count)
+
+
+def test_session_rules_can_require_unique_labels(hsm: Hsm) -> None:
+    session = log_in(hsm, "alice", SessionRules(unique_labels=True))
+    new_aes(session, LABEL="taken", TOKEN=True)
+    with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "'taken' is in use"):
+        session.set_attributes(new_aes(session, LABEL="taken"), {Attribute.TOKEN: True})

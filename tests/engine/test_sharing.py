@@ -1,7 +1,5 @@
 """Shared keys, and keys that need approvals."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from pathlib import Path
@@ -9,15 +7,7 @@ from pathlib import Path
 import pytest
 from conftest import log_in
 
-from bridge.engine import (
-    Attribute,
-    Hsm,
-    KeyType,
-    MechanismType,
-    ReturnCode,
-    Role,
-    Session,
-)
+from bridge.engine import Attribute, Hsm, KeyType, MechanismType, ReturnCode, Role, Session
 from bridge.engine.audit import Opcode
 from bridge.engine.parameters import CounterKdf, Iv, Oaep
 from bridge.engine.quorum import Approval, KeyQuorum, Service

@@ -1,7 +1,5 @@
 """The encodings of signatures, against those of ``cryptography``."""
 
-from __future__ import annotations
-
 import hashlib
 
 import pytest

@@ -1,7 +1,5 @@
 """Creating, changing and deleting users; activation; second factors."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from contextlib import closing
 from dataclasses import replace

@@ -1,7 +1,5 @@
 """Random sequences of user, key, quorum and session commands, compared with a small model."""
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 from collections.abc import Callable, Iterable
@@ -345,17 +343,13 @@ def examples(short: int) -> pytest.MarkDecorator:
     return pytest.mark.parametrize("examples", [short, long], ids=["short", "long"])
 
 
-def run_machine(machine: type[RuleBasedStateMachine], examples: int) -> None:
-    checks = {"deadline": None, "suppress_health_check": list(HealthCheck), "database": None}
-    run_state_machine_as_test(machine, settings=settings(max_examples=examples, stateful_step_count=40, **checks))
-
-
 def run(machine: type[UsersMachine], home: Path, examples: int) -> None:
     """Try random sequences of commands on copies of a home."""
     for name in NAMES:
         key_of(name)
     machine.pristine = home
-    run_machine(machine, examples)
+    checks = {"deadline": None, "suppress_health_check": list(HealthCheck), "database": None}
+    run_state_machine_as_test(machine, settings=settings(max_examples=examples, stateful_step_count=40, **checks))
 
 
 @examples(12)

@@ -1,7 +1,5 @@
 """Every kind of wrapping that AWS's `key wrap` has, in both directions against OpenSSL or pycryptodomex."""
 
-from __future__ import annotations
-
 import random
 from collections.abc import Callable
 from functools import partial

@@ -1,7 +1,5 @@
 """An HSM in memory, with the users of the matrix."""
 
-from __future__ import annotations
-
 import pytest
 from conftest import log_in
 from engine.approvers import log_in_as

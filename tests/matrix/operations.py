@@ -1,7 +1,5 @@
 """The matrix's operations on a session."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 
 from engine.keys import ZERO_PAD

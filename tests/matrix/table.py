@@ -4,8 +4,6 @@ Sources: the pages "user-permissions-table-chsm-cli" (roles), "manage-keys" (own
 "cloudhsm_cli-key-attributes-table" (attributes) and PKCS#11 v3.1, section 4 (usage attributes).
 """
 
-from __future__ import annotations
-
 import itertools
 from collections.abc import Iterator
 from enum import StrEnum

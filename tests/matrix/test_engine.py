@@ -1,7 +1,5 @@
 """The whole matrix in the engine: every role and relation, operation, class of keys and attribute state."""
 
-from __future__ import annotations
-
 from functools import partial
 
 import pytest

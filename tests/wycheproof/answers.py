@@ -1,7 +1,5 @@
 """The two ways in which a vector is not accepted."""
 
-from __future__ import annotations
-
 
 class Refused(Exception):
     """The door refused the vector, or did not confirm it.

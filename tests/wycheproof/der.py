@@ -1,7 +1,5 @@
 """The few DER structures that vectors leave out: keys around the bare points, numbers and seeds that they give."""
 
-from __future__ import annotations
-
 from bridge.der import encode_value
 from wycheproof.limits import CURVES
 

@@ -1,7 +1,5 @@
 """The common part of all kinds of vectors."""
 
-from __future__ import annotations
-
 from abc import ABC, abstractmethod
 from functools import cached_property
 from typing import Any

@@ -3,8 +3,6 @@
 A vector's parameters alone decide this, before anything runs. The functions raise NotApplicable.
 """
 
-from __future__ import annotations
-
 HASHES = {"SHA-1": "SHA1", "SHA-224": "SHA224", "SHA-256": "SHA256", "SHA-384": "SHA384", "SHA-512": "SHA512"}
 """Names of hashes in the vectors, and in JCA's names of algorithms."""
 

@@ -6,8 +6,6 @@ Prints a line for each file, and one for each vector that failed. Exits with 0 i
 if the folder or a file in it cannot be read as vectors.
 """
 
-from __future__ import annotations
-
 import argparse
 import os
 import secrets

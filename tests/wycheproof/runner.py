@@ -1,7 +1,5 @@
 """Run files of vectors, and count the results."""
 
-from __future__ import annotations
-
 from collections import Counter
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field

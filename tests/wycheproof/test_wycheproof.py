@@ -1,7 +1,5 @@
 """The vectors through the provider, and the runner itself."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

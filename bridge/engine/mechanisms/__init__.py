@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from types import MappingProxyType
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.mechanisms import aes, aes_keywrap, derivation, des3, ec, eddsa, gcm, hmac, mldsa, mlkem, rsa
@@ -12,9 +11,7 @@ from bridge.engine.parameters import Gcm, Parameter, decode, encode
 
 _FAMILIES = (aes, gcm, aes_keywrap, des3, hmac, rsa, ec, eddsa, mldsa, mlkem, derivation)
 
-MECHANISMS: Mapping[int, Mechanism] = MappingProxyType(
-    {entry.type: entry for family in _FAMILIES for entry in family.MECHANISMS}
-)
+MECHANISMS: Mapping[int, Mechanism] = {entry.type: entry for family in _FAMILIES for entry in family.MECHANISMS}
 
 
 _GCM_WITHOUT_AAD = Gcm(b"", b"")

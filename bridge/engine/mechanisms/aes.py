@@ -7,8 +7,7 @@ import secrets
 from cryptography.hazmat.primitives.ciphers import algorithms
 from cryptography.hazmat.primitives.cmac import CMAC
 
-from bridge.engine.attributes import Attribute, Attributes, KeyType, number
-from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.attributes import Attribute, Attributes, KeyType, required_number
 from bridge.engine.mechanisms.block_modes import BlockCipher
 from bridge.engine.mechanisms.definitions import Mechanism, MechanismType
 from bridge.engine.mechanisms.hmac import mac_entry
@@ -20,9 +19,7 @@ _AES = BlockCipher("AES", algorithms.AES, 16)
 
 
 def _length(template: Attributes) -> int:
-    if Attribute.VALUE_LEN not in template:
-        raise HsmError(ReturnCode.TEMPLATE_INCOMPLETE, "An AES key needs its length, the attribute VALUE_LEN.")
-    length = number(template, Attribute.VALUE_LEN)
+    length = required_number(template, Attribute.VALUE_LEN, "An AES key needs its length")
     check_length(KeyType.AES, length)
     return length
 

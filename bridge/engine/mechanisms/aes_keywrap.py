@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from cryptography.hazmat.primitives import keywrap
 from cryptography.hazmat.primitives.padding import PKCS7
 
@@ -10,39 +12,35 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.mechanisms.definitions import Mechanism, MechanismType
 
 _KEYS = frozenset({KeyType.AES})
-_SEMIBLOCK = 8
+SEMIBLOCK = 8
 
 
 def _wrap(key: bytes, parameter: None, payload: bytes) -> bytes:
-    if len(payload) < 2 * _SEMIBLOCK or len(payload) % _SEMIBLOCK:
+    if len(payload) < 2 * SEMIBLOCK or len(payload) % SEMIBLOCK:
         raise HsmError(
             ReturnCode.KEY_SIZE_RANGE,
-            f"AES key wrap without padding takes keys of a multiple of {_SEMIBLOCK} bytes, at least {2 * _SEMIBLOCK}; "
+            f"AES key wrap without padding takes keys of a multiple of {SEMIBLOCK} bytes, at least {2 * SEMIBLOCK}; "
             f"this one has {len(payload)}. Wrap it with zero padding.",
         )
     return keywrap.aes_key_wrap(key, payload)
 
 
 def _unwrap(key: bytes, parameter: None, wrapped: bytes) -> bytes:
-    _require_semiblocks(wrapped, 3)
-    try:
-        return keywrap.aes_key_unwrap(key, wrapped)
-    except keywrap.InvalidUnwrap:
-        raise integrity_error() from None
+    return _unwrap_with(keywrap.aes_key_unwrap, key, wrapped, 3 * SEMIBLOCK)
 
 
 def _wrap_pkcs5(key: bytes, parameter: None, payload: bytes) -> bytes:
     if not payload:
         raise _empty_error()
     # RFC 3394 takes no less than two semiblocks, so the shortest payloads are padded to these.
-    padder = PKCS7(8 * (_SEMIBLOCK if len(payload) >= _SEMIBLOCK else 2 * _SEMIBLOCK)).padder()
+    padder = PKCS7(8 * (SEMIBLOCK if len(payload) >= SEMIBLOCK else 2 * SEMIBLOCK)).padder()
     return keywrap.aes_key_wrap(key, padder.update(payload) + padder.finalize())
 
 
 def _unwrap_pkcs5(key: bytes, parameter: None, wrapped: bytes) -> bytes:
     padded = _unwrap(key, parameter, wrapped)
     # SunJCE's AES/KW/PKCS5Padding pads to 16 bytes; for a multiple of 16 bytes this removes either padding.
-    unpadder = PKCS7(8 * (_SEMIBLOCK if len(padded) % (2 * _SEMIBLOCK) else 2 * _SEMIBLOCK)).unpadder()
+    unpadder = PKCS7(8 * (SEMIBLOCK if len(padded) % (2 * SEMIBLOCK) else 2 * SEMIBLOCK)).unpadder()
     try:
         return unpadder.update(padded) + unpadder.finalize()
     except ValueError:
@@ -58,11 +56,7 @@ def wrap_zero_padded(key: bytes, parameter: object, payload: bytes) -> bytes:
 
 def unwrap_zero_padded(key: bytes, parameter: object, wrapped: bytes) -> bytes:
     """Undo :func:`wrap_zero_padded`; raises ``WRAPPED_KEY_LEN_RANGE`` or ``WRAPPED_KEY_INVALID``."""
-    _require_semiblocks(wrapped, 2)
-    try:
-        return keywrap.aes_key_unwrap_with_padding(key, wrapped)
-    except keywrap.InvalidUnwrap:
-        raise integrity_error() from None
+    return _unwrap_with(keywrap.aes_key_unwrap_with_padding, key, wrapped, 2 * SEMIBLOCK)
 
 
 def integrity_error() -> HsmError:
@@ -77,13 +71,16 @@ def _empty_error() -> HsmError:
     return HsmError(ReturnCode.KEY_SIZE_RANGE, "AES key wrap takes keys of at least one byte; this one is empty.")
 
 
-def _require_semiblocks(wrapped: bytes, least: int) -> None:
-    if len(wrapped) < least * _SEMIBLOCK or len(wrapped) % _SEMIBLOCK:
+def _unwrap_with(unwrap: Callable[[bytes, bytes], bytes], key: bytes, wrapped: bytes, shortest: int) -> bytes:
+    if len(wrapped) < shortest or len(wrapped) % SEMIBLOCK:
         raise HsmError(
             ReturnCode.WRAPPED_KEY_LEN_RANGE,
-            f"AES key wrap makes a multiple of {_SEMIBLOCK} bytes, at least {least * _SEMIBLOCK}; "
-            f"{len(wrapped)} were given.",
+            f"AES key wrap makes a multiple of {SEMIBLOCK} bytes, at least {shortest}; {len(wrapped)} were given.",
         )
+    try:
+        return unwrap(key, wrapped)
+    except keywrap.InvalidUnwrap:
+        raise integrity_error() from None
 
 
 MECHANISMS = (

@@ -119,3 +119,9 @@ def check_signature_length(signature: bytes, size: int, key: str) -> None:
             ReturnCode.SIGNATURE_LEN_RANGE,
             f"Bad signature length: {key} makes {size} bytes; {len(signature)} were given.",
         )
+
+
+def check_data_length(action: str, length: int, limit: int) -> None:
+    """Refuse too much data: ``DATA_LEN_RANGE``; the message begins with ``action``."""
+    if length > limit:
+        raise HsmError(ReturnCode.DATA_LEN_RANGE, f"{action} at most {limit} bytes; {length} were given.")

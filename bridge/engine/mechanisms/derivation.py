@@ -16,22 +16,17 @@ from bridge.engine.mechanisms.definitions import Mechanism
 from bridge.engine.mechanisms.definitions import MechanismType as M
 from bridge.engine.mechanisms.digests import hash_of
 from bridge.engine.parameters import CounterKdf, Ecdh, Hkdf, LabelledKdf
+from bridge.quoting import one_of
 
 _KDF_HASHES = {2: M.SHA_1, 5: M.SHA224, 6: M.SHA256, 7: M.SHA384, 8: M.SHA512}
 """By ``CKD_`` number (PKCS#11 v3.1, section 6.3.16)."""
 _COUNTER_BITS = (8, 16, 24, 32)
 
-_PRF_HASHES: dict[int, M] = {
-    M.SHA_1_HMAC: M.SHA_1,
-    M.SHA224_HMAC: M.SHA224,
-    M.SHA256_HMAC: M.SHA256,
-    M.SHA384_HMAC: M.SHA384,
-    M.SHA512_HMAC: M.SHA512,
-}
+_PRF_HASHES: dict[int, M] = {M[f"{digest.name}_HMAC"]: digest for digest in _KDF_HASHES.values()}
 _LABELLED_COUNTER_BITS = (16, 32)
 _LENGTH_BITS = (8, 16, 32, 64)
 _SUM_OF_KEYS = 1
-_LABELLED_KEYS = frozenset({KeyType.GENERIC_SECRET, KeyType.AES})
+_SECRET_KEYS = frozenset({KeyType.GENERIC_SECRET, KeyType.AES})
 
 
 def _ecdh(key: ec.EllipticCurvePrivateKey, parameter: Ecdh, length: int | None) -> bytes:
@@ -79,10 +74,7 @@ def _bad_peer(reason: str) -> HsmError:
 
 def _counter_kdf(key: bytes, parameter: CounterKdf, length: int | None) -> bytes:
     if parameter.counter_bits not in _COUNTER_BITS:
-        raise HsmError(
-            ReturnCode.MECHANISM_PARAM_INVALID,
-            f"The counter of the KDF has 8, 16, 24 or 32 bits; {parameter.counter_bits} were asked for.",
-        )
+        raise _bad_kdf(f"has a counter of {one_of(_COUNTER_BITS)} bits; {parameter.counter_bits} were asked for")
     return _derive_in_counter_mode(M.AES_CMAC, key, parameter, _require_length(length))
 
 
@@ -132,7 +124,7 @@ def _bad_kdf(reason: str) -> HsmError:
 
 def _key_types_of(parameter: LabelledKdf) -> frozenset[KeyType]:
     """AES-CMAC needs an AES key; HMAC accepts generic secrets too."""
-    return frozenset({KeyType.AES}) if parameter.prf == M.AES_CMAC else _LABELLED_KEYS
+    return frozenset({KeyType.AES}) if parameter.prf == M.AES_CMAC else _SECRET_KEYS
 
 
 def _hkdf(key: bytes, parameter: Hkdf, length: int | None) -> bytes:
@@ -151,11 +143,7 @@ MECHANISMS = (
     Mechanism(M.ECDH1_DERIVE, frozenset({KeyType.EC}), Ecdh, derive=_ecdh),
     Mechanism(M.SP800_108_COUNTER_KDF, frozenset({KeyType.AES}), CounterKdf, derive=_counter_kdf),
     Mechanism(
-        M.CLOUDHSM_SP800_108_COUNTER_KDF,
-        _LABELLED_KEYS,
-        LabelledKdf,
-        key_types_of=_key_types_of,
-        derive=_labelled_kdf,
+        M.CLOUDHSM_SP800_108_COUNTER_KDF, _SECRET_KEYS, LabelledKdf, key_types_of=_key_types_of, derive=_labelled_kdf
     ),
-    Mechanism(M.HKDF_DERIVE, frozenset({KeyType.GENERIC_SECRET, KeyType.AES}), Hkdf, derive=_hkdf),
+    Mechanism(M.HKDF_DERIVE, _SECRET_KEYS, Hkdf, derive=_hkdf),
 )

@@ -3,22 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from types import MappingProxyType
 
 from cryptography.hazmat.primitives import hashes
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.mechanisms.definitions import MechanismType
 
-_HASHES: Mapping[int, hashes.HashAlgorithm] = MappingProxyType(
-    {
-        MechanismType.SHA_1: hashes.SHA1(),  # noqa: S303
-        MechanismType.SHA224: hashes.SHA224(),
-        MechanismType.SHA256: hashes.SHA256(),
-        MechanismType.SHA384: hashes.SHA384(),
-        MechanismType.SHA512: hashes.SHA512(),
-    }
-)
+_HASHES: Mapping[int, hashes.HashAlgorithm] = {
+    MechanismType.SHA_1: hashes.SHA1(),  # noqa: S303
+    MechanismType.SHA224: hashes.SHA224(),
+    MechanismType.SHA256: hashes.SHA256(),
+    MechanismType.SHA384: hashes.SHA384(),
+    MechanismType.SHA512: hashes.SHA512(),
+}
 
 
 def hash_of(number: int) -> hashes.HashAlgorithm:

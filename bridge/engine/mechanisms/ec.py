@@ -11,7 +11,7 @@ from bridge.engine.attributes import Attribute, Attributes, KeyType
 from bridge.engine.curves import curve_named, curve_of
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.limits import MAX_ECDSA_DIGEST_BYTES
-from bridge.engine.mechanisms.definitions import Mechanism, MechanismType
+from bridge.engine.mechanisms.definitions import Mechanism, MechanismType, check_data_length
 
 _KEYS = frozenset({KeyType.EC})
 
@@ -43,11 +43,7 @@ def _fit_digest(key: ec.EllipticCurvePrivateKey | ec.EllipticCurvePublicKey, dig
     ECDSA reads as many leftmost bits as the group order has. So a longer digest may be cut, and a shorter one padded
     with leading zeros.
     """
-    if len(digest) > MAX_ECDSA_DIGEST_BYTES:
-        raise HsmError(
-            ReturnCode.DATA_LEN_RANGE,
-            f"ECDSA signs a digest of at most {MAX_ECDSA_DIGEST_BYTES} bytes; {len(digest)} were given.",
-        )
+    check_data_length("ECDSA signs a digest of", len(digest), MAX_ECDSA_DIGEST_BYTES)
     width = min(curve_named(key.curve.name).order_bytes, MAX_ECDSA_DIGEST_BYTES)
     return digest[:width].rjust(width, b"\x00")
 

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Callable
 from functools import partial
 
 from cryptography.exceptions import InvalidTag
@@ -97,23 +98,19 @@ def _check_length(length: int, parameter: Gcm) -> None:
         )
 
 
+def _entry(number: MechanismType, encrypt: Callable[..., bytes], decrypt: Callable[..., bytes]) -> Mechanism:
+    return Mechanism(
+        number,
+        _KEYS,
+        Gcm,
+        encrypt=partial(encrypt, GCM_TAG_BITS),
+        decrypt=partial(decrypt, GCM_TAG_BITS),
+        wrap=partial(_seal, GCM_WRAP_TAG_BITS),
+        unwrap=partial(decrypt, GCM_WRAP_TAG_BITS),
+    )
+
+
 MECHANISMS = (
-    Mechanism(
-        MechanismType.AES_GCM,
-        _KEYS,
-        Gcm,
-        encrypt=partial(_seal_with, GCM_TAG_BITS),
-        decrypt=partial(_open, GCM_TAG_BITS),
-        wrap=partial(_seal, GCM_WRAP_TAG_BITS),
-        unwrap=partial(_open, GCM_WRAP_TAG_BITS),
-    ),
-    Mechanism(
-        MechanismType.CLOUDHSM_AES_GCM,
-        _KEYS,
-        Gcm,
-        encrypt=partial(_seal, GCM_TAG_BITS),
-        decrypt=partial(_open_with_iv, GCM_TAG_BITS),
-        wrap=partial(_seal, GCM_WRAP_TAG_BITS),
-        unwrap=partial(_open_with_iv, GCM_WRAP_TAG_BITS),
-    ),
+    _entry(MechanismType.AES_GCM, _seal_with, _open),
+    _entry(MechanismType.CLOUDHSM_AES_GCM, _seal, _open_with_iv),
 )

@@ -7,16 +7,16 @@ import secrets
 from collections.abc import Callable
 from functools import partial
 
-from bridge.engine.attributes import Attribute, Attributes, KeyType, number
+from bridge.engine.attributes import Attribute, Attributes, KeyType, required_number
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES, MAX_HMAC_BYTES, MIN_GENERIC_SECRET_BYTES_FIPS
 from bridge.engine.mechanisms.definitions import Mechanism, MechanismType
 
 
 def _length(template: Attributes) -> int:
-    if Attribute.VALUE_LEN not in template:
-        raise HsmError(ReturnCode.TEMPLATE_INCOMPLETE, "A generic secret needs its length, the attribute VALUE_LEN.")
-    return number(template, Attribute.VALUE_LEN)  # the limit is a rule of the session
+    return required_number(
+        template, Attribute.VALUE_LEN, "A generic secret needs its length"
+    )  # the limit is a rule of the session
 
 
 def _generate(template: Attributes) -> bytes:

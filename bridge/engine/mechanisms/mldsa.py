@@ -14,17 +14,12 @@ _MU_BYTES = 64
 
 
 def _key_class(template: Attributes) -> type[MlDsaPrivateKey]:
-    if Attribute.PARAMETER_SET not in template:
-        raise HsmError(
-            ReturnCode.TEMPLATE_INCOMPLETE,
-            "An ML-DSA key pair needs the public attribute PARAMETER_SET: 1 for ML-DSA-44, 2 for ML-DSA-65, "
-            "3 for ML-DSA-87.",
-        )
-    known = BY_NUMBER.get(template[Attribute.PARAMETER_SET])
+    known = BY_NUMBER.get(template.get(Attribute.PARAMETER_SET))
     if known is None:
+        given = Attribute.PARAMETER_SET in template
         raise HsmError(
-            ReturnCode.ATTRIBUTE_VALUE_INVALID,
-            "PARAMETER_SET of an ML-DSA key is 1 for ML-DSA-44, 2 for ML-DSA-65 or 3 for ML-DSA-87.",
+            ReturnCode.ATTRIBUTE_VALUE_INVALID if given else ReturnCode.TEMPLATE_INCOMPLETE,
+            "The public attribute PARAMETER_SET must be 1 for ML-DSA-44, 2 for ML-DSA-65 or 3 for ML-DSA-87.",
         )
     return known.private_key
 

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from typing import cast
+
 from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey, generate_private_key
 from cryptography.hazmat.primitives.serialization import load_der_private_key
 
-from bridge.engine.attributes import Attribute, Attributes, KeyType, number
+from bridge.engine.attributes import Attribute, Attributes, KeyType, required_number
 from bridge.engine.concurrency import processor_count, semaphore
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.key_material import check_rsa_bits
@@ -20,12 +22,7 @@ _DEFAULT_EXPONENT = 65537
 
 
 def _size_and_exponent(template: Attributes) -> tuple[int, int]:
-    if Attribute.MODULUS_BITS not in template:
-        raise HsmError(
-            ReturnCode.TEMPLATE_INCOMPLETE,
-            "An RSA key pair needs its size, the public attribute MODULUS_BITS.",
-        )
-    bits = number(template, Attribute.MODULUS_BITS)
+    bits = required_number(template, Attribute.MODULUS_BITS, "The public half of an RSA key needs its size")
     check_rsa_bits(bits)
     given = template.get(Attribute.PUBLIC_EXPONENT)
     exponent = int.from_bytes(given, "big") if isinstance(given, bytes) else _DEFAULT_EXPONENT
@@ -53,10 +50,7 @@ def _generate(bits: int, exponent: int) -> RSAPrivateKey:
     from Cryptodome.PublicKey import RSA
 
     encoded = RSA.generate(bits, e=exponent).export_key("DER", pkcs=8)
-    key = load_der_private_key(encoded, None, unsafe_skip_rsa_key_validation=True)
-    if not isinstance(key, RSAPrivateKey):
-        raise AssertionError("an RSA key was made")
-    return key
+    return cast("RSAPrivateKey", load_der_private_key(encoded, None, unsafe_skip_rsa_key_validation=True))
 
 
 MECHANISMS = (

@@ -9,20 +9,20 @@ from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey, RSAPubl
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.limits import AES_KEY_BITS
-from bridge.engine.mechanisms.aes_keywrap import integrity_error, unwrap_zero_padded, wrap_zero_padded
+from bridge.engine.mechanisms.aes_keywrap import SEMIBLOCK, integrity_error, unwrap_zero_padded, wrap_zero_padded
+from bridge.engine.mechanisms.definitions import check_data_length
 from bridge.engine.mechanisms.digests import hash_of
 from bridge.engine.parameters import Oaep, RsaAesKeyWrap
 from bridge.quoting import one_of
 
 _PKCS1 = PKCS1v15()
-_PKCS1_PADDING_BYTES = 11
-_SEMIBLOCK = 8
-_SHORTEST_KEYWRAP = 2 * _SEMIBLOCK
+PKCS1_PADDING_BYTES = 11
+_SHORTEST_KEYWRAP = 2 * SEMIBLOCK
 
 
 def encrypt_pkcs1(key: RSAPublicKey, parameter: None, data: bytes) -> bytes:
     """Encrypt at most (modulus bytes - 11) bytes; raises ``DATA_LEN_RANGE``."""
-    _check_data(key, "PKCS#1 v1.5", len(data), key.key_size // 8 - _PKCS1_PADDING_BYTES)
+    _check_data(key, "PKCS#1 v1.5", len(data), key.key_size // 8 - PKCS1_PADDING_BYTES)
     return key.encrypt(data, _PKCS1)
 
 
@@ -102,10 +102,10 @@ def unwrap_with_aes(key: RSAPrivateKey, parameter: RsaAesKeyWrap, wrapped: bytes
     oaep = _inner_oaep(parameter)
     size = key.key_size // 8
     # Check the length first, so that its refusal does not reveal whether the RSA part was right.
-    if len(wrapped) < size + _SHORTEST_KEYWRAP or (len(wrapped) - size) % _SEMIBLOCK:
+    if len(wrapped) < size + _SHORTEST_KEYWRAP or (len(wrapped) - size) % SEMIBLOCK:
         raise HsmError(
             ReturnCode.WRAPPED_KEY_LEN_RANGE,
-            f"A wrapped key has {size} bytes for the temporary AES key, then a multiple of {_SEMIBLOCK}, at least "
+            f"A wrapped key has {size} bytes for the temporary AES key, then a multiple of {SEMIBLOCK}, at least "
             f"{_SHORTEST_KEYWRAP}; {len(wrapped)} were given in all.",
         )
     try:
@@ -127,11 +127,7 @@ def _inner_oaep(parameter: RsaAesKeyWrap) -> Oaep:
 
 
 def _check_data(key: RSAPublicKey, padding: str, length: int, limit: int) -> None:
-    if length > limit:
-        raise HsmError(
-            ReturnCode.DATA_LEN_RANGE,
-            f"RSA {padding} with a {key.key_size}-bit key takes at most {limit} bytes; {length} were given.",
-        )
+    check_data_length(f"RSA {padding} with a {key.key_size}-bit key takes", length, limit)
 
 
 def _wrong_ciphertext_length(key: RSAPrivateKey, data: bytes) -> HsmError:

@@ -10,24 +10,19 @@ from cryptography.hazmat.primitives.asymmetric.rsa import RSAPrivateKey, RSAPubl
 from cryptography.hazmat.primitives.asymmetric.utils import NoDigestInfo, Prehashed
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms.definitions import check_signature_length
+from bridge.engine.mechanisms.definitions import check_data_length, check_signature_length
 from bridge.engine.mechanisms.digests import hash_of
-from bridge.engine.mechanisms.rsa_encryption import decrypt_raw, encrypt_raw
+from bridge.engine.mechanisms.rsa_encryption import PKCS1_PADDING_BYTES, decrypt_raw, encrypt_raw
 from bridge.engine.parameters import Pss
 
-_PADDING_BYTES = 11
 _PKCS1 = PKCS1v15()
 _AS_GIVEN = NoDigestInfo()
 
 
 def sign_pkcs1(key: RSAPrivateKey, parameter: None, data: bytes) -> bytes:
     """Sign data without hashing it, usually a DigestInfo; raises ``DATA_LEN_RANGE``."""
-    limit = key.key_size // 8 - _PADDING_BYTES
-    if len(data) > limit:
-        raise HsmError(
-            ReturnCode.DATA_LEN_RANGE,
-            f"RSA PKCS#1 v1.5 with a {key.key_size}-bit key signs at most {limit} bytes; {len(data)} were given.",
-        )
+    limit = key.key_size // 8 - PKCS1_PADDING_BYTES
+    check_data_length(f"RSA PKCS#1 v1.5 with a {key.key_size}-bit key signs", len(data), limit)
     return key.sign(data, _PKCS1, _AS_GIVEN)
 
 

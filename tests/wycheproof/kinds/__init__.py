@@ -1,7 +1,5 @@
 """The types of vectors that run, and why the others do not."""
 
-from __future__ import annotations
-
 from wycheproof.kind import Kind
 from wycheproof.kinds.cbc import Cbc
 from wycheproof.kinds.ecdh import Ecdh, EcdhJwk, EcdhPem, EcdhPoint

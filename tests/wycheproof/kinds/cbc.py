@@ -1,7 +1,5 @@
 """AES-CBC with PKCS#5 padding."""
 
-from __future__ import annotations
-
 from wycheproof.answers import same
 from wycheproof.jca import Keys, cipher, java, refusals
 from wycheproof.kind import Kind

@@ -1,7 +1,5 @@
 """ECDH, with the peer's key in each encoding of the vectors; an HMAC checks the secret, which stays in the HSM."""
 
-from __future__ import annotations
-
 import base64
 import binascii
 from typing import Any

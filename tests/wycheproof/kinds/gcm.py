@@ -1,7 +1,5 @@
 """AES-GCM. The HSM makes the IV, so a vector's ciphertext can be opened, not made again."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from wycheproof.answers import same

@@ -1,7 +1,5 @@
 """HKDF (RFC 5869); an HMAC checks the derived key, which stays in the HSM."""
 
-from __future__ import annotations
-
 from wycheproof.jca import Keys, attribute_map, java, same_secret
 from wycheproof.kind import Kind
 from wycheproof.limits import NotApplicable, hash_name, require_secret

@@ -1,7 +1,5 @@
 """AES key wrap (RFC 3394) and key wrap with padding (RFC 5649)."""
 
-from __future__ import annotations
-
 from typing import Any
 
 from wycheproof.answers import same

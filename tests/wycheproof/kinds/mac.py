@@ -1,7 +1,5 @@
 """HMAC and AES-CMAC, whole and truncated."""
 
-from __future__ import annotations
-
 from wycheproof.answers import Refused
 from wycheproof.jca import Keys, code
 from wycheproof.kind import Kind

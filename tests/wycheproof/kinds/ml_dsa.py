@@ -1,7 +1,5 @@
 """ML-DSA (FIPS 204). Messages with a context go through ML-DSA-EXTERNAL-MU, whose caller hashes the context in."""
 
-from __future__ import annotations
-
 import hashlib
 from functools import cached_property
 from typing import Any

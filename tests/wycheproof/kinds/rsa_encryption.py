@@ -1,7 +1,5 @@
 """RSA encryption: OAEP and PKCS#1 v1.5 (RFC 8017, section 7)."""
 
-from __future__ import annotations
-
 from abc import abstractmethod
 from functools import cached_property
 from typing import Any

@@ -1,7 +1,5 @@
 """RSA signatures: PKCS#1 v1.5 verified and made, PSS verified (RFC 8017, section 8)."""
 
-from __future__ import annotations
-
 from functools import cached_property
 from typing import Any
 

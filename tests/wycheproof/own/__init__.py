@@ -1,7 +1,5 @@
 """Files of vectors made by ``cryptography``, of the types and sizes that the copied files do not have."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from wycheproof.own import beyond, derivation, rsa, signatures, symmetric

@@ -1,7 +1,5 @@
 """Files beyond the HSM's limits, each with the reason that the runner must print."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Build files of vectors."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass, field
 from pathlib import Path

@@ -1,7 +1,5 @@
 """ECDH in each encoding over all curves, HKDF with each hash."""
 
-from __future__ import annotations
-
 import base64
 from collections.abc import Iterator
 from typing import Any

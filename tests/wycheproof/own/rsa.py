@@ -1,7 +1,5 @@
 """RSA signatures and encryption with other sizes, hashes, salts and labels than the copied files have."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 

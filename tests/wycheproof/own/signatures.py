@@ -1,7 +1,5 @@
 """ECDSA in both encodings over all curves and hashes, Ed25519, ML-DSA."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Callable, Iterator
 

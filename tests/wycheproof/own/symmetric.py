@@ -1,7 +1,5 @@
 """HMAC, CMAC, GCM, CBC and key wrap at all sizes of keys."""
 
-from __future__ import annotations
-
 import hashlib
 import hmac
 import secrets
