@@ -39,9 +39,7 @@ static const char *const PASSED_VARIABLES[] = {RULE_DAEMON_VARIABLES, "PATH=", "
 bool find_home(char *path, size_t size) {
     const char *user = variable("HOME"), *data = variable("XDG_DATA_HOME");
     if (path_setting("HSMBRIDGE_HOME", path, size)) return true;
-#ifndef __APPLE__
     if (data && *data == '/') return joined(path, size, data, "/" RULE_HOME_NAME);
-#endif
     return user && joined(path, size, user, "/" USER_DATA "/" RULE_HOME_NAME);
 }
 
