@@ -1,7 +1,4 @@
-"""The Java interface ``io.hsmbridge.hosted.Host``, implemented with the engine.
-
-What is allowed is decided behind the session. No Python exception reaches Java; see :func:`translated`.
-"""
+"""The Java interface ``io.hsmbridge.hosted.Host``, implemented with the engine of this process."""
 
 from __future__ import annotations
 
@@ -28,11 +25,8 @@ _Parameters = ParamSpec("_Parameters")
 _Result = TypeVar("_Result")
 
 
-def translated(method: Callable[_Parameters, _Result]) -> Callable[_Parameters, _Result]:
-    """Mark a method as one of a Java interface, which raises only ``HsmException``.
-
-    With any other exception, Java would get a Python traceback.
-    """
+def java_method(method: Callable[_Parameters, _Result]) -> Callable[_Parameters, _Result]:
+    """Implement a method of a Java interface; errors become ``HsmException``, so that Java gets no Python traceback."""
 
     @functools.wraps(method)
     def call(*args: _Parameters.args, **_: _Parameters.kwargs) -> _Result:
@@ -65,19 +59,15 @@ _IN_PLACE = frozenset(number for number, entry in MECHANISMS.items() if entry.in
 
 @JImplements("java.lang.Runnable", deferred=True)
 class Channel:
-    """Carries out the call in its memory, whose format the Javadoc of ``io.hsmbridge.hosted.InProcess`` has.
-
-    One thread uses it at a time.
-    """
+    """Runs the call in a shared ``ByteBuffer``, for one thread at a time; ``InProcess.java`` describes the format."""
 
     def __init__(self, sessions: Sessions, memory: Any) -> None:
-        """Use a direct ``java.nio.ByteBuffer``."""
         self._sessions = sessions
         self._memory = memoryview(memory).cast("B")  # JPype's own format cannot be written
 
-    @translated
+    @java_method
     def run(self) -> None:
-        """Carry out the call."""
+        """Run the call."""
         memory = self._memory
         number, key, mechanism, operation, options, length, signature = _REQUEST.unpack_from(memory)
         session = self._sessions[number].session
@@ -87,23 +77,23 @@ class Channel:
             parameter = parameter_of(mechanism, bytes(memory[end : end + options]))
             end += options
         data = memory[_HEADER : _HEADER + length]
-        given: Any = data if operation >= _ENCRYPT and mechanism in _IN_PLACE else data.tobytes()
+        payload: Any = data if operation >= _ENCRYPT and mechanism in _IN_PLACE else data.tobytes()
         result: bytes | memoryview = b""
         if operation == _SIGN:
-            result = session.sign(key, mechanism, given, parameter)
+            result = session.sign(key, mechanism, payload, parameter)
         elif operation == _VERIFY:
-            session.verify(key, mechanism, given, bytes(memory[end : end + signature]), parameter)
+            session.verify(key, mechanism, payload, bytes(memory[end : end + signature]), parameter)
         elif operation == _ENCRYPT:
-            result = session.encrypt(key, mechanism, given, parameter)
+            result = session.encrypt(key, mechanism, payload, parameter)
         else:
-            result = session.decrypt(key, mechanism, given, parameter)
+            result = session.decrypt(key, mechanism, payload, parameter)
         if result is not data:
             memory[_HEADER : _HEADER + len(result)] = result
         _RESULT_LENGTH.pack_into(memory, _REQUEST.size, len(result))
 
 
-_MOST_THREADS = 512
-"""The most Java threads whose state Python keeps. Each takes some 20 KiB, even after the thread has ended."""
+_MAX_THREADS = 512
+"""Python keeps its state for this many Java threads. Each takes about 20 KiB, even after the thread has ended."""
 
 
 @JImplements("io.hsmbridge.hosted.Host", deferred=True)
@@ -111,27 +101,31 @@ class JPypeHost:
     """Gives Java access to the engine. The Javadoc of the interface describes the methods."""
 
     def __init__(self, clusters: Clusters, rules: Mapping[str, bool]) -> None:
-        """Serve these HSMs, with these ``RULES`` for all sessions; a program cannot lift them."""
+        """Serve these HSMs, with rules for all sessions that no program can lift."""
         self._clusters = clusters
         self._rules = rules
         self._sessions = Sessions()
         self._numbers = itertools.count(1)
-        self._kept = threading.local()
-        self._keeps = itertools.count(1)
+        self._thread = threading.local()
+        self._thread_count = itertools.count(1)
 
-    @translated
-    def open(self, cluster: Any, asked: Any) -> int:
+    @java_method
+    def open(self, cluster: Any, requested: Any) -> int:
         """Open a session and return its number."""
         found = self._clusters.find(None if cluster is None else str(cluster))
-        own = {name: kind(asked[name]) for name, kind in RULES.items() if name in asked}
-        # Java knows the variables as they were when the JVM started, perhaps for another test.
-        own["as_aws"] = str(jpype.JClass("java.lang.System").getProperty("hsmbridge.as.aws") or strictness_from_env())
-        rules = session_rules({**own, **self._rules}, repeats="repeats" not in asked or bool(asked["repeats"]))
+        options = {name: kind(requested[name]) for name, kind in RULES.items() if name in requested}
+        # Java sees the variables as they were when the JVM started, perhaps for another test.
+        options["as_aws"] = str(
+            jpype.JClass("java.lang.System").getProperty("hsmbridge.as.aws") or strictness_from_env()
+        )
+        rules = session_rules(
+            {**options, **self._rules}, repeats="repeats" not in requested or bool(requested["repeats"])
+        )
         number = next(self._numbers)
         self._sessions[number] = RequestContext(found.open_session(rules), os.fspath(found.home))
         return number
 
-    @translated
+    @java_method
     def ask(self, session: Any, request: Any) -> bytes:
         """Answer a request as the daemon does."""
         served = self._sessions[int(session)]
@@ -142,15 +136,15 @@ class JPypeHost:
             del self._sessions[int(session)]
         return answer
 
-    @translated
+    @java_method
     def channel(self, memory: Any) -> Channel:
-        """Return what carries out calls in shared memory."""
+        """Return a channel for calls in shared memory."""
         return Channel(self._sessions, memory)
 
-    @translated
-    def keepThread(self) -> None:  # noqa: N802 - Java's name, as below
+    @java_method
+    def keepThread(self) -> None:  # noqa: N802 - Java's name
         """Keep Python's state of this thread, which JPype otherwise creates and drops with each call."""
-        if not hasattr(self._kept, "yes") and next(self._keeps) <= _MOST_THREADS:
+        if not hasattr(self._thread, "is_kept") and next(self._thread_count) <= _MAX_THREADS:
             # With a second reference, the state stays when JPype releases it.
             ctypes.pythonapi.PyGILState_Ensure()
-            self._kept.yes = True
+            self._thread.is_kept = True

@@ -1,4 +1,4 @@
-"""Starts a JVM in this process and connects it with the HSM."""
+"""Start a JVM in this process and register the provider in it."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from bridge.store import default_home
 _JAR = Path(__file__).with_name("hsmbridge.jar")
 
 Address = tuple[str] | tuple[str, int]
-"""Of a daemon: the path of its socket, or its host and port."""
+"""The path of a daemon's socket, or its host and port."""
 
 
 def jar_path() -> Path:
@@ -45,34 +45,32 @@ def start(
     classpath: Sequence[Path | str] = (),
     clusters: Mapping[str, Path | str] | None = None,
 ) -> Any:
-    """Start a JVM in this process, if none runs yet, and register the provider in it behind all others.
+    """Start a JVM in this process unless one runs, register the provider after all others, and return the provider.
+
+    A second call returns the same provider, unless :func:`stop` was called in between.
 
     Args:
-        home: the HSM's folder; by default ``$HSMBRIDGE_HOME`` or the platform's folder for user data.
-        user: crypto user to log in. Without it, ``HSM_USER`` and ``HSM_PASSWORD`` count, if set; with neither, the
-            program logs in through the provider.
-        password: the crypto user's.
-        jvm_options: options of the JVM, such as ``-Xmx1g``.
+        home: the HSM's folder; by default the one that ``hsmbridge status`` shows.
+        user: the crypto user to log in; by default ``HSM_USER`` with ``HSM_PASSWORD``, or else the program logs in.
+        password: that user's password.
+        jvm_options: such as ``-Xmx1g``.
         classpath: further jars and folders.
-        clusters: homes by the identifier that a program gives in a ``CloudHsmProviderConfig``; by default those of
-            ``$HSMBRIDGE_CLUSTERS``, and without that every identifier means ``home``.
-
-    Returns:
-        The registered ``com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider``. A second call returns the same, unless
-        :func:`stop` was called before it.
+        clusters: homes by the identifier in a ``CloudHsmProviderConfig``; by default ``$HSMBRIDGE_CLUSTERS``.
 
     Raises:
-        HsmError: as :func:`bridge.store.open_home`; ``FUNCTION_FAILED`` if the jar is missing or a JVM runs that
-            does not have it on its class path; ``ACTION_PROHIBITED`` if this process serves another HSM or user, or
-            other clusters, or has lost its JVM by a fork or a shutdown; ``ARGUMENTS_BAD`` if ``$HSMBRIDGE_CLUSTERS``
-            cannot be read; ``PIN_INCORRECT`` or ``PIN_LOCKED`` if the login is refused.
+        HsmError: as :func:`bridge.store.open_home`; ``FUNCTION_FAILED`` if the jar is missing, or not on the class path
+            of a running JVM; ``ACTION_PROHIBITED`` if this process serves another HSM, user or clusters, or has lost
+            its JVM by a fork or a shutdown; ``PIN_INCORRECT`` or ``PIN_LOCKED`` if the login is refused.
         NoJdk: if there is no JDK.
     """
     refuse_lost_jvm()
     folder = Path(home) if home else default_hsm().home
-    if jpype.isJVMStarted() and (registered := _registered()) is not None:
+    if (
+        jpype.isJVMStarted()
+        and (provider := jpype.JClass("java.security.Security").getProvider("CloudHSM")) is not None
+    ):
         _require_same(folder, user, clusters)
-        return registered
+        return provider
     homes = clusters if clusters is not None else clusters_from_environment()
     hsms = Clusters(Cluster(folder), homes, beside=None if home else default_home())
     ensure_jvm(jvm_options, [str(entry) for entry in classpath])
@@ -83,33 +81,32 @@ def start(
         except HsmError:
             jpype.JClass("java.security.Security").removeProvider(provider.getName())
             raise
-    jpype.JException.__reduce__ = _without_java
-    atexit.unregister(_end)
-    atexit.register(_end)
-    _started[:] = [_Start(folder.resolve(), user, clusters, hsms)]
+    jpype.JException.__reduce__ = _pickle_exception
+    atexit.unregister(_stop_cleaner)
+    atexit.register(_stop_cleaner)
+    _running[:] = [_Running(folder.resolve(), user, clusters, hsms)]
     return provider
 
 
 def stop() -> None:
-    """Take the provider out of the JVM and close its HSM, so that :func:`start` can serve another one.
+    """Remove the provider and close its HSM, so that :func:`start` can serve another one.
 
-    The JVM stays, since a process cannot start a second one. Providers and keys that the program still has are useless.
+    The JVM stays, since a process cannot start a second one. Existing providers and keys stop working.
     """
-    while _started:
-        started = _started.pop()
+    while _running:
+        running = _running.pop()
         if jpype.isJVMStarted():
             jpype.JClass("java.security.Security").removeProvider("CloudHSM")
-        started.hsms.close()
+        running.hsms.close()
 
 
-def _end() -> None:
-    """Stop Java's cleaner before Python ends."""
+def _stop_cleaner() -> None:
     if jpype.isJVMStarted():
         jpype.JClass("io.hsmbridge.engine.Janitor").close()
 
 
 def ensure_jvm(options: Sequence[str] = (), classpath: Sequence[str] = ()) -> None:
-    """Start a JVM in this process, if none runs yet; raises as :func:`start_jvm`, and in forks of one that has it."""
+    """Start a JVM in this process unless one runs; raises as :func:`start_jvm`, and after a fork."""
     refuse_lost_jvm()
     if not jpype.isJVMStarted():
         start_jvm(options, classpath, interrupt=False)
@@ -118,29 +115,28 @@ def ensure_jvm(options: Sequence[str] = (), classpath: Sequence[str] = ()) -> No
 
 
 def start_jvm(options: Sequence[str], classpath: Sequence[str], *, interrupt: bool) -> None:
-    """Start the JVM with the provider's jar in front of the program's class path.
+    """Start the JVM with the provider's jar in front of the class path.
 
-    Each option is one string, as the JNI invocation interface takes them. With ``interrupt``, signals end the process
-    as they end ``java``; otherwise they are Python's. Raises ``FUNCTION_FAILED`` without the jar, NoJdk without a JDK,
-    and RuntimeError if the JVM refuses its options; it has said why on standard error.
+    With ``interrupt``, signals end the process as they end ``java``; otherwise Python handles them. Raises NoJdk,
+    ``FUNCTION_FAILED`` without the jar, and RuntimeError if the JVM refuses an option (and prints why).
     """
     jdk = find_jdk()
     # Newer JVMs would warn about JPype's native code.
     own = ["--enable-native-access=ALL-UNNAMED"] if release(jdk) >= 22 else []
     if not interrupt:
         own.append("-Xrs")
-    # As much stack as Python counts on: with a JVM's usual 1 MiB, deeply nested JSON would crash the process.
+    # As much stack as Python expects: with a JVM's usual 1 MiB, deeply nested JSON would crash the process.
     arguments, entries = ["-Xss8m", *options, *own], [str(jar_path()), *classpath]
     # Only while the JVM starts: programs in it see the user's own values.
     before = {name: os.environ[name] for name in readable_locale()}
     os.environ.update(readable_locale())
     try:
-        _start_up(str(library(jdk)), arguments, entries)
+        _create_jvm(str(library(jdk)), arguments, entries)
     finally:
         os.environ.update(before)
 
 
-def _start_up(jvm: str, options: Sequence[str], classpath: Sequence[str]) -> None:
+def _create_jvm(jvm: str, options: Sequence[str], classpath: Sequence[str]) -> None:
     """Start the JVM so that the JDK's own loader has the class path, as with ``java``.
 
     ``jpype.startJVM`` gives a path that is not ASCII to a loader of its own, whose classes do not know where they came
@@ -148,42 +144,39 @@ def _start_up(jvm: str, options: Sequence[str], classpath: Sequence[str]) -> Non
     """
     support = Path(jpype.__file__).resolve().parent.with_name("org.jpype.jar")
     path = os.pathsep.join([*expand_class_path(os.pathsep.join(classpath)), str(support)])
-    # Without `interrupt`, JPype crashes: it calls Python in a thread that Python does not know.
+    # Without `interrupt`, JPype crashes: it calls Python in a thread that is not registered with Python.
     if path.isascii() or max(path) > "\uffff":
         jpype.startJVM(*options, jvmpath=jvm, classpath=classpath, interrupt=True)
         return
-    pythons = locale.setlocale(locale.LC_ALL)
+    python_locale = locale.setlocale(locale.LC_ALL)
     encoded = tuple(map(os.fsencode, [*options, f"-Djava.class.path={path}"]))
     jpype._jpype.startup(os.fsencode(jvm), encoded, False, False, True, None)
     jpype._core.initializeResources()
-    locale.setlocale(locale.LC_ALL, pythons)  # the JVM has set its own
+    locale.setlocale(locale.LC_ALL, python_locale)  # the JVM has set its own
 
 
-class _Start(NamedTuple):
-    """What :func:`start` was called with."""
-
+class _Running(NamedTuple):
     home: Path
     user: str | None
     clusters: Mapping[str, Path | str] | None
     hsms: Clusters
 
 
-_started: list[_Start] = []
+_running: list[_Running] = []
 
 
 def _require_same(home: Path, user: str | None, clusters: Mapping[str, Path | str] | None) -> None:
-    """Refuse another HSM, user or clusters than those that this process serves."""
-    for started in _started:
-        if (home.resolve(), user or started.user) != (started.home, started.user):
+    for running in _running:
+        if (home.resolve(), user or running.user) != (running.home, running.user):
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,
-                f"This process serves {started.home} to user {started.user or 'of the environment'} already: "
+                f"This process serves {running.home} to user {running.user or 'of the environment'} already: "
                 "use another process, or log in through a provider of your own.",
             )
-        if clusters is not None and clusters != started.clusters:
+        if clusters is not None and clusters != running.clusters:
             raise HsmError(
                 ReturnCode.ACTION_PROHIBITED,
-                f"This process serves the clusters {', '.join(started.clusters or ()) or 'of the environment'} "
+                f"This process serves the clusters {', '.join(running.clusters or ()) or 'of the environment'} "
                 "already: name all of them in the first call.",
             )
 
@@ -197,15 +190,10 @@ def register(
     replaceable: bool = False,
     home: Path | None = None,
 ) -> Any:
-    """Register the provider for the default HSM in the JVM that runs.
+    """Register the provider in the running JVM, for this process's HSMs or for a daemon.
 
-    Args:
-        hsms: those of this process, or the daemon that has them.
-        rules: of all sessions, see :data:`bridge.contract.requests.RULES`.
-        first: whether the provider comes before all others, or after them.
-        system_login: whether the provider logs in with HSM_USER and HSM_PASSWORD.
-        replaceable: whether a provider that the program makes replaces this one.
-        home: whose configuration file can switch the key availability check off; None for the default one.
+    ``rules`` apply to all sessions. The configuration file of ``home`` can switch the availability check off.
+    ``HostedProvider.register`` describes the flags.
     """
     try:
         hosted = jpype.JClass("io.hsmbridge.launcher.HostedProvider")
@@ -226,11 +214,7 @@ def register(
             jpype.JClass("io.hsmbridge.locate.HostDaemon").install(jpype.JClass("java.util.HashMap")(rules), *hsms)
         return hosted.register(first, system_login, replaceable)
     except jpype.JException as error:
-        raise _refused(error) from None
-
-
-def _registered() -> Any:
-    return jpype.JClass("java.security.Security").getProvider("CloudHSM")
+        raise _hsm_error(error) from None
 
 
 def _login(provider: Any, user: str, password: str) -> None:
@@ -245,16 +229,16 @@ def _login(provider: Any, user: str, password: str) -> None:
     try:
         provider.login(None, jpype.JProxy(callbacks, dict={"handle": handle}))
     except jpype.JException as error:
-        raise _refused(error) from None
+        raise _hsm_error(error) from None
 
 
-def _without_java(error: jpype.JException) -> tuple[object, ...]:
+def _pickle_exception(error: jpype.JException) -> tuple[object, ...]:
     """Pickle a Java exception as an HsmError with its class and message: a pool's own process may have no JVM."""
-    return HsmError, (_refused(error).code, str(error))
+    return HsmError, (_hsm_error(error).code, str(error))
 
 
-def _refused(error: jpype.JException) -> HsmError:
-    """Return the refusal that caused an exception of the provider."""
+def _hsm_error(error: jpype.JException) -> HsmError:
+    """Convert an exception of the provider to the HsmError that caused it."""
     cause: Any = error
     while cause is not None:
         if cause.getClass().getName() == "io.hsmbridge.engine.HsmException":

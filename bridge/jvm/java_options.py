@@ -1,4 +1,4 @@
-"""Reads a command line as the ``java`` launcher does (see the JDK's man page of ``java``)."""
+"""Parse a command line as the ``java`` launcher does (see its man page)."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from bridge.text import decode_text, file_bytes
 
 
 class Mode(IntEnum):
-    """How the command line names the program; the numbers are those of ``sun.launcher.LauncherHelper``."""
+    """The kind of program; the numbers are those of ``sun.launcher.LauncherHelper``."""
 
     CLASS = 1
     JAR = 2
@@ -23,32 +23,20 @@ class Mode(IntEnum):
 
 @dataclass
 class Command:
-    """A command line of ``java``.
+    """A command line of ``java``."""
 
-    Attributes:
-        options: options of the JVM, one string each, as for the JNI invocation interface.
-        classpath: entries of the class path, wildcards expanded; None if the command line has none.
-        mode: how the command line names the program.
-        program: main class, jar, ``module[/class]`` or source file; empty if there is none.
-        arguments: the program's own.
-        informational: whether ``java`` would print something and end without running a program.
-        dry_run: whether the main class is only loaded.
-        settings: the option ``-XshowSettings`` as it was given, if it was.
-        version: ``-showversion`` or ``--show-version``, if one was given.
-    """
-
-    options: list[str] = field(default_factory=list)
-    classpath: list[str] | None = None
+    options: list[str] = field(default_factory=list)  # of the JVM, one string each
+    classpath: list[str] | None = None  # with wildcards expanded
     mode: Mode = Mode.CLASS
-    program: str = ""
+    program: str = ""  # main class, jar, module[/class] or source file
     arguments: list[str] = field(default_factory=list)
-    informational: bool = False
+    informational: bool = False  # java only prints something
     dry_run: bool = False
-    settings: str = ""
-    version: str = ""
+    settings: str = ""  # the whole option -XshowSettings
+    version: str = ""  # -showversion or --show-version
 
 
-_RENAMED = {
+_SYNONYMS = {
     "-cp": "--class-path", "-classpath": "--class-path", "-m": "--module", "-p": "--module-path",
     "--show-module-resolution": "-Djdk.module.showModuleResolution=true", "-Xdiag": "-Dsun.java.launcher.diag=true",
     "-debug": "-Xdebug", "-noclassgc": "-Xnoclassgc", "-noverify": "-Xverify:none", "-verbosegc": "-verbose:gc",
@@ -66,19 +54,15 @@ _IGNORED = {"-server", "-client", "-jre-restrict-search", "-no-jre-restrict-sear
 
 
 def parse(arguments: Sequence[str], environment: Mapping[str, str]) -> Command:
-    """Read what follows ``java`` on a command line, and the variables ``JDK_JAVA_OPTIONS`` and ``CLASSPATH``.
-
-    ``@file`` arguments before the program are expanded. Raises ValueError if an option lacks its value, and OSError if
-    such a file cannot be read.
-    """
+    """Parse arguments, ``@files``, ``JDK_JAVA_OPTIONS`` and ``CLASSPATH``; raises ValueError or OSError."""
     command = Command()
     preset = [_IN_VARIABLE.sub(r"\2", word) for word in _VARIABLE.findall(environment.get("JDK_JAVA_OPTIONS", ""))]
-    words = _expanded([*preset, *arguments], command)
+    words = _expand_files([*preset, *arguments], command)
     for word in words:
         if command.program:
             command.arguments.append(word)
         elif word.startswith("-"):
-            _option(command, word, words)
+            _parse_option(command, word, words)
         else:
             command.program = word
     if command.mode is Mode.CLASS and command.program.endswith(".java") and Path(command.program).is_file():
@@ -90,7 +74,7 @@ def parse(arguments: Sequence[str], environment: Mapping[str, str]) -> Command:
     return command
 
 
-def _expanded(arguments: Sequence[str], command: Command) -> Iterator[str]:
+def _expand_files(arguments: Sequence[str], command: Command) -> Iterator[str]:
     """Yield the arguments, with those of argument files until the command has its program."""
     for number, argument in enumerate(arguments):
         if command.program or "--disable-@files" in arguments[:number]:
@@ -109,11 +93,11 @@ def _expanded(arguments: Sequence[str], command: Command) -> Iterator[str]:
 
 
 def parse_jvm_options(arguments: Sequence[str]) -> Command:
-    """Read the options that tools such as keytool pass to the JVM, without their ``-J``; there is no program."""
+    """Parse the ``-J`` options of a tool such as keytool, without the ``-J``."""
     command = Command()
     words = iter(arguments)
     for word in words:
-        _option(command, word, words)
+        _parse_option(command, word, words)
     return command
 
 
@@ -129,8 +113,8 @@ def expand_class_path(path: str) -> list[str]:
     return entries
 
 
-def _option(command: Command, argument: str, words: Iterator[str]) -> None:
-    argument = re.sub(r"^-(?=(?:ms|mx|ss)\d)", "-X", _RENAMED.get(argument, argument))
+def _parse_option(command: Command, argument: str, words: Iterator[str]) -> None:
+    argument = re.sub(r"^-(?=(?:ms|mx|ss)\d)", "-X", _SYNONYMS.get(argument, argument))
     if argument in _WITH_VALUE:
         if (following := next(words, None)) is None:
             raise ValueError(f"{argument} needs a value")
@@ -159,10 +143,10 @@ def _option(command: Command, argument: str, words: Iterator[str]) -> None:
 
 def _split(text: str) -> list[str]:
     """Split an argument file: white space separates, quotes group, a backslash in quotes escapes, # comments."""
-    return [_QUOTED.sub(_unquoted, word[0]) for word in _WORD.finditer(text) if not word[0].startswith("#")]
+    return [_QUOTED.sub(_unquote, word[0]) for word in _WORD.finditer(text) if not word[0].startswith("#")]
 
 
-def _unquoted(found: re.Match[str]) -> str:
+def _unquote(found: re.Match[str]) -> str:
     joined = re.sub(r"(\\\\)|\\[\r\n]\s*", r"\1", found[2])
     return re.sub(r"\\(.?)", lambda escaped: _ESCAPES.get(escaped[1], escaped[1]), joined)
 

@@ -1,7 +1,4 @@
-"""Finds a JDK: in JAVA_HOME, on the PATH, or where systems install them.
-
-Imports only the standard library, because the build of the jar uses this module too.
-"""
+"""Find a JDK. The build of the jar loads this file too, so it imports only the standard library."""
 
 from __future__ import annotations
 
@@ -24,7 +21,7 @@ MISSING = (
 
 
 class NoJdk(Exception):
-    """There is no JDK that is new enough; the message says what to do."""
+    """There is no JDK that is new enough."""
 
     def __init__(self, message: str = MISSING) -> None:
         super().__init__(message)
@@ -39,17 +36,13 @@ def find_jdk() -> Path:
 
 
 def readable_locale() -> dict[str, str]:
-    """Return the variable that a JVM needs to find files with non-ASCII names if ``LC_ALL`` is the C locale.
-
-    One that is not installed counts as that too. Python uses UTF-8 there; a JVM would not even find a relative path in
-    such a folder.
-    """
+    """Return the ``LC_ALL`` that a JVM needs to find non-ASCII paths if ``LC_ALL`` is C, or is not installed."""
     is_c = {os.environ.get("LC_ALL"), locale.setlocale(locale.LC_CTYPE)} & {"C", "POSIX"}
     return {"LC_ALL": "C.UTF-8"} if is_c and os.environ.get("LC_ALL") else {}
 
 
 def release(home: Path) -> int:
-    """Return the feature release of the JDK in a folder, such as 17; 0 if there is none, but programs alone."""
+    """Return the feature release of the JDK in a folder, such as 17; 0 if the folder is not a complete JDK."""
     if shutil.which("javac", path=str(home / "bin")) is None:
         return 0
     with suppress(OSError):
@@ -75,7 +68,7 @@ def _homes() -> Iterator[Path]:
         yield Path(java_home)
     if on_path := shutil.which("javac"):
         yield Path(on_path).resolve().parent.parent
-    # What asdf, jenv and mise put on the PATH only runs the JDK that the user has chosen.
+    # asdf, jenv and mise put shims on the PATH, which run the chosen JDK.
     if (shim := shutil.which("java")) and (chosen := _property(Path(shim), "java.home")):
         yield Path(chosen)
     installed = {home.resolve() for home in Path("/usr/lib/jvm").glob("*")}
@@ -88,7 +81,7 @@ def _homes() -> Iterator[Path]:
 
 
 def _property(java: Path, name: str) -> str:
-    """Return a system property as a ``java`` program shows it; empty if it does not."""
+    """Return a system property of a ``java`` program; empty if that fails."""
     command, environment = [str(java), "-XshowSettings:properties", "-version"], {**os.environ, **readable_locale()}
     with suppress(OSError, subprocess.TimeoutExpired):
         run = subprocess.run(command, env=environment, input=b"", capture_output=True, timeout=30, check=False)

@@ -1,4 +1,4 @@
-"""Does in the JVM of this process what the JDK's ``java`` does: prints what options ask for, and calls ``main``."""
+"""The steps of the JDK's ``java`` launcher: print the version and settings, and call ``main``."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ def show(command: Command) -> None:
 
 
 def load_main(command: Command) -> Any:
-    """Return the program's main class; if it cannot run, the JDK says why and ends the process."""
+    """Load the main class; if it cannot run, the JDK prints the reason and exits."""
     return jpype.JClass("sun.launcher.LauncherHelper").checkAndLoadMain(True, int(command.mode), command.program)
 
 
 def call_main(command: Command) -> int:
-    """Call the program's main method and return the exit code that ``java`` would have if nothing else sets one."""
+    """Call the main method and return the default exit code."""
     try:
         _run(load_main(command), jpype.JString[:](command.arguments))
     except jpype.JException as error:
@@ -43,19 +43,19 @@ def _run(main_class: Any, arguments: Any) -> None:
     else:
         finder = jpype.JClass(f"jdk.internal.misc.{'MainMethodFinder' if feature == 21 else 'MethodFinder'}")
         method = finder.findMainMethod(main_class)
-    given = [arguments] if method.getParameterCount() else []
+    parameters = [arguments] if method.getParameterCount() else []
     if not jpype.JClass("java.lang.reflect.Modifier").isStatic(method.getModifiers()):
-        given.insert(0, _call(main_class.getDeclaredConstructor()))
+        parameters.insert(0, _call(main_class.getDeclaredConstructor()))
     elif method.getDeclaringClass() != main_class:
         main_class.forName(main_class.getName(), True, main_class.getClassLoader())  # initialises it
-    elif given and str(method).startswith("public ") and _is_complete(main_class):
+    elif parameters and str(method).startswith("public ") and _is_complete(main_class):
         jpype.JClass(main_class).main(arguments)  # the only way that adds no line to stack traces
         return
-    _call(method, *given)
+    _call(method, *parameters)
 
 
 def _is_complete(main_class: Any) -> bool:
-    """Tell whether all types are there that a class's members mention; JPype needs them, and ``java`` does not."""
+    """Return whether all types that a class's members mention exist; JPype needs them, and ``java`` does not."""
     try:
         main_class.getDeclaredFields(), main_class.getDeclaredMethods(), main_class.getDeclaredConstructors()
     except jpype.JClass("java.lang.LinkageError"):
@@ -77,6 +77,6 @@ def _call(member: Any, *arguments: object) -> Any:
 
 
 def _size(option: str, options: Sequence[str]) -> int:
-    """Return the bytes that an option such as ``-Xmx1g`` names, which the JVM has accepted; 0 if it is not given."""
+    """Return the bytes of a valid option such as ``-Xmx1g``; 0 if it is not given."""
     sizes = [each.removeprefix(option).lower() for each in options if each.startswith(option)] or ["0"]
     return int(sizes[-1].rstrip("kmgt"), 16 if "x" in sizes[-1] else 10) << 10 * ("kmgt".find(sizes[-1][-1]) + 1)

@@ -21,12 +21,14 @@ import jpype.config  # JPype would import it at the end, when there may be too m
 
 from bridge.engine import HsmError, ReturnCode
 
-_FORKED = (
+_FORK_MESSAGE = (
     "A JVM does not survive a fork, and this process was forked from one that has a JVM: start it with "
     'multiprocessing.get_context("spawn") or subprocess, or fork before the JVM is started.'
 )
-_SHUT_DOWN = "The JVM was shut down, and a process cannot start a second one: call jpype.shutdownJVM() last, if at all."
-_PATIENCE = 5.0
+_SHUTDOWN_MESSAGE = (
+    "The JVM was shut down, and a process cannot start a second one: call jpype.shutdownJVM() last, if at all."
+)
+_GRACE_SECONDS = 5.0
 """Seconds that a Java call has to return after a signal that ends the program."""
 _DEFAULTS = (signal.SIG_DFL, signal.default_int_handler)
 
@@ -37,21 +39,21 @@ _forked: list[bool] = []
 def refuse_lost_jvm() -> None:
     """Refuse to continue in a fork of a process with a JVM, or after the JVM's end: ``ACTION_PROHIBITED``."""
     if jpype._core._JVM_started and not jpype.isJVMStarted():
-        raise HsmError(ReturnCode.ACTION_PROHIBITED, _FORKED if _forked else _SHUT_DOWN)
+        raise HsmError(ReturnCode.ACTION_PROHIBITED, _FORK_MESSAGE if _forked else _SHUTDOWN_MESSAGE)
 
 
 @functools.cache
 def disable_jvm_in_forks() -> None:
-    """Have JPype refuse calls in forks of this process: they have none of the JVM's threads, so calls could hang."""
+    """Make JPype refuse calls in forks of this process: they lack the JVM's threads, so calls could hang."""
     if hasattr(os, "register_at_fork"):
-        os.register_at_fork(after_in_child=_leave_jvm)
+        os.register_at_fork(after_in_child=_disable_jvm)
 
 
-def _leave_jvm() -> None:
+def _disable_jvm() -> None:
     _forked.append(True)
     # JPype forgets the JVM without waiting for its end.
     jpype._jpype.shutdown(False, True)
-    jpype.JVMNotRunning.__str__ = lambda _: _FORKED
+    jpype.JVMNotRunning.__str__ = lambda _: _FORK_MESSAGE
 
 
 def jpype_shutdown_hook() -> Any:
@@ -75,16 +77,13 @@ def private_value(owner: str, name: str) -> Any:
 
 
 def handle_signals() -> None:
-    """Let Ctrl-C and SIGTERM end the program by an exception, or call its own handlers, also while it waits in Java.
-
-    The JVM leaves signals to Python, which handles them in its main thread; called in another, this does nothing.
-    """
+    """Handle Ctrl-C and SIGTERM in Python, also while the main thread waits in Java; no effect in other threads."""
     if threading.current_thread() is threading.main_thread():
         _Signals()
 
 
-def _python_ends(frame: FrameType | None = None) -> bool:
-    """Tell whether the program's threads are done, so that only Python's clean-up is left; the frame is main's."""
+def _is_python_exiting(frame: FrameType | None = None) -> bool:
+    """Return whether only Python's clean-up is left; the frame is that of the main thread."""
     alive = {thread for thread in threading.enumerate() if not thread.daemon and thread.is_alive()}
     calls = traceback.walk_stack(frame) if frame else ()
     if any(call.f_globals is vars(threading) and call.f_code.co_name == "_shutdown" for call, _ in calls):
@@ -97,11 +96,11 @@ class _Signals:
 
     def __init__(self) -> None:
         self._main = jpype.JClass("java.lang.Thread").currentThread()
-        self._first = jpype.JClass("java.lang.Thread").getAllStackTraces().keySet()
-        self._jpypes_hook = jpype_shutdown_hook()
+        self._initial_threads = jpype.JClass("java.lang.Thread").getAllStackTraces().keySet()
+        self._jpype_hook = jpype_shutdown_hook()
         self._code: int | None = None
-        self._ending = False
-        self._java_ends = False
+        self._is_exiting = False
+        self._is_jvm_exiting = False
         self._mask = threading.local()
         self._watcher_in_java = threading.Lock()
         self._handlers = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)}
@@ -109,21 +108,22 @@ class _Signals:
             if callable(handler) or handler == signal.SIG_DFL:
                 signal.signal(number, self._handle)
         # Has a byte for each signal that was not handled yet.
-        self._pending, self._arriving = socket.socketpair()
+        self._pending, self._wakeup = socket.socketpair()
         self._pending.setblocking(False)
-        self._arriving.setblocking(False)
+        self._wakeup.setblocking(False)
         self._selector = selectors.DefaultSelector()
         self._selector.register(self._pending, selectors.EVENT_READ)
-        if (other := signal.set_wakeup_fd(self._arriving.fileno(), warn_on_full_buffer=False)) != -1:
+        if (other := signal.set_wakeup_fd(self._wakeup.fileno(), warn_on_full_buffer=False)) != -1:
             signal.set_wakeup_fd(other)  # the program's event loop needs it
         threading.Thread(target=self._watch, name="hsmbridge-signals", daemon=True).start()
         atexit.register(self._end_python)
         if hasattr(os, "register_at_fork"):
-            os.register_at_fork(before=self._hold, after_in_parent=self._release, after_in_child=self._leave)
+            os.register_at_fork(before=self._block_signals, after_in_parent=self._unblock_signals)
+            os.register_at_fork(after_in_child=self._restore_handlers)
 
     def _handle(self, number: int, frame: FrameType | None) -> None:
         handler = self._handlers[signal.Signals(number)]
-        if not callable(handler) and _python_ends(frame):
+        if not callable(handler) and _is_python_exiting(frame):
             return  # an exception would only break off the clean-up; the watcher limits its time
         with contextlib.suppress(BlockingIOError):
             self._pending.recv(4096)
@@ -140,28 +140,28 @@ class _Signals:
     def _watch(self) -> None:
         while True:
             self._selector.select()
-            end = time.monotonic() + _PATIENCE
-            while number := self._unhandled():
+            end = time.monotonic() + _GRACE_SECONDS
+            while number := self._pending_signal():
                 late = time.monotonic() > end and self._handlers[number] in _DEFAULTS
                 with self._watcher_in_java:
-                    if not self._java_ends and jpype.isJVMStarted():
-                        self._hurry(128 + number, late=late)
+                    if not self._is_jvm_exiting and jpype.isJVMStarted():
+                        self._interrupt_java(128 + number, late=late)
                     elif late:
                         os._exit(128 + number)
-                if self._handlers[number] == signal.SIG_DFL and not _python_ends():
+                if self._handlers[number] == signal.SIG_DFL and not _is_python_exiting():
                     # Python sleeps on if a signal came just before it began to wait, or came to another thread.
                     signal.pthread_kill(threading.main_thread().ident or 0, number)
                 time.sleep(0.02)
 
-    def _hurry(self, code: int, *, late: bool) -> None:
-        """Make the main thread come back from Java, or end the process without it."""
-        if self._ending or (late and (_python_ends() or self._main.getStackTrace())):
+    def _interrupt_java(self, code: int, *, late: bool) -> None:
+        """Interrupt the main thread in Java, or end the process without it."""
+        if self._is_exiting or (late and (_is_python_exiting() or self._main.getStackTrace())):
             self._exit_java(code)
-        if str(self._main.getState()) in {"WAITING", "TIMED_WAITING"} and not _python_ends():
+        if str(self._main.getState()) in {"WAITING", "TIMED_WAITING"} and not _is_python_exiting():
             self._main.interrupt()
         jpype.JClass("java.lang.Thread").detach()  # attached threads delay the JVM's end
 
-    def _unhandled(self) -> signal.Signals | None:
+    def _pending_signal(self) -> signal.Signals | None:
         """Return a signal that waits for the main thread, or None; drop those that the program handles itself."""
         try:
             numbers = self._pending.recv(4096, socket.MSG_PEEK)
@@ -184,10 +184,10 @@ class _Signals:
         code = 128 + signal.SIGINT if getattr(sys, "last_type", None) is KeyboardInterrupt else self._code
         with self._watcher_in_java:  # or else the watcher could count as a thread of the program
             threads = jpype.JClass("java.lang.Thread").getAllStackTraces().keySet()
-            self._ending = True
+            self._is_exiting = True
             # Unless it has threads to wait for, JPype now destroys the JVM, and a call into that would crash.
-            self._java_ends = all(thread.isDaemon() or thread == self._main for thread in threads)
-        threads.removeAll(self._first)
+            self._is_jvm_exiting = all(thread.isDaemon() or thread == self._main for thread in threads)
+        threads.removeAll(self._initial_threads)
         if code is not None and any(thread.getThreadGroup() == self._main.getThreadGroup() for thread in threads):
             self._exit_java(code)
 
@@ -197,19 +197,19 @@ class _Signals:
             with contextlib.suppress(AttributeError, OSError, ValueError):
                 stream.flush()
         with contextlib.suppress(jpype.JClass("java.lang.IllegalStateException")):  # the JVM ends already
-            jpype.JClass("java.lang.Runtime").getRuntime().removeShutdownHook(self._jpypes_hook)
+            jpype.JClass("java.lang.Runtime").getRuntime().removeShutdownHook(self._jpype_hook)
             jpype.JClass("java.lang.System").exit(code)
 
-    def _hold(self) -> None:
+    def _block_signals(self) -> None:
         """Block signals during a fork: Python loses those that a child gets before it is ready."""
         self._mask.before = signal.pthread_sigmask(signal.SIG_BLOCK, self._handlers)
 
-    def _release(self) -> None:
+    def _unblock_signals(self) -> None:
         signal.pthread_sigmask(signal.SIG_SETMASK, self._mask.before)
 
-    def _leave(self) -> None:
+    def _restore_handlers(self) -> None:
         signal.set_wakeup_fd(-1)
         for number, handler in self._handlers.items():
             if signal.getsignal(number) == self._handle:
                 signal.signal(number, handler)
-        self._release()
+        self._unblock_signals()

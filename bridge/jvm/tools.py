@@ -1,4 +1,4 @@
-"""Runs keytool, jarsigner and other Java programs in a JVM of this process, with the provider registered."""
+"""Run keytool, jarsigner and other Java programs in a JVM of this process, with the provider registered."""
 
 from __future__ import annotations
 
@@ -30,40 +30,25 @@ from bridge.store import Passphrase, default_home, passphrase_from_environment
 from bridge.text import MAX_FILE_BYTES, decode_text, file_bytes
 
 _MODULE = "com.amazonaws.cloudhsm.jce"
-_EXTRACTABLE = "-Dhsmbridge.keytool.extractable="
-_SHORT_LIVED = ("-XX:TieredStopAtLevel=1",)
-"""For tools that end before optimising pays off; the user's -J options come later and count more."""
-_COLLECTOR = "-XX:+UseSerialGC"
-"""For a small heap; a JVM refuses to start with two collectors."""
-_MAY_CHOOSE_A_COLLECTOR = re.compile(r"-XX:(\+Use\w+GC\b|Flags=|VMOptionsFile=)")
-_JVM_REFUSED = "Unable to start JVM"
-"""JPype's message if the JVM refuses its options."""
-_JVM_OPTIONS = ("JAVA_TOOL_OPTIONS", "_JAVA_OPTIONS")
-"""Variables from which a JVM itself reads options."""
+_COLLECTOR_OPTION = re.compile(r"-XX:(\+Use\w+GC\b|Flags=|VMOptionsFile=)")
 _HELP = {"-help", "--help", "-h", "-?"}
-_GENERATING = {"-genkeypair", "-genkey", "-genseckey"}
-_WITH_CERTIFICATE = {"-certreq", "-exportcert", "-export", "-selfcert"}
-"""Commands of keytool for which the key needs a certificate."""
-_WITHOUT_KEYSTORE = _HELP | {"-printcert", "-printcertreq", "-printcrl", "-showinfo", "-version", "-cacerts"}
-"""Arguments with which keytool does not open the user's keystore."""
+_GENERATE_COMMANDS = {"-genkeypair", "-genkey", "-genseckey"}
+_CERTIFICATE_COMMANDS = {"-certreq", "-exportcert", "-export", "-selfcert"}
+_NO_KEYSTORE_OPTIONS = _HELP | {"-printcert", "-printcertreq", "-printcrl", "-showinfo", "-version", "-cacerts"}
 _STORE_TYPES = ("-storetype", "-srcstoretype", "-deststoretype")
 
-_NOT_INSIDE = "With -storetype CloudHSM jarsigner finds the keys of the HSM."
-_NO_CERTIFICATE = (
+_STORE_TYPE_ADVICE = "With -storetype CloudHSM jarsigner finds the keys of the HSM."
+_CERTIFICATE_ADVICE = (
     "`hsmbridge keys` lists the keys of the HSM. One without a certificate gets it with `hsmbridge certificate "
     "self-signed --label ALIAS --keystore FILE`."
 )
 
 Login = Callable[[], tuple[str, str] | None]
-"""Asks for the crypto user's name and password; returns None if the environment has them, or nobody logs in."""
+"""Prompts for a crypto user and password; returns None if there is nothing to ask."""
 
 
 class _Job(NamedTuple):
-    """What a command line asks for.
-
-    ``logs_in`` says that the program uses the HSM, so that a crypto user is asked for. ``prepare`` runs in the JVM
-    before the program, and returns whether the HSM comes before other providers.
-    """
+    """A parsed command line. ``prepare`` runs in the JVM first, and returns whether the HSM is the first provider."""
 
     command: Command
     logs_in: bool
@@ -79,20 +64,12 @@ def run(
     home: Path | None = None,
     daemon: Callable[[Mapping[str, bool]], Address] | None = None,
 ) -> NoReturn:
-    """Run one of the JDK's programs, and end this process with its exit code.
+    """Run ``keytool``, ``jarsigner`` or ``java``, and end this process with its exit code.
 
-    With ``-storetype CloudHSM``, keytool generates keys inside the HSM, whether or not ``-providerName`` is given:
-    it asks the first provider that offers the algorithm, so the HSM's is put first. Such keys are not extractable
-    unless ``-J-Dhsmbridge.keytool.extractable=true`` is given.
-
-    Args:
-        tool: ``keytool``, ``jarsigner`` or ``java``.
-        passphrase: asked if the home is protected by one.
-        login: asked if the program uses the HSM.
-        home: folder of the HSM; None for that of programs that name none.
-        daemon: to use in place of a home; makes sure that it answers and applies some rules, and returns its address.
+    keytool generates keys with the first provider that has the algorithm, so ``-storetype CloudHSM`` puts the HSM
+    first. ``daemon`` replaces ``home``: it checks that a daemon applies the rules, and returns its address.
     """
-    job = _JOBS[tool](arguments)
+    job = _PARSERS[tool](arguments)
     try:
         if job is None or job.command.informational:
             # The JDK's own program prints its information, usage or error.
@@ -102,14 +79,8 @@ def run(
         if command.dry_run:
             _start(command)
             load_main(command)
-            _end(0)
-        hsms = (
-            daemon(job.rules)
-            if daemon
-            else Clusters(
-                Cluster(home or default_hsm().home, passphrase), clusters_from_environment(), beside=default_home()
-            )
-        )
+            _exit(0)
+        hsms = daemon(job.rules) if daemon else _open_clusters(home or default_hsm().home, passphrase)
         # Asked before the JVM starts, which ends the process on Ctrl-C and would leave the terminal without echo.
         credentials = login() if job.logs_in else None
         _start(command)
@@ -126,51 +97,55 @@ def run(
         if tool == "java":
             code = call_main(command)
         else:
-            written = KeytoolOutput(command.arguments)
-            command.arguments = written.arguments
+            output = KeytoolOutput(command.arguments)
+            command.arguments = output.arguments
             code = call_main(command)
-            written.publish()
+            output.publish()
     except HsmError as error:
-        _say(str(error))
+        _warn(str(error))
         code = 1
-    # After a refusal too. If Python ended first, JPype would stop the JVM and, without its hook, take it for running:
+    # After a refusal too. If Python ended first, JPype would stop the JVM but, without its hook, think that it runs:
     # Python's last garbage collection would then call it, which aborts the process.
-    _end(code)
+    _exit(code)
 
 
 run_keytool, run_jarsigner, run_java = (partial(run, tool) for tool in ("keytool", "jarsigner", "java"))
 
 
-def _keytool(arguments: Sequence[str]) -> _Job | None:
+def _open_clusters(home: Path, passphrase: Passphrase) -> Clusters:
+    return Clusters(Cluster(home, passphrase), clusters_from_environment(), beside=default_home())
+
+
+def _parse_keytool(arguments: Sequence[str]) -> _Job | None:
     jvm_options, own = _split_jvm_options(arguments)
     words = {argument.lower() for argument in own}
     if not own or own[0] in _HELP:
         return None
-    generating, rules = bool(_GENERATING & words), {}
+    generating, rules = bool(_GENERATE_COMMANDS & words), {}
     if generating:
-        extractable = f"{_EXTRACTABLE}true" in jvm_options
+        extractable = "-Dhsmbridge.keytool.extractable=true" in jvm_options
         # If the HSM refuses, keytool makes a key in software and imports it, which must not succeed.
         rules = {"extractable": extractable, "imports": False, "unique_labels": True}
         _refuse_unwritable(own)
-    with_keystore = not _WITHOUT_KEYSTORE & words
+    with_keystore = not _NO_KEYSTORE_OPTIONS & words
 
     def prepare() -> bool:
-        inside = _store_type(own) == "cloudhsm"
-        if inside and _WITH_CERTIFICATE & words:
-            _advise_on_failure(_NO_CERTIFICATE)
-        if not with_keystore or inside:
-            return generating and inside
+        uses_hsm = _store_type(own) == "cloudhsm"
+        if uses_hsm and _CERTIFICATE_COMMANDS & words:
+            _advise_on_failure(_CERTIFICATE_ADVICE)
+        if not with_keystore or uses_hsm:
+            return generating and uses_hsm
         if generating:
-            _say("This key is made in software, outside the HSM: -storetype CloudHSM makes it inside.")
-        elif not _said_types(own):
-            _say("Without -storetype CloudHSM keytool sees the keystore file alone, and no key of the HSM.")
+            _warn("This key is made in software, outside the HSM: -storetype CloudHSM makes it inside.")
+        elif not _named_types(own):
+            _warn("Without -storetype CloudHSM keytool sees the keystore file alone, and no key of the HSM.")
         return False
 
-    command = _tool("java.base/sun.security.tools.keytool.Main", jvm_options, own)
-    return _Job(command, with_keystore and "cloudhsm" in _said_types(own), prepare, rules)
+    command = _tool_command("java.base/sun.security.tools.keytool.Main", jvm_options, own)
+    return _Job(command, with_keystore and "cloudhsm" in _named_types(own), prepare, rules)
 
 
-def _jarsigner(arguments: Sequence[str]) -> _Job | None:
+def _parse_jarsigner(arguments: Sequence[str]) -> _Job | None:
     jvm_options, own = _split_jvm_options(arguments)
     if not own or own[0] in _HELP:
         return None
@@ -178,17 +153,17 @@ def _jarsigner(arguments: Sequence[str]) -> _Job | None:
 
     def prepare() -> bool:
         if signs and _store_type(own) == "cloudhsm":
-            _advise_on_failure(_NO_CERTIFICATE)
+            _advise_on_failure(_CERTIFICATE_ADVICE)
         elif signs:
             _refuse_stand_in(own)
-            _advise_on_failure(_NOT_INSIDE)
+            _advise_on_failure(_STORE_TYPE_ADVICE)
         return False
 
-    command = _tool("jdk.jartool/sun.security.tools.jarsigner.Main", jvm_options, own)
-    return _Job(command, signs and "cloudhsm" in _said_types(own), prepare)
+    command = _tool_command("jdk.jartool/sun.security.tools.jarsigner.Main", jvm_options, own)
+    return _Job(command, signs and "cloudhsm" in _named_types(own), prepare)
 
 
-def _java(arguments: Sequence[str]) -> _Job | None:
+def _parse_java(arguments: Sequence[str]) -> _Job | None:
     try:
         command = parse(arguments, os.environ)
     except (ValueError, OSError):
@@ -203,19 +178,21 @@ def _java(arguments: Sequence[str]) -> _Job | None:
     return _Job(command, logs_in=True)
 
 
-_JOBS = {"keytool": _keytool, "jarsigner": _jarsigner, "java": _java}
-"""What reads the command line of each program; None is for one that the JDK's own program answers alone."""
+_PARSERS = {"keytool": _parse_keytool, "jarsigner": _parse_jarsigner, "java": _parse_java}
+"""The parser of each tool; it returns None if the JDK's own program can answer alone."""
 
 
-def _tool(program: str, jvm_options: Sequence[str], arguments: Sequence[str]) -> Command:
-    given = " ".join([*jvm_options, *(os.environ.get(name, "") for name in _JVM_OPTIONS)])
-    collector = [] if _MAY_CHOOSE_A_COLLECTOR.search(given) else [_COLLECTOR]
-    command = parse_jvm_options([*_SHORT_LIVED, *collector, *jvm_options])
+def _tool_command(program: str, jvm_options: Sequence[str], arguments: Sequence[str]) -> Command:
+    # Tools end before optimising pays off, and have a small heap. The user's options take precedence, but a JVM
+    # refuses to start with two collectors.
+    chosen = " ".join([*jvm_options, os.environ.get("JAVA_TOOL_OPTIONS", ""), os.environ.get("_JAVA_OPTIONS", "")])
+    collector = [] if _COLLECTOR_OPTION.search(chosen) else ["-XX:+UseSerialGC"]
+    command = parse_jvm_options(["-XX:TieredStopAtLevel=1", *collector, *jvm_options])
     command.mode, command.program, command.arguments = Mode.MODULE, program, list(arguments)
     return command
 
 
-def _remove_jpypes_hook() -> None:
+def _remove_jpype_hook() -> None:
     try:
         jpype.JClass("java.lang.Runtime").getRuntime().removeShutdownHook(jpype_shutdown_hook())
     except (jpype.JException, jpype.JVMNotRunning):
@@ -225,13 +202,12 @@ def _remove_jpypes_hook() -> None:
 
 
 def _start(command: Command) -> None:
-    """Start the JVM, and print what the options ask for."""
     if command.mode is Mode.SOURCE:
         launcher = "SourceLauncher" if release(find_jdk()) >= 22 else "Main"
         command.options.append("--add-modules=ALL-DEFAULT")
         command.arguments.insert(0, command.program)
         command.program = f"jdk.compiler/com.sun.tools.javac.launcher.{launcher}"
-    # Java has no place for bytes that are no text.
+    # A Java string cannot hold undecodable bytes.
     command.arguments = [re.sub("[\udc80-\udcff]", "\ufffd", each) for each in command.arguments]
     program = " ".join([command.program, *command.arguments])
     # No --add-exports: JPype gets at internal classes without, and the JVM resolves its modules anew for each option.
@@ -245,17 +221,17 @@ def _start(command: Command) -> None:
         start_jvm(options, command.classpath or (), interrupt=True)
     except (RuntimeError, OSError, ValueError) as error:
         # The JVM has printed which option it refuses; for any other error, JPype has a message.
-        why = "" if str(error) == _JVM_REFUSED else f"hsmbridge: {error}\n"
+        why = "" if str(error) == "Unable to start JVM" else f"hsmbridge: {error}\n"
         _fail(
             f"{why}Error: Could not create the Java Virtual Machine.\n"
             "Error: A fatal exception has occurred. Program will exit."
         )
-    _remove_jpypes_hook()
+    _remove_jpype_hook()
     show(command)
 
 
-def _end(code: int) -> NoReturn:
-    """End as ``java`` does: wait for all threads that are no daemons, then run the shutdown hooks."""
+def _exit(code: int) -> NoReturn:
+    """Exit as ``java`` does: wait for all non-daemon threads, then run the shutdown hooks."""
     current = jpype.JClass("java.lang.Thread").currentThread()
     threads = jpype.JClass("java.lang.Thread").getAllStackTraces
     while alive := [thread for thread in threads().keySet() if not thread.isDaemon() and not thread.equals(current)]:
@@ -272,18 +248,18 @@ def _split_jvm_options(arguments: Sequence[str]) -> tuple[list[str], list[str]]:
 
 def _store_type(arguments: Sequence[str]) -> str:
     """Return the type of the keystore that a tool will open: the last one named, or else the JVM's default."""
-    said = _said_types(arguments, "-storetype")
-    return said[-1] if said else str(jpype.JClass("java.security.KeyStore").getDefaultType()).lower()
+    types = _named_types(arguments, "-storetype")
+    return types[-1] if types else str(jpype.JClass("java.security.KeyStore").getDefaultType()).lower()
 
 
-def _said_types(arguments: Sequence[str], *options: str) -> list[str]:
-    """Return the types of keystores, in lower case, that some options of a tool name; by default all such options."""
-    words = [*(word for file in _values(arguments, "-conf") for word in _configured(Path(file))), *arguments]
+def _named_types(arguments: Sequence[str], *options: str) -> list[str]:
+    """Return the keystore types, in lower case, that some options name; by default all such options."""
+    words = [*(word for file in _values(arguments, "-conf") for word in _conf_words(Path(file))), *arguments]
     return [value.lower() for option in options or _STORE_TYPES for value in _values(words, option)]
 
 
-def _say(text: str) -> None:
-    with suppress(OSError):  # the tool, too, goes on if nobody can read what it says
+def _warn(text: str) -> None:
+    with suppress(OSError):  # the tool ignores a closed stream too
         print(f"hsmbridge: {text}", file=sys.stderr, flush=True)
 
 
@@ -291,7 +267,7 @@ def _advise_on_failure(advice: str) -> None:
     jpype.JClass("io.hsmbridge.launcher.ToolAdvice").advise(f"hsmbridge: {advice}")
 
 
-def _configured(file: Path) -> list[str]:
+def _conf_words(file: Path) -> list[str]:
     """Return the words of a file of default options (keytool's ``-conf``)."""
     try:
         return shlex.split(decode_text(file_bytes(file)).replace("=", " "))
@@ -314,12 +290,13 @@ def _refuse_unwritable(arguments: Sequence[str]) -> None:
 
 
 def _refuse_stand_in(arguments: Sequence[str]) -> None:
-    """Refuse to sign with a key that ``CertificateFile`` has marked as a stand-in: the signature would be wrong."""
+    """Refuse to sign with a stand-in for an HSM key: the signature would be wrong."""
+    mark = str(jpype.JClass("io.hsmbridge.spi.CertificateFile").MARK).encode() % rb"(\w+)"
     for name in filter(os.path.isfile, _values(arguments, "-keystore")[-1:]):
         with suppress(OSError):
-            for entry in re.findall(rb"stands in for the key (\w+) in the HSM", file_bytes(Path(name), MAX_FILE_BYTES)):
+            for entry in re.findall(mark, file_bytes(Path(name), MAX_FILE_BYTES)):
                 if entry.decode() in map(str.lower, arguments):
-                    why = f"The entry {entry.decode()} only stands in for a key of the HSM. {_NOT_INSIDE}"
+                    why = f"The entry {entry.decode()} only stands in for a key of the HSM. {_STORE_TYPE_ADVICE}"
                     raise HsmError(ReturnCode.ARGUMENTS_BAD, why)
 
 

@@ -81,7 +81,7 @@ THREADS = """
 answers = {}
 import ctypes, threading
 from bridge.jvm import engine as module
-module._MOST_THREADS = 3
+module._MAX_THREADS = 3
 host = JPypeHost(None, None)
 kept = []
 ctypes.pythonapi.PyGILState_Ensure = lambda: kept.append(threading.get_ident())

@@ -118,7 +118,7 @@ def signalled(name):
     print(name, flush=True)
 atexit.register(signalled, "after the JVM")
 import bridge.jvm.signals
-bridge.jvm.signals._PATIENCE = {patience}
+bridge.jvm.signals._GRACE_SECONDS = {patience}
 atexit.register(signalled, "before the JVM")
 bridge.jvm.start()
 atexit.register(signalled, "first")

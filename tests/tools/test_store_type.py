@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives.serialization.pkcs12 import load_pkcs12
 
 from bridge.engine import Attribute
 from bridge.engine.attributes import Attributes
-from bridge.jvm.tools import _tool
+from bridge.jvm.tools import _tool_command
 from tools.conftest import QUICK, STOREPASS, Tools
 
 Keys = Callable[[], dict[str, Attributes]]
@@ -96,7 +96,7 @@ def test_the_collector_for_short_programs_gives_way_to_the_users(
     monkeypatch: pytest.MonkeyPatch, option: str, variable: str, ours: bool
 ) -> None:
     monkeypatch.setenv("JAVA_TOOL_OPTIONS", variable)
-    options = _tool("java.base/sun.security.tools.keytool.Main", [option], []).options
+    options = _tool_command("java.base/sun.security.tools.keytool.Main", [option], []).options
     assert ("-XX:+UseSerialGC" in options) is ours
 
 

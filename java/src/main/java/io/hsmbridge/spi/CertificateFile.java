@@ -46,7 +46,7 @@ public final class CertificateFile {
 
   /** The X.520 attribute "description", which marks our stand-ins. It can be read without a password. */
   private static final String DESCRIPTION = "2.5.4.13";
-  private static final String MARK = "hsmbridge: stands in for the key %s in the HSM";
+  public static final String MARK = "hsmbridge: stands in for the key %s in the HSM";
   private static final Pattern MARKED = Pattern.compile(MARK.formatted("([0-9a-f]+)"));
 
   /** Random keys by algorithm: other programs expect a key of the certificate's algorithm. */
