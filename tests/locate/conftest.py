@@ -1,9 +1,8 @@
-"""JVMs that Python does not host, and what they say about finding an HSM."""
+"""Plain JVMs that run ``java/Probe.java``."""
 
 from __future__ import annotations
 
 import base64
-import os
 import shutil
 import subprocess
 import sys
@@ -11,29 +10,24 @@ import tempfile
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
-from typing import IO, cast
+from subprocess import PIPE
 
 import pytest
-from cli.command import ALICE, clean_environment, process
+from aws.place import Place, served_cluster
+from cli.command import ALICE, clean_environment, run
 from jdk_choice import jdks
 from short_lived import QUICK_START, compile_java_once
 
 from bridge.jvm import jar_path
+from locate.tls_server import Server
 
 IO_EXCEPTION = "java.io.IOException"
 UNREACHABLE = "com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException"
 HSMBRIDGE = Path(sys.executable).with_name("hsmbridge")
-TYPED = "hsmbridge" if shutil.which("hsmbridge") else str(HSMBRIDGE)
-"""How messages name the command: as the user can type it."""
 
 
 class Refused(Exception):
-    """What a probe threw.
-
-    Attributes:
-        kind: the Java exception's class.
-        message: its message.
-    """
+    """An exception of a probe."""
 
     def __init__(self, kind: str, message: str) -> None:
         super().__init__(f"{kind}: {message}")
@@ -42,28 +36,21 @@ class Refused(Exception):
 
 
 class Probe:
-    """A JVM that does what ``java/Probe.java`` says."""
+    """A JVM that runs the commands of ``java/Probe.java``."""
 
-    def __init__(
-        self, jdk: Path, classes: Path, environment: Mapping[str, str], errors: Path, jar: Path | None = None
-    ) -> None:
-        self.errors = errors
+    def __init__(self, jdk: Path, classpath: str, environment: Mapping[str, str], errors: Path) -> None:
+        self._errors = errors
+        command = [jdk / "bin" / "java", *QUICK_START, "-cp", classpath, "io.hsmbridge.locate.Probe"]
+        (hosts := errors.with_name("hosts")).write_text("127.0.0.1 localhost\n")  # no other name is resolved
+        command.insert(1, f"-Djdk.net.hosts.file={hosts}")
         with errors.open("ab") as stderr:
-            java = [str(jdk / "bin" / "java"), *QUICK_START, "-cp", f"{jar or jar_path()}:{classes}"]
-            self.process = subprocess.Popen(
-                [*java, "io.hsmbridge.locate.Probe"],
-                env=environment,
-                stdin=subprocess.PIPE,
-                stdout=subprocess.PIPE,
-                stderr=stderr,
-            )
+            self.process = subprocess.Popen(command, env=environment, stdin=PIPE, stdout=PIPE, stderr=stderr)
 
     def __call__(self, *words: object) -> str:
         """Run a command; raises Refused if it throws."""
-        requests, answers = cast(IO[bytes], self.process.stdin), cast(IO[bytes], self.process.stdout)
-        requests.write(b" ".join(base64.b64encode(str(word).encode()) for word in words) + b"\n")
-        requests.flush()
-        kind, _, text = base64.b64decode(answers.readline()).decode().partition("\n")
+        self.process.stdin.write(b" ".join(base64.b64encode(str(word).encode()) for word in words) + b"\n")
+        self.process.stdin.flush()
+        kind, _, text = base64.b64decode(self.process.stdout.readline()).decode().partition("\n")
         if kind != "ok":
             raise Refused(kind, text)
         return text
@@ -75,32 +62,35 @@ class Probe:
         assert caught.value.kind == kind, caught.value
         return caught.value.message
 
+    def take_errors(self) -> str:
+        """Return and clear the JVM's standard error."""
+        text = self._errors.read_text()
+        self._errors.write_text("")
+        return text
+
     def end(self) -> str:
-        """End the JVM and return what it wrote to standard error."""
+        """End the JVM and return its standard error."""
         self.process.communicate()
-        return self.errors.read_text()
+        return self.take_errors()
 
 
 @pytest.fixture(scope="session")
 def probe_classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The compiled probe."""
     return compile_java_once(Path(__file__).parent / "java", tmp_path_factory)
 
 
 @contextmanager
 def short_copy(home: Path) -> Iterator[Path]:
-    """Copy a home to a folder whose path is short enough for a socket; at the end, stop its daemon and remove it."""
-    # pytest's own folders are too deep.
+    """Copy a home to a path that is short enough for a socket; at the end, stop its daemon and remove it."""
     folder = Path(tempfile.mkdtemp(prefix="hb", dir="/tmp"))
     shutil.copytree(home, folder / "h")
     yield folder / "h"
-    process(folder / "h", {}, "serve", "--stop")
+    run(folder / "h", {}, "serve", "--stop")
     shutil.rmtree(folder)
 
 
 @pytest.fixture
 def short_home(pristine_home: Path) -> Iterator[Path]:
-    """A home with an HSM, for one test."""
     with short_copy(pristine_home) as home:
         yield home
 
@@ -110,13 +100,13 @@ NewProbe = Callable[..., Probe]
 
 @pytest.fixture(params=jdks()[-1:], ids=lambda jdk: jdk.name)
 def new_probe(request: pytest.FixtureRequest, probe_classes: Path, tmp_path: Path) -> Iterator[NewProbe]:
-    """Start probes: the home, another jar, and variables of the environment."""
+    """Start JVMs of the newest JDK, for tests that need their own variables or change global state."""
     started: list[Probe] = []
 
     def start(home: Path, jar: Path | None = None, **environment: str) -> Probe:
         variables = clean_environment(home, {"LANG": "C.UTF-8", "HSMBRIDGE_AUTOSTART": "false", **environment})
         errors = tmp_path / f"stderr-{len(started)}"
-        started.append(Probe(request.param, probe_classes, variables, errors, jar))
+        started.append(Probe(request.param, f"{jar or jar_path()}:{probe_classes}", variables, errors))
         return started[-1]
 
     yield start
@@ -125,25 +115,34 @@ def new_probe(request: pytest.FixtureRequest, probe_classes: Path, tmp_path: Pat
 
 
 @pytest.fixture
-def probe(new_probe: NewProbe, tmp_path: Path) -> Probe:
-    """A probe with an empty home that starts no daemon."""
-    return new_probe(tmp_path / "home")
+def probe(shared_probe: Probe, tmp_path: Path) -> Iterator[Probe]:
+    """The shared JVM, with ``tmp_path`` as its home; it must write nothing to standard error."""
+    shared_probe("set", "hsmbridge.home", tmp_path)
+    yield shared_probe
+    shared_probe("reset")
+    assert shared_probe.take_errors() == ""
+
+
+@pytest.fixture(scope="module")
+def place(quick_passwords: None) -> Iterator[Place]:
+    with served_cluster() as cluster:
+        cluster.add_alice()
+        yield cluster
 
 
 @pytest.fixture(scope="session")
 def shared_probe(probe_classes: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Probe]:
-    """One JVM of alice's, of the oldest JDK, for tests that leave nothing behind but properties."""
+    """One JVM of the oldest JDK, with alice's login, for tests that change only system properties."""
     folder = tmp_path_factory.mktemp("shared")
-    # Who has followed the README has the command on the PATH.
     variables = {**ALICE, "PATH": "/usr/bin:/bin", "LANG": "C.UTF-8", "HSMBRIDGE_AUTOSTART": "false"}
     environment = clean_environment(folder / "home", variables)
-    probe = Probe(jdks()[0], probe_classes, environment, folder / "stderr")
+    probe = Probe(jdks()[0], f"{jar_path()}:{probe_classes}", environment, folder / "stderr")
     yield probe
     assert probe.end() == ""
 
 
-def with_command(folder: Path) -> str:
-    """Return a PATH with the command ``hsmbridge`` of this environment in front."""
-    folder.mkdir(exist_ok=True)
-    (folder / "hsmbridge").symlink_to(HSMBRIDGE)
-    return f"{folder}:{os.environ['PATH']}"
+@pytest.fixture(scope="module")
+def server(pristine_home: Path) -> Iterator[Server]:
+    """A daemon on TLS; a test that stops it starts it again."""
+    with short_copy(pristine_home) as home:
+        yield Server(home, home.parent / "client")

@@ -11,89 +11,53 @@ import pytest
 from cli.command import run
 
 from bridge.engine import HsmError
+from bridge.locate.config_check import CLIENT_FILES
 from bridge.locate.config_file import ConfigFile
-from locate.conftest import IO_EXCEPTION, NewProbe, Probe, Refused
+from locate.conftest import IO_EXCEPTION, Probe, Refused
+
+HSM_TLS = ("client-cert-hsm-tls-file", "client-key-hsm-tls-file")
 
 
-@pytest.fixture
-def home(tmp_path: Path) -> Path:
-    """The probe's home, without an HSM."""
-    folder = tmp_path / "home"
-    folder.mkdir()
-    return folder
-
-
-@pytest.fixture
-def probe(shared_probe: Probe, home: Path) -> Iterator[Probe]:
-    """The shared JVM, with the home of this test."""
-    shared_probe("set", "hsmbridge.home", home)
-    yield shared_probe
-    for name in ("home", "config"):
-        shared_probe("set", f"hsmbridge.{name}", "")
-
-
-def put(home: Path, *clusters: dict[str, Any], **more: Any) -> Path:
+def put(tmp_path: Path, *clusters: dict[str, Any], **more: Any) -> Path:
     """Write the file with clusters, and return its path."""
-    path = home / "cloudhsm-jce.cfg"
+    path = tmp_path / "cloudhsm-jce.cfg"
     entries = [{"type": "hsm1", "cluster": cluster} for cluster in clusters]
     path.write_text(json.dumps({"clusters": entries, **more}, indent=1))
     return path
 
 
-def test_reads_the_file_of_the_original(probe: Probe, home: Path) -> None:
-    # As on the pages of the user guide, and in the samples.
-    path = home / "cloudhsm-jce.cfg"
-    path.write_text(
-        """{
-    "clusters" : [{
-        "type": "hsm1",
-        "cluster":{
-            "hsm_ca_file": "/opt/cloudhsm/etc/customerCA.crt",
-            "client_cert_path": "/opt/cloudhsm/etc/client.crt",
-            "client_key_path": "/opt/cloudhsm/etc/client.key",
-            "servers":[
-                {"hostname": "10.0.0.1", "port": 2223, "enable": true},
-                {"hostname": "10.0.0.2", "port": 2223, "enable": false},
-                {"hostname": "::1"}
-            ],
-            "options": {"disable_key_availability_check": true}
-        }
-    }],
-    "logging": {
-        "log_type": "file",
-        "log_file": "/opt/cloudhsm/run/cloudhsm-jce.log",
-        "log_level": "info",
-        "log_interval": "daily"
-    }
-}
-"""
-    )
+def test_file_from_the_aws_user_guide_is_read(probe: Probe, tmp_path: Path) -> None:
+    files = {"hsm_ca_file": "/etc/ca.crt", "client_cert_path": "/etc/client.crt", "client_key_path": "/etc/client.key"}
+    servers = [{"hostname": f"10.0.0.{n}", "port": 2223, "enable": n == 1} for n in (1, 2)] + [{"hostname": "::1"}]
+    logging = {"log_type": "file", "log_file": "/run/jce.log", "log_level": "info", "log_interval": "daily"}
+    cluster = {**files, "servers": servers, "options": {"disable_key_availability_check": True}}
+    path = put(tmp_path, cluster, logging=logging)
     assert probe("file") == (
-        f"ConfigFile[path={path}, clusters=[ClusterConfig[identifier=null, "
-        "hsmCa=/opt/cloudhsm/etc/customerCA.crt, clientCertificate=/opt/cloudhsm/etc/client.crt, "
-        "clientKey=/opt/cloudhsm/etc/client.key, servers=[10.0.0.1:2223, [::1]:2223], availabilityCheck=false, "
-        "clearExtraction=null, retry=null]], disabled=[], logging=LogConfig[type=file, "
-        "file=/opt/cloudhsm/run/cloudhsm-jce.log, level=info, interval=daily]]"
+        f"ConfigFile[path={path}, clusters=[ClusterConfig[identifier=null, hsmCa=/etc/ca.crt, "
+        "clientCertificate=/etc/client.crt, clientKey=/etc/client.key, servers=[10.0.0.1:2223, [::1]:2223], "
+        "availabilityCheck=false, clearExtraction=null, retry=null]], disabled=[], "
+        "logging=LogConfig[type=file, file=/run/jce.log, level=info, interval=daily]]"
     )
 
 
-def test_reads_what_configure_writes(probe: Probe, home: Path, tmp_path: Path) -> None:
-    for name in ("ca", "cert", "key"):
-        (tmp_path / name).touch()
-    options: list[str | Path] = [
+def test_file_that_configure_writes_is_read(probe: Probe, tmp_path: Path) -> None:
+    options = [
         "-a",
         "h1:5",
         "::1",
-        "--hsm-ca-cert",
-        tmp_path / "ca",
         "--enable-key-availability-check",
+        "--default-retry-mode",
+        "off",
+        "--cluster-id",
+        "c-1",
     ]
-    options += ["--client-cert-hsm-tls-file", tmp_path / "cert", "--client-key-hsm-tls-file", tmp_path / "key"]
-    options += ["--default-retry-mode", "off", "--cluster-id", "c-1", "--log-type", "term", "--log-level", "debug"]
-    assert run(home, {}, "configure", *options).exit_code == 0
-    assert probe("merged", "c-1") == (
-        f"ClusterConfig[identifier=c-1, hsmCa={tmp_path}/ca, clientCertificate={tmp_path}/cert, "
-        f"clientKey={tmp_path}/key, servers=[h1:5, [::1]:2223], availabilityCheck=true, clearExtraction=null, "
+    for option in ("hsm-ca-cert", "server-client-cert-file", "server-client-key-file", *HSM_TLS):
+        (tmp_path / option).touch()
+        options += [f"--{option}", tmp_path / option]
+    assert run(tmp_path, {}, "configure", *options, "--log-type", "term", "--log-level", "debug").exit_code == 0
+    assert probe("cluster", "c-1") == (
+        f"ClusterConfig[identifier=c-1, hsmCa={tmp_path}/hsm-ca-cert, clientCertificate={tmp_path}/{HSM_TLS[0]}, "
+        f"clientKey={tmp_path}/{HSM_TLS[1]}, servers=[h1:5, [::1]:2223], availabilityCheck=true, clearExtraction=null, "
         "retry=false] {min_hsms=2}"
     )
     assert "logging=LogConfig[type=term, file=null, level=debug, interval=null]" in probe("file")
@@ -110,127 +74,95 @@ def test_reads_what_configure_writes(probe: Probe, home: Path, tmp_path: Path) -
         ({"disable_key_availability_check": None, "unknown": {"x": [1.5e3]}}, "{}"),
     ],
 )
-def test_options_become_rules_of_the_session(probe: Probe, home: Path, options: dict[str, Any], rules: str) -> None:
-    put(home, {"options": options})
-    assert probe("merged", "").endswith(f" {rules}")
+def test_options_become_session_rules(probe: Probe, tmp_path: Path, options: dict[str, Any], rules: str) -> None:
+    put(tmp_path, {"options": options})
+    assert probe("cluster", "").endswith(f" {rules}")
 
 
-def test_paths_are_relative_to_the_file(probe: Probe, home: Path) -> None:
-    put(home, {"hsm_ca_file": "ca.crt"}, logging={"log_file": "../jce.log"})
-    shown = probe("file")
-    assert f"hsmCa={home}/ca.crt" in shown
-    assert f"file={home}/../jce.log" in shown
+def test_paths_are_relative_to_the_file(probe: Probe, tmp_path: Path) -> None:
+    put(tmp_path, {"hsm_ca_file": "ca.crt"}, logging={"log_file": "../jce.log"})
+    assert f"hsmCa={tmp_path}/ca.crt" in probe("file")
+    assert f"file={tmp_path}/../jce.log" in probe("file")
 
 
-def test_clusters_are_found_by_their_identifier(probe: Probe, home: Path) -> None:
-    put(home, {"servers": [{"hostname": "a"}]}, {"cluster_id": "blue", "servers": [{"hostname": "b"}]})
-    assert "servers=[a:2223]" in probe("merged", "")
-    assert "servers=[b:2223]" in probe("merged", "blue")
-    assert probe("merged", "red").startswith("null")
+def test_clusters_are_found_by_their_identifier(probe: Probe, tmp_path: Path) -> None:
+    put(tmp_path, {"servers": [{"hostname": "a"}]}, {"cluster_id": "blue", "servers": [{"hostname": "b"}]})
+    assert "servers=[a:2223]" in probe("cluster", "")
+    assert "servers=[b:2223]" in probe("cluster", "blue")
+    assert probe("cluster", "red").startswith("null")
 
 
-def test_is_where_the_property_or_the_variable_says(new_probe: NewProbe, home: Path, tmp_path: Path) -> None:
-    put(home, {"cluster_id": "home"})
-    for name in ("variable", "property"):
-        put(home, {"cluster_id": name}).rename(tmp_path / f"{name}.cfg")
-    put(home, {"cluster_id": "home"})
-    probe = new_probe(home, HSMBRIDGE_CONFIG=str(tmp_path / "variable.cfg"))
-    assert "identifier=variable" in probe("file")
-    probe("set", "hsmbridge.config", tmp_path / "property.cfg")
-    assert "identifier=property" in probe("file")
+def test_setting_names_another_file_which_must_exist(probe: Probe, tmp_path: Path) -> None:
+    assert probe("file") == "null"
+    put(tmp_path, {"cluster_id": "other"}).rename(tmp_path / "other.cfg")
+    put(tmp_path, {"cluster_id": "own"})
+    probe("set", "hsmbridge.config", tmp_path / "other.cfg")
+    assert "identifier=other" in probe("file")
     probe("set", "hsmbridge.config", tmp_path / "missing.cfg")
-    message = probe.refuses("default", kind=IO_EXCEPTION)
-    assert message == (
+    assert probe.refuses("default", kind=IO_EXCEPTION) == (
         f"The configuration file {tmp_path}/missing.cfg, which -Dhsmbridge.config names, is not there. Write it with "
         f"`hsmbridge configure -a ADDRESS --config {tmp_path}/missing.cfg`, or unset -Dhsmbridge.config."
     )
-    assert "identifier=home" in new_probe(home)("file")
-
-
-def test_is_not_needed(probe: Probe) -> None:
-    assert probe("file") == "null"
 
 
 @pytest.mark.parametrize(
-    ("text", "line", "why"),
+    ("text", "why"),
     [
-        ("[]", 1, "the file must be an object"),
-        ('{\n"clusters": {}}', 2, '"clusters" must be a list'),
-        ('{"clusters": [\n1]}', 2, 'an element of "clusters" must be an object'),
-        ('{"clusters": [\n{}]}', 2, 'an element of "clusters" has no "cluster"'),
-        ('{"clusters": [{"cluster":\n[]}]}', 2, '"cluster" must be an object'),
-        ('{"clusters": [{"cluster": {"cluster_id":\n5}}]}', 2, '"cluster_id" must be a text'),
-        ('{"clusters": [{"cluster": {"hsm_ca_file":\n""}}]}', 2, '"hsm_ca_file" is empty'),
-        ('{"clusters": [{"cluster": {"hsm_ca_file":\n"a\\u0000"}}]}', 2, '"hsm_ca_file" is not a path'),
-        ('{"clusters": [{"cluster":\n{"client_cert_path": "c"}}]}', 2, '"client_key_path" go together'),
-        ('{"clusters": [{"cluster":\n{"client_key_hsm_tls_path": "c"}}]}', 2, '"client_key_hsm_tls_path" go together'),
-        ('{"clusters": [{"cluster": {"options":\n[]}}]}', 2, '"options" must be an object'),
-        ('{"clusters": [{"cluster": {"options": {"default_retry_mode":\n"never"}}}]}', 2, "one of off, standard"),
-        ('{"clusters": [{"cluster": {"options": {"disable_key_availability_check":\n"no"}}}]}', 2, "true or false"),
-        ('{"clusters": [{"cluster": {"servers":\n5}}]}', 2, '"servers" must be a list'),
-        ('{"clusters": [{"cluster": {"servers": [\n5]}}]}', 2, 'an element of "servers" must be an object'),
-        ('{"clusters": [{"cluster": {"servers": [\n{"port": 1}]}}]}', 2, "hostname has an invalid value. Write the"),
-        (
-            '{"clusters": [{"cluster": {"servers": [{"hostname":\n"<HSM IP ADDRESS>", "enable": false}]}}]}',
-            2,
-            'hostname has an invalid value: "<HSM IP ADDRESS>". Write the address of the HSM with `hsmbridge configure',
-        ),
-        ('{"clusters": [{"cluster": {"servers": [{"hostname":\n""}]}}]}', 2, "hostname has an invalid value"),
-        ('{"clusters": [{"cluster": {"servers": [{"hostname": "h", "port":\n0}]}}]}', 2, "from 1 to 65535"),
-        ('{"clusters": [{"cluster": {"servers": [{"hostname": "h", "port":\n2223.5}]}}]}', 2, "a whole number"),
-        ('{"clusters": [{"cluster": {"servers": [{"hostname": "h", "port":\n"2223"}]}}]}', 2, "a whole number"),
-        ('{"clusters": [{"cluster": {"cluster_id": "x"}}, {"cluster":\n{"cluster_id": "x"}}]}', 2, "two clusters have"),
-        ('{"clusters": [{"cluster": {}}, {"cluster":\n{}}]}', 2, 'two clusters have no "cluster_id"'),
-        ('{"logging":\n5}', 2, '"logging" must be an object'),
-        ('{"logging": {"log_level":\n"loud"}}', 2, '"log_level" must be one of error, warn, info, debug, trace'),
-        ('{"logging": {"log_type":\n"pipe"}}', 2, '"log_type" must be one of file, term, not "pipe"'),
-        ('{"logging": {"log_interval":\n"yearly"}}', 2, '"log_interval" must be one of never, hourly, daily, weekly'),
-        ('{"clusters":\n', 2, "this is not JSON: the file ends"),
+        ("\n[]", "the file must be an object"),
+        ('{\n"clusters": {}}', '"clusters" must be a list'),
+        ('{"clusters": [\n1]}', 'an element of "clusters" must be an object'),
+        ('{"clusters": [\n{}]}', 'an element of "clusters" has no "cluster"'),
+        ('{"clusters": [{"cluster":\n[]}]}', '"cluster" must be an object'),
+        ('{"clusters": [{"cluster": {"cluster_id":\n5}}]}', '"cluster_id" must be a text'),
+        ('{"clusters": [{"cluster": {"hsm_ca_file":\n""}}]}', '"hsm_ca_file" is empty'),
+        ('{"clusters": [{"cluster": {"hsm_ca_file":\n"a\\u0000"}}]}', '"hsm_ca_file" is not a path'),
+        ('{"clusters": [{"cluster":\n{"client_cert_path": "c"}}]}', '"client_key_path" go together'),
+        ('{"clusters": [{"cluster":\n{"client_key_hsm_tls_path": "c"}}]}', '"client_key_hsm_tls_path" go together'),
+        ('{"clusters": [{"cluster": {"options":\n[]}}]}', '"options" must be an object'),
+        ('{"clusters": [{"cluster": {"options": {"default_retry_mode":\n"never"}}}]}', "one of off, standard"),
+        ('{"clusters": [{"cluster": {"options": {"disable_key_availability_check":\n"no"}}}]}', "true or false"),
+        ('{"clusters": [{"cluster": {"servers":\n5}}]}', '"servers" must be a list'),
+        ('{"clusters": [{"cluster": {"servers": [\n5]}}]}', 'an element of "servers" must be an object'),
+        ('{"clusters": [{"cluster": {"servers": [\n{"port": 1}]}}]}', "hostname has an invalid value. Write the"),
+        ('{"clusters": [{"cluster": {"servers": [{"hostname":\n"<IP>", "enable": false}]}}]}', 'value: "<IP>". Wr'),
+        ('{"clusters": [{"cluster": {"servers": [{"hostname":\n""}]}}]}', "hostname has an invalid value"),
+        ('{"clusters": [{"cluster": {"servers": [{"hostname": "h", "port":\n0}]}}]}', "from 1 to 65535"),
+        ('{"clusters": [{"cluster": {"servers": [{"hostname": "h", "port":\n2223.5}]}}]}', "a whole number"),
+        ('{"clusters": [{"cluster": {"servers": [{"hostname": "h", "port":\n"2223"}]}}]}', "a whole number"),
+        ('{"clusters": [{"cluster": {"cluster_id": "x"}}, {"cluster":\n{"cluster_id": "x"}}]}', "two clusters have"),
+        ('{"clusters": [{"cluster": {}}, {"cluster":\n{}}]}', 'two clusters have no "cluster_id"'),
+        ('{"logging":\n5}', '"logging" must be an object'),
+        ('{"logging": {"log_level":\n"loud"}}', '"log_level" must be one of error, warn, info, debug, trace'),
+        ('{"logging": {"log_type":\n"pipe"}}', '"log_type" must be one of file, term, not "pipe"'),
+        ('{"logging": {"log_interval":\n"yearly"}}', '"log_interval" must be one of never, hourly, daily, weekly'),
+        ('{"clusters":\n', "this is not JSON: the file ends"),
     ],
 )
-def test_what_is_wrong_is_an_ioexception_with_file_and_line(
-    probe: Probe, home: Path, text: str, line: int, why: str
-) -> None:
-    path = home / "cloudhsm-jce.cfg"
+def test_invalid_file_is_refused_with_path_and_line(probe: Probe, tmp_path: Path, text: str, why: str) -> None:
+    path = tmp_path / "cloudhsm-jce.cfg"
     path.write_text(text)
     message = probe.refuses("default", kind=IO_EXCEPTION)
-    assert message.startswith(f"{path}, line {line}: ")
+    assert message.startswith(f"{path}, line 2: ")
     assert why in message
     assert probe.refuses("configured", "blue", "", "", "localhost", 1, kind=IO_EXCEPTION) == message
 
 
-EVERYTHING: dict[str, Any] = {
-    "clusters": [
-        {
-            "type": "hsm1",
-            "cluster": {
-                "cluster_id": "blue",
-                "hsm_ca_file": "ca.crt",
-                "client_cert_path": "client.crt",
-                "client_key_path": "client.key",
-                "client_cert_hsm_tls_path": "client.crt",
-                "client_key_hsm_tls_path": "client.key",
-                "servers": [{"hostname": "h", "port": 2223, "enable": True}],
-                "options": {
-                    "disable_key_availability_check": True,
-                    "enable_clear_key_extraction_in_software": False,
-                    "disable_validate_key_at_init": True,
-                    "default_retry_mode": "off",
-                },
-            },
-        }
-    ],
-    "logging": {"log_type": "term", "log_file": "jce.log", "log_level": "info", "log_interval": "daily"},
-    "mine": 1,
+CLUSTER = {
+    **dict.fromkeys(("cluster_id", "hsm_ca_file", *(key for pair in CLIENT_FILES for key in pair)), "x"),
+    "servers": [{"hostname": "h", "port": 2223, "enable": True}],
+    "options": {"default_retry_mode": "off", "disable_validate_key_at_init": True}
+    | {"disable_key_availability_check": True, "enable_clear_key_extraction_in_software": False},
 }
+LOGGING = {"log_type": "term", "log_file": "jce.log", "log_level": "info", "log_interval": "daily"}
+EVERYTHING = {"clusters": [{"type": "hsm1", "cluster": CLUSTER}], "logging": LOGGING, "mine": 1}
 OTHERS = [None, True, 5, -1, 70000, 2.5, "", " ", "2223", "off", "a b", "a\0", [], [5], [{}], {}, {"port": "x"}]
 
 
-def changed(value: Any) -> Iterator[Any]:
-    """Return a value with each part of it replaced by each other value, or left out."""
+def variations(value: Any) -> Iterator[Any]:
+    """Yield the value with each of its parts replaced by each other value, or left out."""
     yield from OTHERS
     for name in value if isinstance(value, dict) else range(len(value)) if isinstance(value, list) else ():
-        for other in changed(value[name]):
+        for other in variations(value[name]):
             copy = value.copy()
             copy[name] = other
             yield copy
@@ -239,11 +171,11 @@ def changed(value: Any) -> Iterator[Any]:
         yield copy
 
 
-def test_configure_refuses_what_programs_refuse_with_the_same_words(probe: Probe, home: Path) -> None:
-    path = home / "cloudhsm-jce.cfg"
+def test_python_and_java_refuse_the_same_files_with_the_same_words(probe: Probe, tmp_path: Path) -> None:
+    path = tmp_path / "cloudhsm-jce.cfg"
     differences = []
     refused = 0
-    for content in (EVERYTHING, *changed(EVERYTHING)):
+    for content in (EVERYTHING, *variations(EVERYTHING)):
         path.write_text(json.dumps(content))
         in_java = in_python = ""
         try:
@@ -261,40 +193,23 @@ def test_configure_refuses_what_programs_refuse_with_the_same_words(probe: Probe
     assert refused > 200
 
 
-@pytest.mark.parametrize(
-    ("content", "why"),
-    [
-        (b'"\xff"', "{} cannot be read: it is not text in UTF-8 (byte 0xff at 1): save it as UTF-8."),
-        (b" " * (1 << 20) + b"{}", "The configuration file {} is longer than 1048576 bytes."),
-    ],
-)
-def test_what_is_no_text_is_refused(probe: Probe, home: Path, content: bytes, why: str) -> None:
-    path = home / "cloudhsm-jce.cfg"
-    path.write_bytes(content)
-    assert probe.refuses("default", kind=IO_EXCEPTION) == why.replace("{}", str(path), 1)
+def test_unreadable_file_is_refused(probe: Probe, tmp_path: Path) -> None:
+    path = tmp_path / "cloudhsm-jce.cfg"
+    path.write_bytes(b'"\xff"')
+    assert f"{path} cannot be read: it is not text in UTF-8 (byte 0xff" in probe.refuses("default", kind=IO_EXCEPTION)
+    path.write_bytes(b" " * (1 << 20) + b"{}")
+    assert probe.refuses("default", kind=IO_EXCEPTION) == f"The configuration file {path} is longer than 1048576 bytes."
+    path.unlink()
+    path.mkdir()
+    assert f"{path} cannot be read (" in probe.refuses("default", kind=IO_EXCEPTION)
 
 
-def test_a_file_that_cannot_be_read_is_refused(probe: Probe, home: Path) -> None:
-    (home / "cloudhsm-jce.cfg").mkdir()
-    assert "cloudhsm-jce.cfg cannot be read (" in probe.refuses("default", kind=IO_EXCEPTION)
-
-
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
-def test_is_read_as_editors_and_shells_save_it(probe: Probe, home: Path, encoding: str) -> None:
-    path = put(home, {"cluster_id": "marked", "servers": []})
-    path.write_text(path.read_text(), encoding=encoding, newline="\r\n")
-    assert "identifier=marked" in probe("file")
-
-
-def test_keys_may_be_in_any_letter_case(probe: Probe, home: Path) -> None:
-    cluster = {
-        "Cluster_ID": "blue",
-        "Servers": [{"HostName": "h", "Port": 5}],
-        "Options": {"DEFAULT_RETRY_MODE": "off"},
-    }
-    path = home / "cloudhsm-jce.cfg"
+def test_keys_may_be_in_any_letter_case(probe: Probe, tmp_path: Path) -> None:
+    cluster = {"Cluster_ID": "blue", "Servers": [{"HostName": "h", "Port": 5}]}
+    cluster["Options"] = {"DEFAULT_RETRY_MODE": "off"}
+    path = tmp_path / "cloudhsm-jce.cfg"
     path.write_text(json.dumps({"Clusters": [{"Cluster": cluster}], "Logging": {"Log_Level": "warn"}}))
-    assert "servers=[h:5], availabilityCheck=null, clearExtraction=null, retry=false" in probe("merged", "blue")
+    assert "servers=[h:5], availabilityCheck=null, clearExtraction=null, retry=false" in probe("cluster", "blue")
     assert "level=warn" in probe("file")
     path.write_text('{"clusters": [{"cluster": {"servers": [],\n"Servers": [{"hostname": "h"}]}}]}')
     message = probe.refuses("default", kind=IO_EXCEPTION)

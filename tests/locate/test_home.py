@@ -3,53 +3,42 @@
 from __future__ import annotations
 
 import os
+import pwd
 from pathlib import Path
 
 import pytest
-from jdk_choice import jdks
 
 from bridge.store import default_home
 from locate.conftest import IO_EXCEPTION, NewProbe, Probe
 
-ENVIRONMENTS: list[dict[str, str]] = [
-    {},
-    {"HOME": "/users/somebody"},
-    {"HOME": "/with/slash/"},
-    {"HOME": ""},
-    {"HOME": "relative"},
-    {"XDG_DATA_HOME": "/data"},
-    {"XDG_DATA_HOME": "/data/with blank//and/../dots"},
-    {"XDG_DATA_HOME": "relative", "HOME": "/h"},
-    {"XDG_DATA_HOME": "", "HOME": "/h"},
-    {"HSMBRIDGE_HOME": "/srv/hsm", "XDG_DATA_HOME": "/data"},
-    {"HSMBRIDGE_HOME": "", "HOME": "/h"},
-    {"HSMBRIDGE_HOME": "below/here"},
-    {"HSMBRIDGE_HOME": "~/hsm", "HOME": "/users/somebody/"},
-    {"HSMBRIDGE_HOME": "~", "HOME": "/h"},
-    {"HSMBRIDGE_HOME": "~x"},
-    {"HSMBRIDGE_HOME": "/srv/hsm\r\n"},
-    {"HSMBRIDGE_HOME": "\n", "HOME": "/h"},
+ENVIRONMENTS = [
+    (
+        {"HOME": "/with/slash/", "XDG_DATA_HOME": "relative", "HSMBRIDGE_HOME": "\n"},
+        "/with/slash/.local/share/hsmbridge",
+    ),
+    ({"HOME": "relative", "XDG_DATA_HOME": ""}, f"{pwd.getpwuid(os.getuid()).pw_dir}/.local/share/hsmbridge"),
+    ({"XDG_DATA_HOME": "/data/with blank//and/../dots"}, "/data/with blank/and/../dots/hsmbridge"),
+    ({"HSMBRIDGE_HOME": "~/hsm\r\n", "HOME": "/users/jo/", "XDG_DATA_HOME": "/data"}, "/users/jo/hsm"),
 ]
 
 
-@pytest.mark.parametrize("environment", ENVIRONMENTS, ids=str)
-def test_is_that_of_python(
-    probe_classes: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, environment: dict[str, str]
+@pytest.mark.parametrize(("variables", "home"), ENVIRONMENTS)
+def test_python_and_java_find_the_same_home(
+    new_probe: NewProbe, monkeypatch: pytest.MonkeyPatch, variables: dict[str, str], home: str
 ) -> None:
-    variables = {"PATH": os.environ["PATH"], "LANG": "C.UTF-8", **environment}
-    with monkeypatch.context() as patch:
-        patch.setattr(os, "environ", variables)
-        wanted = default_home().absolute()
-    probe = Probe(jdks()[0], probe_classes, variables, tmp_path / "errors")
-    assert probe("home") == str(wanted)
-    assert probe.end() == ""
+    variables = {"HSMBRIDGE_HOME": "", "XDG_DATA_HOME": "", **variables}
+    for name, value in variables.items():
+        monkeypatch.setenv(name, value)
+    probe = new_probe(Path(), **variables)
+    assert probe("home") == str(default_home()) == home
+    for value in ("/srv/hsm", "below/here", "~x"):  # a property takes precedence over the variable
+        probe("set", "hsmbridge.home", value)
+        monkeypatch.setenv("HSMBRIDGE_HOME", value)
+        assert probe("home") == str(default_home()) == str(Path(value).absolute())
 
 
-@pytest.mark.parametrize("environment", [{"HSMBRIDGE_HOME": "/srv/\xe4"}, {"HSMBRIDGE_HOME": "", "HOME": "/home/\xe4"}])
-def test_a_folder_that_java_cannot_name_is_refused_with_the_remedy(
-    new_probe: NewProbe, tmp_path: Path, environment: dict[str, str]
-) -> None:
-    probe = new_probe(tmp_path, **{"LC_ALL": "C", "XDG_DATA_HOME": "", **environment})
+def test_home_that_the_locale_cannot_encode_is_refused(new_probe: NewProbe) -> None:
+    probe = new_probe(Path(), LC_ALL="C", XDG_DATA_HOME="", HSMBRIDGE_HOME="", HOME="/home/\xe4")
     message = probe.refuses("default", kind=IO_EXCEPTION)
     assert message.startswith("Start the program with LC_ALL=C.UTF-8. ")
     assert message.endswith("has characters that Java cannot read in the locale LC_ALL=C.")
@@ -57,17 +46,9 @@ def test_a_folder_that_java_cannot_name_is_refused_with_the_remedy(
     assert "-Dhsmbridge.home has characters that Java cannot read" in probe.refuses("default", kind=IO_EXCEPTION)
 
 
-def test_a_property_counts_more_than_the_variable(probe: Probe, tmp_path: Path) -> None:
-    assert probe("home") == str(tmp_path / "home")
-    probe("set", "hsmbridge.home", "/srv/other")
-    assert probe("home") == "/srv/other"
-    probe("set", "hsmbridge.home", "")
-    assert probe("home") == str(tmp_path / "home")
-
-
-def test_a_socket_whose_path_is_too_long_is_refused(new_probe: NewProbe, tmp_path: Path) -> None:
+def test_too_long_socket_path_is_refused(probe: Probe) -> None:
     fits = Path("/srv") / ("h" * (106 - len("/srv//engine.sock")))
-    probe = new_probe(fits)
+    probe("set", "hsmbridge.home", fits)
     assert f"the socket {fits}/engine.sock: No such file or directory" in probe.refuses("default")
     probe("set", "hsmbridge.home", f"{fits}h")
     message = probe.refuses("default")

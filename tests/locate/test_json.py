@@ -26,56 +26,30 @@ VALUES = st.recursive(
 def dump(value: Any) -> str:
     """Write a value as the probe does."""
     if isinstance(value, dict):
-        return "{" + ",".join(f"{text(name)}:{dump(member)}" for name, member in value.items()) + "}"
+        return "{" + ",".join(f"{dump(name)}:{dump(member)}" for name, member in value.items()) + "}"
     if isinstance(value, list):
         return "[" + ",".join(map(dump, value)) + "]"
-    if isinstance(value, str):
-        return text(value)
-    return json.dumps(value)
+    if isinstance(value, float) or (isinstance(value, int) and not -(2**63) <= value < 2**63):
+        return dump("a float")
+    return f'"{value.encode("utf-16-be", "surrogatepass").hex()}"' if isinstance(value, str) else json.dumps(value)
 
 
-def text(value: str) -> str:
-    return '"' + value.encode("utf-16-be", "surrogatepass").hex() + '"'
-
-
-EACH = settings(deadline=None)
-
-
-def plain(value: Any) -> Any:
-    """Replace what Java has as a double; how it is written is not what is compared."""
-    if isinstance(value, dict):
-        return {name: plain(member) for name, member in value.items()}
-    if isinstance(value, list):
-        return [plain(member) for member in value]
-    whole = not isinstance(value, float) and (not isinstance(value, int) or -(2**63) <= value < 2**63)
-    return value if whole else "a float"
-
-
-@EACH
+@settings(deadline=None)
 @given(VALUES, st.sampled_from([None, 1, "\t"]), st.booleans())
-def test_reads_what_python_writes(shared_probe: Probe, value: Any, indent: int | str | None, ascii_only: bool) -> None:
-    assert shared_probe("json", json.dumps(value, indent=indent, ensure_ascii=ascii_only)) == dump(plain(value))
+def test_json_from_python_is_read(shared_probe: Probe, value: Any, indent: int | str | None, ascii_only: bool) -> None:
+    assert shared_probe("json", json.dumps(value, indent=indent, ensure_ascii=ascii_only)) == dump(value)
 
 
-@EACH
+@settings(deadline=None)
 @given(VALUES, st.data())
-def test_what_is_broken_is_refused_or_what_python_reads(shared_probe: Probe, value: Any, data: st.DataObject) -> None:
+def test_damaged_json_is_refused_or_read_as_in_python(shared_probe: Probe, value: Any, data: st.DataObject) -> None:
     whole = json.dumps(value, indent=1)
     at = data.draw(st.integers(0, len(whole)))
     broken = whole[:at] + data.draw(st.text('{}[],:"\\ue0-1.+\ntrfnN \x00', max_size=2)) + whole[at + 1 :]
-    read, refusal = attempt(shared_probe, broken)
-    if refusal is None:
-        assert read == dump(plain(json.loads(broken, strict=False)))
-    else:
-        assert refusal.kind == IO_EXCEPTION
-        assert refusal.message.startswith("test.json, line ")
-
-
-def attempt(probe: Probe, text: str) -> tuple[str, Refused | None]:
     try:
-        return probe("json", text), None
+        assert shared_probe("json", broken) == dump(json.loads(broken, strict=False))
     except Refused as refusal:
-        return "", refusal
+        assert str(refusal).startswith(f"{IO_EXCEPTION}: test.json, line ")  # noqa: PT017 - either outcome is right
 
 
 @pytest.mark.parametrize(
@@ -102,13 +76,13 @@ def attempt(probe: Probe, text: str) -> tuple[str, Refused | None]:
         ("\n" * 9 + "[" * 50_000, 10, "more than 100 objects and lists"),
     ],
 )
-def test_says_what_is_wrong_and_in_which_line(shared_probe: Probe, broken: str, line: int, why: str) -> None:
+def test_error_names_the_cause_and_the_line(shared_probe: Probe, broken: str, line: int, why: str) -> None:
     message = shared_probe.refuses("json", broken, kind=IO_EXCEPTION)
     assert message.startswith(f"test.json, line {line}: this is not JSON: ")
     assert why in message
 
 
-def test_takes_100_levels_as_python_does(shared_probe: Probe) -> None:
+def test_nesting_is_limited_to_100_levels_as_in_python(shared_probe: Probe) -> None:
     nested = "[" * 100 + "1" + "]" * 100
     assert shared_probe("json", nested) == nested
     json_value(nested.encode())

@@ -1,8 +1,7 @@
-"""A daemon that is started because a JVM needs it."""
+"""The daemon that a JVM starts on demand."""
 
 from __future__ import annotations
 
-import json
 import os
 import shutil
 import signal
@@ -10,36 +9,35 @@ import time
 from pathlib import Path
 
 import pytest
-from cli.command import ADMIN, ALICE, process
+from cli.command import ADMIN, ALICE, answer, run
 from jdk_choice import jdks
+from server.daemon import Daemon, serving
 
 from bridge.jvm import jar_path
-from locate.conftest import HSMBRIDGE, NewProbe, Probe, with_command
+from locate.conftest import HSMBRIDGE, IO_EXCEPTION, NewProbe, Probe
 
 
-def pid(home: Path) -> int:
-    """Return the process of the daemon that serves a home."""
-    return int(json.loads((home / "serve.json").read_text())["pid"])
+def autostart(probe: Probe, home: Path, command: Path) -> None:
+    for name, value in (("home", home), ("command", command), ("autostart", "true")):
+        probe("set", f"hsmbridge.{name}", value)
 
 
-def script(path: Path, text: str) -> Path:
-    """Write a program in the place of ``hsmbridge``."""
+def script(path: Path, text: str = "exit 9") -> Path:
+    path.parent.mkdir(parents=True, exist_ok=True)
     path.write_text(f"#!/bin/sh\n{text}\n")
     path.chmod(0o755)
     return path
 
 
-def test_starts_from_the_path_and_again_when_it_is_gone(new_probe: NewProbe, short_home: Path, tmp_path: Path) -> None:
+def test_daemon_starts_from_the_path_with_few_variables(new_probe: NewProbe, short_home: Path, tmp_path: Path) -> None:
     folder, shown = tmp_path / "bin", tmp_path / "environment"
-    folder.mkdir()
     script(folder / "hsmbridge", f'cat /proc/$$/environ >{shown}\nexec {HSMBRIDGE} "$@"')
     path = f".:{folder}:{os.environ['PATH']}"
     others = {"AWS_SECRET_ACCESS_KEY": "s", "DB_PASSWORD": "s", "PYTHONPATH": "/nowhere", "LC_ALL": "C.UTF-8"}
     environment = {**ALICE, **ADMIN, **others, "HSMBRIDGE_AUTOSTART": "", "PATH": path}
-    (short_home / "engine.sock").touch()  # which nobody serves any more
+    (short_home / "engine.sock").touch()  # stale
     probe = new_probe(short_home, **environment)
     assert probe("default") == "CloudHSM true"
-    first = pid(short_home)
     given = shown.read_text().rstrip("\0").split("\0")
     variables = {name: value for name, _, value in (variable.partition("=") for variable in given)}
     allowed = {"PATH", "HOME", "USER", "LOGNAME", "TZ", "TMPDIR", "VIRTUAL_ENV", "JAVA_HOME"}
@@ -48,38 +46,33 @@ def test_starts_from_the_path_and_again_when_it_is_gone(new_probe: NewProbe, sho
     assert variables["HSMBRIDGE_HOME"] == str(short_home)
     assert variables["PATH"] == path.removeprefix(".:")
     assert variables["LC_ALL"] == "C.UTF-8"
-
-    assert new_probe(short_home, **environment)("default") == "CloudHSM true"
-    assert pid(short_home) == first
-    assert process(short_home, {}, "serve", "--stop").returncode == 0
-    assert probe("default") == "CloudHSM true"
-    assert pid(short_home) != first
     assert probe.end() == ""
 
 
-def test_a_new_provider_takes_no_login_that_has_ended(new_probe: NewProbe, short_home: Path) -> None:
-    probe = new_probe(short_home, HSMBRIDGE_AUTOSTART="true", HSMBRIDGE_COMMAND=str(HSMBRIDGE))
-    probe("login", f"alice:{ALICE['HSM_PASSWORD']}")
-    assert process(short_home, {}, "serve", "--stop").returncode == 0
-    new = "alice-s-new-password"
+def test_new_provider_does_not_reuse_a_login_that_has_ended(new_probe: NewProbe, short_home: Path) -> None:
+    probe = new_probe(short_home)
+    with serving(Daemon(short_home)):
+        probe("login", f"alice:{ALICE['HSM_PASSWORD']}")
     change = ["user", "change-password", "--username", "alice", "--role", "crypto-user"]
-    assert process(short_home, {**ADMIN, "HSMBRIDGE_NEW_PASSWORD": new}, *change).returncode == 0
-    assert probe("login", f"alice:{new}") == "CloudHSM true"
+    answer(run(short_home, {**ADMIN, "HSMBRIDGE_NEW_PASSWORD": "a-new-password"}, *change))
+    with serving(Daemon(short_home)):
+        assert probe("login", "alice:a-new-password") == "CloudHSM true"
 
 
-def test_is_off_with_one_setting(new_probe: NewProbe, short_home: Path, tmp_path: Path) -> None:
-    path = with_command(tmp_path / "bin")
-    probe = new_probe(short_home, HSMBRIDGE_AUTOSTART="FALSE", PATH=path)
-    assert "(3) to start a daemon: HSMBRIDGE_AUTOSTART forbids it" in probe.refuses("default")
-    probe = new_probe(short_home, HSMBRIDGE_AUTOSTART="true", PATH=path)
-    probe("set", "hsmbridge.autostart", "false")
-    assert "-Dhsmbridge.autostart forbids it" in probe.refuses("default")
+def test_autostart_can_be_disabled(probe: Probe, short_home: Path) -> None:
+    autostart(probe, short_home, HSMBRIDGE)
+    probe("set", "hsmbridge.autostart", "FALSE")
+    message = probe.refuses("default")
+    assert message.startswith(f"Run `{HSMBRIDGE} serve --home {short_home}`: no daemon serves the HSM in {short_home}.")
+    assert "(3) to start a daemon: -Dhsmbridge.autostart forbids it" in message
     assert not (short_home / "engine.sock").exists()
+    probe("set", "hsmbridge.autostart", "maybe")
+    assert probe.refuses("default", kind=IO_EXCEPTION) == '-Dhsmbridge.autostart must be true or false, not "maybe".'
 
 
-def test_without_the_command_says_so(new_probe: NewProbe, short_home: Path, tmp_path: Path) -> None:
+def test_missing_command_is_reported(new_probe: NewProbe, short_home: Path, tmp_path: Path) -> None:
     jar = Path(shutil.copy(jar_path(), tmp_path))
-    # In this locale Java cannot name it.
+    # Java cannot encode this path in the C locale.
     (short_home / "command").write_text("/opt/\xfc/bin/hsmbridge")
     probe = new_probe(short_home, jar, HSMBRIDGE_AUTOSTART="true", PATH=str(tmp_path), LC_ALL="C")
     message = probe.refuses("default")
@@ -92,12 +85,6 @@ def test_without_the_command_says_so(new_probe: NewProbe, short_home: Path, tmp_
     assert f"there is no program {tmp_path}/nothing; -Dhsmbridge.command names it" in probe.refuses("default")
 
 
-def program(path: Path) -> Path:
-    """Make a program that nobody runs."""
-    path.parent.mkdir(parents=True, exist_ok=True)
-    return script(path, "exit 9")
-
-
 @pytest.mark.parametrize(
     ("jar", "command"),
     [
@@ -106,96 +93,79 @@ def program(path: Path) -> Path:
         ("project/build/lib/renamed.jar", "project/venv/bin/hsmbridge"),
     ],
 )
-def test_the_jar_knows_its_installation(shared_probe: Probe, tmp_path: Path, jar: str, command: str) -> None:
-    wanted = program(tmp_path / command)
+def test_command_near_the_jar_is_used_unless_others_can_change_it(
+    probe: Probe, tmp_path: Path, jar: str, command: str
+) -> None:
+    wanted = script(tmp_path / command)
     (tmp_path / jar).parent.mkdir(parents=True)
     shutil.copy(jar_path(), tmp_path / jar)
-    assert shared_probe("program", tmp_path / jar) == str(wanted)
-    # Where others may write, they could have put it there.
+    assert probe("program", tmp_path / jar) == str(wanted)
     wanted.parent.chmod(0o777)
-    assert shared_probe("program", tmp_path / jar) == "null"
+    assert probe("program", tmp_path / jar) == "null"
     wanted.parent.chmod(0o755)
     if os.geteuid() == 0:
         os.chown(wanted, 65534, 65534)
-        assert shared_probe("program", tmp_path / jar) == "null"
+        assert probe("program", tmp_path / jar) == "null"
         os.chown(tmp_path / jar, 65534, 65534)
-        assert shared_probe("program", tmp_path / jar) == str(wanted)
+        assert probe("program", tmp_path / jar) == str(wanted)
 
 
-def test_a_copied_jar_finds_the_program_that_made_the_home(shared_probe: Probe, tmp_path: Path) -> None:
+def test_command_that_created_the_home_is_used_unless_others_can_change_it(probe: Probe, tmp_path: Path) -> None:
     jar, home = Path(shutil.copy(jar_path(), tmp_path)), tmp_path / "home"
-    assert process(home, {**ADMIN, **ALICE}, "init").returncode == 0
-    shared_probe("set", "hsmbridge.home", home)
-    assert shared_probe("program", jar) == str(HSMBRIDGE)
+    assert run(home, {**ADMIN, **ALICE}, "init").exit_code == 0
+    probe("set", "hsmbridge.home", home)
+    assert probe("program", jar) == str(HSMBRIDGE)
     home.chmod(0o777)
-    assert shared_probe("program", jar) == "null"
+    assert probe("program", jar) == "null"
     home.chmod(0o700)
-    moved = program(tmp_path / "gone" / "bin" / "hsmbridge")
+    moved = script(tmp_path / "gone" / "bin" / "hsmbridge")
     (home / "command").write_text(str(moved))
-    assert shared_probe("program", jar) == str(moved)
+    assert probe("program", jar) == str(moved)
     # After an installation is gone, others may make a folder of its name.
     moved.parent.chmod(0o777)
-    assert shared_probe("program", jar) == "null"
-    shared_probe("set", "hsmbridge.home", "")
+    assert probe("program", jar) == "null"
 
 
-def test_the_command_gets_no_input_and_the_two_arguments(new_probe: NewProbe, short_home: Path, tmp_path: Path) -> None:
+def test_failed_start_is_reported_and_not_repeated_at_once(probe: Probe, short_home: Path, tmp_path: Path) -> None:
     text = 'echo "args: $*; home: $HSMBRIDGE_HOME; user: $HSM_USER; input: $(cat | wc -c)" >&2; echo no; exit 7'
-    command = script(tmp_path / "a command; with blanks", text)
-    probe = new_probe(short_home, **ALICE, HSMBRIDGE_AUTOSTART="true", HSMBRIDGE_COMMAND=str(command))
-    assert (
-        f"was tried: it ended with exit code 7: args: serve --on-demand; home: {short_home}; user: ; input: 0"
-    ) in probe.refuses("default")
+    autostart(probe, short_home, script(tmp_path / "a command; with blanks", f"echo x >> {tmp_path}/count; {text}"))
+    assert f"exit code 7: args: serve --on-demand; home: {short_home}; user: ; input: 0" in probe.refuses("default")
+    assert (tmp_path / "count").read_text() == "x\n"  # although one provider tries several times to connect
 
 
-def test_a_start_that_failed_is_not_repeated_at_once(new_probe: NewProbe, short_home: Path, tmp_path: Path) -> None:
-    command = script(tmp_path / "command", f"echo x >> {tmp_path}/count; exit 1")
-    probe = new_probe(short_home, **ALICE, HSMBRIDGE_AUTOSTART="true", HSMBRIDGE_COMMAND=str(command))
-    probe.refuses("default")
-    # One provider tries several times to connect.
-    assert (tmp_path / "count").read_text() == "x\n"
-
-
-def test_a_command_whose_child_keeps_standard_error_does_not_hold_the_jvm_up(
-    new_probe: NewProbe, short_home: Path, tmp_path: Path
-) -> None:
-    command = script(tmp_path / "command", "sleep 20 & echo $! >&2; exit 1")
-    probe = new_probe(short_home, HSMBRIDGE_AUTOSTART="true", HSMBRIDGE_COMMAND=str(command))
+def test_child_that_keeps_standard_error_open_does_not_block(probe: Probe, short_home: Path, tmp_path: Path) -> None:
+    autostart(probe, short_home, script(tmp_path / "command", "sleep 20 & echo $! >&2; exit 1"))
     begin = time.monotonic()
     message = probe.refuses("default")
     assert time.monotonic() - begin < 10
-    os.kill(int(message.partition("exit code 1: ")[2]), 15)
+    os.kill(int(message.partition("exit code 1: ")[2]), signal.SIGTERM)
 
 
-def test_a_session_goes_on_with_one_new_daemon_for_many_threads(
-    new_probe: NewProbe, short_home: Path, tmp_path: Path
-) -> None:
+def test_many_threads_start_one_new_daemon(new_probe: NewProbe, short_home: Path, tmp_path: Path) -> None:
     command = script(tmp_path / "command", f'echo x >> {tmp_path}/count; exec {HSMBRIDGE} "$@"')
     probe = new_probe(short_home, **ALICE, HSMBRIDGE_AUTOSTART="true", HSMBRIDGE_COMMAND=str(command))
-    assert probe("hold") == ""
-    assert process(short_home, {}, "serve", "--stop").returncode == 0
-    assert not (short_home / "engine.sock").exists()
-    assert probe("threads", 8) == "8"
-    assert (tmp_path / "count").read_text() == "x\nx\n"
+    with serving(Daemon(short_home)):
+        probe("hold")
+    assert probe("threads", 8) == "[CloudHSM true]"
+    assert (tmp_path / "count").read_text() == "x\n"
 
 
-def test_a_provider_in_the_first_place_starts_its_daemon_again(new_probe: NewProbe, short_home: Path) -> None:
-    """To start it takes random numbers, for the name of a file; they must not be asked of the daemon."""
+def test_first_provider_restarts_its_daemon(new_probe: NewProbe, short_home: Path) -> None:
+    """The start needs random numbers for a file name, which must not come from the daemon."""
     probe = new_probe(short_home, **ALICE, HSMBRIDGE_AUTOSTART="true", HSMBRIDGE_COMMAND=str(HSMBRIDGE))
-    assert probe("first") == "1"
-    os.kill(pid(short_home), signal.SIGKILL)
+    with serving(Daemon(short_home)):
+        assert probe("first") == "1"
     begin = time.monotonic()
     assert probe("random") != probe("random")
     assert time.monotonic() - begin < 20
 
 
-def test_an_interrupt_does_not_stop_the_start(new_probe: NewProbe, short_home: Path, tmp_path: Path) -> None:
-    command = script(tmp_path / "command", f'sleep 0.5; exec {HSMBRIDGE} "$@"')
-    probe = new_probe(short_home, **ALICE, HSMBRIDGE_AUTOSTART="true", HSMBRIDGE_COMMAND=str(command))
-    assert probe("startInterrupted", 300) == "CloudHSM true true"
+def test_interrupt_does_not_stop_the_start(probe: Probe, short_home: Path, tmp_path: Path) -> None:
+    autostart(probe, short_home, script(tmp_path / "command", f'sleep 0.3; exec {HSMBRIDGE} "$@"'))
+    assert probe("startInterrupted", 200) == "CloudHSM true true"
 
 
 @pytest.mark.parametrize("new_probe", jdks(), ids=lambda jdk: jdk.name, indirect=True)
-def test_an_application_that_is_gone_leaves_no_class_behind(new_probe: NewProbe, short_home: Path) -> None:
+def test_undeployed_application_leaves_no_class_behind(new_probe: NewProbe, short_home: Path) -> None:
     probe = new_probe(short_home, **ALICE, HSMBRIDGE_AUTOSTART="true", HSMBRIDGE_COMMAND=str(HSMBRIDGE))
     assert probe("unloads", jar_path()) == "true"

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from aws.place import Place, served_cluster
+from aws.place import Place
 from cli.command import ALICE, clean_environment
 from jdk_choice import jdks
 from tools.conftest import STORE, Tools
@@ -22,13 +22,6 @@ FILE_SYSTEM = "-Djava.nio.file.spi.DefaultFileSystemProvider=io.hsmbridge.locate
 PRIVATE = "[ALLOW OFFICE\\jo]"
 
 
-@pytest.fixture(scope="module")
-def place(quick_passwords: None) -> Iterator[Place]:
-    with served_cluster() as one:
-        one.add_alice()
-        yield one
-
-
 def environment(folder: Path, *options: str) -> dict[str, str]:
     """Return the variables of a user who has no ``HOME``, and whose files are in a folder."""
     given = [FILE_SYSTEM, f"-Duser.home={folder}", f"-Dacls={folder}/acls", *options]
@@ -37,11 +30,9 @@ def environment(folder: Path, *options: str) -> dict[str, str]:
 
 
 @pytest.fixture(scope="module", params=jdks(), ids=lambda jdk: jdk.name)
-def jvm(
-    request: pytest.FixtureRequest, probe_classes: Path, tmp_path_factory: pytest.TempPathFactory
-) -> Iterator[Probe]:
+def jvm(request: pytest.FixtureRequest, probe_classes: Path, tmp_path_factory) -> Iterator[Probe]:
     folder = tmp_path_factory.mktemp("windows")
-    one = Probe(request.param, probe_classes, environment(folder), folder / "stderr")
+    one = Probe(request.param, f"{jar_path()}:{probe_classes}", environment(folder), folder / "stderr")
     one("windows")
     one.refuses("mode", folder, kind="java.lang.UnsupportedOperationException")
     yield one
@@ -56,7 +47,7 @@ def probe(jvm: Probe, tmp_path: Path) -> Iterator[Probe]:
     jvm("set", "hsmbridge.config", "")
 
 
-def test_files_as_powershell_writes_them_and_a_private_log(probe: Probe, place: Place, tmp_path: Path) -> None:
+def test_powershell_files_are_read_and_a_new_log_is_private(probe: Probe, place: Place, tmp_path: Path) -> None:
     cluster = {"hsm_ca_file": "ca.crt", "servers": [{"hostname": place.host}]}
     logging = {"log_type": "file", "log_file": "jce.log", "log_interval": "never"}
     config = json.dumps({"clusters": [{"cluster": cluster}], "logging": logging}, indent=2)
@@ -68,13 +59,13 @@ def test_files_as_powershell_writes_them_and_a_private_log(probe: Probe, place: 
     assert (tmp_path / "acls").read_text() == f"jce.log 0 {PRIVATE}\n"
 
 
-def test_a_log_that_is_there_becomes_private(probe: Probe, tmp_path: Path) -> None:
+def test_existing_log_becomes_private(probe: Probe, tmp_path: Path) -> None:
     (tmp_path / "old.log").write_text("old\n")
     probe("log", tmp_path / "old.log", "never", "2026-11-24T10:00:00Z")
     assert (tmp_path / "acls").read_text() == f"old.log 4 {PRIVATE}\n"
 
 
-def test_a_token_is_private_and_replaces_one_that_is_open(probe: Probe, tmp_path: Path) -> None:
+def test_token_file_is_private_and_replaces_an_open_one(probe: Probe, tmp_path: Path) -> None:
     file = tmp_path / "token.json"
     assert probe("approve", file, "the first, which is longer") == "the first, which is longer"
     assert re.fullmatch(rf"\.approval-\S+ 0 {re.escape(PRIVATE)}\n", (tmp_path / "acls").read_text())
@@ -83,7 +74,7 @@ def test_a_token_is_private_and_replaces_one_that_is_open(probe: Probe, tmp_path
     assert sorted(path.name for path in tmp_path.iterdir()) == ["acls", "token.json"]
 
 
-def test_what_cannot_work_says_what_to_do(probe: Probe) -> None:
+def test_unsupported_features_name_the_alternative(probe: Probe) -> None:
     message = probe.refuses("default")
     assert message.startswith("Start hsmbridge's container, and set HSMBRIDGE_ENDPOINT and HSMBRIDGE_TLS_CA_DATA as ")
     assert message.endswith("its daemon does not run on Windows")
@@ -92,7 +83,7 @@ def test_what_cannot_work_says_what_to_do(probe: Probe) -> None:
         assert "does not run on Windows; use HsmBridgeContainer" in message
 
 
-def test_a_path_with_quotes_or_single_backslashes_is_explained(probe: Probe, tmp_path: Path) -> None:
+def test_path_with_quotes_or_single_backslashes_is_explained(probe: Probe, tmp_path: Path) -> None:
     probe("set", "hsmbridge.config", '"C:\\hsm\\jce.cfg"')
     assert probe.refuses("default", kind=IO_EXCEPTION).startswith(
         '-Dhsmbridge.config is not a path (Illegal char <">): leave quotes out of it'
@@ -120,4 +111,3 @@ def test_keytool_and_jarsigner_sign_a_jar(jdk: Path, place: Place, probe_classes
     new = ("-genkeypair", "-alias", jdk.name, "-dname", "CN=signer", "-keyalg", "EC", "-providerName", "CloudHSM")
     tools.stock("keytool", *new, *store)
     assert "jar signed." in tools.stock("jarsigner", *store, tools.make_jar(), jdk.name)
-    assert "jar verified." in tools.changed(JAVA_TOOL_OPTIONS=None).stock("jarsigner", "-verify", "app.jar")

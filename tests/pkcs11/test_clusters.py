@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from aws.place import served_cluster
 from cli.command import answer, run
-from locate.test_servers import Server
+from locate.tls_server import Server
 from server.daemon import short_home
 
 from pkcs11.conftest import PIN, Run, Start

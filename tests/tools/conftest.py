@@ -26,6 +26,7 @@ from tools.authority import Authority, new_authority, write_trust
 STOREPASS = "store-password"
 SECRETS = (STOREPASS, "wrong-password", "another-password", *(password.decode() for password in PASSWORDS.values()))
 STORE = ("-keystore", "keys.p12", "-storetype", "CloudHSM", "-storepass", STOREPASS)
+NO_FILE = ("-keystore", "NONE", "-storetype", "CloudHSM", "-storepass", STOREPASS)
 QUICK = for_tool(*QUICK_START, *QUICK_KEYSTORES)
 
 

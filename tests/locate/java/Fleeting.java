@@ -13,7 +13,7 @@ import javax.crypto.KeyGenerator;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 
-/** Uses objects of providers for the last time, while garbage is collected. */
+/** Makes the last use of a provider's objects while the garbage collector runs. */
 public final class Fleeting {
 
   private static final SecretKey KEY = new SecretKeySpec(new byte[32], "AES");

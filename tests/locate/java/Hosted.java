@@ -14,9 +14,8 @@ import javax.crypto.KeyGenerator;
 /** Uses a provider whose configuration names another HSM than the host's. */
 public final class Hosted {
   public static void main(String[] args) throws Exception {
-    for (boolean unchecked : new boolean[] {true, false}) {
-      attempt(unchecked);
-    }
+    attempt(true);
+    attempt(false);
   }
 
   private static void attempt(boolean unchecked) throws Exception {

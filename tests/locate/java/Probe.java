@@ -34,49 +34,54 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
+import java.security.KeyStore;
 import java.security.Provider;
 import java.security.SecureRandom;
 import java.security.Security;
 import java.security.Signature;
-import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.CountDownLatch;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CyclicBarrier;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.LogRecord;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.crypto.KeyGenerator;
 import javax.security.auth.callback.PasswordCallback;
 
 /**
- * Does what its standard input says, in a JVM that Python does not host: a line is a command and its arguments, each in
- * Base64, and so is the answer, its first word {@code ok} or the class of an exception.
+ * Runs commands from standard input in a plain JVM. A line is a command and its arguments, each in Base64. The answer
+ * is in Base64 too; its first line is {@code ok} or the class of an exception.
  */
 public final class Probe {
 
   private static final List<Provider> LOGGED_IN = new ArrayList<>();
+  private static final Properties PROPERTIES = (Properties) System.getProperties().clone();
   private static CloudHsmProvider held;
-
-  private Probe() {}
 
   public static void main(String[] args) throws IOException {
     BufferedReader requests = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.US_ASCII));
     for (String line = requests.readLine(); line != null; line = requests.readLine()) {
-      List<String> words =
-          Arrays.stream(line.split(" ", -1))
-              .map(word -> new String(Base64.getDecoder().decode(word), StandardCharsets.UTF_8))
-              .collect(Collectors.toList());
+      List<String> words = Stream.of(line.split(" ", -1))
+          .map(word -> new String(Base64.getDecoder().decode(word), StandardCharsets.UTF_8)).toList();
       String answer;
       try {
         answer = "ok\n" + run(words.get(0), words.subList(1, words.size()));
@@ -89,7 +94,9 @@ public final class Probe {
 
   private static String run(String command, List<String> words) throws Exception {
     return switch (command) {
-      case "set" -> set(words.get(0), words.get(1));
+      case "set" -> System.setProperty(words.get(0), words.get(1));
+      case "reset" -> reset();
+      case "labels" -> labels();
       case "authenticator" -> authenticator(words.get(0), words.get(1));
       case "temporary" -> new TemporaryHsm().user();
       case "aws" -> TemporaryHsm.aws().url().toString();
@@ -97,28 +104,28 @@ public final class Probe {
       case "mode" -> Files.getPosixFilePermissions(Path.of(words.get(0))).toString();
       case "windows" -> windows();
       case "json" -> dump(Json.parse(Path.of("test.json"), words.get(0)));
-      case "decoded" -> Text.decode(HexFormat.of().parseHex(words.get(0)));
+      case "decode" -> Text.decode(HexFormat.of().parseHex(words.get(0)));
       case "base64" -> HexFormat.of().formatHex(Text.base64(words.get(0)));
       case "printable" -> Quoting.printable(words.get(0));
       case "forShell" -> Quoting.forShell(words.get(0));
-      case "asTyped" -> Text.clean(words.get(0));
+      case "clean" -> Text.clean(words.get(0));
       case "file" -> ConfigFile.find(Home.find()) + "";
-      case "merged" -> merged(words.get(0));
+      case "cluster" -> cluster(words.get(0));
       case "home" -> Home.find().folder().toString();
       case "program" -> program(Path.of(words.get(0)));
       case "session" -> session(Locator.find(null, null).engine());
       case "default" -> sign(new CloudHsmProvider());
       case "configured" -> sign(new CloudHsmProvider(config(words)));
-      case "keep" -> keep(words.isEmpty() ? new CloudHsmProvider() : new CloudHsmProvider(config(words)));
-      case "hold" -> hold();
+      case "tokenKey" -> createTokenKey(words.isEmpty() ? new CloudHsmProvider() : new CloudHsmProvider(config(words)));
+      case "hold" -> (held = new CloudHsmProvider()).getName();
       case "held" -> sign(held);
       case "login" -> login(words.get(0));
       case "threads" -> threads(Integer.parseInt(words.get(0)));
       case "failover" -> failover(words);
-      case "first" -> first();
+      case "first" -> String.valueOf(Security.insertProviderAt(new CloudHsmProvider(), 1));
       case "random" -> String.valueOf(new SecureRandom().nextInt());
       case "unloads" -> unloads(Path.of(words.get(0)));
-      case "interrupted" -> interrupted(words);
+      case "interrupted" -> logInterrupted(words);
       case "startInterrupted" -> startInterrupted(Long.parseLong(words.get(0)));
       case "log" -> log(words);
       case "logs" -> logs(words);
@@ -126,34 +133,36 @@ public final class Probe {
     };
   }
 
-  private static String set(String property, String value) {
-    if (value.isEmpty()) {
-      System.clearProperty(property);
-    } else {
-      System.setProperty(property, value);
-    }
+  private static String reset() {
+    System.setProperties((Properties) PROPERTIES.clone());
+    Authenticator.setDefault(null);
     return "";
+  }
+
+  private static String labels() throws Exception {
+    KeyStore keys = KeyStore.getInstance("CloudHSM", new CloudHsmProvider());
+    keys.load(null, null);
+    return Collections.list(keys.aliases()).toString();
   }
 
   private static String authenticator(String user, String password) {
-    Authenticator.setDefault(
-        new Authenticator() {
-          @Override
-          protected PasswordAuthentication getPasswordAuthentication() {
-            return new PasswordAuthentication(user, password.toCharArray());
-          }
-        });
+    Authenticator.setDefault(new Authenticator() {
+      @Override
+      protected PasswordAuthentication getPasswordAuthentication() {
+        return new PasswordAuthentication(user, password.toCharArray());
+      }
+    });
     return "";
   }
 
-  /** Writes a token that needs no signatures to a file, and returns what is read from there. */
+  /** Writes a token that needs no signatures to a file, and reads it back. */
   private static String approve(Path file, String token) throws IOException {
     byte[] data = token.getBytes(StandardCharsets.UTF_8);
     ApprovalRequest request = new ApprovalRequest("key-usage", 1, "key", data, 0, Duration.ofSeconds(30));
     return new String(new TokenFileHandler(file).approve(request).approvalData(), StandardCharsets.UTF_8);
   }
 
-  /** Names the system Windows, after the JDK has loaded the classes for the sockets of the real one. */
+  /** Sets os.name to Windows, after the JDK has loaded the socket classes of the real system. */
   private static String windows() throws IOException {
     try (SocketChannel channel = SocketChannel.open()) {
       channel.supportedOptions();
@@ -161,15 +170,14 @@ public final class Probe {
     return System.setProperty("os.name", "Windows 11");
   }
 
-  private static String merged(String identifier) throws IOException {
+  private static String cluster(String identifier) throws IOException {
     ClusterConfig entry = ConfigFile.find(Home.find()).cluster(identifier.isEmpty() ? null : identifier);
     return entry + " " + (entry == null ? "" : new TreeMap<>(entry.rules()));
   }
 
-  /** Finds the command as the classes of a jar do that lies elsewhere. */
+  /** Finds the command with the classes of another copy of the jar. */
   private static String program(Path jar) throws Exception {
-    try (URLClassLoader loader =
-        new URLClassLoader(new URL[] {jar.toUri().toURL()}, ClassLoader.getPlatformClassLoader())) {
+    try (URLClassLoader loader = loaderOf(jar)) {
       Method home = loader.loadClass(Home.class.getName()).getDeclaredMethod("find");
       Method program =
           loader.loadClass(CommandFinder.class.getName()).getDeclaredMethod("find", home.getDeclaringClass());
@@ -179,13 +187,16 @@ public final class Probe {
     }
   }
 
+  private static URLClassLoader loaderOf(Path jar) throws IOException {
+    return new URLClassLoader(new URL[] {jar.toUri().toURL()}, ClassLoader.getPlatformClassLoader());
+  }
+
   private static String session(Engine engine) {
     Map<String, Object> info = engine.info();
     engine.close();
     return new TreeMap<>(info).toString();
   }
 
-  /** Makes a key and signs with it. */
   private static String sign(CloudHsmProvider provider) throws Exception {
     KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", provider);
     generator.initialize(256);
@@ -198,7 +209,6 @@ public final class Probe {
     return provider.getName() + " " + software.verify(signed);
   }
 
-  /** Makes a provider for a user, which stays. */
   private static String login(String pin) throws Exception {
     CloudHsmProvider provider = new CloudHsmProvider();
     provider.login(null, asked -> ((PasswordCallback) asked[0]).setPassword(pin.toCharArray()));
@@ -206,32 +216,15 @@ public final class Probe {
     return sign(provider);
   }
 
-  private static String first() throws Exception {
-    held = new CloudHsmProvider();
-    return String.valueOf(Security.insertProviderAt(held, 1));
-  }
-
-  /** Makes a provider and interrupts the thread meanwhile; tells whether its flag is set at the end. */
+  /** Creates a provider while the thread is interrupted; returns the thread's flag too. */
   private static String startInterrupted(long milliseconds) throws Exception {
-    Thread maker = Thread.currentThread();
-    Thread interrupter =
-        new Thread(
-            () -> {
-              try {
-                Thread.sleep(milliseconds);
-              } catch (InterruptedException e) {
-                throw new IllegalStateException(e);
-              }
-              maker.interrupt();
-            });
-    interrupter.start();
-    String result = sign(new CloudHsmProvider());
-    return result + " " + Thread.interrupted();
+    CompletableFuture.delayedExecutor(milliseconds, TimeUnit.MILLISECONDS).execute(Thread.currentThread()::interrupt);
+    return sign(new CloudHsmProvider()) + " " + Thread.interrupted();
   }
 
-  /** Uses the provider as a web application does that has the jar in itself; tells whether all of it goes. */
+  /** Uses the provider as a web application that bundles the jar does; returns whether its classes are unloaded. */
   private static String unloads(Path jar) throws Exception {
-    WeakReference<ClassLoader> loader = used(jar);
+    WeakReference<ClassLoader> loader = useAndDrop(jar);
     for (int i = 0; i < 100 && loader.get() != null; i++) {
       System.gc();
       Thread.sleep(100);
@@ -239,9 +232,8 @@ public final class Probe {
     return String.valueOf(loader.get() == null);
   }
 
-  private static WeakReference<ClassLoader> used(Path jar) throws Exception {
-    try (URLClassLoader loader =
-        new URLClassLoader(new URL[] {jar.toUri().toURL()}, ClassLoader.getPlatformClassLoader())) {
+  private static WeakReference<ClassLoader> useAndDrop(Path jar) throws Exception {
+    try (URLClassLoader loader = loaderOf(jar)) {
       Thread.currentThread().setContextClassLoader(loader);
       Class<?> type = Class.forName("com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider", true, loader);
       Provider provider = (Provider) type.getConstructor().newInstance();
@@ -254,7 +246,7 @@ public final class Probe {
   }
 
   /** Logs to a file, once with the thread's flag set. */
-  private static String interrupted(List<String> words) throws IOException {
+  private static String logInterrupted(List<String> words) throws IOException {
     LogSetup.configure(new LogConfig("file", Path.of(words.get(0)), "info", "never"), Home.find());
     Log.LOGGER.info("one");
     Thread.currentThread().interrupt();
@@ -264,35 +256,23 @@ public final class Probe {
     return String.valueOf(flag);
   }
 
-  private static String hold() throws Exception {
-    held = new CloudHsmProvider();
-    return "";
-  }
-
-  /** Signs with the provider that is held, in threads that begin at once; tells how many succeeded. */
+  /** Signs with the held provider in several threads at once; returns the distinct results. */
   private static String threads(int count) throws Exception {
-    CountDownLatch begin = new CountDownLatch(count);
+    CyclicBarrier start = new CyclicBarrier(count);
+    Callable<String> task = () -> {
+      start.await();
+      return sign(held);
+    };
     ExecutorService pool = Executors.newFixedThreadPool(count);
-    List<Future<String>> results = new ArrayList<>();
-    for (int i = 0; i < count; i++) {
-      results.add(
-          pool.submit(
-              () -> {
-                begin.countDown();
-                begin.await();
-                return sign(held);
-              }));
-    }
-    int good = 0;
-    for (Future<String> result : results) {
-      good += result.get().endsWith(" true") ? 1 : 0;
+    Set<String> results = new TreeSet<>();
+    for (Future<String> result : pool.invokeAll(Collections.nCopies(count, task))) {
+      results.add(result.get());
     }
     pool.shutdown();
-    return String.valueOf(good);
+    return results.toString();
   }
 
-  /** Makes a token key and tells whether it is to be had in clear. */
-  private static String keep(CloudHsmProvider provider) throws Exception {
+  private static String createTokenKey(CloudHsmProvider provider) throws Exception {
     KeyAttributesMap attributes = new KeyAttributesMap();
     attributes.put(KeyAttribute.LABEL, "kept " + System.nanoTime());
     attributes.put(KeyAttribute.TOKEN, true);
@@ -322,33 +302,28 @@ public final class Probe {
     return CloudHsmProviderConfig.builder().withCluster(cluster.build()).build();
   }
 
-  /** Connects as often as there are words, each with the endpoints that answer; tells which ones were tried. */
+  /** Connects once for each word, which lists the endpoints that answer; returns the ones that were tried. */
   private static String failover(List<String> rounds) {
-    List<String> tried = new ArrayList<>();
+    StringBuilder tried = new StringBuilder();
     StringBuilder alive = new StringBuilder();
-    List<Endpoint> endpoints = new ArrayList<>();
-    for (String name : List.of("a", "b", "c")) {
-      endpoints.add(new Named(name, alive, tried));
-    }
-    Failover failover = new Failover(endpoints);
+    Failover failover = new Failover(Stream.of("a", "b", "c").map(name -> new Named(name, alive, tried)).toList());
     for (String round : rounds) {
-      alive.setLength(0);
-      alive.append(round);
+      alive.replace(0, alive.length(), round);
       try {
         failover.connect(Duration.ofSeconds(1));
       } catch (IOException e) {
-        tried.add("[" + e.getMessage() + "]");
+        tried.append("[" + e.getMessage() + "]");
       }
-      tried.add(",");
+      tried.append(",");
     }
-    return String.join("", tried);
+    return tried.toString();
   }
 
-  private record Named(String name, StringBuilder alive, List<String> tried) implements Endpoint {
+  private record Named(String name, StringBuilder alive, StringBuilder tried) implements Endpoint {
 
     @Override
     public Wire connect(Duration timeout) throws IOException {
-      tried.add(name);
+      tried.append(name);
       if (alive.indexOf(name) < 0) {
         throw new IOException("dead");
       }
@@ -363,26 +338,9 @@ public final class Probe {
 
   /** Writes a line at each of several times into a log file: path, interval, times. */
   private static String log(List<String> words) throws IOException {
-    Instant[] now = new Instant[1];
-    Clock clock =
-        new Clock() {
-          @Override
-          public Instant instant() {
-            return now[0];
-          }
-
-          @Override
-          public ZoneOffset getZone() {
-            return ZoneOffset.UTC;
-          }
-
-          @Override
-          public Clock withZone(java.time.ZoneId zone) {
-            return this;
-          }
-        };
-    now[0] = Instant.parse(words.get(2));
-    LogFile file = new LogFile(Path.of(words.get(0)), words.get(1), clock);
+    Instant[] now = {Instant.parse(words.get(2))};
+    InstantSource clock = () -> now[0];
+    LogFile file = new LogFile(Path.of(words.get(0)), words.get(1), clock.withZone(ZoneOffset.UTC));
     file.setFormatter(new LogSetup.LineFormat());
     for (String time : words.subList(2, words.size())) {
       now[0] = Instant.parse(time);
@@ -418,7 +376,6 @@ public final class Probe {
     if (value instanceof List<?> elements) {
       return elements.stream().map(element -> dump((JsonNode) element)).collect(Collectors.joining(",", "[", "]"));
     }
-    // How a fraction is written is not what is compared.
     Object shown = value instanceof Double ? "a float" : value;
     return shown instanceof String string ? text(string) : String.valueOf(shown);
   }

@@ -1,0 +1,79 @@
+"""Commands, Java and C choose the same default HSM."""
+
+from __future__ import annotations
+
+import json
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from contextlib import ExitStack, closing, suppress
+from pathlib import Path
+
+import pytest
+from cli.command import ALICE, clean_environment, run
+from conftest import log_in
+
+from bridge.engine import Attribute, MechanismType
+from bridge.pkcs11 import build
+from bridge.store import open_home
+from locate.conftest import HSMBRIDGE, Probe, Refused
+
+LABELS = re.compile(r"\b(own|blue|green)\b")
+
+
+ROWS = (
+    ("none", ["own", "blue"], "own"),
+    ("none", ["blue"], "blue"),
+    ("none", ["blue", "green"], "none"),
+    ("green", ["own", "blue", "green"], "green"),
+    ("other", ["own", "blue"], "own"),
+    ("other", ["blue"], "blue"),
+)
+"""The configured cluster, the existing HSMs (``own`` is the home's, the others are clusters), and the one in use."""
+
+
+@pytest.fixture(scope="module")
+def hsms(pristine_home: Path, tmp_path_factory: pytest.TempPathFactory) -> dict[str, Path]:
+    """Homes whose only key has the home's name as its label."""
+    homes = {}
+    for name in ("own", "blue", "green"):
+        homes[name] = tmp_path_factory.mktemp(name) / "home"
+        shutil.copytree(pristine_home, homes[name])
+        with closing(open_home(homes[name])) as hsm:
+            template = {Attribute.TOKEN: True, Attribute.LABEL: name, Attribute.VALUE_LEN: 16}
+            log_in(hsm, "alice").generate_key(MechanismType.AES_KEY_GEN, template)
+    return homes
+
+
+C_PROGRAM = """
+import os, sys, pkcs11
+with pkcs11.lib(sys.argv[1]).get_token().open(user_pin=f"alice:{os.environ['HSM_PASSWORD']}") as session:
+    print([key.label for key in session.get_objects()])
+"""
+
+
+@pytest.mark.parametrize(("first", "existing", "used"), ROWS, ids=str)
+def test_all_doors_use_the_same_hsm(hsms: dict[str, Path], probe: Probe, first: str, existing: list, used: str) -> None:
+    with tempfile.TemporaryDirectory(prefix="hb", dir="/tmp") as folder, ExitStack() as daemons:
+        home = Path(folder)
+        for name in existing:
+            shutil.copytree(hsms[name], home if name == "own" else home / "clusters" / name, dirs_exist_ok=True)
+        if first != "none":
+            (home / "cloudhsm-jce.cfg").write_text(json.dumps({"clusters": [{"cluster": {"cluster_id": first}}]}))
+        for each in (home, *home.glob("clusters/*")):
+            daemons.callback(run, each, {}, "serve", "--stop")
+        outputs = {"command": run(home, ALICE, "keys").stdout, "java": ""}
+        if first != "other":  # with a configuration file C asks the command, which one row shows
+            environment = clean_environment(home, {**ALICE, "HSMBRIDGE_COMMAND": str(HSMBRIDGE)})
+            program = [sys.executable, "-c", C_PROGRAM, build.MODULE]
+            outputs["c"] = subprocess.run(program, env=environment, capture_output=True, text=True).stdout
+        for name, value in (("home", home), ("command", HSMBRIDGE), ("autostart", "true")):
+            probe("set", f"hsmbridge.{name}", value)
+        with suppress(Refused):
+            outputs["java"] = probe("labels")
+        for name, text in json.loads(run(home, {}, "status", "--json").stdout)["data"]["uses"].items():
+            outputs[name] = text.partition(", because")[0].replace(f"{home}/clusters/", "").replace(folder, "own")
+    expected = [] if used == "none" else [used]
+    assert {door: LABELS.findall(text) for door, text in outputs.items()} == dict.fromkeys(outputs, expected)
