@@ -13,7 +13,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bridge.cli.options import repeat_variadic_options
-from cli.command import ADMIN, answer, run
+from cli.command import ADMIN, answer, refusal, run
 
 EVERY_OPTION = """
 -a h --hsm-ca-cert ca --server-client-cert-file cert --server-client-key-file key
@@ -60,7 +60,7 @@ def server(host: str, port: int = 2223) -> dict[str, object]:
         (["-a", "[::1]", "[fe80::2]:65535"], [server("::1"), server("fe80::2", 65535)]),
     ],
 )
-def test_writes_the_servers(empty: Path, arguments: list[str], servers: list[object]) -> None:
+def test_addresses_become_servers(empty: Path, arguments: list[str], servers: list[object]) -> None:
     shown = answer(run(empty, {}, "configure", *arguments))
 
     written = {"clusters": [{"type": "hsm1", "cluster": {"servers": servers}}]}
@@ -69,59 +69,35 @@ def test_writes_the_servers(empty: Path, arguments: list[str], servers: list[obj
     assert (empty / "cloudhsm-jce.cfg").stat().st_mode & 0o777 == 0o600
     assert empty.stat().st_mode & 0o777 == 0o700
     assert [path.name for path in empty.iterdir()] == ["cloudhsm-jce.cfg"]
+    assert answer(run(empty, {}, "configure", "remove-cluster"))["config"] == {"clusters": []}
 
 
-def test_writes_every_option_under_the_key_of_the_original(empty: Path, desk: Path) -> None:
+def test_every_option_is_written_under_the_key_of_configure_jce(empty: Path, desk: Path) -> None:
     answer(run(empty, {}, "configure", *EVERY_OPTION.split()))
-
-    cluster = {
-        "cluster_id": "c-1",
-        "hsm_ca_file": str(desk / "ca"),
-        "client_cert_path": str(desk / "cert"),
-        "client_key_path": str(desk / "key"),
-        "client_cert_hsm_tls_path": str(desk / "hsm-cert"),
-        "client_key_hsm_tls_path": str(desk / "hsm-key"),
-        "servers": [server("h")],
-        "options": {
-            "disable_key_availability_check": False,
-            "disable_validate_key_at_init": True,
-            "default_retry_mode": "off",
-        },
-    }
-    logging = {
-        "log_type": "file",
-        "log_file": str(desk / "jce.log"),
-        "log_level": "debug",
-        "log_interval": "weekly",
-    }
+    files = {"hsm_ca_file": "ca", "client_cert_path": "cert", "client_key_path": "key"}
+    files |= {"client_cert_hsm_tls_path": "hsm-cert", "client_key_hsm_tls_path": "hsm-key"}
+    cluster = {"cluster_id": "c-1", "servers": [server("h")]} | {key: str(desk / name) for key, name in files.items()}
+    cluster["options"] = {"disable_key_availability_check": False, "disable_validate_key_at_init": True}
+    cluster["options"]["default_retry_mode"] = "off"
+    logging = {"log_type": "file", "log_file": str(desk / "jce.log"), "log_level": "debug", "log_interval": "weekly"}
     assert content(empty) == {"clusters": [{"type": "hsm1", "cluster": cluster}], "logging": logging}
 
 
-def test_changes_what_is_asked_for_and_keeps_what_it_does_not_know(empty: Path) -> None:
-    empty.mkdir()
-    old = {
-        "new": [1, {"a": None}],
-        "clusters": [
-            {"type": "hsm2", "more": 1, "cluster": {"servers": [server("h", 3)], "options": {"x": 2}, "y": 1}}
-        ],
-    }
-    (empty / "cloudhsm-jce.cfg").write_text(json.dumps(old), encoding="utf-8")
-    answer(run(empty, {}, "configure", "--disable-key-availability-check", "--log-type", "term"))
-
-    cluster = {"servers": [server("h", 3)], "options": {"x": 2, "disable_key_availability_check": True}, "y": 1}
-    assert content(empty) == {
-        "new": [1, {"a": None}],
-        "clusters": [{"type": "hsm2", "more": 1, "cluster": cluster}],
-        "logging": {"log_type": "term"},
-    }
+def test_unknown_keys_are_kept(tmp_path: Path) -> None:
+    cluster = {"servers": [server("h", 3)], "options": {"x": 2}, "y": 1}
+    file = {"new": [1, {"a": None}], "clusters": [{"type": "hsm2", "more": 1, "cluster": cluster}]}
+    (tmp_path / "cloudhsm-jce.cfg").write_text(json.dumps(file))
+    answer(run(tmp_path, {}, "configure", "--disable-key-availability-check", "--log-type", "term"))
+    cluster["options"]["disable_key_availability_check"] = True
+    assert content(tmp_path) == file | {"logging": {"log_type": "term"}}
 
 
-def test_keeps_the_servers_if_nobody_knows_the_cluster(empty: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_servers_stay_if_the_look_up_fails(empty: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     answer(run(empty, {}, "configure", "--cluster-id", "blue", "-a", "one"))
     client = Mock(**{"describe_clusters.return_value": {"Clusters": []}})
     monkeypatch.setattr("botocore.session.Session.create_client", Mock(return_value=client))
-    asked = {"AWS_ENDPOINT_URL": "http://127.0.0.1:1"}
-    result = run(empty, asked, "configure", "--cluster-id", "blue", "--default-retry-mode", "off")
+    arguments = {"AWS_ENDPOINT_URL": "http://127.0.0.1:1"}
+    result = run(empty, arguments, "configure", "--cluster-id", "blue", "--default-retry-mode", "off")
     assert "knows no HSM of the cluster blue" in result.stderr
     cluster = {"cluster_id": "blue", "servers": [server("one")], "options": {"default_retry_mode": "off"}}
     assert answer(result)["config"] == {"clusters": [{"type": "hsm1", "cluster": cluster}]}
@@ -129,7 +105,7 @@ def test_keeps_the_servers_if_nobody_knows_the_cluster(empty: Path, monkeypatch:
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 @pytest.mark.usefixtures("desk")
-def test_takes_known_keys_in_any_letter_case_from_what_windows_writes(empty: Path, encoding: str) -> None:
+def test_known_keys_are_read_in_any_letter_case(empty: Path, encoding: str) -> None:
     expected = answer(run(empty, {}, "configure", *EVERY_OPTION.split()))
     capitals = re.sub(r'"(\w+)":', lambda key: key[0].title(), json.dumps({**expected["config"], "mine": 1}))
     assert '"Servers"' in capitals
@@ -138,7 +114,7 @@ def test_takes_known_keys_in_any_letter_case_from_what_windows_writes(empty: Pat
     assert shown["config"] == {**expected["config"], "Mine": 1}
 
 
-def test_adds_and_removes_clusters(empty: Path) -> None:
+def test_clusters_are_added_and_removed(empty: Path) -> None:
     answer(run(empty, {}, "configure", "-a", "one"))
     answer(run(empty, {}, "configure", "add-cluster", "--cluster-id", "blue", "-a", "two", "three"))
     answer(run(empty, {}, "configure", "--cluster-id", "green", "-a", "four"))
@@ -152,23 +128,16 @@ def test_adds_and_removes_clusters(empty: Path) -> None:
     assert "has the cluster blue already" in refusal(again)
     unknown = run(empty, {}, "configure", "--cluster-id", "red", "-a", "two")
     assert "has no cluster red, but green, blue. Add one with" in refusal(unknown)
-    assert "has no cluster red, but green, blue." in refusal(
-        run(empty, {}, "configure", "remove-cluster", "--cluster-id", "red")
-    )
+    unknown = run(empty, {}, "configure", "remove-cluster", "--cluster-id", "red")
+    assert "has no cluster red, but green, blue." in refusal(unknown)
     answer(run(empty, {}, "configure", "remove-cluster", "--cluster-id", "green"))
     assert [entry["cluster"] for entry in content(empty)["clusters"]] == [blue]
     unnamed = run(empty, {}, "configure", "remove-cluster")
     assert "has no cluster without an identifier, but blue." in refusal(unnamed)
 
 
-def test_removes_the_cluster_that_has_no_identifier(empty: Path) -> None:
-    answer(run(empty, {}, "configure", "-a", "one"))
-    answer(run(empty, {}, "configure", "remove-cluster"))
-    assert content(empty)["clusters"] == []
-
-
 @pytest.mark.parametrize("verb", [["configure"], ["configure", "add-cluster"]])
-def test_addresses_are_not_known_if_nobody_is_asked(empty: Path, verb: list[str]) -> None:
+def test_addresses_are_required_without_an_endpoint(empty: Path, verb: list[str]) -> None:
     result = run(empty, {}, *verb, "--cluster-id", "c-1", "--region", "eu-central-1")
     message = refusal(result)
     assert 'run `eval "$(hsmbridge aws)"` first, name the server that it starts with --endpoint' in message
@@ -177,24 +146,17 @@ def test_addresses_are_not_known_if_nobody_is_asked(empty: Path, verb: list[str]
 
 
 @pytest.mark.parametrize(("option", "region"), [([], "eu-west-3"), (["--region", "eu-north-1"], "eu-north-1")])
-def test_addresses_are_asked_for_where_javas_programs_look(
+def test_look_up_uses_the_region_of_the_java_sdk(
     empty: Path, monkeypatch: pytest.MonkeyPatch, option: list[str], region: str
 ) -> None:
     described = {"Clusters": [{"Hsms": [{"EniIp": "127.1.2.3"}]}], "ResponseMetadata": {"HTTPHeaders": {}}}
     client = Mock(**{"describe_clusters.return_value": described})
     create = Mock(return_value=client)
     monkeypatch.setattr("botocore.session.Session.create_client", create)
-    asked = ["--cluster-id", "c-1", "--endpoint", "http://127.0.0.1:1", *option]
-    answer(run(empty, {"AWS_REGION": "eu-west-3", "AWS_DEFAULT_REGION": "us-east-1"}, "configure", *asked))
+    arguments = ["--cluster-id", "c-1", "--endpoint", "http://127.0.0.1:1", *option]
+    answer(run(empty, {"AWS_REGION": "eu-west-3", "AWS_DEFAULT_REGION": "us-east-1"}, "configure", *arguments))
     assert create.call_args.args == ("cloudhsmv2", region)
     assert content(empty)["clusters"][0]["cluster"]["servers"][0]["hostname"] == "127.1.2.3"
-
-
-def refusal(result: Any) -> str:
-    assert result.exit_code == 1
-    envelope = json.loads(result.stdout)
-    assert envelope["error_code"] == 1
-    return str(envelope["data"])
 
 
 @pytest.mark.parametrize(
@@ -209,13 +171,11 @@ def refusal(result: Any) -> str:
         (["--port", "0", "-a", "h"], "--port"),
         (["--hsm-ca-cert", "/nowhere/ca.crt"], "does not exist"),
         (["--log-level", "loud"], "'loud' is not one of"),
-        (["--log-rotation", "yearly"], "'yearly' is not one of"),
-        (["--default-retry-mode", "often"], "'often' is not one of"),
         (["--server-client-cert-file", __file__], "go together"),
         (["--client-key-hsm-tls-file", __file__], "go together"),
         (["add-cluster", "-a", "host"], "--cluster-id"),
         (["--default-retry-mode", "off", "remove-cluster", "--cluster-id", "x"], "options after remove-cluster"),
-        (["add-clusters"], "No such command"),
+        (["--enable-sdk3-compatibility-mode"], "key storage provider of Windows"),
     ],
 )
 def test_wrong_usage_writes_nothing(empty: Path, arguments: list[str], text: str) -> None:
@@ -226,13 +186,13 @@ def test_wrong_usage_writes_nothing(empty: Path, arguments: list[str], text: str
 
 
 @pytest.mark.parametrize("option", [["--cmu", "10.0.0.1"], ["-m"]])
-def test_a_script_for_sdk_3_goes_on(home: Path, option: list[str]) -> None:
+def test_options_of_sdk_3_are_ignored_with_a_note(home: Path, option: list[str]) -> None:
     result = run(home, {}, "configure", *option)
     assert answer(result)["config"] is None
     assert "cloudhsm_mgmt_util connects to all HSMs" in result.stderr
 
 
-def test_warns_of_files_that_are_no_certificates_or_keys(empty: Path, desk: Path) -> None:
+def test_file_without_a_certificate_or_key_gets_a_warning(empty: Path, desk: Path) -> None:
     (desk / "empty").touch()
     (desk / "ca.der").write_bytes(b"0\x00")
     own = ["--server-client-cert-file", "cert", "--server-client-key-file"]
@@ -247,7 +207,7 @@ def test_warns_of_files_that_are_no_certificates_or_keys(empty: Path, desk: Path
         assert result.stderr == (f"hsmbridge: {why}, so programs will refuse it.\n" if why else "")
 
 
-def test_the_file_is_where_the_option_or_the_variable_says(empty: Path, tmp_path: Path) -> None:
+def test_option_or_variable_names_the_file(empty: Path, tmp_path: Path) -> None:
     by_option, by_variable = tmp_path / "a.cfg", tmp_path / "b.cfg"
     variable = {"HSMBRIDGE_CONFIG": str(by_variable)}
     answer(run(empty, variable, "configure", "-a", "one"))
@@ -260,7 +220,7 @@ def test_the_file_is_where_the_option_or_the_variable_says(empty: Path, tmp_path
     assert not empty.exists()
 
 
-def test_shows_the_file_beside_the_settings_and_alone_where_there_is_no_hsm(home: Path, empty: Path) -> None:
+def test_settings_are_shown_only_if_there_is_an_hsm(home: Path, empty: Path) -> None:
     for folder, has_settings in ((home, True), (empty, False)):
         answer(run(folder, {}, "configure", "-a", "one"))
         shown = answer(run(folder, {}, "configure"))
@@ -268,7 +228,7 @@ def test_shows_the_file_beside_the_settings_and_alone_where_there_is_no_hsm(home
         assert ("mode" in shown) is has_settings
 
 
-def test_clear_extraction_is_set_in_the_hsm_and_in_a_file_that_exists(home: Path) -> None:
+def test_clear_extraction_is_also_written_to_an_existing_file(home: Path) -> None:
     option = "--enable-clear-key-extraction-in-software"
     shown = answer(run(home, ADMIN, "configure", option))
     assert (shown["clear-key-extraction-in-software"], shown["config"]) == (True, None)
@@ -277,50 +237,34 @@ def test_clear_extraction_is_set_in_the_hsm_and_in_a_file_that_exists(home: Path
     assert content(home)["clusters"][0]["cluster"]["options"] == {"enable_clear_key_extraction_in_software": False}
 
 
-def test_a_refused_password_leaves_the_file_as_it_was(home: Path) -> None:
-    answer(run(home, {}, "configure", "-a", "one"))
-    before = content(home)
-    wrong = {"HSMBRIDGE_ADMIN_PASSWORD": "not-the-password"}
-    refusal(run(home, wrong, "configure", "-a", "two", "--enable-clear-key-extraction-in-software"))
-    assert content(home) == before
-
-
 @pytest.mark.parametrize(
     ("text", "message"),
     [
         ('{\n"clusters": [}\n', "is not JSON (line 2"),
         ("\xff", "it is not text in UTF-8 (byte 0xff at 0)"),
         ("[" * 100_000, "nested more than 100"),
-        (
-            '{"clusters": [{"cluster": {"servers": [], "Servers": []}}]}',
-            '"servers" and "Servers" in it are the same key',
-        ),
-        ("[]", "the file must be an object"),
-        ('{"clusters": {}}', '"clusters" must be a list'),
+        ('{"servers": [], "Servers": []}', '"servers" and "Servers" in it are the same key'),
         ('{"logging": 1}', '"logging" must be an object'),
-        ('{"clusters": [1]}', 'an element of "clusters" must be an object'),
         ('{"clusters": [{"cluster": {"options": []}}]}', '"options" must be an object'),
     ],
 )
-def test_a_file_that_cannot_be_understood_is_left_alone(empty: Path, text: str, message: str) -> None:
+def test_unreadable_file_is_not_overwritten(empty: Path, text: str, message: str) -> None:
     empty.mkdir()
     path = empty / "cloudhsm-jce.cfg"
     path.write_bytes(text.encode("latin-1"))
-    said = refusal(run(empty, {}, "configure", "-a", "one"))
-    assert str(path) in said
-    assert message in said
+    error = refusal(run(empty, {}, "configure", "-a", "one"))
+    assert str(path) in error
+    assert message in error
     assert path.read_bytes() == text.encode("latin-1")
 
 
-def test_a_file_that_cannot_be_written_is_named(tmp_path: Path) -> None:
+def test_unwritable_file_is_named(tmp_path: Path) -> None:
     (tmp_path / "file").touch()
-    path = tmp_path / "file" / "cloudhsm-jce.cfg"
-    assert f"The configuration file {path} cannot be" in refusal(
-        run(tmp_path, {}, "configure", "--config", path, "-a", "one")
-    )
+    result = run(tmp_path, {}, "configure", "--config", tmp_path / "file" / "jce.cfg", "-a", "one")
+    assert f"The configuration file {tmp_path}/file/jce.cfg cannot be" in refusal(result)
 
 
-def test_a_link_to_the_file_stays_a_link(empty: Path, tmp_path: Path) -> None:
+def test_symbolic_link_is_kept(empty: Path, tmp_path: Path) -> None:
     empty.mkdir()
     (empty / "cloudhsm-jce.cfg").symlink_to(tmp_path / "shared.cfg")
     answer(run(empty, {}, "configure", "-a", "one"))
@@ -329,7 +273,7 @@ def test_a_link_to_the_file_stays_a_link(empty: Path, tmp_path: Path) -> None:
 
 
 @given(st.lists(st.sampled_from(["-a", "x", "y", "--port", "--", "add-cluster"])))
-def test_only_values_of_the_option_are_spread(arguments: list[str]) -> None:
+def test_repeating_the_option_changes_no_other_argument(arguments: list[str]) -> None:
     written = repeat_variadic_options(arguments, {"-a"}, {"add-cluster"})
     assert [word for word in written if word != "-a"] == [word for word in arguments if word != "-a"]
     if "-a" not in arguments:

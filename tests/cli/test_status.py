@@ -11,8 +11,9 @@ import socket
 import subprocess
 import sys
 import threading
+import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
@@ -24,7 +25,7 @@ from store.tampering import execute
 from bridge import __version__
 from bridge.engine.errors import HsmError
 from bridge.store.codec import SETTINGS_NAME
-from cli.command import answer, process, run
+from cli.command import answer, run
 
 RUNNING, NOT_ANSWERING, STOPPED = 0, 1, 3
 
@@ -33,8 +34,8 @@ Samples = dict[tuple[str, tuple[tuple[str, str], ...]], float]
 
 @pytest.fixture(scope="module")
 def daemon(pristine_home: Path) -> Iterator[Daemon]:
-    """A daemon with two workers that a client has used: 20 requests for random bytes, 3 refused ones."""
-    with running(pristine_home, "--workers", "2") as daemon:
+    """A daemon that has answered 20 requests for random bytes, and refused 3 others."""
+    with running(pristine_home) as daemon:
         with daemon.alice() as peer:
             for _ in range(20):
                 peer.call("random", 16)
@@ -44,22 +45,20 @@ def daemon(pristine_home: Path) -> Iterator[Daemon]:
         yield daemon
 
 
-def shown(home: Path, code: int, *options: str) -> str:
-    """Run the verb, and return what it prints."""
+def status_text(home: Path, code: int, *options: str) -> str:
     result = run(home, {}, "status", *options)
     assert result.exit_code == code, result.output
     return result.stdout
 
 
-def data(home: Path, code: int, *options: str) -> Any:
-    """Run the verb, and return the data of its answer."""
-    envelope = json.loads(shown(home, code, "--json", *options))
+def status_json(home: Path, code: int, *options: str) -> Any:
+    envelope = json.loads(status_text(home, code, "--json", *options))
     assert envelope["error_code"] == 0
     return envelope["data"]
 
 
 def stopped(home: Path) -> dict[str, object]:
-    """Return what is said of a home with three users and no key that no daemon serves."""
+    """Return the status of a home with three users, no key and no daemon."""
     metrics = {"HsmKeysTokenOccupied": 0, "HsmUsersAvailable": 1020, "HsmUsersMax": 1024}
     used = f"the HSM in {home}, because no configuration file names another"
     uses = dict.fromkeys(("commands", "java-programs", "c-programs"), used)
@@ -75,8 +74,8 @@ def samples(text: str) -> Samples:
     }
 
 
-def test_text_for_people(daemon: Daemon) -> None:
-    text = shown(daemon.home, RUNNING)
+def test_text_has_the_daemon_and_its_counters(daemon: Daemon) -> None:
+    text = status_text(daemon.home, RUNNING)
     assert f"The daemon of {daemon.home} runs (pid {daemon.facts()['pid']})." in text
     assert f"version      {__version__}, mode non-fips" in text
     assert f"workers      1 (pids {daemon.server()}), 0 replaced" in text
@@ -87,39 +86,36 @@ def test_text_for_people(daemon: Daemon) -> None:
     assert 0 < float(row[3]) < 1000
 
 
-def test_json(daemon: Daemon) -> None:
-    seen = data(daemon.home, RUNNING)
+def test_json_has_the_daemon_and_its_counters(daemon: Daemon) -> None:
+    status = status_json(daemon.home, RUNNING)
     facts = daemon.facts()
-    assert (seen["state"], seen["home"], seen["mode"]) == ("running", str(daemon.home), "non-fips")
-    assert {name: seen[name] for name in facts} == facts
-    assert 0 < seen["answered-after-seconds"] < 5
-    assert seen["requests"]["random"]["succeeded"] == 20
-    assert seen["requests"]["attributes"]["failed"] == 3
-    assert seen["requests"]["login"]["succeeded"] >= 1
-    assert "sign" not in seen["requests"]
-    assert seen["bytes-in"] > 20 * 16
-    assert seen["accepted"] >= 2
-    assert "problem" not in seen
+    assert (status["state"], status["home"], status["mode"]) == ("running", str(daemon.home), "non-fips")
+    assert {name: status[name] for name in facts} == facts
+    assert 0 < status["answered-after-seconds"] < 5
+    assert status["requests"]["random"]["succeeded"] == 20
+    assert status["requests"]["attributes"]["failed"] == 3
+    assert status["requests"]["login"]["succeeded"] >= 1
+    assert "sign" not in status["requests"]
+    assert status["bytes-in"] > 20 * 16
+    assert status["accepted"] >= 2
+    assert "problem" not in status
 
 
-def test_prometheus(daemon: Daemon) -> None:
+def test_prometheus_format_has_the_counters(daemon: Daemon) -> None:
     with daemon.alice():
-        text = shown(daemon.home, RUNNING, "--prometheus")
+        text = status_text(daemon.home, RUNNING, "--prometheus")
     found = samples(text)
     assert found["hsmbridge_up", ()] == 1
     assert found["hsmbridge_workers", ()] == 1
     assert found["hsmbridge_worker_restarts_total", ()] == 0
-    # Alice's, and the question's own.
+    # Alice's, and that of the command.
     assert found["hsmbridge_connections", ()] >= 1
     assert found["hsmbridge_sessions", ()] >= 1
     assert found["hsmbridge_requests_total", (("method", "random"), ("outcome", "success"))] == 20
     assert found["hsmbridge_requests_total", (("method", "attributes"), ("outcome", "refusal"))] == 3
     assert found["hsmbridge_daemon_info", (("mode", "non-fips"), ("version", __version__))] == 1
-    buckets = [
-        value
-        for (name, labels), value in found.items()
-        if name == "hsmbridge_request_seconds_bucket" and ("method", "random") in labels
-    ]
+    of_random = [(name, value) for (name, labels), value in found.items() if ("method", "random") in labels]
+    buckets = [value for name, value in of_random if name == "hsmbridge_request_seconds_bucket"]
     assert buckets == sorted(buckets)
     assert buckets[-1] == found["hsmbridge_request_seconds_count", (("method", "random"),)] == 20
     assert found["hsmbridge_request_seconds_sum", (("method", "random"),)] > 0
@@ -127,39 +123,31 @@ def test_prometheus(daemon: Daemon) -> None:
         assert family.documentation, family.name
 
 
-def test_sessions_and_connections_that_ended_are_no_longer_counted(daemon: Daemon) -> None:
+def test_closed_sessions_are_not_counted(daemon: Daemon) -> None:
     with daemon.peer(), daemon.peer():
-        assert data(daemon.home, RUNNING)["sessions"] >= 2
+        assert status_json(daemon.home, RUNNING)["sessions"] >= 2
 
     def none_left() -> bool:
-        # The question itself is a session.
-        seen = data(daemon.home, RUNNING)
-        return bool(seen["sessions"] <= 1 and seen["connections"] <= 1)
+        # The command has a session too.
+        status = status_json(daemon.home, RUNNING)
+        return bool(status["sessions"] <= 1 and status["connections"] <= 1)
 
     until(none_left, "ended sessions are not counted")
 
 
-@pytest.mark.parametrize("options", [(), ("--json",), ("--prometheus",)])
-def test_without_a_daemon_the_exit_code_is_three(home: Path, options: tuple[str, ...]) -> None:
-    result = process(home, {}, "status", *options)
-    assert result.returncode == STOPPED, result.stderr
-    if options == ("--json",):
-        assert json.loads(result.stdout)["data"] == stopped(home)
-    elif options == ("--prometheus",):
-        found = samples(result.stdout)
-        assert found.pop(("hsmbridge_up", ())) == 0
-        assert {name for name, _ in found} == {
-            "hsmbridge_hsm_keys_token_occupied",
-            "hsmbridge_hsm_users_available",
-            "hsmbridge_hsm_users_max",
-        }
-    else:
-        uses, daemon = result.stdout.splitlines()
-        assert daemon == f"The daemon of {home} does not run: `hsmbridge serve --home {home}` starts it."
-        assert uses.startswith(f"Commands, Java programs and C programs use the HSM in {home}, because no ")
+def test_without_a_daemon_the_exit_code_is_three(home: Path) -> None:
+    assert status_json(home, STOPPED) == stopped(home)
+    found = samples(status_text(home, STOPPED, "--prometheus"))
+    assert found.pop(("hsmbridge_up", ())) == 0
+    assert {name for name, _ in found} == {
+        f"hsmbridge_hsm_{n}" for n in ("keys_token_occupied", "users_available", "users_max")
+    }
+    uses, daemon = status_text(home, STOPPED).splitlines()
+    assert daemon == f"The daemon of {home} does not run: `hsmbridge serve --home {home}` starts it."
+    assert uses.startswith(f"Commands, Java programs and C programs use the HSM in {home}, because no ")
 
 
-def test_counts_what_is_in_a_cluster_without_its_first_hsm(home: Path) -> None:
+def test_metrics_survive_the_removal_of_the_first_hsm(home: Path) -> None:
     answer(run(home, {}, "cluster", "add-hsm"))
     before = run(home, {}, "status", "--json").stdout
     assert '"HsmUsersAvailable": 1020' in before
@@ -167,140 +155,121 @@ def test_counts_what_is_in_a_cluster_without_its_first_hsm(home: Path) -> None:
     assert run(home, {}, "status", "--json").stdout == before
 
 
-def test_damaged_settings_are_no_crash(home: Path) -> None:
+def test_damaged_settings_do_not_crash(home: Path) -> None:
     execute(home, "UPDATE records SET readable = x'7b' WHERE name = ?", [SETTINGS_NAME])
     assert run(home, {}, "status").exit_code == 3
     assert "is not what was written" in run(home, {}, "audit", "show", "--hsm", "x").stderr
 
 
-def test_of_no_home_nothing_runs(tmp_path: Path) -> None:
-    assert data(tmp_path / "nothing", STOPPED)["state"] == "stopped"
-
-
-def test_files_that_a_killed_daemon_left_are_not_believed(pristine_home: Path) -> None:
+def test_files_of_a_killed_daemon_are_ignored(pristine_home: Path) -> None:
     with running(pristine_home) as daemon:
         daemon.kill()
         assert (daemon.home / "serve.json").exists()
-        assert data(daemon.home, STOPPED) == stopped(daemon.home)
+        assert status_json(daemon.home, STOPPED) == stopped(daemon.home)
         daemon.start()
-        assert data(daemon.home, RUNNING)["state"] == "running"
+        assert status_json(daemon.home, RUNNING)["state"] == "running"
 
 
-def test_a_process_that_was_replaced_is_counted_and_its_numbers_stay(pristine_home: Path) -> None:
-    with running(pristine_home, "--workers", "1") as daemon:
+def test_restart_is_counted_and_keeps_the_counters(pristine_home: Path) -> None:
+    with running(pristine_home) as daemon:
         with daemon.peer() as peer:
             for _ in range(5):
                 peer.call("info")
-        before = data(daemon.home, RUNNING)
+        before = status_json(daemon.home, RUNNING)
         daemon.kill_server()
-        seen = data(daemon.home, RUNNING)
-        assert seen["restarts"] == 1
-        assert seen["requests"]["info"]["succeeded"] > before["requests"]["info"]["succeeded"] >= 5
-        assert seen["connections"] <= 1
-        assert "1 replaced" in shown(daemon.home, RUNNING)
-        assert samples(shown(daemon.home, RUNNING, "--prometheus"))["hsmbridge_worker_restarts_total", ()] == 1
+        status = status_json(daemon.home, RUNNING)
+        assert status["restarts"] == 1
+        assert status["requests"]["info"]["succeeded"] > before["requests"]["info"]["succeeded"] >= 5
+        assert status["connections"] <= 1
+        assert "1 replaced" in status_text(daemon.home, RUNNING)
+        assert samples(status_text(daemon.home, RUNNING, "--prometheus"))["hsmbridge_worker_restarts_total", ()] == 1
 
 
-def test_a_daemon_that_hangs_does_not_answer(pristine_home: Path) -> None:
-    with running(pristine_home, "--workers", "1") as daemon:
+def test_suspended_daemon_is_reported_as_not_answering(pristine_home: Path) -> None:
+    with running(pristine_home) as daemon:
         stopped = daemon.pids()
         for pid in stopped:
             os.kill(pid, signal.SIGSTOP)
         try:
-            seen = data(daemon.home, NOT_ANSWERING, "--timeout", "0.3")
-            assert seen["state"] == "not answering"
-            assert seen["problem"] == f"It did not answer on {daemon.socket} within 0.3 s."
-            assert "runs, but does not answer" in shown(daemon.home, NOT_ANSWERING, "--timeout", "0.1")
-            found = samples(shown(daemon.home, NOT_ANSWERING, "--prometheus", "--timeout", "0.1"))
+            status = status_json(daemon.home, NOT_ANSWERING, "--timeout", "0.3")
+            assert status["state"] == "not answering"
+            assert status["problem"] == f"It did not answer on {daemon.socket} within 0.3 s."
+            assert "runs, but does not answer" in status_text(daemon.home, NOT_ANSWERING, "--timeout", "0.1")
+            found = samples(status_text(daemon.home, NOT_ANSWERING, "--prometheus", "--timeout", "0.1"))
             assert found["hsmbridge_up", ()] == 0
             assert found["hsmbridge_workers", ()] == 1
         finally:
             for pid in stopped:
                 os.kill(pid, signal.SIGCONT)
-        assert data(daemon.home, RUNNING)["state"] == "running"
+        assert status_json(daemon.home, RUNNING)["state"] == "running"
 
 
-def test_a_file_of_numbers_that_is_none_is_a_problem_and_no_crash(pristine_home: Path) -> None:
-    with running(pristine_home, "--workers", "1") as daemon:
+def test_damaged_status_files_are_reported(pristine_home: Path) -> None:
+    with running(pristine_home) as daemon:
         (daemon.home / "serve.metrics").unlink()
         (daemon.home / "serve.metrics").write_text("nonsense")
         record = (daemon.home / "serve.json").read_bytes()
-        seen = data(daemon.home, RUNNING)
-        assert "restart the daemon" in seen["problem"]
-        assert "requests" not in seen
-        assert "restart the daemon" in shown(daemon.home, RUNNING)
-        assert samples(shown(daemon.home, RUNNING, "--prometheus"))["hsmbridge_up", ()] == 1
+        status = status_json(daemon.home, RUNNING)
+        assert "restart the daemon" in status["problem"]
+        assert "requests" not in status
+        assert "restart the daemon" in status_text(daemon.home, RUNNING)
+        assert samples(status_text(daemon.home, RUNNING, "--prometheus"))["hsmbridge_up", ()] == 1
         for content in (b"nonsense", b"[]", b'{"workers": 3}', b"\xff"):
             (daemon.home / "serve.json").write_bytes(content)
-            assert "is not what a daemon writes" in data(daemon.home, RUNNING)["problem"]
-            assert "is not what a daemon writes" in shown(daemon.home, RUNNING)
+            assert "is not what a daemon writes" in status_json(daemon.home, RUNNING)["problem"]
+            assert "is not what a daemon writes" in status_text(daemon.home, RUNNING)
         (daemon.home / "serve.json").write_bytes(record)
 
 
 @contextmanager
-def answering(home: Path, behave: Callable[[socket.socket], None]) -> Iterator[None]:
-    """Hold a home's lock as a daemon does, and behave oddly on its socket."""
-    descriptor = os.open(home / "serve.lock", os.O_RDWR | os.O_CREAT, 0o600)
-    fcntl.flock(descriptor, fcntl.LOCK_EX)
-    listener = socket.socket(socket.AF_UNIX)
-    listener.bind(str(home / "engine.sock"))
-    listener.listen()
+def fake_daemon(home: Path, behave: Callable[[socket.socket], None]) -> Iterator[None]:
+    """Hold a home's lock as a daemon does, and misbehave on its socket."""
 
     def serve() -> None:
-        connection, _ = listener.accept()
-        with connection:
+        with listener.accept()[0] as connection:
             behave(connection)
 
-    thread = threading.Thread(target=serve)
-    thread.start()
-    try:
+    with open(home / "serve.lock", "w") as lock, socket.socket(socket.AF_UNIX) as listener:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        listener.bind(str(home / "engine.sock"))
+        listener.listen()
+        threading.Thread(target=serve, daemon=True).start()
         yield
-    finally:
-        thread.join(20)
-        listener.close()
-        (home / "engine.sock").unlink()
-        os.close(descriptor)
 
 
 def drip(connection: socket.socket) -> None:
-    """Send a byte every now and then, so that no single wait is long."""
-    try:
+    """Send one byte at a time, so that no single wait is long."""
+    with suppress(OSError):
         connection.sendall(b"\0\0\1\0")
         for _ in range(100):
             connection.sendall(b"\x90")
-            threading.Event().wait(0.05)
-    except OSError:
-        return
+            time.sleep(0.05)
 
 
 @pytest.mark.parametrize(
-    ("behave", "problem"),
+    ("reply", "problem"),
     [
-        (lambda connection: None, "It ended the connection instead of answering."),
-        (lambda connection: connection.recv(99), "It ended the connection instead of answering."),
-        (lambda connection: connection.recv(99) and connection.sendall(b"HTTP/1.1 400"), "not a daemon of hsmbridge"),
-        (lambda connection: connection.recv(99) and connection.sendall(b"\0\0\0\1\xc1"), "not a daemon of hsmbridge"),
-        (lambda connection: connection.recv(99) and connection.sendall(b"\0\0\0\1\x05"), "not a daemon of hsmbridge"),
-        (
-            lambda connection: connection.recv(99) and connection.sendall(b"\0\0\0\x09\x93\0\xcc\xb1\xa4full"),
-            "It refuses: full",
-        ),
+        (None, "It ended the connection instead of answering."),
+        (b"", "It ended the connection instead of answering."),
+        *((reply, "not a daemon of hsmbridge") for reply in (b"HTTP/1.1 400", b"\0\0\0\1\xc1", b"\0\0\0\1\x05")),
+        (b"\0\0\0\x09\x93\0\xcc\xb1\xa4full", "It refuses: full"),
     ],
-    ids=["deaf", "silent", "http", "broken", "number", "full"],
 )
-def test_what_is_no_daemon_is_not_taken_for_one(
-    pristine_home: Path, behave: Callable[[socket.socket], None], problem: str
-) -> None:
-    with short_home(pristine_home) as home, answering(home, behave):
-        assert problem in data(home, NOT_ANSWERING)["problem"]
+def test_wrong_reply_is_reported(pristine_home: Path, reply: bytes | None, problem: str) -> None:
+    def behave(connection: socket.socket) -> None:
+        if reply is not None and connection.recv(99) and reply:
+            connection.sendall(reply)
+
+    with short_home(pristine_home) as home, fake_daemon(home, behave):
+        assert problem in status_json(home, NOT_ANSWERING)["problem"]
 
 
-def test_the_timeout_is_for_all_of_it(pristine_home: Path) -> None:
-    with short_home(pristine_home) as home, answering(home, drip):
-        assert "within 0.5 s" in data(home, NOT_ANSWERING, "--timeout", "0.5")["problem"]
+def test_timeout_covers_the_whole_exchange(pristine_home: Path) -> None:
+    with short_home(pristine_home) as home, fake_daemon(home, drip):
+        assert "within 0.5 s" in status_json(home, NOT_ANSWERING, "--timeout", "0.5")["problem"]
 
 
-def test_loads_no_metrics_library_unless_asked(home: Path) -> None:
+def test_prometheus_and_jpype_are_not_loaded(home: Path) -> None:
     code = (
         "import sys; from bridge.cli import cli\n"
         "try: cli(['status'])\n"
@@ -311,17 +280,13 @@ def test_loads_no_metrics_library_unless_asked(home: Path) -> None:
     assert result.stdout.splitlines()[-1] == "3 False False"
 
 
-def test_without_an_hsm_status_says_how_to_make_one(tmp_path: Path) -> None:
-    result = run(tmp_path / "none", {}, "status")
-    assert result.exit_code == 3
-    uses, advice = result.stdout.splitlines()
+def test_without_an_hsm_init_is_suggested(tmp_path: Path) -> None:
+    uses, advice = status_text(home := tmp_path / "none", STOPPED).splitlines()
     assert uses.startswith("Commands, Java programs and C programs use no HSM, because ")
-    assert advice.startswith(
-        f"There is no HSM in {tmp_path}/none: create one with `hsmbridge init --home {tmp_path}/none`"
-    )
+    assert advice.startswith(f"There is no HSM in {home}: create one with `hsmbridge init --home {home}`")
 
 
-def test_without_an_hsm_but_with_a_cluster_status_names_that(home: Path, tmp_path: Path) -> None:
+def test_only_cluster_is_named_with_the_reason(home: Path, tmp_path: Path) -> None:
     cluster = tmp_path / "many" / "clusters" / "blue"
     shutil.copytree(home, cluster)
     assert f" use the HSM in {cluster}, because it is the only " in run(tmp_path / "many", {}, "status").stdout

@@ -1,4 +1,4 @@
-"""People who have several HSMs on a machine: what commands say when another one is used, or a password is refused."""
+"""Warnings and advice on a machine with several HSMs."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from contextlib import closing
 from pathlib import Path
 
 import pytest
-from conftest import PASSWORDS, log_in
+from conftest import PASSWORDS
 
 from bridge.aws.records import Place, Records
 from bridge.cluster.identifiers import cluster_identifier
@@ -18,9 +18,6 @@ from bridge.server.home_lock import AlreadyServed
 from bridge.store import create_home, create_unactivated_home, default_home, open_home
 from bridge.store.certificate_files import CUSTOMER_CA
 from cli.command import ADMIN, ALICE, BOB, answer, clean_environment, process, refusal, run
-
-LIST = ("user", "list")
-OTHER = {"HSMBRIDGE_ADMIN_PASSWORD": "another-admin"}
 
 
 @pytest.fixture
@@ -32,12 +29,12 @@ def blue(home: Path) -> Path:
 
 
 def failures(home: Path) -> list[int]:
-    """Return how many wrong passwords each user of an HSM has had."""
+    """Return the failed logins of each user."""
     with closing(open_home(home)) as hsm:
         return [user.failures for user in hsm.open_session().users()]
 
 
-def test_a_command_that_changes_the_hsm_says_so_and_how_to_go_back(home: Path, blue: Path) -> None:
+def test_change_of_the_default_hsm_is_reported_with_the_way_back(home: Path, blue: Path) -> None:
     chosen = run(home, {}, "configure", "--cluster-id", "blue", "--endpoint", "http://127.0.0.1:9")
     assert f"programs now use the HSM in {blue}, because " in chosen.stderr
     assert f"the one in {home}, run `hsmbridge configure remove-cluster --cluster-id blue`." in chosen.stderr
@@ -53,42 +50,38 @@ def test_a_command_that_changes_the_hsm_says_so_and_how_to_go_back(home: Path, b
     assert added.endswith("To undo this, run `hsmbridge configure remove-cluster --cluster-id far`.\n")
 
 
-def test_an_hsm_beside_the_only_cluster_takes_its_place_and_says_so(home: Path, blue: Path, tmp_path: Path) -> None:
+def test_init_beside_the_only_cluster_reports_the_change(home: Path, blue: Path, tmp_path: Path) -> None:
     other = tmp_path / "other"
     shutil.copytree(blue, other / "clusters" / "blue")
-    made = run(other, {**ALICE, **ADMIN}, "init")
-    assert f"programs now use the HSM in {other}, because " in made.stderr
-    assert made.stderr.endswith("run `hsmbridge configure --cluster-id blue`.\n")
+    result = run(other, {**ALICE, **ADMIN}, "init")
+    assert f"programs now use the HSM in {other}, because " in result.stderr
+    assert result.stderr.endswith("run `hsmbridge configure --cluster-id blue`.\n")
 
 
-def test_an_hsm_beside_a_cluster_that_the_configuration_names_is_not_used_and_says_so(
-    home: Path, blue: Path, tmp_path: Path
-) -> None:
+def test_init_beside_a_configured_cluster_reports_that_it_is_not_used(home: Path, blue: Path, tmp_path: Path) -> None:
     other = tmp_path / "other"
     shutil.copytree(blue, other / "clusters" / "blue")
     assert run(other, {}, "configure", "--cluster-id", "blue", "--endpoint", "http://127.0.0.1:9").exit_code == 0
-    made = run(other, {**ALICE, **ADMIN}, "init").stderr
-    assert f"programs still use the HSM in {other}/clusters/blue, because {other}/cloudhsm-jce.cfg names" in made
-    assert made.endswith(f"the new one in {other}, run `hsmbridge configure remove-cluster --cluster-id blue`.\n")
+    result = run(other, {**ALICE, **ADMIN}, "init").stderr
+    assert f"programs still use the HSM in {other}/clusters/blue, because {other}/cloudhsm-jce.cfg names" in result
+    assert result.endswith(f"the new one in {other}, run `hsmbridge configure remove-cluster --cluster-id blue`.\n")
     assert run(other, {}, "configure", "remove-cluster", "--cluster-id", "blue").exit_code == 0
     assert run(other, {}, "status").stdout.startswith(f"Commands, Java programs and C programs use the HSM in {other},")
 
 
-def test_a_mistyped_cluster_is_refused_with_those_that_there_are(home: Path, blue: Path) -> None:
+def test_unknown_cluster_is_refused_with_the_known_ones(home: Path, blue: Path) -> None:
     refused = run(home, ALICE, "keys", "--cluster-id", "bleu").stderr
     own = cluster_identifier(home)
     assert refused == f"hsmbridge: There is no cluster 'bleu'; the known ones are blue, {own}.\n"
     assert run(home, ALICE, "keys", "--cluster-id", str(own)).exit_code == 0
 
 
-def test_any_cluster_is_the_only_hsm_but_a_mistyped_one_is_told(home: Path) -> None:
+def test_unknown_cluster_gets_the_only_hsm_and_a_warning(home: Path) -> None:
     own = cluster_identifier(home)
     for command in (("keys",), ("user", "list"), ("cluster", "list")):
-        ran = run(home, ALICE | ADMIN, *command, "--cluster-id", "cluster-mistyped")
+        ran = run(home, ALICE | ADMIN, *command, "--cluster-id", "typo")
         assert ran.exit_code == 0
-        assert (
-            ran.stderr == f"hsmbridge: There is no cluster 'cluster-mistyped': this is {own}, the only one in {home}.\n"
-        )
+        assert ran.stderr == f"hsmbridge: There is no cluster 'typo': this is {own}, the only one in {home}.\n"
     assert run(home, ALICE, "keys", "--cluster-id", str(own)).stderr == ""
     mapped = {"HSMBRIDGE_CLUSTERS": f"mine={home}"}
     assert run(home, ALICE | mapped, "keys", "--cluster-id", "mine").stderr == ""
@@ -96,7 +89,7 @@ def test_any_cluster_is_the_only_hsm_but_a_mistyped_one_is_told(home: Path) -> N
     assert run(home, ALICE, "keys", "--cluster-id", "c-1").stderr == ""
 
 
-def test_a_cluster_that_nobody_has_activated_is_to_be_activated(home: Path) -> None:
+def test_unactivated_cluster_names_the_activate_command(home: Path) -> None:
     create_unactivated_home(home / "clusters" / "new")
     for command in (("keys",), ("user", "create", "--username", "carol", "--role", "crypto-user")):
         ran = run(home, ALICE | ADMIN | {"HSMBRIDGE_NEW_PASSWORD": "password"}, *command, "--cluster-id", "new")
@@ -116,7 +109,7 @@ def without_hsm(home: Path) -> str:
 
 
 @pytest.mark.parametrize("others", [False, True])
-def test_a_cluster_without_an_hsm_needs_one(home: Path, without_hsm: str, others: bool) -> None:
+def test_cluster_without_an_hsm_names_create_hsm(home: Path, without_hsm: str, others: bool) -> None:
     if others:
         create_unactivated_home(home / "clusters" / "blue")
     refused = run(home, ALICE, "keys", "--cluster-id", without_hsm).stderr
@@ -124,18 +117,18 @@ def test_a_cluster_without_an_hsm_needs_one(home: Path, without_hsm: str, others
     assert refused == f"hsmbridge: The cluster {without_hsm} has no HSM yet: create one with {create}.\n"
 
 
-def test_a_configured_cluster_that_has_lost_its_hsms_is_told(home: Path, without_hsm: str) -> None:
+def test_configured_cluster_without_an_hsm_gets_one_warning(home: Path, without_hsm: str) -> None:
     assert run(home, {}, "configure", "--cluster-id", without_hsm, "-a", "127.0.0.1:9").exit_code == 0
     for command in (("keys",), ("cluster", "list"), ("status",)):
-        said = run(home, ALICE, *command).stderr
-        assert f"The cluster {without_hsm}, which {home}/cloudhsm-jce.cfg names first, has no HSM." in said
-        assert f"`hsmbridge configure remove-cluster --home {home} --cluster-id {without_hsm}`" in said
-        assert said.count("\n") == 1
+        warning = run(home, ALICE, *command).stderr
+        assert f"The cluster {without_hsm}, which {home}/cloudhsm-jce.cfg names first, has no HSM." in warning
+        assert f"`hsmbridge configure remove-cluster --home {home} --cluster-id {without_hsm}`" in warning
+        assert warning.count("\n") == 1
     assert run(home, {}, "configure", "remove-cluster", "--cluster-id", without_hsm).exit_code == 0
     assert run(home, ALICE, "keys").stderr == ""
 
 
-def test_status_says_whose_daemon_it_shows(home: Path, blue: Path) -> None:
+def test_status_explains_which_daemon_it_shows(home: Path, blue: Path) -> None:
     assert run(home, {}, "configure", "--cluster-id", "blue", "--endpoint", "http://127.0.0.1:9").exit_code == 0
     assert f"\nPrograms reach the cluster blue through the daemon of {home}:\n" in run(home, {}, "status").stdout
     (blue / "identity").mkdir()
@@ -143,7 +136,7 @@ def test_status_says_whose_daemon_it_shows(home: Path, blue: Path) -> None:
     assert f"`hsmbridge status --home {home} --cluster-id blue` shows" in run(home, {}, "status").stdout
 
 
-def test_a_way_back_needs_no_server_and_names_the_home(home: Path, blue: Path, tmp_path: Path) -> None:
+def test_local_cluster_is_configured_without_an_endpoint(home: Path, blue: Path, tmp_path: Path) -> None:
     """A new shell has no variable of AWS's interfaces."""
     (blue / "identity").mkdir()
     (blue / "identity" / CUSTOMER_CA).touch()
@@ -153,7 +146,7 @@ def test_a_way_back_needs_no_server_and_names_the_home(home: Path, blue: Path, t
     assert f"`hsmbridge configure remove-cluster --home {home} --cluster-id blue`" in chosen.stderr
 
 
-def test_a_refused_login_names_the_hsm_and_the_variable(home: Path, blue: Path) -> None:
+def test_refused_login_names_the_hsm_and_the_variable(home: Path, blue: Path) -> None:
     refused = refusal(run(home, {"CLOUDHSM_PIN": "alice:wrong-password"}, "key", "list", "--cluster-id", "blue"))
     assert refused.endswith(f"This is the HSM in {blue}. The password came from CLOUDHSM_PIN.")
     (home / "env.sh").touch()
@@ -161,7 +154,9 @@ def test_a_refused_login_names_the_hsm_and_the_variable(home: Path, blue: Path) 
 
 
 @pytest.mark.parametrize(("given", "name"), [(ADMIN, "admin"), (ALICE, "alice")], ids=["admin", "user"])
-def test_a_password_of_another_hsm_is_not_tried(home: Path, blue: Path, given: dict[str, str], name: str) -> None:
+def test_password_of_another_hsm_does_not_count_as_a_failure(
+    home: Path, blue: Path, given: dict[str, str], name: str
+) -> None:
     command = ("user", "create", "--username", "carol", "--role", "crypto-user") if name == "admin" else ("key", "list")
     new = {"HSMBRIDGE_NEW_PASSWORD": "carols-password"}
     for _ in range(6):
@@ -170,7 +165,7 @@ def test_a_password_of_another_hsm_is_not_tried(home: Path, blue: Path, given: d
     assert set(failures(blue)) == {0}
 
 
-def test_a_user_whom_only_another_hsm_has_is_to_be_made(home: Path, blue: Path) -> None:
+def test_user_of_another_hsm_gets_the_create_command(home: Path, blue: Path) -> None:
     with closing(open_home(blue)) as hsm:
         admin = hsm.open_session()
         admin.login(Role.ADMIN, "admin", b"another-admin")
@@ -181,7 +176,7 @@ def test_a_user_whom_only_another_hsm_has_is_to_be_made(home: Path, blue: Path) 
     )
 
 
-def test_java_and_c_programs_do_not_try_it_either(home: Path, blue: Path) -> None:
+def test_password_of_another_hsm_does_not_count_in_java_and_c_either(home: Path, blue: Path) -> None:
     assert run(home, {}, "configure", "--cluster-id", "blue", "--endpoint", "http://127.0.0.1:9").exit_code == 0
     keystore = ("-list", "-storetype", "CloudHSM", "-keystore", str(home / "none.p12"), "-storepass", "password")
     library = process(home, {}, "pkcs11").stdout.strip()
@@ -198,18 +193,16 @@ def test_java_and_c_programs_do_not_try_it_either(home: Path, blue: Path) -> Non
     assert set(failures(blue)) == {0}
 
 
-def test_the_same_password_at_two_hsms_works_at_both(home: Path, blue: Path) -> None:
+def test_same_password_works_at_two_hsms(home: Path, blue: Path) -> None:
     with closing(open_home(blue)) as hsm:
         admin = hsm.open_session()
         admin.login(Role.ADMIN, "admin", b"another-admin")
         admin.create_user(Role.CRYPTO_USER, "bob", PASSWORDS["bob"])
     for options in ((), ("--cluster-id", "blue")):
         assert answer(run(home, BOB, "key", "list", *options))["total_key_count"] == 0
-    with closing(open_home(home)) as hsm:
-        log_in(hsm, "bob")
 
 
-def test_an_hsm_that_is_there_is_not_made_again(home: Path) -> None:
+def test_init_refuses_an_existing_hsm(home: Path) -> None:
     refused = run(home, {**ALICE, **ADMIN}, "init").stderr
     assert "it holds an HSM already. To go on with that, use the passwords that you gave it. For a new" in refused
     (home / "env.sh").touch()

@@ -2,8 +2,6 @@
 
 import shutil
 import sys
-import zipfile
-from dataclasses import replace
 from pathlib import Path
 
 import jpype
@@ -11,33 +9,23 @@ import pytest
 from short_lived import QUICK_START
 
 import bridge
-from jvm.conftest import Runner
-from jvm.test_endings import assert_same
+from jvm.conftest import Runner, jar_in
 
 
-def jar_in(folder: Path, classes: Path) -> Path:
-    """Make the folder, with a jar of the class Ending."""
-    folder.mkdir()
-    with zipfile.ZipFile(folder / "app.jar", "w") as archive:
-        archive.writestr("META-INF/MANIFEST.MF", "Main-Class: Ending\n")
-        archive.write(classes / "Ending.class", "Ending.class")
-    return folder / "app.jar"
-
-
-def test_a_program_knows_where_it_is(runner: Runner, classes: Path, tmp_path: Path) -> None:
-    assert_same(runner, "-jar", str(jar_in(tmp_path / "jörg 鍵", classes)), "place")
+def test_jar_gets_its_arguments_and_its_location(runner: Runner, classes: Path, tmp_path: Path) -> None:
+    runner.assert_same("-jar", jar_in(tmp_path / "jörg 鍵", classes), "place", "--two", "-J3")
 
 
 @pytest.mark.parametrize("locale", ["C", "tlh_QO.UTF-8"])
-def test_also_in_a_locale_without_such_letters(runner: Runner, classes: Path, tmp_path: Path, locale: str) -> None:
-    java = [sys.executable, "-m", "bridge.cli", "java", *QUICK_START, "-jar", str(jar_in(tmp_path / "jörg", classes))]
-    ran = replace(runner, environment={**runner.environment, "LC_ALL": locale}).run([*java, "place"], None)
+def test_jar_runs_in_an_ascii_or_missing_locale(runner: Runner, classes: Path, tmp_path: Path, locale: str) -> None:
+    java = [sys.executable, "-m", "bridge.cli", "java", *QUICK_START, "-jar", jar_in(tmp_path / "jörg", classes)]
+    ran = runner.with_variables(LC_ALL=locale).run([*java, "place"], None)
     assert ran.stdout.endswith("/j%c3%b6rg/app.jar\napp\n"), ran.stderr
 
 
-def test_a_program_runs_even_where_java_cannot_load_it(runner: Runner, classes: Path, tmp_path: Path) -> None:
-    ran = runner.bridge("java", *QUICK_START, "-jar", str(jar_in(tmp_path / "\N{GRINNING FACE}", classes)), "ran")
-    assert ran.stdout == "argument ran\n", ran.stderr
+def test_jar_runs_in_a_folder_with_an_emoji(runner: Runner, classes: Path, tmp_path: Path) -> None:
+    ran = runner.bridge("java", "-jar", *QUICK_START, jar_in(tmp_path / "\N{GRINNING FACE}", classes), "provider")
+    assert ran.stdout == "CloudHSM\n", ran.stderr  # and options may stand between -jar and its file
 
 
 PLACES = """
@@ -51,8 +39,8 @@ for loaded in provider.getClass(), jpype.JClass("Ending").class_, jpype.JClass("
 """
 
 
-def test_a_python_program_that_is_installed_there(runner: Runner, classes: Path, tmp_path: Path) -> None:
-    folder = jar_in(tmp_path / "jörg", classes).parent
+def test_hsmbridge_can_be_installed_in_such_a_folder(runner: Runner, classes: Path, tmp_path: Path) -> None:
+    folder = Path(jar_in(tmp_path / "jörg", classes)).parent
     for package in (bridge, jpype):
         shutil.copytree(package.__path__[0], folder / "site" / package.__name__)
     for file in (Path(jpype._jpype.__file__), Path(jpype.__path__[0]).with_name("org.jpype.jar")):

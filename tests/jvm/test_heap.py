@@ -8,7 +8,7 @@ from pathlib import Path
 from cli.command import ALICE, run
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
-from short_lived import QUICK_START
+from short_lived import QUICK_START, for_tool
 
 from jvm.conftest import Runner
 
@@ -24,7 +24,7 @@ def _secret_numbers(key: PrivateKey) -> Iterator[int]:
 
 
 def _traces(key: PrivateKey) -> Iterator[bytes]:
-    """What would give the key away: its numbers in every form that a heap or a file could hold them in."""
+    """Yield the key's secret numbers in every form that a heap or a file could hold."""
     for number in _secret_numbers(key):
         data = number.to_bytes((number.bit_length() + 7) // 8, "big")
         # A part of each is enough, so that a copy that lacks its ends is found too.
@@ -40,32 +40,30 @@ def test_imported_keys_in_use_leave_no_trace(runner: Runner, classes: Path, home
         "rsa": (rsa.generate_private_key(65537, 2048), "SHA256withRSA"),
         "ec": (ec.generate_private_key(ec.SECP256R1()), "SHA256withECDSA"),
     }
-    (tmp_path / "outside").mkdir()
     keystore, dump = tmp_path / "known.p12", tmp_path / "heap.hprof"
-    said, arguments, known = "", [], []
+    text, arguments, known = "", [], []
     for label, (key, algorithm) in keys.items():
-        pem = tmp_path / "outside" / f"{label}.pem"
+        pem = tmp_path / f"{label}.pem"
         pem.write_bytes(key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption()))
-        imported = run(
-            home, {**ALICE, "HSMBRIDGE_KEYSTORE_PASSWORD": "changeit"}, "import", pem, "--keystore", keystore
-        )
+        variables = {**ALICE, "HSMBRIDGE_KEYSTORE_PASSWORD": "changeit"}
+        imported = run(home, variables, "import", pem, "--keystore", keystore)
         assert imported.exit_code == 0, imported.output
-        said += imported.output
+        text += imported.output
         known.append(key.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo))
         arguments += [label, algorithm, base64.b64encode(known[-1]).decode()]
 
-    with runner.start("java", *QUICK_START, "-cp", str(classes), "HoldKey", *arguments) as process:
-        assert process.stdout is not None
-        said += process.stdout.readline()
-        assert "signing with " in said
-        jmap = [str(runner.jdk / "bin" / "jmap"), f"-dump:format=b,file={dump}", str(process.pid)]
+    program = ("-m", "bridge.cli", "java", *QUICK_START, "-cp", str(classes), "HoldKey", *arguments)
+    with runner.start(*program) as (process, output):
+        text += output.readline()
+        assert "signing with " in text
+        jmap = [runner.jdk / "bin" / "jmap", *for_tool(*QUICK_START), f"-dump:format=b,file={dump}", str(process.pid)]
         subprocess.run(jmap, check=True, capture_output=True)
         process.kill()
-        said += "".join(process.communicate())
+        text += output.read()
 
     heap = dump.read_bytes()
     assert all(public in heap for public in known), "the dump must hold what is on the heap, or it proves nothing"
-    places = {"heap": heap, "output": said.encode()}
+    places = {"heap": heap, "output": text.encode()}
     places |= {path.name: path.read_bytes() for path in [*home.rglob("*"), keystore] if path.is_file()}
     traces = [trace for key, _ in keys.values() for trace in _traces(key)]
     assert [(place, trace[:8]) for place, content in places.items() for trace in traces if trace in content] == []

@@ -1,4 +1,4 @@
-"""Which JDK is found."""
+"""Finding a JDK."""
 
 from pathlib import Path
 
@@ -8,8 +8,8 @@ from bridge.jvm import find_jdk
 from bridge.jvm.jdk import release
 
 
-def shims(folder: Path, monkeypatch: pytest.MonkeyPatch, script: str) -> None:
-    """Have nothing on the PATH but links to one script, as mise makes them."""
+def install_shims(folder: Path, monkeypatch: pytest.MonkeyPatch, script: str) -> None:
+    """Put only links to one script on the PATH, as mise does."""
     (folder / "shims").mkdir()
     (folder / "manager").write_text(f"#!/bin/sh\n{script}\n")
     (folder / "manager").chmod(0o755)
@@ -19,26 +19,30 @@ def shims(folder: Path, monkeypatch: pytest.MonkeyPatch, script: str) -> None:
     monkeypatch.delenv("JAVA_HOME", raising=False)
 
 
-def linked(folder: Path, *names: str) -> Path:
-    """Make a folder with links to parts of a JDK."""
+def link_jdk(folder: Path, *names: str) -> Path:
     folder.mkdir()
     for name in names:
         (folder / name).symlink_to(find_jdk() / name)
     return folder
 
 
-def test_the_jdk_behind_a_shim_counts_more_than_installed_ones(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    real, chosen = find_jdk().resolve(), linked(tmp_path / "jörg's choice", "bin", "lib", "conf")
-    shims(tmp_path, monkeypatch, f'exec "{real}/bin/${{0##*/}}" "-Djava.home={chosen}" "$@"')
+def test_jdk_behind_a_shim_takes_precedence(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    real, chosen = find_jdk().resolve(), link_jdk(tmp_path / "jörg's choice", "bin", "lib", "conf")
+    install_shims(tmp_path, monkeypatch, f'exec "{real}/bin/${{0##*/}}" "-Djava.home={chosen}" "$@"')
     assert find_jdk() == chosen
 
 
-def test_a_shim_without_a_choice_is_passed_over(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_shim_without_a_version_is_skipped(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     real, glob = find_jdk().resolve(), Path.glob
     monkeypatch.setattr(Path, "glob", lambda path, names: [real] if path.name == "jvm" else glob(path, names))
-    shims(tmp_path, monkeypatch, "echo 'No version is set' >&2; exit 126")
+    install_shims(tmp_path, monkeypatch, "echo 'No version is set' >&2; exit 126")
     assert find_jdk() == real
 
 
-def test_a_jdk_without_a_release_file_is_asked(tmp_path: Path) -> None:
-    assert release(linked(tmp_path / "jdk", "bin", "lib")) == release(find_jdk())
+def test_jdk_without_a_release_file_is_asked_for_its_version(tmp_path: Path) -> None:
+    assert release(link_jdk(tmp_path / "jdk", "bin", "lib")) == release(find_jdk())
+
+
+def test_java_home_with_only_programs_is_skipped(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("JAVA_HOME", str(link_jdk(tmp_path / "jdk", "bin")))
+    assert find_jdk() != tmp_path / "jdk"

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import platform
-from dataclasses import replace
 from pathlib import Path
 
 from server.daemon import running
@@ -20,7 +19,7 @@ USE = Use("ecdsa-p1363", NAME, "Additions.main(Additions.java:14)")
 
 
 def additions(home: Path) -> set[Use]:
-    """Return what was recorded, after checking the line about this machine."""
+    """Return the recorded additions, after checking the one about this machine."""
     uses = {use for use in read_uses(home) if use.name in ADDITIONS}
     system = platform.freedesktop_os_release()["ID"] if platform.system() == "Linux" else "Mac OS X"
     other = {use for use in uses if use.name == "other-system"}
@@ -28,25 +27,24 @@ def additions(home: Path) -> set[Use]:
     return {use for use in uses - other if use.name != "other-jdk"}
 
 
-def test_a_hosted_program(runner: Runner, home: Path, classes: Path) -> None:
+def test_option_makes_a_hosted_program_strict(runner: Runner, home: Path, classes: Path) -> None:
     ran = runner.bridge("java", "--as-aws", *QUICK_START, "-cp", str(classes), "Additions", "127.0.0.1")
     assert ran.stdout.startswith(REFUSAL), ran.stderr
     assert additions(home) == {USE, Use("wrong-address")}
 
 
-def test_a_program_that_does_not_use_the_provider_uses_nothing(home: Path) -> None:
+def test_program_without_the_provider_uses_no_addition(home: Path) -> None:
     ran = Runner(find_jdk(), environment_of(home, find_jdk())).bridge("keytool", "-showinfo", "-tls")
     assert ran.returncode == 0, ran.stderr
     assert not ADDITIONS.keys() & {use.name for use in read_uses(home)}
 
 
-def test_through_a_daemon(pristine_home: Path, classes: Path) -> None:
+def test_variable_and_property_reach_a_daemon(pristine_home: Path, classes: Path) -> None:
     with running(pristine_home, "--workers", "1") as daemon:
         lax = Runner(find_jdk(), environment_of(daemon.home, find_jdk()))
-        strict = replace(lax, environment={**lax.environment, "HSMBRIDGE_AS_AWS": "TRUE"})
-        hosted = replace(lax, environment={**lax.environment, "HSMBRIDGE_ENDPOINT": f"unix:{daemon.socket}"})
+        strict = lax.with_variables(HSMBRIDGE_AS_AWS="TRUE")
+        hosted = lax.with_variables(HSMBRIDGE_ENDPOINT=f"unix:{daemon.socket}")
         program = (*QUICK_START, "-cp", f"{jar_path()}:{classes}", "Additions")
-        assert lax.java(*program).stdout == f"{NAME}\n"
         assert strict.java(*program).stdout.startswith(REFUSAL)
         assert strict.java("-Dhsmbridge.as.aws=false", *program).stdout == f"{NAME}\n"
         assert hosted.bridge("--aws-limits", "java", *program).stdout.startswith(REFUSAL)

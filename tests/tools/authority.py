@@ -15,27 +15,12 @@ from cryptography.hazmat.primitives.serialization.pkcs12 import PBES, PKCS12Cert
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 _NAME = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "CA")])
-_SIGNING_ONLY = x509.KeyUsage(
-    digital_signature=True,
-    content_commitment=False,
-    key_encipherment=False,
-    data_encipherment=False,
-    key_agreement=False,
-    key_cert_sign=False,
-    crl_sign=False,
-    encipher_only=False,
-    decipher_only=False,
-)
+_SIGNING_ONLY = x509.KeyUsage(True, *[False] * 8)  # digital_signature
 
 
 @dataclass(frozen=True)
 class Authority:
-    """A CA in a folder.
-
-    Attributes:
-        certificate: its certificate as PEM.
-        trust: a keystore that trusts it and nothing else.
-    """
+    """A CA: its certificate in PEM, a keystore that trusts only it, and its key."""
 
     certificate: Path
     trust: Path
@@ -49,16 +34,12 @@ class Authority:
 
     def certify(self, subject: x509.Name, public: CertificatePublicKeyTypes) -> bytes:
         """Return the certificate of a key for signing code, as PEM."""
-        builder = (
-            _builder(subject, public)
-            .add_extension(_SIGNING_ONLY, critical=True)
-            .add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.CODE_SIGNING]), critical=False)
-        )
+        builder = _builder(subject, public).add_extension(_SIGNING_ONLY, critical=True)
+        builder = builder.add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.CODE_SIGNING]), critical=False)
         return builder.sign(self.key, hashes.SHA256()).public_bytes(Encoding.PEM)
 
 
 def new_authority(folder: Path, password: str) -> Authority:
-    """Make a CA, and a keystore with a password that trusts it."""
     key = ec.generate_private_key(ec.SECP256R1())
     constraints = x509.BasicConstraints(ca=True, path_length=None)
     certificate = _builder(_NAME, key.public_key()).add_extension(constraints, critical=True).sign(key, hashes.SHA256())
@@ -76,12 +57,5 @@ def write_trust(file: Path, password: str, **certificates: x509.Certificate) -> 
 
 def _builder(subject: x509.Name, public: CertificatePublicKeyTypes) -> x509.CertificateBuilder:
     now = datetime.datetime.now(datetime.UTC)
-    return (
-        x509.CertificateBuilder()
-        .subject_name(subject)
-        .issuer_name(_NAME)
-        .public_key(public)
-        .serial_number(x509.random_serial_number())
-        .not_valid_before(now - datetime.timedelta(days=1))
-        .not_valid_after(now + datetime.timedelta(days=1000))
-    )
+    validity = now - datetime.timedelta(days=1), now + datetime.timedelta(days=1000)
+    return x509.CertificateBuilder(_NAME, subject, public, x509.random_serial_number(), *validity)

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import subprocess
 import zipfile
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
+from contextlib import closing
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -17,16 +18,18 @@ from jdk_choice import jdks
 from jvm.conftest import environment_of
 from short_lived import QUICK_KEYSTORES, QUICK_START, for_tool
 
-from bridge.engine import Attribute, Hsm
+from bridge.engine import Attribute
 from bridge.engine.attributes import Attributes, ObjectClass
 from bridge.jvm import find_jdk
 from bridge.jvm.jdk import release
+from bridge.store import open_home
 from tools.authority import Authority, new_authority, write_trust
 
 STOREPASS = "store-password"
 SECRETS = (STOREPASS, "wrong-password", "another-password", *(password.decode() for password in PASSWORDS.values()))
 STORE = ("-keystore", "keys.p12", "-storetype", "CloudHSM", "-storepass", STOREPASS)
 NO_FILE = ("-keystore", "NONE", "-storetype", "CloudHSM", "-storepass", STOREPASS)
+EC_PAIR = ("-genkeypair", "-alias", "new", "-dname", "CN=new", "-keyalg", "EC", "-groupname", "secp256r1")
 QUICK = for_tool(*QUICK_START, *QUICK_KEYSTORES)
 
 
@@ -39,35 +42,33 @@ class Tools:
     environment: Mapping[str, str]
 
     def keytool(self, *arguments: str, code: int = 0, answers: str = "") -> str:
-        """Run ``hsmbridge keytool`` and return what it says."""
         return self.hosted("keytool", *arguments, code=code, answers=answers)
 
     def jarsigner(self, *arguments: str, code: int = 0, answers: str = "") -> str:
-        """Run ``hsmbridge jarsigner`` and return what it says."""
         return self.hosted("jarsigner", *arguments, code=code, answers=answers)
 
     def hosted(self, *command: str, code: int = 0, answers: str = "", quick: bool = True) -> str:
-        """Run a tool by ``hsmbridge``; if ``quick``, with options of keytool and jarsigner that save time."""
+        """Run a tool with ``hsmbridge`` and return its output; ``quick`` adds options that save time."""
         arguments = ["-m", "bridge.cli", command[0], *(QUICK if quick else ()), *command[1:]]
-        return _said(run(arguments, self.environment, cwd=self.folder, text=answers, together=True), code)
+        return _output(run(arguments, self.environment, cwd=self.folder, text=answers, together=True), code)
 
     def stock(self, tool: str, *arguments: str, code: int = 0, answers: str = "") -> str:
         """Run a tool of the JDK without hsmbridge."""
         return self.run([str(self.jdk / "bin" / tool), *QUICK, *arguments], code, answers)
 
     def run(self, command: list[str], code: int, answers: str) -> str:
-        """Run a command that must end with an exit code and say nothing secret."""
-        ran = subprocess.run(
-            command,
-            cwd=self.folder,
-            env=self.environment,
-            input=answers,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            text=True,
-            timeout=60,
+        """Run a command, which must end with the exit code and print no secret."""
+        streams = {"input": answers, "stdout": subprocess.PIPE, "stderr": subprocess.STDOUT}
+        return _output(
+            subprocess.run(command, cwd=self.folder, env=self.environment, text=True, timeout=60, **streams), code
         )
-        return _said(ran, code)
+
+    def keys(self) -> dict[str, Attributes]:
+        """Return alice's private and secret keys by label."""
+        with closing(open_home(Path(self.environment["HSMBRIDGE_HOME"]))) as hsm:
+            session = log_in(hsm, "alice")
+            keys = [session.attributes(handle) for handle in session.find({})]
+        return {str(key[Attribute.LABEL]): key for key in keys if key[Attribute.CLASS] != ObjectClass.PUBLIC_KEY}
 
     def changed(self, **variables: str | None) -> Tools:
         """Return the same tools for a user with other variables; None removes one."""
@@ -88,14 +89,13 @@ class Tools:
         write_trust(self.folder / "keys.p12", STOREPASS, **{name: leaf, f"{name}.1": root, b"root".hex(): root})
 
     def make_jar(self, name: str = "app.jar") -> str:
-        """Make a jar worth signing."""
         with zipfile.ZipFile(self.folder / name, "w") as jar:
             jar.writestr("META-INF/MANIFEST.MF", "Manifest-Version: 1.0\r\n\r\n")
             jar.writestr("greeting.txt", "hello")
         return name
 
 
-def _said(ran: subprocess.CompletedProcess[str], code: int) -> str:
+def _output(ran: subprocess.CompletedProcess[str], code: int) -> str:
     assert ran.returncode == code, ran.stdout
     assert [secret for secret in SECRETS if secret in ran.stdout] == []
     return ran.stdout
@@ -103,37 +103,21 @@ def _said(ran: subprocess.CompletedProcess[str], code: int) -> str:
 
 @pytest.fixture
 def tools(home: Path, tmp_path: Path) -> Tools:
-    """The tools of the JDK that hsmbridge takes by itself, with alice's credentials in the environment."""
-    return _tools(find_jdk(), home, tmp_path)
+    """The tools of the default JDK, with alice's login."""
+    return tools_in(find_jdk(), home, tmp_path)
 
 
 @pytest.fixture(params=jdks(), ids=lambda home: f"jdk{release(home)}")
 def any_tools(request: pytest.FixtureRequest, home: Path, tmp_path: Path) -> Tools:
-    """The same for each JDK."""
-    return _tools(request.param, home, tmp_path)
+    return tools_in(request.param, home, tmp_path)
 
 
-def _tools(jdk: Path, home: Path, tmp_path: Path) -> Tools:
+def tools_in(jdk: Path, home: Path, tmp_path: Path) -> Tools:
     folder = tmp_path / "desk"
     folder.mkdir()
     return Tools(jdk, folder, environment_of(home, jdk))
 
 
-@pytest.fixture
-def keys(open_hsm: Callable[[], Hsm]) -> Callable[[], dict[str, Attributes]]:
-    """Return alice's private and secret keys as the engine has them, by label, whenever it is called."""
-
-    def read() -> dict[str, Attributes]:
-        session = log_in(open_hsm(), "alice")
-        kinds = (ObjectClass.PRIVATE_KEY, ObjectClass.SECRET_KEY)
-        handles = [handle for kind in kinds for handle in session.find({Attribute.CLASS: kind})]
-        found = [session.attributes(handle) for handle in handles]
-        return {str(attributes[Attribute.LABEL]): attributes for attributes in found}
-
-    return read
-
-
 @pytest.fixture(scope="session")
 def authority(tmp_path_factory: pytest.TempPathFactory) -> Authority:
-    """The CA of the test run."""
     return new_authority(tmp_path_factory.mktemp("authority"), STOREPASS)

@@ -1,4 +1,4 @@
-"""The JDK's own keytool and jarsigner with the provider's jar, against a daemon: plain JVMs, as AWS documents them."""
+"""The JDK's own keytool and jarsigner with the provider's jar and a daemon, as in AWS's guide."""
 
 from __future__ import annotations
 
@@ -9,15 +9,11 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from conftest import log_in
 from jvm.conftest import environment_of
 from server.daemon import running
 from transport import security_properties
 
-from bridge.engine import Attribute
-from bridge.engine.attributes import Attributes, ObjectClass
 from bridge.jvm import jar_path
-from bridge.store import open_home
 from tools.conftest import STOREPASS, Tools
 
 PROVIDER = "com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider"
@@ -26,13 +22,7 @@ MODULE = "com.amazonaws.cloudhsm.jce"
 
 @dataclass(frozen=True)
 class Stock:
-    """The tools of one JDK in a folder of their own, with alice's credentials in the environment.
-
-    Attributes:
-        tools: run them.
-        home: of the HSM that a daemon serves.
-        java: a folder with the provider's jar and nothing else, as ``/opt/cloudhsm/java``.
-    """
+    """The tools of one JDK, a daemon's home, and a folder with the jar, like ``/opt/cloudhsm/java``."""
 
     tools: Tools
     home: Path
@@ -40,29 +30,27 @@ class Stock:
 
     @property
     def folder(self) -> Path:
-        """Where the tools run."""
         return self.tools.folder
 
     @property
     def class_path(self) -> tuple[str, ...]:
-        """The options that the documentation puts behind every command."""
+        """The options that AWS's guide adds to every command."""
         return "-J-classpath", f"-J{self.java}/*"
 
     @property
     def registered(self) -> tuple[str, ...]:
-        """The option that stands for the line in the JDK's ``java.security``."""
+        """The option that replaces the line in the JDK's ``java.security``."""
         return (f"-J-Djava.security.properties={security_properties(self.tools.jdk)}",)
 
     @property
     def tail(self) -> tuple[str, ...]:
-        """The documentation's common end of every command."""
         return ("-keystore", "my_keystore.store", "-storetype", "CLOUDHSM", *self.class_path, *self.registered)
 
     def forms(self) -> dict[str, tuple[str, ...]]:
-        """Return every way in which keytool is told of the provider, by name."""
+        """Return every way to name the provider to keytool."""
         jar = str(next(self.java.iterdir()))
         module = (f"-J--module-path={self.java}", f"-J--add-modules={MODULE}")
-        apart = ("-J--module-path", f"-J{self.java}", "-J--add-modules", f"-J{MODULE}")
+        two_words = ("-J--module-path", f"-J{self.java}", "-J--add-modules", f"-J{MODULE}")
         return {
             "java.security and class path": (*self.class_path, *self.registered),
             "class and path": ("-providerclass", PROVIDER, "-providerpath", jar),
@@ -70,44 +58,21 @@ class Stock:
             "class path and class": (*self.class_path, "-providerclass", PROVIDER),
             "class path and name": (*self.class_path, "-addprovider", "CloudHSM"),
             "module path and name": (*module, "-addprovider", "CloudHSM"),
-            "module path, two words": (*apart, "-addprovider", "CloudHSM"),
+            "module path, two words": (*two_words, "-addprovider", "CloudHSM"),
             "module path and java.security": (*module, *self.registered),
         }
 
     def keytool(self, *arguments: str, code: int = 0, answers: str | None = None) -> str:
-        """Run a documented keytool command with the common end.
-
-        Args:
-            arguments: of the command.
-            code: that it must end with.
-            answers: what is typed; by default the keystore's password is given as an option, and for a key too.
-        """
+        """Run a keytool command of AWS's guide; without ``answers`` to type, options give the passwords."""
         if answers is not None:
             return self.tools.stock("keytool", *arguments, *self.tail, code=code, answers=answers)
         passwords = ("-storepass", STOREPASS, *(("-keypass", STOREPASS) if arguments[0].startswith("-gen") else ()))
         return self.tools.stock("keytool", *arguments, *self.tail, *passwords, code=code)
 
-    def keys(self) -> dict[str, Attributes]:
-        """Return alice's private and secret keys as the engine has them, by label."""
-        return keys_of(self.home)
-
-
-def keys_of(home: Path) -> dict[str, Attributes]:
-    """Return alice's private and secret keys in a home, by label."""
-    hsm = open_home(home)
-    try:
-        session = log_in(hsm, "alice")
-        kinds = (ObjectClass.PRIVATE_KEY, ObjectClass.SECRET_KEY)
-        handles = [handle for kind in kinds for handle in session.find({Attribute.CLASS: kind})]
-        found = [session.attributes(handle) for handle in handles]
-    finally:
-        hsm.close()
-    return {str(attributes[Attribute.LABEL]): attributes for attributes in found}
-
 
 @contextmanager
 def stock_tools(jdk: Path, pristine_home: Path) -> Iterator[Stock]:
-    """Serve a home, and lend the tools of a JDK that reach it."""
+    """Start a daemon, and yield the tools of a JDK that use it."""
     with running(pristine_home, "--workers", "1") as daemon, tempfile.TemporaryDirectory() as folder:
         for name in ("desk", "java"):
             (Path(folder) / name).mkdir()

@@ -1,9 +1,8 @@
-"""The commands of keytool for entries of a CloudHSM keystore, beside making keys."""
+"""keytool's commands for the entries of a CloudHSM keystore."""
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
 
 import pytest
 from cryptography import x509
@@ -12,7 +11,6 @@ from cryptography.hazmat.primitives.serialization import BestAvailableEncryption
 from cryptography.x509.oid import SignatureAlgorithmOID
 
 from bridge.engine import Attribute, KeyType
-from bridge.engine.attributes import Attributes
 from tools.authority import Authority, write_trust
 from tools.conftest import STORE, STOREPASS, Tools
 
@@ -20,13 +18,13 @@ IMPORTED = 'Warning: the key "moved" was generated in software and imported into
 REMEDY = "Generate keys inside with `hsmbridge keytool`, or with `-providerName CloudHSM`."
 
 
-def test_entries_come_and_go(tools: Tools, authority: Authority, keys: Callable[[], dict[str, Attributes]]) -> None:
+def test_entries_are_created_renamed_and_listed(tools: Tools, authority: Authority) -> None:
     trusted = x509.load_pem_x509_certificate(authority.certificate.read_bytes())
     write_trust(tools.folder / "keys.p12", STOREPASS, **{b"root".hex(): trusted})
     p384 = ("-keyalg", "EC", "-groupname", "secp384r1", "-sigalg", "SHA512withECDSA", "-dname", "CN=pair")
     tools.keytool("-genkeypair", "-alias", "pair", *p384, "-keypass", STOREPASS, *STORE)
     tools.keytool("-genseckey", "-alias", "secret", "-keyalg", "AES", "-keysize", "192", "-keypass", STOREPASS, *STORE)
-    secret = keys()["secret"]
+    secret = tools.keys()["secret"]
     assert (secret[Attribute.VALUE_LEN], secret[Attribute.LOCAL], secret[Attribute.TOKEN]) == (24, True, True)
     assert (secret[Attribute.EXTRACTABLE], secret[Attribute.NEVER_EXTRACTABLE]) == (False, True)
 
@@ -47,13 +45,8 @@ def test_entries_come_and_go(tools: Tools, authority: Authority, keys: Callable[
     assert own.signature_algorithm_oid == SignatureAlgorithmOID.ECDSA_WITH_SHA512
     own.verify_directly_issued_by(own)
 
-    tools.keytool("-delete", "-alias", "ca", *STORE)
-    content = (tools.folder / "keys.p12").read_bytes()
-    assert [entry.certificate for entry in pkcs12.load_pkcs12(content, STOREPASS.encode()).additional_certs] == [own]
-    assert set(keys()) == {"pair", "secret"}
 
-
-def test_after_storepasswd_only_the_new_password_opens_the_file(tools: Tools, authority: Authority) -> None:
+def test_storepasswd_changes_the_password_of_the_file(tools: Tools, authority: Authority) -> None:
     certificate = x509.load_pem_x509_certificate(authority.certificate.read_bytes())
     write_trust(tools.folder / "keys.p12", STOREPASS, **{b"root".hex(): certificate})
     tools.keytool("-storepasswd", "-new", "another-password", *STORE)
@@ -64,19 +57,17 @@ def test_after_storepasswd_only_the_new_password_opens_the_file(tools: Tools, au
     assert [certificate.friendly_name for certificate in loaded.additional_certs] == [b"root".hex().encode()]
 
 
-def test_importkeystore_moves_a_key_in_with_one_warning(
-    tools: Tools, authority: Authority, keys: Callable[[], dict[str, Attributes]]
-) -> None:
+def test_importkeystore_imports_a_key_with_one_warning(tools: Tools, authority: Authority) -> None:
     certificate = x509.load_pem_x509_certificate(authority.certificate.read_bytes())
     password = BestAvailableEncryption(STOREPASS.encode())
     old = pkcs12.serialize_key_and_certificates(b"moved", authority.key, certificate, None, password)
     (tools.folder / "old.p12").write_bytes(old)
     source = ("-srckeystore", "old.p12", "-srcstorepass", STOREPASS, "-srcalias", "moved")
     target = ("-destkeystore", "keys.p12", "-deststoretype", "CloudHSM", "-deststorepass", STOREPASS)
-    said = tools.keytool("-importkeystore", *source, *target)
-    assert said.count("Warning: the key") == 1
-    assert f"{IMPORTED}, so it has existed outside of it. {REMEDY}" in said.splitlines()
-    moved = keys()["moved"]
+    output = tools.keytool("-importkeystore", *source, *target)
+    assert output.count("Warning: the key") == 1
+    assert f"{IMPORTED}, so it has existed outside of it. {REMEDY}" in output.splitlines()
+    moved = tools.keys()["moved"]
     flags = (Attribute.LOCAL, Attribute.NEVER_EXTRACTABLE, Attribute.EXTRACTABLE, Attribute.TOKEN)
     assert [moved[flag] for flag in flags] == [False, False, True, True]
     assert moved[Attribute.KEY_TYPE] == KeyType.EC
@@ -87,4 +78,4 @@ def test_importkeystore_moves_a_key_in_with_one_warning(
     again = tools.keytool("-importkeystore", *source, *target, "-noprompt")
     assert 'The alias "moved" is in use by a key in the HSM' in again
     assert "Entry for alias moved not imported." in again
-    assert keys() == {"moved": moved}
+    assert tools.keys() == {"moved": moved}

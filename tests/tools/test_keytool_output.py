@@ -7,26 +7,18 @@ from pathlib import Path
 
 import pytest
 from cryptography import x509
-from cryptography.hazmat.primitives.serialization import BestAvailableEncryption
-from cryptography.hazmat.primitives.serialization.pkcs12 import (
-    PKCS12Certificate,
-    load_pkcs12,
-    serialize_java_truststore,
-)
+from cryptography.hazmat.primitives.serialization.pkcs12 import load_pkcs12
 from mounting import mount_namespace
 
-from tools.authority import Authority
-from tools.conftest import QUICK, STORE, STOREPASS, Tools
+from tools.authority import Authority, write_trust
+from tools.conftest import EC_PAIR, QUICK, STORE, STOREPASS, Tools
 
 PASSWORDS = ("-deststorepass", STOREPASS, "-srcstorepass", STOREPASS)
-PAIR = ("-genkeypair", "-alias", "new", "-dname", "CN=new", "-keyalg", "EC", "-groupname", "secp256r1")
 
 
 def make_store(path: Path, authority: Authority, entries: int) -> bytes:
-    """Make a keystore of trusted certificates; return it."""
     certificate = x509.load_pem_x509_certificate(authority.certificate.read_bytes())
-    named = [PKCS12Certificate(certificate, b"%d" % number) for number in range(entries)]
-    path.write_bytes(serialize_java_truststore(named, BestAvailableEncryption(STOREPASS.encode())))
+    write_trust(path, STOREPASS, **{str(number): certificate for number in range(entries)})
     return path.read_bytes()
 
 
@@ -46,8 +38,8 @@ exit $code
 
 
 @pytest.mark.parametrize(("how", "room"), [("configured", "16K"), ("mounted", "16K"), ("mounted", "64K")])
-def test_a_full_disk_leaves_the_keystore_as_it_was(tools: Tools, authority: Authority, how: str, room: str) -> None:
-    """Also one that is mounted by itself, and can only be written in its place."""
+def test_full_disk_leaves_the_keystore_unchanged(tools: Tools, authority: Authority, how: str, room: str) -> None:
+    """A keystore that is itself a mount point can only be overwritten in place."""
     before = make_store(tools.folder / "keys.p12", authority, 3)
     make_store(tools.folder / "more.p12", authority, 60)
     (tools.folder / "disk").mkdir()
@@ -57,44 +49,44 @@ def test_a_full_disk_leaves_the_keystore_as_it_was(tools: Tools, authority: Auth
     importing = ("-importkeystore", "-srckeystore", "more.p12", *named, *PASSWORDS)
     command = [sys.executable, "-m", "bridge.cli", "keytool", *QUICK, *importing, "-noprompt"]
     fits = room == "64K"
-    said = tools.run([*mount_namespace(), "sh", "-c", FULL, "sh", how, room, *command], 0 if fits else 1, "")
-    assert ("No space left" in said) is not fits
-    assert said.splitlines()[-1] == "keys.p12", "and no draft"
+    output = tools.run([*mount_namespace(), "sh", "-c", FULL, "sh", how, room, *command], 0 if fits else 1, "")
+    assert ("No space left" in output) is not fits
+    assert output.splitlines()[-1] == "keys.p12", "and no draft"
     assert ((tools.folder / "after.p12").read_bytes() == before) is not fits
 
 
-def test_a_keystore_keeps_its_place_its_mode_and_its_name(any_tools: Tools, authority: Authority) -> None:
+def test_keystore_keeps_its_link_mode_and_name(any_tools: Tools, authority: Authority) -> None:
     real = any_tools.folder / "real.p12"
     make_store(real, authority, 1)
     real.chmod(0o640)
     (any_tools.folder / "keys.p12").symlink_to(real.name)
-    said = any_tools.keytool("-delete", "-v", "-alias", "0", "-keystore", "keys.p12", "-storepass", STOREPASS)
-    assert "keys.p12" in said
-    assert ".hsmbridge" not in said
+    output = any_tools.keytool("-delete", "-v", "-alias", "0", "-keystore", "keys.p12", "-storepass", STOREPASS)
+    assert "keys.p12" in output
+    assert ".hsmbridge" not in output
     assert (any_tools.folder / "keys.p12").is_symlink()
     assert real.stat().st_mode & 0o777 == 0o640
     assert load_pkcs12(real.read_bytes(), STOREPASS.encode()).additional_certs == []
     assert sorted(path.name for path in any_tools.folder.iterdir()) == ["keys.p12", "real.p12"]
 
 
-def test_what_names_no_file_or_another_one_is_written(tools: Tools, authority: Authority) -> None:
+def test_device_and_default_keystore_are_written(tools: Tools, authority: Authority) -> None:
     tools.make_signer(authority)
     files = sorted(path.name for path in tools.folder.iterdir())
     tools.keytool("-exportcert", "-alias", "signer", *STORE, "-file", "/dev/null")
     home = f"-J-Duser.home={tools.folder}"
-    tools.keytool(home, *PAIR, "-alias", "other", "-storetype", "CloudHSM", "-storepass", STOREPASS)
+    tools.keytool(home, *EC_PAIR, "-alias", "other", "-storetype", "CloudHSM", "-storepass", STOREPASS)
     assert (tools.folder / ".keystore").stat().st_size > 100
     assert sorted(path.name for path in tools.folder.iterdir()) == [".keystore", *files]
 
 
-def test_what_is_wrong_in_the_arguments_keytool_says(tools: Tools) -> None:
+def test_keytool_reports_wrong_arguments_itself(tools: Tools) -> None:
     (tools.folder / "loop").symlink_to("loop")
     for arguments, words in {
         ("-delete", "-storepass", STOREPASS, "-alias"): "-alias needs an argument",
         ("-delete", "-keystore", "loop", "-storepass", STOREPASS, "-alias", "0"): "loop",
         ("-importkeystore", "-srckeystore", "x" * 300, "-destkeystore", "y" * 300, *PASSWORDS): "xxx",
     }.items():
-        said = tools.keytool(*arguments, code=1)
-        assert words in said
-        assert "Traceback" not in said
-        assert ".hsmbridge" not in said
+        output = tools.keytool(*arguments, code=1)
+        assert words in output
+        assert "Traceback" not in output
+        assert ".hsmbridge" not in output

@@ -1,27 +1,23 @@
-"""However the user says that the keystore is CloudHSM's: the key is made inside, or not at all."""
+"""The ways to select the keystore type CloudHSM, and the tools' JVM options."""
 
 from __future__ import annotations
 
-import subprocess
 import sys
-from collections.abc import Callable
+from functools import partial
 
 import forking
 import pytest
 from cryptography.hazmat.primitives.serialization.pkcs12 import load_pkcs12
 
 from bridge.engine import Attribute
-from bridge.engine.attributes import Attributes
 from bridge.jvm.tools import _tool_command
-from tools.conftest import QUICK, STOREPASS, Tools
+from tools.conftest import EC_PAIR, NO_FILE, QUICK, STOREPASS, Tools
 
-Keys = Callable[[], dict[str, Attributes]]
-PAIR = ("-genkeypair", "-alias", "new", "-dname", "CN=new", "-keyalg", "EC", "-groupname", "secp256r1")
 FILE = ("-keystore", "keys.p12", "-storepass", STOREPASS, "-keypass", STOREPASS)
 
 
 @pytest.mark.parametrize(
-    "road",
+    "options",
     [
         ("-conf", "defaults"),
         ("-storetype", "PKCS12", "-storetype", "cloudhsm", "-providerName", "CloudHSM"),
@@ -30,57 +26,63 @@ FILE = ("-keystore", "keys.p12", "-storepass", STOREPASS, "-keypass", STOREPASS)
     ],
     ids=" ".join,
 )
-def test_every_road_to_the_keystore_makes_the_key_inside(tools: Tools, keys: Keys, road: tuple[str, ...]) -> None:
+def test_every_way_to_set_the_type_generates_the_key_in_the_hsm(tools: Tools, options: tuple[str, ...]) -> None:
     provider = "com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider"
     (tools.folder / "defaults").write_text("keytool.all=-storetype CloudHSM\n")
     (tools.folder / "type.properties").write_text("keystore.type=CloudHSM\n")
     (tools.folder / "provider.properties").write_text(f"security.provider.13={provider}\n")
     # -conf must be keytool's first argument.
-    tools.keytool(*road, *PAIR, *FILE)
-    (attributes,) = keys().values()
+    tools.keytool(*options, *EC_PAIR, *FILE)
+    (attributes,) = tools.keys().values()
     assert attributes[Attribute.LOCAL] is True
     assert attributes[Attribute.NEVER_EXTRACTABLE] is True
 
 
-def test_other_keystores_get_software_keys_as_ever(tools: Tools, keys: Keys) -> None:
-    said = tools.keytool(*PAIR, *FILE)
-    assert said.startswith("hsmbridge: This key is made in software, outside the HSM: -storetype CloudHSM ")
+def test_other_keystores_get_software_keys_and_a_warning(tools: Tools) -> None:
+    output = tools.keytool(*EC_PAIR, *FILE)
+    assert output.startswith("hsmbridge: This key is made in software, outside the HSM: -storetype CloudHSM ")
     missing = ("-certreq", "-alias", "signer", *FILE[:4])
     assert "hsmbridge: Without -storetype CloudHSM keytool sees " in tools.keytool(*missing, code=1)
     assert "hsmbridge: " not in tools.keytool(*missing, "-storetype", "PKCS12", code=1)
     assert load_pkcs12((tools.folder / "keys.p12").read_bytes(), STOREPASS.encode()).key is not None
-    assert keys() == {}
+    assert tools.keys() == {}
 
 
-def test_a_file_that_cannot_be_written_costs_no_alias(tools: Tools, keys: Keys) -> None:
+def test_unwritable_keystore_creates_no_key(tools: Tools) -> None:
     arguments = ("-storepass", STOREPASS, "-keypass", STOREPASS, "-storetype", "CloudHSM")
-    said = tools.keytool(*PAIR, *arguments, "-keystore", "missing/keys.p12", code=1)
-    assert "java.io.FileNotFoundException: missing/keys.p12 (No such file or directory)" in said
-    assert keys() == {}
+    output = tools.keytool(*EC_PAIR, *arguments, "-keystore", "missing/keys.p12", code=1)
+    assert "java.io.FileNotFoundException: missing/keys.p12 (No such file or directory)" in output
+    assert tools.keys() == {}
 
 
-def test_of_two_that_make_one_alias_at_once_one_is_refused(tools: Tools, keys: Keys) -> None:
+def test_concurrent_generation_of_one_alias_creates_one_key(tools: Tools) -> None:
     def start(number: int) -> forking.Process:
         store = ("-keystore", f"{number}.p12", "-storepass", STOREPASS, "-keypass", STOREPASS)
-        command = ["-m", "bridge.cli", "keytool", *QUICK, *PAIR, *store, "-storetype", "CloudHSM"]
+        command = ["-m", "bridge.cli", "keytool", *QUICK, *EC_PAIR, *store, "-storetype", "CloudHSM"]
         return forking.start(command, tools.environment, cwd=tools.folder)
 
     running = [start(number) for number in range(2)]
     assert sorted(process.wait(60) for process in running) == [0, 1]
-    assert len(keys()) == 1
+    assert len(tools.keys()) == 1
 
 
-def test_help_is_the_stock_tools_and_needs_no_hsm(tools: Tools) -> None:
+def test_help_is_the_stock_help_and_needs_no_hsm(tools: Tools) -> None:
     nowhere = tools.changed(HSMBRIDGE_HOME=str(tools.folder / "nowhere"))
     assert nowhere.hosted("jarsigner", "-help") == tools.stock("jarsigner", "-help")
 
 
-def test_jvm_options_of_every_kind_are_taken(tools: Tools) -> None:
-    listing = ("-list", "-keystore", "NONE", "-storetype", "CloudHSM", "-storepass", STOREPASS)
+def test_jvm_options_are_passed_on(tools: Tools) -> None:
     options = ("-J-XX:+UseParallelGC", "-J-XX:TieredStopAtLevel=4", "-J-Xmx99m", "-J-ea", "-J-cp", "-J.", "-J-Xlog:gc")
-    said = forking.run(["-m", "bridge.cli", "keytool", *options, *listing], tools.environment, cwd=tools.folder).stdout
-    assert "Using Parallel" in said
-    assert "Your keystore contains 0 entries" in said
+    output = tools.hosted("keytool", *options, "-list", *NO_FILE, quick=False)
+    assert "Using Parallel" in output
+    assert "Your keystore contains 0 entries" in output
+
+
+def test_numpy_is_not_loaded(tools: Tools) -> None:
+    (tools.folder / "numpy.py").write_text("print('numpy is loaded'); raise ImportError")
+    run = partial(tools.changed(PYTHONPATH=str(tools.folder)).run, code=0, answers="")
+    assert "numpy is loaded" not in run([sys.executable, "-m", "bridge.cli", "keytool", "-help"])
+    assert "numpy is loaded" in run([sys.executable, "-c", "import jpype"])
 
 
 @pytest.mark.parametrize(
@@ -92,23 +94,9 @@ def test_jvm_options_of_every_kind_are_taken(tools: Tools) -> None:
         ("-ea", "-Xmx99m -XX:+UseG1GC", False),
     ],
 )
-def test_the_collector_for_short_programs_gives_way_to_the_users(
+def test_users_collector_replaces_the_default(
     monkeypatch: pytest.MonkeyPatch, option: str, variable: str, ours: bool
 ) -> None:
     monkeypatch.setenv("JAVA_TOOL_OPTIONS", variable)
     options = _tool_command("java.base/sun.security.tools.keytool.Main", [option], []).options
     assert ("-XX:+UseSerialGC" in options) is ours
-
-
-def test_jpype_does_not_load_numpy_for_a_tool(tools: Tools) -> None:
-    numpy = tools.folder / "numpy"
-    numpy.mkdir()
-    loaded = tools.folder / "loaded"
-    (numpy / "__init__.py").write_text(f"open({str(loaded)!r}, 'w').close()\n", encoding="utf-8")
-    with_numpy = tools.changed(PYTHONPATH=str(tools.folder))
-    said = with_numpy.keytool("-list", "-keystore", "NONE", "-storetype", "CloudHSM", "-storepass", STOREPASS)
-    assert "Your keystore contains 0 entries" in said
-    assert not loaded.exists()
-    # It is no numpy that JPype could use.
-    subprocess.run([sys.executable, "-c", "import jpype"], env=with_numpy.environment, capture_output=True, check=False)
-    assert loaded.exists()

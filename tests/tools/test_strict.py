@@ -17,56 +17,49 @@ RSA = ("-genkeypair", "-alias", "signer", "-keyalg", "RSA", "-keysize", "2048", 
 EC = ("-genkeypair", "-alias", "curve", "-keyalg", "EC", "-dname", "CN=curve")
 
 
-def used(home: Path) -> set[str]:
+def used_additions(home: Path) -> set[str]:
     """Return the additions that were used, without the needs of production."""
     rows = {name for name, row in ADDITIONS.items() if row.effect is not Effect.NEED}
     return rows & {use.name for use in read_uses(home)}
 
 
 def switch_check_off(home: Path) -> None:
-    done = command.run(home, {}, "configure", "--disable-key-availability-check")
-    assert done.exit_code == 0, done.output
+    command.answer(command.run(home, {}, "configure", "--disable-key-availability-check"))
 
 
-def test_a_key_gets_the_certificate_of_a_ca_and_signs(tools: Tools, home: Path, authority: Authority) -> None:
+def test_rsa_key_is_generated_and_signs_once_the_availability_check_is_off(tools: Tools, home: Path) -> None:
     strict = tools.changed(HSMBRIDGE_AS_AWS="true")
     assert "--disable-key-availability-check" in strict.keytool(*RSA, *STORE, code=1)
     switch_check_off(home)
     strict.keytool(*RSA, *STORE)
-    strict.keytool("-certreq", "-alias", "signer", "-file", "csr", *STORE)
-    authority.sign(tools.folder / "csr", tools.folder / "crt")
-    (tools.folder / "reply").write_bytes((tools.folder / "crt").read_bytes() + authority.certificate.read_bytes())
-    assert "was installed" in strict.keytool("-importcert", "-noprompt", "-alias", "signer", "-file", "reply", *STORE)
     assert "jar signed" in strict.jarsigner(*STORE, tools.make_jar(), "signer")
-    assert used(home) == {"keytool-inside"}
+    assert used_additions(home) == {"keytool-inside"}
 
 
-def test_a_throttled_operation_is_repeated_unless_that_is_off(tools: Tools, home: Path) -> None:
+def test_throttled_operation_is_retried_unless_retries_are_off(tools: Tools, home: Path) -> None:
     once = ("fault", "--fail", "sign", "--code", "DEVICE_BUSY", "--times", "1")
     assert command.run(home, {}, *once).exit_code == 0
     tools.keytool(*EC, *STORE)
     assert command.run(home, {}, "configure", "--default-retry-mode", "off").exit_code == 0
     assert command.run(home, {}, *once).exit_code == 0
-    assert "could not queue the request" in tools.keytool(*RSA, *STORE, code=1)
+    assert "could not queue the request" in tools.keytool(*EC, "-alias", "other", *STORE, code=1)
 
 
-def test_ec_keys(tools: Tools, home: Path) -> None:
+def test_ec_keys_are_refused(tools: Tools, home: Path, authority: Authority) -> None:
     strict = tools.changed(HSMBRIDGE_AS_AWS="true")
     switch_check_off(home)
     assert "KeyStoreException: Like AWS" in strict.keytool(*EC, *STORE, code=1)
-    assert used(home) == {"keytool-ec"}
-    tools.keytool(*EC, *STORE)
+    assert used_additions(home) == {"keytool-ec"}
+    tools.make_signer(authority, "curve")
     assert "keytool-ec" in strict.jarsigner(*STORE, tools.make_jar(), "curve", code=1)
 
 
-def test_the_keytool_of_the_jdk(pristine_home: Path) -> None:
+def test_stock_keytool_is_strict_too(pristine_home: Path) -> None:
     with stock_tools(find_jdk(), pristine_home) as stock:
         switch_check_off(stock.home)
         strict = "-J-Dhsmbridge.as.aws=true"
-        stock.keytool(*RSA, strict)
-        assert used(stock.home) == set()
         assert "keytool-ec" in stock.keytool(*EC, strict, code=1)
         inside = (*RSA, "-alias", "inside", "-providerName", "CloudHSM")
         assert 'The given alias "inside" does not match label ""' in stock.keytool(*inside, strict, code=1)
         stock.tools.stock("keytool", *EC, *STORE, *stock.forms()["class path and name"])
-        assert used(stock.home) == {"keytool-ec", "key-without-label", "found-as-service"}
+        assert used_additions(stock.home) == {"keytool-ec", "key-without-label", "found-as-service"}

@@ -5,11 +5,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 
-/**
- * Signs with keys, says so, and goes on until it is killed; meanwhile its heap has known bytes.
- *
- * <p>Of each key, the arguments are the label, the algorithm and known bytes.
- */
+/** Signs until it is killed. For each key, the arguments are label, algorithm, and bytes to keep on the heap. */
 public class HoldKey {
   private static final List<byte[]> KNOWN = new ArrayList<>();
 

@@ -4,8 +4,12 @@ import java.security.KeyStore;
 import java.security.Provider;
 import java.security.Security;
 
-/** Makes a provider of its own, as programs do that nobody hosts. */
+/** Creates its own provider, as programs for plain java do. */
 public class OwnProvider {
+  public CloudHsmProvider provider() { // loading this class requires the provider's jar
+    return null;
+  }
+
   public static void main(String[] args) throws Exception {
     Provider hosted = Security.getProvider("CloudHSM");
     switch (args[0]) {

@@ -1,10 +1,10 @@
-"""Signals and forks of Python programs that have a JVM: they end as others do, and no child hangs."""
+"""Signals and forks in Python programs that have a JVM."""
 
 import signal
-import subprocess
 import sys
-from collections.abc import Mapping
+import time
 from pathlib import Path
+from subprocess import PIPE, CompletedProcess, Popen
 
 import pytest
 
@@ -16,7 +16,7 @@ atexit.register(print, "atexit")
 import jpype
 from bridge.jvm import start
 {before}
-provider = start(jvm_options=["-Xmx64m"])
+provider = start(jvm_options=["-Xmx64m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"])
 Thread, Executors = jpype.JClass("java.lang.Thread"), jpype.JClass("java.util.concurrent.Executors")
 def generate():
     generator = jpype.JClass("javax.crypto.KeyGenerator").getInstance("AES", provider)
@@ -31,83 +31,81 @@ finally:
 """
 
 
-def ended(environment: Mapping[str, str], number: signal.Signals, body: str, before: str = "") -> tuple[int, list[str]]:
+def signal_program(runner: Runner, number: int, body: str, before: str = "") -> tuple[int, list[str]]:
     """Send a signal to a program when it is ready; return its exit code and what it printed after that."""
-    program = PROGRAM.format(body=body, before=before)
-    with subprocess.Popen(
-        [sys.executable, "-c", program],
-        env=environment,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.PIPE,
-        text=True,
-        preexec_fn=default_signals,
-    ) as process:
-        assert process.stdout is not None
-        assert process.stdout.readline() == "ready\n", process.communicate()
-        with pytest.raises(subprocess.TimeoutExpired):
-            process.wait(0.3)
-        process.send_signal(number)
+    command = [sys.executable, "-c", PROGRAM.format(body=body, before=before)]
+    with Popen(
+        command, env=runner.environment, stdout=PIPE, stderr=PIPE, text=True, preexec_fn=default_signals
+    ) as child:
         try:
-            output, errors = process.communicate(timeout=30)
-        except subprocess.TimeoutExpired:
-            process.kill()
-            raise
+            assert child.stdout.readline() == "ready\n", child.communicate()
+            time.sleep(0.3)
+            child.send_signal(number)
+            output, errors = child.communicate(timeout=30)
+        finally:
+            child.kill()
     assert "Error" not in errors
-    return process.returncode, output.split()
+    return child.returncode, output.split()
+
+
+def run_python(runner: Runner, program: str) -> CompletedProcess[str]:
+    """Not a fork, because the end of the interpreter is the subject."""
+    return runner.run([sys.executable, "-W", "ignore::DeprecationWarning", "-c", program], None)
+
+
+MANY_FILES = """
+import os, resource
+resource.setrlimit(resource.RLIMIT_NOFILE, (1300, 1300))
+files = [os.open(os.devnull, os.O_RDONLY) for _ in range(1100)]"""
+# A pool's worker can get the signal just before it waits for a lock, so that the signal does not wake it.
+TO_OTHER_THREAD = """
+other = threading.Timer(0.2, lambda: signal.pthread_kill(threading.get_ident(), signal.SIGTERM))
+signal.signal(signal.SIGUSR1, lambda *_: other.start())"""
 
 
 @pytest.mark.parametrize(
-    ("body", "number", "code"),
+    ("number", "body", "before", "code"),
     [
-        ("time.sleep(60)", signal.SIGTERM, 128 + signal.SIGTERM),
-        ("Thread.sleep(60_000)", signal.SIGINT, -signal.SIGINT),
-        ("generate()", signal.SIGINT, -signal.SIGINT),
+        pytest.param(signal.SIGINT, "Thread.sleep(60_000)", "", -signal.SIGINT, id="waiting in Java"),
+        pytest.param(signal.SIGINT, "generate()", "", -signal.SIGINT, id="busy in Java"),
+        pytest.param(signal.SIGTERM, "Thread.sleep(60_000)", MANY_FILES, 143, id="many open files"),
+        pytest.param(signal.SIGUSR1, "threading.Event().wait()", TO_OTHER_THREAD, 143, id="to another thread"),
     ],
 )
-def test_a_signal_ends_a_program_with_its_cleaning_up(
-    runner: Runner, body: str, number: signal.Signals, code: int
+def test_signal_ends_a_program_after_its_clean_up(
+    runner: Runner, number: int, body: str, before: str, code: int
 ) -> None:
-    """The tests below send the other signal while Python or Java sleeps."""
-    assert ended(runner.environment, number, body) == (code, ["finally", "atexit"])
+    assert signal_program(runner, number, body, before) == (code, ["finally", "atexit"])
 
 
-def test_so_does_one_that_does_not_wake_python(runner: Runner) -> None:
-    """A worker of a pool gets it now and then just before it waits for a lock, which it would then do for ever."""
-    before = """
-other = threading.Timer(0.2, lambda: signal.pthread_kill(threading.get_ident(), signal.SIGTERM))
-signal.signal(signal.SIGUSR1, lambda *_: other.start())"""
-    said = ended(runner.environment, signal.SIGUSR1, "threading.Event().wait()", before)
-    assert said == (128 + signal.SIGTERM, ["finally", "atexit"])
-
-
-def test_a_programs_own_handler_answers_while_java_waits(runner: Runner) -> None:
+def test_own_handler_runs_while_java_waits(runner: Runner) -> None:
     own = 'signal.signal(signal.SIGTERM, lambda *_: (print("own"), sys.exit(7)))'
-    assert ended(runner.environment, signal.SIGTERM, "Thread.sleep(60_000)", own) == (7, ["own", "finally", "atexit"])
+    assert signal_program(runner, signal.SIGTERM, "Thread.sleep(60_000)", own) == (7, ["own", "finally", "atexit"])
 
 
-def test_what_a_program_does_in_java_after_ctrl_c_is_not_interrupted(runner: Runner) -> None:
+def test_java_call_after_ctrl_c_is_not_interrupted(runner: Runner) -> None:
     body = """
     try:
         time.sleep(60)
     except KeyboardInterrupt:
         Thread.sleep(300)
         print("slept")"""
-    assert ended(runner.environment, signal.SIGINT, body) == (0, ["slept", "finally", "atexit"])
+    assert signal_program(runner, signal.SIGINT, body) == (0, ["slept", "finally", "atexit"])
 
 
-def test_threads_at_work_neither_crash_the_end_nor_keep_it(runner: Runner) -> None:
+def test_busy_threads_neither_crash_nor_delay_the_exit(runner: Runner) -> None:
     task = 'jpype.JProxy("java.lang.Runnable", dict=dict(run=generate))'
     body = f"""
     Executors.newFixedThreadPool(2).submit({task})
     threading.Thread(target=generate, daemon=True).start()
     time.sleep(60)"""
-    code, said = ended(runner.environment, signal.SIGINT, body)
-    assert (code, said[0]) == (128 + signal.SIGINT, "finally")
+    code, lines = signal_program(runner, signal.SIGINT, body)
+    assert (code, lines[0]) == (128 + signal.SIGINT, "finally")
 
 
-def test_a_signal_ends_a_program_whose_java_threads_go_on(runner: Runner) -> None:
-    code, said = ended(runner.environment, signal.SIGTERM, "Executors.newFixedThreadPool(1).submit(Thread())")
-    assert (code, said) == (128 + signal.SIGTERM, ["finally"])
+def test_signal_ends_a_program_that_only_java_threads_keep_alive(runner: Runner) -> None:
+    code, lines = signal_program(runner, signal.SIGTERM, "Executors.newFixedThreadPool(1).submit(Thread())")
+    assert (code, lines) == (128 + signal.SIGTERM, ["finally"])
 
 
 LATE = """
@@ -126,16 +124,16 @@ threading._register_atexit(signalled, "threads")
 """
 
 
-def test_sigterm_lets_a_program_finish_that_is_ending_already(runner: Runner) -> None:
-    """So a pool of processes ends its workers."""
-    run = runner.run([sys.executable, "-c", LATE.format(seconds=0.1, patience=50)], None)
+def test_sigterm_lets_an_exiting_program_finish(runner: Runner) -> None:
+    """This is how a process pool ends its workers."""
+    run = run_python(runner, LATE.format(seconds=0.1, patience=50))
     assert (run.returncode, run.stdout, run.stderr) == (0, "threads\nfirst\nbefore the JVM\nafter the JVM\n", "")
 
 
 @pytest.mark.parametrize("hanging", ["first", "after the JVM"])
-def test_sigterm_ends_a_program_whose_cleaning_up_hangs(runner: Runner, hanging: str) -> None:
+def test_sigterm_ends_a_program_whose_clean_up_hangs(runner: Runner, hanging: str) -> None:
     program = LATE.format(seconds=50, patience=0.2).replace("os.kill", f"if name != {hanging!r}: return\n    os.kill")
-    run = runner.run([sys.executable, "-c", program], None)
+    run = run_python(runner, program)
     assert (run.returncode, run.stdout, run.stderr) == (128 + signal.SIGTERM, "", "")
 
 
@@ -147,7 +145,7 @@ from bridge.jvm import start
 
 def use(queue):
     try:
-        queue.put(str(start().getName()))
+        queue.put(str(start(jvm_options=["-XX:TieredStopAtLevel=1"]).getName()))
     except HsmError as error:
         queue.put(error.code.name)
 
@@ -157,7 +155,7 @@ def use_old(queue):
     except jpype.JVMNotRunning as error:
         queue.put(str(error))
 
-def told(kind, target):
+def show(kind, target):
     context = multiprocessing.get_context(kind)
     queue = context.Queue()
     process = context.Process(target=target, args=[queue])
@@ -167,11 +165,11 @@ def told(kind, target):
     assert process.exitcode == 0, process.exitcode
 
 if __name__ == "__main__":
-    told("fork", use)
-    provider = start()
-    told("fork", use)
-    told("fork", use_old)
-    told("spawn", use)
+    show("fork", use)
+    provider = start(jvm_options=["-XX:TieredStopAtLevel=1"])
+    show("fork", use)
+    show("fork", use_old)
+    show("spawn", use)
     idle = multiprocessing.get_context("fork").Process(target=time.sleep, args=[60])
     idle.start()
     idle.terminate()
@@ -180,7 +178,7 @@ if __name__ == "__main__":
 """
 
 
-def test_a_fork_is_told_to_start_a_process_of_its_own(runner: Runner, tmp_path: Path) -> None:
+def test_fork_is_refused_and_spawn_works(runner: Runner, tmp_path: Path) -> None:
     (tmp_path / "forks.py").write_text(FORKS)
     run = runner.run([sys.executable, "-W", "ignore", str(tmp_path / "forks.py")], None)
     before, refused, old, spawned, last = run.stdout.splitlines()
@@ -206,35 +204,24 @@ def test_forks_do_not_hang_while_java_is_busy(runner: Runner) -> None:
     print("refused", flush=True)
     os._exit(0)""",
     )
-    run = runner.run([sys.executable, "-W", "ignore", "-c", program], None)
+    run = run_python(runner, program)
     assert (run.stdout.split(), run.returncode) == (["ready", "refused"], 0), run.stderr
 
 
-MANY_FILES = """
-import os, resource
-resource.setrlimit(resource.RLIMIT_NOFILE, (1300, 1300))
-files = [os.open(os.devnull, os.O_RDONLY) for _ in range(1100)]"""
-
-
-def test_a_signal_ends_a_program_with_many_open_files(runner: Runner) -> None:
-    said = ended(runner.environment, signal.SIGTERM, "Thread.sleep(60_000)", MANY_FILES)
-    assert said == (128 + signal.SIGTERM, ["finally", "atexit"])
-
-
-def test_a_program_ends_quietly_with_all_the_files_that_it_may_open(runner: Runner) -> None:
+def test_program_exits_quietly_at_the_limit_of_open_files(runner: Runner) -> None:
     body = "while True: os.dup(0)\nexcept OSError: pass"
-    run = runner.run([sys.executable, "-c", PROGRAM.format(before=MANY_FILES, body=body)], None)
+    run = run_python(runner, PROGRAM.format(before=MANY_FILES, body=body))
     assert (run.returncode, run.stdout.split(), run.stderr) == (0, ["ready", "finally", "atexit"], "")
 
 
-def test_a_program_can_shut_the_jvm_down(runner: Runner) -> None:
+def test_start_after_a_shutdown_is_refused(runner: Runner) -> None:
     body = """
     jpype.shutdownJVM()
     bridge.jvm.stop()
     start()
 except bridge.engine.HsmError as error:
     print(error.code.name, error)"""
-    run = runner.run([sys.executable, "-c", PROGRAM.format(before="import bridge.jvm", body=body)], None)
+    run = run_python(runner, PROGRAM.format(before="import bridge.jvm", body=body))
     assert (run.returncode, run.stderr) == (0, "")
     assert "ACTION_PROHIBITED The JVM was shut down" in run.stdout
 
@@ -246,7 +233,7 @@ from bridge.engine import HsmError
 from bridge.jvm import start
 
 def generate(bits):
-    provider = start()
+    provider = start(jvm_options=["-XX:TieredStopAtLevel=1"])
     generator = jpype.JClass("javax.crypto.KeyGenerator").getInstance("AES", provider)
     generator.init(bits)
     generator.generateKey()
@@ -261,7 +248,7 @@ if __name__ == "__main__":
 """
 
 
-def test_refusals_and_java_exceptions_get_from_a_worker_to_its_pool(runner: Runner, tmp_path: Path) -> None:
+def test_errors_get_from_a_worker_to_its_pool(runner: Runner, tmp_path: Path) -> None:
     (tmp_path / "pool.py").write_text(POOL)
     run = runner.run([sys.executable, str(tmp_path / "pool.py")], None)
     assert (run.returncode, run.stderr) == (0, "")

@@ -1,0 +1,21 @@
+"""``hsmbridge jarsigner``."""
+
+from tools.authority import Authority
+from tools.conftest import STORE, STOREPASS, Tools
+
+
+def test_jar_is_signed_and_verified_without_changing_the_keystore(tools: Tools, authority: Authority) -> None:
+    tools.make_signer(authority)
+    before = (tools.folder / "keys.p12").read_bytes(), tools.keys()
+    output = tools.jarsigner(*STORE[:4], tools.make_jar(), "signer", answers=f"{STOREPASS}\n")
+    assert output.startswith("Enter Passphrase for keystore: ")
+    assert "jar signed." in output
+    assert "jar verified." in tools.jarsigner("-verify", "-strict", *STORE, "app.jar")
+    assert ((tools.folder / "keys.p12").read_bytes(), tools.keys()) == before
+
+
+def test_missing_store_type_gets_a_remedy(tools: Tools, authority: Authority) -> None:
+    tools.make_signer(authority)
+    output = tools.jarsigner("-keystore", "keys.p12", "-storepass", STOREPASS, tools.make_jar(), "signer", code=1)
+    assert "Certificate chain not found for: signer" in output
+    assert "hsmbridge: With -storetype CloudHSM" in output
