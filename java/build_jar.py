@@ -1,8 +1,7 @@
-"""Compiles java/src/main into bridge/jvm/hsmbridge.jar, and java/src/speed into bridge/speed/speed.jar.
+"""Compile java/src/main into bridge/jvm/hsmbridge.jar, and java/src/speed into bridge/speed/speed.jar.
 
-Hatch calls this as its build hook for wheels and editable installs; developers run ``python java/build_jar.py``. It
-needs only a JDK. The jars are reproducible and have a fingerprint of their sources, so that nothing is compiled again
-without a change.
+This is hatch's build hook; developers run ``python java/build_jar.py``. The jars are reproducible, and have a
+fingerprint of their sources, so that they are rebuilt only after a change.
 """
 
 from __future__ import annotations
@@ -28,14 +27,7 @@ ROOT = Path(__file__).resolve().parent.parent
 
 
 class Part(NamedTuple):
-    """The sources of one jar.
-
-    Attributes:
-        jar: its path below the root.
-        folder: of the sources, below the root.
-        title: for the manifest.
-        module: the name of its automatic module; None if it is no module for others.
-    """
+    """A jar and its source folder below the root, with the title and the module name for its manifest."""
 
     jar: Path
     folder: Path
@@ -57,15 +49,11 @@ ENTRY_DATE = (1980, 2, 1, 0, 0, 0)
 
 
 class BuildError(Exception):
-    """The jar cannot be made; the message says why and what to do."""
+    """The jar cannot be built; the message has the reason and the remedy."""
 
 
 def find_javac(root: Path = ROOT) -> Path:
-    """Return the path of ``javac`` in the JDK that the installed package would find.
-
-    Raises:
-        BuildError: if there is no JDK.
-    """
+    """Return the ``javac`` of the JDK that the installed package would find; raises BuildError."""
     jdk = _load(root / "bridge/jvm/jdk.py")
     try:
         return Path(jdk.find_jdk()) / "bin" / "javac"
@@ -84,11 +72,7 @@ def _load(file: Path) -> Any:
 
 
 def build(root: Path = ROOT, part: Part = PROVIDER) -> Path:
-    """Make a jar, unless it is up to date, and return its path; SPEED needs the provider's jar.
-
-    Raises:
-        BuildError: if there is no JDK, or the sources do not compile.
-    """
+    """Build a jar unless it is up to date, and return its path; SPEED needs the provider's jar."""
     jar = root / part.jar
     fingerprint = _fingerprint(root, part)
     if _fingerprint_of(jar) == fingerprint:
@@ -105,24 +89,13 @@ def build(root: Path = ROOT, part: Part = PROVIDER) -> Path:
 
 
 def build_all(root: Path = ROOT) -> None:
-    """Make all jars, as :func:`build` does."""
+    """Build all jars."""
     for part in (PROVIDER, SPEED):
         build(root, part)
 
 
 def compile_sources(root: Path, classes: Path, part: Part, *, provider: Path, lint: bool = False) -> None:
-    """Compile every Java source of a part.
-
-    Args:
-        root: the source tree.
-        classes: the folder for the class files.
-        part: the sources.
-        provider: the provider's jar or classes, for parts that need them.
-        lint: whether warnings of javac are errors; not for users, because a newer JDK may warn of more.
-
-    Raises:
-        BuildError: as :func:`build`.
-    """
+    """Compile a part against ``provider``; ``lint`` turns warnings into errors, which a newer JDK may add."""
     folder = root / part.folder / "java"
     sources = [path.relative_to(root) for path in _files(folder) if path.suffix == ".java"]
     if not sources:
@@ -232,10 +205,10 @@ def get_build_hook() -> type[BuildHookInterface[Any]]:
     from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
     class JarHook(BuildHookInterface[Any]):
-        """Makes the jars before a wheel or an editable install is built."""
+        """Builds the jars before a wheel or an editable install."""
 
         def initialize(self, version: str, build_data: dict[str, Any]) -> None:
-            """Make the jars, or end the build with a message; compile the module for C programs if that is possible."""
+            """Build the jars or abort, and compile the PKCS#11 module if possible."""
             try:
                 build_all(Path(self.root))
             except BuildError as error:
@@ -248,7 +221,7 @@ def get_build_hook() -> type[BuildHookInterface[Any]]:
 
 
 def main() -> None:
-    """Build or lint, as the command line says; exit with 1 and a message if that fails."""
+    """Build or lint; exit with 1 and a message on failure."""
     parser = argparse.ArgumentParser(description="Compiles the Java sources into the package's jars.")
     action = parser.add_mutually_exclusive_group()
     action.add_argument("--lint", action="store_true", help="compile with javac's warnings as errors, make no jars")

@@ -50,7 +50,7 @@ _config_option = click.option(
 )
 
 
-def _warn_of_sdk3_option(context: click.Context, parameter: click.Parameter, value: str | None) -> None:
+def _warn_of_cmu(context: click.Context, parameter: click.Parameter, value: str | None) -> None:
     if value is not None:
         text = "-m and --cmu change nothing: without a configuration file, cloudhsm_mgmt_util connects to all HSMs."
         click.echo(f"hsmbridge: {text}", err=True)
@@ -81,9 +81,7 @@ def _warn_of_sdk3_option(context: click.Context, parameter: click.Parameter, val
 @click.option("--cluster-id", type=cluster_id, metavar="ID", help="The cluster; by default the first one in the file.")
 @cluster_options
 @logging_options
-@click.option(
-    "-m", "--cmu", is_flag=False, flag_value="", hidden=True, expose_value=False, callback=_warn_of_sdk3_option
-)
+@click.option("-m", "--cmu", is_flag=False, flag_value="", hidden=True, expose_value=False, callback=_warn_of_cmu)
 @click.option("--enable-sdk3-compatibility-mode/--disable-sdk3-compatibility-mode", "ksp", default=None, hidden=True)
 def configure(
     context: click.Context, /, config: Path | None, cluster_id: str | None, **values: Any
@@ -91,7 +89,7 @@ def configure(
     """Change the settings of an HSM, or how Java programs find their HSM. Without an option, show both.
 
     The first five switches below are the settings of an HSM. They weaken or strengthen the protection of all keys, so
-    you need the admin's password. They apply to every user, and for running programs too. You choose the mode, fips or
+    you need the admin's password. They apply to every user, and to running programs too. You choose the mode, fips or
     non-fips, with `hsmbridge init`; it never changes.
 
     The other options are those of AWS's configure-jce. They need no password. They change a file that Java programs

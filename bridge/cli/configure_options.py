@@ -40,7 +40,6 @@ _FILES = {
     "client_cert_hsm_tls_path": ("--client-cert-hsm-tls-file", "The client's certificate too; takes precedence."),
     "client_key_hsm_tls_path": ("--client-key-hsm-tls-file", "The private key of that certificate."),
 }
-_DER = b"\x30"
 
 
 def switch(name: str, text: str) -> Decorator:
@@ -60,9 +59,7 @@ cluster_options = options(
         metavar="ADDRESS",
         help="The servers, instead of those in the file: names or IP addresses, each with :PORT or without.",
     ),
-    click.option(
-        "--port", type=click.IntRange(1, MAX_PORT), help=f"Port of addresses without one; default {DEFAULT_PORT}."
-    ),
+    click.option("--port", type=click.IntRange(1, MAX_PORT), help=f"Port for -a; by default {DEFAULT_PORT}."),
     click.option("--region", help="Region in which to look up --cluster-id; by default AWS's client chooses."),
     click.option(
         "--endpoint",
@@ -112,7 +109,7 @@ def cluster_changes(values: Mapping[str, Any]) -> Entry:
         _warn_of_wrong_file(name, values[name])
     addresses = [part for text in values["addresses"] for part in re.split(r"[\s,]+", text.strip())]
     if values["port"] is not None and not addresses:
-        raise click.UsageError("--port goes with -a.")
+        raise click.UsageError("--port requires -a.")
     if addresses:
         changes["servers"] = [_server_entry(address, values["port"] or DEFAULT_PORT) for address in addresses]
     options: Entry = {}
@@ -131,7 +128,7 @@ def _warn_of_wrong_file(name: str, path: Path) -> None:
     is_key = "_key_" in name
     endings = ("PRIVATE KEY",) if is_key else ("CERTIFICATE", "PKCS7")
     kinds = [block.kind for block in blocks(content)]
-    is_der = not is_key and not kinds and content.startswith(_DER)
+    is_der = not is_key and not kinds and content.startswith(b"\x30")
     if not is_der and not any(kind.endswith(endings) for kind in kinds):
         what = "private key in PEM" if is_key else "certificate in PEM or DER"
         click.echo(f"hsmbridge: {_FILES[name][0]}: {path} holds no {what}, so programs will refuse it.", err=True)

@@ -66,17 +66,16 @@ def status(context: click.Context, kind: str | None, timeout: float) -> None:
         except HsmError as error:
             daemon = replace(daemon, problem=error.message)
     if kind == "json":
-        print_envelope(
-            _json(daemon) | {"uses": hsms_in_use()} | {field: value for field, value, _ in _production_notes(home)}
-        )
+        production = {field: value for field, value, _ in _production_notes(home)}
+        print_envelope(_json(daemon) | {"uses": hsms_in_use()} | production)
     elif kind == "prometheus":
         from bridge.server.prometheus import exposition  # slow to load
 
         click.echo(exposition(daemon), nl=False)
     else:
         warn_of_lost_cluster()
-        production = [sentence for _, _, sentence in _production_notes(home)]
-        for line in (*sentences(hsms_in_use()), *production, *_explain_daemon(home), *_text_lines(daemon)):
+        notes = [sentence for _, _, sentence in _production_notes(home)]
+        for line in (*sentences(hsms_in_use()), *notes, *_explain_daemon(home), *_text_lines(daemon)):
             click.echo(printable(line))
     context.exit(_EXIT_CODES[daemon.state])
 
@@ -88,7 +87,11 @@ def _production_notes(home: Path) -> Iterator[tuple[str, str, str]]:
             yield "as-aws", strictness.value, f"The HSM is strict with all programs while {home / AS_AWS} exists."
         if uses := collect(home):
             verdict = report_of(uses)["verdict"]
-            yield "production", verdict, f"{VERDICTS[verdict]} `hsmbridge report{options_for_hsm(home)}` says more."
+            yield (
+                "production",
+                verdict,
+                f"{VERDICTS[verdict]} `hsmbridge report{options_for_hsm(home)}` has the details.",
+            )
 
 
 def _json(daemon: Status) -> dict[str, object]:

@@ -167,7 +167,7 @@ def test_look_up_uses_the_region_of_the_java_sdk(
         (["-a", "host:65536"], "a port is a number from 1 to 65535"),
         (["-a", "<HSM IP>"], "is not an address"),
         (["-a", ""], "is not an address"),
-        (["--port", "5"], "--port goes with -a"),
+        (["--port", "5"], "--port requires -a"),
         (["--port", "0", "-a", "h"], "--port"),
         (["--hsm-ca-cert", "/nowhere/ca.crt"], "does not exist"),
         (["--log-level", "loud"], "'loud' is not one of"),

@@ -21,7 +21,7 @@ COMPILED = ("io/hsmbridge/*", "java/security/*", "javax/crypto/*")
 
 
 def answer_slowly(request: Sequence[Any]) -> bytes:
-    """Take so long that garbage is collected meanwhile."""
+    """Answer late enough for a garbage collection to happen meanwhile."""
     time.sleep(0.06)
     return frame(request[0], 0, ANSWERS.get(request[1]))
 

@@ -36,7 +36,9 @@ class Server:
 
     def configure(self, home: Path, *arguments: object, files: Path | None = None) -> None:
         """Write a client's configuration file; by default with this server's client files."""
-        options = ("--hsm-ca-cert", "--server-client-cert-file", "--server-client-key-file")
-        for option, name in zip(options, ("ca.crt", "client.crt", "client.key"), strict=True):
-            arguments += (option, (files or self.client) / name)
-        answer(run(home, {}, "configure", *arguments))
+        answer(run(home, {}, "configure", *arguments, *self.options(files or self.client)))
+
+    @staticmethod
+    def options(files: Path) -> list[object]:
+        identity = ("--server-client-cert-file", files / "client.crt", "--server-client-key-file", files / "client.key")
+        return ["--hsm-ca-cert", files / "ca.crt", *identity]

@@ -90,7 +90,7 @@ def test_clusters_are_slots(run_c: Run, server: Server, home: Path, pristine_hom
         other = Server(second, second.parent / "client")
         file = tmp_path / "named.cfg"
         server.configure(home, "--config", file, "-a", f"127.0.0.1:{server.port}", "--cluster-id", "blue")
-        files = ("--hsm-ca-cert", other.client / "ca.crt", *other.identity())
+        files = other.options(other.client)
         add = ("configure", "add-cluster", "--config", file, "--cluster-id", "green", "-a", f"127.0.0.1:{other.port}")
         answer(run(home, {}, *map(str, (*add, *files))))
         assert run_c("clusters", *variables(home), f"CLOUDHSM_CONFIG_FILENAME={file}") == ""

@@ -16,16 +16,12 @@ public final class HostedProvider {
   private HostedProvider() {}
 
   /**
-   * Makes a provider and registers it, unless {@code java.security} names one already.
+   * Creates and registers a provider, unless {@code java.security} names one already. The program's next provider
+   * shares its login and session keys.
    *
-   * <p>The next provider that the program makes shares its login and its session keys, and replaces it in the list if
-   * it is replaceable: {@code Security.addProvider} and {@code insertProviderAt} then work as in a JVM without a host.
-   *
-   * @param first whether it comes before all other providers, so that keys are generated in the HSM even if the program
-   *     names no provider
+   * @param first whether it comes before all others, so that keys are generated in the HSM by default
    * @param systemLogin whether to log in with the system's credentials; if not, the host logs in
-   * @param replaceable whether the program's own provider replaces it
-   * @throws ProviderInitializationException as the provider's constructor, or if another provider has the name
+   * @param replaceable whether the program's own provider replaces it, so that {@code Security.addProvider} succeeds
    */
   public static Provider register(boolean first, boolean systemLogin, boolean replaceable)
       throws IOException, ProviderInitializationException, LoginException {
