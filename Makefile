@@ -9,8 +9,13 @@ PIP_INSTALL := $(BIN)/python -m pip --disable-pip-version-check install
 PYTEST_ARGS ?=
 # One more than there are processors: a test often waits for something.
 TEST_WORKERS ?= $(shell expr $$(getconf _NPROCESSORS_ONLN) + 1)
-SOCKET_TESTS := $(addprefix tests/provider/test_,additions.py keystore.py login.py multi_provider.py quorum.py \
-	programs.py::test_the_environment_logs_in_and_explicit_login_is_unavailable)
+SOCKET_TESTS := $(addprefix tests/provider/test_,login.py multi_provider.py \
+	$(addprefix additions.py::test_,use_is_sent_once_and_a_refusal_each_time approvals_are_recorded_and_refused \
+		strict_mode_applies_to_a_provider_with_a_server mistyped_strictness_is_refused \
+		availability_check_is_on_unless_the_program_switches_it_off) \
+	keystore.py::test_changes_by_others_are_visible_at_once \
+	cluster_homes.py::test_identifiers_name_homes_in_the_environment \
+	programs.py::test_environment_logs_in_and_explicit_login_is_unavailable)
 JDK_TESTS := tests/jvm tests/locate tests/examples tests/provider tests/tools
 C_SOURCES := $(wildcard bridge/pkcs11/*/*.[ch] tests/pkcs11/programs/*.[ch] tests/facts/*/*.[ch] examples/pkcs11/c/*.c)
 ENGINE ?= docker

@@ -1,4 +1,4 @@
-"""What tests of the ciphers ask of Java, and the same ciphers in Python."""
+"""Names of transformations, and short forms of the calls of ``Cipher``."""
 
 from __future__ import annotations
 
@@ -7,11 +7,7 @@ import random
 from collections.abc import Sequence
 from typing import Any
 
-from cryptography.hazmat.decrepit.ciphers.algorithms import TripleDES
 from cryptography.hazmat.primitives import keywrap
-from cryptography.hazmat.primitives.ciphers import Cipher, CipherContext, modes
-from cryptography.hazmat.primitives.ciphers.algorithms import AES
-from cryptography.hazmat.primitives.padding import PKCS7
 from hypothesis import settings
 from hypothesis import strategies as st
 
@@ -25,6 +21,8 @@ BLOCKS = [
     for mode in modes_
     for padding in ("NoPadding", "PKCS5Padding")
 ] + ["AES/CTR/NoPadding"]
+SOME_BLOCKS = ["AES/CBC/PKCS5Padding", "DESede/ECB/NoPadding", "AES/CTR/NoPadding"]
+"""Each mode, block size and padding once."""
 HASHES = ("SHA-1", "SHA-224", "SHA-256", "SHA-384", "SHA-512")
 OAEP = [f"RSA/ECB/OAEPWith{name}ANDMGF1Padding" for name in HASHES]
 RSA_AES_WRAP = [f"RSAAESWrap/ECB/OAEPWith{name}ANDMGF1Padding" for name in HASHES]
@@ -32,14 +30,11 @@ RSA = ["RSA/ECB/NoPadding", "RSA/ECB/PKCS1Padding", "RSA/ECB/OAEPPadding", *OAEP
 AES_WRAP = [f"AESWrap/ECB/{padding}" for padding in ("NoPadding", "PKCS5Padding", "ZeroPadding")]
 GCM = "AES/GCM/NoPadding"
 TRANSFORMATIONS = [*BLOCKS, GCM, *AES_WRAP, *RSA, "RSAAESWrap/ECB/OAEPPadding", *RSA_AES_WRAP]
-INVALID_KEY = "java.security.InvalidKeyException"
-INVALID_PARAMETER = "java.security.InvalidAlgorithmParameterException"
 BLOCK_SIZE = "javax.crypto.IllegalBlockSizeException"
 BAD_PADDING = "javax.crypto.BadPaddingException"
 BAD_TAG = "javax.crypto.AEADBadTagException"
 SHORT_BUFFER = "javax.crypto.ShortBufferException"
 UNSUPPORTED = "java.lang.UnsupportedOperationException"
-STATE = "java.lang.IllegalStateException"
 KEK = bytes(range(100, 132))
 """A key that both sides know, to bring keys with a known value into the HSM."""
 
@@ -55,11 +50,11 @@ def block(transformation: str) -> int:
 
 
 def pads(transformation: str) -> bool:
-    """Tell whether a block cipher pads."""
+    """Return whether a block cipher pads."""
     return transformation.endswith("PKCS5Padding")
 
 
-def fitting(transformation: str, length: int) -> int:
+def valid_length(transformation: str, length: int) -> int:
     """Return a length that the transformation takes."""
     whole = not pads(transformation) and "CTR" not in transformation
     return length - length % block(transformation) if whole else length
@@ -117,7 +112,7 @@ def begin(one: Any, mode: int, key: Any, spec: Any = None) -> None:
 
 
 def run(one: Any, pieces: Sequence[bytes]) -> list[bytes]:
-    """Run pieces through a cipher, and return what each call gave, doFinal's last."""
+    """Run pieces through a cipher, and return the output of each update and of doFinal."""
     return [*(bytes(one.update(piece) or b"") for piece in pieces), bytes(one.doFinal())]
 
 
@@ -131,41 +126,15 @@ def decrypt(transformation: str, key: Any, data: bytes, spec: Any = None, provid
     return bytes(cipher(transformation, DECRYPT, key, spec, provider).doFinal(data))
 
 
-def inside(value: bytes, algorithm: str = "AES", kind: int = SECRET_KEY, provider: Any = HSM, spec: Any = None) -> Any:
+def import_by_unwrap(
+    value: bytes, algorithm: str = "AES", kind: int = SECRET_KEY, provider: Any = HSM, spec: Any = None
+) -> Any:
     """Bring a key into the HSM by unwrapping it: the value of a secret, PKCS#8 DER of a private key."""
     wrapped = keywrap.aes_key_wrap_with_padding(KEK, value)
     return cipher("AESWrap/ECB/ZeroPadding", UNWRAP, secret(KEK), spec, provider).unwrap(wrapped, algorithm, kind)
 
 
-def taken_out(key: Any, provider: Any = HSM) -> bytes:
+def export_by_wrap(key: Any, provider: Any = HSM) -> bytes:
     """Take an extractable key's value out of the HSM."""
     wrapped = cipher("AESWrap/ECB/ZeroPadding", WRAP, secret(KEK), provider=provider).wrap(key)
     return keywrap.aes_key_unwrap_with_padding(KEK, bytes(wrapped))
-
-
-def attributes(**values: Any) -> Any:
-    """Return a ``KeyAttributesMap``."""
-    names = java("com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute")
-    made = java("com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap")()
-    for name, value in values.items():
-        boxed = java("java.lang.Boolean")(value) if isinstance(value, bool) else value
-        made.put(names.valueOf(name), boxed)
-    return made
-
-
-def in_python(transformation: str, key: bytes, data: bytes, start: bytes, *, encrypting: bool) -> bytes:
-    """Encrypt or decrypt with a block cipher of Python's."""
-    size = block(transformation)
-    mode = {"ECB": modes.ECB, "CBC": modes.CBC, "CTR": modes.CTR}[transformation.split("/")[1]]
-    algorithm = AES(key) if size == 16 else TripleDES(key)
-    one: Any = Cipher(algorithm, mode() if mode is modes.ECB else mode(start))
-    context: CipherContext = one.encryptor() if encrypting else one.decryptor()
-    padding = PKCS7(8 * size)
-    if encrypting and pads(transformation):
-        padder = padding.padder()
-        data = padder.update(data) + padder.finalize()
-    result = context.update(data) + context.finalize()
-    if not encrypting and pads(transformation):
-        unpadder = padding.unpadder()
-        result = unpadder.update(result) + unpadder.finalize()
-    return result

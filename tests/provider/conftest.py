@@ -12,17 +12,16 @@ from typing import Any
 
 import pytest
 from cli.command import run
-from conftest import PASSWORDS, log_in
+from conftest import PASSWORDS
 from engine.keys import software_rsa
 from server.daemon import Daemon, serving, short_home
 from short_lived import QUICK_KEYSTORES, QUICK_START, compile_java_once
 from transport import over_socket
 
 from bridge.cluster import VARIABLE
-from bridge.engine import Attribute, Hsm, MechanismType, Role, Session
+from bridge.engine import Attribute, Hsm, Role, Session
 from bridge.engine.attributes import ObjectClass
-from bridge.engine.hsm_state import State
-from bridge.engine.settings import Mode, Settings
+from bridge.engine.settings import Mode
 from bridge.engine.users import new_user
 from bridge.jvm import start
 from bridge.jvm.host import start_jvm
@@ -31,10 +30,9 @@ from provider.counting import Counting
 from provider.jca import chars, generate, java, named_provider, pin, software_pair
 
 PASSWORD = "password-of-one-test"
+STORE_PASSWORD = "changeit"
 FIPS = "fips"
 _OPTIONS = (*QUICK_START, *QUICK_KEYSTORES)
-OLD_KEY = "older than the ban"
-"""Label of a Triple DES key of the HSM in FIPS mode."""
 
 CLUSTERS = ("one", "two", "payments", "with keys")
 """Identifiers that mean the default HSM; FIPS means another."""
@@ -70,23 +68,17 @@ class Account:
     session: Session
 
     def store(self, content: bytes | None = None, password: str | None = None) -> Any:
-        """Load a keystore of this user's: an empty one, or what a file holds."""
+        """Load a keystore of this user's: empty, or from a file's content."""
         return load_store(self.provider, content, password)
 
-    def kept(self) -> list[int]:
+    def token_keys(self) -> list[int]:
         """Return the private and secret keys that outlive their session."""
         kinds = (ObjectClass.PRIVATE_KEY, ObjectClass.SECRET_KEY)
         return [handle for kind in kinds for handle in self.session.find({Attribute.CLASS: kind})]
 
-    def keep(self, key: Any, label: str) -> None:
-        """Make a secret key persistent, as a program does."""
-        store = self.store()
-        store.setKeyEntry(label, key, None, None)
-        store.store(None, None)
-
 
 def load_store(provider: Any, content: bytes | None = None, password: str | None = None) -> Any:
-    """Load a CloudHSM keystore: an empty one, or what a file holds."""
+    """Load a CloudHSM keystore: empty, or from a file's content."""
     store = java("java.security.KeyStore").getInstance("CloudHSM", provider)
     stream = None if content is None else java("java.io.ByteArrayInputStream")(content)
     store.load(stream, chars(password))
@@ -95,15 +87,10 @@ def load_store(provider: Any, content: bytes | None = None, password: str | None
 
 @pytest.fixture(scope="session")
 def fips_home(tmp_path_factory: pytest.TempPathFactory, quick_passwords: None) -> Path:
-    """The home of an HSM in FIPS mode, where alice has a Triple DES key from before the ban."""
+    """The home of an HSM in FIPS mode."""
     home = tmp_path_factory.mktemp(FIPS) / "home"
     passwords = {name: PASSWORDS[name] for name in ("admin", "alice")}
     create_home(home, admin_password=passwords["admin"], user="alice", password=passwords["alice"], mode=Mode.FIPS)
-    hsm = open_home(home)
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(State, "settings", Settings())
-        log_in(hsm, "alice").generate_key(MechanismType.DES3_KEY_GEN, {Attribute.LABEL: OLD_KEY, Attribute.TOKEN: True})
-    hsm.close()
     return home
 
 
@@ -152,7 +139,7 @@ def listening(home: Path, clusters: Mapping[str, Path]) -> Iterator[tuple[tuple[
 
 
 def start_plainly(home: Path) -> Any:
-    """Start a JVM that knows nothing of Python's engine, and register a provider as a program does."""
+    """Start a JVM without the engine in its process, and register a provider as a program does."""
     start_jvm([*_OPTIONS, f"-Dhsmbridge.home={home}", "-Dhsmbridge.autostart=false"], [], interrupt=False)
     provider = new_provider()
     provider.login(None, pin(f"alice:{PASSWORDS['alice'].decode()}"))
@@ -170,12 +157,12 @@ def unserved_home(pristine_home: Path) -> Iterator[Path]:
 @pytest.fixture
 def home(unserved_home: Path) -> Iterator[Path]:
     """A home of its own for one test; with a daemon, if the tests go through one."""
-    with served(unserved_home):
+    with daemon_if_needed(unserved_home):
         yield unserved_home
 
 
 @contextmanager
-def served(home: Path, **environment: str) -> Iterator[None]:
+def daemon_if_needed(home: Path, **environment: str) -> Iterator[None]:
     """Serve a home with variables in the environment, if the tests go through a daemon."""
     if over_socket():
         with serving(Daemon(home, "--workers", "1", **environment)):
@@ -219,7 +206,7 @@ def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture
 def counting(jvm: Jvm, monkeypatch: pytest.MonkeyPatch) -> Counting:
-    """The counts of what the engine is asked."""
+    """Counters of the engine's calls."""
     return Counting(jvm.home, monkeypatch)
 
 
@@ -272,3 +259,10 @@ def new_provider() -> Any:
 
 
 _NUMBERS = itertools.count(1)
+
+
+def write(store: Any, password: str | None = STORE_PASSWORD) -> bytes:
+    """Return the content of a keystore's file."""
+    stream = java("java.io.ByteArrayOutputStream")()
+    store.store(stream, chars(password))
+    return bytes(stream.toByteArray())

@@ -30,12 +30,7 @@ class Counting:
     """Counts the calls of some methods of the contract, from now on, whoever makes them."""
 
     def __init__(self, home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-        """Begin.
-
-        Args:
-            home: whose daemon counts, if the tests go through one.
-            monkeypatch: ends what counts in this process.
-        """
+        """Start counting: by the home's daemon if the tests use one, or else by patching ``Session``."""
         self._metrics = home / metrics.FILE
         self._counts: Counter[str] = Counter()
         self._before: Counter[str] = Counter()
@@ -52,7 +47,7 @@ class Counting:
         return self._all()[method] - self._before[method]
 
     def all(self) -> Counter[str]:
-        """Return how often each has succeeded that did."""
+        """Return the successful calls of all methods."""
         return self._all() - self._before
 
     def _all(self) -> Counter[str]:

@@ -1,9 +1,10 @@
-"""Short names for what tests of the provider ask of Java; usable once the JVM of the test run has started."""
+"""Short forms of JCA calls; they need the JVM of the test run."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from pathlib import Path
 from typing import Any
 
 import jpype
@@ -13,9 +14,18 @@ from engine.keys import private_info, public_info
 
 HSM = "CloudHSM"
 EXCEPTIONS = "com.amazonaws.cloudhsm.jce.jni.exception"
-DIGESTS = ("NONE", "SHA1", "SHA224", "SHA256", "SHA384", "SHA512")
-SIGNATURES = [f"{digest}with{key}" for key in ("RSA", "ECDSA") for digest in DIGESTS]
 DATA = b"thirty-two bytes of data to sign"
+
+INVALID_KEY = "java.security.InvalidKeyException"
+INVALID_PARAMETER = "java.security.InvalidAlgorithmParameterException"
+INVALID_SIZE = "java.security.InvalidParameterException"
+INVALID_SPEC = "java.security.spec.InvalidKeySpecException"
+NO_ALGORITHM = "java.security.NoSuchAlgorithmException"
+SIGNATURE_ERROR = "java.security.SignatureException"
+KEYSTORE_ERROR = "java.security.KeyStoreException"
+IO_ERROR = "java.io.IOException"
+ILLEGAL_STATE = "java.lang.IllegalStateException"
+
 FACTORIES = {
     "Cipher": "javax.crypto.Cipher",
     "Signature": "java.security.Signature",
@@ -37,7 +47,7 @@ def java(name: str) -> Any:
     return jpype.JClass(name)
 
 
-def ours(name: str) -> Any:
+def api_exception(name: str) -> Any:
     """Return one of the exceptions of the public API."""
     return java(f"{EXCEPTIONS}.{name}")
 
@@ -82,7 +92,7 @@ def sign(algorithm: str, key: Any, data: bytes = DATA, provider: Any = None) -> 
 
 
 def verifies(algorithm: str, key: Any, data: bytes, signed: bytes, provider: Any = None) -> bool:
-    """Tell whether a signature is right."""
+    """Return whether a signature is right."""
     verifier = signature(algorithm, provider)
     verifier.initVerify(key)
     verifier.update(data)
@@ -143,3 +153,14 @@ def pin(text: str) -> Any:
         callback.setPassword(chars(text))
 
     return callback_handler(answer)
+
+
+def instance(kind: str, name: str, provider: Any = HSM) -> Any:
+    """Return a service, such as the KeyGenerator for AES."""
+    return java(FACTORIES[kind]).getInstance(name, provider)
+
+
+def new_helper(classes: Path, name: str) -> Any:
+    """Create an object of a class in the folder ``java``."""
+    loader = java("java.net.URLClassLoader")([java("java.io.File")(str(classes)).toURI().toURL()])
+    return loader.loadClass(name).getDeclaredConstructor().newInstance()

@@ -1,4 +1,4 @@
-"""Attribute maps of the public API, and what is made with them."""
+"""Attribute maps of the public API, and keys that are created or found with them."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from typing import Any
 import jpype
 
 from bridge.engine import Hsm
-from provider.jca import java
+from provider.jca import HSM, instance, java
 
 PROVIDER = "com.amazonaws.cloudhsm.jce.provider"
 
@@ -81,8 +81,28 @@ def ecdh_without_kdf(hsm: Hsm) -> Iterator[None]:
         hsm.configure(ecdh_without_kdf=False)
 
 
-def all_keys(provider: Any) -> list[str]:
-    """Return every key that a provider sees, session keys among them."""
+def open_store(provider: Any) -> Any:
+    """Return a loaded ``KeyStoreWithAttributes``."""
     store = java(f"{PROVIDER}.KeyStoreWithAttributes").getInstance("CloudHSM", provider)
     store.load(None, None)
-    return sorted(str(key) for key in store.getKeys(attributes()))
+    return store
+
+
+def all_keys(provider: Any) -> list[str]:
+    """Return every key that a provider sees, including session keys."""
+    return sorted(str(key) for key in open_store(provider).getKeys(attributes()))
+
+
+def new_secret(algorithm: str = "AES", provider: Any = HSM, **given: Any) -> Any:
+    """Generate a secret key, by default of 256 bits."""
+    generator = instance("KeyGenerator", algorithm, provider)
+    generator.init(attributes(**{"SIZE": 256, **given}))
+    return generator.generateKey()
+
+
+def new_ec_pair(provider: Any = HSM, public_label: str = "", **private: Any) -> Any:
+    """Generate a pair on P-256, with attributes for the private key."""
+    generator = instance("KeyPairGenerator", "EC", provider)
+    public = attributes(EC_PARAMS=curve("EC_CURVE_PRIME256"), LABEL=public_label)
+    generator.initialize(pair_attributes(public, attributes(**private)))
+    return generator.generateKeyPair()

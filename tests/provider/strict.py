@@ -1,4 +1,4 @@
-"""Providers in either mode, and what the HSM records of them."""
+"""Providers with and without the strict mode, and the additions that the HSM records for them."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ SURROUNDINGS = {"no-configuration", "other-system", "other-jdk", "wrong-address"
 """Rows that depend on the machine and the way to the engine."""
 
 
-def provider_of(user: str | None, as_aws: str, *, checks: bool = False, at: Jvm | None = None) -> Any:
+def provider_in_mode(user: str | None, as_aws: str, *, checks: bool = False, at: Jvm | None = None) -> Any:
     """Make a provider with a connection of its own; by default, as for one HSM, without the availability check."""
     cluster = java(f"{PROVIDER}.CloudHsmCluster").builder().withClusterUniqueIdentifier("one")
     if at is not None:

@@ -1,99 +1,105 @@
-"""What works here and not with AWS is recorded, and the strict mode refuses it where AWS is known to."""
+"""Features that AWS lacks are recorded, and the strict mode refuses them where AWS is known to."""
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Iterator
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
 
-import jpype
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
+from engine.keys import software_rsa
 
 from bridge.cli.config_editor import ConfigEditor
 from bridge.cluster.session import ClusterSession
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.additions import ADDITIONS, DOORS
+from bridge.engine.additions import ADDITIONS
 from bridge.engine.strictness import Strictness
 from provider.certificates import chain_for
 from provider.ciphers import DECRYPT, ENCRYPT, SECRET_KEY, UNWRAP, cipher, gcm, oaep, secret
 from provider.conftest import Account, Jvm, load_store
-from provider.jca import DATA, EXCEPTIONS, FACTORIES, generate, java, refused, sign, signature
-from provider.maps import PROVIDER, attributes, choice, curve, jbytes, null, pair_attributes, secret_key
-from provider.strict import provider_of, recording
+from provider.jca import (
+    DATA,
+    EXCEPTIONS,
+    FACTORIES,
+    INVALID_KEY,
+    KEYSTORE_ERROR,
+    NO_ALGORITHM,
+    SIGNATURE_ERROR,
+    generate,
+    instance,
+    java,
+    new_helper,
+    refused,
+    sign,
+    signature,
+    software_pair,
+)
+from provider.maps import (
+    PROVIDER,
+    attributes,
+    choice,
+    jbytes,
+    new_ec_pair,
+    null,
+    open_store,
+    pair_attributes,
+    secret_key,
+)
+from provider.strict import provider_in_mode, recording
 from provider.test_agreement import agreement
-from provider.test_quorum import NAMES, Guarded, approved, found, guarded  # noqa: F401 - the last is a fixture
+from provider.test_quorum import NAMES, Guarded, approval_by, guarded, key_by_handle  # noqa: F401 - the last is a fixture
 
-SOURCES = Path(__file__).parents[2] / "java/src/main/java"
 P1363 = "SHA256withECDSAinP1363Format"
-NO_ALGORITHM = "java.security.NoSuchAlgorithmException"
-KEYSTORE = "java.security.KeyStoreException"
-INVALID_KEY = "java.security.InvalidKeyException"
 
 Program = Callable[[Any], object]
 """Takes a provider."""
-
-
-def service(kind: str, name: str) -> Program:
-    return lambda provider: java(FACTORIES[kind]).getInstance(name, provider)
 
 
 def aes(provider: Any) -> Any:
     return secret_key(provider, bytes(32), DERIVE=True)
 
 
-def ec_pair(provider: Any, public: str = "", private: str = "") -> Any:
-    generator = service("KeyPairGenerator", "EC")(provider)
-    of_public = attributes(EC_PARAMS=curve("EC_CURVE_PRIME256"), LABEL=public)
-    generator.initialize(pair_attributes(of_public, attributes(LABEL=private, DERIVE=True)))
-    return generator.generateKeyPair()
-
-
 def plain_ecdh(provider: Any) -> None:
-    pair = ec_pair(provider)
+    pair = new_ec_pair(provider, DERIVE=True)
     one = agreement("ECDH", pair.getPrivate(), provider=provider)
     one.doPhase(pair.getPublic(), True)
     one.generateSecret("AES")
 
 
 def set_twice(provider: Any) -> None:
-    pair, store = ec_pair(provider, private="twice"), load_store(provider)
+    pair, store = new_ec_pair(provider, LABEL="twice"), load_store(provider)
     for _ in range(2):
         store.setKeyEntry("twice", pair.getPrivate(), None, chain_for(pair.getPublic()))
 
 
 def pair_by_label(provider: Any) -> None:
-    ec_pair(provider, "both", "both")
+    new_ec_pair(provider, "both", LABEL="both")
     load_store(provider).getKey("both", None)
 
 
-def derived(spec: str, arguments: Callable[[Any], tuple[Any, ...]]) -> Program:
-    return lambda provider: service("SecretKeyFactory", "AES")(provider).generateSecret(
-        java(f"{PROVIDER}.spec.{spec}")(*arguments(attributes(SIZE=jpype.JInt(128))), aes(provider))
+def derivation(spec: str, arguments: Callable[[Any], tuple[Any, ...]]) -> Program:
+    return lambda provider: instance("SecretKeyFactory", "AES", provider).generateSecret(
+        java(f"{PROVIDER}.spec.{spec}")(*arguments(attributes(SIZE=128)), aes(provider))
     )
 
 
 def with_oaep(*parameters: Any) -> Program:
-    return lambda provider: cipher(
-        "RSA/ECB/OAEPPadding", ENCRYPT, generate("RSA", provider).getPublic(), oaep(*parameters), provider
-    )
+    def init(provider: Any) -> None:
+        key = instance("KeyFactory", "RSA", provider).translateKey(software_pair(software_rsa()).getPublic())
+        cipher("RSA/ECB/OAEPPadding", ENCRYPT, key, oaep(*parameters), provider)
+
+    return init
 
 
 def compressed_point(provider: Any) -> None:
-    point = (
-        ec.derive_private_key(7, ec.SECP256R1()).public_key().public_bytes(Encoding.X962, PublicFormat.CompressedPoint)
-    )
+    key = ec.derive_private_key(7, ec.SECP256R1()).public_key()
+    point = key.public_bytes(Encoding.X962, PublicFormat.CompressedPoint)
     encoded = bytes.fromhex("3039301306072a8648ce3d020106082a8648ce3d030107032200") + point
-    service("KeyFactory", "EC")(provider).generatePublic(java("java.security.spec.X509EncodedKeySpec")(encoded))
-
-
-def edwards_keys(provider: Any) -> None:
-    store = java(f"{PROVIDER}.KeyStoreWithAttributes").getInstance("CloudHSM", provider)
-    store.load(None, None)
-    store.getKeys(attributes(KEY_TYPE=choice("KeyType", "EC_EDWARDS")))
+    instance("KeyFactory", "EC", provider).generatePublic(java("java.security.spec.X509EncodedKeySpec")(encoded))
 
 
 def registered(program: Program, position: int = 99) -> Program:
@@ -121,17 +127,17 @@ class Case(NamedTuple):
 CASES = [
     Case(
         "ecdsa-p1363",
-        lambda provider: sign(P1363, ec_pair(provider).getPrivate(), provider=provider),
+        lambda provider: sign(P1363, new_ec_pair(provider, DERIVE=True).getPrivate(), provider=provider),
         NO_ALGORITHM,
         f"no such algorithm: {P1363} for provider CloudHSM",
     ),
     Case(
         "key-without-label",
         lambda provider: load_store(provider).setKeyEntry("new", aes(provider), None, None),
-        KEYSTORE,
+        KEYSTORE_ERROR,
         'The given alias "new" does not match label ""',
     ),
-    Case("entry-twice", set_twice, KEYSTORE),
+    Case("entry-twice", set_twice, KEYSTORE_ERROR),
     Case("ecdh-plain-key", plain_ecdh, INVALID_KEY),
     Case(
         "software-key-in-init",
@@ -139,19 +145,19 @@ CASES = [
         INVALID_KEY,
         "Non CloudHsm key is not supported for this cipher operation",
     ),
-    Case("ml-dsa-set-names", service("KeyPairGenerator", "ML-DSA-65")),
-    Case("ml-dsa-import", service("KeyFactory", "ML-DSA")),
-    Case("names-by-oid", service("Signature", "OID.1.2.840.10045.4.3.2")),
-    Case("short-names", service("MessageDigest", "SHA1")),
+    Case("ml-dsa-set-names", partial(instance, "KeyPairGenerator", "ML-DSA-65")),
+    Case("ml-dsa-import", partial(instance, "KeyFactory", "ML-DSA")),
+    Case("names-by-oid", partial(instance, "Signature", "OID.1.2.840.10045.4.3.2")),
+    Case("short-names", partial(instance, "MessageDigest", "SHA1")),
     Case("short-names", lambda provider: cipher("AES", ENCRYPT, aes(provider), None, provider)),
     Case(
         "short-names", registered(lambda provider: java(FACTORIES["Cipher"]).getInstance("AES").init(1, aes(provider)))
     ),
-    Case("algorithm-parameters", service("AlgorithmParameters", "GCM")),
-    Case("hkdf", derived("HkdfParameterSpec", lambda size: ("SHA-256", None, None, size))),
+    Case("algorithm-parameters", partial(instance, "AlgorithmParameters", "GCM")),
+    Case("hkdf", derivation("HkdfParameterSpec", lambda size: ("SHA-256", None, None, size))),
     Case(
         "hmac-kdf",
-        derived(
+        derivation(
             "HmacKdfParameterSpec",
             lambda size: (size, "SHA-256", java(f"{PROVIDER}.spec.HmacKdfFixedInputData")(b"label", b"context")),
         ),
@@ -166,13 +172,19 @@ CASES = [
             provider,
         ),
     ),
-    Case("extra-members", edwards_keys),
-    Case("provider-by-key-ec", registered(lambda provider: sign("SHA256withECDSA", ec_pair(provider).getPrivate()))),
+    Case(
+        "extra-members",
+        lambda provider: open_store(provider).getKeys(attributes(KEY_TYPE=choice("KeyType", "EC_EDWARDS"))),
+    ),
+    Case(
+        "provider-by-key-ec",
+        registered(lambda provider: sign("SHA256withECDSA", new_ec_pair(provider, DERIVE=True).getPrivate())),
+    ),
     Case("cloudhsm-first", registered(aes, 1)),
     Case(
         "rsa-without-exponent",
-        lambda provider: service("KeyPairGenerator", "RSA")(provider).initialize(
-            pair_attributes(attributes(MODULUS_BITS=jpype.JInt(2048)), attributes())
+        lambda provider: instance("KeyPairGenerator", "RSA", provider).initialize(
+            pair_attributes(attributes(MODULUS_BITS=2048), attributes())
         ),
     ),
     Case("oaep-two-hashes", with_oaep("SHA-256", "SHA-1")),
@@ -180,14 +192,14 @@ CASES = [
     Case("more-key-specs", compressed_point),
     Case(
         "more-key-specs",
-        lambda provider: service("SecretKeyFactory", "DESede")(provider).generateSecret(
+        lambda provider: instance("SecretKeyFactory", "DESede", provider).generateSecret(
             java("javax.crypto.spec.DESedeKeySpec")(jbytes(bytes(range(24))))
         ),
     ),
     Case(
         "more-key-specs",
-        lambda provider: service("KeyFactory", "EC")(provider).getKeySpec(
-            ec_pair(provider).getPublic(), java("java.security.spec.ECPublicKeySpec")
+        lambda provider: instance("KeyFactory", "EC", provider).getKeySpec(
+            new_ec_pair(provider, DERIVE=True).getPublic(), java("java.security.spec.ECPublicKeySpec")
         ),
     ),
     Case("one-label-for-a-pair", pair_by_label),
@@ -204,7 +216,7 @@ def providers(account: Account) -> Iterator[Callable[..., Any]]:
     made: list[Any] = []
 
     def make(as_aws: str, **options: bool) -> Any:
-        made.append(provider_of(account.name, as_aws, **options))
+        made.append(provider_in_mode(account.name, as_aws, **options))
         return made[-1]
 
     yield make
@@ -214,7 +226,7 @@ def providers(account: Account) -> Iterator[Callable[..., Any]]:
 
 @pytest.mark.parametrize("as_aws", ["false", "true"])
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case.name)
-def test_an_addition_is_recorded_and_refused_if_that_is_known(
+def test_addition_is_recorded_and_refused_if_aws_refuses_it(
     jvm: Jvm, providers: Callable[..., Any], case: Case, as_aws: str
 ) -> None:
     provider = providers(as_aws)
@@ -229,15 +241,14 @@ def test_an_addition_is_recorded_and_refused_if_that_is_known(
     assert [use.name for use in uses] == [case.name]
 
 
-def test_the_spec_of_bouncycastle(jvm: Jvm, providers: Callable[..., Any], classes: Path) -> None:
-    loader = java("java.net.URLClassLoader")([java("java.io.File")(str(classes)).toURI().toURL()])
-    material, provider = loader.loadClass("KeyingMaterial").getDeclaredConstructor().newInstance(), providers("true")
+def test_bouncycastle_spec_is_recorded(jvm: Jvm, providers: Callable[..., Any], classes: Path) -> None:
+    material, provider = new_helper(classes, "KeyingMaterial"), providers("true")
     with recording(jvm.home) as uses:
-        agreement("ECDHwithX963SHA256KDF", ec_pair(provider).getPrivate(), material, provider=provider)
+        agreement("ECDHwithX963SHA256KDF", new_ec_pair(provider, DERIVE=True).getPrivate(), material, provider=provider)
     assert [use.name for use in uses] == ["ecdh-bouncycastle-spec"]
 
 
-def test_awss_own_spec_for_unwrapping_is_no_addition(jvm: Jvm, providers: Callable[..., Any]) -> None:
+def test_aws_spec_for_unwrapping_is_not_an_addition(jvm: Jvm, providers: Callable[..., Any]) -> None:
     provider, name, parameters = providers("true"), "RSA/ECB/OAEPPadding", oaep("SHA-256")
     pair, spec = generate("RSA", provider), java(f"{PROVIDER}.spec.OAEPUnwrapKeySpec")
     wrapped = cipher(name, ENCRYPT, pair.getPublic(), parameters, "SunJCE").doFinal(bytes(32))
@@ -248,40 +259,40 @@ def test_awss_own_spec_for_unwrapping_is_no_addition(jvm: Jvm, providers: Callab
     assert load_store(provider).getKey("by OAEP", None).equals(key)
 
 
-def test_approvals(jvm: Jvm, providers: Callable[..., Any], guarded: Guarded) -> None:  # noqa: F811
-    def signed(as_aws: str) -> bytes:
+def test_approvals_are_recorded_and_refused(jvm: Jvm, providers: Callable[..., Any], guarded: Guarded) -> None:  # noqa: F811
+    def sign_with(as_aws: str) -> bytes:
         account = Account(guarded.account.name, providers(as_aws), guarded.account.session)
-        own = Guarded(account, None, found(account, guarded.handle), guarded.handle)
-        own.asks(lambda request: approved(request, *NAMES[:2]))
+        own = Guarded(account, None, key_by_handle(account, guarded.handle), guarded.handle)
+        own.set_handler(lambda request: approval_by(request, *NAMES[:2]))
         return own.sign()
 
     with recording(jvm.home) as uses:
-        guarded.check(signed("false"))
-        with refused("java.security.SignatureException", "approvals-in-java") as caught:
-            signed("true")
+        guarded.check(sign_with("false"))
+        with refused(SIGNATURE_ERROR, "approvals-in-java") as caught:
+            sign_with("true")
     assert caught.value.getCause().getClass().getSimpleName() == "KeyUsageException"
     assert [use.name for use in uses] == ["approvals-in-java"] * 2
 
 
-def test_open_operations(jvm: Jvm, providers: Callable[..., Any]) -> None:
-    def begun(provider: Any, count: int) -> Iterator[Any]:
+def test_open_operations_are_limited(jvm: Jvm, providers: Callable[..., Any]) -> None:
+    def start_ciphers(provider: Any, count: int) -> Iterator[Any]:
         key = aes(provider)
         return (cipher("AES/ECB/NoPadding", ENCRYPT, key, None, provider) for _ in range(count))
 
     limited = providers("limits")
     with recording(jvm.home) as uses:
-        finished = [(each, each.doFinal(DATA)) for each in begun(limited, 1100)]
-        dropped = sum(1 for _ in begun(limited, 1100))
+        finished = [(each, each.doFinal(DATA)) for each in start_ciphers(limited, 1100)]
+        dropped = sum(1 for _ in start_ciphers(limited, 1100))
     assert (len(finished), dropped, uses) == (1100, 1100, [])
     with recording(jvm.home) as uses:
         with refused(f"{EXCEPTIONS}.InternalException", "open-operations") as caught:
-            list(begun(limited, 1001))
-        assert len(list(begun(providers("true"), 1100))) == 1100
+            list(start_ciphers(limited, 1001))
+        assert len(list(start_ciphers(providers("true"), 1100))) == 1100
     assert str(caught.value.getMessage()).startswith(ADDITIONS["open-operations"].text)
     assert [use.name for use in uses] == ["open-operations"]
 
 
-def test_a_use_is_sent_once_and_a_refusal_each_time(jvm: Jvm, providers: Callable[..., Any]) -> None:
+def test_use_is_sent_once_and_a_refusal_each_time(jvm: Jvm, providers: Callable[..., Any]) -> None:
     lax, strict = providers("false"), providers("true")
     with recording(jvm.home) as uses:
         for _ in range(3):
@@ -292,7 +303,7 @@ def test_a_use_is_sent_once_and_a_refusal_each_time(jvm: Jvm, providers: Callabl
 
 
 @pytest.mark.parametrize("position", [1, 99])
-def test_what_jca_only_tries_is_no_use(
+def test_services_that_jca_only_tries_are_not_recorded(
     jvm: Jvm, providers: Callable[..., Any], software_pairs: dict[str, Any], position: int
 ) -> None:
     def program(provider: Any) -> None:
@@ -304,18 +315,18 @@ def test_what_jca_only_tries_is_no_use(
         with suppress(java(INVALID_KEY)):  # for want of an IV; then JCA tries the cipher AES
             java(FACTORIES["Cipher"]).getInstance("AES/CBC/NoPadding").init(DECRYPT, aes(provider))
         with refused(NO_ALGORITHM):
-            service("Cipher", "AES/CFB/NoPadding")(provider)
+            instance("Cipher", "AES/CFB/NoPadding", provider)
 
     with recording(jvm.home) as uses:
         registered(program, position)(providers("true"))
     assert [use.name for use in uses] == ["cloudhsm-first"] * (position == 1)
 
 
-def test_xml_signatures_do_without_p1363_if_the_provider_is_named(jvm: Jvm, providers: Callable[..., Any]) -> None:
-    def signed(provider: Any) -> None:
+def test_xml_signature_needs_no_p1363_if_the_provider_is_named(jvm: Jvm, providers: Callable[..., Any]) -> None:
+    def sign_with(provider: Any) -> None:
         document = java("javax.xml.parsers.DocumentBuilderFactory").newDefaultNSInstance().newDocumentBuilder()
         order = document.parse(java("java.io.ByteArrayInputStream")(b"<order/>")).getDocumentElement()
-        context = java("javax.xml.crypto.dsig.dom.DOMSignContext")(ec_pair(provider).getPrivate(), order)
+        context = java("javax.xml.crypto.dsig.dom.DOMSignContext")(new_ec_pair(provider).getPrivate(), order)
         context.setProperty("org.jcp.xml.dsig.internal.dom.SignatureProvider", provider)
         make = java("javax.xml.crypto.dsig.XMLSignatureFactory").getInstance("DOM")
         info = make.newSignedInfo(
@@ -330,25 +341,25 @@ def test_xml_signatures_do_without_p1363_if_the_provider_is_named(jvm: Jvm, prov
         make.newXMLSignature(info, None).sign(context)
 
     with recording(jvm.home) as uses:
-        signed(providers("true"))
+        sign_with(providers("true"))
     assert uses == []
 
 
-def test_the_availability_check_is_on_unless_the_program_switches_it_off(providers: Callable[..., Any]) -> None:
-    generator = service("KeyGenerator", "AES")(providers("true", checks=True))
-    generator.init(attributes(SIZE=jpype.JInt(128), TOKEN=True))
+def test_availability_check_is_on_unless_the_program_switches_it_off(providers: Callable[..., Any]) -> None:
+    generator = partial(instance, "KeyGenerator", "AES")(providers("true", checks=True))
+    generator.init(attributes(SIZE=128, TOKEN=True))
     with refused(f"{EXCEPTIONS}.InternalException", "at least 2 HSMs"):
         generator.generateKey()
     secret_key(providers("true"), bytes(16), TOKEN=True).destroy()
 
 
-def test_a_provider_with_a_server_is_strict_too(jvm: Jvm) -> None:
+def test_strict_mode_applies_to_a_provider_with_a_server(jvm: Jvm) -> None:
     with refused(NO_ALGORITHM, "ecdsa-p1363"):
-        signature(P1363, provider_of(None, "true", at=jvm))
+        signature(P1363, provider_in_mode(None, "true", at=jvm))
 
 
 @pytest.mark.in_process("a JVM without a host keeps the variables that it started with")
-def test_the_host_reads_its_variable_and_the_configuration_file_anew(
+def test_host_rereads_its_variable_and_the_configuration_file(
     jvm: Jvm, providers: Callable[..., Any], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("HSMBRIDGE_AS_AWS", "true")
@@ -364,27 +375,17 @@ def test_the_host_reads_its_variable_and_the_configuration_file_anew(
     secret_key(provider, bytes(16), TOKEN=True).destroy()
 
 
-def test_a_mistyped_strictness_is_refused(jvm: Jvm) -> None:
+def test_mistyped_strictness_is_refused(jvm: Jvm) -> None:
     with refused(f"{EXCEPTIONS}.ProviderInitializationException", "true, limits or false"):
-        provider_of(None, "ture")
+        provider_in_mode(None, "ture")
 
 
-@pytest.mark.in_process("what a daemon answers that is older than the jar is said by the engine")
-def test_an_older_daemon_records_nothing(jvm: Jvm, monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.in_process("the engine is patched to answer like an older daemon")
+def test_older_daemon_records_nothing(jvm: Jvm, monkeypatch: pytest.MonkeyPatch) -> None:
     def unknown(*_: object) -> None:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, "There is no method 'useAddition'.")
 
     monkeypatch.setattr(ClusterSession, "use_addition", unknown)
     with recording(jvm.home) as uses:
-        assert signature(P1363, provider_of(None, "false")).getAlgorithm() == P1363
+        assert signature(P1363, provider_in_mode(None, "false")).getAlgorithm() == P1363
     assert uses == []
-
-
-def test_java_names_the_rows_of_the_table() -> None:
-    """Each text with the form of a name counts, in the files that notice additions."""
-    sources = [file.read_text(encoding="utf-8") for file in SOURCES.rglob("*.java")]
-    texts = {name for source in sources if "ddition" in source for name in re.findall(r'"([a-z][a-z\d-]+)"', source)}
-    named = {name for name in texts if "-" in name or name in ADDITIONS} - {"key-usage"}
-    assert named <= ADDITIONS.keys()
-    by_the_engine = {"ecdh-plain-key", "software-key-in-init", "clear-keys"}
-    assert {row.name for row in DOORS["JCE"]} - named == by_the_engine

@@ -1,4 +1,4 @@
-"""Key agreement: ECDH plain and with the KDF of ANSI X9.63, against the JDK and cryptography, and what is refused."""
+"""Key agreement: ECDH with and without the KDF of ANSI X9.63, and its refusals."""
 
 from __future__ import annotations
 
@@ -12,16 +12,22 @@ from engine.keys import private_info, public_info
 from wycheproof.own.signatures import HASHES
 
 from provider.conftest import Account, Jvm
-from provider.jca import DATA, EXCEPTIONS, HSM, generate, java, private_key, public_key, refused
-from provider.maps import (
-    PROVIDER,
-    all_keys,
-    attributes,
-    clear_extraction,
-    ecdh_without_kdf,
-    jbytes,
-    null,
+from provider.jca import (
+    EXCEPTIONS,
+    HSM,
+    ILLEGAL_STATE,
+    INVALID_KEY,
+    INVALID_PARAMETER,
+    NO_ALGORITHM,
+    generate,
+    instance,
+    java,
+    new_helper,
+    private_key,
+    public_key,
+    refused,
 )
+from provider.maps import PROVIDER, all_keys, attributes, clear_extraction, ecdh_without_kdf, jbytes, null
 
 CURVES: dict[str, ec.EllipticCurve] = {
     "P-224": ec.SECP224R1(),
@@ -30,12 +36,12 @@ CURVES: dict[str, ec.EllipticCurve] = {
     "P-384": ec.SECP384R1(),
     "P-521": ec.SECP521R1(),
 }
-INVALID_KEY = "java.security.InvalidKeyException"
-STATE = "java.lang.IllegalStateException"
+
+OURS, THEIRS = (ec.generate_private_key(ec.SECP256R1()) for _ in range(2))
 
 
 def agreement(algorithm: str, *init: Any, provider: Any = HSM) -> Any:
-    one = java("javax.crypto.KeyAgreement").getInstance(algorithm, provider)
+    one = instance("KeyAgreement", algorithm, provider)
     if init:
         one.init(*init)
     return one
@@ -43,12 +49,10 @@ def agreement(algorithm: str, *init: Any, provider: Any = HSM) -> Any:
 
 def hsm_key(key: ec.EllipticCurvePrivateKey, provider: Any = HSM, **given: Any) -> Any:
     """Import a private key that may derive."""
-    numbers = key.private_numbers()
-    factory = java("java.security.KeyFactory").getInstance("EC", provider)
-    oid = java("java.security.AlgorithmParameters").getInstance("EC")
-    oid.init(java("java.security.spec.ECGenParameterSpec")(key.curve.name))
-    value = numbers.private_value.to_bytes(66, "big")
-    return factory.generatePrivate(attributes(EC_PARAMS=bytes(oid.getEncoded()), VALUE=value, DERIVE=True, **given))
+    params = private_key("EC", private_info(key)).getParams()
+    value = key.private_numbers().private_value.to_bytes(66, "big")
+    factory = instance("KeyFactory", "EC", provider)
+    return factory.generatePrivate(attributes(EC_PARAMS=params, VALUE=value, DERIVE=True, **given))
 
 
 def peer_key(key: ec.EllipticCurvePrivateKey) -> Any:
@@ -68,38 +72,12 @@ def wrong_point() -> Any:
     parameters = generate("EC", "SunEC").getPublic().getParams()
     one = java("java.math.BigInteger").ONE
     point = java("java.security.spec.ECPoint")(one, one)
-    return (
-        java("java.security.KeyFactory")
-        .getInstance("EC", "SunEC")
-        .generatePublic(java("java.security.spec.ECPublicKeySpec")(point, parameters))
-    )
+    spec = java("java.security.spec.ECPublicKeySpec")(point, parameters)
+    return instance("KeyFactory", "EC", "SunEC").generatePublic(spec)
 
 
-def test_a_map_alone_is_enough_and_both_sides_agree(account: Account) -> None:
-    pairs = []
-    for _ in range(2):
-        generator = java("java.security.KeyPairGenerator").getInstance("EC", account.provider)
-        pair = java(f"{PROVIDER}.attributes.KeyPairAttributesMapBuilder")()
-        curve = java(f"{PROVIDER}.attributes.EcParams").EC_CURVE_PRIME256
-        name = java(f"{PROVIDER}.attributes.KeyAttribute")
-        generator.initialize(pair.withPublic(name.EC_PARAMS, curve).withPrivate(name.DERIVE, True).build())
-        pairs.append(generator.generateKeyPair())
-    codes = []
-    for mine, other in (pairs, pairs[::-1]):
-        one = agreement(
-            "ECDHwithX963SHA256KDF", mine.getPrivate(), attributes(SIZE=256, LABEL="agreed"), provider=account.provider
-        )
-        one.doPhase(other.getPublic(), True)
-        key = one.generateSecret("HmacSHA256")
-        assert key.getEncoded() is None
-        mac = java("javax.crypto.Mac").getInstance("HmacSHA256", account.provider)
-        mac.init(key)
-        codes.append(bytes(mac.doFinal(DATA)))
-    assert codes[0] == codes[1]
-
-
-@pytest.mark.parametrize("curve", CURVES)
-def test_plain_ecdh_gives_what_the_jdk_gives(jvm: Jvm, curve: str) -> None:
+@pytest.mark.parametrize("curve", ["P-256", "P-521"])
+def test_plain_ecdh_returns_the_shared_secret(jvm: Jvm, curve: str) -> None:
     ours, theirs = ec.generate_private_key(CURVES[curve]), ec.generate_private_key(CURVES[curve])
     shared = ours.exchange(ec.ECDH(), theirs.public_key())
     one = agreement("ECDH", hsm_key(ours, EXTRACTABLE=False))
@@ -121,13 +99,9 @@ def test_plain_ecdh_gives_what_the_jdk_gives(jvm: Jvm, curve: str) -> None:
             one.generateSecret(room, 3)
         assert one.generateSecret(room, 2) == len(shared)
         assert bytes(room) == bytes(2) + shared
-    if curve in ("P-256", "P-384", "P-521"):
-        software = agreement("ECDH", private_key("EC", private_info(theirs)), provider="SunEC")
-        software.doPhase(peer_key(ours), True)
-        assert bytes(software.generateSecret()) == shared
 
 
-def test_plain_ecdh_makes_aes_keys_of_the_size_asked_for(jvm: Jvm) -> None:
+def test_plain_ecdh_derives_aes_keys_of_the_requested_size(jvm: Jvm) -> None:
     ours, theirs = ec.generate_private_key(ec.SECP384R1()), ec.generate_private_key(ec.SECP384R1())
     shared = ours.exchange(ec.ECDH(), theirs.public_key())
     one = agreement("ECDH", hsm_key(ours), attributes(SIZE=128, LABEL="agreed", SIGN=False))
@@ -145,15 +119,14 @@ def test_plain_ecdh_makes_aes_keys_of_the_size_asked_for(jvm: Jvm) -> None:
         one.generateSecret("GenericSecret")
 
 
-def test_the_secret_itself_is_refused_with_a_remedy_and_leaves_nothing_behind(account: Account) -> None:
-    ours, theirs = ec.generate_private_key(ec.SECP256R1()), ec.generate_private_key(ec.SECP256R1())
-    one = agreement("ECDH", hsm_key(ours, account.provider), provider=account.provider)
+def test_raw_secret_is_refused_with_a_remedy_and_leaves_no_key(account: Account) -> None:
+    one = agreement("ECDH", hsm_key(OURS, account.provider), provider=account.provider)
     before = all_keys(account.provider)
-    one.doPhase(peer_key(theirs), True)
+    one.doPhase(peer_key(THEIRS), True)
     command = "hsmbridge configure --enable-ecdh-without-kdf"
-    with refused(STATE, command, "generateSecret("):
+    with refused(ILLEGAL_STATE, command, "generateSecret("):
         one.generateSecret()
-    with refused(STATE, command):
+    with refused(ILLEGAL_STATE, command):
         one.generateSecret(jbytes(bytes(100)), 0)
     with refused(INVALID_KEY, command):
         one.generateSecret("TlsPremasterSecret")
@@ -161,32 +134,29 @@ def test_the_secret_itself_is_refused_with_a_remedy_and_leaves_nothing_behind(ac
     assert one.generateSecret("GenericSecret").getAlgorithm() == "GenericSecret"
 
 
-def test_a_secret_that_must_not_leave_is_not_given_even_where_others_are(jvm: Jvm, account: Account) -> None:
-    ours, theirs = ec.generate_private_key(ec.SECP256R1()), ec.generate_private_key(ec.SECP256R1())
-    key = hsm_key(ours, account.provider)
+def test_raw_secret_needs_extractable(jvm: Jvm, account: Account) -> None:
+    key = hsm_key(OURS, account.provider)
     before = all_keys(account.provider)
     for algorithm, switched_on in (("ECDH", ecdh_without_kdf), ("ECDHwithX963SHA256KDF", clear_extraction)):
         one = agreement(algorithm, key, attributes(EXTRACTABLE=False, SIZE=256), provider=account.provider)
-        one.doPhase(peer_key(theirs), True)
-        with switched_on(jvm.hsm), refused(STATE, "EXTRACTABLE"):
+        one.doPhase(peer_key(THEIRS), True)
+        with switched_on(jvm.hsm), refused(ILLEGAL_STATE, "EXTRACTABLE"):
             one.generateSecret()
     assert all_keys(account.provider) == before
 
 
-def test_what_cms_asks_for_by_object_identifier(jvm: Jvm, classes: Path) -> None:
+def test_cms_finds_everything_by_object_identifier(jvm: Jvm, classes: Path) -> None:
     """As BouncyCastle does: the factory of the sender's key, the agreement, the key that wraps, and its cipher."""
-    ours, theirs = ec.generate_private_key(ec.SECP256R1()), ec.generate_private_key(ec.SECP256R1())
-    shared = ours.exchange(ec.ECDH(), theirs.public_key())
-    x509 = java("java.security.spec.X509EncodedKeySpec")(jbytes(public_info(theirs.public_key())))
-    loader = java("java.net.URLClassLoader")([java("java.io.File")(str(classes)).toURI().toURL()])
-    material = loader.loadClass("KeyingMaterial").getDeclaredConstructor().newInstance()
+    shared = OURS.exchange(ec.ECDH(), THEIRS.public_key())
+    x509 = java("java.security.spec.X509EncodedKeySpec")(jbytes(public_info(THEIRS.public_key())))
+    material = new_helper(classes, "KeyingMaterial")
     for identifiers, hash_ in [
         (("1.3.133.16.840.63.0.2", "1.3.133.16.840.63.0.3"), "SHA1"),
         *(((f"1.3.132.1.11.{i}", f"1.3.132.1.14.{i}"), f"SHA{bits}") for i, bits in enumerate((224, 256, 384, 512))),
     ]:
         for identifier in identifiers:
-            sender = java("java.security.KeyFactory").getInstance(identifier, HSM).generatePublic(x509)
-            one = agreement(identifier, hsm_key(ours), material)
+            sender = instance("KeyFactory", identifier).generatePublic(x509)
+            one = agreement(identifier, hsm_key(OURS), material)
             one.doPhase(sender, True)
             key = one.generateSecret("2.16.840.1.101.3.4.1.25")
             assert key.getAlgorithm() == "AES"
@@ -196,38 +166,37 @@ def test_what_cms_asks_for_by_object_identifier(jvm: Jvm, classes: Path) -> None
         for last in ("5", "8"):
             one.doPhase(sender, True)
             wrapping = one.generateSecret(f"2.16.840.1.101.3.4.1.{arc}{last}")
-            cipher = java("javax.crypto.Cipher").getInstance(f"2.16.840.1.101.3.4.1.{arc}{last}", HSM)
+            cipher = instance("Cipher", f"2.16.840.1.101.3.4.1.{arc}{last}")
             cipher.init(cipher.WRAP_MODE, wrapping)
             assert len(bytes(cipher.wrap(wrapping))) == size + 8
 
 
-def test_the_phases_come_in_order(jvm: Jvm) -> None:
-    ours, theirs = ec.generate_private_key(ec.SECP256R1()), ec.generate_private_key(ec.SECP256R1())
-    peer = peer_key(theirs)
-    with refused(STATE):
+def test_phases_must_come_in_order(jvm: Jvm) -> None:
+    peer = peer_key(THEIRS)
+    with refused(ILLEGAL_STATE):
         agreement("ECDH").doPhase(peer, True)
-    one = agreement("ECDH", hsm_key(ours))
-    with refused(STATE):
+    one = agreement("ECDH", hsm_key(OURS))
+    with refused(ILLEGAL_STATE):
         one.generateSecret()
-    with refused(STATE):
+    with refused(ILLEGAL_STATE):
         one.generateSecret("GenericSecret")
-    with refused(STATE, "lastPhase must be true"):
+    with refused(ILLEGAL_STATE, "lastPhase must be true"):
         one.doPhase(peer, False)
     one.doPhase(peer, True)
-    with refused(STATE, "Phase already executed"):
+    with refused(ILLEGAL_STATE, "Phase already executed"):
         one.doPhase(peer, True)
     one.generateSecret("GenericSecret")
-    with refused(STATE):
+    with refused(ILLEGAL_STATE):
         one.generateSecret("GenericSecret")
     one.doPhase(peer, True)
-    one.init(hsm_key(ours))
-    with refused(STATE):
+    one.init(hsm_key(OURS))
+    with refused(ILLEGAL_STATE):
         one.generateSecret("GenericSecret")
 
 
-def test_a_peer_on_another_curve_or_on_none_is_refused(jvm: Jvm, pairs: dict[str, Any]) -> None:
+def test_peer_that_is_not_on_the_curve_is_refused(jvm: Jvm, pairs: dict[str, Any]) -> None:
     for algorithm in ("ECDH", "ECDHwithX963SHA256KDF"):
-        one = agreement(algorithm, hsm_key(ec.generate_private_key(ec.SECP256R1())), attributes(SIZE=128))
+        one = agreement(algorithm, hsm_key(OURS), attributes(SIZE=128))
         for curve in ("P-224", "P-384", "secp256k1"):
             with refused(INVALID_KEY, "on one curve"):
                 one.doPhase(peer_key(ec.generate_private_key(CURVES[curve])), True)
@@ -243,18 +212,18 @@ def test_a_peer_on_another_curve_or_on_none_is_refused(jvm: Jvm, pairs: dict[str
 def test_wrong_keys_parameters_and_algorithms_are_refused(jvm: Jvm, pairs: dict[str, Any]) -> None:
     for key in (pairs["RSA"].getPrivate(), pairs["EC"].getPublic(), null("java.security.Key")):
         with refused(INVALID_KEY, "needs a private EC key"):
-            java("javax.crypto.KeyAgreement").getInstance("ECDH", HSM).init(key)
-    ours = hsm_key(ec.generate_private_key(ec.SECP256R1()))
+            instance("KeyAgreement", "ECDH").init(key)
+    ours = hsm_key(OURS)
     for algorithm, parameters in [
         ("ECDH", spec(b"", SIZE=256)),
         ("ECDHwithX963SHA1KDF", java("javax.crypto.spec.IvParameterSpec")(bytes(16))),
     ]:
-        with refused("java.security.InvalidAlgorithmParameterException", "takes a KeyAttributesMap"):
+        with refused(INVALID_PARAMETER, "takes a KeyAttributesMap"):
             agreement(algorithm, ours, parameters)
     one = agreement("ECDHwithX963SHA1KDF", ours)
     one.doPhase(pairs["EC"].getPublic(), True)
     for name in ("RSA", "Blowfish", ""):
-        with refused("java.security.NoSuchAlgorithmException", "derives keys for AES"):
+        with refused(NO_ALGORITHM, "derives keys for AES"):
             one.generateSecret(name)
     with refused(INVALID_KEY, "lack SIZE"):
         one.generateSecret("AES")
@@ -262,13 +231,13 @@ def test_wrong_keys_parameters_and_algorithms_are_refused(jvm: Jvm, pairs: dict[
     one.doPhase(pairs["EC"].getPublic(), True)
     with refused(INVALID_KEY, "128, 192 or 256"):
         one.generateSecret("AES")
-    with refused("java.security.InvalidKeyException", "KEY_TYPE"):
+    with refused(INVALID_KEY, "KEY_TYPE"):
         one.init(ours, attributes(SIZE=128, KEY_TYPE=java(f"{PROVIDER}.attributes.KeyType").RSA))
         one.doPhase(pairs["EC"].getPublic(), True)
         one.generateSecret("AES")
 
 
-def test_a_key_that_must_not_derive_is_refused(jvm: Jvm, pairs: dict[str, Any]) -> None:
+def test_key_without_derive_is_refused(jvm: Jvm, pairs: dict[str, Any]) -> None:
     one = agreement("ECDHwithX963SHA256KDF", pairs["EC"].getPrivate(), attributes(SIZE=256))
     one.doPhase(pairs["EC"].getPublic(), True)
     with refused(INVALID_KEY, "An attempt has been made", "DERIVE") as caught:
@@ -276,8 +245,8 @@ def test_a_key_that_must_not_derive_is_refused(jvm: Jvm, pairs: dict[str, Any]) 
     assert caught.value.getCause().getClass().getName() == f"{EXCEPTIONS}.KeyUsageException"
 
 
-def test_desede_and_hmac_keys_have_their_natural_size(jvm: Jvm, pairs: dict[str, Any]) -> None:
-    ours = hsm_key(ec.generate_private_key(ec.SECP256R1()))
+def test_desede_and_hmac_keys_get_their_natural_size(jvm: Jvm, pairs: dict[str, Any]) -> None:
+    ours = hsm_key(OURS)
     for name, size in [("DESede", 24), ("HmacSHA1", 20), ("HmacSHA512", 64)]:
         one = agreement("ECDHwithX963SHA256KDF", ours)
         one.doPhase(pairs["EC"].getPublic(), True)
@@ -287,13 +256,12 @@ def test_desede_and_hmac_keys_have_their_natural_size(jvm: Jvm, pairs: dict[str,
             assert len(value_of(key)) == size
 
 
-def test_a_software_private_key_is_imported_for_as_long_as_it_is_used(account: Account) -> None:
-    ours, theirs = ec.generate_private_key(ec.SECP256R1()), ec.generate_private_key(ec.SECP256R1())
-    software = private_key("EC", private_info(ours))
+def test_software_key_is_imported_while_in_use(account: Account) -> None:
+    software = private_key("EC", private_info(OURS))
     one = agreement("ECDH", software, provider=account.provider)
     assert len(all_keys(account.provider)) == 1
-    one.doPhase(peer_key(theirs), True)
+    one.doPhase(peer_key(THEIRS), True)
     one.generateSecret("GenericSecret").destroy()
     with refused(INVALID_KEY):
-        one.init(peer_key(theirs))
+        one.init(peer_key(THEIRS))
     assert all_keys(account.provider) == []

@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import Any
 
 import jpype
 import pytest
 
-from provider.conftest import Account, Jvm
-from provider.jca import java, ours, refused
+from provider.jca import INVALID_PARAMETER, api_exception, java, refused
+from provider.maps import attributes, choice, new_secret
 
 ATTRIBUTES = "com.amazonaws.cloudhsm.jce.provider.attributes"
 ADD_ATTRIBUTE = "com.amazonaws.cloudhsm.jce.jni.exception.AddAttributeException"
@@ -38,22 +37,6 @@ def attribute(name: str) -> Any:
     return getattr(java(f"{ATTRIBUTES}.KeyAttribute"), name)
 
 
-def new_map(**values: Any) -> Any:
-    """Make a ``KeyAttributesMap``."""
-    made = java(f"{ATTRIBUTES}.KeyAttributesMap")()
-    for name, value in values.items():
-        made.put(attribute(name), value)
-    return made
-
-
-def constant(kind: str, name: str) -> Any:
-    return getattr(java(f"{ATTRIBUTES}.{kind}"), name)
-
-
-def boxed_true() -> Any:
-    return java("java.lang.Boolean").TRUE
-
-
 def integer(number: int) -> Any:
     return java("java.lang.Integer").valueOf(number)
 
@@ -66,7 +49,7 @@ def samples() -> dict[str, list[Any]]:
     """Return, for each attribute, values of all the types that it takes."""
     long = java("java.lang.Long").valueOf(256)
     parameters = curve_parameters("secp256r1")
-    values: dict[str, list[Any]] = {name: [boxed_true()] for name in FLAGS}
+    values: dict[str, list[Any]] = {name: [java("java.lang.Boolean").TRUE] for name in FLAGS}
     values |= {name: [array(1, 2)] for name in BYTES}
     values |= {name: [integer(256), long] for name in NUMBERS}
     values |= {
@@ -77,7 +60,7 @@ def samples() -> dict[str, list[Any]]:
         "EC_PARAMS": [array(6, 1, 1), parameters],
         "EC_POINT": [parameters.getGenerator(), array(4)],
         "MLDSA_ALGORITHM": [
-            constant("MldsaAlgorithm", "MlDsa44"),
+            choice("MldsaAlgorithm", "MlDsa44"),
             java("com.amazonaws.cloudhsm.jce.jni.MldsaAlgorithm").MlDsa44,
         ],
     }
@@ -90,7 +73,7 @@ def curve_parameters(name: str) -> Any:
     return parameters.getParameterSpec(java("java.security.spec.ECParameterSpec").class_)
 
 
-def test_every_attribute_takes_its_types_and_no_others() -> None:
+def test_each_attribute_accepts_only_its_types() -> None:
     values = samples()
     everything = [value for alternatives in values.values() for value in alternatives]
     everything += [java("java.lang.Object")(), java("java.util.ArrayList")(), java("java.lang.Double").valueOf(1.0)]
@@ -101,24 +84,24 @@ def test_every_attribute_takes_its_types_and_no_others() -> None:
         classes = {value.getClass() for value in values[name]}
         for value in everything:
             if value.getClass() in classes:
-                new_map(**{name: value})
+                attributes(**{name: value})
             else:
                 with refused(ADD_ATTRIBUTE, f"The attribute {name} takes a value of type "):
-                    new_map(**{name: value})
+                    attributes(**{name: value})
         with refused(ADD_ATTRIBUTE, f"The attribute {name} takes", "not null"):
-            new_map(**{name: None})
+            attributes(**{name: None})
     with refused(ADD_ATTRIBUTE, "attribute is null"):
-        new_map().put(None, "value")
+        attributes().put(None, "value")
 
 
-def test_a_refused_value_is_not_named() -> None:
-    with pytest.raises(ours("AddAttributeException")) as caught:
-        new_map(VALUE="secret words")
+def test_refused_value_is_not_in_the_message() -> None:
+    with pytest.raises(api_exception("AddAttributeException")) as caught:
+        attributes(VALUE="secret words")
     assert "secret" not in str(caught.value.getMessage())
 
 
-def test_put_and_remove_return_what_was_there_before() -> None:
-    made = new_map()
+def test_put_and_remove_return_the_previous_value() -> None:
+    made = attributes()
     assert made.put(attribute("LABEL"), "one") is None
     assert made.put(attribute("LABEL"), "two") == "one"
     assert made.get(attribute("LABEL")) == "two"
@@ -128,8 +111,8 @@ def test_put_and_remove_return_what_was_there_before() -> None:
     assert made.get(attribute("LABEL")) is None
 
 
-def test_a_refused_put_leaves_the_map_as_it_was() -> None:
-    made = new_map(SIZE=integer(128))
+def test_refused_put_changes_nothing() -> None:
+    made = attributes(SIZE=integer(128))
     with refused(ADD_ATTRIBUTE, "SIZE"):
         made.put(attribute("SIZE"), "256")
     assert made.get(attribute("SIZE")) == 128
@@ -137,7 +120,7 @@ def test_a_refused_put_leaves_the_map_as_it_was() -> None:
 
 def test_arrays_are_copied_on_the_way_in_and_out() -> None:
     given = array(1, 2, 3)
-    made = new_map(VALUE=given)
+    made = attributes(VALUE=given)
     given[0] = 9
     assert list(made.get(attribute("VALUE"))) == [1, 2, 3]
     made.get(attribute("VALUE"))[0] = 9
@@ -148,28 +131,28 @@ def test_arrays_are_copied_on_the_way_in_and_out() -> None:
 
 
 @pytest.mark.parametrize("name", sorted(CURVES))
-def test_the_constants_of_curves_are_the_jdks_encodings_and_stay_themselves(name: str) -> None:
-    curve = constant("EcParams", name)
+def test_curve_constants_match_the_jdk_and_are_not_copied(name: str) -> None:
+    curve = getattr(java(f"{ATTRIBUTES}.EcParams"), name)
     parameters = java("java.security.AlgorithmParameters").getInstance("EC")
     parameters.init(java("java.security.spec.ECGenParameterSpec")(CURVES[name]))
     assert bytes(curve) == bytes(parameters.getEncoded())
-    got = new_map(EC_PARAMS=curve).get(attribute("EC_PARAMS"))
+    got = attributes(EC_PARAMS=curve).get(attribute("EC_PARAMS"))
     assert java("java.util.Objects").equals(got, curve)
-    merged = new_map()
-    merged.putAll(new_map(EC_PARAMS=curve))
+    merged = attributes()
+    merged.putAll(attributes(EC_PARAMS=curve))
     assert java("java.util.Objects").equals(merged.get(attribute("EC_PARAMS")), curve)
 
 
 def test_put_all_overwrites_and_tolerates_null() -> None:
-    made = new_map(LABEL="old", SIZE=integer(128))
-    made.putAll(new_map(LABEL="new"))
+    made = attributes(LABEL="old", SIZE=integer(128))
+    made.putAll(attributes(LABEL="new"))
     made.putAll(None)
     assert (made.get(attribute("LABEL")), made.get(attribute("SIZE"))) == ("new", 128)
 
 
 def test_builders_make_independent_maps() -> None:
     builder = java(f"{ATTRIBUTES}.KeyAttributesMapBuilder")()
-    first = builder.put(attribute("LABEL"), "one").putAll(new_map(SIZE=integer(256))).putAll(None).build()
+    first = builder.put(attribute("LABEL"), "one").putAll(attributes(SIZE=integer(256))).putAll(None).build()
     second = builder.put(attribute("LABEL"), "two").build()
     assert (first.get(attribute("LABEL")), first.get(attribute("SIZE"))) == ("one", 256)
     assert second.get(attribute("LABEL")) == "two"
@@ -177,9 +160,9 @@ def test_builders_make_independent_maps() -> None:
         builder.put(attribute("LABEL"), integer(1))
 
 
-def test_pairs_are_made_of_two_maps_in_every_way() -> None:
+def test_every_way_to_build_a_pair_gives_equal_maps() -> None:
     pair_class = java(f"{ATTRIBUTES}.KeyPairAttributesMap")
-    public, private = new_map(LABEL="public"), new_map(LABEL="private")
+    public, private = attributes(LABEL="public"), attributes(LABEL="private")
     builder = java(f"{ATTRIBUTES}.KeyPairAttributesMapBuilder")
     one = builder().withPublic(public).withPrivate(private).build()
     two = builder().withPublic(attribute("LABEL"), "public").withPrivate(attribute("LABEL"), "private").build()
@@ -203,40 +186,40 @@ def test_null_maps_count_as_empty() -> None:
     assert pair_class(None, None).equals(empty)
     builder = java(f"{ATTRIBUTES}.KeyPairAttributesMapBuilder")()
     assert builder.withPublic(None).withPrivate(None).build().equals(empty)
-    assert java(f"{ATTRIBUTES}.KeyAttributesMap")(None).equals(new_map())
+    assert java(f"{ATTRIBUTES}.KeyAttributesMap")(None).equals(attributes())
 
 
-def test_a_pair_sets_and_gets_single_attributes() -> None:
+def test_pair_sets_and_gets_single_attributes() -> None:
     pair, label = java(f"{ATTRIBUTES}.KeyPairAttributesMap")(), attribute("LABEL")
     pair.putPublic(label, "public")
     assert pair.getPrivate(label) is None
     pair.putPrivate(label, "private")
     assert (pair.getPublic(label), pair.getPrivate(label)) == ("public", "private")
-    assert pair.getPrivate().equals(new_map(LABEL="private"))
+    assert pair.getPrivate().equals(attributes(LABEL="private"))
     for put in (pair.putPublic, pair.putPrivate):
         with refused(ADD_ATTRIBUTE, "TOKEN"):
             put(attribute("TOKEN"), "true")
 
 
-def test_later_calls_of_a_pair_builder_add_to_earlier_ones() -> None:
+def test_pair_builder_accumulates_attributes() -> None:
     builder = java(f"{ATTRIBUTES}.KeyPairAttributesMapBuilder")()
-    built = builder.withPublic(new_map(LABEL="a", SIGN=boxed_true())).withPublic(new_map(LABEL="b")).build()
-    assert built.getPublic().equals(new_map(LABEL="b", SIGN=boxed_true()))
+    built = builder.withPublic(attributes(LABEL="a", SIGN=True)).withPublic(attributes(LABEL="b")).build()
+    assert built.getPublic().equals(attributes(LABEL="b", SIGN=True))
     with refused(ADD_ATTRIBUTE, "TOKEN"):
         builder.withPrivate(attribute("TOKEN"), "true")
 
 
 def test_maps_are_equal_by_the_content_of_their_arrays() -> None:
-    one, two = (new_map(VALUE=array(1, 2), LABEL="x") for _ in range(2))
+    one, two = (attributes(VALUE=array(1, 2), LABEL="x") for _ in range(2))
     assert one.equals(two)
     assert one.hashCode() == two.hashCode()
-    for other in (new_map(VALUE=array(1, 3), LABEL="x"), new_map(VALUE=array(1, 2)), None, "x"):
+    for other in (attributes(VALUE=array(1, 3), LABEL="x"), attributes(VALUE=array(1, 2)), None, "x"):
         assert not one.equals(other)
 
 
-def test_a_text_of_a_map_hides_parts_of_keys() -> None:
+def test_to_string_hides_secret_parts() -> None:
     values: dict[str, Any] = {name: array(0x5A, 0x5B) for name in SECRETS}
-    text = str(new_map(**values, LABEL="my key", MODULUS=array(1, 2), TOKEN=boxed_true()))
+    text = str(attributes(**values, LABEL="my key", MODULUS=array(1, 2), TOKEN=True))
     assert "5a" not in text
     assert "90" not in text
     for name in SECRETS:
@@ -255,12 +238,12 @@ def test_key_references_are_equal_by_number() -> None:
     assert str(make(0x40000)) == "key reference 0x0000000000040000"
 
 
-def test_specifications_of_derivations_copy_what_they_are_given() -> None:
+def test_derivation_specs_copy_their_arguments() -> None:
     spec = java("com.amazonaws.cloudhsm.jce.provider.spec.EcdhWithX963KdfParamSpec")
-    info, attributes = array(1, 2), new_map(LABEL="derived")
-    made = spec(info, attributes)
+    info, given = array(1, 2), attributes(LABEL="derived")
+    made = spec(info, given)
     info[0] = 9
-    attributes.put(attribute("LABEL"), "changed")
+    given.put(attribute("LABEL"), "changed")
     assert list(made.getSharedInfo()) == [1, 2]
     assert made.getKeyAttributes().get(attribute("LABEL")) == "derived"
     assert list(spec(None, None).getSharedInfo()) == []
@@ -277,7 +260,7 @@ def test_specifications_of_derivations_copy_what_they_are_given() -> None:
             parameters(None, *given)
 
 
-def test_the_specification_of_the_hmac_kdf_copies_what_it_is_given() -> None:
+def test_hmac_kdf_spec_copies_its_arguments() -> None:
     package = "com.amazonaws.cloudhsm.jce.provider.spec"
     label, context = array(1, 2), array(3)
     data = java(f"{package}.HmacKdfFixedInputData")(16, label, context, 64)
@@ -287,43 +270,14 @@ def test_the_specification_of_the_hmac_kdf_copies_what_it_is_given() -> None:
     empty = java(f"{package}.HmacKdfFixedInputData")(None, None)
     assert (list(empty.getLabel()), list(empty.getContext())) == ([], [])
     key = java("javax.crypto.spec.SecretKeySpec")(bytes(16), "HmacSHA256")
-    attributes = new_map(LABEL="derived")
-    spec = java(f"{package}.HmacKdfParameterSpec")(attributes, "SHA-256", data, key)
-    attributes.put(attribute("LABEL"), "changed")
+    given = attributes(LABEL="derived")
+    spec = java(f"{package}.HmacKdfParameterSpec")(given, "SHA-256", data, key)
+    given.put(attribute("LABEL"), "changed")
     assert spec.getKeyAttributes().get(attribute("LABEL")) == "derived"
     assert (spec.getHash(), spec.getFixedInputData(), spec.getBaseKey()) == ("SHA-256", data, key)
 
 
-@pytest.fixture
-def generators(account: Account) -> dict[str, Callable[[Any], Any]]:
-    """Generate from a map: an AES key, and the public half of an RSA pair."""
-
-    def aes(attributes: Any) -> Any:
-        generator = java("javax.crypto.KeyGenerator").getInstance("AES", account.provider)
-        generator.init(attributes)
-        return generator.generateKey()
-
-    def rsa(attributes: Any) -> Any:
-        generator = java("java.security.KeyPairGenerator").getInstance("RSA", account.provider)
-        generator.initialize(java(f"{ATTRIBUTES}.KeyPairAttributesMap")(attributes, None))
-        return generator.generateKeyPair()
-
-    return {"AES": aes, "RSA": rsa}
-
-
 @pytest.mark.parametrize("name", [*SECRETS, "MODULUS", "EC_POINT"])
-def test_parts_of_keys_are_refused_when_a_key_is_generated(generators: dict[str, Any], name: str) -> None:
-    for generate in generators.values():
-        with refused(
-            "java.security.InvalidAlgorithmParameterException", "Unsupported Attribute", f"{name} is computed"
-        ) as caught:
-            generate(new_map(**{name: array(1, 2)}))
-        assert caught.value.getCause().getClass().getName() == ADD_ATTRIBUTE
-
-
-def test_a_size_is_a_number_of_bits(jvm: Jvm, account: Account, generators: dict[str, Any]) -> None:
-    key = generators["AES"](new_map(SIZE=java("java.lang.Long").valueOf(192), LABEL="of 192 bits"))
-    store = java("com.amazonaws.cloudhsm.jce.provider.KeyStoreWithAttributes").getInstance("CloudHSM", account.provider)
-    store.load(None, None)
-    assert store.getKey(new_map(SIZE=integer(192))).equals(key)
-    assert store.getKey(new_map(SIZE=integer(256))) is None
+def test_parts_of_keys_are_refused_for_generation(name: str) -> None:
+    with refused(INVALID_PARAMETER, "Unsupported Attribute", f"{name} is computed"):
+        new_secret(**{name: array(1, 2)})

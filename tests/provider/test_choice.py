@@ -1,103 +1,109 @@
-"""Programs that name no provider when they use a key: JCA takes CloudHSM for its keys, the JDK's for others."""
+"""If a program names no provider, JCA chooses CloudHSM for the HSM's keys and the JDK's providers for others."""
 
 from __future__ import annotations
 
+import base64
 from pathlib import Path
+from typing import Any
 
 import pytest
-from cli.command import ADMIN, answer, run
+from conftest import log_in
 from engine.keys import private_info, software_rsa
 from jdk_choice import jdks
 from jvm.conftest import Runner, environment_of
 
+from bridge.engine import Hsm
 from bridge.jvm.jdk import release
+from provider.conftest import Account, Jvm
+from provider.jca import DATA, HSM, INVALID_KEY, generate, instance, java, key_algorithm, refused, sign, verifies
 
-JDKS_OWN = {
-    "Signature SHA256withRSA": "SunRsaSign",
-    "Signature RSASSA-PSS": "SunRsaSign",
-    "Signature SHA256withECDSA": "SunEC",
-    "Signature SHA256withECDSAinP1363Format": "SunEC",
-    "Signature Ed25519": "SunEC",
-    "Cipher RSA/ECB/PKCS1Padding": "SunJCE",
-    "Cipher RSA/ECB/OAEPWithSHA-256AndMGF1Padding": "SunJCE",
-    "Cipher AES/CBC/PKCS5Padding": "SunJCE",
-    "Cipher AES/CTR/NoPadding": "SunJCE",
-    "Cipher AES/ECB/NoPadding": "SunJCE",
-    "Cipher AES/GCM/NoPadding": "SunJCE",
-    "Cipher DESede/CBC/PKCS5Padding": "SunJCE",
-    "Mac HmacSHA1": "SunJCE",
-    "Mac HmacSHA256": "SunJCE",
-    "Mac HmacSHA512": "SunJCE",
-    "KeyAgreement ECDH": "SunEC",
-}
-
-
-@pytest.mark.parametrize("jdk", jdks(), ids=lambda jdk: f"jdk{release(jdk)}")
-def test_the_key_decides(jdk: Path, home: Path, classes: Path, tmp_path: Path) -> None:
-    """Whether CloudHSM is the last provider, as a host registers it, or the first."""
-    (tmp_path / "rsa.der").write_bytes(private_info(software_rsa()))
-    runner = Runner(jdk, environment_of(home, jdk))
-    ran = runner.program("-cp", str(classes), "Choice", str(tmp_path / "rsa.der"))
-    assert (ran.returncode, ran.stderr) == (0, "")
-    assert ran.stdout.splitlines() == [
-        line
-        for position in ("last", "first")
-        for line in (
-            position,
-            *(f"CloudHSM {service} CloudHSM" for service in JDKS_OWN),
-            *(f"JDK {service} {provider}" for service, provider in JDKS_OWN.items()),
-        )
-    ]
-
-
-@pytest.mark.parametrize("jdk", jdks(), ids=lambda jdk: f"jdk{release(jdk)}")
-def test_the_key_in_an_xml_signature_stays_out_of_the_hsm(jdk: Path, home: Path, classes: Path) -> None:
-    ran = Runner(jdk, environment_of(home, jdk)).program("-cp", str(classes), "XmlKeys")
-    assert (ran.stderr, ran.stdout.splitlines()) == ("", ["RSA: HSM JDK true", "EC: HSM JDK true", "HMAC: HSM true"])
-
-
-IN_CLEAR = (
-    ("Cipher AES/CBC/ISO10126Padding AES", "SunJCE"),
-    ("Cipher AES/CBC/PKCS5Padding AES", "CloudHSM"),
-    ("Cipher AES/CFB/NoPadding AES", "SunJCE"),
-    ("Cipher AES/CFB/NoPadding AES", "SunJCE"),
-    ("Cipher AES AES", "CloudHSM"),
-    ("Cipher AES_192/GCM/NoPadding AES", "SunJCE"),
-    ("Cipher AES/GCM/NoPadding AES", "CloudHSM"),
-    ("Cipher AES/KWP/NoPadding AES", "SunJCE"),
-    ("Cipher DESede/CBC/ISO10126Padding DESede", "SunJCE"),
-    ("Cipher DESede/CBC/NoPadding DESede", "CloudHSM"),
-    ("Mac HmacMD5 GenericSecret", "SunJCE"),
-    ("Mac HmacSHA256 GenericSecret", "CloudHSM"),
-    ("Mac HmacSHA3-256 GenericSecret", "SunJCE"),
-    ("Cipher RSA/ECB/OAEPWithSHA-512/256AndMGF1Padding RSA", "SunJCE"),
-    ("Cipher RSA/ECB/PKCS1Padding RSA", "CloudHSM"),
-    ("Cipher RSA/ECB/OAEPWithSHA1AndMGF1Padding RSA", "CloudHSM"),
-    ("Signature SHA3-256withRSA RSA", "SunRsaSign"),
-    ("Signature SHA256withRSA RSA", "CloudHSM"),
-    ("Signature SHA512/256withRSA RSA", "SunRsaSign"),
-    ("Signature SHA256withECDSA EC", "CloudHSM"),
-    ("Signature SHA3-256withECDSA EC", "SunEC"),
-    ("Signature SHA256withECDSA EC", "CloudHSM"),
-    ("Signature SHA3-384withECDSA EC", "SunEC"),
-    ("Signature SHA256withRSA RSA", "CloudHSM"),
-    ("Failure AES_192/GCM/NoPadding AES", "refused"),
-    ("Signature SHA256withRSA RSA", "CloudHSM"),
+USES = (
+    ("Cipher AES/CBC/ISO10126Padding AES", "SunJCE", False),
+    ("Cipher AES/CBC/PKCS5Padding AES", "SunJCE", True),
+    ("Cipher AES/CFB/NoPadding AES", "SunJCE", False),
+    ("Cipher AES/CFB/NoPadding AES", "SunJCE", False),
+    ("Cipher AES AES", "SunJCE", True),
+    ("Cipher AES/CTR/NoPadding AES", "SunJCE", True),
+    ("Cipher AES_192/GCM/NoPadding AES", "SunJCE", False),
+    ("Cipher AES/GCM/NoPadding AES", "SunJCE", True),
+    ("Cipher AES/KWP/NoPadding AES", "SunJCE", False),
+    ("Cipher DESede/CBC/ISO10126Padding DESede", "SunJCE", False),
+    ("Cipher DESede/CBC/NoPadding DESede", "SunJCE", True),
+    ("Mac HmacMD5 GenericSecret", "SunJCE", False),
+    ("Mac HmacSHA256 GenericSecret", "SunJCE", True),
+    ("Mac HmacSHA3-256 GenericSecret", "SunJCE", False),
+    ("Cipher RSA/ECB/OAEPWithSHA-512/256AndMGF1Padding RSA", "SunJCE", False),
+    ("Cipher RSA/ECB/PKCS1Padding RSA", "SunJCE", True),
+    ("Cipher RSA/ECB/OAEPWithSHA1AndMGF1Padding RSA", "SunJCE", True),
+    ("Signature SHA3-256withRSA RSA", "SunRsaSign", False),
+    ("Signature SHA256withRSA RSA", "SunRsaSign", True),
+    ("Signature SHA512/256withRSA RSA", "SunRsaSign", False),
+    ("Signature SHA256withECDSA EC", "SunEC", True),
+    ("Signature SHA3-256withECDSA EC", "SunEC", False),
+    ("Signature SHA256withECDSA EC", "SunEC", True),
+    ("Signature SHA3-384withECDSA EC", "SunEC", False),
+    ("Signature SHA256withRSA RSA", "SunRsaSign", True),
+    ("Failure AES_192/GCM/NoPadding AES", "refused", False),
+    ("Signature SHA256withRSA RSA", "SunRsaSign", True),
+    ("Signature RSASSA-PSS RSA", "SunRsaSign", True),
+    ("Signature SHA256withECDSAinP1363Format EC", "SunEC", True),
+    ("Signature Ed25519 Ed25519", "SunEC", True),
+    ("KeyAgreement ECDH EC", "SunEC", True),
 )
-"""In this order, so that the HSM's algorithms come right after those for which a key has left it."""
+"""A use, the JDK's provider, and whether the HSM has it. The HSM's come right after those for which a key left it."""
 
 
-@pytest.mark.parametrize("allowed", [True, False], ids=["allowed", "not allowed"])
 @pytest.mark.parametrize("jdk", jdks(), ids=lambda jdk: f"jdk{release(jdk)}")
-def test_a_key_in_clear_is_for_algorithms_that_the_hsm_lacks(
-    jdk: Path, home: Path, classes: Path, allowed: bool
+def test_key_decides_and_leaves_the_hsm_only_for_missing_algorithms(
+    jdk: Path, home: Path, hsm: Hsm, classes: Path
 ) -> None:
-    if allowed:
-        answer(run(home, ADMIN, "configure", "--enable-clear-key-extraction-in-software"))
-    uses, providers = zip(*IN_CLEAR, strict=True)
-    ran = Runner(jdk, environment_of(home, jdk)).program("-cp", str(classes), "ClearChoice", *uses)
+    log_in(hsm, "admin").configure(clear_extraction=True)
+    rsa = base64.b64encode(private_info(software_rsa())).decode()
+    ran = Runner(jdk, environment_of(home, jdk)).program("-cp", str(classes), "Choice", rsa, *(use[0] for use in USES))
     assert (ran.returncode, ran.stderr) == (0, "")
-    inside = [name if name == "CloudHSM" else "refused" for name in providers]
-    *lines, last = ran.stdout.splitlines()
-    assert [line.split() for line in lines] == 2 * [list(providers) if allowed else inside, inside]
-    assert last == "not listed: null"
+    extractable = [HSM if in_hsm else provider for _, provider, in_hsm in USES]
+    import_by_unwrap = [HSM if in_hsm else "refused" for _, _, in_hsm in USES]
+    lines = ran.stdout.splitlines()
+    assert [line.split() for line in lines[:6]] == 2 * [
+        extractable,
+        import_by_unwrap,
+        [provider for _, provider, _ in USES],
+    ]
+    # The key that is read from an XML signature stays out of the HSM.
+    assert lines[6:] == ["not listed: null", "RSA: HSM JDK true", "EC: HSM JDK true", "HMAC: HSM true"]
+
+
+def test_jdk_providers_cannot_use_our_private_keys(pairs: dict[str, Any]) -> None:
+    for algorithm, provider in [("SHA256withRSA", "SunRsaSign"), ("SHA256withECDSA", "SunEC")]:
+        with pytest.raises(java("java.lang.Exception")):
+            sign(algorithm, pairs[key_algorithm(algorithm)].getPrivate(), provider=provider)
+    agreement = instance("KeyAgreement", "ECDH", "SunEC")
+    with pytest.raises(java("java.lang.Exception")):  # noqa: PT012 - JDKs differ in the step that fails
+        agreement.init(pairs["EC"].getPrivate())
+        agreement.doPhase(pairs["EC"].getPublic(), True)
+        agreement.generateSecret()
+
+
+@pytest.mark.parametrize("algorithm", ["SHA256withRSA", "SHA256withECDSA"])
+def test_refusal_by_all_providers_has_our_reason(account: Account, algorithm: str) -> None:
+    key = generate(key_algorithm(algorithm), account.provider).getPrivate()
+    with refused(INVALID_KEY, "stays in the HSM", "getInstance"):
+        sign(algorithm, key)  # its provider is not registered
+    key.destroy()
+    with refused(INVALID_KEY, "is destroyed"):
+        sign(algorithm, key)
+
+
+def test_software_keys_use_the_hsm_if_no_other_provider_has_the_algorithm(
+    jvm: Jvm, software_pairs: dict[str, Any]
+) -> None:
+    pair, name = software_pairs["RSA"], "SHA256withRSA/PSS"
+    assert verifies(name, pair.getPublic(), DATA, sign(name, pair.getPrivate()))
+    aes = java("javax.crypto.spec.SecretKeySpec")(bytes(16), "AES")
+    mac = java("javax.crypto.Mac").getInstance("AESCMAC")
+    mac.init(aes)
+    assert mac.getProvider() == jvm.registered
+    for transformation, key in (("RSAAESWrap/ECB/OAEPPadding", pair.getPublic()), ("AESWrap/ECB/PKCS5Padding", aes)):
+        wrapping = java("javax.crypto.Cipher").getInstance(transformation)
+        wrapping.init(3, key)
+        assert wrapping.wrap(instance("KeyGenerator", "AES").generateKey())

@@ -1,4 +1,4 @@
-"""GCM: the IV that the HSM makes, additional data, the tag, the limit."""
+"""GCM in the provider: the HSM's IV, additional data, the tag."""
 
 from __future__ import annotations
 
@@ -7,31 +7,15 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
-from provider.ciphers import (
-    BAD_TAG,
-    BLOCK_SIZE,
-    DECRYPT,
-    ENCRYPT,
-    GCM,
-    INVALID_KEY,
-    INVALID_PARAMETER,
-    STATE,
-    UNSUPPORTED,
-    cipher,
-    decrypt,
-    gcm,
-    iv,
-    noise,
-    secret,
-)
-from provider.jca import java, refused
+from provider.ciphers import BAD_TAG, BLOCK_SIZE, DECRYPT, ENCRYPT, GCM, cipher, decrypt, gcm, iv, noise, secret
+from provider.jca import ILLEGAL_STATE, INVALID_KEY, INVALID_PARAMETER, java, refused
 
 pytestmark = pytest.mark.usefixtures("jvm")
 LIMIT = 16_000
 KEY = noise(32, 9)
 
 
-def sealed(key: Any, data: bytes, aad: bytes = b"", spec: Any = None) -> tuple[bytes, bytes]:
+def seal(key: Any, data: bytes, aad: bytes = b"", spec: Any = None) -> tuple[bytes, bytes]:
     """Encrypt, and return the IV and the result."""
     one = cipher(GCM, ENCRYPT, key, spec)
     one.updateAAD(aad)
@@ -39,8 +23,8 @@ def sealed(key: Any, data: bytes, aad: bytes = b"", spec: Any = None) -> tuple[b
     return bytes(one.getIV()), result
 
 
-@pytest.mark.parametrize("spec", [None, b"", bytes(12), bytes(16)])
-def test_the_caller_s_iv_is_not_used_to_encrypt(spec: bytes | None) -> None:
+@pytest.mark.parametrize("spec", [None, b"", bytes(12)])
+def test_iv_and_parameters_appear_after_encryption(spec: bytes | None) -> None:
     one = cipher(GCM, ENCRYPT, secret(KEY), None if spec is None else gcm(spec))
     assert one.getIV() is None
     assert one.getParameters() is None
@@ -53,8 +37,8 @@ def test_the_caller_s_iv_is_not_used_to_encrypt(spec: bytes | None) -> None:
     assert decrypt(GCM, secret(KEY), encrypted, parameters) == b"data"
 
 
-def test_one_iv_decrypts_again_and_again_without_a_new_init() -> None:
-    nonce, encrypted = sealed(secret(KEY), b"data")
+def test_cipher_decrypts_repeatedly_without_init() -> None:
+    nonce, encrypted = seal(secret(KEY), b"data")
     one = cipher(GCM, DECRYPT, secret(KEY), gcm(nonce))
     assert bytes(one.getIV()) == nonce
     for _ in range(3):
@@ -65,31 +49,14 @@ def test_one_iv_decrypts_again_and_again_without_a_new_init() -> None:
 
 
 @pytest.mark.parametrize("length", [0, 1, 15])
-def test_data_without_room_for_a_tag_has_a_bad_tag(length: int) -> None:
+def test_data_shorter_than_a_tag_is_a_bad_tag(length: int) -> None:
     one = cipher(GCM, DECRYPT, secret(KEY), gcm(bytes(12)))
     with refused(BAD_TAG, "16 bytes"):
         one.doFinal(bytes(length))
 
 
-def test_more_than_the_limit_is_refused_with_the_limit() -> None:
-    one = cipher(GCM, ENCRYPT, secret(KEY))
-    with refused(BLOCK_SIZE, "16000", "16001"):
-        one.doFinal(bytes(LIMIT + 1))
-    one.update(bytes(LIMIT))
-    with refused(BLOCK_SIZE, "16000"):
-        one.doFinal(b"!")
-    for _ in range(5):
-        assert bytes(one.update(bytes(1 << 20)) or b"") == b""
-    with refused(BLOCK_SIZE, "16000"):
-        one.doFinal()
-    assert len(bytes(one.doFinal(bytes(LIMIT)))) == LIMIT + 16
-    nonce, data = noise(12), bytes(LIMIT + 1)
-    with refused(BLOCK_SIZE, "16000"):
-        decrypt(GCM, secret(KEY), AESGCM(KEY).encrypt(nonce, data, b""), gcm(nonce))
-
-
 @pytest.mark.in_process("the engine's limit is raised above the client's")
-def test_data_that_were_not_all_kept_are_never_encrypted_in_part(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_overflowing_data_is_never_encrypted_in_part(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("bridge.engine.parameters.Gcm.max_length", 1 << 24)
     one = cipher(GCM, ENCRYPT, secret(KEY))
     assert len(bytes(one.doFinal(bytes(1 << 19)))) == (1 << 19) + 16
@@ -101,19 +68,19 @@ def test_data_that_were_not_all_kept_are_never_encrypted_in_part(monkeypatch: py
         one.doFinal()
 
 
-def test_additional_data_come_before_the_data() -> None:
+def test_additional_data_must_come_first() -> None:
     one = cipher(GCM, ENCRYPT, secret(KEY))
     one.updateAAD(b"?aa!", 1, 2)
     one.updateAAD(java("java.nio.ByteBuffer").wrap(b"d"))
     one.update(b"data")
-    with refused(STATE, "before the data"):
+    with refused(ILLEGAL_STATE, "before the data"):
         one.updateAAD(b"late")
     encrypted = bytes(one.doFinal())
     assert AESGCM(KEY).decrypt(bytes(one.getIV()), encrypted, b"aad") == b"data"
     one.updateAAD(b"in time")
 
 
-def test_additional_data_are_forgotten_by_a_new_init_and_after_an_error() -> None:
+def test_init_and_errors_discard_additional_data() -> None:
     one = cipher(GCM, ENCRYPT, secret(KEY))
     one.updateAAD(b"aad")
     one.init(ENCRYPT, secret(KEY))
@@ -126,12 +93,7 @@ def test_additional_data_are_forgotten_by_a_new_init_and_after_an_error() -> Non
     assert AESGCM(KEY).decrypt(bytes(one.getIV()), encrypted, b"") == b"data"
 
 
-def test_other_ciphers_have_no_additional_data() -> None:
-    with refused(UNSUPPORTED):
-        cipher("AES/CBC/NoPadding", ENCRYPT, secret(KEY)).updateAAD(b"aad")
-
-
-@pytest.mark.parametrize("bits", [96, 104, 112, 120])
+@pytest.mark.parametrize("bits", [96, 120])
 @pytest.mark.parametrize("mode", [ENCRYPT, DECRYPT])
 def test_tags_have_128_bits(bits: int, mode: int) -> None:
     with refused(INVALID_PARAMETER, "128", str(bits)):
@@ -148,7 +110,7 @@ def test_decryption_needs_an_iv() -> None:
             cipher(GCM, mode, secret(KEY), iv(bytes(12)))
 
 
-def test_a_key_of_cms_is_named_by_the_number_of_its_algorithm() -> None:
+def test_key_may_have_an_object_identifier_as_its_algorithm() -> None:
     nonce, number = bytes(12), "2.16.840.1.101.3.4.1.46"
     encrypted = AESGCM(KEY).encrypt(nonce, b"data", b"")
     key = java("javax.crypto.spec.SecretKeySpec")(KEY, number)

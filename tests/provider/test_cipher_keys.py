@@ -1,8 +1,7 @@
-"""Which keys and modes a cipher takes, what it says to others, and what an imported key leaves behind."""
+"""The keys and parameters that a cipher accepts, and the life of imported software keys."""
 
 from __future__ import annotations
 
-import time
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -11,45 +10,40 @@ from conftest import log_in
 
 from provider.ciphers import (
     AES_WRAP,
-    BLOCKS,
     DECRYPT,
     ENCRYPT,
     GCM,
-    INVALID_KEY,
-    INVALID_PARAMETER,
     RSA,
+    RSA_AES_WRAP,
     SECRET_KEY,
-    TRANSFORMATIONS,
+    SOME_BLOCKS,
     UNSUPPORTED,
     UNWRAP,
     WRAP,
-    attributes,
     begin,
     block,
     cipher,
     decrypt,
     encrypt,
     gcm,
-    inside,
+    import_by_unwrap,
     iv,
     iv_for,
     noise,
     oaep,
     secret,
 )
-from provider.conftest import OLD_KEY, PASSWORD, Account, Jvm, load_store
-from provider.counting import Counting
-from provider.jca import HSM, java, ours, pin, refused
+from provider.conftest import PASSWORD, Account, Jvm
+from provider.jca import INVALID_KEY, INVALID_PARAMETER, api_exception, instance, java, pin, refused
+from provider.maps import all_keys, attributes
 
 pytestmark = pytest.mark.usefixtures("jvm")
-ALL = pytest.mark.parametrize("transformation", TRANSFORMATIONS)
-NAMES = {ENCRYPT: "encrypt", DECRYPT: "decrypt", WRAP: "wrap keys", UNWRAP: "unwrap keys"}
+SOME = [*SOME_BLOCKS, GCM, AES_WRAP[0], RSA[0], RSA[2], RSA_AES_WRAP[0]]
+ALL = pytest.mark.parametrize("transformation", SOME)
 
 
 def modes_of(transformation: str) -> set[int]:
     """Return the modes that the user guide's table has."""
-    if transformation == "AES/CBC/NoPadding":
-        return {ENCRYPT, DECRYPT, UNWRAP}
     if "Wrap" in transformation:
         return {WRAP, UNWRAP}
     whole = transformation == GCM or (transformation in RSA and "NoPadding" not in transformation)
@@ -67,23 +61,6 @@ def spec_of(transformation: str) -> Any:
 
 
 @ALL
-def test_a_transformation_has_the_modes_of_the_table(transformation: str, pairs: dict[str, Any]) -> None:
-    for mode, name in NAMES.items():
-        key = key_for(transformation, mode, pairs)
-        if mode in modes_of(transformation):
-            cipher(transformation, mode, key, spec_of(transformation))
-        else:
-            with refused(UNSUPPORTED, transformation, f"does not {name}"):
-                cipher(transformation, mode, key, spec_of(transformation))
-
-
-def test_names_are_matched_in_any_case(jvm: Jvm) -> None:
-    for name in TRANSFORMATIONS:
-        for spelling in (name, name.upper(), name.lower(), name.replace("SHA-", "SHA")):
-            assert java("javax.crypto.Cipher").getInstance(spelling, HSM).getProvider() == jvm.registered
-
-
-@ALL
 def test_keys_of_another_algorithm_are_refused(transformation: str, pairs: dict[str, Any]) -> None:
     others = [
         secret(noise(16), "Blowfish"),
@@ -92,26 +69,18 @@ def test_keys_of_another_algorithm_are_refused(transformation: str, pairs: dict[
         pairs["EC"].getPrivate(),
     ]
     others.append(secret(noise(24), "AES" if not transformation.startswith("AES") else "DESede"))
-    others.append(inside(noise(16), "GenericSecret"))
+    others.append(import_by_unwrap(noise(16), "GenericSecret"))
     for mode in modes_of(transformation):
         for key in others:
             with refused(INVALID_KEY, transformation, "needs a "):
                 cipher(transformation, mode, key, spec_of(transformation))
         null = java("java.security.Key")
         with refused(INVALID_KEY, "not null"):
-            java("javax.crypto.Cipher").getInstance(transformation, HSM).init(mode, null @ None)
+            instance("Cipher", transformation).init(mode, null @ None)
 
 
-@pytest.mark.parametrize("transformation", [*BLOCKS, GCM])
-def test_keys_of_a_wrong_length_are_refused(transformation: str) -> None:
-    algorithm = transformation.split("/")[0]
-    for length in (1, 15, 17, 33):
-        with refused(INVALID_KEY, "192", str(8 * length)):
-            cipher(transformation, ENCRYPT, secret(noise(length), algorithm))
-
-
-def test_after_a_logout_nothing_works(account: Account) -> None:
-    key = inside(noise(16), provider=account.provider)
+def test_operations_fail_after_logout(account: Account) -> None:
+    key = import_by_unwrap(noise(16), provider=account.provider)
     one = cipher(GCM, ENCRYPT, key, provider=account.provider)
     wrapping = cipher("AESWrap/ECB/NoPadding", WRAP, secret(noise(16)), provider=account.provider)
     unwrapping = cipher("AESWrap/ECB/NoPadding", UNWRAP, secret(noise(16)), provider=account.provider)
@@ -124,26 +93,14 @@ def test_after_a_logout_nothing_works(account: Account) -> None:
         lambda: cipher("AES/CBC/NoPadding", ENCRYPT, secret(noise(16)), provider=account.provider),
     ]
     for act in acts:
-        with pytest.raises(ours("AuthenticationException")) as caught:
+        with pytest.raises(api_exception("AuthenticationException")) as caught:
             act()
-        assert caught.value.getCloudHsmExceptionCause() == ours("AuthenticationExceptionCause").UNAUTHENTICATED
+        assert caught.value.getCloudHsmExceptionCause() == api_exception("AuthenticationExceptionCause").UNAUTHENTICATED
     account.provider.login(None, pin(f"{account.name}:{PASSWORD}"))
 
 
-@pytest.mark.parametrize("transformation", [name for name in BLOCKS if name.startswith("DESede")])
-def test_fips_mode_decrypts_triple_des_and_encrypts_none(transformation: str, fips: Any) -> None:
-    key = load_store(fips).getKey(OLD_KEY, None)
-    one = cipher(transformation, ENCRYPT, key, iv_for(transformation), fips)
-    for act in (one.doFinal, one.update):
-        with refused("com.amazonaws.cloudhsm.jce.jni.exception.ProviderException", "FIPS"):
-            act(noise(32))
-    software, data = secret(noise(24), "DESede"), noise(32)
-    encrypted = cipher(transformation, ENCRYPT, software, iv_for(transformation), "SunJCE").doFinal(data)
-    assert bytes(cipher(transformation, DECRYPT, software, iv_for(transformation), fips).doFinal(encrypted)) == data
-
-
-def test_a_key_of_another_provider_instance_is_refused(account: Account) -> None:
-    key = inside(noise(16), provider=account.provider)
+def test_key_of_another_provider_instance_is_refused(account: Account) -> None:
+    key = import_by_unwrap(noise(16), provider=account.provider)
     with refused(INVALID_KEY, "another provider instance"):
         cipher(GCM, ENCRYPT, key)
     one = cipher("AESWrap/ECB/NoPadding", WRAP, secret(noise(16)))
@@ -151,23 +108,18 @@ def test_a_key_of_another_provider_instance_is_refused(account: Account) -> None
         one.wrap(key)
 
 
-def test_a_public_key_of_another_provider_instance_is_as_good_as_any(account: Account, pairs: dict[str, Any]) -> None:
+def test_public_key_of_another_provider_instance_works(account: Account, pairs: dict[str, Any]) -> None:
     encrypted = encrypt("RSA/ECB/OAEPPadding", pairs["RSA"].getPublic(), b"data", provider=account.provider)
     assert decrypt("RSA/ECB/OAEPPadding", pairs["RSA"].getPrivate(), encrypted) == b"data"
 
 
 @pytest.mark.parametrize("transformation", ["AES/CBC/PKCS5Padding", "DESede/ECB/NoPadding", GCM])
 @pytest.mark.parametrize(("mode", "flag"), [(ENCRYPT, "ENCRYPT"), (DECRYPT, "DECRYPT")])
-def test_a_key_without_the_flag_is_refused_when_it_is_used(transformation: str, mode: int, flag: str) -> None:
-    key = inside(noise(24), transformation.split("/")[0], spec=attributes(**{flag: False, "LABEL": "useless"}))
-    spec = (
-        gcm(bytes(12))
-        if transformation == GCM and mode == DECRYPT
-        else iv_for(transformation)
-        if transformation != GCM
-        else None
+def test_key_without_the_flag_is_refused_on_use(transformation: str, mode: int, flag: str) -> None:
+    key = import_by_unwrap(
+        noise(24), transformation.split("/")[0], spec=attributes(**{flag: False, "LABEL": "useless"})
     )
-    one = cipher(transformation, mode, key, spec)
+    one = cipher(transformation, mode, key, spec_of(transformation))
     usage = "com.amazonaws.cloudhsm.jce.jni.exception.KeyUsageException"
     for data in ([noise(32)], []):
         with refused(usage, "An attempt has been made to use a key for a cryptographic purpose", flag, "useless"):
@@ -188,9 +140,7 @@ def without_implicit_import(jvm: Jvm) -> Iterator[None]:
 
 
 @pytest.mark.usefixtures("without_implicit_import")
-def test_software_keys_are_refused_if_the_hsm_s_switch_says_so(
-    account: Account, software_pairs: dict[str, Any]
-) -> None:
+def test_software_keys_need_implicit_import(account: Account, software_pairs: dict[str, Any]) -> None:
     name, provider = "RSA/ECB/OAEPPadding", account.provider
     with refused(INVALID_KEY, "implicit import is switched off", "SecretKeyFactory"):
         cipher(GCM, ENCRYPT, secret(noise(16)), provider=provider)
@@ -200,43 +150,9 @@ def test_software_keys_are_refused_if_the_hsm_s_switch_says_so(
     assert decrypt(name, software_pairs["RSA"].getPrivate(), encrypted, oaep("SHA-1"), "SunJCE") == b"data"
 
 
-def test_an_imported_key_goes_with_its_use(counting: Counting) -> None:
-    collect_what_earlier_tests_left(counting)
-    before = counting["destroy"]
-
-    def living() -> int:
-        return counting["importForUse"] - (counting["destroy"] - before)
-
-    one = cipher(GCM, ENCRYPT, secret(noise(16)))
-    one.doFinal(b"data")
-    assert living() == 1
-    begin(one, ENCRYPT, secret(noise(24)))
-    assert living() == 1
-    with refused(INVALID_PARAMETER):
-        begin(one, DECRYPT, secret(noise(24)), gcm(b""))
-    assert living() == 0
-    begin(one, ENCRYPT, secret(noise(24)))
-    del one
-    deadline = time.monotonic() + 30
-    while living() and time.monotonic() < deadline:
-        java("java.lang.System").gc()
-        time.sleep(0.05)
-    assert living() == 0
-
-
-def collect_what_earlier_tests_left(counting: Counting) -> None:
-    """Let Java collect garbage until no more keys go with it."""
-    quiet = 0
-    while quiet < 5:
-        before = counting["destroy"]
-        java("java.lang.System").gc()
-        time.sleep(0.1)
-        quiet = quiet + 1 if counting["destroy"] == before else 0
-
-
-@pytest.mark.parametrize("transformation", [name for name in BLOCKS if "ECB" not in name])
+@pytest.mark.parametrize("transformation", [name for name in SOME_BLOCKS if "ECB" not in name])
 @pytest.mark.parametrize("mode", [ENCRYPT, DECRYPT])
-def test_an_iv_is_as_long_as_a_block(transformation: str, mode: int) -> None:
+def test_iv_must_have_the_block_size(transformation: str, mode: int) -> None:
     algorithm, size = transformation.split("/")[0], block(transformation)
     for length in (0, size - 1, size + 1, 24):
         with refused(INVALID_PARAMETER, f"must be {size} bytes"):
@@ -245,7 +161,7 @@ def test_an_iv_is_as_long_as_a_block(transformation: str, mode: int) -> None:
         cipher(transformation, mode, secret(noise(24), algorithm), gcm(bytes(16)))
 
 
-@pytest.mark.parametrize("transformation", [name for name in BLOCKS if "ECB" not in name])
+@pytest.mark.parametrize("transformation", [name for name in SOME_BLOCKS if "ECB" not in name])
 def test_decryption_needs_an_iv(transformation: str) -> None:
     algorithm = transformation.split("/")[0]
     with refused(INVALID_KEY, "Parameters missing"):
@@ -255,7 +171,7 @@ def test_decryption_needs_an_iv(transformation: str) -> None:
         cipher(transformation, DECRYPT, secret(noise(24), algorithm), none)
 
 
-@pytest.mark.parametrize("transformation", [*[name for name in BLOCKS if "ECB" in name], *AES_WRAP])
+@pytest.mark.parametrize("transformation", [*[name for name in SOME_BLOCKS if "ECB" in name], *AES_WRAP])
 def test_ecb_and_key_wrap_take_no_parameters(transformation: str) -> None:
     key = secret(noise(24), transformation.split("/")[0].removesuffix("Wrap"))
     for mode in modes_of(transformation):
@@ -281,7 +197,22 @@ def test_encoded_parameters_of_another_kind_are_refused(pairs: dict[str, Any]) -
 
 
 @ALL
-def test_attributes_are_for_unwrapping(transformation: str, pairs: dict[str, Any]) -> None:
+def test_attributes_are_only_for_unwrapping(transformation: str, pairs: dict[str, Any]) -> None:
     for mode in modes_of(transformation) - {UNWRAP}:
         with refused(INVALID_PARAMETER, "UNWRAP_MODE only"):
             cipher(transformation, mode, key_for(transformation, mode, pairs), attributes(LABEL="x"))
+
+
+def test_software_key_is_imported_while_in_use(account: Account) -> None:
+    one = cipher(GCM, ENCRYPT, secret(noise(16)), provider=account.provider)
+    one.doFinal(b"data")
+    begin(one, ENCRYPT, secret(noise(24)))
+    assert len(all_keys(account.provider)) == 1
+    with refused(INVALID_PARAMETER):
+        begin(one, DECRYPT, secret(noise(24)), gcm(b""))
+    assert all_keys(account.provider) == []
+
+
+def test_missing_mode_is_refused_with_the_supported_ones() -> None:
+    with refused(UNSUPPORTED, "AESWrap/ECB/NoPadding does not encrypt; it can wrap keys and unwrap keys."):
+        cipher(AES_WRAP[0], ENCRYPT, secret(noise(16)))

@@ -1,8 +1,4 @@
-"""``docs/compatibility.md`` says what the code does: its tables against the provider, the jar and the engine.
-
-Every table is compared in both directions, so that neither a row nor a thing without a row goes unseen. The file
-``api.txt`` has what the page leaves to AWS's documentation: members, aliases and types of values.
-"""
+"""The tables of ``docs/compatibility.md`` and the list ``api.txt`` match the provider, the jar and the engine."""
 
 from __future__ import annotations
 
@@ -13,19 +9,20 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
-from bridge.engine.additions import ADDITIONS
+from bridge.engine.additions import ADDITIONS, DOORS
 from bridge.engine.mechanisms import MECHANISMS
 from bridge.jvm import jar_path
 from provider.conftest import Jvm
-from provider.jca import FACTORIES, HSM, generate, java
-from provider.strict import provider_of, recording
+from provider.jca import FACTORIES, INVALID_KEY, generate, instance, java
+from provider.strict import provider_in_mode, recording
 
 DOCUMENT = Path(__file__).parents[2] / "docs" / "compatibility.md"
+SOURCES = Path(__file__).parents[2] / "java/src/main/java"
 API = Path(__file__).with_name("api.txt")
 PACKAGE = "com.amazonaws.cloudhsm.jce."
 MODES = {"encrypt": 1, "decrypt": 2, "wrap": 3, "unwrap": 4}
 HASHES = ("1", "224", "256", "384", "512")
-"""What an ellipsis in the name of an algorithm stands for."""
+"""The values of an ellipsis in the name of an algorithm."""
 
 Row = dict[str, str]
 
@@ -57,7 +54,7 @@ def rows(heading: str) -> list[Row]:
 
 
 def words(cell: str) -> list[str]:
-    """Return what is between backticks."""
+    """Return the texts between backticks."""
     return re.findall(r"`([^`]+)`", cell)
 
 
@@ -87,23 +84,23 @@ def services(jvm: Jvm) -> dict[str, dict[str, set[str]]]:
     return found
 
 
-def linked(text: str) -> list[str]:
+def linked_additions(text: str) -> list[str]:
     """Return the additions that a text links."""
     links = re.findall(r"\[([^]]+)\]\(additions\.md#([^)]*)\)", text)
     assert all(shown == anchor for shown, anchor in links), links
     return [anchor for _, anchor in links]
 
 
-def test_each_link_is_an_addition() -> None:
-    names = linked(DOCUMENT.read_text())
+def test_each_link_names_an_addition() -> None:
+    names = linked_additions(DOCUMENT.read_text())
     assert len(names) > 10
     assert set(names) <= ADDITIONS.keys()
 
 
-def test_an_algorithm_is_an_addition_if_it_has_a_link(jvm: Jvm, new_user_name: Callable[[], str]) -> None:
-    lax, strict = provider_of(None, "false"), provider_of(new_user_name(), "true")
+def test_algorithm_is_an_addition_if_it_has_a_link(jvm: Jvm, new_user_name: Callable[[], str]) -> None:
+    lax, strict = provider_in_mode(None, "false"), provider_in_mode(new_user_name(), "true")
     for row in rows("Algorithms 2"):
-        kind, links = word(row["type"]), linked(row["algorithms"])
+        kind, links = word(row["type"]), linked_additions(row["algorithms"])
         factory = java(FACTORIES[kind])
         for name in algorithms(row["algorithms"]):
             with recording(jvm.home) as uses:
@@ -120,7 +117,7 @@ def test_an_algorithm_is_an_addition_if_it_has_a_link(jvm: Jvm, new_user_name: C
     strict.logout()
 
 
-def test_services(jvm: Jvm) -> None:
+def test_page_lists_all_services(jvm: Jvm) -> None:
     documented = {"Cipher": [name for row in rows("Algorithms") for name in algorithms(row["cipher"])]}
     for row in rows("Algorithms 2"):
         documented.setdefault(word(row["type"]), []).extend(algorithms(row["algorithms"]))
@@ -130,18 +127,18 @@ def test_services(jvm: Jvm) -> None:
     }
 
 
-def test_modes_of_ciphers(jvm: Jvm) -> None:
+def test_page_lists_the_modes_of_ciphers(jvm: Jvm) -> None:
     nobody = java("java.security.PublicKey")
     for row in rows("Algorithms"):
         for name in algorithms(row["cipher"]):
             modes = []
             for mode, number in MODES.items():
-                cipher = java("javax.crypto.Cipher").getInstance(name, HSM)
+                cipher = instance("Cipher", name)
                 try:
                     cipher.init(number, nobody @ None)
                 except java("java.lang.UnsupportedOperationException"):
                     continue
-                except java("java.security.InvalidKeyException"):
+                except java(INVALID_KEY):
                     modes.append(mode)
             assert row["modes"].split(", ") == modes, name
 
@@ -186,12 +183,12 @@ def parameters(member: Any) -> str:
     return ", ".join(str(kind.getSimpleName()) for kind in member.getParameterTypes())
 
 
-def test_the_notes_are_about_public_classes() -> None:
+def test_notes_name_public_classes() -> None:
     simple = {name.rpartition(".")[2] for name in public_classes()}
     assert {name for row in rows("Public classes") for name in words(row["class"])} <= simple
 
 
-def test_nothing_of_the_api_changes_unseen(jvm: Jvm) -> None:
+def test_api_matches_its_list(jvm: Jvm) -> None:
     """If something is new, add it to the file. Nothing that a release had may go."""
     attribute = java(f"{PACKAGE}provider.attributes.KeyAttribute")
     types = attribute.class_.getDeclaredField("types")
@@ -206,7 +203,7 @@ def test_nothing_of_the_api_changes_unseen(jvm: Jvm) -> None:
     assert lines == API.read_text().splitlines()
 
 
-def test_bans_of_fips_mode() -> None:
+def test_page_lists_the_bans_of_fips_mode() -> None:
     documented = {
         name: set(row["forbidden"].split(", ")) for row in rows("FIPS mode") for name in words(row["mechanisms"])
     }
@@ -217,3 +214,13 @@ def test_bans_of_fips_mode() -> None:
         for entry in MECHANISMS.values()
         if entry.fips_ban is not None
     }
+
+
+def test_java_uses_the_names_of_the_table_of_additions() -> None:
+    """Each text with the form of a name counts, in the files that notice additions."""
+    sources = [file.read_text(encoding="utf-8") for file in SOURCES.rglob("*.java")]
+    texts = {name for source in sources if "ddition" in source for name in re.findall(r'"([a-z][a-z\d-]+)"', source)}
+    named = {name for name in texts if "-" in name or name in ADDITIONS} - {"key-usage"}
+    assert named <= ADDITIONS.keys()
+    by_the_engine = {"ecdh-plain-key", "software-key-in-init", "clear-keys"}
+    assert {row.name for row in DOORS["JCE"]} - named == by_the_engine

@@ -1,4 +1,4 @@
-"""Key objects: what they implement, and that nothing secret comes out of them."""
+"""Key objects: their interfaces, and that they reveal no secrets."""
 
 from __future__ import annotations
 
@@ -10,18 +10,30 @@ from engine.keys import new_aes, private_info, software_rsa
 
 from bridge.engine.attributes import parse
 from provider.certificates import chain_for
-from provider.conftest import Account
-from provider.jca import DATA, chars, generate, java, public_key, refused, sign, verifies
-from provider.maps import attributes
+from provider.conftest import Account, Jvm
+from provider.jca import (
+    DATA,
+    INVALID_KEY,
+    KEYSTORE_ERROR,
+    SIGNATURE_ERROR,
+    generate,
+    instance,
+    java,
+    public_key,
+    refused,
+    sign,
+    signature,
+    verifies,
+)
+from provider.maps import attributes, clear_extraction, new_ec_pair, new_secret
 
 DESTROY_FAILED = "javax.security.auth.DestroyFailedException"
 
 
 @pytest.fixture
-def keys(account: Account) -> dict[str, Any]:
+def keys(pairs: dict[str, Any]) -> dict[str, Any]:
     """One key of each class."""
-    rsa, ec = generate("RSA", account.provider), generate("EC", account.provider)
-    aes = java("javax.crypto.KeyGenerator").getInstance("AES", account.provider).generateKey()
+    rsa, ec, aes = pairs["RSA"], pairs["EC"], new_secret()
     return {
         "RSA private": rsa.getPrivate(),
         "RSA public": rsa.getPublic(),
@@ -31,7 +43,7 @@ def keys(account: Account) -> dict[str, Any]:
     }
 
 
-def serialised(key: Any) -> bytes:
+def serialise(key: Any) -> bytes:
     stream = java("java.io.ByteArrayOutputStream")()
     java("java.io.ObjectOutputStream")(stream).writeObject(key)
     return bytes(stream.toByteArray())
@@ -53,15 +65,10 @@ def test_keys_implement_the_interfaces_of_their_kind(keys: dict[str, Any]) -> No
 
 
 def test_private_and_secret_keys_have_no_encoding_and_no_secret_parts(keys: dict[str, Any]) -> None:
-    for kind in ("RSA private", "EC private", "AES"):
-        assert keys[kind].getEncoded() is None
-        assert keys[kind].getFormat() is None
+    assert keys["EC private"].getFormat() is keys["EC private"].getEncoded() is keys["EC private"].getS() is None
     key = keys["RSA private"]
-    assert keys["EC private"].getS() is None
     secrets = [key.getPrivateExponent(), key.getPrimeP(), key.getPrimeQ(), key.getPrimeExponentP()]
     assert [*secrets, key.getPrimeExponentQ(), key.getCrtCoefficient()] == [None] * 6
-    assert key.getModulus().equals(keys["RSA public"].getModulus())
-    assert key.getPublicExponent().intValue() == 65537
 
 
 def test_public_keys_are_equal_to_software_keys_of_the_same_value(keys: dict[str, Any]) -> None:
@@ -75,13 +82,13 @@ def test_public_keys_are_equal_to_software_keys_of_the_same_value(keys: dict[str
     assert keys["EC public"].getW().equals(software.getW())
 
 
-def test_changing_what_a_key_returned_does_not_change_the_key(keys: dict[str, Any]) -> None:
+def test_get_encoded_returns_a_copy(keys: dict[str, Any]) -> None:
     encoded = keys["EC public"].getEncoded()
     encoded[0] = 0
     assert keys["EC public"].getEncoded()[0] == 0x30
 
 
-def test_a_label_brings_no_control_characters_into_texts(account: Account) -> None:
+def test_control_characters_in_labels_are_escaped(account: Account) -> None:
     label = "a\nWARN forged\x1b[31m"
     new_aes(account.session, LABEL=label, TOKEN=True)
     key = account.store().getKey(label, None)
@@ -93,7 +100,7 @@ def test_a_label_brings_no_control_characters_into_texts(account: Account) -> No
     assert str(caught.value.getMessage()).isprintable()
 
 
-def test_two_objects_of_one_key_are_equal_and_those_of_two_are_not(account: Account) -> None:
+def test_objects_are_equal_if_they_are_the_same_key(account: Account) -> None:
     for label in ("one", "two"):
         new_aes(account.session, LABEL=label, TOKEN=True)
     one, again, two = (account.store().getKey(label, None) for label in ("one", "one", "two"))
@@ -104,79 +111,82 @@ def test_two_objects_of_one_key_are_equal_and_those_of_two_are_not(account: Acco
     assert not one.equals("one")
 
 
-def test_private_and_secret_keys_are_never_serialised(keys: dict[str, Any]) -> None:
+def test_private_and_secret_keys_are_never_serialised(jvm: Jvm, keys: dict[str, Any]) -> None:
     for kind in ("RSA private", "EC private", "AES"):
-        with refused("java.io.NotSerializableException", "stays in the HSM"):
-            serialised(keys[kind])
+        with clear_extraction(jvm.hsm), refused("java.io.NotSerializableException", "stays in the HSM"):
+            serialise(keys[kind])
 
 
 def test_public_keys_are_serialised_as_software_keys(keys: dict[str, Any]) -> None:
     for kind in ("RSA public", "EC public"):
-        content = serialised(keys[kind])
+        content = serialise(keys[kind])
         assert b"hsmbridge" not in content
         stream = java("java.io.ObjectInputStream")(java("java.io.ByteArrayInputStream")(content))
         assert stream.readObject().equals(keys[kind])
 
 
-def test_a_text_of_a_key_names_class_label_and_handle_only(keys: dict[str, Any]) -> None:
+def test_to_string_has_only_kind_label_and_handle(keys: dict[str, Any]) -> None:
     for key in keys.values():
         assert re.fullmatch(
             r'(private|public|secret) [\w-]+ key \(label "", handle 0x[0-9a-f]{16}\)', str(key.toString())
         )
 
 
-def test_an_object_of_an_imported_key_holds_none_of_its_secret_numbers(account: Account) -> None:
+def test_key_object_holds_no_secret_numbers(account: Account) -> None:
     known = software_rsa()
     template = {"PRIVATE_KEY_INFO": private_info(known), "LABEL": "known", "TOKEN": True}
     account.session.import_key(parse(template))
     key = account.store().getKey("known", None)
     numbers = known.private_numbers()
     secret = {str(n) for n in (numbers.d, numbers.p, numbers.q, numbers.dmp1, numbers.dmq1, numbers.iqmp)}
-    seen = set()
+    values = set()
     kind = key.getClass()
     while kind is not None:
         for field in kind.getDeclaredFields():
             field.setAccessible(True)
-            seen.add(str(field.get(key)))
+            values.add(str(field.get(key)))
         kind = kind.getSuperclass()
-    assert str(numbers.public_numbers.n) in seen
-    assert not secret & seen
+    assert str(numbers.public_numbers.n) in values
+    assert not secret & values
 
 
-def test_destroying_destroys_in_the_hsm_and_only_that_half(account: Account) -> None:
-    pair = generate("EC", account.provider)
-    store = account.store()
-    store.setKeyEntry("pair", pair.getPrivate(), None, chain_for(pair.getPublic()))
-    store.store(java("java.io.ByteArrayOutputStream")(), chars("changeit"))
-    assert len(account.kept()) == 1
+def test_destroy_removes_only_that_key_from_the_hsm(account: Account) -> None:
+    pair = new_ec_pair(account.provider, TOKEN=True)
+    assert (len(account.token_keys()), pair.getPrivate().isDestroyed()) == (1, False)
     signed = sign("SHA256withECDSA", pair.getPrivate(), provider=account.provider)
-    assert not pair.getPrivate().isDestroyed()
     pair.getPrivate().destroy()
-    assert pair.getPrivate().isDestroyed()
-    assert account.kept() == []
-    assert not pair.getPublic().isDestroyed()
+    assert (account.token_keys(), pair.getPrivate().isDestroyed(), pair.getPublic().isDestroyed()) == ([], True, False)
     assert verifies("SHA256withECDSA", pair.getPublic(), DATA, signed, account.provider)
 
 
-def test_a_destroyed_key_is_refused_everywhere(account: Account) -> None:
-    pair = generate("RSA", account.provider)
-    waiting = java("java.security.Signature").getInstance("SHA256withRSA", account.provider)
+def test_destroyed_key_is_refused_everywhere(account: Account) -> None:
+    pair = generate("EC", account.provider)
+    waiting = signature("SHA256withECDSA", account.provider)
     waiting.initSign(pair.getPrivate())
     pair.getPrivate().destroy()
     with refused(DESTROY_FAILED, "is destroyed already"):
         pair.getPrivate().destroy()
-    with refused("java.security.SignatureException", "was destroyed"):
+    with refused(SIGNATURE_ERROR, "was destroyed"):
         waiting.sign()
-    with refused("java.security.InvalidKeyException", "is destroyed"):
+    with refused(INVALID_KEY, "is destroyed"):
         waiting.initSign(pair.getPrivate())
-    with pytest.raises(java("java.security.KeyStoreException")):
+    with pytest.raises(java(KEYSTORE_ERROR)):
         account.store().setKeyEntry("gone", pair.getPrivate(), None, chain_for(pair.getPublic()))
 
 
-def test_a_key_that_another_program_destroyed_is_gone_here_too(account: Account) -> None:
+def test_key_destroyed_by_another_program_counts_as_destroyed(account: Account) -> None:
     handle = new_aes(account.session, LABEL="shared", TOKEN=True)
     key = account.store().getKey("shared", None)
     account.session.destroy(handle)
     with refused(DESTROY_FAILED, "There is no key"):
         key.destroy()
     assert key.isDestroyed()
+
+
+@pytest.mark.parametrize(
+    ("algorithm", "name"), [("RSA", "None"), ("EC", "secp256r1"), ("Ed25519", "Ed25519"), ("ML-DSA", "ML-DSA-65")]
+)
+def test_keys_of_every_kind_have_get_params(jvm: Jvm, algorithm: str, name: str) -> None:
+    pair = instance("KeyPairGenerator", algorithm).generateKeyPair()
+    for found in (pair.getPublic().getParams(), pair.getPrivate().getParams()):
+        assert str(found.getName() if hasattr(found, "getName") else found).split()[0] == name

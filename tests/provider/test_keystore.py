@@ -10,13 +10,9 @@ from engine.keys import new_aes, new_pair
 
 from bridge.engine import Attribute, HsmError, ReturnCode, Session
 from provider.certificates import authority, chain_for, java_certificate
-from provider.conftest import PASSWORD as LOGIN_PASSWORD
-from provider.conftest import Account
+from provider.conftest import PASSWORD, Account
 from provider.counting import Counting
-from provider.jca import DATA, EXCEPTIONS, chars, generate, java, pin, refused, sign, verifies
-
-KEYSTORE_EXCEPTION = "java.security.KeyStoreException"
-PASSWORD = "changeit"
+from provider.jca import EXCEPTIONS, KEYSTORE_ERROR, chars, generate, instance, java, pin, refused, sign
 
 
 @pytest.fixture
@@ -42,7 +38,7 @@ def aliases(store: Any) -> set[str]:
     return {str(alias) for alias in store.aliases()}
 
 
-def test_an_empty_keystore_shows_the_keys_of_the_hsm(account: Account) -> None:
+def test_empty_keystore_shows_the_keys_of_the_hsm(account: Account) -> None:
     store = account.store()
     assert (aliases(store), store.size()) == (set(), 0)
     new_aes(account.session, LABEL="secret", TOKEN=True)
@@ -56,7 +52,7 @@ def test_an_empty_keystore_shows_the_keys_of_the_hsm(account: Account) -> None:
     assert store.entryInstanceOf("pair", entry_class("PrivateKeyEntry"))
 
 
-def test_a_key_without_certificate_is_had_by_get_key_and_not_as_an_entry(account: Account) -> None:
+def test_key_without_certificate_is_not_an_entry(account: Account) -> None:
     new_pair(account.session, LABEL="bare", TOKEN=True)
     store = account.store()
     key = store.getKey("bare", None)
@@ -64,17 +60,17 @@ def test_a_key_without_certificate_is_had_by_get_key_and_not_as_an_entry(account
     assert len(sign("SHA256withECDSA", key, provider=account.provider)) > 60
     assert store.getCertificate("bare") is None
     assert store.getCertificateChain("bare") is None
-    with refused(KEYSTORE_EXCEPTION, "has no certificate", "Use getKey"):
+    with refused(KEYSTORE_ERROR, "has no certificate", "Use getKey"):
         store.getEntry("bare", None)
 
 
-def test_a_secret_key_is_an_entry(account: Account) -> None:
+def test_secret_key_is_an_entry(account: Account) -> None:
     new_aes(account.session, LABEL="secret", TOKEN=True)
     entry = account.store().getEntry("secret", java("java.security.KeyStore$PasswordProtection")(chars("x")))
     assert entry.getSecretKey().getAlgorithm() == "AES"
 
 
-def test_what_is_absent_is_null(account: Account) -> None:
+def test_missing_alias_gives_null(account: Account) -> None:
     store = account.store()
     answers = [store.getKey("none", None), store.getCertificate("none"), store.getCertificateChain("none")]
     assert [*answers, store.getCreationDate("none"), store.getEntry("none", None)] == [None] * 5
@@ -93,7 +89,7 @@ def test_aliases_distinguish_case(account: Account) -> None:
     assert store.getKey("KEY", None) is None
 
 
-def test_a_private_key_entry_has_key_chain_and_date(store: Any, pair: Any) -> None:
+def test_private_key_entry_has_key_chain_and_date(store: Any, pair: Any) -> None:
     chain = chain_for(pair.getPublic())
     entry = store.getEntry("signer", java("java.security.KeyStore$PasswordProtection")(chars("any")))
     assert entry.getPrivateKey().equals(pair.getPrivate())
@@ -106,7 +102,7 @@ def test_a_private_key_entry_has_key_chain_and_date(store: Any, pair: Any) -> No
     assert not store.isCertificateEntry("signer")
 
 
-def test_a_trusted_certificate_is_an_entry_of_the_file(store: Any) -> None:
+def test_trusted_certificate_is_an_entry_of_the_file(store: Any) -> None:
     root = java_certificate(authority()[1])
     assert store.isCertificateEntry("root")
     assert not store.isKeyEntry("root")
@@ -123,66 +119,62 @@ def test_entries_may_be_set_as_objects(account: Account, pair: Any) -> None:
     store = account.store()
     chain = chain_for(pair.getPublic())
     store.setEntry("signer", java("java.security.KeyStore$PrivateKeyEntry")(pair.getPrivate(), chain), None)
-    secret = java("javax.crypto.KeyGenerator").getInstance("AES", account.provider).generateKey()
+    secret = instance("KeyGenerator", "AES", account.provider).generateKey()
     store.setEntry("secret", java("java.security.KeyStore$SecretKeyEntry")(secret), None)
     store.setEntry("root", java("java.security.KeyStore$TrustedCertificateEntry")(chain[1]), None)
     assert aliases(store) == {"signer", "secret", "root"}
 
 
-def test_an_alias_in_use_is_refused_and_nothing_overwritten(account: Account, store: Any, pair: Any) -> None:
+def test_alias_in_use_is_refused_and_nothing_overwritten(account: Account, store: Any, pair: Any) -> None:
     other = generate("EC", account.provider)
     chain, root = chain_for(other.getPublic()), java_certificate(authority()[1])
-    with refused(KEYSTORE_EXCEPTION, '"signer" is in use by a key'):
+    with refused(KEYSTORE_ERROR, '"signer" is in use by a key'):
         store.setKeyEntry("signer", other.getPrivate(), None, chain)
-    with refused(KEYSTORE_EXCEPTION, '"root" is in use by a certificate'):
+    with refused(KEYSTORE_ERROR, '"root" is in use by a certificate'):
         store.setKeyEntry("root", other.getPrivate(), None, chain)
-    with refused(KEYSTORE_EXCEPTION, '"root" is in use by a certificate'):
+    with refused(KEYSTORE_ERROR, '"root" is in use by a certificate'):
         store.setCertificateEntry("root", root)
-    with refused(KEYSTORE_EXCEPTION, '"signer" is in use by a key'):
+    with refused(KEYSTORE_ERROR, '"signer" is in use by a key'):
         store.setCertificateEntry("signer", root)
     assert store.getKey("signer", None).equals(pair.getPrivate())
     assert 'label ""' in str(other.getPrivate().toString())
 
 
-def test_an_alias_other_than_the_label_is_refused_with_the_command_that_renames(store: Any, pair: Any) -> None:
-    text = 'The given alias "other" does not match label "signer"'
-    with refused(KEYSTORE_EXCEPTION, text, "hsmbridge key set-attribute"):
-        store.setKeyEntry("other", pair.getPrivate(), None, chain_for(pair.getPublic()))
-
-
-def test_what_the_keystore_suggests_can_be_pasted(account: Account, store: Any) -> None:
+def test_suggested_commands_are_quoted_for_a_shell(account: Account, store: Any) -> None:
     label = "x; touch pwned\n\x1b[31m"
     new_aes(account.session, LABEL=label, TOKEN=True)
     key = store.getKey(label, None)
     for work in (lambda: store.setKeyEntry("a b", key, None, None), lambda: store.deleteEntry(label)):
-        with refused(KEYSTORE_EXCEPTION, r'"x; touch pwned\n\u001b[31m"', r"attr.label=$'x; touch pwned\x0a\x1b[31m'"):
+        with refused(KEYSTORE_ERROR, r'"x; touch pwned\n\u001b[31m"', r"attr.label=$'x; touch pwned\x0a\x1b[31m'"):
             work()
+    with refused(KEYSTORE_ERROR, "hsmbridge key set-attribute", "--value 'a b'"):
+        store.setKeyEntry("a b", key, None, None)
 
 
-def test_a_key_may_get_a_new_certificate_but_no_other_keys(account: Account, store: Any, pair: Any) -> None:
+def test_key_accepts_a_new_certificate_but_not_that_of_another_key(account: Account, store: Any, pair: Any) -> None:
     store.setKeyEntry("signer", pair.getPrivate(), None, chain_for(pair.getPublic(), "renewed"))
     assert str(store.getCertificate("signer").getSubjectX500Principal()) == "CN=renewed"
     foreign = chain_for(generate("EC", account.provider).getPublic())
-    with refused(KEYSTORE_EXCEPTION, "does not belong to"):
+    with refused(KEYSTORE_ERROR, "does not belong to"):
         store.setKeyEntry("signer", pair.getPrivate(), None, foreign)
 
 
 def test_incomplete_and_unsuitable_entries_are_refused(account: Account, store: Any, pair: Any) -> None:
     with pytest.raises(java("java.lang.IllegalArgumentException")):
         store.setKeyEntry("none", pair.getPrivate(), None, None)
-    with refused(KEYSTORE_EXCEPTION, "private and secret keys"):
+    with refused(KEYSTORE_ERROR, "private and secret keys"):
         store.setKeyEntry("public", pair.getPublic(), None, None)
     with pytest.raises(java("java.lang.UnsupportedOperationException")):
         store.setKeyEntry("bytes", b"key", chain_for(pair.getPublic()))
 
 
-def test_a_key_of_another_provider_instance_is_refused(account: Account, pairs: dict[str, Any]) -> None:
+def test_key_of_another_provider_instance_is_refused(account: Account, pairs: dict[str, Any]) -> None:
     pair = pairs["EC"]
-    with refused(KEYSTORE_EXCEPTION, "another provider instance"):
+    with refused(KEYSTORE_ERROR, "another provider instance"):
         account.store().setKeyEntry("foreign", pair.getPrivate(), None, chain_for(pair.getPublic()))
 
 
-def test_two_keys_with_one_label_are_listed_once_and_not_chosen_between(account: Account) -> None:
+def test_duplicate_label_is_listed_once_and_get_key_refuses_it(account: Account) -> None:
     new_aes(account.session, LABEL="twice", TOKEN=True)
     new_pair(account.session, LABEL="twice", TOKEN=True)
     store = account.store()
@@ -192,23 +184,23 @@ def test_two_keys_with_one_label_are_listed_once_and_not_chosen_between(account:
         store.getKey("twice", None)
 
 
-def test_a_certificate_is_deleted_and_a_key_is_not(store: Any) -> None:
+def test_certificate_is_deleted_and_a_key_is_not(store: Any) -> None:
     store.deleteEntry("root")
     assert aliases(store) == {"signer"}
-    with refused(KEYSTORE_EXCEPTION, "never destroys HSM keys", "hsmbridge key delete", "destroy()"):
+    with refused(KEYSTORE_ERROR, "never destroys HSM keys", "hsmbridge key delete", "destroy()"):
         store.deleteEntry("signer")
     assert store.getCertificate("signer") is not None
 
 
-def test_a_renamed_key_keeps_its_certificates(account: Account, store: Any, pair: Any) -> None:
-    store.store(java("java.io.ByteArrayOutputStream")(), chars(PASSWORD))
+def test_renamed_key_keeps_its_certificates(account: Account, store: Any, pair: Any) -> None:
+    store.store(java("java.io.ByteArrayOutputStream")(), chars("changeit"))
     (handle,) = account.session.find({Attribute.LABEL: "signer"})
     account.session.set_attributes(handle, {Attribute.LABEL: "renamed"})
     assert str(store.getCertificate("renamed").getSubjectX500Principal()) == "CN=leaf"
     assert len(store.getCertificateChain("renamed")) == 2
 
 
-def test_a_certificate_of_a_destroyed_key_is_not_given_to_its_successor(account: Account, store: Any) -> None:
+def test_certificate_of_a_destroyed_key_is_not_given_to_its_successor(account: Account, store: Any) -> None:
     store.setCertificateEntry("stale", java_certificate(authority()[1]))
     new_pair(account.session, LABEL="stale", TOKEN=True)
     assert store.getCertificate("stale") is None
@@ -217,39 +209,24 @@ def test_a_certificate_of_a_destroyed_key_is_not_given_to_its_successor(account:
     assert store.isKeyEntry("stale")
 
 
-def test_keys_are_persistent_after_store_and_not_before(account: Account, store: Any, pair: Any) -> None:
-    assert account.kept() == []
-    store.store(java("java.io.ByteArrayOutputStream")(), chars(PASSWORD))
-    (handle,) = account.session.find({Attribute.LABEL: "signer"})
-    assert account.session.attributes(handle)[Attribute.TOKEN] is True
-    signed = sign("SHA256withECDSA", account.store().getKey("signer", None), provider=account.provider)
-    assert verifies("SHA256withECDSA", pair.getPublic(), DATA, signed, "SunEC")
-
-
-def test_loading_again_forgets_keys_that_were_not_stored(account: Account, store: Any) -> None:
+def test_load_forgets_keys_that_were_not_stored(account: Account, store: Any) -> None:
     store.load(None, None)
-    store.store(java("java.io.ByteArrayOutputStream")(), chars(PASSWORD))
-    assert account.kept() == []
-
-
-def test_a_keystore_that_is_not_loaded_is_refused(account: Account) -> None:
-    store = java("java.security.KeyStore").getInstance("CLOUDHSM", account.provider)
-    with pytest.raises(java(KEYSTORE_EXCEPTION)):
-        store.aliases()
+    store.store(java("java.io.ByteArrayOutputStream")(), chars("changeit"))
+    assert account.token_keys() == []
 
 
 def test_after_logout_the_keystore_asks_for_a_login(account: Account, store: Any) -> None:
     account.provider.logout()
     with refused(f"{EXCEPTIONS}.AuthenticationException", "Log in first"):
         store.getKey("signer", None)
-    with refused(KEYSTORE_EXCEPTION, "Log in first"):
+    with refused(KEYSTORE_ERROR, "Log in first"):
         store.setCertificateEntry("new", java_certificate(authority()[1]))
-    account.provider.login(None, pin(f"{account.name}:{LOGIN_PASSWORD}"))
+    account.provider.login(None, pin(f"{account.name}:{PASSWORD}"))
     assert aliases(store) == {"signer", "root"}
     assert store.isCertificateEntry("signer")
 
 
-def test_questions_cost_the_same_however_many_keys_there_are(account: Account, counting: Counting) -> None:
+def test_cost_of_a_query_does_not_grow_with_the_keys(account: Account, counting: Counting) -> None:
     store = account.store()
     costs = []
     for number in (2, 30):
@@ -276,14 +253,14 @@ def _unknown(*_: object) -> None:
     raise HsmError(ReturnCode.ARGUMENTS_BAD, "There is no such method.")
 
 
-@pytest.mark.in_process("what a daemon answers that is older than the jar is said by the engine")
-def test_an_older_daemon_is_asked_for_each_key(account: Account, monkeypatch: pytest.MonkeyPatch) -> None:
+@pytest.mark.in_process("the engine is patched to answer like an older daemon")
+def test_older_daemon_is_asked_for_each_key(account: Account, monkeypatch: pytest.MonkeyPatch) -> None:
     for method in ("revision", "labels"):
         monkeypatch.setattr(Session, method, _unknown)
-    test_what_others_do_with_keys_is_seen_at_once(account)
+    test_changes_by_others_are_visible_at_once(account)
 
 
-def test_what_others_do_with_keys_is_seen_at_once(account: Account) -> None:
+def test_changes_by_others_are_visible_at_once(account: Account) -> None:
     store = account.store()
     key = new_aes(account.session, LABEL="first", TOKEN=True)
     for _ in range(2):

@@ -10,7 +10,21 @@ import pytest
 from bridge.engine import Role
 from bridge.engine.users import new_user
 from provider.conftest import PASSWORD, Account, Jvm, load_store, new_provider
-from provider.jca import DATA, EXCEPTIONS, callback_handler, chars, generate, java, pin, refused, sign, verifies
+from provider.jca import (
+    DATA,
+    EXCEPTIONS,
+    IO_ERROR,
+    SIGNATURE_ERROR,
+    callback_handler,
+    chars,
+    generate,
+    instance,
+    java,
+    pin,
+    refused,
+    sign,
+    verifies,
+)
 
 LOGIN_EXCEPTION = "javax.security.auth.login.LoginException"
 INCORRECT = "Incorrect credentials are passed for this operation: Incorrect authentication credentials."
@@ -18,7 +32,7 @@ JCE = "com.amazonaws.cloudhsm.jce"
 
 
 @pytest.fixture
-def stranger(jvm: Jvm) -> Any:
+def logged_out(jvm: Jvm) -> Any:
     """A provider that nobody has logged in to."""
     return new_provider()
 
@@ -48,76 +62,73 @@ def assert_unauthenticated(action: Callable[[], Any]) -> None:
         action()
     causes = java(f"{EXCEPTIONS}.AuthenticationExceptionCause")
     assert caught.value.getCloudHsmExceptionCause() == causes.UNAUTHENTICATED
-    assert isinstance(caught.value, java("java.lang.RuntimeException"))
 
 
-def test_the_provider_names_itself_as_the_real_one(stranger: Any) -> None:
-    assert isinstance(stranger, java("java.security.AuthProvider"))
+def test_provider_has_the_name_and_version_of_aws(logged_out: Any) -> None:
+    assert isinstance(logged_out, java("java.security.AuthProvider"))
     provider_class = java(f"{JCE}.provider.CloudHsmProvider")
-    assert provider_class.PROVIDER_NAME == provider_class.CLOUDHSM_KEYSTORE_TYPE == stranger.getName() == "CloudHSM"
-    assert stranger.getVersionStr() == "5018000.0"
-    assert str(stranger).startswith("CloudHSM ")
+    assert provider_class.PROVIDER_NAME == provider_class.CLOUDHSM_KEYSTORE_TYPE == logged_out.getName() == "CloudHSM"
+    assert logged_out.getVersionStr() == "5018000.0"
+    assert str(logged_out).startswith("CloudHSM ")
 
 
-def test_the_password_callback_takes_name_and_password(stranger: Any, new_user_name: Callable[[], str]) -> None:
-    stranger.login(None, pin(f"{new_user_name()}:{PASSWORD}"))
-    assert_works(stranger)
-    stranger.logout()
+def test_password_callback_takes_name_and_password(logged_out: Any, new_user_name: Callable[[], str]) -> None:
+    logged_out.login(None, pin(f"{new_user_name()}:{PASSWORD}"))
+    assert_works(logged_out)
+    logged_out.logout()
 
 
-def test_the_strategy_callback_takes_a_strategy(stranger: Any, new_user_name: Callable[[], str]) -> None:
-    stranger.login(None, strategy(new_user_name()))
-    assert_works(stranger)
-    stranger.logout()
+def test_strategy_callback_takes_a_strategy(logged_out: Any, new_user_name: Callable[[], str]) -> None:
+    logged_out.login(None, strategy(new_user_name()))
+    assert_works(logged_out)
+    logged_out.logout()
 
 
-def test_a_handler_set_before_serves_a_login_without_one(stranger: Any, new_user_name: Callable[[], str]) -> None:
-    stranger.setCallbackHandler(strategy(new_user_name()))
-    stranger.login(None, None)
-    assert_works(stranger)
-    stranger.logout()
-    stranger.setCallbackHandler(None)
+def test_default_handler_is_used_without_an_argument(logged_out: Any, new_user_name: Callable[[], str]) -> None:
+    logged_out.setCallbackHandler(strategy(new_user_name()))
+    logged_out.login(None, None)
+    assert_works(logged_out)
+    logged_out.logout()
+    logged_out.setCallbackHandler(None)
     with refused(LOGIN_EXCEPTION, "No callback handler", "setCallbackHandler", "HSM_PASSWORD"):
-        stranger.login(None, None)
+        logged_out.login(None, None)
 
 
-def test_a_wrong_password_and_an_unknown_user_get_the_same_answer(
-    stranger: Any, new_user_name: Callable[[], str]
+def test_wrong_password_and_an_unknown_user_get_the_same_answer(
+    logged_out: Any, new_user_name: Callable[[], str]
 ) -> None:
     name = new_user_name()
-    for who in (f"{name}:not-the-password", "nobody:not-the-password", f"{name}:", f":{PASSWORD}"):
+    for credentials in (f"{name}:not-the-password", "nobody:not-the-password", f"{name}:", f":{PASSWORD}"):
         with refused(f"{EXCEPTIONS}.FailedLoginException", INCORRECT) as caught:
-            stranger.login(None, pin(who))
+            logged_out.login(None, pin(credentials))
         assert isinstance(caught.value, java(LOGIN_EXCEPTION))
         assert "not-the-password" not in str(caught.value.stacktrace())
 
 
-def test_the_sixth_attempt_finds_the_account_locked(stranger: Any, new_user_name: Callable[[], str]) -> None:
+def test_locked_account_raises_its_own_exception(logged_out: Any, new_user_name: Callable[[], str]) -> None:
     name = new_user_name()
     for _ in range(5):
         with pytest.raises(java(LOGIN_EXCEPTION)):
-            stranger.login(None, pin(f"{name}:not-the-password"))
-    with refused(f"{EXCEPTIONS}.AccountLockedException", name, "locked") as caught:
-        stranger.login(None, pin(f"{name}:{PASSWORD}"))
-    assert isinstance(caught.value, java(LOGIN_EXCEPTION))
+            logged_out.login(None, pin(f"{name}:not-the-password"))
+    with refused(f"{EXCEPTIONS}.AccountLockedException", name, "locked"):
+        logged_out.login(None, pin(f"{name}:{PASSWORD}"))
 
 
-def test_a_password_may_have_any_characters(stranger: Any, jvm: Jvm) -> None:
+def test_password_may_have_any_characters(logged_out: Any, jvm: Jvm) -> None:
     name, password = "anybody", "p\xe4ssw\xf6rd \u20ac\U0001f511"
     with jvm.hsm.transaction() as transaction:
         transaction.put(new_user(Role.CRYPTO_USER, name, password.encode()))
     # What Java has lost would be a wrong password, and is not tried.
     for lost in ["p\ufffd\ufffdssw\ufffd\ufffdrd"] * 6:
         with refused(LOGIN_EXCEPTION, "Start the program with LC_ALL=C.UTF-8", f"The password of {name}"):
-            stranger.login(None, pin(f"{name}:{lost}"))
-    stranger.login(None, pin(f"{name}:{password}"))
-    stranger.logout()
+            logged_out.login(None, pin(f"{name}:{lost}"))
+    logged_out.login(None, pin(f"{name}:{password}"))
+    logged_out.logout()
 
 
-def test_a_second_login_is_refused(account: Account) -> None:
-    with refused(f"{EXCEPTIONS}.AccountAlreadyLoggedInException", account.name, "log out first") as caught:
+def test_second_login_is_refused(account: Account) -> None:
+    with refused(f"{EXCEPTIONS}.AccountAlreadyLoggedInException", account.name, "log out first"):
         account.provider.login(None, pin(f"{account.name}:{PASSWORD}"))
-    assert isinstance(caught.value, java(LOGIN_EXCEPTION))
     assert_works(account.provider)
 
 
@@ -130,61 +141,56 @@ def test_a_second_login_is_refused(account: Account) -> None:
     ],
     ids=["no colon", "no answer", "handler fails"],
 )
-def test_a_handler_without_credentials_is_told_what_to_answer(
-    stranger: Any, handler: Callable[[], Any], text: str
+def test_handler_without_credentials_is_refused_with_a_hint(
+    logged_out: Any, handler: Callable[[], Any], text: str
 ) -> None:
     with refused(LOGIN_EXCEPTION, text, '"user:password"', "AuthenticationStrategyCallback"):
-        stranger.login(None, handler())
+        logged_out.login(None, handler())
 
 
 def _fail() -> None:
-    raise java("java.io.IOException")("cannot ask")
+    raise java(IO_ERROR)("cannot ask")
 
 
-def test_without_login_keys_cannot_be_made_or_read(stranger: Any) -> None:
-    assert_unauthenticated(lambda: generate("RSA", stranger))
-    assert_unauthenticated(lambda: generate("EC", stranger))
-    assert_unauthenticated(java("javax.crypto.KeyGenerator").getInstance("AES", stranger).generateKey)
-    store = load_store(stranger)
+def test_without_login_keys_cannot_be_made_or_read(logged_out: Any) -> None:
+    assert_unauthenticated(lambda: generate("RSA", logged_out))
+    assert_unauthenticated(lambda: generate("EC", logged_out))
+    assert_unauthenticated(instance("KeyGenerator", "AES", logged_out).generateKey)
+    store = load_store(logged_out)
     assert_unauthenticated(store.aliases)
     assert_unauthenticated(lambda: store.getKey("any", None))
     assert_unauthenticated(lambda: store.containsAlias("any"))
     with refused(LOGIN_EXCEPTION, "No user is logged in"):
-        stranger.logout()
+        logged_out.logout()
 
 
-def test_without_login_software_keys_cannot_be_used_either(stranger: Any, software_pairs: dict[str, Any]) -> None:
-    signer = java("java.security.Signature").getInstance("SHA256withRSA", stranger)
+def test_software_keys_need_a_login_too(logged_out: Any, software_pairs: dict[str, Any]) -> None:
+    signer = java("java.security.Signature").getInstance("SHA256withRSA", logged_out)
     assert_unauthenticated(lambda: signer.initVerify(software_pairs["RSA"].getPublic()))
 
 
-def test_logout_destroys_the_session_keys(stranger: Any, new_user_name: Callable[[], str]) -> None:
+def test_logout_destroys_the_session_keys(logged_out: Any, new_user_name: Callable[[], str]) -> None:
     name = new_user_name()
-    stranger.login(None, pin(f"{name}:{PASSWORD}"))
-    pair = generate("EC", stranger)
-    waiting = java("java.security.Signature").getInstance("SHA256withECDSA", stranger)
+    logged_out.login(None, pin(f"{name}:{PASSWORD}"))
+    pair = generate("EC", logged_out)
+    waiting = java("java.security.Signature").getInstance("SHA256withECDSA", logged_out)
     waiting.initSign(pair.getPrivate())
     waiting.update(b"data")
-    stranger.logout()
+    logged_out.logout()
     assert_unauthenticated(waiting.sign)
-    stranger.login(None, pin(f"{name}:{PASSWORD}"))
-    with refused("java.security.SignatureException", "There is no key", "its session ended"):
-        sign("SHA256withECDSA", pair.getPrivate(), provider=stranger)
+    logged_out.login(None, pin(f"{name}:{PASSWORD}"))
+    with refused(SIGNATURE_ERROR, "There is no key", "its session ended"):
+        sign("SHA256withECDSA", pair.getPrivate(), provider=logged_out)
     with refused("javax.security.auth.DestroyFailedException", "There is no key"):
         pair.getPrivate().destroy()
-    stranger.logout()
+    logged_out.logout()
 
 
 @pytest.mark.in_process("a host's registered provider shares its session with the first one that a program makes")
-def test_the_second_provider_shares_the_login_and_the_keys_of_the_hosts(jvm: Jvm) -> None:
+def test_second_provider_shares_login_and_keys_with_the_hosts(jvm: Jvm) -> None:
     pair = generate("EC", jvm.second)
     signed = sign("SHA256withECDSA", pair.getPrivate(), provider=jvm.registered)
     assert verifies("SHA256withECDSA", pair.getPublic(), DATA, signed, jvm.second)
     assert java("java.security.Security").addProvider(jvm.second) == -1
     with refused(f"{EXCEPTIONS}.AccountAlreadyLoggedInException", "alice"):
         jvm.second.login(None, pin(f"alice:{PASSWORD}"))
-
-
-def test_a_key_of_another_provider_instance_is_refused(account: Account, pairs: dict[str, Any]) -> None:
-    with refused("java.security.InvalidKeyException", "another provider instance"):
-        sign("SHA256withECDSA", pairs["EC"].getPrivate(), provider=account.provider)

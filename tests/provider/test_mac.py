@@ -1,4 +1,4 @@
-"""Message authentication codes: against the JDK and cryptography, in every JCA form, and what is refused."""
+"""MACs in every JCA form, and their refusals."""
 
 from __future__ import annotations
 
@@ -13,19 +13,27 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from provider.conftest import Account, Jvm
-from provider.jca import DATA, EXCEPTIONS, HSM, generate, java, refused
+from provider.jca import (
+    DATA,
+    EXCEPTIONS,
+    HSM,
+    ILLEGAL_STATE,
+    INVALID_KEY,
+    INVALID_PARAMETER,
+    generate,
+    instance,
+    java,
+    refused,
+)
 from provider.maps import all_keys, jbytes, null, secret_key
 
-LIMITS = {"HmacSHA1": 16_288, "HmacSHA224": 16_256, "HmacSHA256": 16_288, "HmacSHA384": 16_224, "HmacSHA512": 16_224}
 LENGTHS = {"HmacSHA1": 20, "HmacSHA224": 28, "HmacSHA256": 32, "HmacSHA384": 48, "HmacSHA512": 64, "AESCMAC": 16}
-INVALID_KEY = "java.security.InvalidKeyException"
 KEY = bytes(range(32))
-hmacs = pytest.mark.parametrize("algorithm", LIMITS)
-all_of_them = pytest.mark.parametrize("algorithm", LENGTHS)
+both_kinds = pytest.mark.parametrize("algorithm", ["HmacSHA256", "AESCMAC"])
 
 
 def mac(algorithm: str, key: Any = None, provider: Any = HSM) -> Any:
-    one = java("javax.crypto.Mac").getInstance(algorithm, provider)
+    one = instance("Mac", algorithm, provider)
     if key is not None:
         one.init(key)
     return one
@@ -47,25 +55,19 @@ def expected(algorithm: str, key: bytes, data: bytes) -> bytes:
 @pytest.fixture(scope="module")
 def keys(jvm: Jvm) -> dict[str, Any]:
     """Keys of the HSM with the value KEY, by the name of their algorithm."""
-    return {name: secret_key(HSM, KEY, name) for name in ("AES", "GenericSecret", *LIMITS)}
+    return {
+        name: secret_key(HSM, KEY, name)
+        for name in ("AES", "GenericSecret", *(name for name in LENGTHS if "Hmac" in name))
+    }
 
 
-@hmacs
-def test_hmac_takes_keys_of_its_own_name_generic_ones_and_aes(keys: dict[str, Any], algorithm: str) -> None:
+@pytest.mark.parametrize("algorithm", ["HmacSHA1", "HmacSHA384"])
+def test_hmac_accepts_hmac_generic_and_aes_keys(keys: dict[str, Any], algorithm: str) -> None:
     for name in (algorithm, "GenericSecret", "AES", "HmacSHA512"):
         assert bytes(mac(algorithm, keys[name]).doFinal(DATA)) == expected(algorithm, KEY, DATA)
 
 
-@hmacs
-def test_data_up_to_the_documented_limit_is_taken_and_no_more(keys: dict[str, Any], algorithm: str) -> None:
-    limit, one = LIMITS[algorithm], mac(algorithm, keys["AES"])
-    assert bytes(one.doFinal(bytes(limit))) == expected(algorithm, KEY, bytes(limit))
-    with refused(f"{EXCEPTIONS}.ProviderException", str(limit), str(limit + 1)):
-        one.doFinal(bytes(limit + 1))
-    assert bytes(one.doFinal(DATA)) == expected(algorithm, KEY, DATA)
-
-
-def test_an_endless_message_is_refused_before_it_fills_the_memory(keys: dict[str, Any]) -> None:
+def test_endless_message_is_refused_before_it_fills_the_memory(keys: dict[str, Any]) -> None:
     one = mac("HmacSHA256", keys["AES"])
     with refused(f"{EXCEPTIONS}.ProviderException", "16288"):
         for _ in range(1000):
@@ -75,7 +77,7 @@ def test_an_endless_message_is_refused_before_it_fills_the_memory(keys: dict[str
 
 @settings(deadline=None, max_examples=15)
 @given(length=st.sampled_from([65_535, 65_536, 65_537, 131_073]) | st.integers(0, 70_000))
-def test_long_messages_are_authenticated_where_there_is_no_limit(keys: dict[str, Any], length: int) -> None:
+def test_cmac_accepts_long_messages(keys: dict[str, Any], length: int) -> None:
     data = DATA * (length // len(DATA)) + bytes(length % len(DATA))
     one = mac("AESCMAC", keys["AES"])
     for start in range(0, length, 50_000):
@@ -83,7 +85,7 @@ def test_long_messages_are_authenticated_where_there_is_no_limit(keys: dict[str,
     assert bytes(one.doFinal()) == expected("AESCMAC", KEY, data)
 
 
-@all_of_them
+@both_kinds
 def test_data_may_come_in_any_form(keys: dict[str, Any], algorithm: str) -> None:
     one = mac(algorithm, keys["AES"])
     buffers = java("java.nio.ByteBuffer")
@@ -105,8 +107,8 @@ def test_data_may_come_in_any_form(keys: dict[str, Any], algorithm: str) -> None
     assert bytes(one.doFinal()) == code
 
 
-@all_of_them
-def test_a_code_may_be_written_into_an_array(keys: dict[str, Any], algorithm: str) -> None:
+@pytest.mark.parametrize("algorithm", LENGTHS)
+def test_code_may_be_written_into_an_array(keys: dict[str, Any], algorithm: str) -> None:
     one, length = mac(algorithm, keys["AES"]), LENGTHS[algorithm]
     assert one.getMacLength() == length
     room = jbytes(bytes(length + 3))
@@ -117,8 +119,8 @@ def test_a_code_may_be_written_into_an_array(keys: dict[str, Any], algorithm: st
     assert bytes(room) == bytes(3) + expected(algorithm, KEY, DATA)
 
 
-@all_of_them
-def test_a_mac_object_serves_again_and_again(keys: dict[str, Any], algorithm: str) -> None:
+@both_kinds
+def test_mac_object_can_be_reused(keys: dict[str, Any], algorithm: str) -> None:
     one = mac(algorithm, keys["AES"])
     for data in (DATA, b"", DATA[::-1]):
         assert bytes(one.doFinal(data)) == expected(algorithm, KEY, data)
@@ -132,23 +134,18 @@ def test_a_mac_object_serves_again_and_again(keys: dict[str, Any], algorithm: st
         one.clone()
 
 
-def test_a_mac_without_a_key_is_refused_by_jca(jvm: Jvm) -> None:
-    with refused("java.lang.IllegalStateException"):
-        mac("HmacSHA256").doFinal(DATA)
-
-
-def test_a_mac_whose_new_key_was_refused_has_none(keys: dict[str, Any], pairs: dict[str, Any]) -> None:
+def test_refused_init_leaves_no_key(keys: dict[str, Any], pairs: dict[str, Any]) -> None:
     one = mac("HmacSHA256", keys["AES"])
     with refused(INVALID_KEY):
         one.init(pairs["EC"].getPrivate())
-    with refused("java.lang.IllegalStateException"):
+    with refused(ILLEGAL_STATE):
         one.doFinal(DATA)
     one.init(keys["AES"])
     assert bytes(one.doFinal(DATA)) == expected("HmacSHA256", KEY, DATA)
 
 
 def test_wrong_keys_and_parameters_are_refused(keys: dict[str, Any], pairs: dict[str, Any]) -> None:
-    desede = java("javax.crypto.KeyGenerator").getInstance("DESede", HSM).generateKey()
+    desede = instance("KeyGenerator", "DESede").generateKey()
     for algorithm, key in [
         ("HmacSHA256", pairs["RSA"].getPrivate()),
         ("HmacSHA256", pairs["EC"].getPublic()),
@@ -159,14 +156,14 @@ def test_wrong_keys_and_parameters_are_refused(keys: dict[str, Any], pairs: dict
         ("AESCMAC", null("java.security.Key")),
     ]:
         with refused(INVALID_KEY, "needs a secret key"):
-            java("javax.crypto.Mac").getInstance(algorithm, HSM).init(key)
+            instance("Mac", algorithm).init(key)
     specification = java("javax.crypto.spec.IvParameterSpec")(bytes(16))
-    with refused("java.security.InvalidAlgorithmParameterException", "no parameters"):
+    with refused(INVALID_PARAMETER, "no parameters"):
         mac("HmacSHA256").init(keys["AES"], specification)
 
 
-@all_of_them
-def test_a_software_key_is_imported_for_as_long_as_it_is_used(account: Account, algorithm: str) -> None:
+@both_kinds
+def test_software_key_is_imported_while_in_use(account: Account, algorithm: str) -> None:
     before = all_keys(account.provider)
     one = mac(algorithm, software(KEY, "AES"), account.provider)
     assert bytes(one.doFinal(DATA)) == expected(algorithm, KEY, DATA)

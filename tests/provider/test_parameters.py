@@ -1,4 +1,4 @@
-"""``AlgorithmParameters``: had from the provider, as BouncyCastle and ``SealedObject`` ask for them."""
+"""``AlgorithmParameters`` of the provider, which BouncyCastle and ``SealedObject`` ask for."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import pytest
 
 from provider.ciphers import ENCRYPT
 from provider.conftest import Jvm
-from provider.jca import DATA, HSM, java, refused
+from provider.jca import DATA, HSM, IO_ERROR, instance, java, refused
 
 SPECS = "javax.crypto.spec"
 JDKS = {
@@ -37,16 +37,16 @@ def spec(algorithm: str) -> Any:
 
 
 def parameters(algorithm: str, provider: Any) -> Any:
-    return java("java.security.AlgorithmParameters").getInstance(algorithm, provider)
+    return instance("AlgorithmParameters", algorithm, provider)
 
 
 @pytest.mark.parametrize(("algorithm", "jdks"), JDKS.items())
-def test_parameters_are_encoded_as_the_jdk_does(first_provider: Any, algorithm: str, jdks: str) -> None:
+def test_encoding_matches_the_jdk(first_provider: Any, algorithm: str, jdks: str) -> None:
     jdk = parameters(algorithm, jdks)
     jdk.init(spec(algorithm))
-    asked = java("java.security.AlgorithmParameters").getInstance(algorithm)
-    assert asked.getProvider().equals(first_provider)
-    for own in (asked, parameters(algorithm, HSM)):
+    unnamed = java("java.security.AlgorithmParameters").getInstance(algorithm)
+    assert unnamed.getProvider().equals(first_provider)
+    for own in (unnamed, parameters(algorithm, HSM)):
         own.init(spec(algorithm))
         assert bytes(own.getEncoded()) == bytes(own.getEncoded("ASN.1")) == bytes(jdk.getEncoded())
         assert own.toString().equals(jdk.toString())
@@ -56,8 +56,8 @@ def test_parameters_are_encoded_as_the_jdk_does(first_provider: Any, algorithm: 
     assert read.getParameterSpec(kind) is not None
 
 
-def test_what_is_no_encoding_is_refused_as_by_the_jdk(jvm: Jvm) -> None:
-    with pytest.raises(java("java.io.IOException")):
+def test_invalid_encoding_or_spec_is_refused(jvm: Jvm) -> None:
+    with pytest.raises(java(IO_ERROR)):
         parameters("GCM", HSM).init(b"\x04\x00")
     with refused("java.security.spec.InvalidParameterSpecException"):
         parameters("GCM", HSM).init(spec("AES"))
@@ -66,7 +66,7 @@ def test_what_is_no_encoding_is_refused_as_by_the_jdk(jvm: Jvm) -> None:
 @pytest.mark.parametrize(
     "transformation", ["AES", "AES/CBC/PKCS5Padding", "AES/GCM/NoPadding", "DESede/CBC/PKCS5Padding"]
 )
-def test_a_sealed_object_opens_again(jvm: Jvm, transformation: str) -> None:
+def test_sealed_object_opens_again(jvm: Jvm, transformation: str) -> None:
     key = java("javax.crypto.KeyGenerator").getInstance(transformation.partition("/")[0], HSM).generateKey()
     cipher = java("javax.crypto.Cipher").getInstance(transformation)
     cipher.init(ENCRYPT, key)
@@ -74,8 +74,8 @@ def test_a_sealed_object_opens_again(jvm: Jvm, transformation: str) -> None:
     assert sealed.getObject(key) == sealed.getObject(key, HSM) == "the content"
 
 
-def test_an_object_sealed_for_an_rsa_key_opens_again(pairs: dict[str, Any]) -> None:
-    cipher = java("javax.crypto.Cipher").getInstance("RSA/ECB/OAEPPadding", HSM)
+def test_object_sealed_for_an_rsa_key_opens_again(pairs: dict[str, Any]) -> None:
+    cipher = instance("Cipher", "RSA/ECB/OAEPPadding")
     cipher.init(ENCRYPT, pairs["RSA"].getPublic(), spec("OAEP"))
     sealed = java("javax.crypto.SealedObject")(java("java.lang.String")(DATA.decode()), cipher)
     assert sealed.getObject(pairs["RSA"].getPrivate(), HSM) == DATA.decode()

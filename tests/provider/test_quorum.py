@@ -1,4 +1,4 @@
-"""Keys that need approvals, used through the provider with a handler that has them given."""
+"""Keys that need approvals, used through the provider with a handler."""
 
 from __future__ import annotations
 
@@ -23,10 +23,24 @@ from bridge.engine import Attribute, MechanismType, Role
 from bridge.engine.attributes import Attributes
 from bridge.engine.quorum import KeyQuorum
 from provider.conftest import Account, Jvm
-from provider.jca import DATA, EXCEPTIONS, generate, java, ours, refused, sign, verifies
+from provider.jca import (
+    DATA,
+    EXCEPTIONS,
+    ILLEGAL_STATE,
+    INVALID_KEY,
+    IO_ERROR,
+    SIGNATURE_ERROR,
+    api_exception,
+    generate,
+    instance,
+    java,
+    refused,
+    sign,
+    verifies,
+)
+from provider.maps import PROVIDER, open_store
 
 QUORUM = "io.hsmbridge.quorum"
-SIGNATURE_EXCEPTION = "java.security.SignatureException"
 NAMES = ("approver1", "approver2", "approver3")
 LABEL = "needs approval"
 ALGORITHM = "SHA256withECDSA"
@@ -44,7 +58,7 @@ class Guarded:
     private: Any
     handle: int
 
-    def asks(self, handler: Handler | None) -> None:
+    def set_handler(self, handler: Handler | None) -> None:
         """Set the handler of the account's provider."""
         proxy = None if handler is None else jpype.JProxy(f"{QUORUM}.ApprovalHandler", dict={"approve": handler})
         java(f"{QUORUM}.QuorumApprovals").setHandler(self.account.provider, proxy)
@@ -66,19 +80,16 @@ def guarded(jvm: Jvm, account: Account) -> Iterator[Guarded]:
     public, private = account.session.generate_key_pair(
         MechanismType.EC_KEY_PAIR_GEN, {**common, Attribute.EC_PARAMS: P256}, common, NAMES, TWO
     )
-    yield Guarded(account, found(account, public), found(account, private), private)
+    yield Guarded(account, key_by_handle(account, public), key_by_handle(account, private), private)
     account.session.destroy(private)
 
 
-def found(account: Account, handle: int) -> Any:
+def key_by_handle(account: Account, handle: int) -> Any:
     """Return a key by its handle, as the account's provider sees it."""
-    package = "com.amazonaws.cloudhsm.jce.provider"
-    store = java(f"{package}.KeyStoreWithAttributes").getInstance("CloudHSM", account.provider)
-    store.load(None, None)
-    return store.getKey(java(f"{package}.attributes.KeyReferenceSpec").getInstance(handle))
+    return open_store(account.provider).getKey(java(f"{PROVIDER}.attributes.KeyReferenceSpec").getInstance(handle))
 
 
-def approved(request: Any, *names: str) -> Any:
+def approval_by(request: Any, *names: str) -> Any:
     """Return a request's approval, signed by so many."""
     approval = request.approval()
     for name in names:
@@ -86,14 +97,14 @@ def approved(request: Any, *names: str) -> Any:
     return approval
 
 
-def test_a_handler_has_it_approved(guarded: Guarded) -> None:
+def test_handler_supplies_the_approvals(guarded: Guarded) -> None:
     requests: list[Any] = []
 
     def approve(request: Any) -> Any:
         requests.append(request)
-        return approved(request, *NAMES[:2])
+        return approval_by(request, *NAMES[:2])
 
-    guarded.asks(approve)
+    guarded.set_handler(approve)
     guarded.check(guarded.sign())
     guarded.check(guarded.sign())
     first, second = requests
@@ -108,71 +119,71 @@ def test_a_handler_has_it_approved(guarded: Guarded) -> None:
     assert guarded.account.session.tokens() == []
 
 
-def test_without_a_handler_it_is_refused_with_the_remedy(guarded: Guarded) -> None:
+def test_signing_without_a_handler_is_refused_with_the_remedy(guarded: Guarded) -> None:
     texts = ("Quorum approval is required for this operation", "QuorumApprovals", "hsmbridge.approval.file")
-    with refused(SIGNATURE_EXCEPTION, *texts) as caught:
+    with refused(SIGNATURE_ERROR, *texts) as caught:
         guarded.sign()
-    assert isinstance(caught.value.getCause(), ours("KeyUsageException"))
-    guarded.asks(lambda request: approved(request, *NAMES[:2]))
-    guarded.asks(None)
-    with refused(SIGNATURE_EXCEPTION, texts[0]):
+    assert isinstance(caught.value.getCause(), api_exception("KeyUsageException"))
+    guarded.set_handler(lambda request: approval_by(request, *NAMES[:2]))
+    guarded.set_handler(None)
+    with refused(SIGNATURE_ERROR, texts[0]):
         guarded.sign()
 
 
-def throwing(request: Any) -> Any:
-    raise java("java.lang.IllegalStateException")("nobody is at work")
+def failing_handler(request: Any) -> Any:
+    raise java(ILLEGAL_STATE)("nobody is at work")
 
 
 FAILURES: dict[str, tuple[Handler, str]] = {
     "too few": (
-        lambda request: approved(request, NAMES[0]),
+        lambda request: approval_by(request, NAMES[0]),
         "Too few quorum approvals: currently 1 approvals, but 2 approvals required",
     ),
     "null": (lambda request: None, "Quorum Failed"),
-    "throws": (throwing, "nobody is at work"),
+    "throws": (failing_handler, "nobody is at work"),
 }
 
 
 @pytest.mark.parametrize("failure", FAILURES)
-def test_what_is_no_approval(guarded: Guarded, failure: str) -> None:
+def test_failed_approval_refuses_the_signature(guarded: Guarded, failure: str) -> None:
     handler, text = FAILURES[failure]
-    guarded.asks(handler)
-    with refused(SIGNATURE_EXCEPTION, text) as caught:
+    guarded.set_handler(handler)
+    with refused(SIGNATURE_ERROR, text) as caught:
         guarded.sign()
-    assert isinstance(caught.value.getCause(), ours("KeyUsageException"))
+    assert isinstance(caught.value.getCause(), api_exception("KeyUsageException"))
     cause = caught.value.getCause().getCause()
     assert (cause.code(), cause.getClass().getSimpleName()) == (0x80000102, "HsmException")
-    assert (failure == "throws") is isinstance(cause.getCause(), java("java.lang.IllegalStateException"))
-    guarded.asks(lambda request: approved(request, *NAMES))
+    assert (failure == "throws") is isinstance(cause.getCause(), java(ILLEGAL_STATE))
+    guarded.set_handler(lambda request: approval_by(request, *NAMES))
     guarded.check(guarded.sign())
 
 
-def test_a_handler_that_needs_approval_itself_is_refused(guarded: Guarded) -> None:
+def test_handler_that_needs_approval_itself_is_refused(guarded: Guarded) -> None:
     depth = 0
 
     def approve(request: Any) -> Any:
         nonlocal depth
         depth += 1
-        with refused(SIGNATURE_EXCEPTION, "Quorum approval is required for this operation"):
+        with refused(SIGNATURE_ERROR, "Quorum approval is required for this operation"):
             guarded.sign()
-        return approved(request, *NAMES[:2])
+        return approval_by(request, *NAMES[:2])
 
-    guarded.asks(approve)
+    guarded.set_handler(approve)
     guarded.check(guarded.sign())
     assert depth == 1
 
 
 def test_threads_wait_for_each_others_approvals(guarded: Guarded) -> None:
-    asked = threading.Semaphore(1)
+    one_at_a_time = threading.Semaphore(1)
     signatures: list[bytes] = []
 
     def approve(request: Any) -> Any:
-        assert asked.acquire(blocking=False)
-        approval = approved(request, *NAMES[:2])
-        asked.release()
+        assert one_at_a_time.acquire(blocking=False)
+        approval = approval_by(request, *NAMES[:2])
+        one_at_a_time.release()
         return approval
 
-    guarded.asks(approve)
+    guarded.set_handler(approve)
     threads = [threading.Thread(target=lambda: signatures.append(guarded.sign())) for _ in range(4)]
     for thread in threads:
         thread.start()
@@ -183,37 +194,37 @@ def test_threads_wait_for_each_others_approvals(guarded: Guarded) -> None:
         guarded.check(signature)
 
 
-def test_other_keys_ask_nobody(guarded: Guarded) -> None:
-    guarded.asks(throwing)
+def test_other_keys_do_not_call_the_handler(guarded: Guarded) -> None:
+    guarded.set_handler(failing_handler)
     pair = generate("EC", guarded.account.provider)
     signature = sign(ALGORITHM, pair.getPrivate(), provider=guarded.account.provider)
     assert verifies(ALGORITHM, pair.getPublic(), DATA, signature, guarded.account.provider)
 
 
-def test_message_authentication_codes_too(guarded: Guarded) -> None:
+def test_macs_use_the_handler_too(guarded: Guarded) -> None:
     account = guarded.account
     template: Attributes = {Attribute.VALUE_LEN: 32, Attribute.LABEL: "hmac", Attribute.TOKEN: True}
     handle = account.session.generate_key(MechanismType.GENERIC_SECRET_KEY_GEN, template, NAMES, TWO)
-    mac = java("javax.crypto.Mac").getInstance("HmacSHA256", account.provider)
-    mac.init(found(account, handle))
+    mac = instance("Mac", "HmacSHA256", account.provider)
+    mac.init(key_by_handle(account, handle))
     with refused(f"{EXCEPTIONS}.KeyUsageException", "Quorum approval is required for this operation"):
         mac.doFinal(DATA)
-    guarded.asks(lambda request: approved(request, *NAMES[:2]))
+    guarded.set_handler(lambda request: approval_by(request, *NAMES[:2]))
     assert bytes(mac.doFinal(DATA)) == bytes(mac.doFinal(DATA))
     account.session.destroy(handle)
 
 
 def test_wrapping_is_refused_with_the_documented_text(guarded: Guarded) -> None:
     provider = guarded.account.provider
-    generator = java("javax.crypto.KeyGenerator").getInstance("AES", provider)
-    cipher = java("javax.crypto.Cipher").getInstance("AESWrap/ECB/ZeroPadding", provider)
+    generator = instance("KeyGenerator", "AES", provider)
+    cipher = instance("Cipher", "AESWrap/ECB/ZeroPadding", provider)
     cipher.init(3, generator.generateKey())
-    with refused("java.security.InvalidKeyException", "Quorum approval is required for this operation") as caught:
+    with refused(INVALID_KEY, "Quorum approval is required for this operation") as caught:
         cipher.wrap(guarded.private)
-    assert isinstance(caught.value.getCause(), ours("KeyUsageException"))
+    assert isinstance(caught.value.getCause(), api_exception("KeyUsageException"))
 
 
-def test_the_token_file_is_that_of_the_command_line(guarded: Guarded) -> None:
+def test_token_file_has_the_format_of_the_command_line(guarded: Guarded) -> None:
     approval = java(f"{QUORUM}.Approval")
 
     def approve(request: Any) -> Any:
@@ -233,11 +244,11 @@ def test_the_token_file_is_that_of_the_command_line(guarded: Guarded) -> None:
             file["signatures"].append({"username": name, **role, "signature": base64.b64encode(signature).decode()})
         return approval.ofTokenFile(json.dumps(file))
 
-    guarded.asks(approve)
+    guarded.set_handler(approve)
     guarded.check(guarded.sign())
 
 
-def saved(token: dict[str, Any], form: str) -> bytes:
+def encode_token(token: dict[str, Any], form: str) -> bytes:
     """Return a token file as people save it."""
     if form == "wrapped Base64":
         for entry in token["signatures"]:
@@ -253,7 +264,7 @@ def await_token(file: Path, last: str = "") -> dict[str, Any]:
     return token
 
 
-def test_a_file_of_approvals_is_read_as_people_save_it(
+def test_approval_file_may_have_any_usual_encoding(
     guarded: Guarded, tmp_path: Path, capfd: pytest.CaptureFixture[str]
 ) -> None:
     file = tmp_path / "approval.json"
@@ -267,21 +278,21 @@ def test_a_file_of_approvals_is_read_as_people_save_it(
             for name in NAMES[:2]:
                 signature = base64.b64encode(signed(key_of(name), base64.b64decode(token["token"]))).decode()
                 token["signatures"].append({"username": name, "signature": signature})
-            file.write_bytes(saved(token, form))
+            file.write_bytes(encode_token(token, form))
             guarded.check(signing.result(30))
         assert "still waiting" not in capfd.readouterr().err
 
         signing = pool.submit(guarded.sign)
         unsigned = await_token(file, token["token"])
-        file.write_bytes(saved({**unsigned, "signatures": [{"username": NAMES[0], "signature": "?"}]}, "utf-8"))
-        said = ""
-        while "still waiting" not in said:
+        file.write_bytes(encode_token({**unsigned, "signatures": [{"username": NAMES[0], "signature": "?"}]}, "utf-8"))
+        printed = ""
+        while "still waiting" not in printed:
             assert not signing.done()
-            said += capfd.readouterr().err
+            printed += capfd.readouterr().err
             time.sleep(0.05)
-        assert f'{file}, line 10: "signature" is not Base64.' in said
-        file.write_bytes(saved({**unsigned, "approval_data": "AAAA"}, "utf-8"))
-        with refused(SIGNATURE_EXCEPTION, "holds another token now"):
+        assert f'{file}, line 10: "signature" is not Base64.' in printed
+        file.write_bytes(encode_token({**unsigned, "approval_data": "AAAA"}, "utf-8"))
+        with refused(SIGNATURE_ERROR, "holds another token now"):
             signing.result(30)
 
 
@@ -298,8 +309,8 @@ def test_a_file_of_approvals_is_read_as_people_save_it(
         ('{"version": "2.0", "approval_data": "AA==", "signatures": [{"username": "bob"}]}', '"signature" is missing'),
     ],
 )
-def test_what_is_no_token_file(jvm: Jvm, text: str, wrong: str) -> None:
-    with refused("java.io.IOException", wrong):
+def test_invalid_token_file_is_refused(jvm: Jvm, text: str, wrong: str) -> None:
+    with refused(IO_ERROR, wrong):
         java(f"{QUORUM}.Approval").ofTokenFile(text)
 
 

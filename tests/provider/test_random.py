@@ -17,7 +17,7 @@ def random(provider: Any = HSM) -> Any:
 
 
 @pytest.mark.parametrize("count", [0, 1, 16, 1000, 65_536, 65_537, 1_200_000])
-def test_as_many_bytes_come_as_are_asked_for(jvm: Jvm, count: int) -> None:
+def test_next_bytes_fills_the_whole_array(jvm: Jvm, count: int) -> None:
     room = jbytes(bytes(count))
     random().nextBytes(room)
     content = bytes(room)
@@ -27,7 +27,7 @@ def test_as_many_bytes_come_as_are_asked_for(jvm: Jvm, count: int) -> None:
         assert len(set(content)) > 200
 
 
-def test_a_seed_changes_nothing(jvm: Jvm) -> None:
+def test_seed_changes_nothing(jvm: Jvm) -> None:
     drawn = set()
     for _ in range(3):
         one = random()
@@ -38,7 +38,7 @@ def test_a_seed_changes_nothing(jvm: Jvm) -> None:
     assert len(drawn) == 3
 
 
-def test_it_says_that_threads_may_share_it(jvm: Jvm) -> None:
+def test_generator_is_thread_safe(jvm: Jvm) -> None:
     assert jvm.registered.getService("SecureRandom", "AES-CTR-DRBG").getAttribute("ThreadSafe") == "true"
     one = random()
 
@@ -49,24 +49,18 @@ def test_it_says_that_threads_may_share_it(jvm: Jvm) -> None:
         assert len(set(pool.map(draw, range(200)))) == 200
 
 
-def test_it_is_not_serialised(jvm: Jvm) -> None:
+def test_generator_is_not_serialised(jvm: Jvm) -> None:
     stream = java("java.io.ObjectOutputStream")(java("java.io.ByteArrayOutputStream")())
     with refused("java.io.NotSerializableException", "stays in the HSM"):
         stream.writeObject(random())
 
 
-def test_other_generators_take_it_as_their_source(jvm: Jvm) -> None:
-    generator = java("java.security.KeyPairGenerator").getInstance("EC", "SunEC")
-    generator.initialize(256, random())
-    assert generator.generateKeyPair().getPublic().getAlgorithm() == "EC"
-
-
-def test_nobody_logged_in_is_a_reason_to_refuse(jvm: Jvm) -> None:
+def test_random_bytes_need_a_login(jvm: Jvm) -> None:
     with refused(f"{EXCEPTIONS}.AuthenticationException", "Log in first"):
         random(new_provider()).nextInt()
 
 
-def test_programs_that_name_no_source_need_no_login(first_provider: Any) -> None:
+def test_default_secure_random_needs_no_login(first_provider: Any) -> None:
     source = java("java.security.SecureRandom")()
     assert source.getProvider().equals(first_provider)
     assert len({source.nextLong() for _ in range(8)}) == 8

@@ -7,20 +7,18 @@ from typing import Any
 import pytest
 
 from provider.conftest import Account, Jvm
-from provider.jca import HSM, java, refused
+from provider.jca import HSM, INVALID_KEY, INVALID_SPEC, instance, java, refused
 from provider.maps import all_keys, attributes, choice, clear_extraction, null
 
-SPEC = "java.security.spec.InvalidKeySpecException"
-INVALID_KEY = "java.security.InvalidKeyException"
 SECRETS = {"AES": 32, "DESede": 24, "GenericSecret": 100, "HmacSHA1": 20, "HmacSHA256": 70, "HmacSHA512": 64}
 
 
 def secrets(algorithm: str, provider: Any = HSM) -> Any:
-    return java("javax.crypto.SecretKeyFactory").getInstance(algorithm, provider)
+    return instance("SecretKeyFactory", algorithm, provider)
 
 
 @pytest.mark.parametrize("algorithm", SECRETS)
-def test_secret_keys_come_from_attributes_and_specifications(jvm: Jvm, algorithm: str) -> None:
+def test_secret_keys_are_imported_from_attributes_and_specs(jvm: Jvm, algorithm: str) -> None:
     size = SECRETS[algorithm]
     value = bytes((2 * index + 1) % 256 for index in range(size))
     given = attributes(VALUE=value, LABEL="imported")
@@ -32,7 +30,7 @@ def test_secret_keys_come_from_attributes_and_specifications(jvm: Jvm, algorithm
     for key in made:
         assert key.getAlgorithm() == algorithm
         assert key.getEncoded() is None
-        with refused(SPEC, "clear extraction"):
+        with refused(INVALID_SPEC, "clear extraction"):
             secrets(algorithm).getKeySpec(key, java("javax.crypto.spec.SecretKeySpec"))
         with clear_extraction(jvm.hsm):
             described = secrets(algorithm).getKeySpec(key, java("javax.crypto.spec.SecretKeySpec"))
@@ -62,23 +60,23 @@ def test_secret_keys_of_another_kind_or_size_are_refused(jvm: Jvm, pairs: dict[s
         ("AES", java("javax.crypto.spec.PBEKeySpec")(None)),
         ("AES", null("java.security.spec.KeySpec")),
     ]:
-        with refused(SPEC):
+        with refused(INVALID_SPEC):
             secrets(algorithm).generateSecret(wrong)
     for wrong in (software(bytes(24), "DESede"), null("javax.crypto.SecretKey")):
         with refused(INVALID_KEY, "takes keys for AES"):
             secrets("AES").translateKey(wrong)
-    with refused(SPEC):
+    with refused(INVALID_SPEC):
         secrets("AES").getKeySpec(null("javax.crypto.SecretKey"), java("javax.crypto.spec.SecretKeySpec"))
 
 
-def test_any_name_that_means_nothing_may_be_imported(jvm: Jvm) -> None:
+def test_unknown_algorithm_names_are_accepted(jvm: Jvm) -> None:
     key = secrets("AES").generateSecret(java("javax.crypto.spec.SecretKeySpec")(bytes(16), "RAW"))
     assert key.getAlgorithm() == "AES"
     key = secrets("GenericSecret").generateSecret(java("javax.crypto.spec.SecretKeySpec")(bytes(16), "AES"))
     assert key.getAlgorithm() == "GenericSecret"
 
 
-def test_a_key_of_the_hsm_may_get_another_name_but_no_other_type(account: Account) -> None:
+def test_key_may_get_another_algorithm_name_but_no_other_type(account: Account) -> None:
     generic = secrets("GenericSecret", account.provider).generateSecret(attributes(VALUE=bytes(20), LABEL="one"))
     named = secrets("HmacSHA1", account.provider).translateKey(generic)
     assert named.getAlgorithm() == "HmacSHA1"
@@ -90,8 +88,8 @@ def test_a_key_of_the_hsm_may_get_another_name_but_no_other_type(account: Accoun
             secrets(algorithm, account.provider).translateKey(key)
 
 
-def test_nothing_secret_is_said_of_a_refused_key(jvm: Jvm) -> None:
+def test_refusal_does_not_show_the_value(jvm: Jvm) -> None:
     value = b"a secret that must not show!!!!!!"
-    with pytest.raises(java(SPEC)) as caught:
+    with pytest.raises(java(INVALID_SPEC)) as caught:
         secrets("AES").generateSecret(attributes(VALUE=value))
     assert "must not show" not in str(caught.value.getMessage())

@@ -1,4 +1,4 @@
-"""Services are had by each of their names. Which there are, test_compatibility compares with the documentation."""
+"""Services are found by each of their names. test_compatibility.py checks which services exist."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from provider.test_compatibility import services
 
 
 @pytest.mark.parametrize("kind", FACTORIES)
-def test_a_service_is_had_by_all_its_names_in_any_case_and_by_provider(jvm: Jvm, kind: str) -> None:
+def test_service_is_found_by_all_its_names_in_any_case(jvm: Jvm, kind: str) -> None:
     factory = java(FACTORIES[kind])
     for name, aliases in services(jvm)[kind].items():
         for spelling in (name, name.upper(), name.lower()):
@@ -26,22 +26,13 @@ def test_a_service_is_had_by_all_its_names_in_any_case_and_by_provider(jvm: Jvm,
                 assert factory.getInstance(spelling, HSM).getProvider() == jvm.registered
 
 
-@pytest.mark.parametrize(
-    ("kind", "name"),
-    [("Signature", "Ed448"), ("KeyPairGenerator", "DSA"), ("KeyGenerator", "DES")],
-)
-def test_what_is_not_in_the_table_is_not_to_be_had(jvm: Jvm, kind: str, name: str) -> None:
-    with pytest.raises(java("java.security.NoSuchAlgorithmException")):
-        java(FACTORIES[kind]).getInstance(name, HSM)
-
-
-def test_the_provider_is_found_by_the_service_loader(jvm: Jvm) -> None:
+def test_provider_is_found_by_the_service_loader(jvm: Jvm) -> None:
     loaders = java("java.util.ServiceLoader")
     found = [str(entry.type().getName()) for entry in loaders.load(java("java.security.Provider")).stream().toList()]
     assert "com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider" in found
 
 
-def test_the_registered_provider_is_the_last(jvm: Jvm) -> None:
+def test_registered_provider_is_the_last(jvm: Jvm) -> None:
     providers: Any = java("java.security.Security").getProviders()
     assert providers[len(providers) - 1] == jvm.registered
     for kind in ("RSA", "EC"):

@@ -13,7 +13,7 @@ from cryptography.hazmat.primitives.serialization import Encoding
 from engine.keys import public_info, software_rsa
 
 from provider.conftest import Jvm
-from provider.jca import HSM, java, refused
+from provider.jca import HSM, INVALID_KEY, SIGNATURE_ERROR, instance, java, refused
 
 DAY = datetime.datetime(2030, 1, 1, tzinfo=datetime.UTC)
 PSS = padding.PSS(padding.MGF1(hashes.SHA256()), 32)
@@ -29,7 +29,7 @@ SIGNERS: dict[str, tuple[Any, Any, Any]] = {
 
 
 @pytest.mark.parametrize("algorithm", SIGNERS)
-def test_a_certificate_is_verified(jvm: Jvm, pairs: dict[str, Any], algorithm: str) -> None:
+def test_certificate_is_verified(jvm: Jvm, pairs: dict[str, Any], algorithm: str) -> None:
     make, digest, scheme = SIGNERS[algorithm]
     key = make()
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, algorithm)])
@@ -42,9 +42,7 @@ def test_a_certificate_is_verified(jvm: Jvm, pairs: dict[str, Any], algorithm: s
     certificate.verify(certificate.getPublicKey(), HSM)
     certificate.verify(certificate.getPublicKey(), jvm.registered)
     if algorithm.startswith("ML-DSA"):
-        translated = (
-            java("java.security.KeyFactory").getInstance(algorithm, HSM).translateKey(certificate.getPublicKey())
-        )
+        translated = instance("KeyFactory", algorithm).translateKey(certificate.getPublicKey())
         assert bytes(translated.getEncoded()) == public_info(key.public_key())
-    with refused("java.security.InvalidKeyException" if "RSA" not in algorithm else "java.security.SignatureException"):
+    with refused(INVALID_KEY if "RSA" not in algorithm else SIGNATURE_ERROR):
         certificate.verify(pairs["RSA"].getPublic(), HSM)

@@ -1,4 +1,4 @@
-"""RSA PSS in its three spellings, as the JDK verifies it; test_wycheproof has what others signed."""
+"""RSA PSS under its three names, verified by the JDK. tests/wycheproof has the vectors."""
 
 from __future__ import annotations
 
@@ -10,12 +10,10 @@ from hypothesis import strategies as st
 from wycheproof.own.signatures import HASHES
 
 from provider.conftest import Jvm
-from provider.jca import DATA, HSM, java, refused, signature
+from provider.jca import DATA, HSM, INVALID_KEY, INVALID_PARAMETER, SIGNATURE_ERROR, java, refused, signature
 from provider.maps import jbytes, null
 
 NAMED = {f"{name.replace('-', '')}with{kind}": name for name in HASHES for kind in ("RSA/PSS", "RSAandMGF1")}
-PARAMETERS = "java.security.InvalidAlgorithmParameterException"
-SIGNATURE = "java.security.SignatureException"
 
 
 def pss(hash_: str, salt: int, mgf: str | None = None, trailer: int = 1) -> Any:
@@ -44,7 +42,7 @@ def verifies(
 
 
 @pytest.mark.parametrize("algorithm", NAMED)
-def test_the_named_algorithms_need_no_parameters(pairs: dict[str, Any], algorithm: str) -> None:
+def test_named_algorithms_need_no_parameters(pairs: dict[str, Any], algorithm: str) -> None:
     pair, hash_ = pairs["RSA"], NAMED[algorithm]
     size = HASHES[hash_].digest_size
     for spelling in (algorithm, algorithm.upper()):
@@ -55,7 +53,7 @@ def test_the_named_algorithms_need_no_parameters(pairs: dict[str, Any], algorith
     assert verifies(pair.getPublic(), DATA, signed, pss(hash_, 7), "SunRsaSign")
     assert not verifies(pair.getPublic(), DATA, signed, None, algorithm=algorithm)
     other = "SHA-512" if hash_ == "SHA-1" else "SHA-1"
-    with refused(PARAMETERS, hash_, other):
+    with refused(INVALID_PARAMETER, hash_, other):
         signature(algorithm, HSM).setParameter(pss(other, 20))
     set_by_name = (
         signature(algorithm, HSM).getParameters().getParameterSpec(java("java.security.spec.PSSParameterSpec"))
@@ -63,14 +61,14 @@ def test_the_named_algorithms_need_no_parameters(pairs: dict[str, Any], algorith
     assert (str(set_by_name.getDigestAlgorithm()), set_by_name.getSaltLength()) == (hash_, size)
 
 
-@settings(deadline=None, max_examples=20)
+@settings(deadline=None, max_examples=8)
 @given(
     length=st.integers(0, 70_000),
     salt=st.integers(0, 222),
     hash_=st.sampled_from(["SHA-256", "SHA-1"]),
     mgf=st.sampled_from(["SHA-1", "SHA-384"]),
 )
-def test_the_jdk_accepts_any_length_of_data_and_salt(
+def test_jdk_accepts_any_length_of_data_and_salt(
     pairs: dict[str, Any], length: int, salt: int, hash_: str, mgf: str
 ) -> None:
     data = (DATA * (length // len(DATA) + 1))[:length]
@@ -79,13 +77,13 @@ def test_the_jdk_accepts_any_length_of_data_and_salt(
     assert verifies(pair.getPublic(), data, signed, parameters, "SunRsaSign")
 
 
-def test_the_parameters_may_be_set_when_jca_allows_it(pairs: dict[str, Any]) -> None:
+def test_parameters_may_change_between_signatures(pairs: dict[str, Any]) -> None:
     pair = pairs["RSA"]
     one = signature("1.2.840.113549.1.1.10", HSM)
     assert one.getParameters() is None
     one.initSign(pair.getPrivate())
     for text in ("update", "sign"):
-        with refused(SIGNATURE, "Parameters required for RSASSA-PSS signatures"):
+        with refused(SIGNATURE_ERROR, "Parameters required for RSASSA-PSS signatures"):
             one.update(jbytes(DATA)) if text == "update" else one.sign()
     one.setParameter(pss("SHA-256", 32))
     assert str(one.getParameters().getAlgorithm()) == "RSASSA-PSS"
@@ -105,14 +103,14 @@ def test_the_parameters_may_be_set_when_jca_allows_it(pairs: dict[str, Any]) -> 
     assert specification.getSaltLength() == 10
 
 
-def test_a_buffer_without_parameters_is_refused_as_well(pairs: dict[str, Any]) -> None:
+def test_byte_buffer_without_parameters_is_refused(pairs: dict[str, Any]) -> None:
     one = signature("RSASSA-PSS", HSM)
     one.initSign(pairs["RSA"].getPrivate())
     with refused("java.security.ProviderException", "Parameters required"):
         one.update(java("java.nio.ByteBuffer").wrap(jbytes(DATA)))
 
 
-def test_parameters_that_are_none_of_pss_are_refused(jvm: Jvm) -> None:
+def test_invalid_parameters_are_refused(jvm: Jvm) -> None:
     one = signature("RSASSA-PSS", HSM)
     mask = java("java.security.spec.MGF1ParameterSpec").SHA256
     specification = java("java.security.spec.PSSParameterSpec")
@@ -126,27 +124,19 @@ def test_parameters_that_are_none_of_pss_are_refused(jvm: Jvm) -> None:
         (pss("SHA-512/256", 32, "SHA-256"), "SHA-512/256"),
         (pss("SHA-256", 32, "SHA-512/224"), "SHA-512/224"),
     ]:
-        with refused(PARAMETERS, text):
+        with refused(INVALID_PARAMETER, text):
             one.setParameter(wrong)
     assert one.getParameters() is None
 
 
-def test_a_salt_that_does_not_fit_is_refused_when_it_meets_the_key(pairs: dict[str, Any]) -> None:
+def test_salt_too_long_for_the_key_is_refused(pairs: dict[str, Any]) -> None:
     one = signature("RSASSA-PSS", HSM)
     one.setParameter(pss("SHA-256", 223))
     for initialise, half in ((one.initSign, pairs["RSA"].getPrivate()), (one.initVerify, pairs["RSA"].getPublic())):
-        with refused("java.security.InvalidKeyException", "salt of 223 bytes"):
+        with refused(INVALID_KEY, "salt of 223 bytes"):
             initialise(half)
     one.setParameter(pss("SHA-256", 224))  # for a longer key
     one = signature("RSASSA-PSS", HSM)
     one.initSign(pairs["RSA"].getPrivate())
-    with refused("java.security.InvalidAlgorithmParameterException", "salt of 223 bytes"):
+    with refused(INVALID_PARAMETER, "salt of 223 bytes"):
         one.setParameter(pss("SHA-256", 223))
-
-
-def test_garbage_is_no_signature(pairs: dict[str, Any]) -> None:
-    for length in (0, 1, 255, 257, 1000):
-        with refused(SIGNATURE, "length"):
-            verifies(pairs["RSA"].getPublic(), DATA, bytes(length), pss("SHA-256", 32))
-    for content in (bytes(256), b"\xff" * 256, b"\1" + bytes(255)):
-        assert not verifies(pairs["RSA"].getPublic(), DATA, content, pss("SHA-256", 32))

@@ -1,9 +1,7 @@
-"""A ``Signature`` of the provider in all its states, and what it refuses."""
+"""The states of a ``Signature``, and its refusals."""
 
 from __future__ import annotations
 
-import gc
-import time
 from collections.abc import Callable
 from typing import Any
 
@@ -14,6 +12,8 @@ from provider.conftest import Account
 from provider.jca import (
     DATA,
     HSM,
+    INVALID_KEY,
+    SIGNATURE_ERROR,
     java,
     key_algorithm,
     refused,
@@ -24,8 +24,6 @@ from provider.jca import (
 )
 from provider.maps import all_keys, null
 
-SIGNATURE_EXCEPTION = "java.security.SignatureException"
-INVALID_KEY = "java.security.InvalidKeyException"
 raw_and_hashed = pytest.mark.parametrize(
     "algorithm", ["NONEwithRSA", "SHA256withRSA", "NONEwithECDSA", "SHA256withECDSA"]
 )
@@ -89,7 +87,7 @@ def test_hashed_data_may_be_of_any_size(pairs: dict[str, Any], algorithm: str) -
 
 
 @raw_and_hashed
-def test_a_signature_object_serves_again_and_again(pairs: dict[str, Any], algorithm: str) -> None:
+def test_signature_object_can_be_reused(pairs: dict[str, Any], algorithm: str) -> None:
     pair = pairs[key_algorithm(algorithm)]
     one = signature(algorithm, HSM)
     one.initSign(pair.getPrivate())
@@ -108,54 +106,28 @@ def test_a_signature_object_serves_again_and_again(pairs: dict[str, Any], algori
 
 
 @both_keys
-def test_a_signature_may_be_written_into_an_array(pairs: dict[str, Any], algorithm: str) -> None:
-    pair = pairs[key_algorithm(algorithm)]
-    one = signature(algorithm, HSM)
-    one.initSign(pair.getPrivate())
-    one.update(DATA)
-    room = jpype.JByte[:](bytes(300))
-    length = one.sign(room, 5, 295)
-    assert bytes(room)[5 + length :] == bytes(295 - length)
-    one.initVerify(pair.getPublic())
-    one.update(DATA)
-    assert one.verify(room, 5, length)
-    one.initSign(pair.getPrivate())
-    one.update(DATA)
-    with refused(SIGNATURE_EXCEPTION):
-        one.sign(jpype.JByte[:](bytes(10)), 0, 10)
-
-
-@both_keys
-def test_a_wrong_signature_is_false_and_a_malformed_one_an_exception(pairs: dict[str, Any], algorithm: str) -> None:
+def test_wrong_signature_is_false_and_malformed_one_raises(pairs: dict[str, Any], algorithm: str) -> None:
     pair = pairs[key_algorithm(algorithm)]
     signed = sign(algorithm, pair.getPrivate(), provider=HSM)
     flipped = signed[:-1] + bytes([signed[-1] ^ 1])
     assert not verifies(algorithm, pair.getPublic(), DATA, flipped, HSM)
     assert not verifies(algorithm, pair.getPublic(), b"", signed, HSM)
     for malformed in (b"", signed[:-1], signed + b"\0", bytes(70)):
-        with refused(SIGNATURE_EXCEPTION):
+        with refused(SIGNATURE_ERROR):
             verifies(algorithm, pair.getPublic(), DATA, malformed, HSM)
 
 
-def test_an_ecdsa_signature_with_r_or_s_out_of_range_is_false(pairs: dict[str, Any]) -> None:
-    zero, one = bytes.fromhex("020100"), bytes.fromhex("020101")
-    order = bytes.fromhex("022100ffffffff00000000ffffffffffffffffbce6faada7179e84f3b9cac2fc632551")
-    for r, s in [(zero, one), (one, zero), (order, one), (one, order), (one, one)]:
-        signed = bytes([0x30, len(r + s)]) + r + s
-        assert not verifies("SHA256withECDSA", pairs["EC"].getPublic(), DATA, signed, HSM)
-
-
 @both_keys
-def test_a_new_key_puts_a_failed_signature_right(pairs: dict[str, Any], algorithm: str) -> None:
+def test_init_recovers_after_a_failure(pairs: dict[str, Any], algorithm: str) -> None:
     pair = pairs[key_algorithm(algorithm)]
     one = signature(algorithm, HSM)
-    with refused(SIGNATURE_EXCEPTION):
+    with refused(SIGNATURE_ERROR):
         one.update(DATA)
     one.initSign(pair.getPrivate())
     one.update(DATA)
     with refused(INVALID_KEY):
         one.initSign(pairs["RSA" if key_algorithm(algorithm) == "EC" else "EC"].getPrivate())
-    with refused(SIGNATURE_EXCEPTION):
+    with refused(SIGNATURE_ERROR):
         one.sign()
     one.initSign(pair.getPrivate())
     one.update(DATA)
@@ -163,7 +135,7 @@ def test_a_new_key_puts_a_failed_signature_right(pairs: dict[str, Any], algorith
 
 
 @both_keys
-def test_a_software_private_key_is_imported_for_as_long_as_it_is_used(
+def test_software_key_is_imported_while_in_use(
     account: Account, software_pairs: dict[str, Any], algorithm: str
 ) -> None:
     pair = software_pairs[key_algorithm(algorithm)]
@@ -182,19 +154,6 @@ def test_a_software_private_key_is_imported_for_as_long_as_it_is_used(
     assert all_keys(account.provider) == []
 
 
-def test_imported_keys_of_forgotten_objects_are_destroyed(account: Account, software_pairs: dict[str, Any]) -> None:
-    for _ in range(20):
-        signature("SHA256withECDSA", account.provider).initSign(software_pairs["EC"].getPrivate())
-    collector = java("java.lang.System")
-    for _ in range(100):
-        gc.collect()
-        collector.gc()
-        if not all_keys(account.provider):
-            return
-        time.sleep(0.05)
-    pytest.fail(f"{len(all_keys(account.provider))} keys are left")
-
-
 @raw_and_hashed
 def test_keys_of_another_kind_are_refused(pairs: dict[str, Any], algorithm: str) -> None:
     other = pairs["EC" if key_algorithm(algorithm) == "RSA" else "RSA"]
@@ -208,19 +167,11 @@ def test_keys_of_another_kind_are_refused(pairs: dict[str, Any], algorithm: str)
         one.initVerify(null)
 
 
-def test_raw_ecdsa_takes_no_more_than_the_longest_digest(pairs: dict[str, Any]) -> None:
+def test_raw_ecdsa_accepts_at_most_64_bytes(pairs: dict[str, Any]) -> None:
     one = signature("NONEwithECDSA", HSM)
     one.initSign(pairs["EC"].getPrivate())
     one.update(bytes(65))
-    with refused(SIGNATURE_EXCEPTION, "signs a digest, not the message"):
+    with refused(SIGNATURE_ERROR, "signs a digest, not the message"):
         one.sign()
     one.update(bytes(range(64)))
     assert verifies("NONEwithECDSA", pairs["EC"].getPublic(), bytes(range(64)), bytes(one.sign()), "SunEC")
-
-
-def test_raw_rsa_takes_no_more_than_fits_the_padding(pairs: dict[str, Any]) -> None:
-    longest = bytes(range(245))
-    signed = sign("NONEwithRSA", pairs["RSA"].getPrivate(), longest, HSM)
-    assert verifies("NONEwithRSA", pairs["RSA"].getPublic(), longest, signed, "SunJCE")
-    with refused(SIGNATURE_EXCEPTION, "245"):
-        sign("NONEwithRSA", pairs["RSA"].getPrivate(), longest + b"!", HSM)

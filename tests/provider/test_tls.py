@@ -5,21 +5,27 @@ from __future__ import annotations
 import re
 import select
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
 from conftest import log_in
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
+from cryptography.hazmat.primitives.serialization.pkcs12 import serialize_key_and_certificates
+from engine.keys import P256, Template, software_rsa
 from jdk_choice import jdks
 from jvm.conftest import Runner, environment_of
 from server.daemon import short_home
+from transport import java_command
 
+from bridge.engine import Attribute, MechanismType, Session
 from bridge.jvm.jdk import release
 from bridge.store import open_home
-from provider.certified import certify, certify_in_software, start
-from provider.conftest import served
+from provider.certificates import authority, issue
+from provider.conftest import daemon_if_needed
 
 PROTOCOLS = {"TLSv1.2": "-tls1_2", "TLSv1.3": "-tls1_3"}
 HANDSHAKE = re.compile(r"javax\.net\.ssl\.SSL\w*Exception|java\.net\.SocketException")
@@ -32,7 +38,7 @@ class Program:
     process: subprocess.Popen[str]
     folder: Path
 
-    def tell(self, *words: str) -> None:
+    def send(self, *words: str) -> None:
         assert self.process.stdin is not None
         self.process.stdin.write(" ".join(words) + "\n")
         self.process.stdin.flush()
@@ -40,11 +46,11 @@ class Program:
     def line(self) -> str:
         assert self.process.stdout is not None
         ready, _, _ = select.select([self.process.stdout], [], [], 20)
-        assert ready, "the program says nothing"
+        assert ready, "the program prints nothing"
         return self.process.stdout.readline().strip()
 
     def ask(self, *words: str) -> str:
-        self.tell(*words)
+        self.send(*words)
         return self.line()
 
 
@@ -53,16 +59,18 @@ def program(
     request: pytest.FixtureRequest, pristine_home: Path, classes: Path, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[Program]:
     """The program, logged in as alice, who has keys and certificates; one JVM for all tests of a JDK."""
-    with running(request.param, pristine_home, classes, tmp_path_factory.mktemp("tls")) as program:
+    with run_program(request.param, pristine_home, classes, tmp_path_factory.mktemp("tls")) as program:
         yield program
 
 
 @contextmanager
-def running(jdk: Path, pristine_home: Path, classes: Path, folder: Path, *place: str) -> Iterator[Program]:
+def run_program(jdk: Path, pristine_home: Path, classes: Path, folder: Path, *place: str) -> Iterator[Program]:
     """Run the program, with CloudHSM as the last provider unless a place is given."""
     certify_in_software(folder, ["RSA-peer", "EC-peer"])
-    with short_home(pristine_home) as home, closing(open_home(home)) as hsm, served(home):
-        certify(log_in(hsm, "alice"), folder, ["RSA-server", "RSA-client", "EC-server", "EC-client", "Ed25519-server"])
+    with short_home(pristine_home) as home, closing(open_home(home)) as hsm, daemon_if_needed(home):
+        certify(log_in(hsm, "alice"), folder, ["RSA-server", "EC-server", "EC-client", "Ed25519-server"])
+        if not place:
+            certify(log_in(hsm, "alice"), folder, ["RSA-client"])
         runner = Runner(jdk, environment_of(home, jdk))
         process = start(runner, "-cp", str(classes), "Tls", str(folder), *place)
         yield Program(process, folder)
@@ -86,29 +94,29 @@ def openssl(program: Program, *arguments: str) -> subprocess.Popen[str]:
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 @pytest.mark.parametrize(("server", "client"), [("RSA", "RSA"), ("RSA", "EC"), ("EC", "RSA"), ("EC", "EC")])
 def test_java_talks_to_java(program: Program, protocol: str, server: str, client: str) -> None:
-    told = program.ask("talk", protocol, f"{server}-server", f"{client}-client")
-    assert told == f"hello {protocol} CN={server}-server | {protocol} CN={client}-client"
+    output = program.ask("talk", protocol, f"{server}-server", f"{client}-client")
+    assert output == f"hello {protocol} CN={server}-server | {protocol} CN={client}-client"
 
 
-def test_a_server_may_have_an_ed25519_key(program: Program) -> None:
-    told = program.ask("talk", "TLSv1.3", "Ed25519-server", "EC-client")
-    assert told == "hello TLSv1.3 CN=Ed25519-server | TLSv1.3 CN=EC-client"
+def test_server_may_have_an_ed25519_key(program: Program) -> None:
+    output = program.ask("talk", "TLSv1.3", "Ed25519-server", "EC-client")
+    assert output == "hello TLSv1.3 CN=Ed25519-server | TLSv1.3 CN=EC-client"
 
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 @pytest.mark.parametrize("server", ["RSA", "EC"])
 def test_openssl_talks_to_java(program: Program, protocol: str, server: str) -> None:
-    program.tell("serve", protocol, f"{server}-server")
+    program.send("serve", protocol, f"{server}-server")
     client = openssl(
         program, "s_client", "-connect", f"127.0.0.1:{program.line()}", "-verify_ip", "127.0.0.1",
         "-cert", "EC-peer.pem", "-key", "EC-peer.pem", PROTOCOLS[protocol], "-ign_eof",
     )  # fmt: skip
-    told, _ = client.communicate("hello\n", timeout=30)
+    output, _ = client.communicate("hello\n", timeout=30)
     assert program.line() == f"{protocol} CN=EC-peer"
-    assert client.returncode == 0, told
-    assert "Verify return code: 0 (ok)" in told
-    assert f"subject=CN={server}-server" in told
-    assert "hello\n" in told
+    assert client.returncode == 0, output
+    assert "Verify return code: 0 (ok)" in output
+    assert f"subject=CN={server}-server" in output
+    assert "hello\n" in output
 
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
@@ -121,31 +129,31 @@ def test_java_talks_to_openssl(program: Program, protocol: str, client: str) -> 
     assert server.stdout is not None
     port = next(line for line in server.stdout if line.startswith("ACCEPT")).strip().rpartition(":")[2]
     assert program.ask("connect", protocol, f"{client}-client", port) == f"olleh {protocol} CN=RSA-peer"
-    told, _ = server.communicate(timeout=30)
-    assert server.returncode == 0, told
-    assert f"depth=0 CN={client}-client" in told
+    output, _ = server.communicate(timeout=30)
+    assert server.returncode == 0, output
+    assert f"depth=0 CN={client}-client" in output
 
 
-def test_a_client_without_a_certificate_is_refused(program: Program) -> None:
-    program.tell("serve", "TLSv1.2", "EC-server")
+def test_client_without_a_certificate_is_refused(program: Program) -> None:
+    program.send("serve", "TLSv1.2", "EC-server")
     client = openssl(program, "s_client", "-connect", f"127.0.0.1:{program.line()}", "-tls1_2")
-    told, _ = client.communicate("hello\n", timeout=30)
-    assert client.returncode != 0, told
+    output, _ = client.communicate("hello\n", timeout=30)
+    assert client.returncode != 0, output
     assert HANDSHAKE.fullmatch(program.line())
 
 
-def test_a_certificate_of_another_key_is_refused_before_any_handshake(program: Program) -> None:
+def test_certificate_of_another_key_is_refused_before_any_handshake(program: Program) -> None:
     own = (program.folder / "EC-server.der").read_bytes()
     (program.folder / "EC-server.der").write_bytes((program.folder / "EC-client.der").read_bytes())
     try:
-        told = program.ask("talk", "TLSv1.3", "EC-server", "RSA-client")
+        output = program.ask("talk", "TLSv1.3", "EC-server", "RSA-client")
     finally:
         (program.folder / "EC-server.der").write_bytes(own)
-    assert told.startswith("java.security.KeyStoreException: The first certificate of the chain does not belong to ")
+    assert output.startswith("java.security.KeyStoreException: The first certificate of the chain does not belong to ")
 
 
 @pytest.mark.parametrize("jdk", jdks(), ids=lambda jdk: f"jdk{release(jdk)}")
-def test_the_first_provider_leaves_to_others_what_tls_needs_besides_the_key(
+def test_tls_leaves_no_other_keys_in_the_hsm_if_the_provider_comes_first(
     jdk: Path, pristine_home: Path, classes: Path, tmp_path: Path
 ) -> None:
     """Temporary keys, the peer's keys, software keys and the keys of tickets: none of them is left in the HSM."""
@@ -155,25 +163,85 @@ def test_the_first_provider_leaves_to_others_what_tls_needs_besides_the_key(
     if subprocess.run(["openssl", "ciphers", finite], capture_output=True, check=False).returncode == 0:
         suites.append(["-cipher", finite])  # a machine's policy may forbid it
     some = {"TLSv1.3": groups[:1], "TLSv1.2": suites[:2]}
-    with running(jdk, pristine_home, classes, tmp_path, "first") as program:
+    with run_program(jdk, pristine_home, classes, tmp_path, "first") as program:
         before = program.ask("keys")
         for server, chosen in (("RSA-server", {"TLSv1.3": groups, "TLSv1.2": suites}), ("RSA-peer", some)):
             for protocol, choices in chosen.items():
                 for choice in choices:
                     # The JDK drops leading zeros of the secret, so that TLS 1.3 with ffdhe2048 fails once in 256 times.
                     for tries_left in (1, 0) if "ffdhe2048" in choice else (0,):
-                        program.tell("serve", protocol, server)
+                        program.send("serve", protocol, server)
                         client = openssl(
                             program, "s_client", "-connect", f"127.0.0.1:{program.line()}",
                             "-cert", "EC-peer.pem", "-key", "EC-peer.pem", PROTOCOLS[protocol], *choice, "-ign_eof",
                         )  # fmt: skip
-                        told, _ = client.communicate("hello\n", timeout=30)
+                        output, _ = client.communicate("hello\n", timeout=30)
                         served = (program.line(), client.returncode)
                         if served == (f"{protocol} CN=EC-peer", 0):
                             break
-                        assert tries_left, (choice, served, told)
+                        assert tries_left, (choice, served, output)
         for pair in (("EC-server", "RSA-peer"), ("EC-peer", "EC-client")):
             for protocol in PROTOCOLS:
-                told = program.ask("talk", protocol, *pair)
-                assert told == f"hello {protocol} CN={pair[0]} | {protocol} CN={pair[1]}"
+                output = program.ask("talk", protocol, *pair)
+                assert output == f"hello {protocol} CN={pair[0]} | {protocol} CN={pair[1]}"
         assert program.ask("keys") == before
+
+
+GENERATION: dict[str, tuple[MechanismType, Template]] = {
+    "EC": (MechanismType.EC_KEY_PAIR_GEN, {Attribute.EC_PARAMS: P256}),
+    "Ed25519": (MechanismType.EC_EDWARDS_KEY_PAIR_GEN, {}),
+    "RSA": (MechanismType.RSA_PKCS_KEY_PAIR_GEN, {Attribute.MODULUS_BITS: 2048}),
+}
+
+
+def certify(session: Session, folder: Path, names: Sequence[str]) -> None:
+    """Make key pairs in the HSM, not extractable, and write ``ca`` and ``NAME`` as ``.der`` and ``.pem``.
+
+    Args:
+        session: of the user who is to own the keys.
+        folder: where the certificates go.
+        names: the labels; the letters before a hyphen are the algorithm.
+    """
+    _write(folder, "ca", authority()[1].public_bytes(Encoding.DER), authority()[1].public_bytes(Encoding.PEM))
+    for name in names:
+        mechanism, template = GENERATION[name.partition("-")[0]]
+        public, _ = session.generate_key_pair(
+            mechanism,
+            {**template, Attribute.LABEL: f"{name}:Public"},
+            {Attribute.LABEL: name, Attribute.TOKEN: True, Attribute.EXTRACTABLE: False},
+        )
+        spki = session.attributes(public)[Attribute.PUBLIC_KEY_INFO]
+        assert isinstance(spki, bytes)
+        certificate = issue(spki, name, addresses=["127.0.0.1"])
+        _write(folder, name, certificate.public_bytes(Encoding.DER), certificate.public_bytes(Encoding.PEM))
+
+
+def certify_in_software(folder: Path, names: Sequence[str]) -> None:
+    """Make key pairs outside of the HSM and write each with its certificate as ``NAME.pem`` and ``NAME.p12``."""
+    for name in names:
+        key = ec.generate_private_key(ec.SECP256R1()) if name.startswith("EC") else software_rsa()
+        spki = key.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
+        pem = key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
+        certificate = issue(spki, name, addresses=["127.0.0.1"])
+        (folder / f"{name}.pem").write_bytes(certificate.public_bytes(Encoding.PEM) + pem)
+        quick = PrivateFormat.PKCS12.encryption_builder().kdf_rounds(1).build(b"changeit")
+        file = serialize_key_and_certificates(name.encode(), key, certificate, [authority()[1]], quick)
+        (folder / f"{name}.p12").write_bytes(file)
+
+
+def start(runner: Runner, *arguments: str) -> subprocess.Popen[str]:
+    """Start a program with the provider registered, and with standard input to give commands to."""
+    return subprocess.Popen(
+        java_command(runner.jdk, arguments),
+        env=runner.environment,
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.PIPE,
+        text=True,
+        bufsize=1,
+    )
+
+
+def _write(folder: Path, name: str, der: bytes, pem: bytes) -> None:
+    (folder / f"{name}.der").write_bytes(der)
+    (folder / f"{name}.pem").write_bytes(pem)

@@ -1,61 +1,58 @@
-"""Runs the fuzzer in this process.
-
-Arguments: folder of classes, folder of files, number of cases, seed, beginning of the names of targets, number of the
-first case. The last line of the output is JSON. With ``HSMBRIDGE_HOME``, ``HSM_USER`` and ``HSM_PASSWORD`` as for any
-program.
-"""
+"""Run the fuzzer in this process. Arguments: folder of classes, number of cases, seed."""
 
 import gc
-import json
 import logging
-import os
 import sys
 import time
 import warnings
 
-import jpype
+from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PrivateKey
+from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, Encoding, NoEncryption, PrivateFormat
+from cryptography.hazmat.primitives.serialization.pkcs12 import PBES, serialize_key_and_certificates
 from cryptography.utils import CryptographyDeprecationWarning
+from engine.keys import private_info, public_info, software_rsa
 
 from bridge.engine import ReturnCode
 from bridge.engine.objects import HsmObject
-from provider.driving import begin, keys, sessions
+from provider.certificates import authority, issue
+from provider.drivers import count_sessions, finish, start_provider
+from provider.jca import HSM, java
+from provider.maps import all_keys
 
 
-def left(sessions_before: int, seconds: float) -> dict[str, int]:
-    """Count what the engine still holds; what is of dropped Java objects goes when Java collects garbage."""
-    end = time.monotonic() + seconds
+def count_leaks(sessions_before: int) -> dict[str, int]:
+    """Count the keys and sessions that remain after Java has collected its garbage."""
+    end = time.monotonic() + 30
     while True:
-        jpype.JClass("java.lang.System").gc()
+        java("java.lang.System").gc()
         time.sleep(0.1)
         gc.collect()
         in_this_process = sum(isinstance(item, HsmObject) for item in gc.get_objects())
-        counts = {"keys": max(keys(), in_this_process), "sessions": sessions() - sessions_before}
+        counts = {"keys": max(len(all_keys(HSM)), in_this_process), "sessions": count_sessions() - sessions_before}
         if not any(counts.values()) or time.monotonic() > end:
             return counts
 
 
-def main(classes: str, folder: str, cases: str, seed: str, prefix: str = "", first: str = "0") -> None:
-    """Run, and print what was found."""
-    # What the engine logs of a defect is in its exception too, and would end up on standard error.
+def main(classes: str, cases: str, seed: str) -> None:
+    # The engine's log of a defect is in its exception too, and would end up on standard error.
     logging.disable(logging.CRITICAL)
-    # One changed byte makes a Diffie-Hellman key of an RSA key; it is refused, but cryptography warns that it saw one.
+    # One changed byte turns an RSA key into a Diffie-Hellman key; it is refused, but cryptography warns.
     warnings.simplefilter("ignore", CryptographyDeprecationWarning)
-    begin(classes)
-    sessions_before = sessions()
-    user, password = os.environ["HSM_USER"], os.environ["HSM_PASSWORD"]
-    codes = [int(code) for code in ReturnCode if code is not ReturnCode.GENERAL_ERROR]
-    fuzz = jpype.JClass("Fuzz").run(int(cases), int(seed), folder, user, password, prefix, int(first), codes)
-    report = {
-        "cases": int(fuzz.cases),
-        "refused": int(fuzz.refused),
-        "problems": [str(problem) for problem in fuzz.problems],
-        "slowest": str(fuzz.slowest()).splitlines(),
-    }
-    report["left"] = left(sessions_before, seconds=30)
-    print(json.dumps(report), flush=True)
-    if report["problems"]:
-        # A thread that hangs must not keep the process.
-        os._exit(0)
+    start_provider(classes)
+    key, issuer = authority()
+    certificate = issue(public_info(key.public_key()))
+    old = PrivateFormat.PKCS12.encryption_builder().key_cert_algorithm(PBES.PBESv1SHA1And3KeyTripleDESCBC)
+    old = old.hmac_hash(hashes.SHA1())  # noqa: S303 - as old programs did
+    encryptions = (BestAvailableEncryption(b"changeit"), old.build(b"changeit"), NoEncryption())
+    files = [serialize_key_and_certificates(b"name", key, certificate, [issuer], each) for each in encryptions]
+    keys = private_info(software_rsa()), private_info(MLDSA44PrivateKey.generate())
+    sessions_before = count_sessions()
+    fuzz = java("Fuzz")(int(seed), [int(code) for code in ReturnCode if code is not ReturnCode.GENERAL_ERROR])
+    fuzz.run(int(cases), *keys, certificate.public_bytes(Encoding.DER), files)
+    problems = [str(problem) for problem in fuzz.problems]
+    left = {} if problems else count_leaks(sessions_before)
+    finish({"cases": int(fuzz.cases), "refused": int(fuzz.refused), "problems": problems, "left": left})
 
 
 main(*sys.argv[1:])

@@ -66,7 +66,7 @@ import javax.security.auth.callback.PasswordCallback;
 import javax.security.auth.callback.UnsupportedCallbackException;
 import javax.security.auth.login.LoginException;
 
-/** Uses the whole public API as programs do, with the narrowest exceptions; prints what it sees. */
+/** Uses the whole public API as programs do, with the narrowest exceptions; prints the results. */
 public final class Caller {
 
   private final String user;
@@ -86,7 +86,7 @@ public final class Caller {
   public static void main(String[] arguments) throws Exception {
     Caller caller = new Caller(arguments);
     CloudHsmProvider provider = caller.register();
-    System.out.println(writtenAndRead(provider) == provider);
+    System.out.println(serialiseAndRead(provider) == provider);
     caller.unauthenticated();
     caller.logIn(provider, caller.pin());
     provider.logout();
@@ -121,7 +121,7 @@ public final class Caller {
     }
   }
 
-  private static Object writtenAndRead(Object object) throws IOException, ClassNotFoundException {
+  private static Object serialiseAndRead(Object object) throws IOException, ClassNotFoundException {
     ByteArrayOutputStream written = new ByteArrayOutputStream();
     new ObjectOutputStream(written).writeObject(object);
     return new ObjectInputStream(new ByteArrayInputStream(written.toByteArray())).readObject();

@@ -1,173 +1,154 @@
-import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import java.security.GeneralSecurityException;
+import java.security.InvalidKeyException;
 import java.security.Key;
-import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
-import java.security.PrivateKey;
+import java.security.NoSuchAlgorithmException;
 import java.security.Provider;
-import java.security.PublicKey;
 import java.security.Security;
 import java.security.Signature;
-import java.security.interfaces.RSAPrivateCrtKey;
-import java.security.spec.AlgorithmParameterSpec;
-import java.security.spec.ECGenParameterSpec;
-import java.security.spec.MGF1ParameterSpec;
-import java.security.spec.PKCS8EncodedKeySpec;
-import java.security.spec.PSSParameterSpec;
-import java.security.spec.RSAPublicKeySpec;
 import java.util.Arrays;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import javax.crypto.Cipher;
 import javax.crypto.KeyAgreement;
-import javax.crypto.KeyGenerator;
 import javax.crypto.Mac;
-import javax.crypto.SecretKey;
+import javax.crypto.spec.IvParameterSpec;
+import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Names no provider when it uses keys, and prints which one JCA took: for keys of the HSM, and for software keys. First
- * CloudHSM is the last in the list of providers, then the first.
- *
- * <p>The argument is a file with an RSA key, because Java would take long to make one.
+ * Uses keys without naming a provider, and prints the provider that JCA chose. The first argument is an RSA key as
+ * PKCS#8 in Base64, each other "TYPE ALGORITHM KEY". Prints a line each for extractable, other and software keys, first
+ * with CloudHSM as the last provider, then as the first.
  */
 public final class Choice {
+
+  private enum Place { EXTRACTABLE, INSIDE, SOFTWARE }
+
   private static final byte[] DATA = new byte[32];
-  private static final PSSParameterSpec PSS =
-      new PSSParameterSpec("SHA-256", "MGF1", MGF1ParameterSpec.SHA256, 32, 1);
 
-  private final String maker;
-  private final Path rsaKey;
-
-  private Choice(String maker, Path rsaKey) {
-    this.maker = maker;
-    this.rsaKey = rsaKey;
-  }
+  private Choice() {}
 
   public static void main(String[] args) throws Exception {
-    System.out.println("last");
-    useAll(Path.of(args[0]));
-    Security.removeProvider("CloudHSM");
-    Security.insertProviderAt(new CloudHsmProvider(), 1);
-    System.out.println("first");
-    useAll(Path.of(args[0]));
-  }
-
-  private static void useAll(Path rsaKey) throws Exception {
-    for (String maker : new String[] {"CloudHSM", "JDK"}) {
-      Choice choice = new Choice(maker, rsaKey);
-      choice.signatures();
-      choice.ciphers();
-      choice.codes();
-      choice.agreements();
+    Provider hsm = Security.getProvider(Jca.HSM);
+    KeyPair rsa = Jca.readRsa(Base64.getDecoder().decode(args[0]));
+    Map<String, Object> keys = new HashMap<>();
+    for (int position : List.of(99, 1)) {
+      Security.removeProvider(Jca.HSM);
+      Security.insertProviderAt(hsm, position);
+      for (Place place : Place.values()) {
+        for (String argument : Arrays.copyOfRange(args, 1, args.length)) {
+          String[] words = argument.split(" ");
+          if (!keys.containsKey(words[2] + place)) {
+            keys.put(words[2] + place, newKey(words[2], place, rsa));
+          }
+          System.out.print(use(words[0], words[1], keys.get(words[2] + place)) + " ");
+        }
+        System.out.println();
+      }
     }
-  }
-
-  private void signatures() throws Exception {
-    KeyPair rsa = maker.equals("JDK") ? readRsa() : pair("RSA", null);
-    KeyPair ec = pair("EC", new ECGenParameterSpec("secp256r1"));
-    sign("SHA256withRSA", rsa, null);
-    sign("RSASSA-PSS", rsa, PSS);
-    sign("SHA256withECDSA", ec, null);
-    sign("SHA256withECDSAinP1363Format", ec, null);
-    sign("Ed25519", pair("Ed25519", null), null);
-    cipher("RSA/ECB/PKCS1Padding", rsa.getPublic(), rsa.getPrivate());
-    cipher("RSA/ECB/OAEPWithSHA-256AndMGF1Padding", rsa.getPublic(), rsa.getPrivate());
-  }
-
-  private void ciphers() throws Exception {
-    SecretKey aes = secret("AES", 256);
-    for (String mode : new String[] {"CBC/PKCS5Padding", "CTR/NoPadding", "ECB/NoPadding", "GCM/NoPadding"}) {
-      cipher("AES/" + mode, aes, aes);
-    }
-    SecretKey des = secret("DESede", maker.equals("JDK") ? 168 : 192);
-    cipher("DESede/CBC/PKCS5Padding", des, des);
-  }
-
-  private void codes() throws Exception {
-    for (String algorithm : new String[] {"HmacSHA1", "HmacSHA256", "HmacSHA512"}) {
-      Mac mac = Mac.getInstance(algorithm);
-      mac.init(secret(algorithm, 256));
-      mac.doFinal(DATA);
-      print("Mac", algorithm, mac.getProvider());
-    }
-  }
-
-  private void agreements() throws Exception {
-    KeyPair own = pair("EC", new ECGenParameterSpec("secp256r1"));
-    KeyAgreement agreement = KeyAgreement.getInstance("ECDH");
     try {
-      agreement.init(own.getPrivate());
-      agreement.doPhase(pair("EC", new ECGenParameterSpec("secp256r1")).getPublic(), true);
+      Mac.getInstance("HmacMD5", hsm);
+    } catch (NoSuchAlgorithmException e) {
+      System.out.println("not listed: " + hsm.getService("Cipher", "AES/CBC/ISO10126Padding"));
+    }
+    XmlKeys.signAndValidate();
+  }
+
+  private static String use(String type, String algorithm, Object key) throws Exception {
+    try {
+      return switch (type) {
+        case "Cipher" -> key instanceof KeyPair pair ? decrypt(algorithm, pair) : encrypt(algorithm, (Key) key);
+        case "Failure" -> fail(algorithm, (Key) key);
+        case "Mac" -> authenticate(algorithm, (Key) key);
+        case "KeyAgreement" -> agree(algorithm, (KeyPair) key);
+        default -> sign(algorithm, (KeyPair) key);
+      };
+    } catch (InvalidKeyException e) {
+      return "refused";
+    }
+  }
+
+  private static String encrypt(String algorithm, Key key) throws Exception {
+    Cipher cipher = Cipher.getInstance(algorithm);
+    cipher.init(Cipher.ENCRYPT_MODE, key);
+    byte[] encrypted = cipher.doFinal(DATA);
+    Cipher back = Cipher.getInstance(algorithm);
+    back.init(Cipher.DECRYPT_MODE, copyIfPossible(key), cipher.getParameters());
+    return nameIf(Arrays.equals(back.doFinal(encrypted), DATA), cipher.getProvider());
+  }
+
+  /** Passes parameters that the cipher refuses before it reads the key. */
+  private static String fail(String algorithm, Key key) {
+    try {
+      Cipher.getInstance(algorithm).init(Cipher.ENCRYPT_MODE, key, new IvParameterSpec(new byte[12]));
+      return "wrong";
     } catch (GeneralSecurityException e) {
-      System.out.println(e);
+      return "refused";
     }
-    print("KeyAgreement", "ECDH", agreement.getProvider());
   }
 
-  private String provider(String jdks) {
-    return maker.equals("JDK") ? jdks : maker;
+  private static String decrypt(String algorithm, KeyPair pair) throws Exception {
+    Cipher jdk = Jca.jdkCipher(algorithm, Cipher.ENCRYPT_MODE, pair.getPublic(), null);
+    Cipher cipher = Cipher.getInstance(algorithm);
+    cipher.init(Cipher.DECRYPT_MODE, pair.getPrivate());
+    return nameIf(Arrays.equals(cipher.doFinal(jdk.doFinal(DATA)), DATA), cipher.getProvider());
   }
 
-  private KeyPair pair(String algorithm, AlgorithmParameterSpec parameters) throws Exception {
-    KeyPairGenerator generator = KeyPairGenerator.getInstance(algorithm, provider("SunEC"));
-    if (algorithm.equals("RSA")) {
-      generator.initialize(2048);
-    } else if (parameters != null) {
-      generator.initialize(parameters);
-    }
-    return generator.generateKeyPair();
+  private static String authenticate(String algorithm, Key key) throws Exception {
+    Mac mac = Mac.getInstance(algorithm);
+    mac.init(key);
+    Mac again = Mac.getInstance(algorithm);
+    again.init(copyIfPossible(key));
+    return nameIf(Arrays.equals(mac.doFinal(DATA), again.doFinal(DATA)), mac.getProvider());
   }
 
-  private KeyPair readRsa() throws Exception {
-    KeyFactory factory = KeyFactory.getInstance("RSA", "SunRsaSign");
-    RSAPrivateCrtKey key =
-        (RSAPrivateCrtKey) factory.generatePrivate(new PKCS8EncodedKeySpec(Files.readAllBytes(rsaKey)));
-    return new KeyPair(factory.generatePublic(new RSAPublicKeySpec(key.getModulus(), key.getPublicExponent())), key);
+  private static String agree(String algorithm, KeyPair pair) throws Exception {
+    KeyAgreement agreement = KeyAgreement.getInstance(algorithm);
+    agreement.init(pair.getPrivate());
+    agreement.doPhase(pair.getPublic(), true);
+    return agreement.getProvider().getName();
   }
 
-  private SecretKey secret(String algorithm, int bits) throws Exception {
-    KeyGenerator generator = KeyGenerator.getInstance(algorithm, provider("SunJCE"));
-    generator.init(bits);
-    return generator.generateKey();
-  }
-
-  private void sign(String algorithm, KeyPair pair, PSSParameterSpec parameters) throws Exception {
+  private static String sign(String algorithm, KeyPair pair) throws Exception {
     Signature signer = Signature.getInstance(algorithm);
-    PrivateKey key = pair.getPrivate();
-    signer.initSign(key);
-    if (parameters != null) {
-      signer.setParameter(parameters);
-    }
-    signer.update(DATA);
-    byte[] signed = signer.sign();
-    print("Signature", algorithm, signer.getProvider());
-
-    PublicKey other = pair.getPublic();
+    signer.initSign(pair.getPrivate());
     Signature verifier = Signature.getInstance(algorithm);
-    verifier.initVerify(other);
-    if (parameters != null) {
-      verifier.setParameter(parameters);
+    verifier.initVerify(pair.getPublic());
+    for (Signature each : List.of(signer, verifier)) {
+      if (algorithm.equals("RSASSA-PSS")) {
+        each.setParameter(Jca.pss("SHA-256"));
+      }
+      each.update(DATA);
     }
-    verifier.update(DATA);
-    if (!verifier.verify(signed)) {
-      throw new IllegalStateException(algorithm);
-    }
+    return nameIf(verifier.verify(signer.sign()), signer.getProvider());
   }
 
-  private void cipher(String transformation, Key in, Key out) throws Exception {
-    Cipher encrypt = Cipher.getInstance(transformation);
-    encrypt.init(Cipher.ENCRYPT_MODE, in);
-    byte[] encrypted = encrypt.doFinal(DATA);
-    Cipher decrypt = Cipher.getInstance(transformation);
-    decrypt.init(Cipher.DECRYPT_MODE, out, encrypt.getParameters());
-    if (!Arrays.equals(DATA, decrypt.doFinal(encrypted))) {
-      throw new IllegalStateException(transformation);
-    }
-    print("Cipher", transformation, decrypt.getProvider());
+  private static Key copyIfPossible(Key key) {
+    return key.getEncoded() == null ? key : new SecretKeySpec(key.getEncoded(), key.getAlgorithm());
   }
 
-  private void print(String type, String algorithm, Provider provider) {
-    System.out.println(maker + " " + type + " " + algorithm + " " + provider.getName());
+  private static String nameIf(boolean correct, Provider provider) {
+    return correct ? provider.getName() : "wrong";
+  }
+
+  private static Object newKey(String algorithm, Place place, KeyPair rsa) throws Exception {
+    boolean software = place == Place.SOFTWARE;
+    KeyAttributesMap map = Jca.map(KeyAttribute.EXTRACTABLE, place == Place.EXTRACTABLE);
+    byte[] curve = algorithm.equals("EC") ? EcParams.EC_CURVE_PRIME256 : EcParams.EC_CURVE_ED25519;
+    return switch (algorithm) {
+      case "RSA" -> software ? rsa : Jca.generatePair("RSA", Jca.map(KeyAttribute.MODULUS_BITS, 2048), map);
+      case "EC", "Ed25519" -> software
+          ? KeyPairGenerator.getInstance(algorithm, "SunEC").generateKeyPair()
+          : Jca.generatePair(algorithm, Jca.map(KeyAttribute.EC_PARAMS, curve), map);
+      default -> software
+          ? new SecretKeySpec(new byte[24], algorithm)
+          : Jca.generateKey(algorithm, Jca.with(map, KeyAttribute.SIZE, 192));
+    };
   }
 }

@@ -9,7 +9,7 @@ import java.security.Security;
 import java.security.Signature;
 import javax.crypto.KeyGenerator;
 
-/** Prints what login with system credentials does, step by step as its arguments name them. */
+/** Runs the steps that the arguments name, such as a login, and prints the result of each. */
 public class Login {
   public static void main(String[] steps) throws Exception {
     for (String step : steps) {

@@ -1,10 +1,14 @@
+import java.lang.reflect.Method;
+import java.security.Key;
 import java.security.KeyFactory;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
+import java.security.spec.NamedParameterSpec;
 import java.security.spec.X509EncodedKeySpec;
+import java.util.List;
 import java.util.Random;
 
 /** Signs with ML-DSA in the HSM and in the JDK's own provider, and has the other one verify. */
@@ -25,11 +29,15 @@ public final class MlDsaBothWays {
           KeyFactory.getInstance("ML-DSA", "CloudHSM")
               .generatePublic(new X509EncodedKeySpec(software.getPublic().getEncoded()));
       right += bothWays(software.getPrivate(), "SUN", inside, "CloudHSM");
-      System.out.println(set + ": " + right);
+      Method getParams = Class.forName("java.security.AsymmetricKey").getMethod("getParams");
+      for (Key key : List.of(hsm.getPublic(), hsm.getPrivate())) {
+        System.out.print(((NamedParameterSpec) getParams.invoke(key)).getName() + " ");
+      }
+      System.out.println(right);
     }
   }
 
-  /** Counts the right answers, two for each length: yes to the data, no to other data. */
+  /** Counts the correct results, two for each length: valid for the data, invalid for other data. */
   private static int bothWays(PrivateKey key, String signer, PublicKey other, String verifier) throws Exception {
     int right = 0;
     for (int length : LENGTHS) {

@@ -27,11 +27,11 @@ import javax.net.ssl.TrustManagerFactory;
 /**
  * Speaks TLS with keys in the HSM, named by their labels; both sides show certificates and verify those of the other.
  *
- * <p>A folder has the certificates, {@code ca.der} and {@code LABEL.der}, or {@code LABEL.p12} with a software key. Each
- * line of standard input is a command: {@code talk PROTOCOL SERVER CLIENT} between two sockets here, {@code serve PROTOCOL
- * SERVER} for one client, {@code connect PROTOCOL CLIENT PORT}, and {@code keys}, which counts those in the HSM. Whoever
- * connects says a line and is told it again. With a second argument, CloudHSM is the first provider, and the JDK speaks
- * old cipher suites too.
+ * <p>A folder has the certificates, {@code ca.der} and {@code LABEL.der}, or {@code LABEL.p12} with a software key.
+ * Each line of standard input is a command: {@code talk PROTOCOL SERVER CLIENT} between two sockets here, {@code serve
+ * PROTOCOL SERVER} for one client, {@code connect PROTOCOL CLIENT PORT}, and {@code keys}, which counts those in the
+ * HSM. The client sends a line, and the server echoes it. With a second argument, CloudHSM is the first provider, and
+ * the JDK speaks old cipher suites too.
  */
 public final class Tls {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
@@ -87,8 +87,8 @@ public final class Tls {
   private String talk(String protocol, String server, String client) throws Exception {
     try (SSLServerSocket listener = listen(protocol, server)) {
       Future<String> served = background.submit(() -> answer(listener));
-      String told = connect(protocol, client, listener.getLocalPort());
-      return told + " | " + served.get();
+      String reply = connect(protocol, client, listener.getLocalPort());
+      return reply + " | " + served.get();
     }
   }
 

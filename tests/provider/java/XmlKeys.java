@@ -1,9 +1,7 @@
 import java.security.Key;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
-import java.security.Provider;
 import java.security.PublicKey;
-import java.security.Security;
 import java.util.List;
 import javax.crypto.KeyGenerator;
 import javax.xml.crypto.dom.DOMStructure;
@@ -26,17 +24,14 @@ import javax.xml.parsers.DocumentBuilderFactory;
 import org.w3c.dom.Document;
 import org.w3c.dom.Node;
 
-/** Signs and validates XML while CloudHSM is the first provider; tells whose the key in a signature is. */
-public final class XmlKeys {
+/** Signs and validates XML while CloudHSM is the first provider; prints whether each key is in the HSM. */
+final class XmlKeys {
 
   private static final XMLSignatureFactory XML = XMLSignatureFactory.getInstance("DOM");
 
   private XmlKeys() {}
 
-  public static void main(String[] args) throws Exception {
-    Provider hsm = Security.getProvider("CloudHSM");
-    Security.removeProvider(hsm.getName());
-    Security.insertProviderAt(hsm, 1);
+  static void signAndValidate() throws Exception {
     KeyInfoFactory infos = XML.getKeyInfoFactory();
     for (String algorithm : List.of("RSA", "EC")) {
       KeyPair pair = KeyPairGenerator.getInstance(algorithm).generateKeyPair();
@@ -44,17 +39,18 @@ public final class XmlKeys {
       Node signed = sign(method, pair.getPrivate(), infos.newKeyInfo(List.of(infos.newKeyValue(pair.getPublic()))));
       KeyInfo info = XML.unmarshalXMLSignature(new DOMStructure(signed)).getKeyInfo();
       PublicKey read = ((KeyValue) info.getContent().get(0)).getPublicKey();
-      System.out.println(algorithm + ": " + whose(pair.getPrivate()) + " " + whose(read) + " " + valid(signed, read));
+      System.out.println(algorithm + ": " + place(pair.getPrivate()) + " " + place(read) + " " + valid(signed, read));
     }
     Key secret = KeyGenerator.getInstance("HmacSHA256").generateKey();
-    System.out.println("HMAC: " + whose(secret) + " " + valid(sign(SignatureMethod.HMAC_SHA256, secret, null), secret));
+    System.out.println("HMAC: " + place(secret) + " " + valid(sign(SignatureMethod.HMAC_SHA256, secret, null), secret));
   }
 
   private static Node sign(String method, Key key, KeyInfo info) throws Exception {
     Document document = DocumentBuilderFactory.newDefaultNSInstance().newDocumentBuilder().newDocument();
     Node root = document.appendChild(document.createElementNS(null, "order"));
     Transform enveloped = XML.newTransform(Transform.ENVELOPED, (TransformParameterSpec) null);
-    Reference all = XML.newReference("", XML.newDigestMethod(DigestMethod.SHA256, null), List.of(enveloped), null, null);
+    Reference all =
+        XML.newReference("", XML.newDigestMethod(DigestMethod.SHA256, null), List.of(enveloped), null, null);
     SignedInfo signed =
         XML.newSignedInfo(
             XML.newCanonicalizationMethod(CanonicalizationMethod.EXCLUSIVE, (C14NMethodParameterSpec) null),
@@ -70,7 +66,7 @@ public final class XmlKeys {
     return signature.validate(context);
   }
 
-  private static String whose(Key key) {
+  private static String place(Key key) {
     return key.getClass().getName().startsWith("io.hsmbridge.") ? "HSM" : "JDK";
   }
 }

@@ -1,85 +1,62 @@
-"""Runs the storm in this process, and counts what engine and provider hold before and after.
-
-Arguments: folder of classes, seconds, seed, threads, and actions if only some shall run. The last line of the output is
-JSON. With ``HSMBRIDGE_HOME``, ``HSM_USER`` and ``HSM_PASSWORD`` as for any program.
-"""
+"""Run the storm in this process, and count objects before and after. Arguments: classes, seconds, seed, threads."""
 
 import gc
-import json
-import os
+import re
 import sys
 import time
 from collections import Counter
+from collections.abc import Callable
 
 import jpype
-from cryptography.hazmat.primitives.asymmetric.rsa import generate_private_key
-from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
+from engine.keys import private_info, software_rsa
 
-from provider.driving import begin, sessions
+from provider.drivers import count_sessions, finish, start_provider
+from provider.jca import HSM, java
+from provider.maps import all_keys
 
-_PATIENCE = 3.0
-"""Seconds without a change after which nothing more is expected to go."""
+KEYS = "bridge.engine.objects.HsmObject"
+CONNECTION_PARTS = ("io.hsmbridge.engine.Message", "io.hsmbridge.socket.")
 
 
-def engine_objects() -> Counter[str]:
-    """Count the engine's own objects that are alive, by class."""
+def count_objects() -> Counter[str]:
+    """Count the live objects of engine and provider by class, and the daemon's sessions. Collects Java's garbage."""
+    command = java("javax.management.ObjectName")("com.sun.management:type=DiagnosticCommand")
+    server = java("java.lang.management.ManagementFactory").getPlatformMBeanServer()
+    histogram = server.invoke(command, "gcClassHistogram", jpype.JObject[1], ["[Ljava.lang.String;"])
+    rows = re.findall(r"\d+:\s+(\d+)\s+\d+\s+(io\.hsmbridge\.\S+)", str(histogram))
     gc.collect()
-    names = (f"{type(item).__module__}.{type(item).__qualname__}" for item in gc.get_objects())
-    return Counter(name for name in names if name.startswith("bridge."))
+    types = Counter(map(type, gc.get_objects()))
+    counts = Counter({f"{kind.__module__}.{kind.__qualname__}": count for kind, count in types.items()})
+    engine = Counter({name: count for name, count in counts.items() if name.startswith("bridge.")})
+    return engine + Counter({name: int(count) for count, name in rows}) + Counter(sessions=count_sessions())
 
 
-def daemon_objects() -> Counter[str]:
-    """Count what the daemon has, if there is one."""
-    return Counter({"sessions of the daemon": sessions()})
-
-
-def java_objects(census: object) -> Counter[str]:
-    """Count the provider's own objects that are alive, by class."""
-    lines = str(census.instances()).splitlines()  # type: ignore[attr-defined] # a Java class
-    return Counter({name: int(count) for name, count in (line.rsplit(" ", 1) for line in lines)})
-
-
-def main(classes: str, seconds: str, seed: str, threads: str, *only: str) -> None:
-    """Run, and print what was found."""
-    begin(classes)
-    storm, census = jpype.JClass("Storm"), jpype.JClass("Census")
-    # Java would take seconds to make them.
-    keys = [generate_private_key(65537, bits) for bits in (2048, 2048, 2304)]
-    rsa = [key.private_bytes(Encoding.DER, PrivateFormat.PKCS8, NoEncryption()) for key in keys]
-    # Each action once: what is made on first use and kept for good is no leak.
-    problems = [str(problem) for problem in storm.once(int(seed), rsa, *only).problems]
-    before = settled(census, Counter())
-    report = storm.blow(float(seconds), int(seed), int(threads), rsa, *only)
-    after = settled(census, before)
-    result = {
-        "actions": int(report.actions),
-        "abandoned": int(report.abandoned),
-        "problems": problems + [str(problem) for problem in report.problems],
-        "keys": [int(census.keys()), before["bridge.engine.objects.HsmObject"]],
-        "left over": after - before,
-    }
-    print(json.dumps(result), flush=True)
-    if result["problems"]:
-        # A thread that hangs must not keep the process.
-        os._exit(0)
-
-
-def settled(census: object, expected: Counter[str]) -> Counter[str]:
-    """Count when the garbage collectors are done: when there is no more than expected, or for long no change."""
-    end = time.monotonic() + _PATIENCE
-    counts = everything(census)
-    while counts - expected and time.monotonic() < end:
-        jpype.JClass("java.lang.System").gc()
+def count_when(settled: Callable[[Counter[str], Counter[str]], bool]) -> Counter[str]:
+    """Count until the last two counts meet a condition, or for 20 seconds; return the last."""
+    end, previous, latest = time.monotonic() + 20, Counter[str](), count_objects()
+    while not settled(previous, latest) and time.monotonic() < end:
         time.sleep(0.2)
-        latest = everything(census)
-        if latest != counts:
-            counts, end = latest, time.monotonic() + _PATIENCE
-    return counts
+        previous, latest = latest, count_objects()
+    return latest
 
 
-def everything(census: object) -> Counter[str]:
-    """Count everything that could be left over."""
-    return engine_objects() + daemon_objects() + java_objects(census)
+def main(classes: str, seconds: str, seed: str, threads: str) -> None:
+    def leaks(counts: Counter[str]) -> dict[str, int]:
+        # A client keeps a connection, with its parts, for each thread that was active at the same time as others.
+        # The JVM keeps the one instance of a lambda without variables from its first use, which may be in a rare race.
+        extra = [(name, n) for name, n in (counts - before).items() if n > 1 or "$$Lambda" not in name]
+        return {name: n for name, n in extra if n > int(threads) or not name.startswith(CONNECTION_PARTS)}
+
+    start_provider(classes)
+    storm = java("Storm")(int(seed), [private_info(software_rsa(bits)) for bits in (2048, 2304)])
+    # Objects that are created on first use and then cached are not a leak.
+    storm.runEachOnce()
+    before = count_when(lambda previous, latest: previous == latest and not latest[KEYS])
+    storm.run(int(threads), float(seconds), 12)
+    after = count_when(lambda _, latest: not leaks(latest))
+    counts = {"actions": int(storm.actions.get()), "abandoned": int(storm.abandoned.get())}
+    problems = [str(problem) for problem in storm.problems]
+    finish({**counts, "problems": problems, "keys": [len(all_keys(HSM)), before[KEYS]], "leaks": leaks(after)})
 
 
 main(*sys.argv[1:])

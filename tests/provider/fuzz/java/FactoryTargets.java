@@ -1,281 +1,178 @@
-import com.amazonaws.cloudhsm.jce.jni.exception.AttributeException;
+import com.amazonaws.cloudhsm.jce.provider.AesCmacKdfFixedInputData;
+import com.amazonaws.cloudhsm.jce.provider.AesCmacKdfParameterSpec;
 import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMapBuilder;
+import com.amazonaws.cloudhsm.jce.provider.spec.EcdhWithX963KdfParamSpec;
+import com.amazonaws.cloudhsm.jce.provider.spec.HkdfParameterSpec;
+import com.amazonaws.cloudhsm.jce.provider.spec.HmacKdfFixedInputData;
+import com.amazonaws.cloudhsm.jce.provider.spec.HmacKdfParameterSpec;
 import java.math.BigInteger;
-import java.security.InvalidAlgorithmParameterException;
-import java.security.InvalidKeyException;
-import java.security.InvalidParameterException;
 import java.security.KeyFactory;
 import java.security.KeyPair;
-import java.security.KeyPairGenerator;
-import java.security.Signature;
+import java.security.PrivateKey;
+import java.security.PublicKey;
 import java.security.interfaces.ECPrivateKey;
 import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.RSAPrivateCrtKey;
 import java.security.spec.ECPoint;
 import java.security.spec.ECPrivateKeySpec;
 import java.security.spec.ECPublicKeySpec;
-import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.RSAPrivateCrtKeySpec;
 import java.security.spec.RSAPublicKeySpec;
 import java.security.spec.X509EncodedKeySpec;
-import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import javax.crypto.Mac;
+import java.util.function.Function;
 import javax.crypto.SecretKeyFactory;
-import javax.crypto.spec.SecretKeySpec;
 
-/** Keys from outside, encoded or in parts. */
-final class FactoryTargets {
+/** Keys from outside, encoded or in parts, and the inputs of key derivations. */
+final class FactoryTargets extends Targets {
 
-  static final Set<Class<? extends Exception>> SPEC = Set.of(InvalidKeySpecException.class);
-  private static final Set<Class<? extends Exception>> KEY = Set.of(InvalidKeyException.class);
-
-  /** What the HSM alone can judge is refused when the key is generated, which declares no checked exception. */
-  static final Set<Class<? extends Exception>> GENERATION =
-      Set.of(InvalidAlgorithmParameterException.class, InvalidParameterException.class, AttributeException.class);
-
-  private final Material material;
-  private final List<Target> targets = new ArrayList<>();
-
-  private FactoryTargets(Material material) {
-    this.material = material;
+  FactoryTargets(KeyStock stock, byte[] encodedMldsa) throws Exception {
+    super(stock);
+    addPrivate("RSA", rsa.software().getPrivate().getEncoded(), "SHA256withRSA");
+    addPrivate("EC", ec.software().getPrivate().getEncoded(), "SHA256withECDSA");
+    addPrivate("Ed25519", stock.edwards.software().getPrivate().getEncoded(), "Ed25519");
+    addPrivate("ML-DSA", encodedMldsa, "ML-DSA");
+    addPublic("RSA", rsa.own(), "SHA256withRSA");
+    addPublic("Ed25519", stock.edwards.own(), "Ed25519");
+    addPublic("ML-DSA", mldsa, "ML-DSA");
+    stock.otherCurves.forEach(pair -> addPublic("EC", pair, "SHA256withECDSA"));
+    List.of(0, 2, 4).forEach(index -> addPublic("EC", stock.ec.get(index).own(), "SHA256withECDSA"));
+    addRsaParts();
+    addEcParts();
+    addSecrets();
+    addAgreements();
+    addKdfs();
   }
 
-  static List<Target> of(Material material) throws Exception {
-    FactoryTargets made = new FactoryTargets(material);
-    made.encodings("RSA", material.softwareRsa, "SHA256withRSA");
-    made.encodings("EC", material.softwareEc, "SHA256withECDSA");
-    made.encodings("Ed25519", material.softwareEd25519, "Ed25519");
-    made.privateEncodings("ML-DSA", material.encodedMldsa, "ML-DSA");
-    made.publicEncodings("ML-DSA", material.mldsa.getPublic().getEncoded(), "ML-DSA");
-    for (byte[] curve : new byte[][] {
-      EcParams.EC_CURVE_PRIME224, EcParams.EC_CURVE_PRIME384, EcParams.EC_CURVE_PRIME521, EcParams.EC_CURVE_SECP256
-    }) {
-      made.publicEncodings("EC", material.curve(curve).getPublic().getEncoded(), "SHA256withECDSA");
+  private void addPrivate(String algorithm, byte[] valid, String signature) throws Exception {
+    KeyFactory factory = Jca.factory(algorithm);
+    add("PKCS#8 for " + algorithm, valid, SPEC, input -> factory.generatePrivate(new PKCS8EncodedKeySpec(input)));
+    add("VALUE for " + algorithm, valid, SPEC, input -> factory.generatePrivate(Jca.map(KeyAttribute.VALUE, input)));
+    add("private key to translate for " + algorithm, valid, KEY,
+        input -> factory.translateKey(new Private(algorithm, input)));
+    add("private key given to " + signature, valid, KEY,
+        input -> Jca.signature(Jca.HSM, signature, new Private(algorithm, input), null));
+  }
+
+  private void addPublic(String algorithm, KeyPair pair, String signature) {
+    byte[] valid = pair.getPublic().getEncoded();
+    String name = algorithm + " (" + valid.length + " bytes)";
+    add("X.509 for " + name, valid, SPEC,
+        input -> Jca.factory(algorithm).generatePublic(new X509EncodedKeySpec(input)));
+    add("public key to translate for " + name, valid, KEY,
+        input -> Jca.factory(algorithm).translateKey(new Public(algorithm, input)));
+    add("public key of " + name + " given to " + signature, valid, KEY,
+        input -> Jca.signature(Jca.HSM, signature, new Public(algorithm, input), null));
+  }
+
+  private void addRsaParts() throws Exception {
+    KeyFactory factory = Jca.factory("RSA");
+    RSAPrivateCrtKey key = (RSAPrivateCrtKey) rsa.software().getPrivate();
+    KeyAttributesMap parts = Jca.rsaParts(key);
+    KeyAttributesMap publicParts = new KeyAttributesMap();
+    for (KeyAttribute part : Jca.RSA_PARTS) {
+      byte[] valid = (byte[]) parts.get(part);
+      add(part + " of an RSA private key", valid, SPEC, input -> factory.generatePrivate(Jca.with(parts, part, input)));
+      add(part + " in an RSAPrivateCrtKeySpec", valid, SPEC,
+          input -> factory.generatePrivate(crtSpec(Jca.with(parts, part, input))));
+      if (part == KeyAttribute.MODULUS || part == KeyAttribute.PUBLIC_EXPONENT) {
+        publicParts.put(part, valid);
+        add(part + " of an RSA public key", valid, SPEC,
+            input -> factory.generatePublic(Jca.with(publicParts, part, input)));
+      }
     }
-    made.rsaParts();
-    made.ecParts();
-    made.secrets();
-    return made.targets;
+    add("modulus in an RSAPublicKeySpec", key.getModulus().toByteArray(), SPEC,
+        input -> factory.generatePublic(new RSAPublicKeySpec(number(input), key.getPublicExponent())));
+    KeyAttributesMap size = Jca.map(KeyAttribute.MODULUS_BITS, 2048);
+    add("exponent to generate an RSA pair with", Kind.SLOW, List.of(new byte[] {1, 0, 1}), GENERATION,
+        input -> Jca.generatePair("RSA", Jca.with(size, KeyAttribute.PUBLIC_EXPONENT, input), null));
   }
 
-  private void encodings(String algorithm, KeyPair pair, String signature) {
-    publicEncodings(algorithm, pair.getPublic().getEncoded(), signature);
-    privateEncodings(algorithm, pair.getPrivate().getEncoded(), signature);
+  private static RSAPrivateCrtKeySpec crtSpec(KeyAttributesMap parts) {
+    BigInteger[] n = Jca.RSA_PARTS.stream().map(part -> number((byte[]) parts.get(part))).toArray(BigInteger[]::new);
+    return new RSAPrivateCrtKeySpec(n[0], n[1], n[2], n[3], n[4], n[5], n[6], n[7]);
   }
 
-  private void privateEncodings(String algorithm, byte[] encoded, String signature) {
-    List<byte[]> valid = List.of(encoded);
-    targets.add(
-        Target.of("PKCS#8 for " + algorithm, valid, SPEC,
-            input -> factory(algorithm).generatePrivate(new PKCS8EncodedKeySpec(input))));
-    targets.add(
-        Target.of("private key to translate for " + algorithm, valid, KEY,
-            input -> factory(algorithm).translateKey(EncodedKey.ofPrivate(algorithm, input))));
-    targets.add(
-        Target.of("private key given to " + signature, valid, KEY,
-            input -> {
-              Signature signer = Signature.getInstance(signature, material.provider);
-              signer.initSign(EncodedKey.ofPrivate(algorithm, input));
-              return null;
-            }));
-    targets.add(
-        Target.of("VALUE or PKCS#8 in attributes for " + algorithm, valid, SPEC,
-            input -> {
-              KeyAttributesMap attributes = new KeyAttributesMap();
-              attributes.put(KeyAttribute.VALUE, input);
-              return factory(algorithm).generatePrivate(attributes);
-            }));
-  }
-
-  private void publicEncodings(String algorithm, byte[] encoded, String signature) {
-    List<byte[]> valid = List.of(encoded);
-    String name = algorithm + " (" + encoded.length + " bytes)";
-    targets.add(
-        Target.of("X.509 for " + name, valid, SPEC,
-            input -> factory(algorithm).generatePublic(new X509EncodedKeySpec(input))));
-    targets.add(
-        Target.of("public key to translate for " + name, valid, KEY,
-            input -> factory(algorithm).translateKey(EncodedKey.ofPublic(algorithm, input))));
-    targets.add(
-        Target.of("public key of " + name + " given to " + signature, valid, KEY,
-            input -> {
-              Signature verifier = Signature.getInstance(signature, material.provider);
-              verifier.initVerify(EncodedKey.ofPublic(algorithm, input));
-              return null;
-            }));
-  }
-
-  private void rsaParts() throws Exception {
-    RSAPrivateCrtKey key = (RSAPrivateCrtKey) material.softwareRsa.getPrivate();
-    Map<KeyAttribute, BigInteger> parts = new EnumMap<>(KeyAttribute.class);
-    parts.put(KeyAttribute.MODULUS, key.getModulus());
-    parts.put(KeyAttribute.PUBLIC_EXPONENT, key.getPublicExponent());
-    parts.put(KeyAttribute.PRIVATE_EXPONENT, key.getPrivateExponent());
-    parts.put(KeyAttribute.PRIME_P, key.getPrimeP());
-    parts.put(KeyAttribute.PRIME_Q, key.getPrimeQ());
-    parts.put(KeyAttribute.PRIME_EXPONENT_P, key.getPrimeExponentP());
-    parts.put(KeyAttribute.PRIME_EXPONENT_Q, key.getPrimeExponentQ());
-    parts.put(KeyAttribute.CRT_COEFFICIENT, key.getCrtCoefficient());
-    KeyAttributesMap all = new KeyAttributesMap();
-    for (Map.Entry<KeyAttribute, BigInteger> part : parts.entrySet()) {
-      all.put(part.getKey(), part.getValue().toByteArray());
-    }
-    for (KeyAttribute part : parts.keySet()) {
-      List<byte[]> valid = List.of((byte[]) all.get(part));
-      targets.add(
-          Target.of(part + " of an RSA private key", valid, SPEC,
-              input -> factory("RSA").generatePrivate(with(all, part, input))));
-    }
-    for (KeyAttribute part : List.of(KeyAttribute.MODULUS, KeyAttribute.PUBLIC_EXPONENT)) {
-      KeyAttributesMap both = new KeyAttributesMap();
-      both.put(KeyAttribute.MODULUS, key.getModulus().toByteArray());
-      both.put(KeyAttribute.PUBLIC_EXPONENT, key.getPublicExponent().toByteArray());
-      List<byte[]> valid = List.of((byte[]) both.get(part));
-      targets.add(
-          Target.of(part + " of an RSA public key", valid, SPEC,
-              input -> factory("RSA").generatePublic(with(both, part, input))));
-    }
-    targets.add(
-        Target.of("modulus in an RSAPublicKeySpec", List.of(key.getModulus().toByteArray()), SPEC,
-            input ->
-                factory("RSA")
-                    .generatePublic(new RSAPublicKeySpec(number(input), key.getPublicExponent()))));
-    for (int part = 0; part < parts.size(); part++) {
-      int changed = part;
-      List<BigInteger> numbers = new ArrayList<>(parts.values());
-      targets.add(
-          Target.of("part " + part + " of an RSAPrivateCrtKeySpec", List.of(numbers.get(part).toByteArray()), SPEC,
-              input -> {
-                List<BigInteger> changedParts = new ArrayList<>(numbers);
-                changedParts.set(changed, number(input));
-                return factory("RSA").generatePrivate(specification(changedParts));
-              }));
-    }
-    targets.add(
-        Target.generating("exponent to generate an RSA pair with", List.of(new byte[] {1, 0, 1}), GENERATION,
-            input -> {
-              KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA", material.provider);
-              generator.initialize(
-                  new KeyPairAttributesMapBuilder()
-                      .withPublic(KeyAttribute.MODULUS_BITS, 2048)
-                      .withPublic(KeyAttribute.PUBLIC_EXPONENT, input)
-                      .build());
-              return generator.generateKeyPair();
-            }));
-  }
-
-  private static RSAPrivateCrtKeySpec specification(List<BigInteger> parts) {
-    return new RSAPrivateCrtKeySpec(
-        parts.get(0), parts.get(1), parts.get(2), parts.get(3), parts.get(4), parts.get(5), parts.get(6), parts.get(7));
-  }
-
-  private void ecParts() throws Exception {
-    ECPrivateKey key = (ECPrivateKey) material.softwareEc.getPrivate();
-    ECPoint point = ((ECPublicKey) material.softwareEc.getPublic()).getW();
-    KeyAttributesMap own = new KeyAttributesMap();
-    own.put(KeyAttribute.EC_PARAMS, EcParams.EC_CURVE_PRIME256);
-    own.put(KeyAttribute.VALUE, key.getS().toByteArray());
-    KeyAttributesMap theirs = new KeyAttributesMap();
-    theirs.put(KeyAttribute.EC_PARAMS, EcParams.EC_CURVE_PRIME256);
-    theirs.put(KeyAttribute.EC_POINT, point);
+  private void addEcParts() throws Exception {
+    KeyFactory factory = Jca.factory("EC");
+    ECPrivateKey key = (ECPrivateKey) ec.software().getPrivate();
+    byte[] scalar = key.getS().toByteArray();
+    ECPoint point = ((ECPublicKey) ec.software().getPublic()).getW();
+    Function<byte[], ECPoint> withX = input -> new ECPoint(number(input), point.getAffineY());
+    KeyAttributesMap curve = Jca.map(KeyAttribute.EC_PARAMS, EcParams.EC_CURVE_PRIME256);
     List<byte[]> curves = List.of(EcParams.EC_CURVE_PRIME256, EcParams.EC_CURVE_PRIME521, EcParams.EC_CURVE_ED25519);
-    targets.add(
-        Target.of("VALUE of an EC private key", List.of(key.getS().toByteArray()), SPEC,
-            input -> factory("EC").generatePrivate(with(own, KeyAttribute.VALUE, input))));
-    targets.add(
-        Target.of("EC_PARAMS of an EC private key", curves, SPEC,
-            input -> factory("EC").generatePrivate(with(own, KeyAttribute.EC_PARAMS, input))));
-    targets.add(
-        Target.of("EC_PARAMS of an EC public key", curves, SPEC,
-            input -> factory("EC").generatePublic(with(theirs, KeyAttribute.EC_PARAMS, input))));
-    targets.add(
-        Target.of("EC_POINT of an EC public key as bytes", List.of(Material.bytes(65)), SPEC,
-            input -> factory("EC").generatePublic(with(theirs, KeyAttribute.EC_POINT, input))));
-    targets.add(
-        Target.of("coordinate of an EC public key", List.of(point.getAffineX().toByteArray()), SPEC,
-            input -> {
-              KeyAttributesMap attributes = new KeyAttributesMap(theirs);
-              attributes.put(KeyAttribute.EC_POINT, new ECPoint(number(input), point.getAffineY()));
-              return factory("EC").generatePublic(attributes);
-            }));
-    targets.add(
-        Target.of("coordinate in an ECPublicKeySpec", List.of(point.getAffineX().toByteArray()), SPEC,
-            input ->
-                factory("EC")
-                    .generatePublic(
-                        new ECPublicKeySpec(new ECPoint(number(input), point.getAffineY()), key.getParams()))));
-    targets.add(
-        Target.of("scalar in an ECPrivateKeySpec", List.of(key.getS().toByteArray()), SPEC,
-            input -> factory("EC").generatePrivate(new ECPrivateKeySpec(number(input), key.getParams()))));
-    targets.add(
-        Target.of("EC_POINT of an Ed25519 public key",
-            List.of(material.softwareEd25519.getPublic().getEncoded()), SPEC,
-            input -> factory("Ed25519").generatePublic(with(new KeyAttributesMap(), KeyAttribute.EC_POINT, input))));
-    targets.add(
-        Target.of("EC_PARAMS to generate an EC pair with", curves,
-            GENERATION,
-            input -> {
-              KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", material.provider);
-              generator.initialize(
-                  new KeyPairAttributesMapBuilder().withPublic(KeyAttribute.EC_PARAMS, input).build());
-              return generator.generateKeyPair();
-            }));
+    add("VALUE of an EC private key", scalar, SPEC,
+        input -> factory.generatePrivate(Jca.with(curve, KeyAttribute.VALUE, input)));
+    add("EC_PARAMS of an EC private key", curves, SPEC,
+        input -> factory.generatePrivate(Jca.with(Jca.map(KeyAttribute.VALUE, scalar), KeyAttribute.EC_PARAMS, input)));
+    add("EC_PARAMS of an EC public key", curves, SPEC,
+        input ->
+            factory.generatePublic(Jca.with(Jca.map(KeyAttribute.EC_POINT, point), KeyAttribute.EC_PARAMS, input)));
+    add("EC_POINT of an EC public key as bytes", bytes(65), SPEC,
+        input -> factory.generatePublic(Jca.with(curve, KeyAttribute.EC_POINT, input)));
+    add("coordinate of an EC public key", point.getAffineX().toByteArray(), SPEC,
+        input -> factory.generatePublic(Jca.with(curve, KeyAttribute.EC_POINT, withX.apply(input))));
+    add("coordinate in an ECPublicKeySpec", point.getAffineX().toByteArray(), SPEC,
+        input -> factory.generatePublic(new ECPublicKeySpec(withX.apply(input), key.getParams())));
+    add("scalar in an ECPrivateKeySpec", scalar, SPEC,
+        input -> factory.generatePrivate(new ECPrivateKeySpec(number(input), key.getParams())));
+    add("EC_POINT of an Ed25519 public key", stock.edwards.own().getPublic().getEncoded(), SPEC,
+        input -> Jca.factory("Ed25519").generatePublic(Jca.map(KeyAttribute.EC_POINT, input)));
+    add("EC_PARAMS to generate an EC pair with", curves, GENERATION,
+        input -> Jca.generatePair("EC", Jca.map(KeyAttribute.EC_PARAMS, input), null));
   }
 
-  private void secrets() {
-    for (String algorithm : List.of("AES", "DESede", "GenericSecret", "HmacSHA1", "HmacSHA256", "HmacSHA512")) {
-      List<byte[]> valid = List.of(Material.bytes(algorithm.equals("DESede") ? 24 : 32));
-      targets.add(
-          Target.of("VALUE for " + algorithm, valid, SPEC,
-              input ->
-                  SecretKeyFactory.getInstance(algorithm, material.provider)
-                      .generateSecret(with(new KeyAttributesMap(), KeyAttribute.VALUE, input))));
-      targets.add(
-          Target.of("SecretKeySpec for " + algorithm, valid, SPEC,
-              input ->
-                  SecretKeyFactory.getInstance(algorithm, material.provider)
-                      .generateSecret(specification(input, algorithm))));
-      targets.add(
-          Target.of("secret key to translate for " + algorithm, valid, KEY,
-              input ->
-                  SecretKeyFactory.getInstance(algorithm, material.provider)
-                      .translateKey(specification(input, algorithm))));
+  private void addSecrets() throws Exception {
+    for (String name : List.of("AES", "DESede", "GenericSecret", "HmacSHA1", "HmacSHA256", "HmacSHA512")) {
+      SecretKeyFactory factory = Jca.secretFactory(name);
+      byte[] valid = bytes(name.equals("DESede") ? 24 : 32);
+      add("VALUE for " + name, valid, SPEC, input -> factory.generateSecret(Jca.map(KeyAttribute.VALUE, input)));
+      add("SecretKeySpec for " + name, valid, SPEC, input -> factory.generateSecret(secret(input, name)));
+      add("secret key to translate for " + name, valid, KEY, input -> factory.translateKey(secret(input, name)));
     }
-    for (String algorithm : List.of("HmacSHA256", "AESCMAC")) {
-      targets.add(
-          Target.of("secret key given to " + algorithm, List.of(Material.bytes(16)), KEY,
-              input -> {
-                Mac mac = Mac.getInstance(algorithm, material.provider);
-                mac.init(specification(input, algorithm.equals("AESCMAC") ? "AES" : algorithm));
-                return null;
-              }));
+    add("secret key given to HMAC", bytes(16), KEY,
+        input -> Jca.mac(Jca.HSM, "HmacSHA256", secret(input, "HmacSHA256")));
+    add("secret key given to AESCMAC", bytes(16), KEY, input -> Jca.mac(Jca.HSM, "AESCMAC", secret(input, "AES")));
+  }
+
+  private void addAgreements() throws Exception {
+    PublicKey peer = stock.ec.get(1).software().getPublic();
+    PrivateKey own = ec.own().getPrivate();
+    KeyAttributesMap size = Jca.size(256);
+    add("peer of ECDH", peer.getEncoded(), KEY,
+        input -> Jca.agreement("ECDH", own, size, new Public("EC", input)).generateSecret("AES"));
+    add("private key given to ECDH", ec.software().getPrivate().getEncoded(), KEY,
+        input -> Jca.agreement("ECDH", new Private("EC", input), null, peer));
+    for (String hash : Jca.HASHES) {
+      String name = "ECDHwithX963" + hash.replace("-", "") + "KDF";
+      add("peer of " + name, peer.getEncoded(), KEY,
+          input -> Jca.agreement(name, own, size, new Public("EC", input)).generateSecret("AES"));
+      add("shared info of " + name, bytes(30), KEY,
+          input -> Jca.agreement(name, own, new EcdhWithX963KdfParamSpec(input, size), peer).generateSecret("AES"));
     }
   }
 
-  static KeyAttributesMap with(KeyAttributesMap map, KeyAttribute attribute, byte[] value) throws Exception {
-    KeyAttributesMap changed = new KeyAttributesMap(map);
-    changed.put(attribute, value);
-    return changed;
+  private void addKdfs() throws Exception {
+    SecretKeyFactory factory = Jca.secretFactory("AES");
+    KeyAttributesMap size = Jca.size(256);
+    for (int bits : new int[] {8, 16, 24, 32}) {
+      add("fixed input of the AES-CMAC KDF with " + bits + " bits", bytes(30), SPEC, input -> factory.generateSecret(
+          new AesCmacKdfParameterSpec(size, new AesCmacKdfFixedInputData(bits, input, input), aes)));
+    }
+    for (int bits : new int[] {16, 32}) {
+      add("label and context of the HMAC KDF with " + bits + " bits", bytes(30), SPEC, input -> factory.generateSecret(
+          new HmacKdfParameterSpec(size, "SHA-256", new HmacKdfFixedInputData(bits, input, input, bits), generic)));
+    }
+    for (String hash : List.of("SHA-1", "SHA-256", "SHA-512")) {
+      add("salt and info of HKDF with " + hash, bytes(30), SPEC,
+          input -> factory.generateSecret(new HkdfParameterSpec(hash, input, input, size, generic)));
+    }
   }
 
   private static BigInteger number(byte[] input) {
     return input.length == 0 ? BigInteger.ZERO : new BigInteger(input);
-  }
-
-  /** SecretKeySpec refuses to be empty. */
-  private static SecretKeySpec specification(byte[] input, String algorithm) {
-    return new SecretKeySpec(input.length == 0 ? new byte[1] : input, algorithm);
-  }
-
-  private KeyFactory factory(String algorithm) throws Exception {
-    return KeyFactory.getInstance(algorithm, material.provider);
   }
 }

@@ -1,66 +1,97 @@
+import com.amazonaws.cloudhsm.jce.provider.attributes.EcParams;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyReferenceSpec;
+import io.hsmbridge.key.HsmKey;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.DirectoryStream;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.security.KeyStore;
-import java.security.cert.Certificate;
+import java.security.UnrecoverableKeyException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.CertificateParsingException;
-import java.util.ArrayList;
+import java.security.interfaces.RSAKey;
+import java.security.spec.InvalidKeySpecException;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 
-/** Files to load a keystore from. */
-final class KeyStoreTargets {
+/** Labels and other attributes that keys are found by, and keystore files. */
+final class KeyStoreTargets extends Targets {
 
   private static final char[] PASSWORD = "changeit".toCharArray();
 
-  private KeyStoreTargets() {}
+  /** The files are PKCS#12 files of other programs, with the password {@code changeit}. */
+  KeyStoreTargets(KeyStock stock, byte[] certificate, byte[][] files) throws Exception {
+    super(stock);
+    addSearch(KeyAttribute.ID, bytes(8));
+    addSearch(KeyAttribute.MODULUS, ((RSAKey) rsa.software().getPublic()).getModulus().toByteArray());
+    addSearch(KeyAttribute.PUBLIC_EXPONENT, new byte[] {1, 0, 1});
+    addSearch(KeyAttribute.EC_PARAMS, EcParams.EC_CURVE_PRIME256);
+    addSearch(KeyAttribute.EC_POINT, stock.edwards.own().getPublic().getEncoded());
+    addSearch(KeyAttribute.VALUE, bytes(32));
+    // A key that is found is not returned, because it must not be destroyed.
+    add("key reference", longBytes(((HsmKey) aes).handle()), SPEC,
+        input -> Jca.store().getKey(KeyReferenceSpec.getInstance(toLong(input))) == null);
+    add("ID of a key to generate", bytes(8), GENERATION,
+        input -> Jca.generateKey("AES", Jca.with(Jca.size(256), KeyAttribute.ID, input)));
+    addLabels();
 
-  /** Takes a folder with {@code certificate.der} and any PKCS#12 files, whose password is {@code changeit}. */
-  static List<Target> of(Material material, Path folder) throws Exception {
-    Certificate certificate;
-    try (InputStream stream = Files.newInputStream(folder.resolve("certificate.der"))) {
-      certificate = CertificateFactory.getInstance("X.509").generateCertificate(stream);
+    KeyStore store = Jca.store();
+    for (String alias : List.of("one", "other")) {
+      InputStream stream = new ByteArrayInputStream(certificate);
+      store.setCertificateEntry(alias, CertificateFactory.getInstance("X.509").generateCertificate(stream));
     }
-    KeyStore store = KeyStore.getInstance("CloudHSM", material.provider);
-    store.load(null, null);
-    store.setCertificateEntry("one", certificate);
-    store.setCertificateEntry("other", certificate);
-    List<Target> targets = new ArrayList<>();
-    targets.add(target(material, "keystore with a password", stored(store, PASSWORD), PASSWORD));
-    targets.add(target(material, "keystore without a password", stored(store, null), null));
-    targets.add(target(material, "keystore whose password is not given", stored(store, PASSWORD), null));
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "*.p12")) {
-      for (Path file : files) {
-        targets.add(target(material, "keystore " + file.getFileName(), Files.readAllBytes(file), PASSWORD));
-      }
+    addFile("keystore with a password", write(store, PASSWORD), PASSWORD);
+    addFile("keystore without a password", write(store, null), null);
+    addFile("keystore whose password is not given", write(store, PASSWORD), null);
+    for (int i = 0; i < files.length; i++) {
+      addFile("keystore " + i + " of another program", files[i], PASSWORD);
     }
-    return targets;
   }
 
-  private static byte[] stored(KeyStore store, char[] password) throws Exception {
+  private void addSearch(KeyAttribute attribute, byte[] valid) {
+    add("search by " + attribute, valid, SPEC, input -> Jca.store().getKeys(Jca.map(attribute, input)));
+  }
+
+  private void addLabels() throws Exception {
+    List<byte[]> valid =
+        List.of("label".getBytes(StandardCharsets.UTF_16BE), "\ud83d\udd11".getBytes(StandardCharsets.UTF_16BE));
+    KeyAttributesMap value = Jca.map(KeyAttribute.VALUE, new byte[16]);
+    add("LABEL of a key to generate", valid, GENERATION,
+        input -> Jca.generateKey("AES", Jca.with(Jca.size(256), KeyAttribute.LABEL, text(input))));
+    add("LABEL of a key to import", valid, SPEC,
+        input -> Jca.secretFactory("AES").generateSecret(Jca.with(value, KeyAttribute.LABEL, text(input))));
+    add("LABEL to search by", valid, Set.of(InvalidKeySpecException.class, UnrecoverableKeyException.class),
+        input -> Jca.store().getKey(Jca.map(KeyAttribute.LABEL, text(input))));
+    add("alias of a keystore", valid, Set.of(UnrecoverableKeyException.class),
+        input -> Jca.store().getKey(text(input), null));
+  }
+
+  /** Returns any 16-bit units, including halves of surrogate pairs. */
+  private static String text(byte[] input) {
+    return ByteBuffer.wrap(input).asCharBuffer().toString();
+  }
+
+  private static byte[] write(KeyStore store, char[] password) throws Exception {
     ByteArrayOutputStream content = new ByteArrayOutputStream();
     store.store(content, password);
     return content.toByteArray();
   }
 
-  private static Target target(Material material, String name, byte[] content, char[] password) {
-    return Target.of(
-        name, List.of(content),
-        Set.of(IOException.class, CertificateException.class, CertificateParsingException.class),
+  private void addFile(String name, byte[] valid, char[] password) {
+    add(name, valid, Set.of(IOException.class, CertificateException.class, CertificateParsingException.class),
         input -> {
-          KeyStore store = KeyStore.getInstance("CloudHSM", material.provider);
-          store.load(new ByteArrayInputStream(input), password);
-          for (String alias : Collections.list(store.aliases())) {
-            store.getCertificateChain(alias);
-          }
-          return null;
-        });
+      KeyStore store = Jca.store();
+      store.load(new ByteArrayInputStream(input), password);
+      for (String alias : Collections.list(store.aliases())) {
+        store.getCertificateChain(alias);
+      }
+      return null;
+    });
   }
 }

@@ -3,7 +3,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 
-/** Makes wrong input of right input: the same for the same randomness. */
+/** Turns valid input into invalid input; the same randomness gives the same result. */
 final class Mutator {
 
   private static final byte[] INTERESTING = {
@@ -17,7 +17,7 @@ final class Mutator {
     {(byte) 0x82, (byte) 0xFF, (byte) 0xFF}, {(byte) 0x83, 1, 0, 0}, {(byte) 0x84, 0x7F, -1, -1, -1},
     {(byte) 0x84, -1, -1, -1, -1}, {(byte) 0x88, 0, 0, 0, 1, 0, 0, 0, 0}
   };
-  /** Of DER: numbers, strings, identifiers, sequences, what is tagged by its place. */
+  /** The DER tags of numbers, strings, identifiers, sequences and context-specific elements. */
   private static final String TAGS = "\u0002\u0003\u0004\u0005\u0006\u0030\u0031\u00a0\u00a1";
 
   private static final int SEVERAL = 4;
@@ -28,14 +28,14 @@ final class Mutator {
     this.random = random;
   }
 
-  /** Returns something that is none of the valid inputs. */
+  /** Returns bytes that differ from every valid input. */
   byte[] mutant(List<byte[]> valid) {
     byte[] result;
     do {
       result = valid.get(random.nextInt(valid.size()));
       int changes = random.nextInt(3) == 0 ? 1 + random.nextInt(SEVERAL) : 1;
       for (int i = 0; i < changes; i++) {
-        result = changed(result, valid);
+        result = mutate(result, valid);
       }
     } while (isOneOf(valid, result));
     return result;
@@ -45,7 +45,7 @@ final class Mutator {
     return valid.stream().anyMatch(one -> Arrays.equals(one, candidate));
   }
 
-  private byte[] changed(byte[] input, List<byte[]> valid) {
+  private byte[] mutate(byte[] input, List<byte[]> valid) {
     int kind = random.nextInt(100);
     if (input.length == 0 || kind < 3) {
       return bytes(random.nextInt(kind == 0 ? 100_000 : 300));
@@ -69,10 +69,10 @@ final class Mutator {
       return join(bytes(1 + random.nextInt(8)), input);
     }
     if (kind < 73) {
-      return repeated(input);
+      return repeatPart(input);
     }
     if (kind < 78) {
-      return without(input);
+      return removePart(input);
     }
     if (kind < 90) {
       return withOtherLength(input);
@@ -81,7 +81,7 @@ final class Mutator {
       return withNumber(input);
     }
     if (kind < 98) {
-      return spliced(input, valid.get(random.nextInt(valid.size())));
+      return splice(input, valid.get(random.nextInt(valid.size())));
     }
     return kind < 99 ? new byte[0] : bytes(input.length);
   }
@@ -106,21 +106,21 @@ final class Mutator {
     return result;
   }
 
-  /** A part of it twice. */
-  private byte[] repeated(byte[] input) {
+  /** Repeats a part. */
+  private byte[] repeatPart(byte[] input) {
     int begin = random.nextInt(input.length);
     int end = begin + 1 + random.nextInt(input.length - begin);
     return join(join(Arrays.copyOf(input, end), Arrays.copyOfRange(input, begin, end)), tail(input, end));
   }
 
-  /** A part of it left out. */
-  private byte[] without(byte[] input) {
+  /** Removes a part. */
+  private byte[] removePart(byte[] input) {
     int begin = random.nextInt(input.length);
     int end = begin + 1 + random.nextInt(Math.min(8, input.length - begin));
     return join(Arrays.copyOf(input, begin), tail(input, end));
   }
 
-  /** Another length behind what looks like a DER tag; the beginning is where the outer ones are. */
+  /** Changes the length after a byte that looks like a DER tag; prefers the start, where the outer ones are. */
   private byte[] withOtherLength(byte[] input) {
     int begin = random.nextInt(random.nextBoolean() ? Math.min(40, input.length) : input.length);
     int tag = begin;
@@ -137,7 +137,7 @@ final class Mutator {
     return join(join(Arrays.copyOf(input, tag + 1), length), tail(input, tag + 2));
   }
 
-  /** Four bytes replaced by a number, preferably at a multiple of four. */
+  /** Replaces four bytes by a number, preferably at a multiple of four. */
   private byte[] withNumber(byte[] input) {
     if (input.length < Integer.BYTES) {
       return withFlippedBits(input);
@@ -149,7 +149,7 @@ final class Mutator {
     return result;
   }
 
-  private byte[] spliced(byte[] input, byte[] other) {
+  private byte[] splice(byte[] input, byte[] other) {
     return join(Arrays.copyOf(input, random.nextInt(input.length + 1)), tail(other, random.nextInt(other.length + 1)));
   }
 

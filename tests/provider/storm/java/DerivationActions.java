@@ -1,154 +1,68 @@
 import com.amazonaws.cloudhsm.jce.provider.AesCmacKdfFixedInputData;
 import com.amazonaws.cloudhsm.jce.provider.AesCmacKdfParameterSpec;
-import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.spec.EcdhWithX963KdfParamSpec;
 import com.amazonaws.cloudhsm.jce.provider.spec.HkdfParameterSpec;
 import com.amazonaws.cloudhsm.jce.provider.spec.HmacKdfFixedInputData;
 import com.amazonaws.cloudhsm.jce.provider.spec.HmacKdfParameterSpec;
-import java.util.List;
+import java.security.spec.KeySpec;
 import java.util.Map;
 import javax.crypto.Cipher;
-import javax.crypto.KeyAgreement;
 import javax.crypto.SecretKey;
-import javax.crypto.SecretKeyFactory;
-import javax.crypto.spec.SecretKeySpec;
 
-/** Derives keys; what comes out is used, and compared with a derivation in software. */
+/**
+ * Derives each key twice from the same random input, and compares: a result that was meant for another thread would
+ * differ. Other tests compare the KDFs with other implementations.
+ */
 final class DerivationActions {
-
-  private static final byte[] DATA = new byte[48];
 
   private DerivationActions() {}
 
-  static void addTo(Map<String, Action> table) {
-    for (String hash : CipherActions.HASHES) {
+  static void addTo(Map<String, Task.Action> table) {
+    table.put("KeyAgreement.ECDH", task -> agree(task, "ECDH", null));
+    for (String hash : Jca.HASHES) {
       String name = "ECDHwithX963" + hash.replace("-", "") + "KDF";
-      table.put("KeyAgreement." + name, task -> x963(task, name, hash));
+      table.put("KeyAgreement." + name,
+          task -> agree(task, name, new EcdhWithX963KdfParamSpec(task.data(200), Jca.size(256))));
     }
-    table.put("KeyAgreement.ECDH", DerivationActions::ecdh);
-    table.put("Kdf.HKDF", DerivationActions::hkdf);
-    table.put("Kdf.HMAC", DerivationActions::hmacKdf);
-    for (String algorithm : List.of("AES", "DESede", "GenericSecret")) {
-      table.put("Kdf." + algorithm, task -> cmacKdf(task, algorithm));
-    }
+    table.put("HKDF", task -> derive(task, "GenericSecret", new HkdfParameterSpec(task.pick(Jca.HASHES),
+        task.data(100), task.data(100), anySize(task), task.key(task.pick(task.stock().generic)))));
+    table.put("HMAC KDF", task -> derive(task, "GenericSecret", new HmacKdfParameterSpec(anySize(task),
+        task.pick(Jca.HASHES), new HmacKdfFixedInputData(task.oneIn(2) ? 16 : 32, task.data(100), task.data(100), 32),
+        task.key(task.pick(task.stock().generic)))));
+    table.put("AES-CMAC KDF for AES", task -> cmacKdf(task, "AES", Jca.size(128)));
+    table.put("AES-CMAC KDF for DESede", task -> cmacKdf(task, "DESede", Jca.size(192)));
+    table.put("AES-CMAC KDF for GenericSecret", task -> cmacKdf(task, "GenericSecret", anySize(task)));
   }
 
-  private static void x963(Task task, String name, String hash) throws Exception {
-    int curve = 2 * task.random.nextInt(task.stock.ec.size() / 2);
-    Twins.Pair mine = task.stock.ec.get(curve);
-    Twins.Pair theirs = task.stock.ec.get(curve + 1);
-    byte[] info = task.data(200);
-    KeyAgreement agreement = KeyAgreement.getInstance(name, task.provider);
-    agreement.init(mine.own.getPrivate(), new EcdhWithX963KdfParamSpec(info, size(256)));
-    agreement.doPhase(task.either(theirs.own.getPublic(), theirs.software.getPublic()), true);
-    byte[] expected = Reference.x963(hash, secret(mine, theirs), info, 32);
-    checkAes(task, name, expected, agreement.generateSecret("AES"));
+  private static KeyAttributesMap anySize(Task task) throws Exception {
+    return Jca.size(8 + 8 * task.random().nextInt(100));
   }
 
-  private static void ecdh(Task task) throws Exception {
-    int curve = 2 * task.random.nextInt(task.stock.ec.size() / 2);
-    Twins.Pair mine = task.stock.ec.get(curve);
-    Twins.Pair theirs = task.stock.ec.get(curve + 1);
-    KeyAgreement agreement = KeyAgreement.getInstance("ECDH", task.provider);
-    agreement.init(mine.own.getPrivate());
-    agreement.doPhase(task.either(theirs.own.getPublic(), theirs.software.getPublic()), true);
-    SecretKey derived = agreement.generateSecret("GenericSecret");
-    byte[] expected = Reference.hmac("HmacSHA256", secret(mine, theirs), DATA);
-    Task.same("ECDH", expected, MacActions.mac(task, "HmacSHA256", derived, DATA));
-    derived.destroy();
+  private static void agree(Task task, String name, EcdhWithX963KdfParamSpec spec) throws Exception {
+    int curve = 2 * task.random().nextInt(task.stock().ec.size() / 2);
+    KeyStock.Pair one = task.stock().ec.get(curve);
+    KeyStock.Pair other = task.stock().ec.get(curve + 1);
+    String algorithm = spec == null ? "GenericSecret" : "AES";
+    compare(task, Jca.agreement(name, one.own().getPrivate(), spec, task.publicKey(other)).generateSecret(algorithm),
+        Jca.agreement(name, other.own().getPrivate(), spec, task.publicKey(one)).generateSecret(algorithm));
   }
 
-  private static void cmacKdf(Task task, String algorithm) throws Exception {
-    Twins.Secret base = task.pick(task.stock.aes);
-    int length = algorithm.equals("AES") ? 16 : algorithm.equals("DESede") ? 24 : 1 + task.random.nextInt(64);
-    int counterBits = 8 * (1 + task.random.nextInt(4));
-    byte[] prefix = task.data(100);
-    byte[] suffix = task.data(100);
-    SecretKey derived =
-        SecretKeyFactory.getInstance(algorithm, task.provider)
-            .generateSecret(
-                new AesCmacKdfParameterSpec(
-                    size(8 * length), new AesCmacKdfFixedInputData(counterBits, prefix, suffix),
-                    task.either(base.own, base.software)));
-    byte[] expected = Reference.counterKdf(base.software.getEncoded(), counterBits, prefix, suffix, length);
-    if (algorithm.equals("AES")) {
-      checkAes(task, "AES-CMAC KDF", expected, derived);
-    } else if (algorithm.equals("DESede")) {
-      Cipher cipher = Cipher.getInstance("DESede/ECB/NoPadding", task.provider);
-      cipher.init(Cipher.ENCRYPT_MODE, derived);
-      SecretKeySpec software = new SecretKeySpec(expected, "DESede");
-      Task.same(
-          "AES-CMAC KDF for DESede",
-          CipherActions.software("DESede/ECB/NoPadding", Cipher.ENCRYPT_MODE, software, null).doFinal(DATA),
-          cipher.doFinal(DATA));
-      derived.destroy();
-    } else {
-      byte[] code = Reference.hmac("HmacSHA256", expected, DATA);
-      Task.same("AES-CMAC KDF for GenericSecret", code, MacActions.mac(task, "HmacSHA256", derived, DATA));
-      derived.destroy();
-    }
+  private static void cmacKdf(Task task, String algorithm, KeyAttributesMap size) throws Exception {
+    int counterBits = 8 + 8 * task.random().nextInt(4);
+    AesCmacKdfFixedInputData input = new AesCmacKdfFixedInputData(counterBits, task.data(100), task.data(100));
+    derive(task, algorithm, new AesCmacKdfParameterSpec(size, input, task.key(task.pick(task.stock().aes))));
   }
 
-  private static void hmacKdf(Task task) throws Exception {
-    Twins.Secret base = task.pick(task.stock.generic);
-    String hash = task.pick(CipherActions.HASHES);
-    int length = 1 + task.random.nextInt(64);
-    int counterBits = task.random.nextBoolean() ? 16 : 32;
-    byte[] label = task.data(100);
-    byte[] context = task.data(100);
-    SecretKey derived =
-        SecretKeyFactory.getInstance("GenericSecret", task.provider)
-            .generateSecret(
-                new HmacKdfParameterSpec(
-                    size(8 * length), hash, new HmacKdfFixedInputData(counterBits, label, context, 32),
-                    task.either(base.own, base.software)));
-    byte[] expected =
-        Reference.hmacKdf(
-            "Hmac" + hash.replace("-", ""), base.software.getEncoded(), counterBits, label, context, length);
-    byte[] code = Reference.hmac("HmacSHA256", expected, DATA);
-    Task.same("HMAC KDF with " + hash, code, MacActions.mac(task, "HmacSHA256", derived, DATA));
-    derived.destroy();
+  private static void derive(Task task, String algorithm, KeySpec spec) throws Exception {
+    compare(task, Jca.secretFactory(algorithm).generateSecret(spec), Jca.secretFactory(algorithm).generateSecret(spec));
   }
 
-  private static void hkdf(Task task) throws Exception {
-    Twins.Secret base = task.pick(task.stock.generic);
-    String hash = task.pick(CipherActions.HASHES);
-    byte[] salt = task.data(100);
-    byte[] info = task.data(100);
-    int length = 1 + task.random.nextInt(100);
-    SecretKey derived =
-        SecretKeyFactory.getInstance("GenericSecret", task.provider)
-            .generateSecret(
-                new HkdfParameterSpec(hash, salt, info, size(8 * length), task.either(base.own, base.software)));
-    byte[] expected =
-        Reference.hkdf("Hmac" + hash.replace("-", ""), base.software.getEncoded(), salt, info, length);
-    byte[] code = Reference.hmac("HmacSHA256", expected, DATA);
-    Task.same("HKDF with " + hash, code, MacActions.mac(task, "HmacSHA256", derived, DATA));
-    derived.destroy();
-  }
-
-  static void checkAes(Task task, String name, byte[] expected, SecretKey derived) throws Exception {
-    Cipher cipher = Cipher.getInstance("AES/ECB/NoPadding", task.provider);
-    cipher.init(Cipher.ENCRYPT_MODE, derived);
-    SecretKeySpec software = new SecretKeySpec(expected, "AES");
-    Task.same(
-        name,
-        CipherActions.software("AES/ECB/NoPadding", Cipher.ENCRYPT_MODE, software, null).doFinal(DATA),
-        cipher.doFinal(DATA));
-    derived.destroy();
-  }
-
-  static KeyAttributesMap size(int bits) throws Exception {
-    KeyAttributesMap attributes = new KeyAttributesMap();
-    attributes.put(KeyAttribute.SIZE, bits);
-    return attributes;
-  }
-
-  private static byte[] secret(Twins.Pair mine, Twins.Pair theirs) throws Exception {
-    KeyAgreement agreement = KeyAgreement.getInstance("ECDH", "SunEC");
-    agreement.init(mine.software.getPrivate());
-    agreement.doPhase(theirs.software.getPublic(), true);
-    return agreement.generateSecret();
+  private static void compare(Task task, SecretKey one, SecretKey other) throws Exception {
+    Cipher wrapper = Jca.cipher("AESWrap/ECB/ZeroPadding", Cipher.WRAP_MODE, task.stock().aes.get(0).own(), null);
+    Task.require(!one.equals(other), "Two derivations return the same handle.");
+    Task.same("the second key", wrapper.wrap(one), wrapper.wrap(other));
+    one.destroy();
+    other.destroy();
   }
 }

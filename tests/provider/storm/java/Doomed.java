@@ -1,137 +1,109 @@
 import java.security.InvalidKeyException;
 import java.security.KeyPair;
 import java.security.KeyPairGenerator;
-import java.security.Provider;
 import java.security.SignatureException;
-import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import javax.crypto.Cipher;
-import javax.crypto.KeyGenerator;
 import javax.crypto.SecretKey;
-import javax.security.auth.Destroyable;
 
-/** Keys that some threads destroy while others use them. */
+/** Keys that some threads destroy while others use them: a result is correct, or a refusal for a destroyed key. */
 final class Doomed {
 
+  private record Keys(SecretKey secret, KeyPair pair) {}
+
+  private interface Use {
+    void run(Task task, Keys keys, Keys others) throws Exception;
+  }
+
   private static final int COUNT = 6;
+  private static final String ECDSA = "SHA256withECDSA";
 
-  private final Provider provider;
-  private final AtomicReferenceArray<SecretKey> secrets = new AtomicReferenceArray<>(COUNT);
-  private final AtomicReferenceArray<KeyPair> pairs = new AtomicReferenceArray<>(COUNT);
+  private final AtomicReferenceArray<Keys> slots = new AtomicReferenceArray<>(COUNT);
 
-  Doomed(Provider provider) throws Exception {
-    this.provider = provider;
+  Doomed() throws Exception {
     for (int i = 0; i < COUNT; i++) {
-      secrets.set(i, newSecret());
-      pairs.set(i, newPair());
+      replace(i, newKeys());
     }
   }
 
-  private SecretKey newSecret() throws Exception {
-    KeyGenerator generator = KeyGenerator.getInstance("AES", provider);
-    generator.init(DerivationActions.size(256));
-    return generator.generateKey();
-  }
-
-  private KeyPair newPair() throws Exception {
-    KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", provider);
-    generator.initialize(256);
-    return generator.generateKeyPair();
-  }
-
-  /** Destroys a key that others may be using, and puts another in its place. */
-  void replace(Task task) throws Exception {
-    int index = task.random.nextInt(COUNT);
-    secrets.getAndSet(index, newSecret()).destroy();
-    destroy(pairs.getAndSet(index, newPair()));
-  }
-
-  /** Encrypts and decrypts: rightly, or with the exception that says that the key is gone. */
-  void encrypt(Task task) throws Exception {
-    SecretKey key = secrets.get(task.random.nextInt(COUNT));
-    byte[] plain = task.bytes(64);
-    try {
-      Cipher cipher = Cipher.getInstance("AES/ECB/PKCS5Padding", provider);
-      cipher.init(Cipher.ENCRYPT_MODE, key);
-      byte[] encrypted = CipherActions.inPieces(task, cipher, plain);
-      cipher.init(Cipher.DECRYPT_MODE, key);
-      Task.same("key that may be destroyed", plain, CipherActions.inPieces(task, cipher, encrypted));
-    } catch (InvalidKeyException | IllegalStateException e) {
-      requireGone(key, e);
+  static void addTo(Map<String, Task.Action> table) {
+    for (String copy : List.of("", " once more")) {
+      table.put("doomed replace" + copy, task -> task.doomed().replace(task.random().nextInt(COUNT), newKeys()));
+      table.put("doomed encrypt" + copy, task -> task.doomed().use(task, Doomed::encrypt));
+      table.put("doomed authenticate" + copy, task -> task.doomed().use(task, Doomed::authenticate));
+      table.put("doomed sign" + copy, task -> task.doomed().use(task, Doomed::sign));
+      table.put("doomed wrap" + copy, task -> task.doomed().use(task, Doomed::wrap));
     }
-  }
-
-  /** Authenticates twice. */
-  void authenticate(Task task) throws Exception {
-    SecretKey key = secrets.get(task.random.nextInt(COUNT));
-    byte[] data = task.bytes(40);
-    try {
-      byte[] code = MacActions.mac(task, "AESCMAC", key, data);
-      Task.require(Arrays.equals(code, MacActions.mac(task, "AESCMAC", key, data)), "Two codes for the same data.");
-    } catch (InvalidKeyException | IllegalStateException e) {
-      requireGone(key, e);
-    }
-  }
-
-  /** Signs and verifies, each half as long as it lives. */
-  void sign(Task task) throws Exception {
-    KeyPair pair = pairs.get(task.random.nextInt(COUNT));
-    byte[] data = task.bytes(40);
-    try {
-      byte[] signed = SignatureActions.sign(provider.getName(), "SHA256withECDSA", pair.getPrivate(), data);
-      boolean right = SignatureActions.verifies("SunEC", "SHA256withECDSA", pair.getPublic(), null, data, signed);
-      Task.require(right, "A key that may be destroyed signed wrongly.");
-      right =
-          SignatureActions.verifies(provider.getName(), "SHA256withECDSA", pair.getPublic(), null, data, signed);
-      Task.require(right, "A public key that may be destroyed refuses a right signature.");
-    } catch (InvalidKeyException | SignatureException e) {
-      requireGone(pair.getPrivate(), e);
-    }
-  }
-
-  /** Wraps one with another. */
-  void wrap(Task task) throws Exception {
-    SecretKey by = secrets.get(task.random.nextInt(COUNT));
-    SecretKey payload = secrets.get(task.random.nextInt(COUNT));
-    SecretKey unwrapped = null;
-    try {
-      Cipher cipher = Cipher.getInstance("AESWrap/ECB/ZeroPadding", provider);
-      cipher.init(Cipher.WRAP_MODE, by);
-      byte[] wrapped = cipher.wrap(payload);
-      cipher.init(Cipher.UNWRAP_MODE, by);
-      unwrapped = (SecretKey) cipher.unwrap(wrapped, "AES", Cipher.SECRET_KEY);
-      byte[] data = task.bytes(16);
-      Task.same(
-          "code of an unwrapped key",
-          MacActions.mac(task, "AESCMAC", payload, data), MacActions.mac(task, "AESCMAC", unwrapped, data));
-    } catch (InvalidKeyException | IllegalStateException e) {
-      requireGone(by.isDestroyed() ? by : payload, e);
-    } finally {
-      if (unwrapped != null) {
-        unwrapped.destroy();
-      }
-    }
-  }
-
-  /** The destroying thread marks the Java object a moment after the HSM has forgotten the key. */
-  private static void requireGone(Destroyable key, Exception e) throws Exception {
-    for (int wait = 0; wait < 500 && !key.isDestroyed(); wait++) {
-      Thread.sleep(10);
-    }
-    if (!key.isDestroyed()) {
-      throw e;
-    }
-  }
-
-  private static void destroy(KeyPair pair) throws Exception {
-    pair.getPrivate().destroy();
-    ((Destroyable) pair.getPublic()).destroy();
   }
 
   void destroyAll() throws Exception {
     for (int i = 0; i < COUNT; i++) {
-      secrets.get(i).destroy();
-      destroy(pairs.get(i));
+      replace(i, null);
+    }
+  }
+
+  private static Keys newKeys() throws Exception {
+    KeyPair pair = KeyPairGenerator.getInstance("EC", Jca.HSM).generateKeyPair();
+    return new Keys(Jca.generateKey("AES", Jca.size(256)), pair);
+  }
+
+  private void replace(int index, Keys next) throws Exception {
+    Keys old = slots.getAndSet(index, next);
+    if (old != null) {
+      Jca.destroy(old.secret());
+      Jca.destroy(old.pair());
+    }
+  }
+
+  private void use(Task task, Use use) throws Exception {
+    Keys keys = slots.get(task.random().nextInt(COUNT));
+    Keys others = slots.get(task.random().nextInt(COUNT));
+    try {
+      use.run(task, keys, others);
+    } catch (InvalidKeyException | IllegalStateException | SignatureException e) {
+      // The destroying thread marks the Java object a moment after the HSM has deleted the key. The secret goes first.
+      for (int wait = 0; !keys.secret().isDestroyed() && !others.secret().isDestroyed(); wait++) {
+        if (wait == 500) {
+          throw e;
+        }
+        Thread.sleep(10);
+      }
+    }
+  }
+
+  private static void encrypt(Task task, Keys keys, Keys others) throws Exception {
+    byte[] plain = task.bytes(64);
+    Cipher cipher = Jca.cipher("AES/ECB/PKCS5Padding", Cipher.ENCRYPT_MODE, keys.secret(), null);
+    byte[] encrypted = CipherActions.inPieces(task, cipher, plain);
+    cipher.init(Cipher.DECRYPT_MODE, keys.secret());
+    Task.same("the plaintext", plain, CipherActions.inPieces(task, cipher, encrypted));
+  }
+
+  private static void authenticate(Task task, Keys keys, Keys others) throws Exception {
+    byte[] data = task.bytes(40);
+    Task.same("the second MAC", task.mac("AESCMAC", keys.secret(), data), task.mac("AESCMAC", keys.secret(), data));
+  }
+
+  private static void sign(Task task, Keys keys, Keys others) throws Exception {
+    byte[] data = task.bytes(40);
+    byte[] signed = Jca.sign(Jca.HSM, ECDSA, keys.pair().getPrivate(), null, data);
+    for (String provider : List.of("SunEC", Jca.HSM)) {
+      Task.require(Jca.verifies(provider, ECDSA, keys.pair().getPublic(), null, data, signed), provider + " refuses");
+    }
+  }
+
+  private static void wrap(Task task, Keys keys, Keys others) throws Exception {
+    Cipher cipher = Jca.cipher("AESWrap/ECB/ZeroPadding", Cipher.WRAP_MODE, keys.secret(), null);
+    byte[] wrapped = cipher.wrap(others.secret());
+    cipher.init(Cipher.UNWRAP_MODE, keys.secret());
+    SecretKey unwrapped = (SecretKey) cipher.unwrap(wrapped, "AES", Cipher.SECRET_KEY);
+    try {
+      byte[] data = task.bytes(16);
+      Task.same("the MAC", task.mac("AESCMAC", others.secret(), data), task.mac("AESCMAC", unwrapped, data));
+    } finally {
+      unwrapped.destroy();
     }
   }
 }

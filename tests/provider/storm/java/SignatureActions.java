@@ -1,173 +1,116 @@
 import java.security.KeyFactory;
 import java.security.KeyPair;
-import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Security;
 import java.security.Signature;
 import java.security.SignatureException;
-import java.security.spec.AlgorithmParameterSpec;
 import java.security.spec.EdDSAParameterSpec;
-import java.security.spec.MGF1ParameterSpec;
 import java.security.spec.PSSParameterSpec;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
-/** Signs and verifies, against SunRsaSign, SunEC and, where the JDK has ML-DSA, SUN. */
+/** Signs and verifies, and compares with the JDK wherever it has the algorithm. */
 final class SignatureActions {
 
-  private static final List<String> DIGESTS = List.of("NONE", "SHA1", "SHA224", "SHA256", "SHA384", "SHA512");
   private static final boolean JDK_HAS_MLDSA = Security.getProvider("SUN").getService("Signature", "ML-DSA") != null;
 
   private SignatureActions() {}
 
-  static void addTo(Map<String, Action> table) {
-    for (String digest : DIGESTS) {
-      table.put("Signature." + digest + "withRSA", task -> pkcs1(task, digest + "withRSA"));
-      for (String format : List.of("", "inP1363Format")) {
-        String ecdsa = digest + "withECDSA" + format;
-        table.put("Signature." + ecdsa, task -> ecdsa(task, ecdsa));
+  static void addTo(Map<String, Task.Action> table) {
+    for (String hash : Stream.concat(Jca.HASHES.stream(), Stream.of("NONE")).toList()) {
+      String prefix = hash.replace("-", "") + "with";
+      table.put("Signature." + prefix + "RSA", task -> pkcs1(task, prefix + "RSA"));
+      for (String name : List.of(prefix + "ECDSA", prefix + "ECDSAinP1363Format")) {
+        table.put("Signature." + name, task -> ecdsa(task, name));
       }
-      if (!digest.equals("NONE")) {
-        String hash = digest.replace("SHA", "SHA-");
-        table.put("Signature." + digest + "withRSA/PSS", task -> pss(task, digest + "withRSA/PSS", hash));
-        table.put("Signature." + digest + "withRSAandMGF1", task -> pss(task, digest + "withRSAandMGF1", hash));
+      if (!hash.equals("NONE")) {
+        table.put("Signature." + prefix + "RSA/PSS", task -> pss(task, prefix + "RSA/PSS", hash));
+        table.put("Signature." + prefix + "RSAandMGF1", task -> pss(task, prefix + "RSAandMGF1", hash));
       }
     }
-    table.put("Signature.RSASSA-PSS", task -> pss(task, "RSASSA-PSS", task.pick(CipherActions.HASHES)));
+    table.put("Signature.RSASSA-PSS", task -> pss(task, "RSASSA-PSS", task.pick(Jca.HASHES)));
     table.put("Signature.Ed25519", task -> edwards(task, "Ed25519", null));
     table.put("Signature.Ed25519ph", task -> edwards(task, "Ed25519ph", new EdDSAParameterSpec(true)));
     table.put("Signature.ML-DSA", SignatureActions::mldsa);
-    for (int i = 0; i < 3; i++) {
-      int set = i;
-      String name = List.of("ML-DSA-44", "ML-DSA-65", "ML-DSA-87").get(set);
-      table.put("Signature." + name, task -> ownOnly(task, name, task.stock.mldsa.subList(set, set + 1), 100));
-    }
-    table.put("Signature.ML-DSA-EXTERNAL-MU", task -> ownOnly(task, "ML-DSA-EXTERNAL-MU", task.stock.mldsa, 64));
+    table.put("Signature.ML-DSA-44", task -> sign(task, "ML-DSA-44", task.stock().mldsa.get(0), task.data(100)));
+    table.put("Signature.ML-DSA-65", task -> sign(task, "ML-DSA-65", task.stock().mldsa.get(1), task.data(100)));
+    table.put("Signature.ML-DSA-87", task -> sign(task, "ML-DSA-87", task.stock().mldsa.get(2), task.data(100)));
+    table.put("Signature.ML-DSA-EXTERNAL-MU",
+        task -> sign(task, "ML-DSA-EXTERNAL-MU", task.pick(task.stock().mldsa), task.bytes(64)));
   }
 
   private static void pkcs1(Task task, String name) throws Exception {
-    Twins.Pair pair = task.pick(task.stock.rsa);
-    byte[] data = name.startsWith("NONE") ? task.bytes(task.random.nextInt(246)) : task.data(70_000);
-    byte[] signed = sign(task, name, pair, null, data);
-    String software = name.startsWith("NONE") ? "SunJCE" : "SunRsaSign";
-    if (software.equals("SunRsaSign")) {
-      Task.same(name, sign(software, name, pair.software.getPrivate(), data), signed);
-    }
-    verifyBoth(task, software, name, name, pair, null, data, signed);
+    KeyStock.Pair pair = task.pick(task.stock().rsa);
+    boolean raw = name.startsWith("NONE");
+    byte[] data = raw ? task.bytes(task.random().nextInt(246)) : task.data(70_000);
+    byte[] expected = Jca.sign(raw ? "SunJCE" : "SunRsaSign", name, pair.software().getPrivate(), null, data);
+    Task.same("the signature", expected, sign(task, name, anyOf(task, pair), data));
   }
 
   private static void pss(Task task, String name, String hash) throws Exception {
-    Twins.Pair pair = task.pick(task.stock.rsa);
-    PSSParameterSpec parameters =
-        new PSSParameterSpec(hash, "MGF1", new MGF1ParameterSpec(hash), CipherActions.hashLength(hash), 1);
+    KeyStock.Pair pair = task.pick(task.stock().rsa);
     byte[] data = task.data(70_000);
-    byte[] signed = sign(task, name, pair, name.equals("RSASSA-PSS") || task.oneIn(2) ? parameters : null, data);
-    verifyBoth(task, "SunRsaSign", "RSASSA-PSS", name, pair, parameters, data, signed);
+    PSSParameterSpec optional = name.equals("RSASSA-PSS") || task.oneIn(2) ? Jca.pss(hash) : null;
+    byte[] signed = sign(task, name, anyOf(task, pair), optional, data);
+    PublicKey key = pair.software().getPublic();
+    Task.require(Jca.verifies("SunRsaSign", "RSASSA-PSS", key, Jca.pss(hash), data, signed), "The JDK refuses it.");
   }
 
   private static void ecdsa(Task task, String name) throws Exception {
-    Twins.Pair pair = task.pick(task.stock.ec);
-    byte[] data = name.startsWith("NONE") ? task.bytes(1 + task.random.nextInt(64)) : task.data(70_000);
-    byte[] signed = sign(task, name, pair, null, data);
-    verifyBoth(task, "SunEC", name, name, pair, null, data, signed);
+    KeyStock.Pair pair = task.pick(task.stock().ec);
+    byte[] data = name.startsWith("NONE") ? task.bytes(1 + task.random().nextInt(64)) : task.data(70_000);
+    byte[] signed = sign(task, name, anyOf(task, pair), data);
+    Task.require(Jca.verifies("SunEC", name, pair.software().getPublic(), null, data, signed), "The JDK refuses it.");
     if (task.oneIn(3)) {
-      ownOnly(task, name, task.stock.otherCurves, name.startsWith("NONE") ? 32 : 100);
+      sign(task, name, task.pick(task.stock().otherCurves), task.bytes(32));
     }
   }
 
   private static void edwards(Task task, String name, EdDSAParameterSpec parameters) throws Exception {
-    Twins.Pair pair = task.pick(task.stock.edwards);
+    KeyStock.Pair pair = task.stock().edwards;
     byte[] data = task.data(parameters == null ? 16_000 : 70_000);
-    Signature software = Signature.getInstance("Ed25519", "SunEC");
-    if (parameters != null) {
-      software.setParameter(parameters);
-    }
-    software.initSign(pair.software.getPrivate());
-    software.update(data);
-    byte[] signed = sign(task, name, pair, null, data);
-    Task.same(name, software.sign(), signed);
-    verifyBoth(task, "SunEC", "Ed25519", name, pair, parameters, data, signed);
+    byte[] expected = Jca.sign("SunEC", "Ed25519", pair.software().getPrivate(), parameters, data);
+    Task.same("the signature", expected, sign(task, name, anyOf(task, pair), data));
   }
 
   private static void mldsa(Task task) throws Exception {
     byte[] data = task.data(9_000);
-    KeyPair pair = task.pick(task.stock.mldsa);
-    byte[] signed = sign(task.provider.getName(), "ML-DSA", pair.getPrivate(), data);
-    verifyOwn(task, "ML-DSA", pair.getPublic(), null, data, signed);
+    KeyPair pair = task.pick(task.stock().mldsa);
+    byte[] signed = sign(task, "ML-DSA", pair, data);
     if (JDK_HAS_MLDSA) {
       X509EncodedKeySpec encoded = new X509EncodedKeySpec(pair.getPublic().getEncoded());
       PublicKey software = KeyFactory.getInstance("ML-DSA", "SUN").generatePublic(encoded);
-      Task.require(verifies("SUN", "ML-DSA", software, null, data, signed), "SUN refuses an ML-DSA signature.");
-      verifyOwn(task, "ML-DSA", software, null, data, signed);
+      for (String provider : List.of("SUN", Jca.HSM)) {
+        Task.require(Jca.verifies(provider, "ML-DSA", software, null, data, signed), provider + " refuses it.");
+      }
     }
   }
 
-  private static void ownOnly(Task task, String name, List<KeyPair> pairs, int length) throws Exception {
-    KeyPair pair = task.pick(pairs);
-    byte[] data = task.bytes(length);
-    byte[] signed = sign(task.provider.getName(), name, pair.getPrivate(), data);
-    verifyOwn(task, name, pair.getPublic(), null, data, signed);
+  private static KeyPair anyOf(Task task, KeyStock.Pair pair) {
+    return new KeyPair(task.publicKey(pair), task.privateKey(pair));
   }
 
-  private static byte[] sign(Task task, String name, Twins.Pair pair, AlgorithmParameterSpec parameters, byte[] data)
-      throws Exception {
-    Signature signature = Signature.getInstance(name, task.provider);
-    if (parameters != null) {
-      signature.setParameter(parameters);
-    }
-    signature.initSign(task.seldomOther(pair.own.getPrivate(), pair.software.getPrivate()));
-    int first = task.random.nextInt(data.length + 1);
+  private static byte[] sign(Task task, String name, KeyPair pair, byte[] data) throws Exception {
+    return sign(task, name, pair, null, data);
+  }
+
+  /** Signs data in two pieces. Checks that the HSM accepts the signature, but not with one bit changed. */
+  private static byte[] sign(Task task, String name, KeyPair pair, PSSParameterSpec pss, byte[] data) throws Exception {
+    Signature signature = Jca.signature(Jca.HSM, name, pair.getPrivate(), pss);
+    int first = task.random().nextInt(data.length + 1);
     signature.update(data, 0, first);
     signature.update(data, first, data.length - first);
-    return signature.sign();
-  }
-
-  private static void verifyBoth(
-      Task task, String softwareProvider, String softwareName, String name, Twins.Pair pair,
-      AlgorithmParameterSpec parameters, byte[] data, byte[] signed)
-      throws Exception {
-    if (!softwareProvider.equals("SunJCE")) {
-      Task.require(
-          verifies(softwareProvider, softwareName, pair.software.getPublic(), parameters, data, signed),
-          softwareProvider + " refuses a signature of " + name + ".");
-    }
-    AlgorithmParameterSpec given = parameters instanceof PSSParameterSpec ? parameters : null;
-    verifyOwn(task, name, task.either(pair.own.getPublic(), pair.software.getPublic()), given, data, signed);
-  }
-
-  private static void verifyOwn(
-      Task task, String name, PublicKey key, AlgorithmParameterSpec parameters, byte[] data, byte[] signed)
-      throws Exception {
-    String provider = task.provider.getName();
-    Task.require(verifies(provider, name, key, parameters, data, signed), name + ": a right signature is refused.");
+    byte[] signed = signature.sign();
+    Task.require(Jca.verifies(Jca.HSM, name, pair.getPublic(), pss, data, signed), "A valid signature is refused.");
     byte[] changed = signed.clone();
-    changed[task.random.nextInt(changed.length)] ^= (byte) (1 << task.random.nextInt(8));
-    boolean accepted;
+    changed[task.random().nextInt(changed.length)] ^= (byte) (1 << task.random().nextInt(8));
     try {
-      accepted = verifies(provider, name, key, parameters, data, changed);
+      Task.require(!Jca.verifies(Jca.HSM, name, pair.getPublic(), pss, data, changed), "A changed one is accepted.");
     } catch (SignatureException e) {
-      accepted = false;
+      // A malformed signature is refused in this way.
     }
-    Task.require(!accepted, name + ": a changed signature is accepted.");
-  }
-
-  static byte[] sign(String provider, String name, PrivateKey key, byte[] data) throws Exception {
-    Signature signature = Signature.getInstance(name, provider);
-    signature.initSign(key);
-    signature.update(data);
-    return signature.sign();
-  }
-
-  static boolean verifies(
-      String provider, String name, PublicKey key, AlgorithmParameterSpec parameters, byte[] data, byte[] signed)
-      throws Exception {
-    Signature signature = Signature.getInstance(name, provider);
-    if (parameters != null) {
-      signature.setParameter(parameters);
-    }
-    signature.initVerify(key);
-    signature.update(data);
-    return signature.verify(signed);
+    return signed;
   }
 }

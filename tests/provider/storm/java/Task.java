@@ -1,22 +1,19 @@
 import java.security.Key;
-import java.security.Provider;
+import java.security.PrivateKey;
+import java.security.PublicKey;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.Callable;
+import javax.crypto.Mac;
+import javax.crypto.SecretKey;
 
-/** What an action works with: the provider, the shared keys, and the thread's own seeded randomness. */
-final class Task {
+/** The context of a storm's actions in one thread: the shared keys, and its own seeded randomness. */
+record Task(KeyStock stock, Doomed doomed, Random random) {
 
-  final Provider provider;
-  final Stock stock;
-  final Doomed doomed;
-  final Random random;
-
-  Task(Provider provider, Stock stock, Doomed doomed, Random random) {
-    this.provider = provider;
-    this.stock = stock;
-    this.doomed = doomed;
-    this.random = random;
+  /** One operation with a check of its result. */
+  interface Action {
+    void run(Task task) throws Exception;
   }
 
   byte[] bytes(int count) {
@@ -25,9 +22,9 @@ final class Task {
     return bytes;
   }
 
-  /** Data of any length around the block boundaries, now and then longer. */
-  byte[] data(int most) {
-    return bytes(random.nextInt(1 + (random.nextInt(16) == 0 ? most : Math.min(most, 70))));
+  /** Returns data of a few blocks, and now and then of up to the maximum length. */
+  byte[] data(int maxLength) {
+    return bytes(random.nextInt(1 + (oneIn(16) ? maxLength : Math.min(maxLength, 70))));
   }
 
   <T> T pick(List<T> choices) {
@@ -38,35 +35,59 @@ final class Task {
     return random.nextInt(count) == 0;
   }
 
-  /** Usually the key in the HSM, sometimes its twin in software, which is imported for as long as it is used. */
-  <K extends Key> K either(K own, K software) {
-    return oneIn(4) ? software : own;
+  /** Usually returns the key in the HSM, sometimes its copy in software, which is imported while it is used. */
+  SecretKey key(KeyStock.Secret secret) {
+    return oneIn(4) ? secret.software() : secret.own();
   }
 
-  /** As {@link #either}, for keys whose import takes long. */
-  <K extends Key> K seldomOther(K own, K software) {
-    return oneIn(16) ? software : own;
+  PublicKey publicKey(KeyStock.Pair pair) {
+    return (oneIn(4) ? pair.software() : pair.own()).getPublic();
   }
 
-  static void same(String what, byte[] expected, byte[] actual) throws WrongResult {
-    if (!Arrays.equals(expected, actual)) {
-      throw new WrongResult(
-          what + ": expected " + hex(expected) + " of " + expected.length + " bytes, not "
-              + (actual == null ? "null" : hex(actual) + " of " + actual.length + " bytes"));
+  /** Returns the software key less often, because its import is slow. */
+  PrivateKey privateKey(KeyStock.Pair pair) {
+    return (oneIn(16) ? pair.software() : pair.own()).getPrivate();
+  }
+
+  /** Checks that a new key has the value of a software key, and destroys it. */
+  void checkSecret(SecretKey key, Key software) throws Exception {
+    byte[] data = bytes(8);
+    same("HMAC with " + key, Jca.mac("SunJCE", "HmacSHA256", software).doFinal(data), mac("HmacSHA256", key, data));
+    key.destroy();
+  }
+
+  /** Computes a MAC of data in two pieces, sometimes after a reset. */
+  byte[] mac(String name, SecretKey key, byte[] data) throws Exception {
+    Mac mac = Jca.mac(Jca.HSM, name, key);
+    if (oneIn(4)) {
+      mac.update(bytes(5));
+      mac.reset();
     }
+    int first = random.nextInt(data.length + 1);
+    mac.update(data, 0, first);
+    return mac.doFinal(Arrays.copyOfRange(data, first, data.length));
   }
 
-  static void require(boolean condition, String otherwise) throws WrongResult {
+  static void same(String what, byte[] expected, byte[] actual) {
+    require(Arrays.equals(expected, actual), what + " differs at byte " + Arrays.mismatch(expected, actual));
+  }
+
+  static void require(boolean condition, String otherwise) {
     if (!condition) {
-      throw new WrongResult(otherwise);
+      throw new AssertionError(otherwise);
     }
   }
 
-  private static String hex(byte[] bytes) {
-    StringBuilder hex = new StringBuilder();
-    for (byte b : Arrays.copyOf(bytes, Math.min(bytes.length, 16))) {
-      hex.append(String.format("%02x", b));
+  /** Requires that a call throws an exception of a class, whose message contains a text. */
+  static void refused(Class<?> exception, String text, Callable<?> call) throws Exception {
+    try {
+      call.call();
+    } catch (Exception e) {
+      if (exception.isInstance(e) && e.getMessage().contains(text)) {
+        return;
+      }
+      throw e;
     }
-    return hex + (bytes.length > 16 ? "..." : "");
+    throw new AssertionError("No " + exception.getSimpleName());
   }
 }

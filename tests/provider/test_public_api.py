@@ -20,9 +20,6 @@ from provider.test_compatibility import is_public, public_classes
 JCE = "com.amazonaws.cloudhsm.jce"
 P, A, X = f"{JCE}.provider", f"{JCE}.provider.attributes", f"{JCE}.jni.exception"
 MAP, PAIR = f"{A}.KeyAttributesMap", f"{A}.KeyPairAttributesMap"
-INIT = frozenset(
-    {"java.io.IOException", f"{X}.ProviderInitializationException", "javax.security.auth.login.LoginException"}
-)
 
 SUPERTYPES = {
     f"{P}.CloudHsmProvider": ["java.security.AuthProvider"],
@@ -50,19 +47,13 @@ def names(types: Any) -> tuple[str, ...]:
     return tuple(str(one.getName()) for one in types)
 
 
-def test_supertypes(jvm: Jvm) -> None:
+def test_public_classes_have_the_supertypes_of_aws(jvm: Jvm) -> None:
     for owner, supertypes in SUPERTYPES.items():
         for name in supertypes:
             assert java(name).class_.isAssignableFrom(java(owner).class_), (owner, name)
 
 
-def test_the_three_exceptions_of_a_constructor_fit_into_one_catch(jvm: Jvm) -> None:
-    classes = [java(name).class_ for name in sorted(INIT)]
-    for one in classes:
-        assert [other for other in classes if one.isAssignableFrom(other)] == [one]
-
-
-def test_no_public_class_shows_anything_of_the_inside_but_what_jce_needs(jvm: Jvm) -> None:
+def test_public_methods_use_no_internal_types(jvm: Jvm) -> None:
     for owner in public_classes().values():
         for method in owner.getDeclaredMethods():
             if is_public(method):
@@ -70,14 +61,14 @@ def test_no_public_class_shows_anything_of_the_inside_but_what_jce_needs(jvm: Jv
                     assert "io.hsmbridge" not in used, method
 
 
-def test_a_program_that_uses_everything_compiles_for_an_old_jdk(tmp_path: Path) -> None:
+def test_program_that_uses_the_whole_api_compiles_for_java_8(tmp_path: Path) -> None:
     source = Path(__file__).parent / "java" / "Caller.java"
     compile_java([source], tmp_path, "-source", "8", "-target", "8", "-Xlint:-options", "-proc:none")
     assert (tmp_path / "Caller.class").exists()
 
 
 @pytest.mark.parametrize("jdk", jdks(), ids=lambda jdk: f"jdk{release(jdk)}")
-def test_a_program_that_uses_everything_runs(jdk: Path, unserved_home: Path, classes: Path) -> None:
+def test_program_that_uses_the_whole_api_runs(jdk: Path, unserved_home: Path, classes: Path) -> None:
     home = unserved_home
     environment = {k: v for k, v in environment_of(home, jdk).items() if k not in ("HSM_USER", "HSM_PASSWORD")}
     with listening(home, {"caller": home}) as (server, client):

@@ -1,4 +1,4 @@
-"""The keystore's file as PKCS#12: what others find in it, what they make of it, and BouncyCastle before the JDK."""
+"""The keystore's file as PKCS#12: other programs read and change it, also with BouncyCastle before the JDK."""
 
 from __future__ import annotations
 
@@ -16,23 +16,22 @@ from engine.keys import public_info
 from examples.projects import libraries, needs_maven
 
 from provider.certificates import authority, chain_for, java_certificate, namesake
-from provider.conftest import Account
-from provider.jca import DATA, chars, generate, java, refused, sign, verifies
-from provider.test_keystore_file import IO, PASSWORD, write
+from provider.conftest import STORE_PASSWORD, Account, write
+from provider.jca import DATA, IO_ERROR, chars, generate, java, refused, sign, verifies
 
 
 def name(alias: str) -> str:
     return alias.encode().hex()
 
 
-def stock(content: bytes | None = None, password: str = PASSWORD) -> Any:
+def open_pkcs12(content: bytes | None = None, password: str = STORE_PASSWORD) -> Any:
     """Open a file as PKCS#12, with the first provider that can."""
     store = java("java.security.KeyStore").getInstance("PKCS12")
     store.load(None if content is None else java("java.io.ByteArrayInputStream")(content), chars(password))
     return store
 
 
-def protection(password: str = PASSWORD) -> Any:
+def protection(password: str = STORE_PASSWORD) -> Any:
     return java("java.security.KeyStore$PasswordProtection")(chars(password))
 
 
@@ -54,27 +53,27 @@ def root() -> Any:
 
 
 @pytest.mark.parametrize("algorithm", ["RSA", "EC", "Ed25519"])
-def test_others_find_a_key_entry_whose_key_is_not_that_of_the_hsm(account: Account, algorithm: str) -> None:
+def test_other_programs_find_a_stand_in_key(account: Account, algorithm: str) -> None:
     store = account.store()
     chain = add_key(account, store, "Schlüssel 𠮷", algorithm)
     store.setCertificateEntry("Root", root())
     content = write(store)
 
-    file = stock(content)
+    file = open_pkcs12(content)
     assert chains(file) == {name("Schlüssel 𠮷"): chain, name("Root"): [root()]}
     assert file.isCertificateEntry(name("Root"))
     key = file.getEntry(name("Schlüssel 𠮷"), protection()).getPrivateKey()
     stand_in = load_der_private_key(bytes(key.getEncoded()), None)
     assert public_info(stand_in.public_key()) != bytes(chain[0].getPublicKey().getEncoded())
-    command = ["openssl", "pkcs12", "-noenc", "-passin", f"pass:{PASSWORD}"]
+    command = ["openssl", "pkcs12", "-noenc", "-passin", f"pass:{STORE_PASSWORD}"]
     assert subprocess.run(command, input=content, capture_output=True, check=True).stdout.count(b"BEGIN CERT") == 3
 
 
-@pytest.mark.parametrize("password", [PASSWORD, "changed since"])
-def test_an_entry_is_deleted_by_copying_the_others_as_the_sample_of_aws_does(account: Account, password: str) -> None:
+@pytest.mark.parametrize("password", [STORE_PASSWORD, "changed since"])
+def test_entry_can_be_deleted_by_copying_the_others(account: Account, password: str) -> None:
     store = account.store()
     wanted = {alias: add_key(account, store, alias) for alias in ("one", "two", "three")}
-    file, rest = stock(write(account.store(write(store), PASSWORD), password), password), stock()
+    file, rest = open_pkcs12(write(account.store(write(store), STORE_PASSWORD), password), password), open_pkcs12()
     for alias in file.aliases():
         if alias != name("two"):
             rest.setEntry(alias, file.getEntry(alias, protection(password)), protection(password))
@@ -82,14 +81,14 @@ def test_an_entry_is_deleted_by_copying_the_others_as_the_sample_of_aws_does(acc
     assert chains(account.store(write(rest, password), password)) == wanted
 
 
-@pytest.mark.parametrize("of_entries", [PASSWORD, "their own"])
+@pytest.mark.parametrize("of_entries", [STORE_PASSWORD, "their own"])
 def test_key_entries_that_another_provider_wrote_are_read(account: Account, of_entries: str) -> None:
     chain = add_key(account, account.store(), "Signer")
-    file = stock()
+    file = open_pkcs12()
     file.setKeyEntry(name("Signer"), generate("EC", "SunEC").getPrivate(), chars(of_entries), chain)
     file.setKeyEntry(name("secret"), java("javax.crypto.spec.SecretKeySpec")(bytes(16), "AES"), chars(of_entries), None)
-    for content in (write(file), write(account.store(write(file), PASSWORD))):
-        store = account.store(content, PASSWORD)
+    for content in (write(file), write(account.store(write(file), STORE_PASSWORD))):
+        store = account.store(content, STORE_PASSWORD)
         entry = store.getEntry("Signer", None)
         assert [str(alias) for alias in store.aliases()] == ["Signer"]
         assert list(entry.getCertificateChain()) == chain
@@ -97,38 +96,40 @@ def test_key_entries_that_another_provider_wrote_are_read(account: Account, of_e
         assert verifies("SHA256withECDSA", chain[0].getPublicKey(), DATA, signature)
 
 
-@pytest.mark.parametrize(("of_entries", "later"), [(PASSWORD, PASSWORD), (PASSWORD, "changed"), ("own", PASSWORD)])
-def test_the_keys_that_others_wrote_stay_in_the_file(account: Account, of_entries: str, later: str) -> None:
-    pair, file = generate("EC", "SunEC"), stock()
+@pytest.mark.parametrize(
+    ("of_entries", "later"), [(STORE_PASSWORD, STORE_PASSWORD), (STORE_PASSWORD, "changed"), ("own", STORE_PASSWORD)]
+)
+def test_keys_of_other_programs_stay_in_the_file(account: Account, of_entries: str, later: str) -> None:
+    pair, file = generate("EC", "SunEC"), open_pkcs12()
     secret = java("javax.crypto.spec.SecretKeySpec")(bytes(16), "AES")
     file.setKeyEntry("4242", pair.getPrivate(), chars(of_entries), chain_for(pair.getPublic()))
     file.setKeyEntry(name("secret"), secret, chars(of_entries), None)
-    store = account.store(write(file), PASSWORD)
+    store = account.store(write(file), STORE_PASSWORD)
     add_key(account, store, "ours")
-    after = stock(write(account.store(write(store), PASSWORD), later), later)
+    after = open_pkcs12(write(account.store(write(store), STORE_PASSWORD), later), later)
     assert after.getKey("4242", chars(of_entries)) == pair.getPrivate()
     assert after.getKey(name("secret"), chars(of_entries)) == secret
     assert after.getKey(name("ours"), chars(later)) is not None
 
 
 @pytest.mark.parametrize("alias", ["2025", "10", "cafe", "20250131"])
-def test_a_real_key_whose_name_only_looks_like_hexadecimal_is_refused(account: Account, alias: str) -> None:
-    pair, file = generate("EC", "SunEC"), stock()
-    file.setKeyEntry(alias, pair.getPrivate(), chars(PASSWORD), chain_for(pair.getPublic()))
-    with refused(IO, "holds private keys", f"-alias {alias} "):
-        account.store(write(file), PASSWORD)
+def test_real_key_whose_name_only_looks_like_hexadecimal_is_refused(account: Account, alias: str) -> None:
+    pair, file = generate("EC", "SunEC"), open_pkcs12()
+    file.setKeyEntry(alias, pair.getPrivate(), chars(STORE_PASSWORD), chain_for(pair.getPublic()))
+    with refused(IO_ERROR, "holds private keys", f"-alias {alias} "):
+        account.store(write(file), STORE_PASSWORD)
 
 
-def test_chains_of_trusted_certificates_as_in_older_files_stay_beside_new_entries(account: Account) -> None:
-    old, file = add_key(account, account.store(), "Old"), stock()
+def test_chains_of_older_files_stay_beside_new_entries(account: Account) -> None:
+    old, file = add_key(account, account.store(), "Old"), open_pkcs12()
     file.setCertificateEntry(name("Old"), old[0])
     file.setCertificateEntry(f"{name('Old')}.1", old[1])
-    store = account.store(write(file), PASSWORD)
+    store = account.store(write(file), STORE_PASSWORD)
     new = add_key(account, store, "new")
-    assert chains(account.store(write(store), PASSWORD)) == {"Old": old, "new": new}
+    assert chains(account.store(write(store), STORE_PASSWORD)) == {"Old": old, "new": new}
 
 
-def test_chains_that_the_jdk_would_refuse_or_change_come_back_as_they_were(account: Account) -> None:
+def test_chains_that_the_jdk_would_change_are_preserved(account: Account) -> None:
     store, wanted = account.store(), {}
     for alias in ("without issuer", "other issuer of the same name", "first", "out of order", " blank"):
         pair = generate("EC", account.provider)
@@ -137,78 +138,77 @@ def test_chains_that_the_jdk_would_refuse_or_change_come_back_as_they_were(accou
             issuer = java_certificate(namesake(ec.generate_private_key(ec.SECP256R1())))
         wanted[alias] = {"out of order": [leaf, leaf, issuer], "without issuer": [leaf]}.get(alias, [leaf, issuer])
         store.setKeyEntry(alias, pair.getPrivate(), None, wanted[alias])
-        store = account.store(write(store), PASSWORD)
+        store = account.store(write(store), STORE_PASSWORD)
         assert chains(store) == wanted
 
 
 def test_deleting_entries_loses_no_other_certificate(account: Account) -> None:
     """The JDK gives each key the trusted root as its issuer, and miscounts when such entries are deleted."""
-    file = stock()
+    file = open_pkcs12()
     for alias in ("gone", "stays"):
         pair = generate("EC", "SunEC")
-        file.setKeyEntry(name(alias), pair.getPrivate(), chars(PASSWORD), [chain_for(pair.getPublic())[0]])
+        file.setKeyEntry(name(alias), pair.getPrivate(), chars(STORE_PASSWORD), [chain_for(pair.getPublic())[0]])
     file.setCertificateEntry(name("root"), root())
-    store = account.store(write(file), PASSWORD)
+    store = account.store(write(file), STORE_PASSWORD)
     wanted = [store.getCertificate("stays")]
     store.deleteEntry("gone")
     store.deleteEntry("root")
-    assert chains(account.store(write(store), PASSWORD)) == {"stays": wanted}
+    assert chains(account.store(write(store), STORE_PASSWORD)) == {"stays": wanted}
 
 
-Placed = Callable[[int], AbstractContextManager[None]]
+Inserter = Callable[[int], AbstractContextManager[None]]
 
 
-@pytest.fixture(scope="module", params=["jdk15on", "jdk18on"])
-def bouncycastle(request: pytest.FixtureRequest, jvm: Any) -> Placed:
-    """What puts BouncyCastle at a position among the providers, for a block."""
+@pytest.fixture(scope="module")
+def bouncycastle(request: pytest.FixtureRequest, jvm: Any) -> Inserter:
+    """A context manager that inserts BouncyCastle at a position among the providers."""
     (jar,) = (jar for jar in libraries(Path(__file__).parent / "bouncycastle", os.environ) if request.param in jar.name)
     loader = java("java.net.URLClassLoader")([java("java.io.File")(str(jar)).toURI().toURL()])
     provider = loader.loadClass("org.bouncycastle.jce.provider.BouncyCastleProvider").getConstructor().newInstance()
 
     @contextmanager
-    def placed(position: int) -> Iterator[None]:
+    def insert_at(position: int) -> Iterator[None]:
         java("java.security.Security").insertProviderAt(provider, position)
         try:
             yield
         finally:
             java("java.security.Security").removeProvider("BC")
 
-    return placed
+    return insert_at
 
 
 @needs_maven
-@pytest.mark.parametrize("position", [1, 2])
-def test_files_go_back_and_forth_with_bouncycastle_before_the_jdk(
-    account: Account, bouncycastle: Placed, position: int
+@pytest.mark.parametrize(("bouncycastle", "position"), [("jdk15on", 1), ("jdk18on", 2)], indirect=["bouncycastle"])
+def test_files_work_with_and_without_bouncycastle_before_the_jdk(
+    account: Account, bouncycastle: Inserter, position: int
 ) -> None:
     store = account.store()
     wanted = {"without": add_key(account, store, "without", "RSA"), "root": [root()]}
     store.setCertificateEntry("root", root())
-    file, theirs = stock(write(store)), generate("EC", "SunEC")
+    file, theirs = open_pkcs12(write(store)), generate("EC", "SunEC")
     chain = chain_for(theirs.getPublic())
-    file.setKeyEntry(name("theirs"), theirs.getPrivate(), chars(PASSWORD), chain)
+    file.setKeyEntry(name("theirs"), theirs.getPrivate(), chars(STORE_PASSWORD), chain)
     content, wanted["theirs"] = write(file), [chain[0]]
     with bouncycastle(position):
-        with refused(IO, "keystore password was incorrect"):
+        with refused(IO_ERROR, "keystore password was incorrect"):
             account.store(content, "not-this-one")
-        store = account.store(content, PASSWORD)
+        store = account.store(content, STORE_PASSWORD)
         assert chains(store) == wanted
         wanted["with"] = add_key(account, store, "with")
         content = write(store)
-        assert chains(account.store(content, PASSWORD)) == wanted
-        assert stock(content).getEntry(name("with"), protection()) is not None
-    assert chains(account.store(content, PASSWORD)) == wanted
-    assert stock(content).getEntry(name("without"), protection()) is not None
-    assert stock(content).getKey(name("theirs"), chars(PASSWORD)).getS() == theirs.getPrivate().getS()
+        assert chains(account.store(content, STORE_PASSWORD)) == wanted
+        assert open_pkcs12(content).getEntry(name("with"), protection()) is not None
+    assert chains(account.store(content, STORE_PASSWORD)) == wanted
+    assert open_pkcs12(content).getEntry(name("without"), protection()) is not None
+    assert open_pkcs12(content).getKey(name("theirs"), chars(STORE_PASSWORD)).getS() == theirs.getPrivate().getS()
 
 
 @needs_maven
-def test_a_file_that_the_jdk_wrote_wrongly_behind_bouncycastle_opens_there_and_is_mended(
-    account: Account, bouncycastle: Placed
-) -> None:
+@pytest.mark.parametrize("bouncycastle", ["jdk15on", "jdk18on"], indirect=True)
+def test_file_damaged_by_the_jdk_behind_bouncycastle_is_repaired(account: Account, bouncycastle: Inserter) -> None:
     """As older versions wrote them."""
     with bouncycastle(2):
-        file = stock()
+        file = open_pkcs12()
         file.setCertificateEntry(name("root"), root())
-        content = write(account.store(write(file), PASSWORD))
-    assert chains(account.store(content, PASSWORD)) == {"root": [root()]}
+        content = write(account.store(write(file), STORE_PASSWORD))
+    assert chains(account.store(content, STORE_PASSWORD)) == {"root": [root()]}
