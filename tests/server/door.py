@@ -84,10 +84,8 @@ def make_certificate(
     folder.mkdir(parents=True)
     key = ec.generate_private_key(ec.SECP256R1())
     name = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "known")])
-    by, by_key = name, key
-    if issuer is not None:
-        by = x509.load_pem_x509_certificate(issuer[0].read_bytes()).subject
-        by_key = load_pem_private_key(issuer[1].read_bytes(), None)
+    by = x509.load_pem_x509_certificate(issuer[0].read_bytes()).subject if issuer else name
+    by_key = load_pem_private_key(issuer[1].read_bytes(), None) if issuer else key
     builder = (
         x509.CertificateBuilder()
         .subject_name(name)

@@ -91,9 +91,8 @@ class Shell:
         self.call("open", {"socket": str(where)} if isinstance(where, Path) else where, options)
 
     def _read(self) -> None:
-        output = self._process.stdout
-        while len(header := output.read(4)) == 4:
-            body = output.read(struct.unpack(">I", header)[0])
+        while len(header := self._process.stdout.read(4)) == 4:
+            body = self._process.stdout.read(struct.unpack(">I", header)[0])
             number, code, result = msgpack.unpackb(body, max_bin_len=1 << 22)
             with self._news:
                 self._answers[number] = code, result
@@ -172,10 +171,9 @@ class Fake:
 
     def end_connections(self) -> None:
         """End every connection, and go on listening."""
-        for connection in self._open:
+        while self._open:
             with suppress(OSError):
-                connection.shutdown(socket.SHUT_RDWR)
-        self._open.clear()
+                self._open.pop().shutdown(socket.SHUT_RDWR)
 
     def close(self) -> None:
         """Stop listening, and end every connection."""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import socket
 import struct
 from collections.abc import Callable, Iterator
@@ -201,6 +202,13 @@ def test_no_password_is_sent_to_another_users_daemon(shared: Daemon, monkeypatch
     monkeypatch.setattr(endpoint, "uid_of", lambda _: 12345)
     with refused(ReturnCode.DEVICE_REMOVED, "12345", "no password"):
         connect(f"unix:{shared.socket}")
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root creates folders of other users")
+def test_no_password_is_sent_into_another_users_folder(short: Path) -> None:
+    os.chown(short, 12345, -1)
+    with refused(ReturnCode.DEVICE_REMOVED, "12345", "no password"):
+        connect(f"unix:{short}/engine.sock")
 
 
 def test_unusable_tls_files_are_named(tmp_path: Path) -> None:

@@ -119,8 +119,8 @@ def loading(
         process.kill()
         process.wait()
         listener.join()
-        for pipe in (process.stdin, process.stdout):
-            pipe.close()
+        process.stdin.close()
+        process.stdout.close()
     if load.killed:
         return
     assert (process.returncode, problems_in(errors)) == (0, [])

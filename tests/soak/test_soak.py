@@ -6,7 +6,6 @@ import os
 import statistics
 import time
 from collections import Counter
-from collections.abc import Iterable
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
@@ -67,13 +66,9 @@ def test_memory_stays_flat_for_twenty_minutes(
     """Something happens to the daemon six times, at even intervals, and nothing in the second half."""
     jdk = jdks()[-1]
     with running(pristine_home) as daemon:
-
-        def pids() -> Iterable[int]:
-            return daemon.pids() if daemon.process is not None else ()
-
         with (
             loading(daemon.home, jdk, classes, THREADS, SEED) as load,
-            sample_memory(pids) as daemons,
+            sample_memory(lambda: daemon.pids() if daemon.process else ()) as daemons,
             sample_memory(lambda: [load.process.pid]) as jvm,
         ):
             for disturb in 2 * DISTURBANCES:
