@@ -34,7 +34,7 @@ def address_of(number: int) -> str:
 
 def with_identifier(membership: Membership, serial: bytes) -> Membership:
     """Fill in the identifier and address of an HSM that has always been alone, and so has stored none."""
-    identifier = membership.identifier or f"hsm-{_short(serial)}"
+    identifier = membership.identifier or f"hsm-{_short_serial(serial)}"
     return replace(membership, identifier=identifier, address=membership.address or address_of(membership.number))
 
 
@@ -61,10 +61,10 @@ def cluster_identifier(home: Path) -> str | None:
     if home.parent.name == CLUSTERS:
         return home.name
     try:
-        return f"cluster-{_short(device(home).serial)}"
+        return f"cluster-{_short_serial(device(home).serial)}"
     except HsmError:
         return None
 
 
-def _short(serial: bytes) -> str:
+def _short_serial(serial: bytes) -> str:
     return base64.b32encode(serial).decode().lower()[:11]

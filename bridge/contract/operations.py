@@ -50,11 +50,11 @@ class Codec(NamedTuple):
         return value if self.write is None else self.write(value)
 
 
-def _each(convert: Callable[[Any], Any], values: Iterable[object]) -> list[Any]:
+def _convert_all(convert: Callable[[Any], Any], values: Iterable[object]) -> list[Any]:
     return [convert(value) for value in values]
 
 
-def _optional(convert: Callable[[Any], Any] | None) -> Callable[[Any], Any] | None:
+def _allow_none(convert: Callable[[Any], Any] | None) -> Callable[[Any], Any] | None:
     return None if convert is None else lambda value: None if value is None else convert(value)
 
 
@@ -97,10 +97,10 @@ def codec_of(annotation: str) -> Codec:
     """Return the codec of a type annotation."""
     if annotation.endswith(" | None"):
         codec = codec_of(annotation.removesuffix(" | None"))
-        return Codec((*codec.types, NoneType), _optional(codec.read), _optional(codec.write))
+        return Codec((*codec.types, NoneType), _allow_none(codec.read), _allow_none(codec.write))
     if annotation.startswith(("Iterable[", "list[")):
         each = codec_of(annotation[annotation.index("[") + 1 : -1])
-        return Codec((tuple,), partial(_each, each.decode), partial(_each, each.encode))
+        return Codec((tuple,), partial(_convert_all, each.decode), partial(_convert_all, each.encode))
     return _CODECS[annotation]
 
 

@@ -1,4 +1,4 @@
-"""The report on whether the recorded uses would work in production, and what production needs for them."""
+"""The report: whether the recorded uses would work in production, and its requirements for them."""
 
 from __future__ import annotations
 

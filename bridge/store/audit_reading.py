@@ -72,7 +72,7 @@ class AuditReader:
         """Run a query, and return its rows."""
 
         def read() -> list[Any]:
-            with self.database.reading() as connection:
+            with self.database.read_transaction() as connection:
                 return connection.execute(query, values).fetchall()
 
         with translate_errors(self.folder):
@@ -92,7 +92,7 @@ def copy_audit(folder: Path, target: Path) -> None:
         try:
             with closing(open_for_reading(folder / DATABASE)) as database, closing(sqlite3.connect(draft)) as copy:
                 migrate(copy, target)
-                with database.reading() as connection:
+                with database.read_transaction() as connection:
                     copy.executemany("INSERT INTO audit VALUES (?, ?, ?)", connection.execute(_SELECT_ALL))
                 copy.commit()
             draft.replace(target / DATABASE)
@@ -113,7 +113,7 @@ def verify_audit(home: Path, passphrase: Passphrase) -> int:
 
 def _verify(home: Path, key: bytes) -> int:
     with closing(open_read_only(home, key)) as storage, closing(open_for_reading(home / DATABASE)) as database:
-        with database.reading() as connection:
+        with database.read_transaction() as connection:
             # Homes that are older than the log have none.
             count = _verify_chain(connection, home, storage.sealer) if connection.execute(_SELECT_ANY).fetchone() else 0
         # Reading the whole state checks the ledger, which detects an older or a missing head.

@@ -58,8 +58,8 @@ class Device(NamedTuple):
 def device(folder: Path) -> Device:
     """Describe the HSM in a folder."""
     with _read_unverified(folder) as connection:
-        serial, lineage = _readable(connection, codec.SERIAL_NAME), _readable(connection, codec.CLUSTER_NAME)
-        record = _readable(connection, codec.MEMBERSHIP_NAME)
+        serial, lineage = _readable_part(connection, codec.SERIAL_NAME), _readable_part(connection, codec.CLUSTER_NAME)
+        record = _readable_part(connection, codec.MEMBERSHIP_NAME)
         membership = codec.decode_membership(record) if record else Membership()
         activated = not _count(connection, codec.user_name(Role.UNACTIVATED_ADMIN, ""))
         return Device(serial, membership, _settings(connection), activated, folder, lineage)
@@ -70,13 +70,13 @@ def _count(connection: Connection, prefix: bytes) -> int:
     return int(connection.execute(query, (prefix, prefix + b"\xff")).fetchone()[0])
 
 
-def _readable(connection: Connection, name: bytes) -> bytes:
+def _readable_part(connection: Connection, name: bytes) -> bytes:
     row = connection.execute("SELECT readable FROM records WHERE name = ?", (name,)).fetchone()
     return row[0] if row else b""
 
 
 def _settings(connection: Connection) -> Settings:
-    return codec.decode_settings(_readable(connection, codec.SETTINGS_NAME) or b"{}")
+    return codec.decode_settings(_readable_part(connection, codec.SETTINGS_NAME) or b"{}")
 
 
 @contextmanager
@@ -84,7 +84,7 @@ def _read_unverified(folder: Path) -> Iterator[Connection]:
     with (
         translate_errors(folder),
         closing(open_for_reading(folder / DATABASE)) as database,
-        database.reading() as connection,
+        database.read_transaction() as connection,
     ):
         try:
             yield connection

@@ -187,7 +187,7 @@ def _write_empty_hsm(folder: Path, sealer: Sealer, masking: Masker, number: int 
     # SQLite gives its other files the mode of this one.
     write_new(file, b"")
     records = ((SERIAL_NAME, secrets.token_bytes(16), b""), (CLUSTER_NAME, masking.lineage, masking.key))
-    with closing(Database(file)) as database, database.writing() as connection:
+    with closing(Database(file)) as database, database.write_transaction() as connection:
         migrate(connection, folder)
         for name, readable_part, secret in records:
             connection.execute(INSERT, (name, 1, readable_part, sealer.seal(name, 1, readable_part, secret)))

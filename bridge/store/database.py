@@ -37,12 +37,12 @@ class Database:
         self._write_count = count()
         _DATABASES.add(self)
 
-    def reading(self) -> AbstractContextManager[sqlite3.Connection]:
+    def read_transaction(self) -> AbstractContextManager[sqlite3.Connection]:
         """Begin a transaction that sees one snapshot of the database."""
         return self._transaction("BEGIN")
 
     @contextmanager
-    def writing(self) -> Iterator[sqlite3.Connection]:
+    def write_transaction(self) -> Iterator[sqlite3.Connection]:
         """Begin a transaction with the write lock; checkpoint first if the log is long, OSError if it is gone."""
         with self._transaction("BEGIN IMMEDIATE") as connection:
             if next(self._write_count) % _LOG_CHECK_INTERVAL == 0 and sqlite.has_long_log(self._path):

@@ -83,7 +83,7 @@ class MaskingKey(Masker):
             start = _CONTENT.size
             return _DECODERS[kind](number, content[start : start + length], content[start + length :])
         except (InvalidTag, struct.error, KeyError, TypeError, ValueError):
-            # A newer hsmbridge may have masked attributes or roles that this one does not know.
+            # A newer hsmbridge may have masked attributes or roles that this one lacks.
             raise _unreadable_error() from None
 
 

@@ -82,7 +82,7 @@ def open_storage(home: Path, key: bytes) -> SqlStorage:
     """Open the storage of an HSM, and migrate it if it is old; raises as :func:`open_home`."""
     database, unsynced = Database(home / DATABASE), Database(home / DATABASE, connect_without_sync)
     with close_on_error(database), close_on_error(unsynced):
-        with database.writing() as connection:
+        with database.write_transaction() as connection:
             if 0 < version_of(connection, home) < VERSION and in_use(home / GENERATION):
                 raise HsmError(
                     ReturnCode.FUNCTION_FAILED,
@@ -100,7 +100,7 @@ def open_read_only(home: Path, key: bytes) -> ReadOnlyStorage:
     """Open the storage of an HSM without changing it; raises as :func:`open_home`."""
 
     def read_home_id() -> bytes:
-        with closing(open_for_reading(home / DATABASE)) as database, database.reading() as connection:
+        with closing(open_for_reading(home / DATABASE)) as database, database.read_transaction() as connection:
             return _home_id(connection, home)
 
     return ReadOnlyStorage(home, Sealer(key, retry_if_modified(home / DATABASE, read_home_id)))

@@ -91,7 +91,7 @@ class ReadOnlyStorage(Storage):
     def _changes_since(self, generation: int) -> Changes:
         stamp = _stamp(self._files)
         try:
-            with translate_errors(self._home), self._database.reading() as connection:
+            with translate_errors(self._home), self._database.read_transaction() as connection:
                 changes = self._records.changes(connection, generation)
         finally:
             # A connection's way of reading depends on the files that existed when it was opened. Also, writing
@@ -107,7 +107,7 @@ class ReadOnlyStorage(Storage):
 
     @override
     def encoded_records(self) -> list[Encoded]:
-        with translate_errors(self._home), self._database.reading() as connection:
+        with translate_errors(self._home), self._database.read_transaction() as connection:
             return self._records.encoded(connection)
 
     @override

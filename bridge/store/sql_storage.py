@@ -77,7 +77,7 @@ class SqlStorage(Storage, Locking):
         self._old_counters: list[ChangeCounter] = []
         with translate_errors(home):
             self._counter = ChangeCounter(home / GENERATION)
-        with self._writing() as connection:
+        with self._write_transaction() as connection:
             # After a power loss the counter may be behind. No other process can commit now.
             hsm = read_hsm(connection, home)
             self._counter.set(max(self._counter.get(), hsm.generation))
@@ -91,12 +91,12 @@ class SqlStorage(Storage, Locking):
 
     def count_start(self) -> None:
         """Count a start of the HSM in the audit log, if no other process has it open."""
-        with self._writing(self._unsynced) as connection:
+        with self._write_transaction(self._unsynced) as connection:
             self._log.check_head(connection, first=self._counter.is_first())
 
     @override
     def audit(self, events: Sequence[Event]) -> None:
-        with self._writing(self._unsynced) as connection:
+        with self._write_transaction(self._unsynced) as connection:
             self._log.append(connection, events)
 
     @override
@@ -108,27 +108,27 @@ class SqlStorage(Storage, Locking):
             # Another thread may have closed the counter just now.
             self._require_open()
             raise
-        with self._reading() as connection:
+        with self._read_transaction() as connection:
             return read_hsm(connection, self._home).generation == generation
 
     @override
     def changes_since(self, generation: int) -> Changes:
-        with self._reading() as connection:
+        with self._read_transaction() as connection:
             return self._records.changes(connection, generation)
 
     @override
     def destroyed_handles(self) -> set[int]:
-        with self._reading() as connection:
+        with self._read_transaction() as connection:
             return self._records.destroyed_handles(connection)
 
     @override
     def encoded_records(self) -> list[Encoded]:
-        with self._reading() as connection:
+        with self._read_transaction() as connection:
             return self._records.encoded(connection)
 
     @override
     def allocate_handles(self) -> range:
-        with self._writing() as connection:
+        with self._write_transaction() as connection:
             hsm = read_hsm(connection, self._home)
             update_hsm(connection, reseal(self._home, self._sealer, hsm, handles=_HANDLE_BATCH))
         return range(hsm.next_handle, hsm.next_handle + _HANDLE_BATCH)
@@ -136,7 +136,7 @@ class SqlStorage(Storage, Locking):
     @override
     @contextmanager
     def transaction(self) -> Iterator[SqlTransaction]:
-        with self._writing() as connection:
+        with self._write_transaction() as connection:
             generation = read_hsm(connection, self._home).generation + 1
             transaction = SqlTransaction(self._sealer, connection, generation)
             yield transaction
@@ -155,7 +155,7 @@ class SqlStorage(Storage, Locking):
     def close(self) -> None:
         if not self._closed:
             self._closed = True
-            # Let a write in progress finish.
+            # Wait for a write in progress.
             with self._write_lock:
                 self._unsynced.close()
                 self._database.close()
@@ -179,16 +179,16 @@ class SqlStorage(Storage, Locking):
             time.sleep(REMOVAL_CHECK_SECONDS)
 
     @contextmanager
-    def _reading(self) -> Iterator[Connection]:
+    def _read_transaction(self) -> Iterator[Connection]:
         self._require_open()
-        with translate_errors(self._home), self._database.reading() as connection:
+        with translate_errors(self._home), self._database.read_transaction() as connection:
             yield connection
 
     @contextmanager
-    def _writing(self, database: Database | None = None) -> Iterator[Connection]:
+    def _write_transaction(self, database: Database | None = None) -> Iterator[Connection]:
         with translate_errors(self._home), self._write_lock:
             self._require_open()
-            with (database or self._database).writing() as connection:
+            with (database or self._database).write_transaction() as connection:
                 yield connection
 
     def _require_open(self) -> None:

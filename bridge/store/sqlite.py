@@ -21,7 +21,7 @@ _LOG_HEADER, _PAGE_HEADER = 32, 24
 
 _PRAGMAS = (
     "PRAGMA journal_mode = WAL",
-    "PRAGMA wal_autocheckpoint = 0",  # Database.writing makes the checkpoints
+    "PRAGMA wal_autocheckpoint = 0",  # Database makes the checkpoints
     "PRAGMA synchronous = FULL",  # a commit survives a power loss
     "PRAGMA fullfsync = ON",  # on macOS too
     "PRAGMA secure_delete = ON",

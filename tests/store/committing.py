@@ -66,15 +66,15 @@ def commit(path: Path, name: int) -> None:
     database, last = Database(path, connect), 0
     while True:
         first, last = last + 1, last + rng.randrange(1, 8)
-        with database.writing() as connection:
+        with database.write_transaction() as connection:
             for number in range(first, last + 1):
                 connection.execute("INSERT INTO numbers VALUES (?, ?, ?)", (name, number, rng.randbytes(300)))
         os.write(sys.stdout.fileno(), f"{name} {last}\n".encode())
-        with database.writing():
+        with database.write_transaction():
             pass  # now the log may be in the database, and not restarted for a while
         time.sleep(rng.choice((0, 0, 0.004, 0.02)))
         # Both connections map the database: one writes next, and the other may make a checkpoint.
-        with database.reading() as one, database.reading() as other:
+        with database.read_transaction() as one, database.read_transaction() as other:
             for connection in (one, other):
                 connection.execute("SELECT sum(length(filling)) FROM numbers WHERE name = ?", (name,)).fetchall()
         if rng.random() < 0.05:

@@ -20,7 +20,7 @@ from store.processes import start
 @pytest.fixture
 def path(tmp_path: Path) -> Path:
     (tmp_path / "numbers.db").touch()
-    with closing(Database(tmp_path / "numbers.db")) as database, database.writing() as connection:
+    with closing(Database(tmp_path / "numbers.db")) as database, database.write_transaction() as connection:
         connection.execute("CREATE TABLE numbers (name, number, filling, PRIMARY KEY (name, number))")
     return tmp_path / "numbers.db"
 
@@ -46,7 +46,7 @@ def test_log_stays_short_and_checkpoints_hold_the_write_lock(path: Path) -> None
     log = path.with_name("numbers.db-wal")
     with closing(Database(path, connect)) as database:
         for number in range(1500):
-            with database.writing() as connection:
+            with database.write_transaction() as connection:
                 connection.execute("INSERT INTO numbers VALUES (1, ?, zeroblob(4000))", (number,))
         length = log.stat().st_size
     assert 1000 * 4096 < length < 2000 * 4096
@@ -78,7 +78,7 @@ def test_killed_writers_lose_no_commit(path: Path, kills: int) -> None:
             for line in (first, *output):
                 name, number = map(int, line.split())
                 committed[name] = number
-    with closing(Database(path)) as database, database.reading() as connection:
+    with closing(Database(path)) as database, database.read_transaction() as connection:
         assert connection.execute("PRAGMA integrity_check").fetchall() == [("ok",)], seed
         kept = "SELECT count(*) FROM numbers WHERE name = ? AND number <= ?"
         for expected in committed.items():

@@ -58,7 +58,7 @@ def path(tmp_path: Path) -> Path:
 def database(path: Path, connections: Connections) -> Iterator[Database]:
     """A database with an empty table of numbers."""
     database = Database(path, connections)
-    with database.writing() as connection:
+    with database.write_transaction() as connection:
         connection.execute("CREATE TABLE numbers (number BIGINT NOT NULL)")
     yield database
     database.close()
@@ -66,12 +66,12 @@ def database(path: Path, connections: Connections) -> Iterator[Database]:
 
 
 def test_reader_sees_one_snapshot(database: Database) -> None:
-    with database.reading() as reader:
+    with database.read_transaction() as reader:
         assert count(reader) == 0
-        with database.writing() as writer:
+        with database.write_transaction() as writer:
             writer.execute(INSERT, (1,))
         assert count(reader) == 0
-    with database.reading() as reader:
+    with database.read_transaction() as reader:
         assert count(reader) == 1
 
 
@@ -80,10 +80,10 @@ def test_error_rolls_back_and_keeps_the_connection(
     database: Database, connections: Connections, error: type[BaseException]
 ) -> None:
     for _ in range(3):
-        with suppress(error), database.writing() as connection:
+        with suppress(error), database.write_transaction() as connection:
             connection.execute(INSERT, (1,))
             raise error
-    with database.reading() as connection:
+    with database.read_transaction() as connection:
         assert count(connection) == 0
     assert len(connections.opened) == 1
 
@@ -92,10 +92,10 @@ def test_failed_connect_leaves_the_pool_usable(tmp_path: Path) -> None:
     database = Database(tmp_path / "numbers.db")
     (tmp_path / "numbers.db").write_bytes(b"text" * 1000)
     for _ in range(3):
-        with pytest.raises(sqlite3.DatabaseError, match="not a database"), database.reading():
+        with pytest.raises(sqlite3.DatabaseError, match="not a database"), database.read_transaction():
             pass
     (tmp_path / "numbers.db").write_bytes(b"")
-    with database.reading() as connection:
+    with database.read_transaction() as connection:
         assert connection.execute("SELECT 1").fetchall() == [(1,)]
     database.close()
 
@@ -104,7 +104,7 @@ def test_threads_have_a_connection_each_and_few_are_kept(database: Database, con
     barrier = threading.Barrier(20, timeout=60)
 
     def read() -> None:
-        with database.reading():
+        with database.read_transaction():
             barrier.wait()
 
     in_threads(*[read] * 20)
@@ -113,14 +113,14 @@ def test_threads_have_a_connection_each_and_few_are_kept(database: Database, con
 
 
 def test_close_lets_running_transactions_finish(database: Database, connections: Connections) -> None:
-    with database.reading() as reader, database.writing() as writer:
+    with database.read_transaction() as reader, database.write_transaction() as writer:
         database.disconnect()
         database.close()
         writer.execute(INSERT, (1,))
         assert count(reader) == 0
         assert len(connections.still_open()) == 2
     assert connections.still_open() == []
-    with database.reading() as connection:
+    with database.read_transaction() as connection:
         assert count(connection) == 1
     assert connections.still_open() == []
 
@@ -132,7 +132,7 @@ def test_relative_path_survives_a_change_of_directory(
     database = Database(Path(path.name))
     (tmp_path / "elsewhere").mkdir()
     monkeypatch.chdir(tmp_path / "elsewhere")
-    with database.writing() as connection:
+    with database.write_transaction() as connection:
         connection.execute("CREATE TABLE numbers (number BIGINT NOT NULL)")
     database.close()
     assert list((tmp_path / "elsewhere").iterdir()) == []
@@ -142,7 +142,7 @@ _FORKER = """
 import gc, os, sys, threading
 from pathlib import Path
 
-# As if another thread had the lock at the fork: what is registered first is called last before it, and first after it.
+# Simulate another thread that holds the lock at the fork: these hooks run last before it, and first after it.
 os.register_at_fork(before=lambda: database._lock.acquire(), after_in_parent=lambda: database._lock.release())
 
 from store.test_database import COUNT, INSERT, Connections
@@ -153,21 +153,21 @@ from bridge.store.database import Database
 bridge.store.database._FORK_WAIT_SECONDS = 0.1
 connections = Connections()
 database = Database(Path(sys.argv[1]), connections)
-with database.writing() as connection:
+with database.write_transaction() as connection:
     connection.execute("CREATE TABLE numbers (number BIGINT NOT NULL)")
 begun, forked = threading.Event(), threading.Event()
 
 def write():
-    with database.writing() as connection:
+    with database.write_transaction() as connection:
         connection.execute(INSERT, (1,))
         begun.set()
         forked.wait()
         connection.execute(INSERT, (2,))
 
-with database.reading():
+with database.read_transaction():
     pass  # one connection is kept
 writer = threading.Thread(target=write)
-with database.reading() as mine:
+with database.read_transaction() as mine:
     mine.execute(COUNT).fetchall()
     writer.start()
     begun.wait()
@@ -175,7 +175,7 @@ with database.reading() as mine:
     if child == 0:
         theirs = list(connections.opened)
         gc.collect()
-        with database.reading() as connection:
+        with database.read_transaction() as connection:
             assert connection not in theirs
             assert connection.execute(COUNT).fetchone() == (0,)
         gc.collect()
@@ -185,15 +185,15 @@ with database.reading() as mine:
 _, status = os.waitpid(child, 0)
 forked.set()
 writer.join()
-with database.reading() as connection:
+with database.read_transaction() as connection:
     assert connection.execute(COUNT).fetchone() == (2,)
 child = os.fork()
 if child == 0:
-    with database.writing() as connection:
+    with database.write_transaction() as connection:
         connection.execute(INSERT, (3,))
     os._exit(0)
 _, second = os.waitpid(child, 0)
-with database.reading() as connection:
+with database.read_transaction() as connection:
     print(status, second, *connection.execute(COUNT).fetchone())
 """
 
@@ -218,13 +218,13 @@ def test_garbage_collector_may_close_a_database_while_a_transaction_ends(
 
     monkeypatch.setattr(_GATES[-1], "_inside", Interrupted())
     for _ in range(2):
-        with database.reading() as connection:
+        with database.read_transaction() as connection:
             assert count(connection) == 0
 
 
 def test_removed_log_loses_no_later_change(database: Database, path: Path) -> None:
     for number in (1, 2):
-        with database.writing() as connection:
+        with database.write_transaction() as connection:
             connection.execute(INSERT, (number,))
         with closing(sqlite3.connect(path)) as other:
             other.execute("PRAGMA wal_checkpoint").fetchall()

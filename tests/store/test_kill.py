@@ -16,7 +16,7 @@ from store.tampering import DIGEST, opened
 
 
 def churn_and_kill(home: Path, seed: int, seconds: float) -> list[list]:
-    """Let two processes create and destroy keys, kill them, and return the lines that they printed."""
+    """Run two processes that create and destroy keys, kill them, and return the lines that they printed."""
     with processes(home, 2) as both:
         for number, process in enumerate(both):
             process.begin("churn", seed * 10 + number)

@@ -1,4 +1,4 @@
-"""How the settings of an HSM are stored."""
+"""The stored settings of an HSM."""
 
 import json
 from collections.abc import Callable
