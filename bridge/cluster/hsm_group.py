@@ -167,7 +167,7 @@ class HsmGroup(Locking):
         return self.first().settings
 
     def first(self) -> Hsm:
-        """Return the first reachable HSM; raises ``DEVICE_REMOVED`` if hsms is none."""
+        """Return the first reachable HSM; raises ``DEVICE_REMOVED`` if there is none."""
         for hsm in self.reachable_hsms():
             return hsm
         raise HsmError(
@@ -231,7 +231,7 @@ class _OtherHsms(Peers):
     @override
     @contextmanager
     def lock(self) -> Iterator[None]:
-        # An HSM that was alone may learn only now that hsms are others.
+        # An HSM that was alone may learn only now that there are others.
         self._hsm.refresh()
         with self._cluster.lock if self._hsm.membership.clustered else nullcontext():
             # The others may have changed while this waited.
