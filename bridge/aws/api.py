@@ -159,7 +159,6 @@ def _unknown_operation(operation: str, model: ServiceModel | None) -> AwsError:
 
 
 def _require_scope(signer: Signer, service_name: str) -> None:
-    """Refuse a signature for another service or for an unknown region."""
     if signer.service != service_name:
         message = f"Credential should be scoped to correct service: '{service_name}'."
         raise AwsError("InvalidSignatureException", message)

@@ -169,7 +169,6 @@ def _period(seconds: int) -> int:
 
 
 def _statistic(name: str) -> Callable[[Sequence[float]], float]:
-    """Return a statistic by its name, such as ``Average`` or ``p99.9``."""
     if name in _STATISTICS:
         return _STATISTICS[name]
     found = re.fullmatch(r"p(\d{1,2}(?:\.\d{1,10})?|100)", name)

@@ -208,7 +208,6 @@ class Logs(Service):
         return {**self._homes.logs(place, cluster), **{hsm.membership.identifier: hsm.folder for hsm in available}}
 
     def _require_group(self, call: Call) -> tuple[str, Mapping[str, Path]]:
-        """Return the name of a call's group, and the folders of its streams."""
         name = _group_name(call.params)
         if name is None:
             raise _invalid("Either logGroupName or logGroupIdentifier is required.")
@@ -225,7 +224,6 @@ def _now() -> int:
 
 
 def _group_name(params: Mapping[str, Any]) -> str | None:
-    """Return the group that a call names, directly or by ARN."""
     identifier = params.get("logGroupName") or params.get("logGroupIdentifier") or params.get("resourceArn")
     return identifier and str(identifier).rpartition(":log-group:")[2].removesuffix(":*")
 

@@ -25,7 +25,7 @@ MAX_BODY_BYTES = 1024 * 1024  # the limit of CloudWatch and CloudWatch Logs
 _BODY_TIMEOUT_SECONDS = 30.0
 
 _HEAD_START_SECONDS = 0.025
-"""How long a request may delay the next one. Short requests run 10 % faster in sequence than in parallel."""
+"""The longest time that a request delays the next one. Short ones run 10 % faster in sequence than in parallel."""
 
 
 class _QueryRoute(Route):

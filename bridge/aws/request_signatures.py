@@ -24,7 +24,7 @@ _TOO_NEW = "Signature not yet current: {} is still later than {} ({} + {} min.)"
 _QUERY_FIELDS = ("X-Amz-Algorithm", "X-Amz-Credential", "X-Amz-SignedHeaders", "X-Amz-Signature", "X-Amz-Date")
 
 _VALID_MINUTES = {"sts": 15, "iam": 15}
-"""How long a signature is valid, if not five minutes; inferred for IAM.
+"""The lifetime of a signature, if not five minutes; inferred for IAM.
 
 This also limits a presigned URL, whatever its X-Amz-Expires: seen with STS, inferred for the others.
 """

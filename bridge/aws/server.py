@@ -128,8 +128,6 @@ class Interfaces:
 
 
 class _Server:
-    """Implements :class:`bridge.aws.http_server.Server`."""
-
     def __init__(self, home: Path, folder: Path, options: Options) -> None:
         self._home, self._folder, self._options = home.resolve(), folder, options
         published_address()  # report a malformed variable now, not with each request

@@ -44,7 +44,6 @@ _UNITS: Mapping[str, int] = {"s": 1, "m": 60, "h": 3600, "d": 86400}
 
 
 def _parse_duration(text: str) -> float:
-    """Parse a duration such as ``25h``."""
     match = re.fullmatch(r"([0-9]{1,6})([smhd])", text)
     if not match:
         raise ValueError(f"{text!r} is not a duration: write a number and s, m, h or d, such as 25h.")
@@ -52,7 +51,6 @@ def _parse_duration(text: str) -> float:
 
 
 def _parse_services(text: str) -> Sequence[str]:
-    """Parse a list such as ``kms,cloudhsmv2``."""
     names = text.lower().replace(",", " ").split()
     if not names or set(names) - SERVICES.keys():
         raise ValueError(f"{text!r} is not a list of services: choose from {','.join(SERVICES)}.")
@@ -265,7 +263,6 @@ _timeout_option = click.option(
 
 
 def _wait_for_server(seconds: float) -> ServerInfo:
-    """Wait for a server and return its info."""
     folder = aws_folder(default_home())
     if seconds > _SILENT_SECONDS:
         with suppress(HsmError):

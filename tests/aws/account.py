@@ -1,14 +1,17 @@
-"""An emulated AWS inside the test, with boto3's own clients; no socket lies between them."""
+"""An emulated AWS inside the test process. boto3's clients reach it without a socket."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Callable, Mapping
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any, ClassVar
 
 import boto3
+import pytest
 from botocore.awsrequest import AWSPreparedRequest, AWSResponse
 from botocore.config import Config
+from botocore.exceptions import ClientError
 
 from bridge.aws.api import Api
 from bridge.aws.faults import Faults
@@ -21,6 +24,15 @@ from bridge.aws.sts import Sts
 
 REGION = "eu-central-1"
 DAY = 24 * 60 * 60
+ACCOUNT = FIRST_ACCOUNT
+IAM = f"arn:aws:iam::{ACCOUNT}"
+
+
+def error_of(operation: Callable[..., object], **params: Any) -> dict[str, Any]:
+    """Return the Code, Message and HTTP Status of a call that must fail."""
+    with pytest.raises(ClientError) as caught:
+        operation(**params)
+    return caught.value.response["Error"] | {"Status": caught.value.response["ResponseMetadata"]["HTTPStatusCode"]}
 
 
 class Clock:
@@ -36,20 +48,8 @@ class Clock:
         self.now += seconds
 
 
-class _Body:
-    def __init__(self, content: bytes) -> None:
-        self._content = content
-
-    def stream(self) -> Iterator[bytes]:
-        yield self._content
-
-
 class Account:
-    """Services, users and clients.
-
-    Attributes:
-        opened: the accounts that a fixture closes when the tests of a module have ended.
-    """
+    """Services, users and clients. A fixture closes the ``opened`` accounts at the end of each module."""
 
     opened: ClassVar[list[Account]] = []
 
@@ -61,7 +61,7 @@ class Account:
         self.trail: list[tuple[str, str, str | None]] = []
         self.users = Records(folder / "users.db")
         for database in (records, self.users):
-            # Tests need not outlive the machine.
+            # Tests need not survive a crash of the machine.
             database._database.execute("PRAGMA synchronous = OFF")
         self.identities = Identities(self.users, clock)
         self.services = {**services, "sts": Sts(self.identities), "iam": Iam(self.identities)}
@@ -85,13 +85,13 @@ class Account:
         policy: Mapping[str, Any] = ADMINISTRATOR,
         user: str = "somebody",
     ) -> Any:
-        """Return a client of a new access key, which does not try again."""
+        """Return a client with a new access key and no retries."""
         key = self.identities.add_user(user, account, policy)
         secret = self.identities.secret(key)
         return self.client_with({"AccessKeyId": key, "SecretAccessKey": secret, "SessionToken": None}, service, region)
 
     def client_with(self, credentials: Mapping[str, Any], service: str, region: str = REGION) -> Any:
-        """Return a client that has credentials as STS answers them."""
+        """Return a client with credentials in STS's format."""
         client = boto3.client(
             service,
             region_name=region,
@@ -112,6 +112,8 @@ class Account:
         headers.setdefault("host", "aws.invalid")
         body = request.body or b""
         body = body.encode() if isinstance(body, str) else body
-        asker = Client(agent=headers.get("user-agent", ""))
-        response = self.api.answer(HttpRequest(request.method, request.url, headers, body), asker)
-        return AWSResponse(request.url, response.status, dict(response.headers), _Body(response.body))
+        client = Client(agent=headers.get("user-agent", ""))
+        response = self.api.answer(HttpRequest(request.method, request.url, headers, body), client)
+        return AWSResponse(
+            request.url, response.status, dict(response.headers), SimpleNamespace(stream=lambda: [response.body])
+        )

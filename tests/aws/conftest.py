@@ -1,26 +1,35 @@
-"""One server for the tests of AWS's interfaces, and accounts without one."""
+"""Fixtures for the tests of AWS's API: shared servers, and accounts inside the test process."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 
 import pytest
+from engine.keys import software_rsa
 
 from aws.account import Account
 from aws.container import Container
 from aws.customer import Customer
 from aws.served import Served
 from aws.visitor import Visitor, logged_in
+from bridge.ca.certificates import private_pem
 
 
 @pytest.fixture(scope="session")
 def served(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Served]:
     """A server in a home without an HSM, which tests share."""
-    server = Served(tmp_path_factory.mktemp("aws") / "home")
-    yield server
-    server.run("--stop")
+    with Served(tmp_path_factory.mktemp("aws") / "home") as server:
+        yield server
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _stored_cluster_keys() -> Iterator[None]:
+    """Give new clusters a stored RSA key, which saves a tenth of a second each."""
+    with patch("bridge.aws.cloudhsm.state_transitions.new_key", lambda: private_pem(software_rsa())):
+        yield
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -44,7 +53,7 @@ def visitor(customer: Customer) -> Visitor:
 
 @pytest.fixture(scope="module")
 def region(tmp_path_factory: pytest.TempPathFactory) -> Customer:
-    """An account whose KMS keys the tests of a module make; none needs that of another."""
+    """An account that the tests of a module share. No test depends on another's resources."""
     return Customer(tmp_path_factory.mktemp("region"))
 
 
@@ -57,6 +66,5 @@ def kms(region: Customer) -> Any:
 @pytest.fixture(scope="module")
 def container(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Container]:
     """A container's server after its first start."""
-    made = Container(tmp_path_factory.mktemp("first") / "home", "--test-credentials")
-    yield made
-    made.run("--stop")
+    with Container(tmp_path_factory.mktemp("first") / "home", "--test-credentials") as server:
+        yield server

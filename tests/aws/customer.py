@@ -1,4 +1,4 @@
-"""A customer of CloudHSM: an account, a CA, its signature under a cluster's CSR, the activation of HSMs."""
+"""A CloudHSM customer: an account with all services, a CA, and the steps that make a cluster active."""
 
 from __future__ import annotations
 
@@ -31,6 +31,7 @@ from bridge.store import Passphrase
 _BEGIN, _END = datetime(2020, 1, 1, tzinfo=UTC), datetime(2060, 1, 1, tzinfo=UTC)
 CA = (x509.BasicConstraints(ca=True, path_length=None),)
 ADMIN_PASSWORD = b"admin-password"
+NEW = {"HsmType": "hsm2m.medium", "SubnetIds": ["subnet-11111111"], "Mode": "NON_FIPS"}
 
 
 class Authority:
@@ -76,20 +77,20 @@ def activate(home: Path) -> None:
 
 
 class Trail:
-    """A log of calls that has what KMS does by itself."""
+    """A call log that collects the events of KMS itself."""
 
     def __init__(self, events: list[tuple[str, Mapping[str, Any]]]) -> None:
-        self.noted = events
+        self._events = events
 
     def record_service_event(self, _source: str, _place: Place, name: str, facts: Mapping[str, Any]) -> None:
-        self.noted.append((name, facts))
+        self._events.append((name, facts))
 
     def events(self, _text: str) -> Sequence[Mapping[str, Any]]:
         return ()
 
 
 class Customer(Account):
-    """An account in which clusters are made."""
+    """An account with all services."""
 
     def __init__(self, folder: Path, passphrase: Passphrase = lambda: None, **options: Any) -> None:
         records = Records(aws_folder(folder) / DATABASE)
@@ -115,23 +116,26 @@ class Customer(Account):
         return self.folder / "clusters" / cluster
 
     def described(self, cluster: str, client: Any = None) -> dict[str, Any]:
-        """Return what the service says of a cluster now."""
+        """Return a cluster's current description."""
         (found,) = (client or self.cloudhsm).describe_clusters(Filters={"clusterIds": [cluster]})["Clusters"]
         return dict(found)
 
-    def new_cluster(self) -> str:
-        """Return the identifier of a cluster without HSMs."""
-        given = {"HsmType": "hsm2m.medium", "SubnetIds": ["subnet-11111111", "subnet-22222222"], "Mode": "NON_FIPS"}
-        return str(self.cloudhsm.create_cluster(**given)["Cluster"]["ClusterId"])
+    def backups(self, **params: Any) -> list[dict[str, Any]]:
+        return list(self.cloudhsm.describe_backups(**params)["Backups"])
 
-    def add_hsm(self, cluster: str, zone: str = "a", **given: str) -> dict[str, Any]:
-        """Return a new HSM, which is there."""
-        made = self.cloudhsm.create_hsm(ClusterId=cluster, AvailabilityZone=f"{REGION}{zone}", **given)["Hsm"]
+    def new_cluster(self, **params: Any) -> str:
+        """Create a cluster without HSMs, and return its ID."""
+        subnets = {"SubnetIds": ["subnet-11111111", "subnet-22222222"]}
+        return str(self.cloudhsm.create_cluster(**NEW | subnets | params)["Cluster"]["ClusterId"])
+
+    def add_hsm(self, cluster: str, zone: str = "a", **params: str) -> dict[str, Any]:
+        """Create an HSM, and return its description."""
+        made = self.cloudhsm.create_hsm(ClusterId=cluster, AvailabilityZone=f"{REGION}{zone}", **params)["Hsm"]
         (hsm,) = (each for each in self.described(cluster)["Hsms"] if each["HsmId"] == made["HsmId"])
         return dict(hsm)
 
     def active_cluster(self) -> str:
-        """Return the identifier of a cluster with an HSM that somebody has activated."""
+        """Create and activate a cluster with one HSM, and return its ID."""
         cluster = self.new_cluster()
         self.add_hsm(cluster)
         self.initialize(cluster)
@@ -145,8 +149,6 @@ class Customer(Account):
         self.cloudhsm.initialize_cluster(ClusterId=cluster, SignedCert=signed, TrustAnchor=self.authority.certificate)
 
     def make_old(self, cluster: str) -> None:
-        """Make the HSMs of a cluster those of the type that nobody can create any more."""
+        """Change a cluster's HSMs to the retired type."""
         self.hsm.homes.change_type(cluster, HsmType.HSM1_MEDIUM)
-        record = self.hsm.records.get("cluster", self.hsm.home_place, cluster)
-        assert record is not None
-        self.hsm.update("cluster", self.hsm.home_place, record, HsmType="hsm1.medium")
+        self.hsm.update("cluster", self.hsm.home_place, {"ClusterId": cluster}, HsmType="hsm1.medium")

@@ -1,4 +1,4 @@
-"""A cluster that AWS's interfaces made, with a daemon at the addresses of its HSMs."""
+"""A cluster that was created through AWS's API, with a daemon at its HSMs' addresses."""
 
 from __future__ import annotations
 
@@ -18,14 +18,7 @@ from bridge.server.client import RemoteSession, connect
 
 
 class Place:
-    """The cluster and its daemon.
-
-    Attributes:
-        customer: whose it is.
-        cluster: its identifier.
-        ca: the file of the customer's CA.
-        host: the address of the first HSM.
-    """
+    """The cluster and its daemon. ``ca`` is the file of the customer's CA, ``host`` the first HSM's address."""
 
     def __init__(self, customer: Customer, cluster: str, daemon: Daemon) -> None:
         self.customer = customer

@@ -1,4 +1,4 @@
-"""A server of AWS's interfaces as ``hsmbridge aws`` starts it, and AWS's clients of it."""
+"""A server that ``hsmbridge aws`` started, and AWS's clients for it."""
 
 from __future__ import annotations
 
@@ -12,23 +12,27 @@ from typing import Any
 from unittest.mock import patch
 
 import boto3
+import botocore.loaders
+import botocore.session
 from cli.command import process, run
 
 REGION = "eu-central-1"
+_LOADER = botocore.loaders.create_loader()  # shared, because loading a model takes up to 0.3 s
 
 
 class Served:
-    """A server in a home of its own.
-
-    Attributes:
-        home: the folder.
-        variables: that the start printed.
-    """
+    """A server in its own home, with the ``variables`` that its start printed. A ``with`` block stops it."""
 
     def __init__(self, home: Path, *options: str) -> None:
         self.home = home
         self.variables = self.start(*options)
         self.url = self.variables["AWS_ENDPOINT_URL_STS"]
+
+    def __enter__(self) -> Served:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.run("--stop")
 
     def start(self, *options: str) -> dict[str, str]:
         """Start the server, if it does not run, and return the variables that a shell would have."""
@@ -44,19 +48,21 @@ class Served:
         return result.stdout
 
     def refused(self, *arguments: str | Path) -> str:
-        """Run ``hsmbridge aws`` in this process and return why it refuses."""
+        """Run ``hsmbridge aws`` in this process and return its error message."""
         result = run(self.home, {}, "aws", *arguments)
         assert (result.exit_code, result.stdout) == (1, "")
         return result.stderr
 
     def environment(self) -> AbstractContextManager[object]:
-        """Give programs in a block the variables, and no others of AWS."""
+        """Set the server's variables, and no others of AWS, inside a block."""
         return patch.dict(os.environ, _without_aws() | self.variables, clear=True)
 
     def client(self, service: str, profile: str = "default", region: str = REGION) -> Any:
-        """Return a client that has nothing but the variables and the profile's name."""
+        """Return a client that is configured only by the variables and a profile."""
         with self.environment():
-            client = boto3.Session(profile_name=profile, region_name=region).client(service)
+            core = botocore.session.Session(profile=profile)
+            core.register_component("data_loader", _LOADER)
+            client = boto3.Session(botocore_session=core, region_name=region).client(service)
         # Without a variable for the service a call would go to AWS.
         assert client.meta.endpoint_url == self.url
         return client

@@ -1,4 +1,4 @@
-"""An account whose API records uses of additions, strictly or not."""
+"""An account whose API records uses of additions, in strict mode or not."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from bridge.store.use_counts import Uses, clear_uses, read_uses
 def recording(
     customer: Customer, strictness: Strictness = Strictness.OFF
 ) -> Iterator[Callable[[], dict[tuple[str, str], int]]]:
-    """Record what an account's old users do in a block; the function returns the rows and their details."""
+    """Record what an account's existing users do in a block. The yielded function returns the counts."""
     folder, before = customer.folder / "aws", customer.api.additions
     clear_uses(folder)
     customer.clock.move(60)

@@ -1,4 +1,4 @@
-"""With one address for all of AWS, calls of other services come here too: their clients can read the refusal."""
+"""With one endpoint for all of AWS, calls of other services arrive too. Their clients can read the error."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from aws.served import Served
 
 
 def client(served: Served, service: str, **config: Any) -> Any:
-    # The access key of a neighbour, which is unknown here.
+    # Another emulator's access key, unknown here.
     login = {"aws_access_key_id": "other", "aws_secret_access_key": "other", "region_name": "us-east-1"}
     return boto3.client(service, endpoint_url=served.url, config=Config(**config), **login)
 
@@ -35,21 +35,21 @@ def client(served: Served, service: str, **config: Any) -> Any:
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )
-def test_the_error_names_the_service(served: Served, service: str, operation: str, given: Any, code: str) -> None:
+def test_error_names_the_missing_service(served: Served, service: str, operation: str, given: Any, code: str) -> None:
     with pytest.raises(ClientError, match=f"does not have the service {service}: ") as refused:
         getattr(client(served, service), operation)(**given)
     answer = refused.value.response
     assert (answer["Error"]["Code"], answer["ResponseMetadata"]["RetryAttempts"]) == (code, 0)
 
 
-def test_so_it_does_without_a_signature(served: Served) -> None:
+def test_unsigned_call_of_a_missing_service_gets_the_error(served: Served) -> None:
     with pytest.raises(ClientError, match="does not have the service AWSCognitoIdentityService"):
         client(served, "cognito-identity").get_id(IdentityPoolId="us-east-1:0")
     with pytest.raises(ClientError, match="does not have the service of this call"):
         client(served, "s3", signature_version=UNSIGNED).get_object(Bucket="a-bucket", Key="a")
 
 
-def test_so_it_does_for_a_presigned_url_with_the_bucket_in_the_host(served: Served) -> None:
+def test_presigned_url_with_the_bucket_in_the_host_gets_the_error(served: Served) -> None:
     url = client(served, "s3", signature_version="s3v4").generate_presigned_url("list_buckets")
     with pytest.raises(HTTPError) as refused:
         urlopen(Request(url, headers={"Host": "a-bucket.localhost"}))  # noqa: S310

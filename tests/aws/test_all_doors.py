@@ -1,4 +1,4 @@
-"""The same refusals at every door of an HSM, whoever opens it."""
+"""Every way into an HSM refuses the same things, and clients find each HSM by its address and its CA."""
 
 from __future__ import annotations
 
@@ -8,13 +8,15 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from engine.keys import refused
+from server.daemon import until
 from server.door import make_certificate
 
-from aws.customer import ADMIN_PASSWORD
+from aws.customer import ADMIN_PASSWORD, Authority
 from aws.place import Place, served_cluster
-from aws.visitor import Visitor, text
-from bridge.cluster import Cluster
-from bridge.engine import HsmError, Role
+from aws.visitor import logged_in, text
+from bridge.cluster import Cluster, members
+from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.door_permissions import Door
 from bridge.engine.settings import MtlsEnforcement
 from bridge.server.client import connect
@@ -22,30 +24,29 @@ from bridge.server.client import connect
 DISCONNECTED = "its mutual TLS enforcement is `cluster`"
 CAROL = "carols-password"
 
-Ask = Callable[..., str]
-"""Carries out an operation of the console's forms; returns the message of the refusal, or nothing."""
+Runner = Callable[..., str]
+"""Runs the operation of a console form; returns the error message, or an empty string."""
 
 
-def through(session: Any) -> Ask:
-    """Ask a session."""
+def session_runner(session: Any) -> Runner:
     operations: dict[str, Callable[..., object]] = {
         "log-in": lambda role, name, password: session.login(Role(role), name, password.encode()),
         "create-user": lambda role, name, password: session.create_user(Role(role), name, password.encode()),
         "delete-user": lambda role, name: session.delete_user(Role(role), name),
     }
 
-    def ask(do: str, **fields: str) -> str:
+    def run(do: str, **fields: str) -> str:
         try:
             operations[do](**fields)
         except HsmError as error:
             return error.message
         return ""
 
-    return ask
+    return run
 
 
-class Building:
-    """A cluster with a trust anchor, and all ways into it."""
+class Doors:
+    """A cluster with a trust anchor, and all ways to connect to it."""
 
     def __init__(self, place: Place, folder: Path) -> None:
         self.place = place
@@ -61,56 +62,54 @@ class Building:
         """Open a session over mutual TLS."""
         return connect(f"{self.place.host}:2223", ca=self.place.ca, certificate=self.certificate, key=self.key)
 
-    def console(self) -> Ask:
+    def console(self) -> Runner:
         """Send the forms of the page for users."""
-        visitor = Visitor(self.place.customer)
-        key = self.place.customer.identities.add_user("grace")
-        visitor.log_in(key, self.place.customer.identities.secret(key))
+        visitor = logged_in(self.place.customer)
 
-        def ask(do: str, **fields: str) -> str:
+        def run(do: str, **fields: str) -> str:
             answer = visitor.submit(f"/clusters/{self.place.cluster}/users", do, **fields)
             return text(answer) if answer.status_code != 200 else ""
 
-        return ask
+        return run
 
     @contextmanager
-    def enter(self, way: Door | str) -> Iterator[Ask]:
-        """Come in by one way."""
+    def enter(self, way: Door | str) -> Iterator[Runner]:
+        """Connect in one way."""
         if way == "console":
             yield self.console()
         elif way is Door.FOLDER:
             with closing(Cluster(self.place.home)) as cluster:
-                yield through(cluster.open_session())
+                yield session_runner(cluster.open_session())
         else:
             opened = {
                 Door.SOCKET: lambda: connect(f"unix:{self.place.daemon.socket}"),
                 Door.CERTIFICATE: self.with_certificate,
                 Door.NETWORK: self.place.connect,
             }
-            with closing(opened[way]()) as session:  # type: ignore[index] # the console is dealt with
-                yield through(session)
+            with closing(opened[way]()) as session:
+                yield session_runner(session)
 
 
 @pytest.fixture(scope="module")
-def building(quick_passwords: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Building]:
+def doors(quick_passwords: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Doors]:
     with served_cluster() as place:
-        yield Building(place, tmp_path_factory.mktemp("clients"))
+        yield Doors(place, tmp_path_factory.mktemp("clients"))
 
 
 @pytest.mark.parametrize("way", [*Door, "console"], ids=str)
-def test_the_same_is_refused_at_every_door(building: Building, way: Door | str) -> None:
+def test_every_door_refuses_the_same(doors: Doors, way: Door | str) -> None:
     carol = {"role": "crypto-user", "name": "carol"}
     admin = {"role": "admin", "name": "admin", "password": ADMIN_PASSWORD.decode()}
-    with building.enter(way) as ask, closing(building.with_certificate()) as officer:
+    with doors.enter(way) as run, closing(doors.with_certificate()) as officer:
         officer.login(Role.ADMIN, "admin", ADMIN_PASSWORD)
-        assert "log in" in ask("create-user", **carol, password=CAROL).lower()
-        assert "Wrong password" in ask("log-in", **{**admin, "password": "wrong-password"})
-        assert ask("log-in", **admin) == ""
-        assert ask("create-user", **carol, password=CAROL) == ""
+        assert "log in" in run("create-user", **carol, password=CAROL).lower()
+        assert "Wrong password" in run("log-in", **{**admin, "password": "wrong-password"})
+        assert run("log-in", **admin) == ""
+        assert run("create-user", **carol, password=CAROL) == ""
         officer.set_mtls_enforcement(MtlsEnforcement.CLUSTER)
         try:
-            refusal = ask("delete-user", **carol)
-            with building.enter(way) as newcomer:
+            refusal = run("delete-user", **carol)
+            with doors.enter(way) as newcomer:
                 again = newcomer("log-in", **admin)
         finally:
             officer.set_mtls_enforcement(MtlsEnforcement.NONE)
@@ -119,3 +118,27 @@ def test_the_same_is_refused_at_every_door(building: Building, way: Door | str) 
     passes = way in (Door.FOLDER, Door.CERTIFICATE)
     for message in (refusal, again):
         assert message == "" if passes else DISCONNECTED in message
+
+
+def test_client_without_a_certificate_does_not_learn_the_homes_path(doors: Doors) -> None:
+    with closing(doors.place.connect()) as session:
+        info = session._link.call("info")
+    assert (info["HOME"], info["MODE"]) == ("", "non-fips")
+
+
+def test_client_refuses_a_cluster_of_another_ca(doors: Doors, tmp_path: Path) -> None:
+    (other := tmp_path / "other.crt").write_text(Authority().certificate)
+    with refused(ReturnCode.DEVICE_REMOVED, "could not be authenticated"):
+        connect(f"{doors.place.host}:2223", ca=other)
+
+
+def test_each_hsm_listens_while_it_runs(doors: Doors) -> None:
+    place = doors.place
+    with closing(Cluster(place.home)) as cluster:
+        added = members.add(cluster)
+        until(lambda: f"{added.address}:2223" in place.daemon.facts()["listen"], "the new HSM listens")
+        place.connect(added.address).close()
+        members.stop(cluster, added.identifier)
+        until(lambda: f"{added.address}:2223" not in place.daemon.facts()["listen"], "the stopped HSM does not")
+        members.start(cluster, added.identifier)
+        members.remove(cluster, added.identifier)

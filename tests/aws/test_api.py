@@ -1,30 +1,20 @@
-"""Requests of AWS's own clients, whoever answers them."""
+"""Service models and the error formats of each protocol."""
 
 from __future__ import annotations
 
 import json
-from pathlib import Path
 
 import pytest
-from botocore.exceptions import ClientError
 
-from aws.account import Account, Clock
+from aws.account import error_of
 from aws.customer import Customer
 from bridge.aws.errors import AwsError
-from bridge.aws.records import Records
 from bridge.aws.service_models import pattern, service_model
 from bridge.aws.service_names import SERVICES
 from bridge.aws.wire_formats import Cbor, Json, Query
 
 
-def test_callers_learn_who_they_are(tmp_path: Path) -> None:
-    account = Account(tmp_path, {}, Records(tmp_path / "aws.db"), Clock())
-    answer = account.client("sts", user="alice", account="444455556666").get_caller_identity()
-    assert (answer["Account"], answer["Arn"]) == ("444455556666", "arn:aws:iam::444455556666:user/alice")
-    assert account.trail == [("GetCallerIdentity", "sts.amazonaws.com", None)]
-
-
-def test_the_patterns_of_every_model_can_be_used() -> None:
+def test_every_pattern_of_the_models_compiles() -> None:
     shapes = [service_model(name).shape_for(shape) for name in SERVICES for shape in service_model(name).shape_names]
     patterns = {shape.metadata["pattern"] for shape in shapes if "pattern" in shape.metadata}
     assert len([pattern(text) for text in patterns]) > 50
@@ -41,20 +31,18 @@ def test_the_patterns_of_every_model_can_be_used() -> None:
         ("kms", "list_keys", "UnrecognizedClientException", 400),
     ],
 )
-def test_each_service_has_its_own_words_for_an_unknown_key(
+def test_each_service_has_its_own_error_for_a_revoked_key(
     region: Customer, name: str, operation: str, code: str, status: int
 ) -> None:
     client = region.client(name, user="gone")
     for key in next(user["access-keys"] for user in region.identities.users() if user["user"] == "gone"):
         region.identities.revoke_key(key)
-    with pytest.raises(ClientError) as refusal:
-        getattr(client, operation)()
-    answer = refusal.value.response
-    assert (answer["Error"]["Code"], answer["ResponseMetadata"]["HTTPStatusCode"]) == (code, status)
+    error = error_of(getattr(client, operation))
+    assert (error["Code"], error["Status"]) == (code, status)
 
 
 @pytest.mark.parametrize("code", ["InvalidParameterValue", "InvalidParameterValueException"])
-def test_a_service_that_had_another_protocol_names_errors_for_both(code: str) -> None:
+def test_query_compatible_service_names_errors_for_both_protocols(code: str) -> None:
     error, model = AwsError(code, "why"), service_model("cloudwatch")
     for form in (Json(), Cbor()):
         answer = form.refuse(error, "1", model)

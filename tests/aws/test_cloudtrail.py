@@ -1,17 +1,16 @@
-"""The log of calls: its refusals, and a disk without room for it."""
+"""The log of calls: error codes in events, and a full disk."""
 
 from __future__ import annotations
 
 import json
-from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 from typing import Any
 from unittest.mock import patch
 
 import pytest
-from botocore.exceptions import ClientError
 
+from aws.account import error_of
 from aws.customer import Customer
 from bridge.aws import cloudtrail
 from bridge.aws.cloudtrail import TrailFile
@@ -20,29 +19,25 @@ from bridge.aws.identities import ADMINISTRATOR
 from bridge.aws.records import Place
 
 
-def refused(call: Callable[[], object]) -> bool:
-    with pytest.raises(AwsError, match="log of calls cannot be written") as caught:
-        call()
-    return caught.value.code == "InternalFailure"
-
-
-def test_a_change_that_could_not_be_recorded_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_change_is_refused_if_the_disk_is_too_full_to_log_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     file = TrailFile(tmp_path / "cloudtrail.jsonl")
     file.require_room("CreateKey")
     monkeypatch.setattr(cloudtrail, "_MIN_FREE_BYTES", 2**80)
-    assert refused(lambda: file.require_room("CreateKey"))
+    with pytest.raises(AwsError, match="log of calls cannot be written") as caught:
+        file.require_room("CreateKey")
+    assert caught.value.code == "InternalFailure"
     file.require_room("Encrypt")
     file.close()
 
 
-def test_what_happens_by_itself_needs_no_log(tmp_path: Path) -> None:
+def test_service_event_does_not_fail_if_the_log_does(tmp_path: Path) -> None:
     file = TrailFile(tmp_path / "cloudtrail.jsonl")
     file.close()  # as if it could not be written
     file.record_service_event("kms.amazonaws.com", Place("1", "eu-west-1"), "DeleteKey", {})
 
 
 @pytest.mark.parametrize(
-    ("user", "service", "operation", "given", "code"),
+    ("user", "service", "operation", "params", "code"),
     [
         ("denied", "kms", "list_keys", {"Limit": 1}, "AccessDenied"),
         ("denied", "cloudhsmv2", "describe_clusters", {"MaxResults": 1}, "AccessDenied"),
@@ -56,16 +51,12 @@ def test_what_happens_by_itself_needs_no_log(tmp_path: Path) -> None:
         ("allowed", "kms", "describe_key", {"KeyId": "alias/none"}, "NotFoundException"),
     ],
 )
-def test_a_refusal_has_the_code_of_cloudtrail(
-    region: Customer, tmp_path: Path, user: str, service: str, operation: str, given: dict[str, Any], code: str
+def test_event_has_cloudtrails_error_code(
+    region: Customer, tmp_path: Path, user: str, service: str, operation: str, params: dict[str, Any], code: str
 ) -> None:
     client = region.client(service, user=user, policy=ADMINISTRATOR if user == "allowed" else {"Statement": []})
-    with (
-        closing(TrailFile(tmp_path / "trail")) as trail,
-        patch.object(region.api, "trail", trail.record),
-        pytest.raises(ClientError) as caught,
-    ):
-        getattr(client, operation)(**given)
+    with closing(TrailFile(tmp_path / "trail")) as trail, patch.object(region.api, "trail", trail.record):
+        error = error_of(getattr(client, operation), **params)
     event = json.loads((tmp_path / "trail").read_text())
-    assert (event["errorCode"], event["errorMessage"]) == (code, caught.value.response["Error"]["Message"])
+    assert (event["errorCode"], event["errorMessage"]) == (code, error["Message"])
     assert (event["requestParameters"] is None) is (code == "AccessDenied")

@@ -8,11 +8,12 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from botocore.exceptions import ClientError
 from conftest import PASSWORDS
 from engine.keys import new_aes
 from server.daemon import running, until
 
+from aws.customer import Customer
+from aws.kms import refused
 from aws.watching import HERE, Watching
 from bridge.aws.cloudwatch_metrics import Sample, Samples
 from bridge.aws.records import Place
@@ -33,7 +34,7 @@ def account(home: Path) -> Watching:
             new_aes(session, TOKEN=True)
         members.stop(cluster, members.add(cluster).identifier)
     account = Watching(home)
-    # A minute begins.
+    # Start at a full hour.
     account.clock.now = account.clock.now // HOUR * HOUR
     return account
 
@@ -42,11 +43,9 @@ def moment(account: Watching, minutes: float = 0) -> datetime:
     return datetime.fromtimestamp(account.clock.now + minutes * 60, UTC)
 
 
-def statistics(
-    account: Watching, name: str, minutes: float = 5, period: int = 60, **given: Any
-) -> list[dict[str, Any]]:
+def statistics(account: Watching, name: str, minutes: float = 5, period: int = 60, **overrides: Any) -> list[Any]:
     """Return a metric of the last minutes."""
-    asked = {
+    request = {
         "Namespace": "AWS/CloudHSM",
         "MetricName": name,
         "Dimensions": [{"Name": "ClusterId", "Value": account.cluster}],
@@ -55,7 +54,7 @@ def statistics(
         "Period": period,
         "Statistics": ["Sum", "Maximum", "SampleCount"],
     }
-    present = {name: value for name, value in (asked | given).items() if value}
+    present = {name: value for name, value in (request | overrides).items() if value}
     found = account.client("cloudwatch").get_metric_statistics(**present)
     return [{"at": point.pop("Timestamp"), **point} for point in found["Datapoints"]]
 
@@ -63,24 +62,19 @@ def statistics(
 def test_each_hsm_has_its_metrics(account: Watching) -> None:
     client = account.client("cloudwatch")
     listed = client.list_metrics(Namespace="AWS/CloudHSM", Dimensions=[{"Name": "HsmId"}])["Metrics"]
-    assert {metric["MetricName"] for metric in listed} == {
-        *("HsmUnhealthy", "HsmKeysSessionOccupied", "HsmKeysTokenOccupied", "HsmSessionCount", "HsmUsersAvailable"),
-    }
+    names = {"HsmUnhealthy", "HsmKeysSessionOccupied", "HsmKeysTokenOccupied", "HsmSessionCount", "HsmUsersAvailable"}
+    assert {metric["MetricName"] for metric in listed} == names
     assert len(listed) == 2 * 5
     assert client.list_metrics(Namespace="AWS/EC2")["Metrics"] == []
     assert client.list_metrics(MetricName="HsmUnhealthy", RecentlyActive="PT3H")["Metrics"] != []
     (unhealthy,) = statistics(account, "HsmUnhealthy")
     assert unhealthy == {"at": moment(account), "Unit": "Count", "Sum": 1, "Maximum": 1, "SampleCount": 2}
     assert [point["Sum"] for point in statistics(account, "HsmKeysTokenOccupied")] == [2]
-    power = [
-        statistics(account, "HsmUnhealthy", Dimensions=metric["Dimensions"])[0]["Sum"]
-        for metric in listed
-        if metric["MetricName"] == "HsmUnhealthy"
-    ]
-    assert sorted(power) == [0, 1]
+    hsms = [metric["Dimensions"] for metric in listed if metric["MetricName"] == "HsmUnhealthy"]
+    assert sorted(statistics(account, "HsmUnhealthy", Dimensions=hsm)[0]["Sum"] for hsm in hsms) == [0, 1]
 
 
-def test_samples_are_taken_each_minute_and_gathered_by_period(account: Watching) -> None:
+def test_samples_are_taken_each_minute_and_grouped_by_period(account: Watching) -> None:
     for _ in range(4):
         account.api.run_due_tasks()
         account.api.run_due_tasks()
@@ -88,28 +82,17 @@ def test_samples_are_taken_each_minute_and_gathered_by_period(account: Watching)
     account.api.run_due_tasks()
     begin = moment(account, -4)
     points = statistics(account, "HsmUnhealthy", 4)
-    assert [(point["at"], point["SampleCount"]) for point in points] == [
-        (moment(account, at), 2) for at in range(-4, 1)
-    ]
-    (first, second) = statistics(
-        account, "HsmUsersAvailable", 4, 180, Statistics=["Average"], ExtendedStatistics=["p50"]
-    )
+    expected = [(moment(account, at), 2) for at in range(-4, 1)]
+    assert [(point["at"], point["SampleCount"]) for point in points] == expected
+    first, second = statistics(account, "HsmUsersAvailable", 4, 180, Statistics=["Average"], ExtendedStatistics=["p50"])
     assert (first["at"], second["at"]) == (begin, moment(account, -1))
     assert first["Average"] == first["ExtendedStatistics"]["p50"] == 1024 - 4
     metric = {"Namespace": "AWS/CloudHSM", "MetricName": "HsmUnhealthy"}
-    metric["Dimensions"] = [{"Name": "ClusterId", "Value": account.cluster}]  # type: ignore[assignment]
+    metric["Dimensions"] = [{"Name": "ClusterId", "Value": account.cluster}]
     query = {"Id": "q", "MetricStat": {"Metric": metric, "Period": 60, "Stat": "Maximum"}}
-    pages = (
-        account.client("cloudwatch")
-        .get_paginator("get_metric_data")
-        .paginate(
-            MetricDataQueries=[query, {**query, "Id": "r", "Label": "again"}],
-            StartTime=begin,
-            EndTime=moment(account, 1),
-            ScanBy="TimestampAscending",
-            MaxDatapoints=3,
-        )
-    )
+    params = {"StartTime": begin, "EndTime": moment(account, 1), "ScanBy": "TimestampAscending", "MaxDatapoints": 3}
+    paginator = account.client("cloudwatch").get_paginator("get_metric_data")
+    pages = paginator.paginate(MetricDataQueries=[query, {**query, "Id": "r", "Label": "again"}], **params)
     results = [result for page in pages for result in page["MetricDataResults"]]
     for name, label in (("q", "HsmUnhealthy"), ("r", "again")):
         mine = [result for result in results if result["Id"] == name]
@@ -118,7 +101,7 @@ def test_samples_are_taken_each_minute_and_gathered_by_period(account: Watching)
         assert [value for result in mine for value in result["Values"]] == [1] * 5
 
 
-def test_samples_go_after_15_days(account: Watching) -> None:
+def test_samples_expire_after_15_days(account: Watching) -> None:
     begun = account.clock.now
     for days in (0, 14, 2):
         account.clock.move(days * 24 * HOUR)
@@ -127,7 +110,7 @@ def test_samples_go_after_15_days(account: Watching) -> None:
     assert times == {begun + days * 24 * HOUR for days in (14, 16)}
 
 
-def test_sessions_and_their_keys_are_counted_by_the_daemon(pristine_home: Path) -> None:
+def test_daemon_counts_sessions_their_keys_and_requests(pristine_home: Path) -> None:
     with running(pristine_home) as daemon, closing(connect(f"unix:{daemon.socket}")) as session:
         account = Watching(daemon.home)
         session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
@@ -142,14 +125,14 @@ def test_sessions_and_their_keys_are_counted_by_the_daemon(pristine_home: Path) 
         for _ in range(10):
             session.random(8)
         account.clock.move(60)
-        (asked,) = statistics(account, "Requests", 0, Namespace="hsmbridge")
-        assert asked["Sum"] >= 10
+        (request,) = statistics(account, "Requests", 0, Namespace="hsmbridge")
+        assert request["Sum"] >= 10
         (metric,) = account.client("cloudwatch").list_metrics(Namespace="hsmbridge")["Metrics"]
         assert [each["Name"] for each in metric["Dimensions"]] == ["ClusterId"]
 
 
 @pytest.mark.parametrize(
-    ("given", "code"),
+    ("overrides", "code"),
     [
         ({"Period": 61}, "InvalidParameterValue"),
         ({"Statistics": []}, "MissingParameter"),
@@ -158,19 +141,17 @@ def test_sessions_and_their_keys_are_counted_by_the_daemon(pristine_home: Path) 
         ({"StartTime": datetime(2100, 1, 1, tzinfo=UTC)}, "ValidationError"),
     ],
 )
-def test_refusals_are_those_of_cloudwatch(account: Watching, given: dict[str, Any], code: str) -> None:
-    with pytest.raises(ClientError) as refusal:
-        statistics(account, "HsmUnhealthy", **given)
-    assert refusal.value.response["Error"]["Code"] == code
+def test_invalid_request_has_cloudwatchs_error(account: Watching, overrides: dict[str, Any], code: str) -> None:
+    with refused(code):
+        statistics(account, "HsmUnhealthy", **overrides)
 
 
-def test_a_token_must_be_one_of_the_service(account: Watching) -> None:
-    with pytest.raises(ClientError, match="InvalidNextToken"):
-        account.client("cloudwatch").list_metrics(NextToken="9" * 5000)
+def test_invalid_token_is_refused(region: Customer) -> None:
+    with refused("InvalidNextToken"):
+        region.client("cloudwatch").list_metrics(NextToken="9" * 5000)
 
 
-def test_damaged_metrics_begin_anew(tmp_path: Path) -> None:
-    """A power failure may leave zeros. Nobody needs old metrics as much as the server."""
+def test_damaged_database_is_reset(tmp_path: Path) -> None:
     file = tmp_path / "metrics.db"
     sample = Sample("cluster-1", "", 60, {"Requests": 1.0})
     for _ in range(2):
@@ -181,7 +162,7 @@ def test_damaged_metrics_begin_anew(tmp_path: Path) -> None:
         file.write_bytes(bytes(file.stat().st_size))
 
 
-def test_a_daemon_that_starts_has_counted_nothing(account: Watching, home: Path) -> None:
+def test_starting_daemon_has_counted_nothing(account: Watching, home: Path) -> None:
     lock = HomeLock(home)
     try:
         assert [point["Sum"] for point in statistics(account, "Requests", Namespace="hsmbridge")] == [0]

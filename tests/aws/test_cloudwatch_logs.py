@@ -9,16 +9,15 @@ from contextlib import closing
 from itertools import chain
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 
 import pytest
 from botocore.exceptions import ClientError
 from conftest import PASSWORDS
 
-from aws.account import Account
+from aws.account import DAY, error_of
 from aws.customer import Customer
 from aws.watching import Watching
-from bridge.aws.cloudhsm import Homes
-from bridge.aws.cloudwatch_logs import Logs
 from bridge.cluster import Cluster, members
 from bridge.engine import HsmError, Role
 from bridge.engine.audit_text import format_record
@@ -51,9 +50,8 @@ def group(account: Watching) -> str:
 
 def test_each_cluster_is_a_group_and_each_hsm_a_stream(account: Watching, logs: Any, group: str) -> None:
     (found,) = logs.describe_log_groups(logGroupNamePrefix="/aws/cloudhsm/")["logGroups"]
-    assert (found["logGroupName"], found["arn"]) == (
-        *(group, f"arn:aws:logs:eu-central-1:111122223333:log-group:{group}:*"),
-    )
+    assert found["logGroupName"] == group
+    assert found["arn"] == f"arn:aws:logs:eu-central-1:111122223333:log-group:{group}:*"
     with closing(Cluster(account.folder.parent)) as cluster:
         identifiers = {member.membership.identifier for member in members.members(cluster)}
     streams = logs.describe_log_streams(logGroupName=group)["logStreams"]
@@ -69,20 +67,20 @@ def test_each_cluster_is_a_group_and_each_hsm_a_stream(account: Watching, logs: 
     assert account.client("logs", account="444455556666").describe_log_groups()["logGroups"] == []
 
 
-def test_events_are_the_records_and_come_in_pages_both_ways(account: Watching, logs: Any, group: str) -> None:
+def test_events_are_the_audit_records_in_pages_both_ways(account: Watching, logs: Any, group: str) -> None:
     wanted = [format_record(record) for record in read_audit(account.folder.parent)]
     with closing(Cluster(account.folder.parent)) as cluster:
         stream = members.members(cluster)[0].membership.identifier
     named = {"logGroupName": group, "logStreamName": stream, "limit": 2}
 
     def pages(token: str, **first: Any) -> list[list[str]]:
-        found, given = [], first
+        found, params = [], first
         while True:
-            page = logs.get_log_events(**named, **given)
-            if page[token] == given.get("nextToken"):
+            page = logs.get_log_events(**named, **params)
+            if page[token] == params.get("nextToken"):
                 return found
             found.append([event["message"] for event in page["events"]])
-            given = {"nextToken": page[token]}
+            params = {"nextToken": page[token]}
 
     forward = pages("nextForwardToken", startFromHead=True)
     assert [*chain(*forward)] == wanted
@@ -90,12 +88,12 @@ def test_events_are_the_records_and_come_in_pages_both_ways(account: Watching, l
     assert [len(page) for page in forward[:-2]] == [2] * (len(forward) - 2)
 
 
-def test_events_are_found_by_words_and_time(logs: Any, group: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_events_are_filtered_by_terms_and_time(logs: Any, group: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("bridge.aws.cloudwatch_logs._READ_BATCH", 3)
 
-    def found(pattern: str = "", **given: Any) -> list[dict[str, Any]]:
+    def found(pattern: str = "", **params: Any) -> list[dict[str, Any]]:
         pages = logs.get_paginator("filter_log_events").paginate(
-            logGroupName=group, filterPattern=pattern, PaginationConfig={"PageSize": 2}, **given
+            logGroupName=group, filterPattern=pattern, PaginationConfig={"PageSize": 2}, **params
         )
         return [event for page in pages for event in page["events"]]
 
@@ -121,41 +119,27 @@ def test_events_are_found_by_words_and_time(logs: Any, group: str, monkeypatch: 
     assert found("CN_LOGIN", logStreamNames=[one]) == [event for event in logins if event["logStreamName"] == one]
 
 
-def test_what_is_not_there_is_refused(logs: Any, group: str) -> None:
-    def refusal(operation: str, **given: Any) -> str:
-        with pytest.raises(ClientError) as caught:
-            getattr(logs, operation)(**given)
-        return str(caught.value.response["Error"]["Code"])
+def test_invalid_requests_are_refused(logs: Any, group: str) -> None:
+    def code_of(operation: str, **params: Any) -> str:
+        return str(error_of(getattr(logs, operation), **params)["Code"])
 
     missing, invalid = "ResourceNotFoundException", "InvalidParameterException"
-    assert refusal("describe_log_streams", logGroupName="/aws/cloudhsm/cluster-aaaaaaaaaaa") == missing
-    assert refusal("get_log_events", logGroupName=group, logStreamName="hsm-none") == missing
-    assert refusal("filter_log_events", logGroupName=group, logStreamNames=["hsm-none"]) == missing
-    assert refusal("filter_log_events", logGroupName=group, filterPattern="{ $.a = 1 }") == invalid
-    assert refusal("filter_log_events", logGroupName=group, nextToken="x") == invalid
-    assert refusal("describe_log_groups", nextToken="x") == invalid
-    assert refusal("describe_log_groups", nextToken="9" * 5000) == invalid
-    assert refusal("filter_log_events") == invalid
-    assert refusal("filter_log_events", logGroupName=group, filterPattern="CN_*") == invalid
-    assert refusal("filter_log_events", logGroupName=group, startFromHead=False, startTime=1_704_067_199_999) == invalid
-    assert (
-        refusal("describe_log_streams", logGroupName=group, orderBy="LastEventTime", logStreamNamePrefix="h") == invalid
-    )
-    assert refusal("describe_log_streams", logGroupName=group, logGroupIdentifier=group) == "ValidationException"
+    assert code_of("describe_log_streams", logGroupName="/aws/cloudhsm/cluster-aaaaaaaaaaa") == missing
+    assert code_of("get_log_events", logGroupName=group, logStreamName="hsm-none") == missing
+    assert code_of("filter_log_events", logGroupName=group, logStreamNames=["hsm-none"]) == missing
+    assert code_of("filter_log_events", logGroupName=group, filterPattern="{ $.a = 1 }") == invalid
+    assert code_of("filter_log_events", logGroupName=group, nextToken="x") == invalid
+    assert code_of("describe_log_groups", nextToken="x") == invalid
+    assert code_of("describe_log_groups", nextToken="9" * 5000) == invalid
+    assert code_of("filter_log_events") == invalid
+    assert code_of("filter_log_events", logGroupName=group, filterPattern="CN_*") == invalid
+    assert code_of("filter_log_events", logGroupName=group, startFromHead=False, startTime=1_704_067_199_999) == invalid
+    by_time = {"logGroupName": group, "orderBy": "LastEventTime"}
+    assert code_of("describe_log_streams", **by_time, logStreamNamePrefix="h") == invalid
+    assert code_of("describe_log_streams", logGroupName=group, logGroupIdentifier=group) == "ValidationException"
 
 
-def test_a_policy_may_allow_one_group(account: Watching, group: str) -> None:
-    arn = f"arn:aws:logs:*:*:log-group:{group}:*"
-    policy = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "logs:Filter*", "Resource": arn}]}
-    client = account.client("logs", policy=policy, user="auditor")
-    assert client.filter_log_events(logGroupName=group)["events"]
-    with pytest.raises(ClientError, match=r"auditor is not authorized to perform: logs:FilterLogEvents on .*x"):
-        client.filter_log_events(logGroupName="/aws/cloudhsm/x")
-
-
-def test_events_go_with_their_time_and_their_group(
-    logs: Any, group: str, account: Watching, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_retention_and_deletion_hide_events(logs: Any, group: str, account: Watching) -> None:
     def found() -> int:
         return len(logs.filter_log_events(logGroupName=group)["events"])
 
@@ -163,8 +147,7 @@ def test_events_go_with_their_time_and_their_group(
     assert logs.describe_log_groups()["logGroups"][0]["retentionInDays"] == 7
     every, now = found(), time.time()
     assert every
-    with monkeypatch.context() as later:
-        later.setattr("bridge.aws.cloudwatch_logs.time.time", lambda: now + 8 * 24 * 60 * 60)
+    with patch("time.time", lambda: now + 8 * DAY):
         assert found() == 0
         logs.delete_retention_policy(logGroupName=group)
         assert found() == every
@@ -176,7 +159,7 @@ def test_events_go_with_their_time_and_their_group(
     assert len(list(read_audit(account.folder.parent))) > 4
 
 
-def test_a_damaged_cluster_hides_no_other(account: Watching, logs: Any, group: str) -> None:
+def test_damaged_cluster_does_not_hide_others(account: Watching, logs: Any, group: str) -> None:
     home, other = account.folder.parent, "cluster-aaaaaaaaaaa"
     account.know(other)
     shutil.copytree(home, home / "clusters" / other, ignore=shutil.ignore_patterns("aws"))
@@ -188,12 +171,10 @@ def test_a_damaged_cluster_hides_no_other(account: Watching, logs: Any, group: s
         logs.describe_log_streams(logGroupName=f"/aws/cloudhsm/{other}")
 
 
-def test_a_log_outlives_its_hsm_and_nothing_else_of_it(customer: Customer) -> None:
+def test_deleted_hsm_leaves_its_log_and_no_keys(customer: Customer) -> None:
     cluster = customer.new_cluster()
     hsm = customer.add_hsm(cluster)["HsmId"]
-    services = {"logs": Logs(customer.records, Homes(customer.folder))}
-    logs = Account(customer.folder, services, customer.records, customer.clock).client("logs")
-    group = f"/aws/cloudhsm/{cluster}"
+    logs, group = customer.client("logs"), f"/aws/cloudhsm/{cluster}"
     before = logs.filter_log_events(logGroupName=group)["events"]
     assert before
     customer.cloudhsm.delete_hsm(ClusterId=cluster, HsmId=hsm)
@@ -201,11 +182,11 @@ def test_a_log_outlives_its_hsm_and_nothing_else_of_it(customer: Customer) -> No
     assert not customer.home(cluster).exists()
     assert logs.filter_log_events(logGroupName=group, logStreamNames=[hsm])["events"] == before
     assert [found["logGroupName"] for found in logs.describe_log_groups()["logGroups"]] == [group]
-    (kept,) = (customer.folder / "aws/logs").rglob("*.db")
-    assert oct(kept.stat().st_mode)[-3:] == "600"
-    assert {oct(folder.stat().st_mode)[-3:] for folder in kept.parents[:4]} == {"700"}
-    with closing(sqlite3.connect(kept)) as database:
+    (saved,) = (customer.folder / "aws/logs").rglob("*.db")
+    assert oct(saved.stat().st_mode)[-3:] == "600"
+    assert {oct(folder.stat().st_mode)[-3:] for folder in saved.parents[:4]} == {"700"}
+    with closing(sqlite3.connect(saved)) as database:
         assert database.execute("SELECT count(*) FROM records").fetchone() == (0,)
     logs.delete_log_group(logGroupName=group)
     assert logs.describe_log_groups()["logGroups"] == []
-    assert not kept.exists()
+    assert not saved.exists()

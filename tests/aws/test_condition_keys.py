@@ -1,4 +1,4 @@
-"""The condition keys of policies: each has the value that it has with AWS, or is refused."""
+"""Condition keys of policies: each has AWS's value, or is refused."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ EVERYTHING = {"Effect": "Allow", "Action": "*", "Resource": "*"}
 
 
 def policy(**denied: Any) -> dict[str, Any]:
-    """Return a policy that allows everything but one thing."""
+    """Return a policy that allows everything except one thing."""
     return {"Version": "2012-10-17", "Statement": [EVERYTHING, {**EVERYTHING, "Effect": "Deny", **denied}]}
 
 
@@ -53,9 +53,7 @@ def policy(**denied: Any) -> dict[str, Any]:
         ("Null", "ec2:SourceInstanceARN", "true", "false"),
     ],
 )
-def test_every_request_has_the_keys_that_it_has_with_aws(
-    region: Customer, name: str, key: str, value: Any, other: Any
-) -> None:
+def test_request_has_the_same_keys_as_with_aws(region: Customer, name: str, key: str, value: Any, other: Any) -> None:
     client = region.client("kms", user="keys", policy=policy(Action="kms:*", Condition={name: {key: value}}))
     with refused("AccessDeniedException", "explicit deny"):
         client.list_keys()
@@ -64,7 +62,7 @@ def test_every_request_has_the_keys_that_it_has_with_aws(
         client.list_keys()
 
 
-def test_a_link_that_was_followed_is_a_condition() -> None:
+def test_referer_is_a_condition_key() -> None:
     headers = [(b"user-agent", b"browser"), (b"referer", b"https://example.com/a")]
     client = client_of(Request({"type": "http", "client": ("127.0.0.1", 80), "headers": headers}))
     condition = {"StringLike": {"aws:Referer": "https://example.com/*", "aws:UserAgent": "browser"}}
@@ -72,20 +70,20 @@ def test_a_link_that_was_followed_is_a_condition() -> None:
     assert may_list_keys(client._replace(referer=""), condition) is True
 
 
-def test_an_ipv4_client_has_its_address_at_a_server_with_ipv6() -> None:
+def test_ipv4_client_of_an_ipv6_server_has_its_own_address() -> None:
     client = client_of(Request({"type": "http", "client": ("::ffff:127.0.0.1", 80), "headers": []}))
     assert may_list_keys(client, {"IpAddress": {"aws:SourceIp": "127.0.0.0/8"}}) is False
 
 
 def may_list_keys(client: Client, denied: dict[str, Any]) -> bool:
-    """Tell whether a user may list keys who may do everything but under a condition."""
+    """Return whether a user may list keys whose policy denies everything under a condition."""
     caller = Caller("111122223333", "a", "", (policy(Condition=denied),))
     call = Call("ListKeys", {}, caller, Place("111122223333", "eu-central-1"), 0, "", client)
     return is_permitted(call, "kms:ListKeys", Resource())
 
 
 @pytest.mark.parametrize(("address", "secure"), [("127.0.0.1", True), ("::1", True), ("192.0.2.7", False), ("", False)])
-def test_only_requests_on_this_machine_are_secure(address: str, secure: bool) -> None:
+def test_only_loopback_requests_are_secure(address: str, secure: bool) -> None:
     assert may_list_keys(Client(address), {"Bool": {"aws:SecureTransport": "false"}}) is secure
 
 
@@ -106,33 +104,27 @@ def test_only_requests_on_this_machine_are_secure(address: str, secure: bool) ->
         ("sts:AssumeRole", "iam:ResourceTag/team"),
     ],
 )
-def test_a_key_that_aws_has_is_taken(action: str | list[str], key: str) -> None:
+def test_aws_key_is_accepted(action: str | list[str], key: str) -> None:
     require_policy(policy(Action=action, Condition={"StringEquals": {key: "x"}}))
 
 
-UNKNOWN = [
-    ("*", "aws:PrincipalTyp"),
-    ("*", "PrincipalType"),
-    ("*", "aws:ResourceTag"),
-    ("*", "aws:ResourceTag/"),
-    ("*", "aws:ResourceTag:team"),
-    ("*", "awz:PrincipalType"),
-    ("s3:*", "aws:PrincipalTyp"),
-    ("s3:*", "kms:KeySpecs"),
-    ("kms:*", "s3:prefix"),
-    ("kms:*", "kms:KeySpecs"),
-    ("cloudhsm:*", "cloudhsm:ClusterId"),
-    ("ec2:*", "ec2:Vcp"),
-]
-
-
-@pytest.mark.parametrize(("action", "key"), UNKNOWN)
-def test_another_key_is_refused(action: str, key: str) -> None:
+@pytest.mark.parametrize(
+    ("action", "key"),
+    [
+        *(("*", key) for key in ("aws:PrincipalTyp", "PrincipalType", "awz:PrincipalType")),
+        *(("*", key) for key in ("aws:ResourceTag", "aws:ResourceTag/", "aws:ResourceTag:team")),
+        *(("s3:*", key) for key in ("aws:PrincipalTyp", "kms:KeySpecs")),
+        *(("kms:*", key) for key in ("s3:prefix", "kms:KeySpecs")),
+        ("cloudhsm:*", "cloudhsm:ClusterId"),
+        ("ec2:*", "ec2:Vcp"),
+    ],
+)
+def test_unknown_key_is_refused(action: str, key: str) -> None:
     with pytest.raises(AwsError, match=f"cannot check the condition key {key}: correct its name"):
         require_policy(policy(Action=action, Condition={"StringEquals": {key: "x"}}))
 
 
-def test_a_key_is_refused_wherever_a_policy_is_set(customer: Customer, served: Served, tmp_path: Path) -> None:
+def test_unknown_key_is_refused_wherever_a_policy_is_set(customer: Customer, served: Served, tmp_path: Path) -> None:
     wrong = policy(Condition={"StringEquals": {"aws:PrincipalTyp": "User"}})
     file = tmp_path / "policy.json"
     file.write_text(json.dumps(wrong))
@@ -147,13 +139,12 @@ def test_a_key_is_refused_wherever_a_policy_is_set(customer: Customer, served: S
     with refused("MalformedPolicyDocumentException", "aws:PrincipalTyp"):
         kms.put_key_policy(KeyId=key, Policy=json.dumps(wrong))
     customer.active_cluster()
-    (backup,) = cloudhsm.describe_backups()["Backups"]
+    (backup,) = customer.backups()
     with refused("CloudHsmInvalidRequestException", "aws:PrincipalTyp"):
         cloudhsm.put_resource_policy(ResourceArn=backup["BackupArn"], Policy=json.dumps(wrong))
-    customer.service.close()
 
 
-def test_a_user_whose_old_policy_would_be_refused_gets_a_new_key(tmp_path: Path) -> None:
+def test_user_with_an_outdated_policy_can_get_a_new_key(tmp_path: Path) -> None:
     old = {"policy": policy(Condition={"StringEquals": {"aws:PrincipalTyp": "User"}})}
     with closing(Records(tmp_path / "aws.db")) as records:
         records.put("user", Place("111122223333", ""), "old", {"policies": old})

@@ -1,4 +1,4 @@
-"""The console: each page does what AWS's interfaces do, and typed text stays text."""
+"""The console's pages for clusters, backups, users, logs and metrics."""
 
 from __future__ import annotations
 
@@ -26,21 +26,17 @@ from bridge.cluster import Cluster
 from bridge.engine import HsmError, Role
 
 
-def create(visitor: Visitor, **fields: str) -> str:
-    """Create a cluster, and return its identifier."""
-    subnets = ["subnet-11111111", "subnet-22222222"]
-    given = {"type": "hsm2m.medium", "mode": "NON_FIPS", "days": "30", "name": "payments"} | fields
-    return str(visitor.submit("/create", "create", subnet=subnets, **given).url.path.rpartition("/")[2])
-
-
-def test_a_cluster_is_made_and_initialized_by_forms(customer: Customer, visitor: Visitor) -> None:
+def test_cluster_is_created_and_initialized_with_forms(customer: Customer, visitor: Visitor) -> None:
     assert f"There is no cluster in {REGION}" in visitor.read("/")
-    cluster = create(visitor)
+    fields = {"type": "hsm2m.medium", "mode": "NON_FIPS", "days": "30", "name": "payments"}
+    cluster = visitor.submit("/create", "create", subnet=["subnet-11111111", "subnet-22222222"], **fields).url.path[
+        -19:
+    ]
     page = f"/clusters/{cluster}"
     assert f"{cluster} payments" in visitor.read("/")
     assert "create the first HSM" in visitor.read(page)
-    made = text(visitor.submit(page, "create-hsm", zone=f"{REGION}b"))
-    assert "You created hsm-" in made
+    created = text(visitor.submit(page, "create-hsm", zone=f"{REGION}b"))
+    assert "You created hsm-" in created
     request = visitor.http.get(f"/console{page}/certificates/ClusterCsr")
     assert request.headers["content-disposition"] == f'attachment; filename="{cluster}_ClusterCsr.csr"'
     files = {"signed": customer.authority.sign(request.text), "anchor": customer.authority.certificate}
@@ -59,7 +55,7 @@ def test_a_cluster_is_made_and_initialized_by_forms(customer: Customer, visitor:
         (("HSMBRIDGE_CONTAINER", "KUBERNETES_SERVICE_HOST"), "kubectl exec deploy/hsm -- hsmbridge"),
     ],
 )
-def test_the_login_names_commands_as_its_reader_types_them(
+def test_login_page_shows_commands_for_its_environment(
     visitor: Visitor, monkeypatch: pytest.MonkeyPatch, variables: tuple[str, ...], command: str
 ) -> None:
     for name in ("HSMBRIDGE_CONTAINER", "KUBERNETES_SERVICE_HOST"):
@@ -71,7 +67,7 @@ def test_the_login_names_commands_as_its_reader_types_them(
     assert re.findall(r"(?:<code>|`)([^<`]*hsmbridge) aws", page) == 3 * [command]
 
 
-def test_a_container_shows_what_programs_need_without_the_command(
+def test_container_shows_a_configuration_for_programs(
     customer: Customer, visitor: Visitor, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     cluster = customer.active_cluster()
@@ -100,17 +96,16 @@ def test_hsms_and_clusters_are_deleted(customer: Customer, visitor: Visitor) -> 
     assert customer.cloudhsm.describe_clusters()["Clusters"] == []
 
 
-def test_what_was_typed_is_still_there_after_a_refusal(visitor: Visitor) -> None:
-    refused = visitor.submit(
-        "/create", "create", type="hsm2m.medium", mode="FIPS", days="5", name="ledger", subnet="subnet-11111111"
-    )
+def test_form_keeps_its_input_after_an_error(visitor: Visitor) -> None:
+    fields = {"type": "hsm2m.medium", "mode": "FIPS", "days": "5", "name": "ledger", "subnet": "subnet-11111111"}
+    refused = visitor.submit("/create", "create", **fields)
     assert "7 to 379 DAYS" in text(refused)
     assert 'value="ledger"' in refused.text
     assert 'value="FIPS" required checked' in refused.text
 
 
 @pytest.mark.parametrize("typed", ["<script>alert(1)</script>", '"><img src=x>', "' onfocus='x"])
-def test_typed_text_stays_text(visitor: Visitor, typed: str) -> None:
+def test_input_is_escaped(visitor: Visitor, typed: str) -> None:
     refused = visitor.submit("/create", "create", type="hsm2m.medium", name=typed, subnet="subnet-11111111")
     assert "Tags have letters, digits" in text(refused)
     assert f'value="{escape(typed)}"' in refused.text
@@ -119,7 +114,7 @@ def test_typed_text_stays_text(visitor: Visitor, typed: str) -> None:
     assert typed not in refused.text + listed.text
 
 
-def test_refusals_have_no_names_and_patterns_of_the_api(customer: Customer, visitor: Visitor) -> None:
+def test_errors_have_no_member_names_or_patterns(customer: Customer, visitor: Visitor) -> None:
     cluster = customer.new_cluster()
     customer.add_hsm(cluster)
     page, signed = f"/clusters/{cluster}", customer.authority.certificate
@@ -135,7 +130,7 @@ def test_refusals_have_no_names_and_patterns_of_the_api(customer: Customer, visi
         assert not re.search("pattern|constraint|SignedCert|Invalid", text(answer))
 
 
-def test_who_is_not_logged_in_keeps_the_console_busy_with_no_form(visitor: Visitor) -> None:
+def test_nested_form_of_a_stranger_is_handled_quickly(visitor: Visitor) -> None:
     nested = "".join(f"--b{n}\r\nContent-Type: multipart/mixed; boundary=b{n + 1}\r\n\r\n" for n in range(100))
     kind = {"Content-Type": "multipart/form-data; boundary=b0"}
     visitor.http.cookies.clear()
@@ -145,7 +140,7 @@ def test_who_is_not_logged_in_keeps_the_console_busy_with_no_form(visitor: Visit
         assert time.process_time() - begun < 0.5
 
 
-def test_tags_come_and_go(customer: Customer, visitor: Visitor) -> None:
+def test_tags_are_added_and_removed(customer: Customer, visitor: Visitor) -> None:
     cluster = customer.new_cluster()
     page = f"/clusters/{cluster}"
     assert "aws:" in text(visitor.submit(page, "tag", key="aws:x", value="1"))
@@ -157,16 +152,7 @@ def test_tags_come_and_go(customer: Customer, visitor: Visitor) -> None:
     assert customer.described(cluster)["TagList"] == []
 
 
-def test_policies_count(customer: Customer) -> None:
-    reading = [{"Effect": "Allow", "Action": ["cloudhsm:Describe*", "ec2:*"], "Resource": "*"}]
-    visitor = logged_in(customer, policy={"Statement": reading})
-    cluster = customer.new_cluster()
-    refused = visitor.submit(f"/clusters/{cluster}", "delete")
-    assert "grace is not authorized to perform: cloudhsm:DeleteCluster" in text(refused)
-    assert customer.trail[-2] == ("DeleteCluster", "cloudhsm.amazonaws.com", "CloudHsmAccessDeniedException")
-
-
-def test_what_is_not_there_is_said_to_be_so(visitor: Visitor) -> None:
+def test_missing_resource_or_page_is_a_404(visitor: Visitor) -> None:
     answer = visitor.http.get("/console/clusters/cluster-aaaaaaaaaaa")
     assert (answer.status_code, "There is no cluster" in text(answer)) == (404, True)
     answer = visitor.http.get("/console/keys")
@@ -175,7 +161,7 @@ def test_what_is_not_there_is_said_to_be_so(visitor: Visitor) -> None:
 
 def test_backups_are_kept_copied_deleted_and_restored(customer: Customer, visitor: Visitor) -> None:
     cluster = customer.active_cluster()
-    (backup,) = customer.cloudhsm.describe_backups()["Backups"]
+    (backup,) = customer.backups()
     name = backup["BackupId"]
     end = f"{backup['CreateTimestamp'].astimezone(UTC) + timedelta(days=90):%Y-%m-%d %H:%M} UTC"
     assert end in visitor.read(f"/backups?cluster={cluster}")
@@ -183,18 +169,18 @@ def test_backups_are_kept_copied_deleted_and_restored(customer: Customer, visito
     page = f"/backups/{name}"
     assert f"Expires {end}" in visitor.read(page)
     assert "Expires never" in text(visitor.submit(page, "keep", forever="yes"))
-    assert customer.cloudhsm.describe_backups()["Backups"][0]["NeverExpires"]
+    assert customer.backups()[0]["NeverExpires"]
     assert "The copy is in us-west-2" in text(visitor.submit(page, "copy", to="us-west-2"))
     (copy,) = customer.client("cloudhsmv2", "us-west-2").describe_backups()["Backups"]
     assert copy["SourceBackup"] == name
     assert "Pending deletion" in text(visitor.submit(page, "delete"))
     assert "Ready" in text(visitor.submit(page, "restore"))
-    given = {"type": "hsm2m.medium", "source": name, "days": "90", "subnet": "subnet-11111111"}
-    clone = visitor.submit(f"/create?backup={name}", "create", **given)
+    fields = {"type": "hsm2m.medium", "source": name, "days": "90", "subnet": "subnet-11111111"}
+    clone = visitor.submit(f"/create?backup={name}", "create", **fields)
     assert f"Created from {name}" in text(clone)
 
 
-def test_users_and_keys_are_shown_to_who_is_logged_in(customer: Customer, visitor: Visitor) -> None:
+def test_users_and_keys_are_managed_after_a_login_to_the_cluster(customer: Customer, visitor: Visitor) -> None:
     cluster = customer.new_cluster()
     page = f"/clusters/{cluster}/users"
     assert "when the cluster is active" in visitor.read(page)
@@ -206,9 +192,9 @@ def test_users_and_keys_are_shown_to_who_is_logged_in(customer: Customer, visito
     assert re.findall(r"<option[^>]*>([a-z-]+)</option>", first.text.partition("<main")[2]) == ["admin"]
     wrong = visitor.submit(page, "log-in", role="admin", name="admin", password="wrong-password")
     assert (wrong.status_code, "first-password" in wrong.text) == (400, False)
-    shown = text(visitor.submit(page, "log-in", role="admin", name="admin", password="first-password"))
-    assert "logged in as admin admin" in shown
-    assert "No keys yet. Crypto users create keys" in shown
+    content = text(visitor.submit(page, "log-in", role="admin", name="admin", password="first-password"))
+    assert "logged in as admin admin" in content
+    assert "No keys yet. Crypto users create keys" in content
     visitor.submit(page, "create-user", role="crypto-user", name="alice", password="alice-password")
     with closing(Cluster(customer.home(cluster))) as opened:
         session = opened.open_session()
@@ -231,37 +217,35 @@ def test_users_and_keys_are_shown_to_who_is_logged_in(customer: Customer, visito
     assert "has ended" in text(late)
 
 
-def test_a_second_factor_signs_for_the_login(customer: Customer, visitor: Visitor) -> None:
+def test_login_with_a_second_factor(customer: Customer, visitor: Visitor) -> None:
     cluster, key = customer.active_cluster(), key_of("admin")
     with closing(Cluster(customer.home(cluster))) as opened:
         admin = opened.open_session()
         admin.login(Role.ADMIN, "admin", ADMIN_PASSWORD)
         admin.change_mfa(Role.ADMIN, "admin", ADMIN_PASSWORD, pem(key), signed(key, admin.mfa_token()))
-    page, given = f"/clusters/{cluster}/users", {"role": "admin", "name": "admin", "password": ADMIN_PASSWORD.decode()}
+    page, fields = f"/clusters/{cluster}/users", {"role": "admin", "name": "admin", "password": ADMIN_PASSWORD.decode()}
 
     def signature(answer: Response) -> str:
         (digest,) = re.findall(r"echo (\S+) \|", unescape(answer.text))
         return b64encode(signed(key, b64decode(digest))).decode()
 
-    assert "second factor" in text(visitor.submit(page, "log-in", **given))
+    assert "second factor" in text(visitor.submit(page, "log-in", **fields))
     first = signature(visitor.submit(page, "second-factor"))
-    wrong = visitor.submit(page, "log-in", **given | {"password": "wrong-password"}, signature=first)
+    wrong = visitor.submit(page, "log-in", **fields | {"password": "wrong-password"}, signature=first)
     assert "Wrong password" in text(wrong)
-    assert "Wrong password" in text(visitor.submit(page, "log-in", **given, signature=first))
-    again = visitor.submit(page, "log-in", **given, signature="none!")
+    assert "Wrong password" in text(visitor.submit(page, "log-in", **fields, signature=first))
+    again = visitor.submit(page, "log-in", **fields, signature="none!")
     assert "cannot be read" in text(again)
-    shown = text(visitor.submit(page, "log-in", **given, signature=signature(again)))
-    assert "logged in as admin admin" in shown
-    assert "A new password removes the second factor" in shown
+    content = text(visitor.submit(page, "log-in", **fields, signature=signature(again)))
+    assert "logged in as admin admin" in content
+    assert "A new password removes the second factor" in content
     visitor.submit(page, "log-out")
-    assert "signature is too old" in text(visitor.submit(page, "log-in", **given, signature=first))
+    assert "signature is too old" in text(visitor.submit(page, "log-in", **fields, signature=first))
 
 
-def test_the_type_of_hsms_is_chosen(customer: Customer, visitor: Visitor) -> None:
-    assert re.findall(r'value="(hsm.*)" required( \w+)', visitor.http.get("/console/create").text) == [
-        ("hsm1.medium", " disabled"),
-        ("hsm2m.medium", " checked"),
-    ]
+def test_hsm_type_is_changed_and_rolled_back(customer: Customer, visitor: Visitor) -> None:
+    types = re.findall(r'value="(hsm.*)" required( \w+)', visitor.http.get("/console/create").text)
+    assert types == [("hsm1.medium", " disabled"), ("hsm2m.medium", " checked")]
     cluster = customer.active_cluster()
     page = f"/clusters/{cluster}"
     assert "Change the type" not in visitor.read(page)
@@ -274,28 +258,28 @@ def test_the_type_of_hsms_is_chosen(customer: Customer, visitor: Visitor) -> Non
     assert "Change the type" not in visitor.read(page)
 
 
-def test_pages_say_that_the_clock_was_moved(customer: Customer, visitor: Visitor) -> None:
+def test_pages_show_that_the_clock_was_moved(customer: Customer, visitor: Visitor) -> None:
     customer.clock.now = time.time()
     assert "was moved to" not in visitor.read("/")
     customer.clock.move(DAY)
     assert "was moved to" in visitor.read("/")
 
 
-def test_the_audit_log_is_searched(customer: Customer, visitor: Visitor) -> None:
+def test_audit_log_is_searched(customer: Customer, visitor: Visitor) -> None:
     cluster = customer.new_cluster()
     page = f"/clusters/{cluster}/log"
     assert "No matches in the last hour" in visitor.read(page)
     customer.add_hsm(cluster)
     with closing(Cluster(customer.home(cluster))) as opened, pytest.raises(HsmError):
         opened.open_session().login(Role.CRYPTO_USER, "mallory", b"a-password")
-    assert "CN_LOGIN" in visitor.read(f"{page}?search=mallory&last=week")
+    assert "CN_LOGIN" in visitor.read(f"{page}?search=mallory&last=day")
     assert "CN_LOGIN" in visitor.read(f"{page}?after={'9' * 5000}")
     assert "No matches" in visitor.read(f"{page}?search=mallory+-CN_LOGIN")
     refused = visitor.http.get(f"/console{page}?search=%7B")
     assert (refused.status_code, "Invalid filter pattern" in text(refused)) == (400, True)
 
 
-def test_the_audit_log_begins_with_the_newest_events(customer: Customer, visitor: Visitor) -> None:
+def test_audit_log_starts_with_the_newest_events(customer: Customer, visitor: Visitor) -> None:
     cluster = customer.active_cluster()
     with closing(Cluster(customer.home(cluster))) as opened:
         session = opened.open_session()
@@ -308,14 +292,14 @@ def test_the_audit_log_begins_with_the_newest_events(customer: Customer, visitor
     assert numbers == list(range(len(numbers)))[::-1]
 
 
-def test_metrics_are_drawn(customer: Customer, visitor: Visitor) -> None:
+def test_metrics_are_plotted(customer: Customer, visitor: Visitor) -> None:
     cluster = customer.active_cluster()
     page = visitor.http.get(f"/console/clusters/{cluster}/metrics?last=day")
     assert "Keys 0 " in text(page)
     assert page.text.count("<polyline") == 4
 
 
-def test_a_page_looks_again_while_something_changes(tmp_path: Path) -> None:
+def test_page_refreshes_while_a_state_changes(tmp_path: Path) -> None:
     customer = Customer(tmp_path, delays=REALISTIC)
     browser = logged_in(customer)
     cluster = customer.new_cluster()
@@ -323,7 +307,7 @@ def test_a_page_looks_again_while_something_changes(tmp_path: Path) -> None:
 
     def require(*, changing: bool) -> None:
         content = browser.http.get(page).text
-        # What somebody types or opens would be lost.
+        # A refresh would lose typed input and opened sections.
         for field in ('name="days"', "<details>", 'id="step"'):
             assert (field in content) is not changing
         assert ('http-equiv="refresh"' in content) is changing

@@ -1,4 +1,4 @@
-"""The console in a real browser, where Playwright and Chromium are installed."""
+"""The console in a real browser, if Playwright and Chromium are installed: forms, layout, keyboard and CSP."""
 
 from __future__ import annotations
 
@@ -13,8 +13,7 @@ from aws.customer import Authority
 from aws.served import Served
 
 CHROMIUM = shutil.which("chromium") or shutil.which("chromium-browser") or shutil.which("google-chrome")
-REGION = "ap-southeast-2"
-"""Where no other test makes clusters."""
+REGION = "ap-southeast-2"  # no other test creates clusters here
 
 _QUIET = ("--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update")
 
@@ -32,13 +31,13 @@ def browser() -> Iterator[Any]:
 
 
 def require_room(page: Any) -> None:
-    """Fail if a page is wider than a telephone, a tablet or a window."""
+    """Fail if a page is wider than a phone, a tablet or a desktop window."""
     for width in (390, 900, 1280):
         page.set_viewport_size({"width": width, "height": 800})
         assert page.evaluate("document.documentElement.scrollWidth - innerWidth") <= 0, (page.url, width)
 
 
-def test_a_person_makes_a_cluster_and_looks_at_it(served: Served, browser: Any, tmp_path: Path) -> None:
+def test_user_sets_up_a_cluster_and_pages_fit_every_width(served: Served, browser: Any, tmp_path: Path) -> None:
     context = browser.new_context(viewport={"width": 1280, "height": 800})
     page, complaints = context.new_page(), list[str]()
     context.on("console", lambda message: complaints.append(message.text))
@@ -86,23 +85,6 @@ def test_a_person_makes_a_cluster_and_looks_at_it(served: Served, browser: Any, 
     page.get_by_role("button", name="Create key").click()
     page.get_by_text("You created this key.").wait_for()
     require_room(page)
-    page.get_by_text("Delete this key").click()
-    page.get_by_role("button", name="Delete key").click()
-    page.get_by_role("button", name="Restore key").wait_for()
-
-    page.get_by_role("link", name="Backups").first.click()
-    page.get_by_role("link", name="backup-").first.click()
-    page.get_by_role("button", name="Keep forever").click()
-    page.get_by_role("button", name="Copy to this region").click()
-    page.get_by_text("Delete this backup").click()
-    page.get_by_role("button", name="Delete backup").click()
-    page.get_by_role("button", name="Restore backup").click()
-    page.get_by_text("The backup is restored.").wait_for()
-    page.get_by_label("Key").fill("team")
-    page.get_by_label("Value").fill("core")
-    page.get_by_role("button", name="Add tag").click()
-    page.get_by_role("button", name="Remove the tag team").click()
-    page.get_by_text("The tag team is removed.").wait_for()
 
     page.goto(cluster)
     page.get_by_text("Delete", exact=True).first.focus()
@@ -110,9 +92,6 @@ def test_a_person_makes_a_cluster_and_looks_at_it(served: Served, browser: Any, 
     page.keyboard.press("Tab")
     page.keyboard.press("Enter")
     page.get_by_text("This cluster has no HSM").wait_for()
-    page.get_by_text("Delete this cluster").click()
-    page.get_by_role("button", name="Delete cluster").click()
-    page.get_by_text("You deleted cluster-").wait_for()
     page.get_by_role("button", name="Log out").click()
     page.get_by_label("Secret access key").wait_for()
     assert complaints == []

@@ -15,29 +15,25 @@ SYMMETRIC = "ENCRYPT_DECRYPT SYMMETRIC_DEFAULT"
 
 
 def create(visitor: Visitor, **fields: str) -> tuple[str, str]:
-    """Create a key; return its identifier, and what the page then says."""
-    made = visitor.submit("/kms/create", "create", **{"kind": SYMMETRIC, "store": ""} | fields)
-    return str(made.url.path.rpartition("/")[2]), text(made)
+    """Create a key; return its ID and the text of the next page."""
+    response = visitor.submit("/kms/create", "create", **{"kind": SYMMETRIC, "store": ""} | fields)
+    return str(response.url.path.rpartition("/")[2]), text(response)
 
 
-def test_a_key_is_made_used_and_deleted(customer: Customer, visitor: Visitor) -> None:
+def test_key_is_created_changed_and_deleted(customer: Customer, visitor: Visitor) -> None:
     client = customer.client("kms")
     assert f"There is no KMS key in {REGION}" in visitor.read("/kms")
-    key, shown = create(visitor, alias="payments", description="<b>pay\u202e")
-    assert "Description <b>pay\\u202e ARN arn:aws:kms:" in shown
+    key, content = create(visitor, alias="payments", description="<b>pay\u202e")
+    assert "Description <b>pay\\u202e ARN arn:aws:kms:" in content
     assert f"{key} payments Enabled SYMMETRIC_DEFAULT Encrypt and decrypt KMS" in visitor.read("/kms")
     assert client.describe_key(KeyId="alias/payments")["KeyMetadata"]["KeyId"] == key
     page = f"/kms/{key}"
     visitor.submit(page, "add-alias", alias="alias/team/ledger")
     visitor.submit(page, "remove-alias", alias="payments")
     assert [alias["AliasName"] for alias in client.list_aliases(KeyId=key)["Aliases"]] == ["alias/team/ledger"]
-    for form, shown in (
-        ("rotate", "Stop rotation"),
-        ("keep", "Next rotation never"),
-        ("disable", "Enable key"),
-        ("enable", "Disable key"),
-    ):
-        assert shown in text(visitor.submit(page, form))
+    forms = {"rotate": "Stop rotation", "keep": "Next rotation never", "disable": "Enable key", "enable": "Disable key"}
+    for form, expected in forms.items():
+        assert expected in text(visitor.submit(page, form))
     assert "Choose 7 to 30 days" in text(visitor.submit(page, "delete", days="soon"))
     assert "The number of days must be between 7 and 30" in text(visitor.submit(page, "delete", days="5"))
     assert state(client, key) == "Enabled"
@@ -48,7 +44,7 @@ def test_a_key_is_made_used_and_deleted(customer: Customer, visitor: Visitor) ->
     assert f"There is no KMS key {key} in {REGION}" in text(visitor.http.get(f"/console{page}"))
 
 
-def test_all_types_of_keys_are_offered(customer: Customer, visitor: Visitor) -> None:
+def test_all_key_types_are_offered(customer: Customer, visitor: Visitor) -> None:
     kinds = re.findall(r'<option value="(\w+ \w+)"', visitor.http.get("/console/kms/create").text)
     assert kinds[0] == SYMMETRIC
     assert len(kinds) > 15
@@ -57,31 +53,28 @@ def test_all_types_of_keys_are_offered(customer: Customer, visitor: Visitor) -> 
     assert "Encapsulate and decapsulate" in create(visitor, kind=kinds[-1])[1]
 
 
-def test_a_key_stays_if_its_alias_is_refused(visitor: Visitor) -> None:
+def test_key_remains_if_its_alias_is_refused(visitor: Visitor) -> None:
     first, _ = create(visitor, alias="payments")
-    for alias, reason in (
-        ("payments", "already exists"),
-        ("a b", "Aliases have letters"),
-        ("aws/x", "cannot begin with alias/aws/."),
-    ):
-        key, shown = create(visitor, alias=alias)
+    reasons = {"payments": "already exists", "a b": "Aliases have letters", "aws/x": "cannot begin with alias/aws/."}
+    for alias, reason in reasons.items():
+        key, content = create(visitor, alias=alias)
         assert key != first
-        assert "has no alias" in shown
-        assert reason in shown
+        assert "has no alias" in content
+        assert reason in content
 
 
-def test_a_key_is_made_in_a_key_store(customer: Customer, visitor: Visitor) -> None:
+def test_key_is_created_in_a_key_store(customer: Customer, visitor: Visitor) -> None:
     store = KeyStore(customer)
     place = f"AWS_CLOUDHSM {store.identifier}"
     offered = visitor.http.get("/console/kms/create").text
     assert f'<option value="{place}" disabled>store, not connected</option>' in offered
     store.connect()
-    key, shown = create(visitor, store=place)
-    assert f"Key store {store.cluster}" in shown
+    key, content = create(visitor, store=place)
+    assert f"Key store {store.cluster}" in content
     assert f"{key} Enabled SYMMETRIC_DEFAULT Encrypt and decrypt {store.cluster}" in visitor.read("/kms")
 
 
-def test_all_keys_are_on_pages_and_those_of_others_have_no_details(customer: Customer, visitor: Visitor) -> None:
+def test_list_pages_all_keys_and_hides_forbidden_details(customer: Customer, visitor: Visitor) -> None:
     client = customer.client("kms")
     keys = {new_key(client) for _ in range(52)}
     hidden = min(keys)

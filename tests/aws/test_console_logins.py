@@ -1,4 +1,4 @@
-"""Logins to the console, and requests that come from pages of other origins."""
+"""Logins to the console, and its defenses against other origins."""
 
 from __future__ import annotations
 
@@ -27,22 +27,22 @@ def visitor(customer: Customer) -> Visitor:
     return Visitor(customer)
 
 
-def test_a_link_opens_the_console_once(customer: Customer, visitor: Visitor) -> None:
+def test_link_opens_the_console_once(customer: Customer, visitor: Visitor) -> None:
     link = new_link(customer.users, URL)
-    assert visitor.http.head(link).status_code == 200  # programs that look where links lead use none up
+    assert visitor.http.head(link).status_code == 200  # a link preview does not use the link up
     assert "Clusters" in text(visitor.http.get(link))
     assert "Clusters" in text(visitor.http.get(link))  # the browser is logged in
     again = Visitor(customer).http.get(link)
     assert (again.status_code, "This link was used" in text(again)) == (403, True)
 
 
-def test_an_old_link_opens_nothing(customer: Customer, visitor: Visitor, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_expired_link_is_refused(customer: Customer, visitor: Visitor, monkeypatch: pytest.MonkeyPatch) -> None:
     link, now = new_link(customer.users, URL), time.time()
     monkeypatch.setattr(one_time_links.time, "time", lambda: now + 601)
     assert visitor.http.get(link).status_code == 403
 
 
-def test_without_a_login_pages_lead_to_it(customer: Customer, visitor: Visitor) -> None:
+def test_pages_redirect_to_the_login(customer: Customer, visitor: Visitor) -> None:
     for path in ("/", "/console", "/console/create", "/console/clusters/cluster-aaaaaaaaaaa"):
         assert "Secret access key" in text(visitor.http.get(path))
     cluster = customer.new_cluster()
@@ -51,13 +51,13 @@ def test_without_a_login_pages_lead_to_it(customer: Customer, visitor: Visitor) 
 
 
 @pytest.mark.parametrize("secret", ["", "wrong", "ü"])
-def test_a_wrong_secret_is_refused(customer: Customer, visitor: Visitor, secret: str) -> None:
+def test_wrong_secret_is_refused(customer: Customer, visitor: Visitor, secret: str) -> None:
     key = customer.identities.add_user("grace")
     answer = visitor.http.post("/console/login", data={"key": key, "secret": secret})
     assert (answer.status_code, "secret is wrong" in text(answer)) == (403, True)
 
 
-def test_a_login_ends_with_its_access_key_and_with_the_log_out(customer: Customer, visitor: Visitor) -> None:
+def test_login_ends_with_logout_and_with_its_access_key(customer: Customer, visitor: Visitor) -> None:
     key = customer.identities.add_user("grace")
     visitor.log_in(key, customer.identities.secret(key))
     cookie = "; ".join(f"{name}={value}" for name, value in visitor.http.cookies.items())
@@ -73,7 +73,7 @@ def test_a_login_ends_with_its_access_key_and_with_the_log_out(customer: Custome
     assert not logins
 
 
-def test_a_form_without_the_sessions_token_does_nothing(customer: Customer, visitor: Visitor) -> None:
+def test_form_without_the_sessions_token_does_nothing(customer: Customer, visitor: Visitor) -> None:
     visitor.http.get(new_link(customer.users, URL))
     cluster = customer.new_cluster()
     visitor.http.post("/console/region", data={"region": "eu-central-1", "token": visitor.token("/")})
@@ -85,7 +85,7 @@ def test_a_form_without_the_sessions_token_does_nothing(customer: Customer, visi
     assert "Clusters" in visitor.read("/")
 
 
-def test_pages_may_load_and_send_nothing_elsewhere(customer: Customer, visitor: Visitor) -> None:
+def test_cookie_and_headers_keep_other_origins_out(customer: Customer, visitor: Visitor) -> None:
     answer = visitor.http.get(new_link(customer.users, URL), follow_redirects=False)
     cookie = answer.headers["set-cookie"]
     assert cookie.startswith("hsmbridge-4566=")
@@ -96,7 +96,7 @@ def test_pages_may_load_and_send_nothing_elsewhere(customer: Customer, visitor: 
     assert (headers["cache-control"], headers["x-content-type-options"]) == ("no-store", "nosniff")
 
 
-def test_a_login_that_nobody_uses_ends_and_sooner_at_a_cluster(home: Path) -> None:
+def test_idle_login_expires_and_a_cluster_login_sooner(home: Path) -> None:
     now = [0.0]
     sessions = Sessions(lambda: now[0])
     cookie = sessions.begin("AKIA")
@@ -119,14 +119,13 @@ def test_a_login_that_nobody_uses_ends_and_sooner_at_a_cluster(home: Path) -> No
     assert sessions.find(cookie) is None
 
 
-def test_a_file_that_is_too_long_is_refused_in_words(visitor: Visitor) -> None:
+def test_oversized_upload_is_refused_with_a_page(visitor: Visitor) -> None:
     answer = visitor.http.post("/console/create", files={"signed": "x" * MAX_BODY_BYTES})
     assert (answer.status_code, "at most" in text(answer)) == (413, True)
 
 
 @pytest.mark.parametrize("body", [b"\xff=1", b"&".join([b"a=1"] * 300)])
-def test_a_body_that_no_form_sends_is_refused(visitor: Visitor, body: bytes) -> None:
-    answer = visitor.http.post(
-        "/console/login", content=body, headers={"content-type": "application/x-www-form-urlencoded"}
-    )
+def test_malformed_form_is_refused(visitor: Visitor, body: bytes) -> None:
+    headers = {"content-type": "application/x-www-form-urlencoded"}
+    answer = visitor.http.post("/console/login", content=body, headers=headers)
     assert (answer.status_code, "cannot be read" in text(answer)) == (400, True)

@@ -1,4 +1,4 @@
-"""The texts with which services refuse what policies do not allow, as AWS was seen to word them."""
+"""The messages with which services deny calls, in the words that AWS was seen to use."""
 
 from __future__ import annotations
 
@@ -7,25 +7,19 @@ from collections.abc import Callable
 from typing import Any
 
 import pytest
-from botocore.exceptions import ClientError
 
-from aws.account import REGION
+from aws.account import IAM, REGION, error_of
 from aws.customer import Customer
-from aws.kms import new_key, refused
-from aws.test_kms_access import NOTHING, OTHERS, OWNERS, policy, user
+from aws.kms import NOTHING, OTHERS, OWNERS, new_key, policy, refused, user
 
-IAM = "arn:aws:iam::111122223333"
 GROUP = f"arn:aws:logs:{REGION}:111122223333:log-group:"
 ALLOW, DENY = {"Action": "kms:*"}, {"Effect": "Deny", "Action": "kms:DescribeKey"}
 OTHER = {"Action": "kms:ListKeys"}
 ROLE = {"Principal": {"AWS": f"{IAM}:role/app"}}
 
 
-def denial(call: Callable[..., object], **given: Any) -> str:
-    """Return the text with which a call is refused."""
-    with pytest.raises(ClientError) as caught:
-        call(**given)
-    return str(caught.value.response["Error"]["Message"])
+def denial(call: Callable[..., object], **params: Any) -> str:
+    return str(error_of(call, **params)["Message"])
 
 
 @pytest.mark.parametrize(
@@ -40,7 +34,7 @@ def denial(call: Callable[..., object], **given: Any) -> str:
         ([ROLE | ALLOW], OTHER, OTHER, "because no session policy allows the kms:DescribeKey action"),
     ],
 )
-def test_one_kind_of_policy_is_named(
+def test_denial_names_one_kind_of_policy(
     region: Customer, kms: Any, of_key: list[Any], of_role: Any, of_session: Any, reason: str
 ) -> None:
     region.identities.put_role("app", "111122223333", policy(of_role), None, 3600)
@@ -54,14 +48,14 @@ def test_one_kind_of_policy_is_named(
     )
 
 
-def test_a_user_of_another_account_whom_the_key_names_lacks_a_policy_of_its_own(region: Customer, kms: Any) -> None:
+def test_user_of_another_account_needs_its_own_policy(region: Customer, kms: Any) -> None:
     guest = region.client("kms", account=OTHERS, user="guest", policy=NOTHING)
     key = new_key(kms, Policy=json.dumps(policy(OWNERS, {"Principal": user("guest", OTHERS), **ALLOW})))
     with refused("AccessDeniedException", "because no identity-based policy allows"):
         guest.describe_key(KeyId=kms.describe_key(KeyId=key)["KeyMetadata"]["Arn"])
 
 
-def test_kms_does_not_tell_another_account_whether_a_key_is_there(region: Customer, kms: Any) -> None:
+def test_kms_hides_from_other_accounts_whether_a_key_exists(region: Customer, kms: Any) -> None:
     guest = region.client("kms", account=OTHERS, user="guest", policy=policy(ALLOW))
     policies = policy(OWNERS), policy(OWNERS, {"Principal": "*", **ALLOW}, {"Principal": "*", **DENY})
     closed, denying = (kms.create_key(Policy=json.dumps(each))["KeyMetadata"]["Arn"] for each in policies)
@@ -76,15 +70,15 @@ def test_kms_does_not_tell_another_account_whether_a_key_is_there(region: Custom
     assert denial(guest.decrypt, CiphertextBlob=blob) == (
         f"{start} kms:Decrypt on the resource associated with this ciphertext {reason}"
     )
-    own, given = new_key(guest), {"CiphertextBlob": b"x", "SourceEncryptionAlgorithm": "RSAES_OAEP_SHA_256"}
+    own, params = new_key(guest), {"CiphertextBlob": b"x", "SourceEncryptionAlgorithm": "RSAES_OAEP_SHA_256"}
     for arn in (closed, closed[:-12] + "0" * 12):
         for end, source, target in (("From", arn, own), ("To", own, arn)):
-            text = denial(guest.re_encrypt, SourceKeyId=source, DestinationKeyId=target, **given)
+            text = denial(guest.re_encrypt, SourceKeyId=source, DestinationKeyId=target, **params)
             assert text == f"{start} kms:ReEncrypt{end} on this resource {reason}"
 
 
 @pytest.mark.parametrize(
-    ("service", "action", "given", "where"),
+    ("service", "action", "params", "where"),
     [
         ("kms", "kms:ListKeys", {}, "*"),
         ("cloudhsmv2", "cloudhsm:DescribeClusters", {}, ""),
@@ -97,12 +91,12 @@ def test_kms_does_not_tell_another_account_whether_a_key_is_there(region: Custom
         ("logs", "logs:GetLogEvents", {"logGroupName": "/a", "logStreamName": "b"}, f"{GROUP}/a:log-stream:b"),
     ],
 )
-def test_each_service_names_the_resource_in_its_way(
-    region: Customer, service: str, action: str, given: Any, where: str
+def test_each_service_names_the_resource_in_its_own_way(
+    region: Customer, service: str, action: str, params: Any, where: str
 ) -> None:
     client = region.client(service, user="none", policy=NOTHING)
     (method,) = (name for name, each in client.meta.method_to_api_mapping.items() if action.endswith(f":{each}"))
-    assert denial(getattr(client, method), **given) == (
+    assert denial(getattr(client, method), **params) == (
         ("You are not authorized to perform this operation. " if service == "ec2" else "")
         + f"User: {IAM}:user/none is not authorized to perform: {action}{where and f' on resource: {where}'} "
         + f"because no identity-based policy allows the {action} action"
@@ -118,7 +112,7 @@ def test_sts_gives_no_reason(region: Customer, effect: str) -> None:
 
 
 @pytest.mark.parametrize(("end", "of_stream"), [("", "AccessDeniedException"), (":*", "ResourceNotFoundException")])
-def test_policies_know_a_log_group_by_two_arns(region: Customer, end: str, of_stream: str) -> None:
+def test_policies_match_a_log_group_by_two_arns(region: Customer, end: str, of_stream: str) -> None:
     about = {"Action": "logs:*", "Resource": f"{GROUP}/a{end}"}
     logs = region.client("logs", user="reader", policy=policy(about))
     with refused("ResourceNotFoundException"):

@@ -1,49 +1,35 @@
-"""EC2, as clients of a cluster ask it."""
+"""EC2's networks, as the clients of a cluster use them."""
 
 from __future__ import annotations
 
 from typing import Any
 
 import pytest
-from botocore.exceptions import ClientError
 
-from aws.account import REGION, Account, Clock
+from aws.account import REGION, error_of
 from aws.customer import Customer
-from bridge.aws.ec2 import Ec2
-from bridge.aws.records import Records
+from bridge.aws.errors import AwsError
 
 
 @pytest.fixture(scope="module")
-def ec2(tmp_path_factory: pytest.TempPathFactory) -> Any:
-    """A client of networks that tests share, as its model takes long to read."""
-    folder = tmp_path_factory.mktemp("ec2")
-    records = Records(folder / "aws.db")
-    return Account(folder, {"ec2": Ec2(records)}, records, Clock()).client("ec2")
+def ec2(region: Customer) -> Any:
+    return region.client("ec2")
 
 
-def test_a_network_is_found_as_terraform_looks_for_it(ec2: Any) -> None:
+def test_network_is_found_with_terraforms_filters(ec2: Any) -> None:
     (vpc,) = ec2.describe_vpcs(Filters=[{"Name": "isDefault", "Values": ["true"]}])["Vpcs"]
     attribute = ec2.describe_vpc_attribute(VpcId=vpc["VpcId"], Attribute="enableDnsSupport")
     assert attribute["EnableDnsSupport"] == {"Value": True}
     zones = ec2.describe_availability_zones(Filters=[{"Name": "state", "Values": ["available"]}])["AvailabilityZones"]
-    assert [(zone["ZoneName"], zone["ZoneId"]) for zone in zones] == [
-        (f"{REGION}{letter}", f"euc1-az{number}") for number, letter in enumerate("abc", 1)
-    ]
-    filters = [
-        {"Name": "vpc-id", "Values": [vpc["VpcId"]]},
-        {"Name": "availability-zone", "Values": ["*b", "nowhere"]},
-    ]
+    expected = [(f"{REGION}{letter}", f"euc1-az{number}") for number, letter in enumerate("abc", 1)]
+    assert [(zone["ZoneName"], zone["ZoneId"]) for zone in zones] == expected
+    filters = [{"Name": "vpc-id", "Values": [vpc["VpcId"]]}, {"Name": "availability-zone", "Values": ["*b", "nowhere"]}]
     (subnet,) = ec2.describe_subnets(Filters=filters)["Subnets"]
     assert subnet["AvailabilityZone"] == f"{REGION}b"
     assert ec2.describe_subnets(SubnetIds=[subnet["SubnetId"]])["Subnets"] == [subnet]
 
 
-def test_a_subnet_that_a_program_names_is_there(ec2: Any) -> None:
-    (subnet,) = ec2.describe_subnets(SubnetIds=["subnet-0123456789abcdef0"])["Subnets"]
-    assert subnet in ec2.describe_subnets()["Subnets"]
-
-
-def test_networks_are_made_and_deleted_as_terraform_does(customer: Customer) -> None:
+def test_networks_are_created_and_deleted_as_terraform_does(customer: Customer) -> None:
     """The calls of aws_vpc and aws_subnet before and after those of aws_cloudhsm_v2_cluster, in their order."""
     ec2, name = customer.client("ec2"), [{"Key": "Name", "Value": "example"}]
     of_vpc, of_subnet = ([{"ResourceType": kind, "Tags": name}] for kind in ("vpc", "subnet"))
@@ -51,11 +37,9 @@ def test_networks_are_made_and_deleted_as_terraform_does(customer: Customer) -> 
         AmazonProvidedIpv6CidrBlock=False, InstanceTenancy="default", CidrBlock="10.0.0.0/16", TagSpecifications=of_vpc
     )["Vpc"]["VpcId"]
     ec2.modify_vpc_attribute(VpcId=vpc, EnableDnsHostnames={"Value": True})
-    (made,) = ec2.describe_vpcs(VpcIds=[vpc])["Vpcs"]
-    assert (made["State"], made["CidrBlock"], made["Tags"], made["InstanceTenancy"]) == (
-        *("available", "10.0.0.0/16", name),
-        "default",
-    )
+    (created,) = ec2.describe_vpcs(VpcIds=[vpc])["Vpcs"]
+    expected = {"State": "available", "CidrBlock": "10.0.0.0/16", "Tags": name, "InstanceTenancy": "default"}
+    assert expected.items() <= created.items()
     for attribute, value in {"DnsHostnames": True, "DnsSupport": True, "NetworkAddressUsageMetrics": False}.items():
         answer = ec2.describe_vpc_attribute(VpcId=vpc, Attribute=f"enable{attribute}")
         assert answer[f"Enable{attribute}"] == {"Value": value}
@@ -70,19 +54,19 @@ def test_networks_are_made_and_deleted_as_terraform_does(customer: Customer) -> 
         (subnets[0], "10.0.1.0/24", False),
         (subnets[1], "10.0.2.0/24", False),
     ]
-    made = customer.cloudhsm.create_cluster(HsmType="hsm2m.medium", Mode="FIPS", SubnetIds=subnets)["Cluster"]
-    assert (made["VpcId"], sorted(made["SubnetMapping"].values())) == (vpc, sorted(subnets))
-    elsewhere = {"ClusterId": made["ClusterId"], "AvailabilityZone": f"{REGION}b", "IpAddress": "10.0.1.9"}
+    created = customer.cloudhsm.create_cluster(HsmType="hsm2m.medium", Mode="FIPS", SubnetIds=subnets)["Cluster"]
+    assert (created["VpcId"], sorted(created["SubnetMapping"].values())) == (vpc, sorted(subnets))
+    elsewhere = {"ClusterId": created["ClusterId"], "AvailabilityZone": f"{REGION}b", "IpAddress": "10.0.1.9"}
     assert code_of(customer.cloudhsm, "create_hsm", **elsewhere) == "CloudHsmInvalidRequestException"
-    hsm = customer.add_hsm(made["ClusterId"], "b")
+    hsm = customer.add_hsm(created["ClusterId"], "b")
     assert hsm["EniIp"].startswith("127.")
     of_hsm = [{"Name": "subnet-id", "Values": [subnets[1]]}]
     assert ec2.describe_network_interfaces(Filters=of_hsm)["NetworkInterfaces"][0]["PrivateIpAddress"] == hsm["EniIp"]
     assert code_of(ec2, "delete_subnet", SubnetId=subnets[1]) == "DependencyViolation"
-    customer.cloudhsm.delete_hsm(ClusterId=made["ClusterId"], HsmId=hsm["HsmId"])
-    customer.described(made["ClusterId"])
-    customer.cloudhsm.delete_cluster(ClusterId=made["ClusterId"])
-    customer.described(made["ClusterId"])
+    customer.cloudhsm.delete_hsm(ClusterId=created["ClusterId"], HsmId=hsm["HsmId"])
+    customer.described(created["ClusterId"])
+    customer.cloudhsm.delete_cluster(ClusterId=created["ClusterId"])
+    customer.described(created["ClusterId"])
     assert ec2.describe_network_interfaces(Filters=of_hsm)["NetworkInterfaces"] == []
     assert code_of(ec2, "delete_vpc", VpcId=vpc) == "DependencyViolation"
     for subnet in subnets:
@@ -92,52 +76,49 @@ def test_networks_are_made_and_deleted_as_terraform_does(customer: Customer) -> 
     assert code_of(ec2, "describe_vpcs", VpcIds=[vpc]) == "InvalidVpcID.NotFound"
 
 
-def test_subnets_are_in_zones_of_their_own_unless_somebody_chooses(ec2: Any) -> None:
+def test_new_subnets_get_different_zones_by_default(ec2: Any) -> None:
     vpc = ec2.create_vpc(CidrBlock="10.1.0.0/16")["Vpc"]["VpcId"]
-    made = [ec2.create_subnet(VpcId=vpc, CidrBlock=f"10.1.{at}.0/24")["Subnet"] for at in range(2)]
-    assert [subnet["AvailabilityZone"] for subnet in made] == [f"{REGION}a", f"{REGION}b"]
-    for subnet in made:
+    created = [ec2.create_subnet(VpcId=vpc, CidrBlock=f"10.1.{at}.0/24")["Subnet"] for at in range(2)]
+    assert [subnet["AvailabilityZone"] for subnet in created] == [f"{REGION}a", f"{REGION}b"]
+    for subnet in created:
         ec2.delete_subnet(SubnetId=subnet["SubnetId"])
     ec2.delete_vpc(VpcId=vpc)
 
 
-def test_tags_of_networks_come_and_go(ec2: Any) -> None:
+def test_tags_are_added_and_deleted(ec2: Any) -> None:
     (vpc,) = ec2.describe_vpcs()["Vpcs"]
 
     def tags() -> dict[str, str]:
         (found,) = ec2.describe_vpcs()["Vpcs"]
         return {tag["Key"]: tag["Value"] for tag in found.get("Tags", ())}
 
-    given = [{"Key": key, "Value": key * 2} for key in "abc"]
-    ec2.create_tags(Resources=[vpc["VpcId"]], Tags=given)
+    params = [{"Key": key, "Value": key * 2} for key in "abc"]
+    ec2.create_tags(Resources=[vpc["VpcId"]], Tags=params)
     ec2.delete_tags(Resources=[vpc["VpcId"]], Tags=[{"Key": "a"}, {"Key": "b", "Value": "other"}])
     assert tags() == {"b": "bb", "c": "cc"}
     ec2.delete_tags(Resources=[vpc["VpcId"]])
     assert tags() == {}
 
 
-def test_a_cluster_has_a_security_group_that_its_clients_join(customer: Customer) -> None:
+def test_cluster_has_a_security_group_for_its_clients(customer: Customer) -> None:
     cluster = customer.described(customer.new_cluster())
-    ec2 = Account(customer.folder, {"ec2": Ec2(customer.records)}, customer.records, customer.clock).client("ec2")
+    ec2 = customer.client("ec2")
     (group,) = ec2.describe_security_groups(GroupIds=[cluster["SecurityGroup"]])["SecurityGroups"]
     assert (group["GroupName"], group["VpcId"]) == (f"cloudhsm-{cluster['ClusterId']}-sg", cluster["VpcId"])
     (rule,) = group["IpPermissions"]
     assert (rule["FromPort"], rule["ToPort"], rule["UserIdGroupPairs"][0]["GroupId"]) == (2223, 2225, group["GroupId"])
 
 
-def test_regions_are_those_with_cloudhsm(ec2: Any) -> None:
+def test_regions_with_cloudhsm_are_listed(ec2: Any) -> None:
     assert REGION in {region["RegionName"] for region in ec2.describe_regions()["Regions"]}
 
 
-def code_of(client: Any, operation: str, **given: Any) -> str:
-    """Return the code with which a call is refused."""
-    with pytest.raises(ClientError) as refusal:
-        getattr(client, operation)(**given)
-    return str(refusal.value.response["Error"]["Code"])
+def code_of(client: Any, operation: str, **params: Any) -> str:
+    return str(error_of(getattr(client, operation), **params)["Code"])
 
 
 @pytest.mark.parametrize(
-    ("operation", "given", "code"),
+    ("operation", "params", "code"),
     [
         ("create_vpc", {}, "MissingParameter"),
         ("create_vpc", {"CidrBlock": "10.0.0.1/16"}, "InvalidParameterValue"),
@@ -158,7 +139,37 @@ def code_of(client: Any, operation: str, **given: Any) -> str:
         ("describe_availability_zones", {"ZoneNames": ["eu-central-1z"]}, "InvalidParameterValue"),
     ],
 )
-def test_refusals_are_those_of_ec2(ec2: Any, operation: str, given: dict[str, Any], code: str) -> None:
+def test_invalid_request_has_ec2s_error(ec2: Any, operation: str, params: dict[str, Any], code: str) -> None:
     (vpc,) = ec2.describe_vpcs()["Vpcs"]
-    own = {name: vpc["VpcId" if name == "VpcId" else "CidrBlock"] for name in given if given[name] == "VPC"}
-    assert code_of(ec2, operation, **given | own) == code
+    own = {name: vpc["VpcId" if name == "VpcId" else "CidrBlock"] for name in params if params[name] == "VPC"}
+    assert code_of(ec2, operation, **params | own) == code
+
+
+def test_naming_an_unknown_subnet_creates_it_in_a_free_zone(customer: Customer) -> None:
+    ec2, elsewhere = customer.client("ec2"), customer.client("ec2", "us-east-1")
+    first = ec2.describe_subnets()["Subnets"][0]
+    named = ec2.describe_subnets(SubnetIds=[first["SubnetId"], "subnet-11111111", "subnet-0123456789abcdef0"])[
+        "Subnets"
+    ]
+    assert len({subnet["AvailabilityZone"] for subnet in named}) == 3
+    here = ec2.describe_subnets()["Subnets"]
+    assert (named[2] in here, {subnet["VpcId"] for subnet in here}) == (True, {first["VpcId"]})
+    everywhere = here + elsewhere.describe_subnets()["Subnets"]
+    assert len({subnet["CidrBlock"] for subnet in everywhere}) == len(everywhere) == 8
+
+
+def test_default_subnets_are_recreated_if_all_are_deleted(customer: Customer) -> None:
+    subnets, place = customer.hsm.subnets, customer.hsm.home_place
+    first = subnets.default_subnets(place)
+    subnets.delete(place, first[0]["SubnetId"])
+    assert subnets.default_subnets(place) == first[1:]
+    for subnet in first[1:]:
+        subnets.delete(place, subnet["SubnetId"])
+    assert len(subnets.default_subnets(place)) == 3
+
+
+def test_naming_too_many_subnets_creates_none(customer: Customer) -> None:
+    subnets, place = customer.hsm.subnets, customer.hsm.home_place
+    with pytest.raises(AwsError, match="'subnet-000000fb' does not exist"):
+        subnets.find(place, [f"subnet-{number:08x}" for number in range(252)])
+    assert len(subnets.all(place)) == 3

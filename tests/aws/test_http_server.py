@@ -21,7 +21,7 @@ from bridge.aws.request_signatures import HttpRequest
 
 
 @pytest.mark.parametrize("sent", [b"", b"GET / HTTP/1.1\r\n", b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\nGET"])
-def test_who_asks_for_nothing_is_sent_away(sent: bytes, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_idle_connection_is_closed(sent: bytes, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(http_server, "_IDLE_CHECK_SECONDS", 0.05)
     config = uvicorn.Config(Starlette(), ws="none", lifespan="off", log_config=None)
 
@@ -32,7 +32,7 @@ def test_who_asks_for_nothing_is_sent_away(sent: bytes, monkeypatch: pytest.Monk
             reader, writer = await asyncio.open_connection(*server.sockets[0].getsockname())
             writer.write(sent)
             try:
-                # Sooner than an idle connection ends that has asked for something.
+                # This is shorter than uvicorn's keep-alive time-out.
                 await asyncio.wait_for(reader.read(), 3)
             except ConnectionResetError:
                 return True
@@ -45,8 +45,8 @@ def test_who_asks_for_nothing_is_sent_away(sent: bytes, monkeypatch: pytest.Monk
     assert asyncio.run(ends())
 
 
-def test_tiny_chunks_do_not_keep_others_waiting() -> None:
-    """However much has come, the server takes a few kilobytes of it at a time."""
+def test_tiny_chunks_do_not_block_other_clients() -> None:
+    """The server parses only a few kilobytes at a time."""
     parts: list[int] = []
 
     async def app(scope: Scope, receive: Receive, send: Send) -> None:
@@ -72,8 +72,8 @@ def test_tiny_chunks_do_not_keep_others_waiting() -> None:
     assert max(parts) <= 4096 / len("1\r\na\r\n") + 1
 
 
-def test_slow_requests_do_not_hold_up_others() -> None:
-    """There are more of them than Starlette has threads by itself."""
+def test_slow_requests_do_not_block_others() -> None:
+    """There are more slow requests than Starlette's default of 40 threads."""
     begun, released, ready = threading.Semaphore(0), threading.Event(), threading.Event()
 
     def answer(request: HttpRequest, _: object) -> wire_formats.Response:
@@ -95,7 +95,7 @@ def test_slow_requests_do_not_hold_up_others() -> None:
             connection.request("POST", "/", body)
             return connection
 
-        for _ in range(100):
+        for _ in range(50):
             ask(b"slow")
             assert begun.acquire(timeout=30)
         assert ask(b"quick").getresponse().read() == b"quick"

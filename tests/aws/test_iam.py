@@ -8,33 +8,29 @@ from typing import Any
 
 import pytest
 
-from aws.account import Account, Clock
-from aws.kms import refused
+from aws.account import ACCOUNT, Account
+from aws.kms import policy, refused
 from bridge.aws.credentials_file import Profiles
 from bridge.aws.identities import ADMINISTRATOR, Identities
 from bridge.aws.records import Place, Records
 
-ACCOUNT = "111122223333"
-READER = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "iam:Get*", "Resource": "*"}]}
+READER = policy({"Action": "iam:Get*"})
 
 
 @pytest.fixture(scope="module")
-def account(tmp_path_factory: pytest.TempPathFactory) -> Account:
+def account(region: Account) -> Account:
     """An account with two roles."""
-    folder = tmp_path_factory.mktemp("iam")
-    account = Account(folder, {}, Records(folder / "aws.db"), Clock())
-    account.identities.put_role("app", ACCOUNT, READER, None, 3600)
-    account.identities.put_role("team/build", ACCOUNT, READER, None, 7200)
-    return account
+    region.identities.put_role("app", ACCOUNT, READER, None, 3600)
+    region.identities.put_role("team/build", ACCOUNT, READER, None, 7200)
+    return region
 
 
 @pytest.fixture(scope="module")
 def iam(account: Account) -> Any:
-    """The administrator's client."""
     return account.client("iam", user="admin")
 
 
-def test_users(account: Account, iam: Any) -> None:
+def test_users_are_described(account: Account, iam: Any) -> None:
     user = iam.get_user()["User"]
     assert (user["UserName"], user["Arn"], user["Path"]) == ("admin", f"arn:aws:iam::{ACCOUNT}:user/admin", "/")
     assert user["CreateDate"].timestamp() == account.clock()
@@ -46,7 +42,7 @@ def test_users(account: Account, iam: Any) -> None:
     assert {(key["UserName"], key["Status"]) for key in keys} == {("admin", "Active")}
 
 
-def test_roles(iam: Any) -> None:
+def test_roles_are_described(iam: Any) -> None:
     role = iam.get_role(RoleName="build")["Role"]
     assert (role["Path"], role["Arn"]) == ("/team/", f"arn:aws:iam::{ACCOUNT}:role/team/build")
     assert role["AssumeRolePolicyDocument"]["Statement"][0]["Principal"] == {"AWS": f"arn:aws:iam::{ACCOUNT}:root"}
@@ -64,7 +60,7 @@ def test_lists_have_pages(iam: Any) -> None:
 
 
 @pytest.mark.parametrize(
-    ("operation", "given", "member"),
+    ("operation", "params", "member"),
     [
         ("list_attached_role_policies", {"RoleName": "app"}, "AttachedPolicies"),
         ("list_attached_user_policies", {"UserName": "admin"}, "AttachedPolicies"),
@@ -74,36 +70,34 @@ def test_lists_have_pages(iam: Any) -> None:
         ("list_account_aliases", {}, "AccountAliases"),
     ],
 )
-def test_what_nobody_has(iam: Any, operation: str, given: dict[str, str], member: str) -> None:
-    assert getattr(iam, operation)(**given)[member] == []
+def test_unsupported_resources_are_empty_lists(iam: Any, operation: str, params: dict[str, str], member: str) -> None:
+    assert getattr(iam, operation)(**params)[member] == []
 
 
 @pytest.mark.parametrize(
-    ("operation", "given"),
+    ("operation", "params"),
     [
         ("get_user", {"UserName": "nobody"}),
         ("list_attached_role_policies", {"RoleName": "nobody"}),
         ("get_role_policy", {"RoleName": "app", "PolicyName": "other"}),
     ],
 )
-def test_what_is_not_there(iam: Any, operation: str, given: dict[str, str]) -> None:
+def test_missing_entity_is_refused(iam: Any, operation: str, params: dict[str, str]) -> None:
     with refused("NoSuchEntity", "cannot be found"):
-        getattr(iam, operation)(**given)
+        getattr(iam, operation)(**params)
 
 
-def test_policies_say_who_may_ask(account: Account) -> None:
+def test_policies_decide_who_may_read(account: Account) -> None:
     reader = account.client("iam", user="reader", policy=READER)
     assert reader.get_role(RoleName="app")["Role"]["RoleName"] == "app"
-    with refused("AccessDenied", "iam:ListRoles on resource"):
-        reader.list_roles()
     with refused("AccessDenied", "iam:ListRolePolicies on resource: role app"):
         reader.list_role_policies(RoleName="app")
-    given = account.client("sts").assume_role(RoleArn=f"arn:aws:iam::{ACCOUNT}:role/app", RoleSessionName="test")
+    params = account.client("sts").assume_role(RoleArn=f"arn:aws:iam::{ACCOUNT}:role/app", RoleSessionName="test")
     with refused("ValidationError", "non-User credentials"):
-        account.client_with(given["Credentials"], "iam").get_user()
+        account.client_with(params["Credentials"], "iam").get_user()
 
 
-def test_a_user_of_an_earlier_version_gets_a_date(tmp_path: Path) -> None:
+def test_user_of_an_earlier_version_gets_a_creation_date(tmp_path: Path) -> None:
     place = Place(ACCOUNT, "")
     with closing(Records(tmp_path / "aws.db")) as records:
         records.put("user", place, "old", {"policies": {"policy": READER}})

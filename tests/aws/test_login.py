@@ -1,4 +1,4 @@
-"""What comes out of a container: the login in its forms, the jars, and commands without another login."""
+"""A container's output: the login in each format, the jars, and commands that need no further login."""
 
 from __future__ import annotations
 
@@ -20,6 +20,7 @@ from starlette.applications import Starlette
 from starlette.testclient import TestClient
 
 from aws.container import Container, free_ports
+from aws.remote import login_variables
 from bridge.aws import jar_downloads
 from bridge.aws.server import Options, launcher
 from bridge.aws.server_files import aws_folder
@@ -32,14 +33,8 @@ from bridge.server.listeners import Address
 ROOT = Path(__file__).parents[2]
 
 
-def variables(container: Container, *options: str, **environment: str) -> dict[str, str]:
-    result = run(container.home, environment, "aws", "login", "--format", "env", *options)
-    assert result.exit_code == 0, result.output
-    return dict(line.split("=", 1) for line in result.stdout.splitlines())
-
-
 @pytest.mark.parametrize(
-    ("named", "url", "host"),
+    ("variable", "url", "host"),
     [
         ("localhost:4567", "http://localhost:4567", "localhost"),
         (" http://hsm.test:81/\r\n", "http://hsm.test:81", "hsm.test"),
@@ -48,32 +43,32 @@ def variables(container: Container, *options: str, **environment: str) -> dict[s
         ("my_hsm", "http://my_hsm:{port}", "my_hsm"),
     ],
 )
-def test_the_addresses_are_those_at_which_it_is_published(
-    container: Container, named: str, url: str, host: str
-) -> None:
+def test_login_and_console_use_the_published_host(container: Container, variable: str, url: str, host: str) -> None:
     own = container.url.rpartition(":")[2]
     url = url.format(port=own)
-    found = variables(container, "--hsm-port", "3223", HSMBRIDGE_HOST=named)
-    assert (found["AWS_ENDPOINT_URL_KMS"], found["HSMBRIDGE_ENDPOINT"]) == (url, f"{host}:3223")
+    variables = login_variables(container, "--hsm-port", "3223", HSMBRIDGE_HOST=variable)
+    assert (variables["AWS_ENDPOINT_URL_KMS"], variables["HSMBRIDGE_ENDPOINT"]) == (url, f"{host}:3223")
     # A name without a port is for other containers, and not for the browser.
-    link = run(container.home, {"HSMBRIDGE_HOST": named}, "aws", "console").stdout
+    link = run(container.home, {"HSMBRIDGE_HOST": variable}, "aws", "console").stdout
     assert link.startswith(f"{container.url if url.endswith(own) else url}/console/login?")
 
 
-@pytest.mark.parametrize("named", ["localhost:0", "localhost:65536", "https://hsm", "hsm/path", "a b", "$(id)", ":80"])
-def test_what_is_no_address_is_refused(container: Container, tmp_path: Path, named: str) -> None:
+@pytest.mark.parametrize(
+    "variable", ["localhost:0", "localhost:65536", "https://hsm", "hsm/path", "a b", "$(id)", ":80"]
+)
+def test_invalid_published_address_is_refused(container: Container, tmp_path: Path, variable: str) -> None:
     for home, arguments in ((container.home, ["login"]), (tmp_path, ["--foreground"])):
-        result = run(home, {"HSMBRIDGE_HOST": named}, "aws", *arguments)
+        result = run(home, {"HSMBRIDGE_HOST": variable}, "aws", *arguments)
         assert (result.exit_code, result.stdout, "HSMBRIDGE_HOST is not an address" in result.stderr) == (1, "", True)
 
 
-def test_the_variables_have_the_names_of_aws_models() -> None:
+def test_variable_names_match_the_service_models() -> None:
     assert {name: service_model(name).metadata["serviceId"].upper().replace(" ", "_") for name in SERVICES} == SERVICES
 
 
-def test_other_services_stay_where_they_are(container: Container) -> None:
-    found = variables(container, "--services", "KMS, cloudhsmv2")
-    assert [name for name in found if "URL" in name] == ["AWS_ENDPOINT_URL_CLOUDHSM_V2", "AWS_ENDPOINT_URL_KMS"]
+def test_services_option_leaves_other_endpoints_alone(container: Container) -> None:
+    variables = login_variables(container, "--services", "KMS, cloudhsmv2")
+    assert [name for name in variables if "URL" in name] == ["AWS_ENDPOINT_URL_CLOUDHSM_V2", "AWS_ENDPOINT_URL_KMS"]
     earlier = {"AWS_ENDPOINT_URL_IAM": container.url, "AWS_ENDPOINT_URL_EC2": "http://127.0.0.1:9"}
     printed = run(container.home, earlier, "aws", "--services", "kms").stdout
     assert re.findall(r"(\w+) AWS_ENDPOINT_URL_(\w+)", printed) == [("unset", "IAM"), ("export", "KMS")]
@@ -85,31 +80,26 @@ def test_other_services_stay_where_they_are(container: Container) -> None:
     assert sorted(re.findall(r"AWS_ENDPOINT_URL_(\w+)", left)) == ["EC2", "KMS"]
 
 
-def test_clients_go_past_a_proxy_and_variables_that_lead_to_aws(container: Container) -> None:
+def test_login_bypasses_a_proxy_and_unsets_overriding_variables(container: Container) -> None:
     before = "export http_proxy=http://127.0.0.1:9 NO_PROXY=other AWS_USE_FIPS_ENDPOINT=true; unset no_proxy"
-    asked = "aws sts get-caller-identity --query Account --output text"
-    printed = container.elsewhere(f'{before}; eval "$1"; echo "$NO_PROXY ${{AWS_USE_FIPS_ENDPOINT-unset}}"; {asked}')
+    command = "aws sts get-caller-identity --query Account --output text"
+    printed = container.elsewhere(f'{before}; eval "$1"; echo "$NO_PROXY ${{AWS_USE_FIPS_ENDPOINT-unset}}"; {command}')
     assert printed.split() == ["localhost,other", "unset", "111122223333"]
 
 
-def test_the_file_of_variables_is_all_that_programs_need(container: Container, tmp_path: Path) -> None:
-    found = variables(container)
-    assert answer(run(tmp_path, found, "key", "list"))["total_key_count"] == 0
+def test_env_file_is_enough_for_the_cli_and_java(container: Container, tmp_path: Path) -> None:
+    variables = login_variables(container)
+    assert answer(run(tmp_path, variables, "key", "list"))["total_key_count"] == 0
     keytool = ["keytool", "-J-cp", f"-J{jar_path()}", "-addprovider", "CloudHSM", "-storetype", "CloudHSM"]
-    listed = subprocess.run(
-        [*keytool, "-list", "-keystore", "NONE", "-storepass", "unused"],
-        env=clean_environment(tmp_path, found),
-        capture_output=True,
-        text=True,
-        check=False,
-    )
+    command = [*keytool, "-list", "-keystore", "NONE", "-storepass", "unused"]
+    listed = subprocess.run(command, env=clean_environment(tmp_path, variables), capture_output=True, text=True)
     assert "0 entries" in listed.stdout, listed.stdout + listed.stderr
 
 
-def test_powershell_takes_each_line_alone_and_no_value_for_code(container: Container) -> None:
+def test_powershell_lines_stand_alone_and_quote_their_values(container: Container) -> None:
     printed = run(container.home, {}, "aws", "login", "--format", "PowerShell").stdout.splitlines()
     assert all(re.fullmatch(r"\$env:\w+ = (\$null|'[^']*')", line) for line in printed)
-    assert {f"$env:{name} = '{value}'" for name, value in variables(container).items()} < set(printed)
+    assert {f"$env:{name} = '{value}'" for name, value in login_variables(container).items()} < set(printed)
     login = Login({"HSM_PASSWORD": "it's \u2019 $(exit)"}, Address("localhost", 1), "", None)
     assert list(FORMATS["powershell"](login))[-1] == "$env:HSM_PASSWORD = 'it''s \u2019\u2019 $(exit)'"
 
@@ -119,7 +109,7 @@ def test_login_gives_up_without_a_server(tmp_path: Path) -> None:
     assert (result.exit_code, result.stdout, "No server runs" in result.stderr) == (1, "", True)
 
 
-def test_the_record_of_a_killed_server_is_not_taken_for_the_new_ones(tmp_path: Path) -> None:
+def test_stale_server_info_is_deleted_at_the_start(tmp_path: Path) -> None:
     record = aws_folder(tmp_path) / "serve.json"
     record.write_text(json.dumps({"pid": os.getpid()}))  # a container has the same process ids each time
     launcher(tmp_path, Options()).make().close()
@@ -140,7 +130,7 @@ def test_commands_wait_for_the_first_cluster(tmp_path_factory: pytest.TempPathFa
         server.wait(20)
 
 
-def test_the_owner_of_the_volume_needs_no_login(container: Container) -> None:
+def test_owner_of_the_volume_needs_no_login(container: Container) -> None:
     home = container.home
     answer(run(home, {}, "user", "create", "--username", "bob", "--role", "crypto-user", "--password", "bobs-secret"))
     answer(run(home, {}, "key", "list"))
@@ -150,7 +140,7 @@ def test_the_owner_of_the_volume_needs_no_login(container: Container) -> None:
     assert "came from HSM_PASSWORD" in refusal(run(home, {"HSM_PASSWORD": "not the one"}, "key", "list"))
 
 
-def test_the_jar_comes_from_the_server_and_from_a_command(container: Container, tmp_path: Path) -> None:
+def test_jar_comes_from_the_server_and_from_a_command(container: Container, tmp_path: Path) -> None:
     jar = jar_path().read_bytes()
     with urlopen(f"{container.url}/hsmbridge.jar") as served:  # noqa: S310
         assert served.read() == jar
@@ -163,10 +153,9 @@ def test_the_jar_comes_from_the_server_and_from_a_command(container: Container, 
         assert (page.status, b"Only the container" in page.read()) == (404, True)
 
 
-def test_the_maven_repository_shows_nothing_beside_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    assert (
-        f"file:///opt/hsmbridge/{jar_downloads.MAVEN.relative_to(sys.prefix)}" in (ROOT / "Containerfile").read_text()
-    )
+def test_maven_repository_serves_no_other_files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    repository = jar_downloads.MAVEN.relative_to(sys.prefix)
+    assert f"file:///opt/hsmbridge/{repository}" in (ROOT / "Containerfile").read_text()
     monkeypatch.setattr(jar_downloads, "MAVEN", tmp_path / "maven")
     (tmp_path / "maven").mkdir()
     for file in ("maven/a.pom.sha1", "beside"):
@@ -177,7 +166,7 @@ def test_the_maven_repository_shows_nothing_beside_it(tmp_path: Path, monkeypatc
         assert client.put("/maven/a.pom.sha1", content=b"other").status_code == 405
 
 
-def test_the_health_check_follows_the_server_and_no_proxy(container: Container, tmp_path: Path) -> None:
+def test_health_check_follows_the_server_and_ignores_proxies(container: Container, tmp_path: Path) -> None:
     (command,) = re.findall(r"^    CMD (.*)", (ROOT / "Containerfile").read_text(), re.MULTILINE)
 
     def healthy(home: Path) -> bool:

@@ -1,4 +1,4 @@
-"""Which resources a call takes: a policy that denies one of them forbids the call."""
+"""The resources that each call needs permission for: denying one of them denies the call."""
 
 from __future__ import annotations
 
@@ -7,10 +7,9 @@ from typing import Any
 import pytest
 from botocore.exceptions import ClientError
 
-from aws.customer import Customer
+from aws.customer import NEW, Customer
+from aws.kms import policy
 
-SUBNET = "subnet-11111111"
-NEW = {"HsmType": "hsm2m.medium", "SubnetIds": [SUBNET], "Mode": "NON_FIPS"}
 DENIED = ("CloudHsmAccessDeniedException", "UnauthorizedOperation", "AccessDeniedException")
 TAGS = [{"ResourceType": "vpc", "Tags": [{"Key": "team", "Value": "blue"}]}]
 
@@ -28,22 +27,23 @@ def account(tmp_path_factory: pytest.TempPathFactory, quick_passwords: None) -> 
     return customer
 
 
-def code_of(account: Customer, operation: str, given: dict[str, Any], *statements: dict[str, Any]) -> str:
-    """Return the code with which a call of a user with a policy is refused; nothing if it succeeds."""
+def code_of(account: Customer, operation: str, params: dict[str, Any], *statements: dict[str, Any]) -> str:
+    """Return the error code of a call under a policy; empty if it succeeds."""
     service, _, name = operation.partition(".")
-    known = [{"Effect": "Allow", "Resource": "*", **each} for each in statements]
-    client = account.client(service, user="limited", policy={"Version": "2012-10-17", "Statement": known})
+    client = account.client(service, user="limited", policy=policy(*statements))
     try:
-        getattr(client, name)(**_named(account, given))
+        getattr(client, name)(**_with_ids(account, params))
     except ClientError as error:
         return str(error.response["Error"]["Code"])
     return ""
 
 
-def _named(account: Customer, given: Any) -> Any:
-    if isinstance(given, dict):
-        return {name: _named(account, value) for name, value in given.items()}
-    return [_named(account, each) for each in given] if isinstance(given, list) else account.names.get(given, given)
+def _with_ids(account: Customer, params: Any) -> Any:
+    if isinstance(params, dict):
+        return {name: _with_ids(account, value) for name, value in params.items()}
+    return (
+        [_with_ids(account, each) for each in params] if isinstance(params, list) else account.names.get(params, params)
+    )
 
 
 COPY = {"BackupId": "BACKUP", "DestinationRegion": "us-east-1"}
@@ -54,7 +54,7 @@ GROUP = "arn:aws:logs:eu-central-1:111122223333:log-group:/aws/cloudhsm/x"
 
 
 @pytest.mark.parametrize(
-    ("operation", "given", "resource"),
+    ("operation", "params", "resource"),
     [
         ("cloudhsmv2.create_cluster", {**NEW, "SourceBackupId": "BACKUP"}, "ARN"),
         ("cloudhsmv2.create_cluster", {**NEW, "SourceBackupId": "ARN"}, "ARN"),
@@ -70,17 +70,17 @@ GROUP = "arn:aws:logs:eu-central-1:111122223333:log-group:/aws/cloudhsm/x"
         ("logs.describe_log_groups", {"logGroupNamePrefix": "/aws"}, "arn:aws:logs:*:*:log-group::log-stream:"),
     ],
 )
-def test_a_call_asks_for_every_resource(
-    account: Customer, operation: str, given: dict[str, Any], resource: str
+def test_call_needs_permission_for_every_resource(
+    account: Customer, operation: str, params: dict[str, Any], resource: str
 ) -> None:
     for name, value in account.names.items():
         resource = value if resource == name else resource.replace(f"/{name}", f"/{value}")
     denied = {"Effect": "Deny", "Action": "*", "Resource": resource}
-    assert code_of(account, operation, given, {"Action": "*"}, denied) in DENIED
+    assert code_of(account, operation, params, {"Action": "*"}, denied) in DENIED
 
 
 @pytest.mark.parametrize(
-    ("operation", "given", "key", "value"),
+    ("operation", "params", "key", "value"),
     [
         ("delete_vpc", {"VpcId": "VPC"}, "aws:ResourceTag/team", "blue"),
         ("delete_vpc", {"VpcId": "VPC"}, "ec2:ResourceTag/team", "blue"),
@@ -96,14 +96,14 @@ def test_a_call_asks_for_every_resource(
         ("describe_vpcs", {}, "ec2:Region", "eu-central-1"),
     ],
 )
-def test_conditions_see_networks(
-    account: Customer, operation: str, given: dict[str, Any], key: str, value: str
+def test_conditions_see_the_properties_of_networks(
+    account: Customer, operation: str, params: dict[str, Any], key: str, value: str
 ) -> None:
     denied = {"Effect": "Deny", "Action": "ec2:*", "Condition": {"StringLike": {key: value}}}
-    assert code_of(account, f"ec2.{operation}", given, {"Action": "*"}, denied) == "UnauthorizedOperation"
+    assert code_of(account, f"ec2.{operation}", params, {"Action": "*"}, denied) == "UnauthorizedOperation"
 
 
-def test_rights_to_those_resources_are_enough(account: Customer) -> None:
+def test_permissions_for_those_resources_are_enough(account: Customer) -> None:
     vpc, arn = account.names["VPC"], account.names["ARN"]
     new = {"Action": "cloudhsm:CreateCluster", "Resource": ["arn:aws:cloudhsm:*:*:cluster/*", arn]}
     assert code_of(account, "cloudhsmv2.create_cluster", {**NEW, "SourceBackupId": "BACKUP"}, new) == ""

@@ -1,4 +1,4 @@
-"""IAM policies."""
+"""Validation and evaluation of IAM policies."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ REQUEST = {
 
 
 def decision(statement: dict[str, Any], *others: dict[str, Any], action: str = "cloudhsm:DeleteCluster") -> bool | None:
-    """Return what a policy says about deleting a cluster."""
+    """Return a policy's decision about deleting a cluster."""
     policy = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Resource": "*", **statement}, *others]}
     require_policy(policy)
     return decide([policy], action, MINE, REQUEST)
@@ -51,11 +51,11 @@ def decision(statement: dict[str, Any], *others: dict[str, Any], action: str = "
     ],
     ids=str,
 )
-def test_actions_and_resources(statement: dict[str, Any], allowed: bool | None) -> None:
+def test_actions_and_resources_are_matched(statement: dict[str, Any], allowed: bool | None) -> None:
     assert decision(statement) is allowed
 
 
-def test_what_is_denied_stays_so() -> None:
+def test_deny_overrides_allow() -> None:
     deny = {"Effect": "Deny", "Action": "cloudhsm:Delete*", "Resource": "*"}
     assert decision({"Action": "*"}, deny) is False
     assert decision({"Action": "*"}, deny, action="cloudhsm:CreateCluster") is True
@@ -102,7 +102,7 @@ def test_what_is_denied_stays_so() -> None:
         ("DateGreaterThan", "aws:CurrentTime", 1782800000, True),
     ],
 )
-def test_conditions(name: str, key: str, value: Any, holds: bool) -> None:
+def test_condition_operators_compare_as_with_aws(name: str, key: str, value: Any, holds: bool) -> None:
     assert decision({"Action": "*", "Condition": {name: {key: value}}}) is (holds or None)
 
 
@@ -137,7 +137,7 @@ def test_conditions(name: str, key: str, value: Any, holds: bool) -> None:
     ],
     ids=str,
 )
-def test_a_policy_that_would_not_be_heeded_is_refused(change: dict[str, Any], message: str) -> None:
+def test_invalid_statement_is_refused(change: dict[str, Any], message: str) -> None:
     statement = {"Effect": "Allow", "Action": "*", "Resource": "*", **change}
     with pytest.raises(AwsError, match=message) as refusal:
         require_policy({"Version": "2012-10-17", "Statement": statement})
@@ -153,38 +153,35 @@ def test_a_policy_that_would_not_be_heeded_is_refused(change: dict[str, Any], me
     ],
     ids=str,
 )
-def test_what_is_no_policy_is_refused(policy: object) -> None:
+def test_invalid_document_is_refused(policy: object) -> None:
     with pytest.raises(AwsError):
         require_policy(policy)
 
 
-def test_statements_have_names_of_their_own() -> None:
+def test_statement_ids_must_be_unique() -> None:
     statement = {"Sid": "a", "Effect": "Allow", "Action": "*", "Resource": "*"}
     require_policy({"Statement": [statement, statement | {"Sid": "b"}]})
     with pytest.raises(AwsError, match="must be unique"):
         require_policy({"Statement": [statement, statement]})
 
 
-def test_a_pattern_with_many_stars_comes_to_an_end() -> None:
-    """One that tries all ways to match would take longer than any test may."""
+def test_pattern_with_many_stars_is_matched_quickly() -> None:
     assert decision({"Action": "*", "Resource": "arn:" + "*a" * 5000}) is None
 
 
-def test_a_resource_with_many_variables_that_do_not_end_is_read() -> None:
-    """A search that begins again at each of them would take longer than any test may."""
+def test_resource_with_many_unclosed_variables_is_checked_quickly() -> None:
     with pytest.raises(AwsError, match="six parts"):
         require_policy({"Statement": {"Effect": "Allow", "Action": "*", "Resource": "arn:" + "${" * 200_000}}, SESSION)
 
 
-def test_an_element_that_is_there_twice_is_refused() -> None:
-    """Of two, JSON readers keep the last."""
+def test_duplicate_element_is_refused() -> None:
     twice = '"Condition": {"StringEquals": {"aws:username": "bob"}, "StringEquals": {"aws:PrincipalType": "User"}}'
     with pytest.raises(AwsError, match="StringEquals appears twice"):
         read_policy(f'{{"Statement": {{"Effect": "Deny", "Action": "*", "Resource": "*", {twice}}}}}')
 
 
 @pytest.mark.parametrize("version", [{}, {"Version": "2008-10-17"}])
-def test_policies_of_the_old_version_have_no_variables(version: dict[str, str]) -> None:
+def test_old_policy_version_has_no_variables(version: dict[str, str]) -> None:
     condition = {"StringEquals": {"aws:ResourceTag/owner": "${aws:username}"}}
     policy = {**version, "Statement": {"Effect": "Allow", "Action": "*", "Resource": "*", "Condition": condition}}
     require_policy(policy)
@@ -194,7 +191,7 @@ def test_policies_of_the_old_version_have_no_variables(version: dict[str, str]) 
 
 @pytest.mark.parametrize(("effect", "decided"), [("Deny", False), ("Allow", None)])
 @pytest.mark.parametrize("name", ["StringEquals", "StringNotEqualsIfExists"])
-def test_what_an_old_policy_asks_in_vain_keeps_people_out(
+def test_unknown_key_in_a_stored_policy_fails_closed(
     caplog: pytest.LogCaptureFixture, effect: str, decided: bool | None, name: str
 ) -> None:
     """Policies that are stored may have keys that are refused today."""
@@ -206,14 +203,10 @@ def test_what_an_old_policy_asks_in_vain_keeps_people_out(
     assert decide([{"Statement": statement}], "ec2:DescribeVpcs", "*", REQUEST) is None
 
 
-def test_variables_of_a_stored_policy_go_on_working(customer: Customer) -> None:
-    """In one that commit 062df20 has written they did so without a version too; in new ones they do not."""
-    own = {
-        "Effect": "Allow",
-        "Action": "*",
-        "Resource": "*",
-        "Condition": {"StringEquals": {"aws:username": "${aws:username}"}},
-    }
+def test_variables_in_a_stored_policy_keep_working(customer: Customer) -> None:
+    """In policies stored by commit 062df20 they worked without a Version too."""
+    condition = {"StringEquals": {"aws:username": "${aws:username}"}}
+    own = {"Effect": "Allow", "Action": "*", "Resource": "*", "Condition": condition}
     for form, allowed in ((None, True), (2, None)):
         key = customer.identities.add_user("carol", policy={"Statement": [own]})
         ((place, name, record),) = (each for each in customer.users.scan("user") if each[1] == "carol")
@@ -238,7 +231,7 @@ STREAM = "arn:aws:logs:eu-central-1:111122223333:log-group:alice:log-stream:b"
         ("alice", "*", False, True),
     ],
 )
-def test_a_star_reaches_over_the_parts_of_an_arn_only_in_a_resource(
+def test_star_matches_across_arn_parts_only_in_a_resource(
     value: str, pattern: str, in_condition: bool, as_resource: bool
 ) -> None:
     def allows(**more: Any) -> bool:
@@ -251,13 +244,13 @@ def test_a_star_reaches_over_the_parts_of_an_arn_only_in_a_resource(
     assert (allows(Resource=pattern), allows(NotResource=pattern)) == (as_resource, not as_resource)
 
 
-def test_a_variable_can_be_a_whole_arn() -> None:
+def test_variable_can_be_a_whole_arn() -> None:
     statement = {"Effect": "Allow", "Action": "*", "Condition": {"ArnEquals": {"aws:SourceArn": "${aws:PrincipalArn}"}}}
     context = {"aws:SourceArn": MINE, "aws:PrincipalArn": MINE}
     assert decide([{"Version": "2012-10-17", "Statement": statement}], "kms:Encrypt", "*", context)
 
 
-def test_blanks_count_only_in_strings() -> None:
+def test_size_counts_white_space_only_in_strings() -> None:
     policy = {"Id": 'a "b" \\', "Statement": [{"Sid": " c "}]}
     assert policy_size(json.dumps(policy, indent=4)) == len(json.dumps(policy, separators=(",", ":")))
 
@@ -265,16 +258,12 @@ def test_blanks_count_only_in_strings() -> None:
 @pytest.mark.parametrize(
     ("statement", "code", "message"),
     [
-        (
-            {"Action": "*", "Resource": "arn:aws:s3"},
-            "MalformedPolicyDocument",
-            "The following resources are invalid : ",
-        ),
+        ({"Action": "*", "Resource": "arn:aws:s3"}, "MalformedPolicyDocument", "The following resources are invalid :"),
         ({"Resource": "*"}, "MalformedPolicyDocument", "Missing required field Action"),
         ({"Action": "*", "Resource": "*", "Sid": "a" * 2000}, "PackedPolicyTooLarge", "A session policy has at most"),
     ],
 )
-def test_session_policies_that_are_refused(statement: dict[str, str], code: str, message: str) -> None:
+def test_invalid_session_policy_is_refused(statement: dict[str, str], code: str, message: str) -> None:
     with pytest.raises(AwsError, match=f"^{message}") as refusal:
         read_policy(json.dumps({"Statement": {"Effect": "Allow", **statement}}), SESSION)
     assert refusal.value.code == code

@@ -1,35 +1,31 @@
-"""Principals that are not there, in key policies, grants and trust policies, and the switch that allows them."""
+"""Unknown principals in key policies, grants and trust policies, and ``--any-principal``."""
 
 from __future__ import annotations
 
 import json
-import subprocess
-import sys
 from pathlib import Path
 from typing import Any
 
 import pytest
-from cli.command import process, run
+from cli.command import run
 
+from aws.account import IAM
 from aws.customer import Customer
-from aws.kms import new_key, refused
+from aws.kms import NOTHING, OWNERS, new_key, policy, refused
 from aws.served import Served
 from aws.strict import recording
-from aws.test_kms_access import NOTHING, OWNERS, policy
 from bridge.engine.strictness import Strictness
 from bridge.store.use_counts import read_uses
 from bridge.testing.aws import AwsEndpoint
 
-IAM, STS = "arn:aws:iam::111122223333", "arn:aws:sts::111122223333"
+STS = "arn:aws:sts::111122223333"
 GONE = f"{IAM}:role/gone"
-MALFORMED, INVALID = (
-    "MalformedPolicyDocumentException",
-    "Policy contains a statement with one or more invalid principals.",
-)
+MALFORMED = "MalformedPolicyDocumentException"
+INVALID = "Policy contains a statement with one or more invalid principals."
 SWITCH = {"HSMBRIDGE_ANY_PRINCIPAL": "true"}
 
 
-def naming(principal: str) -> str:
+def policy_naming(principal: str) -> str:
     """Return a key policy that names a principal."""
     return json.dumps(policy(OWNERS, {"Effect": "Deny", "Principal": {"AWS": [principal]}, "Action": "kms:Sign"}))
 
@@ -52,8 +48,8 @@ def key(region: Customer, kms: Any) -> str:
         *("777788889999", "arn:aws:iam::777788889999:root"),
     ],
 )
-def test_principals_that_are_there(kms: Any, key: str, principal: str) -> None:
-    kms.put_key_policy(KeyId=key, Policy=naming(principal))
+def test_existing_principal_is_accepted(kms: Any, key: str, principal: str) -> None:
+    kms.put_key_policy(KeyId=key, Policy=policy_naming(principal))
     grant(kms, key, GranteePrincipal=principal, RetiringPrincipal=principal)
     assert kms.list_grants(KeyId=key, GranteePrincipal=principal)["Grants"]
 
@@ -65,56 +61,55 @@ def test_principals_that_are_there(kms: Any, key: str, principal: str) -> None:
         *(f"{STS}:assumed-role/gone/any", f"{STS}:assumed-role/app", "arn:aws:iam::777788889999:user/somebody"),
     ],
 )
-def test_principals_that_are_not_there(kms: Any, key: str, principal: str) -> None:
+def test_unknown_principal_is_refused(kms: Any, key: str, principal: str) -> None:
     remedy = f"There is no {principal}: add it first with `hsmbridge aws add-role` or `add-user`, or start the server"
-    for call, given in (
+    for call, params in (
         (kms.create_key, {"BypassPolicyLockoutSafetyCheck": True}),
         (kms.put_key_policy, {"KeyId": key}),
         (kms.replicate_key, {"KeyId": key, "ReplicaRegion": "us-west-2"}),
     ):
         with refused(MALFORMED, f"{INVALID} {remedy}"):
-            call(Policy=naming(principal), **given)
+            call(Policy=policy_naming(principal), **params)
     for member in ("GranteePrincipal", "RetiringPrincipal"):
         with refused("InvalidArnException", f"ARN does not refer to a valid principal: {principal}. {remedy}"):
             grant(kms, key, **{member: principal})
 
 
-def test_the_switch_is_recorded_and_its_keys_stay_usable_without_it(region: Customer, kms: Any) -> None:
+def test_any_principal_is_recorded_and_its_keys_stay_usable_without_it(region: Customer, kms: Any) -> None:
     with recording(region) as rows:
         region.api.additions.any_principal = True
-        made = new_key(kms, Policy=naming(GONE))
-        grant(kms, made, GranteePrincipal=f"{IAM}:user/late")
+        key = new_key(kms, Policy=policy_naming(GONE))
+        grant(kms, key, GranteePrincipal=f"{IAM}:user/late")
         assert rows() == {("any-principal", f"111122223333:{name}"): 1 for name in ("role/gone", "user/late")}
-    assert kms.encrypt(KeyId=made, Plaintext=b"x")
-    assert region.client("kms", user="late", policy=NOTHING).encrypt(KeyId=made, Plaintext=b"x")
+    assert kms.encrypt(KeyId=key, Plaintext=b"x")
+    assert region.client("kms", user="late", policy=NOTHING).encrypt(KeyId=key, Plaintext=b"x")
 
 
-def test_the_strict_mode_counts_more_than_the_switch(region: Customer, kms: Any) -> None:
+def test_strict_mode_overrides_any_principal(region: Customer, kms: Any) -> None:
     with recording(region, Strictness.ON):
         with refused(MALFORMED, "`hsmbridge aws add-role` or `add-user`."):  # the switch would not help
-            new_key(kms, Policy=naming(GONE))
+            new_key(kms, Policy=policy_naming(GONE))
         region.api.additions.any_principal = True
         with refused(MALFORMED, f"{INVALID} Like AWS, the strict mode"):
-            new_key(kms, Policy=naming(GONE))
+            new_key(kms, Policy=policy_naming(GONE))
 
 
-def test_the_variable_reaches_the_endpoints_of_tests(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_variable_reaches_the_endpoints_of_test_suites(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("HSMBRIDGE_ANY_PRINCIPAL", "true")
     with AwsEndpoint() as endpoint:
         for principal in (GONE, f"{IAM}:user/test"):
-            new_key(endpoint.client("kms"), Policy=naming(principal))
+            new_key(endpoint.client("kms"), Policy=policy_naming(principal))
         endpoint.reset()
     assert ("role/gone" in str(endpoint.uses), "user/test" in str(endpoint.uses)) == (True, False)
 
 
-def test_a_role_is_added_to_the_endpoint_of_a_test(tmp_path: Path) -> None:
+def test_role_is_added_to_the_endpoint_of_a_test_suite(tmp_path: Path) -> None:
     with AwsEndpoint() as endpoint:
-        kms, named = endpoint.client("kms"), naming(f"{IAM}:role/trusting")
+        kms, named = endpoint.client("kms"), policy_naming(f"{IAM}:role/trusting")
         endpoint.reset()
         with refused(MALFORMED, INVALID):
             new_key(kms, Policy=named)
-        adding = add_role(tmp_path, f"{IAM}:user/test")
-        subprocess.run([sys.executable, "-m", "bridge.cli", "aws", *adding, "--home", endpoint.home], check=True)
+        assert run(Path(endpoint.home), {}, "aws", *add_role(tmp_path, f"{IAM}:user/test")).exit_code == 0
         new_key(kms, Policy=named)
 
 
@@ -126,25 +121,23 @@ def add_role(folder: Path, trusted: str, sid: str = "") -> list[str | Path]:
     return ["add-role", "trusting", "--policy", folder / "policy.json", "--trust", folder / "trust.json"]
 
 
-def test_a_server_with_the_option_takes_any_principal_in_trust_policies_too(tmp_path: Path) -> None:
-    server = Served(tmp_path / "home", "--any-principal")
-    try:
-        assert new_key(server.client("kms"), Policy=naming(GONE))
+def test_any_principal_applies_to_trust_policies_too(tmp_path: Path) -> None:
+    with Served(tmp_path / "home", "--any-principal") as server:
+        assert new_key(server.client("kms"), Policy=policy_naming(GONE))
         server.run(*add_role(tmp_path, GONE))
         assert "users and roles that do not exist" in server.run("--status")
         assert server.start("--any-principal") == server.start() == server.variables
-    finally:
-        server.run("--stop")
     assert f'Invalid principal in policy: "AWS":"{GONE}". There is no' in server.refused(*add_role(tmp_path, GONE))
     assert run(server.home, SWITCH, "aws", *add_role(tmp_path, GONE)).exit_code == 0
+    server.run("--any-principal", *add_role(tmp_path, GONE))
 
 
-def test_a_server_that_runs_without_the_switch_does_not_pass_for_one_with_it(served: Served) -> None:
-    ran = process(served.home, SWITCH, "aws")
-    assert (ran.returncode, "A server without --any-principal runs already" in ran.stderr) == (1, True)
+def test_running_server_without_any_principal_is_not_reused(served: Served) -> None:
+    ran = run(served.home, SWITCH, "aws")
+    assert (ran.exit_code, "A server without --any-principal runs already" in ran.stderr) == (1, True)
 
 
-def test_a_policy_above_the_quota_is_recorded_and_refused_in_the_strict_mode(tmp_path: Path) -> None:
+def test_oversized_policy_is_recorded_and_refused_in_strict_mode(tmp_path: Path) -> None:
     home, strict = tmp_path / "home", {"HSMBRIDGE_AS_AWS": "true"}
     assert run(home, strict, "aws", *add_role(tmp_path, "111122223333", "x" * 1900)).exit_code == 0
     too_big = add_role(tmp_path, "111122223333", "x" * 2000)

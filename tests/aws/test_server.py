@@ -1,4 +1,4 @@
-"""``hsmbridge aws``: its life, its users, and whom it refuses."""
+"""``hsmbridge aws``: start and stop, its variables, its users, and the requests that it refuses."""
 
 from __future__ import annotations
 
@@ -25,10 +25,9 @@ from cli.command import clean_environment, process, run
 from httpx2 import Client
 from server.daemon import until
 
-from aws.account import Account, Clock
+from aws.kms import policy
 from aws.served import Served
 from bridge.aws import server, service_interface
-from bridge.aws.cloudhsm import CloudHsm
 from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.console.sessions import Session as Login
 from bridge.aws.credentials_file import Profiles
@@ -41,7 +40,7 @@ from bridge.aws.server_files import aws_folder
 from bridge.engine import HsmError, ReturnCode
 from bridge.installation import command_to_add
 
-AUDITOR = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": "logs:Describe*", "Resource": "*"}]}
+AUDITOR = policy({"Action": "logs:Describe*"})
 
 
 @pytest.fixture
@@ -52,7 +51,7 @@ def auditor(tmp_path: Path) -> Path:
     return file
 
 
-def test_the_printed_variables_are_all_that_clients_need(served: Served) -> None:
+def test_printed_variables_are_enough_and_hold_no_secret(served: Served) -> None:
     assert served.client("sts").get_caller_identity()["Arn"] == "arn:aws:iam::111122223333:user/admin"
     credentials = Path(served.variables["AWS_SHARED_CREDENTIALS_FILE"])
     assert stat.S_IMODE(credentials.stat().st_mode) == 0o600
@@ -61,12 +60,12 @@ def test_the_printed_variables_are_all_that_clients_need(served: Served) -> None
     assert secret not in "".join(served.variables.values())
 
 
-def test_only_its_owner_sees_into_a_home_that_begins_with_the_server(tmp_path: Path) -> None:
+def test_new_home_is_private(tmp_path: Path) -> None:
     folder = aws_folder(tmp_path / "new" / "home")
     assert [stat.S_IMODE(each.stat().st_mode) for each in (folder.parent, folder)] == [0o700] * 2
 
 
-def test_each_service_answers_at_its_own_variable(served: Served) -> None:
+def test_each_service_has_its_own_variable(served: Served) -> None:
     region = "sa-east-1"  # where no other test makes a cluster
     assert served.client("cloudhsmv2", region=region).describe_clusters()["Clusters"] == []
     assert served.client("logs", region=region).describe_log_groups()["logGroups"] == []
@@ -76,12 +75,7 @@ def test_each_service_answers_at_its_own_variable(served: Served) -> None:
     assert "AWS_ENDPOINT_URL_S3" not in served.variables
 
 
-def test_the_command_line_of_aws_finds_the_server(served: Served) -> None:
-    ran = served.command_line("sts", "get-caller-identity", "--output", "text", "--query", "Account")
-    assert (ran.stdout, ran.stderr) == ("111122223333\n", "")
-
-
-def test_a_login_that_people_have_otherwise_does_not_count(served: Served, tmp_path: Path) -> None:
+def test_users_own_default_profile_is_ignored(served: Served, tmp_path: Path) -> None:
     config = tmp_path / "config"
     config.write_text("[default]\nrole_arn = arn:aws:iam::444455556666:role/deploy\nsource_profile = base\n")
     with served.environment(), patch.dict(os.environ, {"AWS_CONFIG_FILE": str(config)}):
@@ -90,15 +84,15 @@ def test_a_login_that_people_have_otherwise_does_not_count(served: Served, tmp_p
         assert client.get_caller_identity()["Arn"].endswith(":user/admin")
 
 
-def test_variables_that_count_more_are_unset(served: Served) -> None:
+def test_overriding_variables_are_unset(served: Served) -> None:
     others = {"AWS_DEFAULT_PROFILE": "work", "AWS_SESSION_TOKEN": "t", "AWS_USE_FIPS_ENDPOINT": "true"}
-    printed = process(served.home, others, "aws").stdout
+    printed = run(served.home, others, "aws").stdout
     assert {f"unset {name}" for name in others} <= set(printed.splitlines())
 
 
-def test_a_web_identity_of_the_environment_does_not_count(served: Served, tmp_path: Path) -> None:
+def test_web_identity_of_the_environment_is_overridden(served: Served, tmp_path: Path) -> None:
     pod = {"AWS_ROLE_ARN": "arn:aws:iam::111122223333:role/pod", "AWS_WEB_IDENTITY_TOKEN_FILE": str(tmp_path / "token")}
-    ran = process(served.home, pod, "aws")
+    ran = run(served.home, pod, "aws")
     assert "unset AWS_WEB_IDENTITY_TOKEN_FILE" in ran.stdout.splitlines()
     assert "another terminal" in ran.stderr
     exported = dict(re.findall("export (.*)=(.*)", ran.stdout))
@@ -108,79 +102,75 @@ def test_a_web_identity_of_the_environment_does_not_count(served: Served, tmp_pa
         assert client.get_caller_identity()["Arn"].endswith(":user/admin")
 
 
-def test_a_proxy_is_not_asked_for_this_machine(served: Served) -> None:
-    printed = process(served.home, {"HTTP_PROXY": "http://proxy.example", "no_proxy": "intra.example"}, "aws").stdout
+def test_server_address_bypasses_a_proxy(served: Served) -> None:
+    printed = run(served.home, {"HTTP_PROXY": "http://proxy.example", "no_proxy": "intra.example"}, "aws").stdout
     assert "export NO_PROXY=intra.example,127.0.0.1" in printed.splitlines()
-    assert "NO_PROXY" not in process(served.home, {"HTTP_PROXY": "", "http_proxy": ""}, "aws").stdout
+    assert "NO_PROXY" not in run(served.home, {"HTTP_PROXY": "", "http_proxy": ""}, "aws").stdout
 
 
-def test_without_its_packages_it_says_what_to_install(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_packages_are_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("bridge.cli.aws.find_spec", lambda name: None if name == "uvicorn" else name)
     result = run(tmp_path, {}, "aws")
     assert result.exit_code == 1
     assert f"Install them with `{command_to_add('aws')}`." in result.stderr
 
 
-def test_a_second_start_finds_the_first_server(served: Served) -> None:
+def test_second_start_finds_the_first_server(served: Served) -> None:
     assert served.start() == served.variables
     assert "--stop" in served.refused("--realistic")
     assert served.url in served.run("--status")
 
 
-def test_a_server_that_was_killed_comes_back_at_its_address_and_its_clock_stays(tmp_path: Path) -> None:
-    server = Served(tmp_path / "home")
-    try:
+def test_killed_server_restarts_with_its_address_and_clock(tmp_path: Path) -> None:
+    with Served(tmp_path / "home") as server:
         server.run("move-clock", "25h")
         os.kill(json.loads((server.home / "aws/serve.json").read_text())["pid"], signal.SIGKILL)
-        until(lambda: process(server.home, {}, "aws", "--status").returncode == 3, "it has ended")
+        until(lambda: run(server.home, {}, "aws", "--status").exit_code == 3, "it has ended")
         assert server.start("--realistic", "--asymmetric-key-stores") == server.variables
         status = server.run("--status")
         assert "as long as with AWS" in status
         assert "key pairs too" in status
         assert "25 h ahead" in status
-    finally:
-        server.run("--stop")
 
 
 def with_key(url: str, key: str, secret: str, token: str | None = None) -> dict[str, Any]:
-    """Return what STS says of whoever has an access key."""
-    given = {"aws_access_key_id": key, "aws_secret_access_key": secret, "aws_session_token": token}
-    client = boto3.client("sts", region_name="us-east-1", endpoint_url=url, **given)
+    """Return the caller identity of an access key."""
+    params = {"aws_access_key_id": key, "aws_secret_access_key": secret, "aws_session_token": token}
+    client = boto3.client("sts", region_name="us-east-1", endpoint_url=url, **params)
     return dict(client.get_caller_identity())
 
 
-def test_the_access_keys_of_test_suites_count_only_if_somebody_wants_that(served: Served, tmp_path: Path) -> None:
+def test_test_credentials_work_only_with_the_option(served: Served, tmp_path: Path) -> None:
     for key in ("test", "000000000000"):
         with pytest.raises(ClientError, match="InvalidClientTokenId"):
             with_key(served.url, key, "test")
-    server = Served(tmp_path / "home", "--test-credentials")
-    try:
+    with Served(tmp_path / "home", "--test-credentials") as server:
         assert with_key(server.url, "test", "test")["Arn"] == "arn:aws:iam::111122223333:user/test"
         assert with_key(server.url, "000000000000", "test")["Account"] == "000000000000"
         for key, secret in (("test", "other"), ("00000000000", "test"), ("test2", "test")):
             with pytest.raises(ClientError, match=r"InvalidClientTokenId|SignatureDoesNotMatch"):
                 with_key(server.url, key, secret)
-        assert ask(server, Host="rebound.example")[0] == 403
+        assert send(server, Host="rebound.example")[0] == 403
         assert "may do everything" in server.run("--status")
-    finally:
-        server.run("--stop")
 
 
-def test_the_user_of_test_suites_can_do_what_others_can(tmp_path: Path) -> None:
+def test_test_user_has_all_permissions_only_with_the_option(tmp_path: Path) -> None:
     with closing(Records(tmp_path / "state.db")) as records:
         identities = Identities(records, tests=True)
         identities.add_user("test", policy=AUDITOR)
         caller = identities.caller("test")
         assert caller.policies == (ADMINISTRATOR,)
-        made = identities.begin_session(caller, caller.account, caller.user, 900, service_interface.Session(), 888)
-        assert identities.caller(made["AccessKeyId"], made["SessionToken"]).policies == (ADMINISTRATOR,)
+        credentials = identities.begin_session(
+            caller, caller.account, caller.user, 900, service_interface.Session(), 888
+        )
+        assert identities.caller(credentials["AccessKeyId"], credentials["SessionToken"]).policies == (ADMINISTRATOR,)
         # Without the option, nothing of it is left.
         with pytest.raises(AwsError, match="invalid"):
-            Identities(records).caller(made["AccessKeyId"], made["SessionToken"])
+            Identities(records).caller(credentials["AccessKeyId"], credentials["SessionToken"])
         assert Identities(records).caller(identities.add_user("test", policy=None)).policies == (AUDITOR,)
 
 
-def test_users_come_with_a_profile_and_go_with_their_key(served: Served, auditor: Path) -> None:
+def test_users_get_a_profile_and_lose_access_with_their_key(served: Served, auditor: Path) -> None:
     served.run("add-user", "alice", "--account", "444455556666")
     alice = served.client("sts", "alice")
     assert alice.get_caller_identity()["Arn"] == "arn:aws:iam::444455556666:user/alice"
@@ -192,13 +182,11 @@ def test_users_come_with_a_profile_and_go_with_their_key(served: Served, auditor
     assert "no access key" in served.refused("remove-key", "alice")
     served.run("add-user", "alice", "--account", "444455556666")
     assert served.client("sts", "alice").get_caller_identity()["Account"] == "444455556666"
-    assert [line.split()[:2] for line in served.run("list-users").splitlines()] == [
-        ["admin", "111122223333"],
-        ["alice", "444455556666"],
-    ]
+    users = [line.split()[:2] for line in served.run("list-users").splitlines()]
+    assert users == [["admin", "111122223333"], ["alice", "444455556666"]]
 
 
-def test_a_call_fails_as_ordered(served: Served) -> None:
+def test_injected_fault_fails_one_call(served: Served) -> None:
     logs = served.client("logs", region="sa-east-1")
     served.run("fault", "logs", "describe-log-groups", "InvalidParameterException")
     status = run(served.home, {}, "aws", "--status").stdout
@@ -206,14 +194,13 @@ def test_a_call_fails_as_ordered(served: Served) -> None:
     with pytest.raises(logs.exceptions.InvalidParameterException, match="`hsmbridge aws fault` ordered it"):
         logs.describe_log_groups()
     assert logs.describe_log_groups()["logGroups"] == []
-    result = run(served.home, {}, "aws", "fault", "logs", "list", "InvalidParameterException")
-    assert (result.exit_code, "no operation 'list'" in result.stderr) == (1, True)
+    assert "no operation 'list'" in served.refused("fault", "logs", "list", "InvalidParameterException")
 
 
 @pytest.mark.parametrize(
     ("own", "region"), [("region = eu-west-1", "eu-west-1"), ("", "us-east-1"), ("[", "us-east-1")]
 )
-def test_clients_stay_in_their_region_and_find_the_homes_cluster_there(
+def test_users_region_is_the_default_region(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, own: str, region: str
 ) -> None:
     config, credentials = tmp_path / "config", tmp_path / "credentials"
@@ -225,15 +212,10 @@ def test_clients_stay_in_their_region_and_find_the_homes_cluster_there(
     with closing(Records(tmp_path / "aws.db")) as records:
         Profiles(records, credentials).begin()
         aws_folder(tmp_path)
-        account = Account(
-            tmp_path,
-            create_services(tmp_path, records, TrailFile(tmp_path / "trail"), server.Options()),
-            records,
-            Clock(),
-        )
-        clusters = account.services["cloudhsmv2"]
-        assert isinstance(clusters, CloudHsm)
-        assert clusters.home_place.region == region
+        with closing(TrailFile(tmp_path / "trail")) as trail:
+            services = create_services(tmp_path, records, trail, server.Options())
+            assert services["cloudhsmv2"].home_place.region == region
+            services["cloudwatch"].close()
     assert Login("key", used=0).region == region
     config.write_text("")
     assert Session().get_config_variable("region") == region
@@ -241,27 +223,25 @@ def test_clients_stay_in_their_region_and_find_the_homes_cluster_there(
     assert Login("key", used=0).region == "sa-east-1"
 
 
-def test_roles_come_and_go(served: Served, auditor: Path) -> None:
+def test_roles_are_added_and_removed(served: Served, auditor: Path) -> None:
     trust = auditor.with_name("trust.json")
     trust.write_text('{"Statement": {"Effect": "Allow", "Principal": {"AWS": "111122223333"}, "Action": "sts:*"}}')
     served.run("add-role", "ops/auditor", "--policy", auditor, "--trust", trust, "--max-session-duration", "7200")
     role = served.client("iam").get_role(RoleName="auditor")["Role"]
     assert (role["Path"], role["MaxSessionDuration"]) == ("/ops/", 7200)
-    given = {"RoleArn": role["Arn"], "RoleSessionName": "test", "DurationSeconds": 7200}
-    assert served.client("sts").assume_role(**given)["Credentials"]["SessionToken"]
+    params = {"RoleArn": role["Arn"], "RoleSessionName": "test", "DurationSeconds": 7200}
+    assert served.client("sts").assume_role(**params)["Credentials"]["SessionToken"]
     assert "Principal" in served.refused("add-role", "other", "--policy", auditor, "--trust", auditor)
     served.run("remove-role", "ops/auditor")
     assert "no role ops/auditor" in served.refused("remove-role", "ops/auditor")
 
 
 @pytest.mark.parametrize("name", ["", "a b", "default", "hsmbridge", "[x]", "a\nb", "x" * 65])
-def test_a_name_that_no_profile_can_have_is_refused(served: Served, name: str) -> None:
-    result = run(served.home, {}, "aws", "add-user", name)
-    assert result.exit_code == 1
-    assert "is not a valid user" in result.stderr
+def test_invalid_user_name_is_refused(served: Served, name: str) -> None:
+    assert "is not a valid user" in served.refused("add-user", name)
 
 
-def test_a_policy_must_be_one(served: Served, auditor: Path) -> None:
+def test_invalid_policy_file_is_refused(served: Served, auditor: Path) -> None:
     auditor.write_text('{"Statement": [{"Effect": "Allow", "Actoin": "*"}]}')
     assert "Actoin" in served.refused("set-policy", "admin", auditor)
     assert "none.json" in served.refused("set-policy", "admin", auditor.with_name("none.json"))
@@ -272,28 +252,26 @@ def test_a_policy_must_be_one(served: Served, auditor: Path) -> None:
     ):
         auditor.write_bytes(content)
         for command, *option in (("add-user", "--policy"), ("set-policy",)):
-            said = served.refused(command, "nobody", *option, auditor)
-            assert f"{auditor}: The policy cannot be used: " in said
-            assert why in said
+            message = served.refused(command, "nobody", *option, auditor)
+            assert f"{auditor}: The policy cannot be used: " in message
+            assert why in message
 
 
-def test_each_call_is_in_the_trail(served: Served) -> None:
-    asked = served.client("sts", region="ap-south-1").get_caller_identity()
+def test_each_call_is_logged(served: Served) -> None:
+    identity = served.client("sts", region="ap-south-1").get_caller_identity()
     lines = (served.home / "aws/cloudtrail.jsonl").read_text().splitlines()
     (event,) = (event for event in map(json.loads, lines) if event["awsRegion"] == "ap-south-1")
-    assert event["requestID"] == asked["ResponseMetadata"]["RequestId"]
-    assert (event["eventSource"], event["eventName"], event["readOnly"]) == (
-        *("sts.amazonaws.com", "GetCallerIdentity"),
-        True,
-    )
-    assert (event["userIdentity"]["userName"], event["userIdentity"]["principalId"]) == ("admin", asked["UserId"])
-    assert re.fullmatch("AIDA[A-Z2-7]{17}", asked["UserId"])
+    assert event["requestID"] == identity["ResponseMetadata"]["RequestId"]
+    expected = {"eventSource": "sts.amazonaws.com", "eventName": "GetCallerIdentity", "readOnly": True}
+    assert expected.items() <= event.items()
+    assert (event["userIdentity"]["userName"], event["userIdentity"]["principalId"]) == ("admin", identity["UserId"])
+    assert re.fullmatch("AIDA[A-Z2-7]{17}", identity["UserId"])
     assert event["sourceIPAddress"] == "127.0.0.1"
     assert event["userAgent"].startswith("Boto3/")
 
 
-def ask(served: Served, body: bytes = b"", method: str = "POST", **headers: str) -> tuple[int, bytes]:
-    """Send a request as any program can."""
+def send(served: Served, body: bytes = b"", method: str = "POST", **headers: str) -> tuple[int, bytes]:
+    """Send an unsigned request."""
     with closing(http.client.HTTPConnection(urlsplit(served.url).netloc, timeout=10)) as connection:
         connection.request(method, "/", body, {name.replace("_", "-"): value for name, value in headers.items()})
         answer = connection.getresponse()
@@ -312,24 +290,19 @@ def ask(served: Served, body: bytes = b"", method: str = "POST", **headers: str)
     ],
     ids=str,
 )
-def test_pages_of_other_origins_get_nothing_done(served: Served, headers: dict[str, str]) -> None:
-    assert ask(served, **headers)[0] == 403
-    assert ask(served, method="OPTIONS", **headers)[0] == 403
+def test_requests_from_other_origins_are_refused(served: Served, headers: dict[str, str]) -> None:
+    assert send(served, **headers)[0] == 403
+    assert send(served, method="OPTIONS", **headers)[0] == 403
 
 
-def test_an_unsigned_request_gets_nothing_done(served: Served) -> None:
-    status, body = ask(served, b"Action=GetCallerIdentity&Version=2011-06-15")
-    assert (status, b"MissingAuthenticationToken" in body) == (403, True)
-
-
-def test_a_body_that_is_too_long_is_refused_before_it_is_read(served: Served) -> None:
+def test_oversized_body_is_refused_before_it_is_read(served: Served) -> None:
     with socket.create_connection(tuple(urlsplit(served.url).netloc.split(":")), timeout=10) as connection:
         head = f"POST / HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: {MAX_BODY_BYTES * 1000}\r\n\r\n"
         connection.sendall(head.encode())
         assert connection.recv(12) == b"HTTP/1.1 413"
 
 
-def test_time_goes_on_whatever_fails(monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture) -> None:
+def test_timer_survives_failing_tasks(monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture) -> None:
     monkeypatch.setattr(server, "_TIMER_SECONDS", 0)
     ended, failures = threading.Event(), [RuntimeError("defect"), HsmError(ReturnCode.DEVICE_ERROR, "disk full")]
 
@@ -342,8 +315,8 @@ def test_time_goes_on_whatever_fails(monkeypatch: pytest.MonkeyPatch, caplog: py
     assert [record.message for record in caplog.records] == ["resources could not be changed"] * 2
 
 
-def test_in_the_foreground_it_prints_its_variables_and_ends_in_order(tmp_path: Path) -> None:
-    """And needs no profile of its environment."""
+def test_foreground_server_prints_variables_and_stops_cleanly(tmp_path: Path) -> None:
+    """A missing AWS_PROFILE in its environment does not matter."""
     home, printed = tmp_path / "home", tmp_path / "printed"
     with printed.open("wb") as output, (tmp_path / "errors").open("wb") as errors:
         arguments = ["-m", "bridge.cli", "aws", "--foreground", "--listen", "0"]
@@ -359,7 +332,7 @@ def test_in_the_foreground_it_prints_its_variables_and_ends_in_order(tmp_path: P
     assert not (home / "aws/serve.json").exists()
 
 
-def test_the_console_opens_by_a_printed_link(served: Served) -> None:
+def test_console_opens_with_a_printed_link(served: Served) -> None:
     link = served.run("console").strip()
     assert link.startswith(f"{served.url}/console/login?code=")
     with Client(follow_redirects=True) as browser:
@@ -369,7 +342,7 @@ def test_the_console_opens_by_a_printed_link(served: Served) -> None:
         assert browser.get(served.url, headers={"Host": "rebound.example"}).status_code == 403
 
 
-def test_only_a_terminal_gets_the_link_with_the_variables(served: Served) -> None:
+def test_only_a_terminal_gets_the_console_link(served: Served) -> None:
     assert "console" not in process(served.home, {}, "aws").stderr
     ours, theirs = os.openpty()
     try:

@@ -1,22 +1,23 @@
-"""Temporary credentials, and what their holders may do."""
+"""Temporary credentials and their permissions."""
 
 from __future__ import annotations
 
 import json
+from contextlib import closing
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 
 import pytest
 
+from aws.account import ACCOUNT
 from aws.customer import Customer
-from aws.kms import new_key, refused
+from aws.kms import NOTHING, OTHERS, new_key, refused
 from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.errors import AwsError
 from bridge.aws.records import Place
 
-ACCOUNT, OTHERS = "111122223333", "444455556666"
 ROLE = f"arn:aws:iam::{ACCOUNT}:role/app"
-NOTHING: dict[str, Any] = {"Version": "2012-10-17", "Statement": []}
 DENIED = "AccessDenied"
 
 
@@ -40,12 +41,12 @@ def role(region: Customer) -> str:
     return ROLE
 
 
-def assumed(client: Any, role: str = ROLE, **given: Any) -> Any:
+def assume(client: Any, role: str = ROLE, **params: Any) -> Any:
     """Return the credentials of a role's session."""
-    return client.assume_role(RoleArn=role, RoleSessionName="test", **given)["Credentials"]
+    return client.assume_role(RoleArn=role, RoleSessionName="test", **params)["Credentials"]
 
 
-def test_a_role_has_its_own_rights(region: Customer, kms: Any, role: str) -> None:
+def test_role_has_its_own_permissions(region: Customer, kms: Any, role: str) -> None:
     key, sts = new_key(kms), region.client("sts")
     answer = sts.assume_role(RoleArn=role, RoleSessionName="test", DurationSeconds=900)
     assert answer["AssumedRoleUser"]["Arn"] == f"arn:aws:sts::{ACCOUNT}:assumed-role/app/test"
@@ -59,34 +60,33 @@ def test_a_role_has_its_own_rights(region: Customer, kms: Any, role: str) -> Non
     assert who["UserId"].startswith("AROA")
 
 
-def test_credentials_end(region: Customer, kms: Any, role: str) -> None:
-    """With their time, their role, and the access key with which it all began."""
+def test_credentials_end_with_their_time_role_or_original_key(region: Customer, kms: Any, role: str) -> None:
     key, sts = new_key(kms), region.client("sts", user="short")
-    given = assumed(sts)
+    params = assume(sts)
     with refused("UnrecognizedClientException"):
-        region.client_with(given | {"SessionToken": "other"}, "kms").encrypt(KeyId=key, Plaintext=b"x")
+        region.client_with(params | {"SessionToken": "other"}, "kms").encrypt(KeyId=key, Plaintext=b"x")
     region.clock.move(3600)
     with refused("ExpiredTokenException"):
-        region.client_with(given, "kms").encrypt(KeyId=key, Plaintext=b"x")
+        region.client_with(params, "kms").encrypt(KeyId=key, Plaintext=b"x")
     with refused("ExpiredToken"):
-        region.client_with(given, "sts").get_caller_identity()
+        region.client_with(params, "sts").get_caller_identity()
     region.clock.move(25 * 3600)
-    session = region.client_with(assumed(sts), "kms")
-    assert region.users.get("session-key", Place("", ""), given["AccessKeyId"]) is None
+    session = region.client_with(assume(sts), "kms")
+    assert region.users.get("session-key", Place("", ""), params["AccessKeyId"]) is None
     session.encrypt(KeyId=key, Plaintext=b"x")
     for access_key in next(user["access-keys"] for user in region.identities.users() if user["user"] == "short"):
         region.identities.revoke_key(access_key)
     with refused("UnrecognizedClientException"):
         session.encrypt(KeyId=key, Plaintext=b"x")
-    other = region.client_with(assumed(region.client("sts")), "kms")
+    other = region.client_with(assume(region.client("sts")), "kms")
     region.identities.delete("role", ACCOUNT, "app")
     with refused("UnrecognizedClientException"):
         other.encrypt(KeyId=key, Plaintext=b"x")
 
 
-def test_a_new_role_does_not_revive_the_sessions_of_an_old_one(region: Customer) -> None:
+def test_new_role_does_not_revive_the_sessions_of_an_old_one(region: Customer) -> None:
     region.identities.put_role("again", ACCOUNT, policy({"Action": "kms:*"}, Resource="*"), None, 3600)
-    session = region.client_with(assumed(region.client("sts"), ROLE.replace("app", "again")), "kms")
+    session = region.client_with(assume(region.client("sts"), ROLE.replace("app", "again")), "kms")
     session.list_keys()
     region.identities.delete("role", ACCOUNT, "again")
     region.clock.move(1)
@@ -95,46 +95,46 @@ def test_a_new_role_does_not_revive_the_sessions_of_an_old_one(region: Customer)
         session.list_keys()
 
 
-def test_who_may_assume_a_role(region: Customer, role: str) -> None:
+def test_trust_policy_decides_who_may_assume_a_role(region: Customer, role: str) -> None:
     nobody, sts = region.client("sts", user="nobody", policy=NOTHING), region.client("sts")
     for client, name in ((nobody, role), (sts, f"{role}s"), (region.client("sts", account=OTHERS), role)):
         with refused(DENIED, f"sts:AssumeRole on resource: {name}"):
-            assumed(client, name)
+            assume(client, name)
     region.identities.put_role("named", ACCOUNT, ENCRYPT, trust(f"arn:aws:iam::{ACCOUNT}:user/nobody"), 3600)
-    assert assumed(nobody, ROLE.replace("app", "named"))
+    assert assume(nobody, ROLE.replace("app", "named"))
     condition = {"Condition": {"StringEquals": {"sts:ExternalId": "77", "sts:RoleSessionName": "test"}}}
     region.identities.put_role("team/shared", ACCOUNT, ENCRYPT, trust(OTHERS, **condition), 3600)
     shared = ROLE.replace("app", "team/shared")
     with refused(DENIED):
-        assumed(region.client("sts", account=OTHERS), shared)
-    assert assumed(region.client("sts", account=OTHERS), shared, ExternalId="77")
+        assume(region.client("sts", account=OTHERS), shared)
+    assert assume(region.client("sts", account=OTHERS), shared, ExternalId="77")
     for wrong in (role.replace("role", "user"), role.replace("aws", "aws-cn")):  # a Deny would not know that name
         with refused("ValidationError", "is invalid"):
-            assumed(sts, wrong)
+            assume(sts, wrong)
 
 
-def test_a_session_policy_only_takes_rights_away(region: Customer, kms: Any, role: str) -> None:
+def test_session_policy_only_removes_permissions(region: Customer, kms: Any, role: str) -> None:
     key, sts = new_key(kms), region.client("sts")
-    less = region.client_with(assumed(sts, Policy=json.dumps(policy({"Action": "kms:Decrypt"}, Resource="*"))), "kms")
+    limited = region.client_with(assume(sts, Policy=json.dumps(policy({"Action": "kms:Decrypt"}, Resource="*"))), "kms")
     with refused("AccessDeniedException"):
-        less.encrypt(KeyId=key, Plaintext=b"x")  # which the role may
+        limited.encrypt(KeyId=key, Plaintext=b"x")  # which the role may
     with refused("AccessDeniedException"):
-        less.decrypt(KeyId=key, CiphertextBlob=kms.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"])
+        limited.decrypt(KeyId=key, CiphertextBlob=kms.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"])
     named = {"Principal": {"AWS": [ROLE]}, "Action": "kms:*", "Resource": "*"}
     owner = {"Principal": {"AWS": f"arn:aws:iam::{ACCOUNT}:root"}, "Action": "kms:*", "Resource": "*"}
     kms.put_key_policy(KeyId=key, Policy=json.dumps(policy(owner, named)))
     with refused("AccessDeniedException"):
-        less.describe_key(KeyId=key)
+        limited.describe_key(KeyId=key)
     named["Principal"]["AWS"] = [f"arn:aws:sts::{ACCOUNT}:assumed-role/app/test"]
     kms.put_key_policy(KeyId=key, Policy=json.dumps(policy(owner, named)))
-    assert less.describe_key(KeyId=key)["KeyMetadata"]["KeyId"] == key
+    assert limited.describe_key(KeyId=key)["KeyMetadata"]["KeyId"] == key
     with refused("MalformedPolicyDocument"):
-        assumed(sts, Policy="{}")
+        assume(sts, Policy="{}")
 
 
-def test_key_policies_and_grants_name_roles(region: Customer, kms: Any) -> None:
+def test_grant_can_name_a_role(region: Customer, kms: Any) -> None:
     region.identities.put_role("app", ACCOUNT, NOTHING, None, 3600)
-    key, session = new_key(kms), region.client_with(assumed(region.client("sts")), "kms")
+    key, session = new_key(kms), region.client_with(assume(region.client("sts")), "kms")
     with refused("AccessDeniedException"):
         session.encrypt(KeyId=key, Plaintext=b"x")
     kms.create_grant(KeyId=key, GranteePrincipal=ROLE, Operations=["Encrypt"])
@@ -156,28 +156,27 @@ def test_key_policies_and_grants_name_roles(region: Customer, kms: Any) -> None:
         ("StringEquals", "aws:SourceIdentity", "alice"),
     ],
 )
-def test_conditions_see_a_session(region: Customer, name: str, key: str, value: str) -> None:
+def test_conditions_see_the_session(region: Customer, name: str, key: str, value: str) -> None:
     allowed = policy({"Action": "kms:ListKeys", "Condition": {name: {key: value}}}, Resource="*")
     region.identities.put_role("app", ACCOUNT, allowed, None, 3600)
     tags = {"Tags": [{"Key": "team", "Value": "blue"}], "TransitiveTagKeys": ["team"]}
-    region.client_with(assumed(region.client("sts"), SourceIdentity="alice", **tags), "kms").list_keys()
+    region.client_with(assume(region.client("sts"), SourceIdentity="alice", **tags), "kms").list_keys()
 
 
-def test_a_role_assumes_another_one(region: Customer) -> None:
-    """It passes on who is behind it, and the tags that it says, for an hour at most."""
+def test_chained_role_inherits_identity_and_tags_for_an_hour(region: Customer) -> None:
     region.identities.put_role("first", ACCOUNT, policy({"Action": "sts:*"}, Resource="*"), None, 43200)
     condition = {"StringEquals": {"aws:PrincipalTag/team": "blue", "aws:SourceIdentity": "alice"}}
     allowed = policy({"Action": "kms:ListKeys", "Condition": condition}, Resource="*")
     region.identities.put_role("app", ACCOUNT, allowed, None, 43200)
     tags = {"Tags": [{"Key": "team", "Value": "blue"}], "TransitiveTagKeys": ["team"]}
     first = ROLE.replace("app", "first")
-    sts = region.client_with(assumed(region.client("sts"), first, SourceIdentity="alice", **tags), "sts")
-    region.client_with(assumed(sts), "kms").list_keys()
+    sts = region.client_with(assume(region.client("sts"), first, SourceIdentity="alice", **tags), "sts")
+    region.client_with(assume(sts), "kms").list_keys()
     with refused("ValidationError", "role chaining"):
-        assumed(sts, DurationSeconds=3601)
+        assume(sts, DurationSeconds=3601)
     with refused("ValidationError", "MaxSessionDuration"):
         region.identities.put_role("app", ACCOUNT, allowed, None, 3600)
-        assumed(region.client("sts"), DurationSeconds=3601)
+        assume(region.client("sts"), DurationSeconds=3601)
     with refused(DENIED, "session credentials"):
         sts.get_session_token()
 
@@ -187,20 +186,20 @@ def chained(region: Customer) -> Any:
     """A client of STS in a role's session that passes on a source identity and a tag."""
     region.identities.put_role("first", ACCOUNT, policy({"Action": "sts:*"}, Resource="*"), None, 3600)
     tags = {"Tags": [{"Key": "team", "Value": "blue"}], "TransitiveTagKeys": ["team"]}
-    given = assumed(region.client("sts"), ROLE.replace("app", "first"), SourceIdentity="alice", **tags)
-    return region.client_with(given, "sts")
+    params = assume(region.client("sts"), ROLE.replace("app", "first"), SourceIdentity="alice", **tags)
+    return region.client_with(params, "sts")
 
 
-def test_nobody_changes_who_is_behind_a_session(chained: Any, role: str) -> None:
-    assert assumed(chained, SourceIdentity="alice")
+def test_source_identity_cannot_be_changed(chained: Any, role: str) -> None:
+    assert assume(chained, SourceIdentity="alice")
     with refused(DENIED, "source identity"):
-        assumed(chained, SourceIdentity="bob")
+        assume(chained, SourceIdentity="bob")
 
 
-def test_a_role_must_trust_a_session_to_say_who_is_behind_it(region: Customer, chained: Any) -> None:
+def test_source_identity_needs_the_roles_trust(region: Customer, chained: Any) -> None:
     region.identities.put_role("app", ACCOUNT, ENCRYPT, trust(ACCOUNT), 3600)
     with refused(DENIED, "sts:SetSourceIdentity"):
-        assumed(chained)
+        assume(chained)
 
 
 @pytest.mark.parametrize(
@@ -213,36 +212,38 @@ def test_a_role_must_trust_a_session_to_say_who_is_behind_it(region: Customer, c
         (["AWS:cost"], [], "reserved"),
     ],
 )
-def test_tags_that_are_refused(chained: Any, role: str, keys: list[str], transitive: list[str], message: str) -> None:
+def test_invalid_session_tags_are_refused(
+    chained: Any, role: str, keys: list[str], transitive: list[str], message: str
+) -> None:
     with refused("InvalidParameterValue", message):
-        assumed(chained, Tags=[{"Key": key, "Value": "red"} for key in keys], TransitiveTagKeys=transitive)
+        assume(chained, Tags=[{"Key": key, "Value": "red"} for key in keys], TransitiveTagKeys=transitive)
 
 
-def test_only_transitive_tags_pass_through_a_chain_whatever_their_case(region: Customer) -> None:
+def test_only_transitive_tags_pass_through_a_chain_in_any_case(region: Customer) -> None:
     condition = {"StringEquals": {"aws:PrincipalTag/TEAM": "blue"}, "Null": {"aws:PrincipalTag/cost": "true"}}
     allowed = policy({"Action": "sts:*"}, {"Action": "kms:ListKeys", "Condition": condition}, Resource="*")
     region.identities.put_role("app", ACCOUNT, allowed, None, 3600)
     tags = [{"Key": "Team", "Value": "blue"}, {"Key": "Cost", "Value": "7"}]
-    given = assumed(region.client("sts"), Tags=tags, TransitiveTagKeys=["team"])
+    params = assume(region.client("sts"), Tags=tags, TransitiveTagKeys=["team"])
     with refused("AccessDeniedException"):
-        region.client_with(given, "kms").list_keys()
+        region.client_with(params, "kms").list_keys()
     for _ in range(2):
-        given = assumed(region.client_with(given, "sts"))
-        region.client_with(given, "kms").list_keys()
+        params = assume(region.client_with(params, "sts"))
+        region.client_with(params, "kms").list_keys()
     untagged = policy({"Principal": {"AWS": ACCOUNT}, "Action": "sts:AssumeRole"})
     region.identities.put_role("untagged", ACCOUNT, ENCRYPT, untagged, 3600)
     with refused(DENIED, "sts:TagSession"):
-        assumed(region.client_with(given, "sts"), ROLE.replace("app", "untagged"))
+        assume(region.client_with(params, "sts"), ROLE.replace("app", "untagged"))
 
 
 @pytest.mark.parametrize(("least", "size", "percent"), [(0, 888, 21), (4096, 4096, 100)])
-def test_the_size_of_a_token(region: Customer, role: str, least: int, size: int, percent: int) -> None:
+def test_token_has_the_requested_size(region: Customer, role: str, least: int, size: int, percent: int) -> None:
     answer = region.client("sts").assume_role(RoleArn=role, RoleSessionName="test", MinimumSessionTokenSize=least)
     assert len(answer["Credentials"]["SessionToken"]) == answer["SessionTokenSize"] == size
     assert answer["SessionTokenUtilization"] == answer["PackedPolicySize"] == percent
 
 
-def test_the_account_of_an_access_key_is_known_after_its_end(region: Customer) -> None:
+def test_account_of_a_revoked_key_is_still_known(region: Customer) -> None:
     sts, key = region.client("sts"), region.identities.add_user("gone", OTHERS)
     assert sts.get_access_key_info(AccessKeyId=key)["Account"] == OTHERS
     region.identities.revoke_key(key)
@@ -253,29 +254,29 @@ def test_the_account_of_an_access_key_is_known_after_its_end(region: Customer) -
         region.client("sts", user="nobody", policy=NOTHING).get_access_key_info(AccessKeyId=key)
 
 
-def test_a_session_has_ten_managed_policies_at_most(region: Customer, role: str) -> None:
+def test_session_has_at_most_ten_managed_policies(region: Customer, role: str) -> None:
     with refused("ValidationError", "10 ARNs can be requested at most in an API request."):
-        assumed(region.client("sts"), PolicyArns=[{"arn": ROLE}] * 11)
+        assume(region.client("sts"), PolicyArns=[{"arn": ROLE}] * 11)
 
 
-def test_a_users_own_session(region: Customer, role: str) -> None:
-    given = region.client("sts", user="alice").get_session_token()["Credentials"]
-    sts = region.client_with(given, "sts")
+def test_user_session_has_the_users_identity(region: Customer, role: str) -> None:
+    params = region.client("sts", user="alice").get_session_token()["Credentials"]
+    sts = region.client_with(params, "sts")
     assert sts.get_caller_identity()["Arn"] == f"arn:aws:iam::{ACCOUNT}:user/alice"
-    region.client_with(given, "kms").list_keys()
-    assert assumed(sts)
+    region.client_with(params, "kms").list_keys()
+    assert assume(sts)
     with refused(DENIED, "Cannot call GetSessionToken with session credentials"):
         sts.get_session_token()
     with refused("InvalidClientTokenId"):
-        region.client_with(given, "iam").get_user()
+        region.client_with(params, "iam").get_user()
 
 
 @pytest.mark.parametrize(
-    "given", [{"SerialNumber": "arn:aws:iam::1:mfa/a", "TokenCode": "123456"}, {"PolicyArns": [{"arn": ROLE}]}]
+    "params", [{"SerialNumber": "arn:aws:iam::1:mfa/a", "TokenCode": "123456"}, {"PolicyArns": [{"arn": ROLE}]}]
 )
-def test_what_would_not_be_heeded_is_refused(region: Customer, role: str, given: dict[str, Any]) -> None:
+def test_unsupported_parameter_is_refused(region: Customer, role: str, params: dict[str, Any]) -> None:
     with refused("ValidationError", "hsmbridge has no"):
-        assumed(region.client("sts"), **given)
+        assume(region.client("sts"), **params)
 
 
 @pytest.mark.parametrize(
@@ -288,52 +289,49 @@ def test_what_would_not_be_heeded_is_refused(region: Customer, role: str, given:
         ("b", ACCOUNT, policy({"Action": "sts:*"}), "Principal"),
     ],
 )
-def test_what_is_no_role(region: Customer, role: str, name: str, account: str, trusted: Any, message: str) -> None:
+def test_invalid_role_is_refused(
+    region: Customer, role: str, name: str, account: str, trusted: Any, message: str
+) -> None:
     with pytest.raises(AwsError, match=message):
         region.identities.put_role(name, account, ENCRYPT, trusted, 3600)
 
 
-def test_the_log_names_the_role_and_has_no_secret(region: Customer, role: str, tmp_path: Path) -> None:
-    trail, known = TrailFile(tmp_path / "trail"), region.api.trail
-    region.api.trail = trail.record
-    try:
-        given = assumed(region.client("sts"))
-        region.client_with(given, "sts").get_caller_identity()
-    finally:
-        region.api.trail = known
-        trail.close()
+def test_log_names_the_role_and_has_no_secret(region: Customer, role: str, tmp_path: Path) -> None:
+    with closing(TrailFile(tmp_path / "trail")) as trail, patch.object(region.api, "trail", trail.record):
+        params = assume(region.client("sts"))
+        region.client_with(params, "sts").get_caller_identity()
     text = (tmp_path / "trail").read_text()
     first, second = map(json.loads, text.splitlines())
-    assert first["responseElements"]["credentials"]["accessKeyId"] == given["AccessKeyId"]
+    assert first["responseElements"]["credentials"]["accessKeyId"] == params["AccessKeyId"]
     assert (second["userIdentity"]["type"], "userName" in second["userIdentity"]) == ("AssumedRole", False)
     assert second["userIdentity"]["sessionContext"]["sessionIssuer"]["arn"] == ROLE
-    assert given["SecretAccessKey"] not in text
-    assert given["SessionToken"] not in text
+    assert params["SecretAccessKey"] not in text
+    assert params["SessionToken"] not in text
 
 
-def test_the_console_takes_no_temporary_key(region: Customer, role: str) -> None:
-    given = assumed(region.client("sts"))
-    assert region.identities.secret(given["AccessKeyId"]) is None
+def test_console_accepts_no_temporary_key(region: Customer, role: str) -> None:
+    params = assume(region.client("sts"))
+    assert region.identities.secret(params["AccessKeyId"]) is None
 
 
-def test_a_role_retires_its_grant(region: Customer, kms: Any, role: str) -> None:
-    key, session = new_key(kms), region.client_with(assumed(region.client("sts")), "kms")
-    for given in ({"RetiringPrincipal": ROLE, "Operations": ["Encrypt"]}, {"Operations": ["Encrypt", "RetireGrant"]}):
-        grant = kms.create_grant(KeyId=key, GranteePrincipal=ROLE, **given)
+def test_role_retires_its_grant(region: Customer, kms: Any, role: str) -> None:
+    key, session = new_key(kms), region.client_with(assume(region.client("sts")), "kms")
+    for params in ({"RetiringPrincipal": ROLE, "Operations": ["Encrypt"]}, {"Operations": ["Encrypt", "RetireGrant"]}):
+        grant = kms.create_grant(KeyId=key, GranteePrincipal=ROLE, **params)
         session.retire_grant(GrantToken=grant["GrantToken"])
     assert kms.list_grants(KeyId=key)["Grants"] == []
 
 
-def test_a_session_policy_can_keep_a_role_from_retiring_its_grant(region: Customer, kms: Any, role: str) -> None:
+def test_session_policy_can_stop_a_role_from_retiring_its_grant(region: Customer, kms: Any, role: str) -> None:
     grant = kms.create_grant(KeyId=new_key(kms), GranteePrincipal=ROLE, RetiringPrincipal=ROLE, Operations=["Encrypt"])
-    less = region.client_with(assumed(region.client("sts"), Policy=json.dumps(ENCRYPT)), "kms")
+    limited = region.client_with(assume(region.client("sts"), Policy=json.dumps(ENCRYPT)), "kms")
     with refused("AccessDeniedException", "kms:RetireGrant"):
-        less.retire_grant(GrantToken=grant["GrantToken"])
+        limited.retire_grant(GrantToken=grant["GrantToken"])
 
 
-def test_the_users_of_a_retiring_account_need_a_policy(region: Customer, kms: Any) -> None:
-    given = {"RetiringPrincipal": f"arn:aws:iam::{OTHERS}:root", "Operations": ["Encrypt"]}
-    token = kms.create_grant(KeyId=new_key(kms), GranteePrincipal=ROLE, **given)["GrantToken"]
+def test_users_of_a_retiring_account_need_a_policy(region: Customer, kms: Any) -> None:
+    params = {"RetiringPrincipal": f"arn:aws:iam::{OTHERS}:root", "Operations": ["Encrypt"]}
+    token = kms.create_grant(KeyId=new_key(kms), GranteePrincipal=ROLE, **params)["GrantToken"]
     with refused("AccessDeniedException"):
         region.client("kms", account=OTHERS, user="none", policy=NOTHING).retire_grant(GrantToken=token)
     with refused("AccessDeniedException"):

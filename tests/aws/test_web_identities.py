@@ -1,4 +1,4 @@
-"""Roles for those who have a token of an identity provider, and no access key."""
+"""Roles for callers who have an identity provider's token and no access key."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ POD = "system:serviceaccount:default:app"
 RSA, CURVE, STRANGER = software_rsa(), ec.generate_private_key(ec.SECP256R1()), software_rsa(3072)
 
 
-def encoded(content: object) -> str:
+def encode(content: object) -> str:
     """Return JSON, bytes or a number as tokens and sets of keys have them."""
     if isinstance(content, int):
         content = content.to_bytes((content.bit_length() + 7) // 8)
@@ -42,21 +42,21 @@ def key_set() -> dict[str, Any]:
     return {
         "keys": [
             {"kty": "OKP", "crv": "Ed25519", "x": "AA"},
-            {"kty": "RSA", "kid": "a", "n": encoded(first.n), "e": encoded(first.e)},
-            {"kty": "EC", "kid": "b", "crv": "P-256", "x": encoded(second.x), "y": encoded(second.y)},
+            {"kty": "RSA", "kid": "a", "n": encode(first.n), "e": encode(first.e)},
+            {"kty": "EC", "kid": "b", "crv": "P-256", "x": encode(second.x), "y": encode(second.y)},
         ]
     }
 
 
 def token(key: Any = RSA, header: dict[str, Any] | None = None, **claims: Any) -> str:
     """Return a token of a pod; claims that are None are left out."""
-    said = {"iss": ISSUER, "sub": POD, "aud": ["sts.amazonaws.com"], "exp": 2_000_000_000, **claims}
+    values = {"iss": ISSUER, "sub": POD, "aud": ["sts.amazonaws.com"], "exp": 2_000_000_000, **claims}
     head = header or {"alg": "RS256", "kid": "a"}
-    signed = f"{encoded(head)}.{encoded({name: value for name, value in said.items() if value is not None})}"
+    signed = f"{encode(head)}.{encode({name: value for name, value in values.items() if value is not None})}"
     if isinstance(key, rsa.RSAPrivateKey):
-        return f"{signed}.{encoded(key.sign(signed.encode(), padding.PKCS1v15(), hashes.SHA256()))}"
+        return f"{signed}.{encode(key.sign(signed.encode(), padding.PKCS1v15(), hashes.SHA256()))}"
     pair = decode_dss_signature(key.sign(signed.encode(), ec.ECDSA(hashes.SHA256())))
-    return f"{signed}.{encoded(b''.join(number.to_bytes(32) for number in pair))}"
+    return f"{signed}.{encode(b''.join(number.to_bytes(32) for number in pair))}"
 
 
 @pytest.fixture(scope="module")
@@ -81,23 +81,23 @@ def sts(region: Customer) -> Any:
     return client
 
 
-def assumed(sts: Any, given: str, role: str = ROLE) -> Any:
-    return sts.assume_role_with_web_identity(RoleArn=role, RoleSessionName="app", WebIdentityToken=given)
+def assume(sts: Any, jwt: str, role: str = ROLE) -> Any:
+    return sts.assume_role_with_web_identity(RoleArn=role, RoleSessionName="app", WebIdentityToken=jwt)
 
 
 @pytest.mark.parametrize(
     ("key", "header"), [(RSA, None), (RSA, {"alg": "RS256"}), (CURVE, {"alg": "ES256", "kid": "b"})]
 )
-def test_a_pod_gets_its_role(region: Customer, sts: Any, key: Any, header: dict[str, str] | None) -> None:
-    answer = assumed(sts, token(key, header))
+def test_pod_gets_its_role(region: Customer, sts: Any, key: Any, header: dict[str, str] | None) -> None:
+    answer = assume(sts, token(key, header))
     assert answer["AssumedRoleUser"]["Arn"] == f"arn:aws:sts::{ACCOUNT}:assumed-role/pod/app"
-    said = answer["SubjectFromWebIdentityToken"], answer["Provider"], answer["Audience"]
-    assert said == (POD, f"arn:aws:iam::{ACCOUNT}:oidc-provider/{HOST}", "sts.amazonaws.com")
+    values = answer["SubjectFromWebIdentityToken"], answer["Provider"], answer["Audience"]
+    assert values == (POD, f"arn:aws:iam::{ACCOUNT}:oidc-provider/{HOST}", "sts.amazonaws.com")
     region.client_with(answer["Credentials"], "kms").list_keys()
 
 
 @pytest.mark.parametrize(
-    ("given", "code", "message"),
+    ("jwt", "code", "message"),
     [
         ("x.y.z", "InvalidIdentityToken", "not a valid JWT"),
         (token(sub=None), "InvalidIdentityToken", "not a valid JWT"),
@@ -121,21 +121,21 @@ def test_a_pod_gets_its_role(region: Customer, sts: Any, key: Any, header: dict[
         (token(**{f"{AWS}roles": ROLE}), "InvalidIdentityToken", "does not support"),
     ],
 )
-def test_a_token_must_be_right(sts: Any, given: str, code: str, message: str) -> None:
+def test_invalid_token_is_refused(sts: Any, jwt: str, code: str, message: str) -> None:
     with refused(code, message):
-        assumed(sts, given)
+        assume(sts, jwt)
 
 
-def test_strangers_leave_nothing_in_memory(region: Customer, sts: Any) -> None:
+def test_unknown_issuers_are_not_cached(region: Customer, sts: Any) -> None:
     known = set(region.users._cache)
     with refused("InvalidIdentityToken"):
-        assumed(sts, token(iss="https://" + "a" * 9000))
+        assume(sts, token(iss="https://" + "a" * 9000))
     assert set(region.users._cache) == known
 
 
-def test_only_roles_that_trust_the_provider_are_assumed(region: Customer, sts: Any) -> None:
+def test_token_assumes_only_roles_that_trust_its_provider(region: Customer, sts: Any) -> None:
     with refused("AccessDenied"):
-        assumed(sts, token(), ROLE.replace("pod", "other"))
+        assume(sts, token(), ROLE.replace("pod", "other"))
     for operation in ("get_caller_identity", "get_session_token"):
         with refused("MissingAuthenticationToken"):
             getattr(sts, operation)()
@@ -144,7 +144,7 @@ def test_only_roles_that_trust_the_provider_are_assumed(region: Customer, sts: A
 
 
 @pytest.mark.parametrize("principal", ["*", {"AWS": "*"}, {"Federated": "*"}], ids=str)
-def test_a_role_that_denies_everybody_is_not_assumed(region: Customer, sts: Any, principal: Any) -> None:
+def test_role_that_denies_everybody_is_not_assumed(region: Customer, sts: Any, principal: Any) -> None:
     trusted = {"Federated": f"arn:aws:iam::{ACCOUNT}:oidc-provider/{HOST}"}
     statements = [
         {"Effect": effect, "Principal": whom, "Action": "sts:AssumeRoleWithWebIdentity"}
@@ -152,16 +152,16 @@ def test_a_role_that_denies_everybody_is_not_assumed(region: Customer, sts: Any,
     ]
     region.identities.put_role("closed", ACCOUNT, {"Statement": []}, {"Statement": statements}, 3600)
     with refused("AccessDenied", "Not authorized to perform sts:AssumeRoleWithWebIdentity"):
-        assumed(sts, token(), ROLE.replace("pod", "closed"))
+        assume(sts, token(), ROLE.replace("pod", "closed"))
 
 
 @pytest.mark.parametrize("issuer", ["oidc.example.com", "https://aws", "https://oidc.example.com:443", "https://a b.c"])
-def test_an_issuer_is_a_url_without_a_port(region: Customer, issuer: str) -> None:
+def test_issuer_must_be_a_url_without_a_port(region: Customer, issuer: str) -> None:
     with pytest.raises(AwsError, match="is not an issuer"):
         region.identities.put_provider(issuer, ACCOUNT, key_set(), [])
 
 
-def test_providers_come_and_go(served: Served, tmp_path: Path) -> None:
+def test_providers_are_added_and_removed(served: Served, tmp_path: Path) -> None:
     file = tmp_path / "jwks.json"
     for content, why in (
         ("{", "not valid JSON"),
@@ -183,15 +183,15 @@ def test_providers_come_and_go(served: Served, tmp_path: Path) -> None:
         {f"{AWS}tags/principal_tags/Team": "blue", f"{AWS}tags/transitive_tag_keys": ["Team"]},
     ],
 )
-def test_a_token_has_tags_and_a_source_identity(region: Customer, sts: Any, tags: dict[str, Any]) -> None:
+def test_token_carries_tags_and_a_source_identity(region: Customer, sts: Any, tags: dict[str, Any]) -> None:
     provider = {"Federated": f"arn:aws:iam::{ACCOUNT}:oidc-provider/{HOST}"}
-    asked = {"StringEquals": {"aws:RequestTag/team": "blue"}}
-    trusted = {"Effect": "Allow", "Principal": provider, "Action": "sts:*", "Condition": asked}
+    requested = {"StringEquals": {"aws:RequestTag/team": "blue"}}
+    trusted = {"Effect": "Allow", "Principal": provider, "Action": "sts:*", "Condition": requested}
     has = {"StringEquals": {"aws:PrincipalTag/team": "blue", "aws:SourceIdentity": "alice"}}
     allowed = {"Statement": {"Effect": "Allow", "Action": "*", "Resource": "*", "Condition": has}}
     region.identities.put_role("tagged", ACCOUNT, allowed, {"Statement": trusted}, 3600)
     region.identities.put_role("next", ACCOUNT, allowed, None, 3600)
-    answer = assumed(sts, token(**tags, **{f"{AWS}source_identity": "alice"}), ROLE.replace("pod", "tagged"))
+    answer = assume(sts, token(**tags, **{f"{AWS}source_identity": "alice"}), ROLE.replace("pod", "tagged"))
     assert answer["SourceIdentity"] == "alice"
     chained = region.client_with(answer["Credentials"], "sts")
     answer = chained.assume_role(RoleArn=ROLE.replace("pod", "next"), RoleSessionName="app")

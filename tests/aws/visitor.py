@@ -1,4 +1,4 @@
-"""Somebody who uses the console with a browser, as far as it takes no browser."""
+"""A console user with an HTTP client in place of a browser."""
 
 from __future__ import annotations
 
@@ -23,11 +23,7 @@ _TAG = re.compile(r"<[^>]*>")
 
 
 class Visitor:
-    """A browser at the console of an account.
-
-    Attributes:
-        http: sends requests.
-    """
+    """A client of an account's console."""
 
     def __init__(self, account: Account) -> None:
         self.console = Console(account.api, account.users, Homes(account.folder, lambda: None))
@@ -52,7 +48,7 @@ class Visitor:
         return text(answer)
 
     def pages(self, path: str) -> Iterator[str]:
-        """Return a page, and those that its links to the next one lead to."""
+        """Yield a page and all that follow it."""
         address = f"{PATH}{path}"
         while address:
             page = self.http.get(address)
@@ -61,13 +57,13 @@ class Visitor:
             address = str(page.url.join(unescape(following[1]))) if following else ""
 
     def submit(self, path: str, do: str, files: Any = None, **fields: Any) -> Response:
-        """Fill in a form on a page, and return where that leads."""
+        """Submit a form on a page, and return the resulting page."""
         content = {"token": self.token(path), "do": do, **{name.replace("_", "-"): fields[name] for name in fields}}
         return self.http.post(f"{PATH}{path}", data=content, files=files)
 
 
 def logged_in(account: Account, **options: Any) -> Visitor:
-    """Return a new user of an account at the console; without a policy, an administrator."""
+    """Return a new user, logged in to the console; by default an administrator."""
     browser = Visitor(account)
     key = account.identities.add_user("grace", **options)
     browser.log_in(key, account.identities.secret(key))
@@ -75,6 +71,6 @@ def logged_in(account: Account, **options: Any) -> Visitor:
 
 
 def text(answer: Response) -> str:
-    """Return what an answer shows, without its tags."""
+    """Return a page's visible text."""
     body = answer.text.partition("<main")[2]
     return re.sub(r"\s+", " ", unescape(_TAG.sub(" ", body)))

@@ -1,4 +1,4 @@
-"""A home with clusters that AWS's interfaces know."""
+"""An account with CloudWatch and its logs, for the cluster of a test's home."""
 
 from __future__ import annotations
 
@@ -17,11 +17,7 @@ HERE = Place(FIRST_ACCOUNT, REGION)
 
 
 class Watching(Account):
-    """An account whose one cluster is the home's.
-
-    Attributes:
-        cluster: its identifier.
-    """
+    """An account whose only ``cluster`` is the home's."""
 
     def __init__(self, home: Path) -> None:
         folder, clock = home / "aws", Clock()
@@ -35,5 +31,5 @@ class Watching(Account):
         self.know(self.cluster)
 
     def know(self, cluster: str, place: Place = HERE) -> None:
-        """Let AWS's interfaces know a cluster."""
+        """Add a cluster's record."""
         self.records.put("cluster", place, cluster, {"ClusterId": cluster})

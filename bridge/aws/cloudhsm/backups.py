@@ -127,7 +127,6 @@ class Backups(Resources):
         return {"ResourceArn": backup["BackupArn"], "Policy": text}
 
     def _policy_backup(self, call: Call) -> Record:
-        """Return the caller's backup that ``ResourceArn`` names."""
         name = call.params.get("ResourceArn")
         if not name or ":backup/" not in name:
             raise invalid("Specify the ResourceArn of a backup: only backups have policies.")
@@ -138,7 +137,6 @@ class Backups(Resources):
         return found
 
     def _shared_backups(self, call: Call) -> Sequence[Record]:
-        """Return the backups of other accounts that the caller may see."""
         return [
             backup
             for place, _, backup in self.records.scan(BACKUP)

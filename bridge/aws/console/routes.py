@@ -94,7 +94,6 @@ class Console:
         return Visit(self._api, session, caller, client, self._homes, names, query, fields, session.region)
 
     def _log_in(self, request: Request, fields: Fields) -> Response:
-        """Handle the login page, its form, and one-time links."""
         code = request.query_params.get("code")
         if request.method == "POST":
             key = self._verified_key(*((fields.get(name) or [""])[0].strip() for name in ("key", "secret")))

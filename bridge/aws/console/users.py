@@ -85,7 +85,6 @@ def _log_in(visit: Visit) -> Done:
 
 
 def _signature(visit: Visit) -> bytes | None:
-    """Return the second factor's signature, or None."""
     try:
         return base64_bytes(visit.field("signature")) or None
     except ValueError as error:

@@ -1,11 +1,10 @@
-"""Commands of ``hsmbridge`` for clusters that AWS's interfaces made."""
+"""``hsmbridge`` commands for clusters that were created through AWS's API."""
 
 from __future__ import annotations
 
 import json
 from ipaddress import ip_address, ip_network
 from pathlib import Path
-from typing import Any
 
 import pytest
 from cli.command import answer, refusal, run
@@ -26,11 +25,7 @@ def servers(customer: Customer, *files: str) -> list[list[str]]:
     return [[server["hostname"] for server in each["clusters"][0]["cluster"]["servers"]] for each in contents]
 
 
-def backups(customer: Customer) -> int:
-    return len(customer.cloudhsm.describe_backups()["Backups"])
-
-
-def test_the_configuration_follows_the_hsms(customer: Customer, cluster: str) -> None:
+def test_configuration_follows_the_hsms(customer: Customer, cluster: str) -> None:
     configure = ["configure", "--cluster-id", cluster]
     answer(run(customer.folder, {}, *configure))
     old, new = customer.described(cluster)["Hsms"][0], customer.add_hsm(cluster, "b")
@@ -42,25 +37,23 @@ def test_the_configuration_follows_the_hsms(customer: Customer, cluster: str) ->
     assert servers(customer, "cloudhsm-jce.cfg") == [["127.0.0.1"]]
 
 
-def test_an_added_hsm_has_a_subnet_and_leaves_a_backup(customer: Customer, cluster: str) -> None:
-    before = backups(customer)
-    made: list[Any] = [
-        answer(run(customer.folder, {}, "cluster", "add-hsm", *address))["hsm"]
-        for address in ([], ["--address", "10.0.1.5"])
-    ]
+def test_added_hsm_gets_a_subnet_and_a_backup(customer: Customer, cluster: str) -> None:
+    before = len(customer.backups())
+    addresses = [], ["--address", "10.0.1.5"]
+    added = [answer(run(customer.folder, {}, "cluster", "add-hsm", *address))["hsm"] for address in addresses]
     networks = {each["SubnetId"]: each["CidrBlock"] for each in customer.client("ec2").describe_subnets()["Subnets"]}
-    shown = {hsm["HsmId"]: hsm for hsm in customer.described(cluster)["Hsms"]}
-    assert len({hsm["SubnetId"] for hsm in shown.values()}) == 2
-    first, second = (shown[each["hsm-id"]] for each in made)
-    assert first["EniIp"] == made[0]["address"]
+    hsms = {hsm["HsmId"]: hsm for hsm in customer.described(cluster)["Hsms"]}
+    assert len({hsm["SubnetId"] for hsm in hsms.values()}) == 2
+    first, second = (hsms[each["hsm-id"]] for each in added)
+    assert first["EniIp"] == added[0]["address"]
     assert ip_address(first["EniIp"]) in ip_network(networks[first["SubnetId"]])
     assert second["EniIp"] == "10.0.1.5"
-    assert backups(customer) == before + 2
+    assert len(customer.backups()) == before + 2
     assert "not in the subnet" in refusal(run(customer.folder, {}, "cluster", "add-hsm", "--address", "127.0.1.9"))
-    assert backups(customer) == before + 2
+    assert len(customer.backups()) == before + 2
 
 
-def test_no_tool_activates_a_cluster_that_is_not_initialized(customer: Customer) -> None:
+def test_uninitialized_cluster_cannot_be_activated(customer: Customer) -> None:
     cluster = customer.new_cluster()
     customer.add_hsm(cluster)
     script = b"loginHSM PRECO admin password\nchangePswd PRECO admin a-new-password\ny\nA\n"
@@ -69,7 +62,7 @@ def test_no_tool_activates_a_cluster_that_is_not_initialized(customer: Customer)
     assert "has not yet been fully activated" in refusal(run(customer.folder, {}, "cluster", "add-hsm"))
 
 
-def test_an_hsm_gives_its_certificates(customer: Customer, cluster: str, tmp_path: Path) -> None:
+def test_get_cert_returns_the_hsms_certificates(customer: Customer, cluster: str, tmp_path: Path) -> None:
     files = {kind: tmp_path / f"{kind}.crt" for kind in (1, 2, 4, 8, 16)}
     script = ["server 0", *(f"getCert {file} {kind}" for kind, file in files.items())]
     result = run(customer.folder, {}, "cloudhsm_mgmt_util", "--cluster-id", cluster, stdin="\n".join(script).encode())
@@ -82,10 +75,10 @@ def test_an_hsm_gives_its_certificates(customer: Customer, cluster: str, tmp_pat
     assert hsm.public_key() == signed.public_key()
 
 
-def test_a_removed_hsm_leaves_a_backup_and_its_log(customer: Customer, cluster: str) -> None:
-    added, before = customer.add_hsm(cluster), backups(customer)
+def test_removed_hsm_leaves_a_backup_and_its_log(customer: Customer, cluster: str) -> None:
+    added, before = customer.add_hsm(cluster), len(customer.backups())
     answer(run(customer.folder, {}, "cluster", "remove-hsm", added["EniIp"]))
     assert len(customer.described(cluster)["Hsms"]) == 1
-    assert backups(customer) == before + 1
+    assert len(customer.backups()) == before + 1
     streams = customer.client("logs").describe_log_streams(logGroupName=f"/aws/cloudhsm/{cluster}")["logStreams"]
     assert added["HsmId"] in {stream["logStreamName"] for stream in streams}

@@ -1,23 +1,22 @@
-"""Descriptions in pages and by filters, tags, and what other accounts and regions see."""
+"""CloudHSM's lists with pages and filters, tags, and backups shared with other accounts."""
 
 from __future__ import annotations
 
 import json
 import time
-from pathlib import Path
 
 import pytest
 
-from aws.customer import Customer
-from aws.test_refusals import NEW, SHARE, code_of
+from aws.customer import NEW, Customer
+from aws.kms import policy
+from aws.test_cloudhsm_errors import SHARE, code_of
 from bridge.aws.identities import FIRST_ACCOUNT
 from bridge.aws.records import Place
 
 OTHER = "444455556666"
 
 
-def test_clusters_come_in_pages_the_newest_first(tmp_path: Path) -> None:
-    customer = Customer(tmp_path)
+def test_clusters_are_listed_in_pages_newest_first(customer: Customer) -> None:
     customer.hsm.max_clusters = 10
     made = []
     for _ in range(5):
@@ -32,7 +31,7 @@ def test_clusters_come_in_pages_the_newest_first(tmp_path: Path) -> None:
     assert customer.client("cloudhsmv2", account=OTHER).describe_clusters()["Clusters"] == []
 
 
-def test_tags_are_given_listed_and_taken_away(customer: Customer) -> None:
+def test_tags_are_added_listed_and_removed(customer: Customer) -> None:
     client = customer.cloudhsm
     tags = [{"Key": f"key {number:02}", "Value": "Größe"} for number in range(50)]
     cluster = client.create_cluster(**NEW, TagList=tags[:49])["Cluster"]["ClusterId"]
@@ -44,12 +43,10 @@ def test_tags_are_given_listed_and_taken_away(customer: Customer) -> None:
     assert [page["TagList"] for page in pages] == [tags[10:40], tags[40:]]
 
 
-def test_rights_depend_on_tags(customer: Customer) -> None:
-    cluster = customer.cloudhsm.create_cluster(**NEW, TagList=[{"Key": "team", "Value": "a"}])["Cluster"]["ClusterId"]
-    condition = {"StringEquals": {"aws:ResourceTag/team": "a"}}
-    statement = {"Effect": "Allow", "Action": "cloudhsm:*", "Resource": "*", "Condition": condition}
-    policy = {"Version": "2012-10-17", "Statement": statement}
-    member = customer.client("cloudhsmv2", policy=policy, user="member")
+def test_permissions_can_depend_on_tags(customer: Customer) -> None:
+    cluster = customer.new_cluster(TagList=[{"Key": "team", "Value": "a"}])
+    statement = {"Action": "cloudhsm:*", "Condition": {"StringEquals": {"aws:ResourceTag/team": "a"}}}
+    member = customer.client("cloudhsmv2", policy=policy(statement), user="member")
     retention = {"BackupRetentionPolicy": {"Type": "DAYS", "Value": "8"}}
     member.modify_cluster(ClusterId=cluster, **retention)
     other = {"ClusterId": customer.new_cluster(), **retention}
@@ -88,9 +85,7 @@ def test_many_resources_are_described_quickly(customer: Customer) -> None:
     cluster["_due"] = None
     with records.transaction():
         for number in range(1000):
-            records.put(
-                "cluster", place, f"cluster-{number}", cluster | {"ClusterId": f"cluster-{number}", "_due": None}
-            )
+            records.put("cluster", place, f"cluster-{number}", cluster | {"ClusterId": f"cluster-{number}"})
         for number in range(10_000):
             records.put("backup", place, f"backup-{number}", backup | {"BackupId": f"backup-{number}"})
     for describe in (customer.cloudhsm.describe_clusters, customer.cloudhsm.describe_backups):

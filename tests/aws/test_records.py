@@ -22,7 +22,7 @@ def records(tmp_path: Path) -> Iterator[Records]:
         yield opened
 
 
-def test_what_another_process_changed_is_seen(records: Records, tmp_path: Path) -> None:
+def test_refresh_shows_changes_of_another_process(records: Records, tmp_path: Path) -> None:
     assert (records.get("key", PLACE, "one"), records.get("key", PLACE, "two")) == ({"state": "old"}, None)
     assert not list(records.due("key", 10))
     with closing(Records(tmp_path / "records.db")) as others:
@@ -33,12 +33,12 @@ def test_what_another_process_changed_is_seen(records: Records, tmp_path: Path) 
     assert [name for _, name, _ in records.due("key", 10)] == ["two"]
 
 
-def test_no_thread_is_told_that_all_is_new_before_it_is(records: Records, tmp_path: Path) -> None:
-    told = list[int]()
+def test_version_changes_only_after_the_cache_is_cleared(records: Records, tmp_path: Path) -> None:
+    versions = list[int]()
 
     class Read(dict[tuple[str, Place, str], str]):
         def clear(self) -> None:
-            told.append(records._version)
+            versions.append(records._version)
             super().clear()
 
     records.refresh()
@@ -46,11 +46,11 @@ def test_no_thread_is_told_that_all_is_new_before_it_is(records: Records, tmp_pa
     with closing(Records(tmp_path / "records.db")) as others:
         others.put("key", PLACE, "one", {"state": "new"})
     records.refresh()
-    assert told
-    assert records._version not in told
+    assert versions
+    assert records._version not in versions
 
 
-def test_a_change_begins_with_what_another_process_changed(records: Records, tmp_path: Path) -> None:
+def test_transaction_starts_with_changes_of_another_process(records: Records, tmp_path: Path) -> None:
     assert records.get("key", PLACE, "one") == {"state": "old"}
     with closing(Records(tmp_path / "records.db")) as others:
         others.put("key", PLACE, "one", {"state": "new"})
@@ -58,7 +58,7 @@ def test_a_change_begins_with_what_another_process_changed(records: Records, tmp
         assert records.get("key", PLACE, "one") == {"state": "new"}
 
 
-def test_a_change_that_fails_leaves_nothing_behind(records: Records) -> None:
+def test_failed_transaction_leaves_nothing_behind(records: Records) -> None:
     def fail() -> None:
         with records.transaction():
             records.put("key", PLACE, "one", {"state": "new", "_due": 5})
@@ -72,21 +72,20 @@ def test_a_change_that_fails_leaves_nothing_behind(records: Records) -> None:
     assert not list(records.due("key", 10))
 
 
-def test_records_that_others_can_read_become_private(records: Records, tmp_path: Path) -> None:
-    """They have the access keys."""
+def test_database_with_access_keys_is_made_private(records: Records, tmp_path: Path) -> None:
     (tmp_path / "records.db").chmod(0o644)
     Records(tmp_path / "records.db").close()
     assert (tmp_path / "records.db").stat().st_mode & 0o777 == 0o600
 
 
-def test_who_changes_what_was_read_changes_no_record(records: Records) -> None:
+def test_changing_a_returned_record_does_not_change_the_stored_one(records: Records) -> None:
     for _ in range(2):
         found = records.get("key", PLACE, "one")
         assert found == {"state": "old"}
         found["state"] = "changed"
 
 
-def test_what_is_due_sooner_comes_first(records: Records) -> None:
+def test_due_returns_the_earliest_record(records: Records) -> None:
     records.put("key", PLACE, "later", {"_due": 8})
     assert not list(records.due("key", 5))
     records.put("key", PLACE, "sooner", {"_due": 4})
@@ -95,7 +94,7 @@ def test_what_is_due_sooner_comes_first(records: Records) -> None:
     assert [name for _, name, _ in records.due("key", 9)] == ["later"]
 
 
-def test_a_change_is_seen_while_other_threads_look_for_changes(records: Records, tmp_path: Path) -> None:
+def test_change_is_seen_while_other_threads_refresh(records: Records, tmp_path: Path) -> None:
     ended = threading.Event()
 
     def look() -> None:

@@ -1,4 +1,4 @@
-"""The life of clusters, from their creation to their end, as boto3 asks for it."""
+"""The lifecycle of clusters, HSMs and backups, through boto3."""
 
 from __future__ import annotations
 
@@ -9,12 +9,13 @@ from datetime import timedelta
 from pathlib import Path
 
 import pytest
+from botocore.exceptions import ClientError
 from cryptography import x509
 from engine.keys import new_aes, new_pair, refused
 from store.tampering import DIGEST
 
-from aws.account import DAY, REGION, Clock
-from aws.customer import ADMIN_PASSWORD, Customer, activate
+from aws.account import DAY, REGION
+from aws.customer import ADMIN_PASSWORD, NEW, Customer, activate
 from aws.strict import recording
 from bridge.aws.cloudhsm import AT_ONCE, REALISTIC, CloudHsm, Homes
 from bridge.aws.identities import FIRST_ACCOUNT
@@ -25,10 +26,11 @@ from bridge.engine.session_context import SessionRules
 from bridge.engine.settings import HsmType
 
 PASSWORD = b"alice-password"
+INVALID = "CloudHsmInvalidRequestException"
 
 
 def require_alices_key(home: Path, signature: bytes) -> None:
-    """Fail unless the cluster in a home has the key that :func:`furnish` made, and can sign with it."""
+    """Fail unless the cluster has the key that :func:`furnish` created, and can sign with it."""
     with closing(Cluster(home)) as cluster:
         session = cluster.open_session()
         session.login(Role.CRYPTO_USER, "alice", PASSWORD)
@@ -41,33 +43,28 @@ def require_alices_key(home: Path, signature: bytes) -> None:
 
 
 def furnish(home: Path) -> bytes:
-    """Make alice, and her key; return a signature by it."""
+    """Create alice and her key, and return a signature."""
     with closing(Cluster(home)) as cluster:
-        return _furnish(cluster)
+        admin, alice = cluster.open_session(), cluster.open_session()
+        admin.login(Role.ADMIN, "admin", ADMIN_PASSWORD)
+        admin.create_user(Role.CRYPTO_USER, "alice", PASSWORD)
+        alice.login(Role.CRYPTO_USER, "alice", PASSWORD)
+        _, private = new_pair(alice, TOKEN=True, LABEL="signer")
+        return alice.sign(private, MechanismType.ECDSA, DIGEST)
 
 
-def _furnish(cluster: Cluster) -> bytes:
-    admin = cluster.open_session()
-    admin.login(Role.ADMIN, "admin", ADMIN_PASSWORD)
-    admin.create_user(Role.CRYPTO_USER, "alice", PASSWORD)
-    alice = cluster.open_session()
-    alice.login(Role.CRYPTO_USER, "alice", PASSWORD)
-    _, private = new_pair(alice, TOKEN=True, LABEL="signer")
-    return alice.sign(private, MechanismType.ECDSA, DIGEST)
-
-
-def test_a_cluster_goes_through_its_states(customer: Customer) -> None:
+def test_cluster_goes_through_its_states(customer: Customer) -> None:
     client = customer.cloudhsm
-    made = client.create_cluster(HsmType="hsm2m.medium", SubnetIds=["subnet-11111111"], Mode="FIPS")["Cluster"]
-    cluster = made["ClusterId"]
-    assert (made["State"], made["Hsms"], made["Certificates"]) == ("CREATE_IN_PROGRESS", [], {})
-    assert (made["BackupRetentionPolicy"], made["NetworkType"]) == ({"Type": "DAYS", "Value": "90"}, "IPV4")
+    created = client.create_cluster(HsmType="hsm2m.medium", SubnetIds=["subnet-11111111"], Mode="FIPS")["Cluster"]
+    cluster = created["ClusterId"]
+    assert (created["State"], created["Hsms"], created["Certificates"]) == ("CREATE_IN_PROGRESS", [], {})
+    assert (created["BackupRetentionPolicy"], created["NetworkType"]) == ({"Type": "DAYS", "Value": "90"}, "IPV4")
     assert customer.described(cluster)["State"] == "UNINITIALIZED"
     hsm = client.create_hsm(ClusterId=cluster, AvailabilityZone="eu-central-1a")["Hsm"]
     assert (hsm["State"], "EniIp" in hsm) == ("CREATE_IN_PROGRESS", False)
-    shown = customer.described(cluster)
-    assert [(each["HsmId"], each["State"]) for each in shown["Hsms"]] == [(hsm["HsmId"], "ACTIVE")]
-    request = shown["Certificates"]["ClusterCsr"]
+    described = customer.described(cluster)
+    assert [(each["HsmId"], each["State"]) for each in described["Hsms"]] == [(hsm["HsmId"], "ACTIVE")]
+    request = described["Certificates"]["ClusterCsr"]
     name = x509.load_pem_x509_csr(request.encode()).subject.rfc4514_string()
     assert "for FIPS mode" in name
     with pytest.raises(HsmError, match="initialize-cluster"):
@@ -75,12 +72,12 @@ def test_a_cluster_goes_through_its_states(customer: Customer) -> None:
     signed, anchor = customer.authority.sign(request), customer.authority.certificate
     answer = client.initialize_cluster(ClusterId=cluster, SignedCert=signed, TrustAnchor=anchor)
     assert answer["State"] == "INITIALIZE_IN_PROGRESS"
-    shown = customer.described(cluster)
-    assert (shown["State"], shown["Certificates"]) == ("INITIALIZED", {"ClusterCertificate": signed})
-    assert client.describe_backups()["Backups"] == []
+    described = customer.described(cluster)
+    assert (described["State"], described["Certificates"]) == ("INITIALIZED", {"ClusterCertificate": signed})
+    assert customer.backups() == []
     activate(customer.home(cluster))
     assert customer.described(cluster)["State"] == "ACTIVE"
-    assert [backup["BackupState"] for backup in client.describe_backups()["Backups"]] == ["READY"]
+    assert [backup["BackupState"] for backup in customer.backups()] == ["READY"]
     client.delete_hsm(ClusterId=cluster, HsmId=hsm["HsmId"])
     assert customer.described(cluster)["Hsms"] == []
     assert not customer.home(cluster).exists()
@@ -92,14 +89,13 @@ def test_a_cluster_goes_through_its_states(customer: Customer) -> None:
     assert client.describe_clusters(Filters={"clusterIds": [cluster]})["Clusters"] == []
 
 
-def test_an_hsm_shows_what_it_is(customer: Customer) -> None:
+def test_hsm_certificates_chain_to_both_roots(customer: Customer) -> None:
     cluster = customer.new_cluster()
     customer.add_hsm(cluster)
     found = customer.described(cluster)["Certificates"]
     request = x509.load_pem_x509_csr(found["ClusterCsr"].encode())
-    assert re.fullmatch(
-        "CN=HSM:[0-9A-F]{32}:PARTN:1,O=Marvell,L=SanJose,OU=LS2,ST=CA,C=US", request.subject.rfc4514_string()
-    )
+    subject = request.subject.rfc4514_string()
+    assert re.fullmatch("CN=HSM:[0-9A-F]{32}:PARTN:1,O=Marvell,L=SanJose,OU=LS2,ST=CA,C=US", subject)
     hsm, aws, maker = (
         x509.load_pem_x509_certificate(found[name].encode())
         for name in ("HsmCertificate", "AwsHardwareCertificate", "ManufacturerHardwareCertificate")
@@ -112,31 +108,29 @@ def test_an_hsm_shows_what_it_is(customer: Customer) -> None:
         assert "hsmbridge emulat" in hardware.issuer.rfc4514_string()
 
 
-def test_a_clone_in_another_region_signs(customer: Customer) -> None:
+def test_clone_in_another_region_has_the_keys(customer: Customer) -> None:
     cluster = customer.active_cluster()
     signature = furnish(customer.home(cluster))
     customer.add_hsm(cluster, "b")
-    newest = customer.cloudhsm.describe_backups()["Backups"][0]
-    there = customer.client("cloudhsmv2", "us-east-1")
+    newest = customer.backups()[0]
+    other = customer.client("cloudhsmv2", "us-east-1")
     answer = customer.cloudhsm.copy_backup_to_region(DestinationRegion="us-east-1", BackupId=newest["BackupId"])
     assert answer["DestinationBackup"]["SourceCluster"] == cluster
-    (copy,) = there.describe_backups(Filters={"sourceBackupIds": [newest["BackupId"]]})["Backups"]
+    (copy,) = other.describe_backups(Filters={"sourceBackupIds": [newest["BackupId"]]})["Backups"]
     assert (copy["BackupState"], copy["SourceRegion"]) == ("READY", "eu-central-1")
-    made = there.create_cluster(HsmType="hsm2m.medium", SubnetIds=["subnet-33333333"], SourceBackupId=copy["BackupId"])[
-        "Cluster"
-    ]
-    clone = made["ClusterId"]
-    assert made["Certificates"] == customer.described(cluster)["Certificates"]
-    assert customer.described(clone, there)["State"] == "ACTIVE"
-    # What the cluster begins with stays, whatever becomes of the backup.
-    there.delete_backup(BackupId=copy["BackupId"])
-    there.create_hsm(ClusterId=clone, AvailabilityZone="us-east-1a")
-    assert [hsm["State"] for hsm in customer.described(clone, there)["Hsms"]] == ["ACTIVE"]
+    created = other.create_cluster(**NEW, SourceBackupId=copy["BackupId"])["Cluster"]
+    clone = created["ClusterId"]
+    assert created["Certificates"] == customer.described(cluster)["Certificates"]
+    assert customer.described(clone, other)["State"] == "ACTIVE"
+    # The cluster keeps its own copy, even if the backup is deleted.
+    other.delete_backup(BackupId=copy["BackupId"])
+    other.create_hsm(ClusterId=clone, AvailabilityZone="us-east-1a")
+    assert [hsm["State"] for hsm in customer.described(clone, other)["Hsms"]] == ["ACTIVE"]
     require_alices_key(customer.home(clone), signature)
     assert clone not in {each["ClusterId"] for each in customer.cloudhsm.describe_clusters()["Clusters"]}
 
 
-def test_a_cluster_outlives_its_last_hsm(customer: Customer) -> None:
+def test_cluster_outlives_its_last_hsm(customer: Customer) -> None:
     cluster = customer.active_cluster()
     signature = furnish(customer.home(cluster))
     (hsm,) = customer.described(cluster)["Hsms"]
@@ -147,7 +141,7 @@ def test_a_cluster_outlives_its_last_hsm(customer: Customer) -> None:
     require_alices_key(customer.home(cluster), signature)
 
 
-def test_a_home_that_is_lost_comes_back_from_a_backup(customer: Customer) -> None:
+def test_lost_home_is_restored_from_a_backup(customer: Customer) -> None:
     cluster = customer.active_cluster()
     signature = furnish(customer.home(cluster))
     customer.clock.move(DAY)
@@ -158,45 +152,35 @@ def test_a_home_that_is_lost_comes_back_from_a_backup(customer: Customer) -> Non
     require_alices_key(customer.home(cluster), signature)
     shutil.rmtree(customer.home(cluster))
     shutil.rmtree(customer.folder / "aws" / "backups")
-    with pytest.raises(
-        customer.cloudhsm.exceptions.CloudHsmInvalidRequestException, match="neither an HSM nor a backup"
-    ):
+    with pytest.raises(ClientError, match=f"{INVALID}.*neither an HSM nor a backup"):
         customer.add_hsm(cluster)
 
 
-def test_backups_outlive_the_records(customer: Customer) -> None:
+def test_backup_files_survive_the_loss_of_the_records(customer: Customer) -> None:
     customer.active_cluster()
-    assert customer.cloudhsm.describe_backups()["Backups"]
+    assert customer.backups()
     folder = customer.folder / "aws" / "backups"
-    there = set(folder.iterdir())
+    other = set(folder.iterdir())
     with closing(Records(customer.folder / "new.db")) as records:
         for _ in range(2):
             place = Place(FIRST_ACCOUNT, REGION)
             CloudHsm(records, Homes(customer.folder, lambda: None), place).run_due_tasks(customer.clock.now)
-    assert there < set(folder.iterdir())
+    assert other < set(folder.iterdir())
 
 
-def test_an_address_is_reported_as_asked(customer: Customer) -> None:
-    cluster = customer.active_cluster()
-    assert customer.add_hsm(cluster, IpAddress="10.0.1.5")["EniIp"] == "10.0.1.5"
-    with closing(Cluster(customer.home(cluster))) as opened:
-        assert members.members(opened)[1].membership.address.startswith("127.")
-        assert members.members(opened)[1].membership.address.endswith(".5")
-
-
-def test_hsms_come_fail_and_go_without_the_interface(customer: Customer) -> None:
+def test_hsms_changed_outside_the_api_are_described(customer: Customer) -> None:
     cluster = customer.active_cluster()
     with closing(Cluster(customer.home(cluster))) as opened:
         added = members.add(opened)
         members.stop(opened, added.identifier)
-        shown = customer.described(cluster)
-        assert shown["State"] == "DEGRADED"
-        assert [hsm["State"] for hsm in shown["Hsms"] if hsm["HsmId"] == added.identifier] == ["DEGRADED"]
+        described = customer.described(cluster)
+        assert described["State"] == "DEGRADED"
+        assert [hsm["State"] for hsm in described["Hsms"] if hsm["HsmId"] == added.identifier] == ["DEGRADED"]
         degraded, active = (
             customer.cloudhsm.describe_clusters(Filters={"states": [state]})["Clusters"]
             for state in ("DEGRADED", "ACTIVE")
         )
-        assert (degraded, active) == ([shown], [])
+        assert (degraded, active) == ([described], [])
         members.start(opened, added.identifier)
         assert customer.described(cluster)["State"] == "ACTIVE"
         faults.order(opened, added.identifier, unreachable=True)
@@ -205,60 +189,63 @@ def test_hsms_come_fail_and_go_without_the_interface(customer: Customer) -> None
     assert len(customer.described(cluster)["Hsms"]) == 1
 
 
-def test_an_hsm_that_cannot_go_yet_makes_no_backups(customer: Customer) -> None:
+def test_hsm_that_cannot_be_deleted_yet_causes_no_backups(customer: Customer) -> None:
     cluster = customer.active_cluster()
-    kept, gone = customer.described(cluster)["Hsms"][0], customer.add_hsm(cluster, "b")
+    remaining, gone = customer.described(cluster)["Hsms"][0], customer.add_hsm(cluster, "b")
     with closing(Cluster(customer.home(cluster))) as opened:
-        _furnish(opened)
-        members.stop(opened, kept["HsmId"])
+        furnish(customer.home(cluster))
+        members.stop(opened, remaining["HsmId"])
         alice = opened.open_session(SessionRules(min_hsms=1))
         alice.login(Role.CRYPTO_USER, "alice", PASSWORD)
         new_pair(alice, TOKEN=True)
-        before = len(customer.cloudhsm.describe_backups()["Backups"])
+        before = len(customer.backups())
         customer.cloudhsm.delete_hsm(ClusterId=cluster, HsmId=gone["HsmId"])
         for _ in range(3):
-            shown = {hsm["HsmId"]: hsm for hsm in customer.described(cluster)["Hsms"]}
+            described = {hsm["HsmId"]: hsm for hsm in customer.described(cluster)["Hsms"]}
             customer.clock.move(10)
-        assert "has the only copy of 2 keys" in shown[gone["HsmId"]]["StateMessage"]
-        assert len(customer.cloudhsm.describe_backups()["Backups"]) == before
-        members.start(opened, kept["HsmId"])
+        assert "has the only copy of 2 keys" in described[gone["HsmId"]]["StateMessage"]
+        assert len(customer.backups()) == before
+        members.start(opened, remaining["HsmId"])
         customer.clock.move(10)
-        assert [hsm["HsmId"] for hsm in customer.described(cluster)["Hsms"]] == [kept["HsmId"]]
-        assert len(customer.cloudhsm.describe_backups()["Backups"]) == before + 1
+        assert [hsm["HsmId"] for hsm in customer.described(cluster)["Hsms"]] == [remaining["HsmId"]]
+        assert len(customer.backups()) == before + 1
 
 
-def test_a_home_is_a_cluster_too(home: Path) -> None:
-    """As `hsmbridge init` makes it."""
-    other = Customer(home)
-    (cluster,) = other.cloudhsm.describe_clusters()["Clusters"]
+def test_home_of_init_is_a_cluster_that_keeps_its_last_hsm(home: Path) -> None:
+    customer = Customer(home, delays=AT_ONCE._replace(delete_hsm=120))
+    (cluster,) = customer.cloudhsm.describe_clusters()["Clusters"]
     assert (cluster["State"], cluster["Mode"], len(cluster["Hsms"])) == ("ACTIVE", "NON_FIPS", 1)
-    added = other.add_hsm(cluster["ClusterId"])
-    other.cloudhsm.delete_hsm(ClusterId=cluster["ClusterId"], HsmId=added["HsmId"])
-    assert len(other.described(cluster["ClusterId"])["Hsms"]) == 1
-    with pytest.raises(other.cloudhsm.exceptions.CloudHsmInvalidRequestException, match="remove its folder yourself"):
-        other.cloudhsm.delete_hsm(ClusterId=cluster["ClusterId"], HsmId=cluster["Hsms"][0]["HsmId"])
+    name = cluster["ClusterId"]
+    customer.cloudhsm.delete_hsm(ClusterId=name, HsmId=customer.add_hsm(name)["HsmId"])
+    for hsms in (2, 1):  # while the other HSM is being deleted, and afterwards
+        assert len(customer.described(name)["Hsms"]) == hsms
+        with pytest.raises(ClientError, match=f"{INVALID}.*remove its folder yourself"):
+            customer.cloudhsm.delete_hsm(ClusterId=name, HsmId=cluster["Hsms"][0]["HsmId"])
+        customer.clock.move(120)
 
 
-def test_a_home_keeps_an_hsm_while_another_is_being_deleted(home: Path) -> None:
-    other = Customer(home, delays=AT_ONCE._replace(delete_hsm=120))
-    (cluster,) = other.cloudhsm.describe_clusters()["Clusters"]
-    added = other.add_hsm(cluster["ClusterId"])
-    other.cloudhsm.delete_hsm(ClusterId=cluster["ClusterId"], HsmId=added["HsmId"])
-    with pytest.raises(other.cloudhsm.exceptions.CloudHsmInvalidRequestException, match="remove its folder yourself"):
-        other.cloudhsm.delete_hsm(ClusterId=cluster["ClusterId"], HsmId=cluster["Hsms"][0]["HsmId"])
+def test_realistic_states_last_as_long_as_with_aws(tmp_path: Path) -> None:
+    customer = Customer(tmp_path, delays=REALISTIC)
+    cluster = customer.new_cluster()
+    for seconds, state in ((59, "CREATE_IN_PROGRESS"), (1, "UNINITIALIZED")):
+        customer.clock.move(seconds)
+        assert customer.described(cluster)["State"] == state
+    assert (customer.add_hsm(cluster)["State"], customer.home(cluster).exists()) == ("CREATE_IN_PROGRESS", False)
+    customer.clock.move(342)
+    assert [hsm["State"] for hsm in customer.described(cluster)["Hsms"]] == ["ACTIVE"]
 
 
-def test_backups_are_made_kept_and_deleted_by_time(customer: Customer) -> None:
+def test_backups_are_created_and_expire_by_time(customer: Customer) -> None:
     client = customer.cloudhsm
     cluster = customer.active_cluster()
 
     def states() -> list[str]:
-        return [each["BackupState"] for each in client.describe_backups(SortAscending=True)["Backups"]]
+        return [each["BackupState"] for each in customer.backups(SortAscending=True)]
 
     assert states() == ["READY"]
     customer.clock.move(DAY)
     assert states() == ["READY", "READY"]
-    first, second = client.describe_backups(SortAscending=True)["Backups"]
+    first, second = customer.backups(SortAscending=True)
     assert second["CreateTimestamp"] - first["CreateTimestamp"] == timedelta(days=1)
     client.modify_backup_attributes(BackupId=second["BackupId"], NeverExpires=True)
     client.modify_cluster(ClusterId=cluster, BackupRetentionPolicy={"Type": "DAYS", "Value": "7"})
@@ -270,26 +257,12 @@ def test_backups_are_made_kept_and_deleted_by_time(customer: Customer) -> None:
     assert client.restore_backup(BackupId=first["BackupId"])["Backup"]["BackupState"] == "READY"
     customer.clock.move(2 * DAY)
     # By the policy the first is too old, and the second never is.
-    assert first["BackupId"] not in {each["BackupId"] for each in client.describe_backups()["Backups"]}
-    (kept,) = client.describe_backups(Filters={"neverExpires": ["true"]})["Backups"]
-    assert kept["BackupId"] == second["BackupId"]
+    assert first["BackupId"] not in {each["BackupId"] for each in customer.backups()}
+    (remaining,) = client.describe_backups(Filters={"neverExpires": ["true"]})["Backups"]
+    assert remaining["BackupId"] == second["BackupId"]
 
 
-def test_times_pass_as_in_the_real_service(tmp_path: Path) -> None:
-    customer = Customer(tmp_path, delays=REALISTIC)
-    cluster, clock = customer.new_cluster(), customer.clock
-    assert isinstance(clock, Clock)
-    clock.move(59)
-    assert customer.described(cluster)["State"] == "CREATE_IN_PROGRESS"
-    clock.move(1)
-    assert customer.described(cluster)["State"] == "UNINITIALIZED"
-    assert customer.add_hsm(cluster)["State"] == "CREATE_IN_PROGRESS"
-    assert not customer.home(cluster).exists()
-    clock.move(342)
-    assert [hsm["State"] for hsm in customer.described(cluster)["Hsms"]] == ["ACTIVE"]
-
-
-def test_nothing_is_written_while_old_hsms_become_new_ones(tmp_path: Path) -> None:
+def test_writes_are_limited_while_the_hsm_type_changes(tmp_path: Path) -> None:
     customer = Customer(tmp_path, delays=AT_ONCE._replace(activate=80, modify_hsm=1800))
     cluster = customer.active_cluster()
     assert customer.described(cluster)["State"] == "INITIALIZED"
@@ -297,11 +270,11 @@ def test_nothing_is_written_while_old_hsms_become_new_ones(tmp_path: Path) -> No
     assert customer.described(cluster)["State"] == "ACTIVE"
     customer.make_old(cluster)
     with closing(Cluster(customer.home(cluster))) as opened:
-        signature = _furnish(opened)
+        signature = furnish(customer.home(cluster))
         customer.clock.move(1)
         customer.cloudhsm.modify_cluster(ClusterId=cluster, HsmType="hsm2m.medium")
         assert customer.described(cluster)["State"] == "MODIFY_IN_PROGRESS"
-        assert customer.cloudhsm.describe_backups()["Backups"][0]["HsmType"] == "hsm1.medium"
+        assert customer.backups()[0]["HsmType"] == "hsm1.medium"
         require_alices_key(customer.home(cluster), signature)
         alice = opened.open_session()
         alice.login(Role.CRYPTO_USER, "alice", PASSWORD)
@@ -315,7 +288,7 @@ def test_nothing_is_written_while_old_hsms_become_new_ones(tmp_path: Path) -> No
         new_aes(alice, TOKEN=True)
 
 
-def test_old_hsms_become_new_ones_and_may_go_back_for_a_day(customer: Customer) -> None:
+def test_type_change_can_be_rolled_back_for_a_day(customer: Customer) -> None:
     client = customer.cloudhsm
     cluster = customer.active_cluster()
     customer.make_old(cluster)
@@ -330,55 +303,54 @@ def test_old_hsms_become_new_ones_and_may_go_back_for_a_day(customer: Customer) 
     assert customer.described(cluster)["HsmType"] == "hsm1.medium"
     client.modify_cluster(ClusterId=cluster, HsmType="hsm2m.medium")
     customer.clock.move(DAY)
-    with pytest.raises(client.exceptions.CloudHsmInvalidRequestException, match="Provided HsmType is not supported"):
+    with pytest.raises(ClientError, match=f"{INVALID}.*Provided HsmType is not supported"):
         client.modify_cluster(ClusterId=cluster, HsmType="hsm1.medium")
 
 
-def test_a_rollback_waits_for_the_end_of_the_migration(tmp_path: Path) -> None:
+def test_rollback_waits_for_the_end_of_the_migration(tmp_path: Path) -> None:
     customer = Customer(tmp_path, delays=AT_ONCE._replace(modify_hsm=1800))
     client, cluster = customer.cloudhsm, customer.active_cluster()
     customer.make_old(cluster)
     client.modify_cluster(ClusterId=cluster, HsmType="hsm2m.medium")
     assert client.modify_cluster(ClusterId=cluster, HsmType="hsm1.medium")["Cluster"]["State"] == "PENDING_ROLLBACK"
     (found,) = client.describe_clusters(Filters={"states": ["PENDING_ROLLBACK"]})["Clusters"]
-    with pytest.raises(client.exceptions.CloudHsmInvalidRequestException, match="is changing"):
+    with pytest.raises(ClientError, match=f"{INVALID}.*is changing"):
         client.delete_hsm(ClusterId=cluster, HsmId=found["Hsms"][0]["HsmId"])
-    with pytest.raises(client.exceptions.CloudHsmInvalidRequestException, match="is PENDING_ROLLBACK"):
+    with pytest.raises(ClientError, match=f"{INVALID}.*is PENDING_ROLLBACK"):
         client.modify_cluster(ClusterId=cluster, HsmType="hsm2m.medium")
     for state in ("ROLLBACK_IN_PROGRESS", "ACTIVE"):
         customer.clock.move(1800)
         assert customer.described(cluster)["State"] == state
     assert customer.hsm.homes.devices(cluster)[0].settings.hsm_type is HsmType.HSM1_MEDIUM
-    with closing(Cluster(customer.home(cluster))) as opened:
-        _furnish(opened)
+    furnish(customer.home(cluster))
 
 
-def test_a_second_plan_of_terraform_finds_no_change(customer: Customer) -> None:
+def test_second_terraform_plan_finds_no_change(customer: Customer) -> None:
     """The calls of aws_cloudhsm_v2_cluster and aws_cloudhsm_v2_hsm, in their order."""
     client, subnets = customer.cloudhsm, ["subnet-11111111", "subnet-22222222"]
     tags = [{"Key": "Name", "Value": "payments"}]
-    made = client.create_cluster(HsmType="hsm2m.medium", Mode="FIPS", SubnetIds=subnets, TagList=tags)["Cluster"]
-    planned = customer.described(made["ClusterId"])
+    created = client.create_cluster(HsmType="hsm2m.medium", Mode="FIPS", SubnetIds=subnets, TagList=tags)["Cluster"]
+    planned = customer.described(created["ClusterId"])
     assert planned["State"] == "UNINITIALIZED"
     assert sorted(planned["SubnetMapping"].values()) == subnets
     assert (planned["TagList"], planned["Mode"], planned["HsmType"]) == (tags, "FIPS", "hsm2m.medium")
     assert planned["SecurityGroup"].startswith("sg-")
     zone = next(zone for zone, subnet in planned["SubnetMapping"].items() if subnet == subnets[1])
-    hsm = customer.add_hsm(made["ClusterId"], zone[-1])
+    hsm = customer.add_hsm(created["ClusterId"], zone[-1])
     assert (hsm["SubnetId"], hsm["AvailabilityZone"], hsm["State"]) == (subnets[1], zone, "ACTIVE")
-    again = customer.described(made["ClusterId"])
+    again = customer.described(created["ClusterId"])
     assert again == planned | {"Hsms": [hsm], "Certificates": again["Certificates"]}
-    assert customer.described(made["ClusterId"]) == again
+    assert customer.described(created["ClusterId"]) == again
 
 
-def test_a_damaged_home_stops_no_other(customer: Customer) -> None:
+def test_damaged_cluster_does_not_stop_others(customer: Customer) -> None:
     damaged = customer.active_cluster()
     customer.described(damaged)
     for path in customer.home(damaged).glob("hsm.db*"):
         path.write_bytes(b"none" * 1024)
-    shown = customer.described(damaged)
-    assert shown["State"] == "DEGRADED"
-    assert "was changed outside the HSM" in shown["Hsms"][0]["StateMessage"]
+    described = customer.described(damaged)
+    assert described["State"] == "DEGRADED"
+    assert "was changed outside the HSM" in described["Hsms"][0]["StateMessage"]
     customer.clock.move(DAY)
     other = customer.new_cluster()
     customer.add_hsm(other)

@@ -9,7 +9,6 @@ from collections.abc import MutableMapping
 from typing import Any
 
 import pytest
-from botocore.model import OperationModel
 from botocore.parsers import create_parser
 from starlette.applications import Starlette
 from starlette.testclient import TestClient
@@ -20,7 +19,7 @@ from bridge.aws.service_models import service_model
 from bridge.aws.wire_formats import Cbor, Json, Query, parse_fields
 
 
-def test_a_client_that_asks_too_often_is_told_so() -> None:
+def test_requests_above_the_rate_limit_are_throttled() -> None:
     now, answers = [0.0], list[int]()
 
     async def answer(_scope: object, _receive: object, send: Any) -> None:
@@ -51,11 +50,11 @@ def test_a_client_that_asks_too_often_is_told_so() -> None:
         *((name, False) for name in ("rebound.example", "internal.example", "", "1.2.3.4.example")),
     ],
 )
-def test_names_that_anybody_can_have_are_told_from_others(name: str, private: bool) -> None:
+def test_private_host_names_are_recognized(name: str, private: bool) -> None:
     assert is_private(name) is private
 
 
-def test_a_link_elsewhere_leads_to_a_page_that_leads_on() -> None:
+def test_cross_site_link_gets_an_intermediate_page() -> None:
     async def ask(_scope: object, _receive: object, _send: object) -> None:
         pytest.fail("the console was asked")
 
@@ -77,16 +76,14 @@ def test_a_link_elsewhere_leads_to_a_page_that_leads_on() -> None:
         ("ec2", {"content-type": "application/x-www-form-urlencoded"}),
     ],
 )
-def test_each_client_can_read_why(protocol: str, headers: dict[str, str], monkeypatch: pytest.MonkeyPatch) -> None:
-    """Otherwise it does not try again."""
+def test_throttling_error_is_readable_in_every_protocol(
+    protocol: str, headers: dict[str, str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Otherwise the client would not retry."""
     monkeypatch.setattr("bridge.aws.request_filter.BURST", 0)
     answer = TestClient(RequestFilter(Starlette()), "http://localhost").post("/", headers=headers)
     content = {"status_code": answer.status_code, "headers": answer.headers, "body": answer.content, "context": {}}
     assert create_parser(protocol).parse(content, None)["Error"]["Code"] in ("Throttling", "ThrottlingException")
-
-
-def operation() -> OperationModel:
-    return service_model("cloudhsmv2").operation_model("DescribeClusters")
 
 
 @pytest.mark.parametrize(
@@ -101,26 +98,23 @@ def operation() -> OperationModel:
         (Cbor(), b"\x5b\x7f\xff\xff\xff\xff\xff\xff\xff"),
         (Json(), b'{"NextToken":"\\uD800"}'),
     ],
-    ids=[
-        *("arrays", "objects", "types", "CBOR arrays", "CBOR maps", "a long CBOR array", "a long CBOR string"),
-        "half a character",
-    ],
+    ids=range(8),
 )
-def test_a_body_that_is_nested_or_broken_is_refused_quickly(form: Any, body: bytes) -> None:
+def test_deeply_nested_or_broken_body_is_refused_quickly(form: Any, body: bytes) -> None:
     begun = time.process_time()
     with pytest.raises(AwsError) as refusal:
-        form.read(operation(), body)
+        form.read(service_model("cloudhsmv2").operation_model("DescribeClusters"), body)
     assert refusal.value.code == "SerializationException"
     assert time.process_time() - begun < 0.5
 
 
 @pytest.mark.parametrize("form", [Json(), Query()], ids=["JSON", "a form"])
-def test_a_time_that_no_clock_shows_is_refused(form: Any) -> None:
+def test_impossible_time_is_refused(form: Any) -> None:
     body = b'{"StartTime":1e300}' if isinstance(form, Json) else b"StartTime=1e300"
     with pytest.raises(AwsError, match="cannot be read"):
         form.read(service_model("cloudwatch").operation_model("GetMetricData"), body)
 
 
-def test_a_form_has_only_so_many_fields() -> None:
+def test_form_with_too_many_fields_is_refused() -> None:
     with pytest.raises(AwsError, match="cannot be read"):
         parse_fields(b"a&" * 1001)

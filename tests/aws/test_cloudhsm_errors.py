@@ -1,10 +1,9 @@
-"""Refusals with AWS's codes: each error that an operation has."""
+"""The errors of every CloudHSM operation, with AWS's codes."""
 
 from __future__ import annotations
 
 import json
 from datetime import UTC, datetime
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -13,26 +12,16 @@ from botocore.exceptions import ClientError
 from cryptography import x509
 
 from aws.account import DAY
-from aws.customer import Authority, Customer
+from aws.customer import NEW, Authority, Customer
+from aws.kms import policy
 from bridge.aws.errors import AwsError
 from bridge.aws.service_models import service_model
 
 INVALID, MISSING, TAGS = (f"CloudHsm{name}Exception" for name in ("InvalidRequest", "ResourceNotFound", "Tag"))
 DENIED = "CloudHsmAccessDeniedException", 400
 SUBNET = "subnet-11111111"
-NEW = {"HsmType": "hsm2m.medium", "SubnetIds": [SUBNET], "Mode": "NON_FIPS"}
 NOBODY = "aaaaaaaaaaa"
-SHARE = {
-    "Version": "2012-10-17",
-    "Statement": [
-        {
-            "Effect": "Allow",
-            "Principal": {"AWS": "444455556666"},
-            "Action": ["cloudhsm:DescribeBackups", "cloudhsm:CreateCluster"],
-            "Resource": "*",
-        }
-    ],
-}
+SHARE = policy({"Principal": {"AWS": "444455556666"}, "Action": ["cloudhsm:DescribeBackups", "cloudhsm:CreateCluster"]})
 
 
 @pytest.fixture(scope="module")
@@ -46,10 +35,10 @@ def account(tmp_path_factory: pytest.TempPathFactory, quick_passwords: None) -> 
     return customer
 
 
-def code_of(client: Any, operation: str, given: dict[str, Any]) -> tuple[str, int]:
+def code_of(client: Any, operation: str, params: dict[str, Any]) -> tuple[str, int]:
     """Return the code and the HTTP status with which a call is refused."""
     with pytest.raises(ClientError) as caught:
-        getattr(client, operation)(**given)
+        getattr(client, operation)(**params)
     answer = caught.value.response
     assert answer["Error"]["Message"]
     # The service's own errors have a member of that name.
@@ -77,30 +66,31 @@ CALLS: dict[str, dict[str, Any]] = {
     "get_resource_policy": {"ResourceArn": "ARN"},
     "delete_resource_policy": {"ResourceArn": "ARN"},
 }
-"""A call of each operation that nothing but its caller's rights could forbid, but for some states."""
+"""A valid call of each operation, though some need another state to succeed."""
 
 
-def named(account: Customer, given: dict[str, Any]) -> dict[str, Any]:
-    return {name: account.names.get(value, value) if isinstance(value, str) else value for name, value in given.items()}
+def with_ids(account: Customer, params: dict[str, Any]) -> dict[str, Any]:
+    return {
+        name: account.names.get(value, value) if isinstance(value, str) else value for name, value in params.items()
+    }
 
 
-def test_every_operation_needs_a_right_and_a_database(account: Customer) -> None:
+def test_every_operation_needs_a_permission_and_a_database(account: Customer) -> None:
     assert len(CALLS) == len(service_model("cloudhsmv2").operation_names) == 18
-    nothing = {"Version": "2012-10-17", "Statement": [{"Effect": "Deny", "Action": "*", "Resource": "*"}]}
-    stranger = account.client("cloudhsmv2", policy=nothing, user="stranger")
+    stranger = account.client("cloudhsmv2", policy=policy({"Effect": "Deny", "Action": "*"}), user="stranger")
     database = account.records._database
-    for operation, given in CALLS.items():
-        assert code_of(stranger, operation, named(account, given)) == DENIED
+    for operation, params in CALLS.items():
+        assert code_of(stranger, operation, with_ids(account, params)) == DENIED
     database.execute("ALTER TABLE records RENAME TO lost")
     try:
-        for operation, given in CALLS.items():
-            failure = code_of(account.cloudhsm, operation, named(account, given))
+        for operation, params in CALLS.items():
+            failure = code_of(account.cloudhsm, operation, with_ids(account, params))
             assert failure == ("CloudHsmInternalFailureException", 500)
     finally:
         database.execute("ALTER TABLE lost RENAME TO records")
 
 
-def test_what_cannot_be_written_is_refused(account: Customer) -> None:
+def test_read_only_database_refuses_a_change(account: Customer) -> None:
     account.records._database.execute("PRAGMA query_only = ON")
     try:
         refused = code_of(account.cloudhsm, "delete_backup", {"BackupId": account.names["BACKUP"]})
@@ -109,27 +99,27 @@ def test_what_cannot_be_written_is_refused(account: Customer) -> None:
         account.records._database.execute("PRAGMA query_only = OFF")
 
 
-def test_every_operation_is_refused_where_what_is_due_cannot_be_written(account: Customer) -> None:
-    made = account.new_cluster()
+def test_every_operation_fails_if_due_changes_cannot_be_stored(account: Customer) -> None:
+    cluster = account.new_cluster()
     account.records._database.execute("PRAGMA query_only = ON")
     try:
-        for operation, given in CALLS.items():
-            failure = code_of(account.cloudhsm, operation, named(account, given))
+        for operation, params in CALLS.items():
+            failure = code_of(account.cloudhsm, operation, with_ids(account, params))
             assert failure == ("CloudHsmServiceException", 400)
     finally:
         account.records._database.execute("PRAGMA query_only = OFF")
-    assert account.described(made)["State"] == "UNINITIALIZED"
-    account.cloudhsm.delete_cluster(ClusterId=made)
+    assert account.described(cluster)["State"] == "UNINITIALIZED"
+    account.cloudhsm.delete_cluster(ClusterId=cluster)
 
 
-def test_every_documented_error_can_be_ordered(account: Customer) -> None:
+def test_every_documented_error_can_be_injected(account: Customer) -> None:
     for operation in service_model("cloudhsmv2").operation_names:
         method = xform_name(operation)
         errors = service_model("cloudhsmv2").operation_model(operation).error_shapes
         for code in [*(error.error_code for error in errors), "ThrottlingException"]:
             account.faults.order("cloudhsmv2", method.replace("_", "-"), code)
             status = 500 if "InternalFailure" in code else 400
-            assert code_of(account.cloudhsm, method, named(account, CALLS[method])) == (code, status)
+            assert code_of(account.cloudhsm, method, with_ids(account, CALLS[method])) == (code, status)
     account.faults.order("cloudhsmv2", "DescribeClusters", "CloudHsmServiceException", 2)
     account.faults.order("cloudhsmv2", "DescribeClusters", "CloudHsmServiceException", 0)
     assert account.cloudhsm.describe_clusters()["Clusters"]
@@ -148,7 +138,7 @@ def test_every_documented_error_can_be_ordered(account: Customer) -> None:
         ),
     ],
 )
-def test_only_documented_errors_are_ordered(
+def test_only_documented_errors_can_be_injected(
     account: Customer, name: str, operation: str, code: str, reason: str
 ) -> None:
     with pytest.raises(AwsError, match=reason):
@@ -160,9 +150,8 @@ UNKNOWN_ARN = f"arn:aws:cloudhsm:eu-central-1:111122223333:backup/backup-{NOBODY
 
 
 @pytest.mark.parametrize(
-    ("code", "operation", "given"),
+    ("code", "operation", "params"),
     [
-        (INVALID, "create_cluster", NEW | {"HsmType": "hsm1.medium"}),
         (INVALID, "create_cluster", {name: NEW[name] for name in ("HsmType", "SubnetIds")}),
         (INVALID, "create_cluster", NEW | {"SubnetIds": [SUBNET, SUBNET]}),
         (INVALID, "create_cluster", NEW | {"BackupRetentionPolicy": {"Type": "DAYS", "Value": "6"}}),
@@ -214,47 +203,45 @@ UNKNOWN_ARN = f"arn:aws:cloudhsm:eu-central-1:111122223333:backup/backup-{NOBODY
         ("ValidationException", "create_cluster", NEW | {"SubnetIds": [f"subnet-{n:08x}" for n in range(11)]}),
     ],
 )
-def test_refused(account: Customer, code: str, operation: str, given: dict[str, Any]) -> None:
-    assert code_of(account.cloudhsm, operation, named(account, given)) == (code, 400)
+def test_invalid_call_has_aws_error_code(account: Customer, code: str, operation: str, params: dict[str, Any]) -> None:
+    assert code_of(account.cloudhsm, operation, with_ids(account, params)) == (code, 400)
 
 
-def test_policies_see_what_a_call_does_to_tags(account: Customer) -> None:
-    statement = {"Effect": "Allow", "Action": "*", "Resource": "*"}
-    about = {"ForAnyValue:StringEquals": {"aws:TagKeys": "owner"}}
-    policy = {"Version": "2012-10-17", "Statement": [statement, statement | {"Effect": "Deny", "Condition": about}]}
-    client, resource = account.client("cloudhsmv2", policy=policy, user="tagger"), account.names["BACKUP"]
+def test_policies_see_the_tags_that_a_call_changes(account: Customer) -> None:
+    deny = {"Effect": "Deny", "Action": "*", "Condition": {"ForAnyValue:StringEquals": {"aws:TagKeys": "owner"}}}
+    client = account.client("cloudhsmv2", policy=policy({"Action": "*"}, deny), user="tagger")
+    resource = account.names["BACKUP"]
     owner = [{"Key": "owner", "Value": "alice"}]
     assert code_of(client, "tag_resource", {"ResourceId": resource, "TagList": owner}) == DENIED
     assert code_of(client, "untag_resource", {"ResourceId": resource, "TagKeyList": ["owner"]}) == DENIED
     client.untag_resource(ResourceId=resource, TagKeyList=["team"])
 
 
-def test_a_backup_that_goes_cannot_be_used(customer: Customer) -> None:
+def test_backup_pending_deletion_cannot_be_used(customer: Customer) -> None:
     customer.active_cluster()
     client = customer.cloudhsm
     (backup,) = client.describe_backups()["Backups"]
-    given = {"BackupId": backup["BackupId"]}
-    client.delete_backup(**given)
+    params = {"BackupId": backup["BackupId"]}
+    client.delete_backup(**params)
     source = NEW | {"SourceBackupId": backup["BackupId"]}
     assert code_of(client, "create_cluster", source) == (INVALID, 400)
-    assert code_of(client, "delete_backup", given) == (INVALID, 400)
-    assert code_of(client, "modify_backup_attributes", given | {"NeverExpires": True}) == (INVALID, 400)
-    assert code_of(client, "copy_backup_to_region", given | {"DestinationRegion": "us-east-1"}) == (INVALID, 400)
-    policy = {"ResourceArn": backup["BackupArn"], "Policy": json.dumps(SHARE)}
-    assert code_of(client, "put_resource_policy", policy) == (INVALID, 400)
+    assert code_of(client, "delete_backup", params) == (INVALID, 400)
+    assert code_of(client, "modify_backup_attributes", params | {"NeverExpires": True}) == (INVALID, 400)
+    assert code_of(client, "copy_backup_to_region", params | {"DestinationRegion": "us-east-1"}) == (INVALID, 400)
+    share = {"ResourceArn": backup["BackupArn"], "Policy": json.dumps(SHARE)}
+    assert code_of(client, "put_resource_policy", share) == (INVALID, 400)
     customer.clock.move(7 * DAY)
-    assert code_of(client, "restore_backup", given) == (MISSING, 400)
+    assert code_of(client, "restore_backup", params) == (MISSING, 400)
 
 
-def test_a_second_hsm_waits_for_the_activation(customer: Customer) -> None:
+def test_second_hsm_requires_the_activation(customer: Customer) -> None:
     cluster = customer.new_cluster()
     customer.add_hsm(cluster)
     with pytest.raises(ClientError, match="already contains an HSM but has not yet been fully activated"):
         customer.add_hsm(cluster)
 
 
-def test_an_account_has_only_so_much(tmp_path: Path) -> None:
-    customer = Customer(tmp_path)
+def test_cluster_and_hsm_quotas_are_enforced(customer: Customer) -> None:
     customer.hsm.max_clusters, customer.hsm.max_hsms = 2, 1
     first, second = customer.new_cluster(), customer.new_cluster()
     with pytest.raises(ClientError, match="has 2 clusters in this region, which is the limit"):
@@ -267,7 +254,7 @@ def test_an_account_has_only_so_much(tmp_path: Path) -> None:
     customer.new_cluster()
 
 
-def test_only_the_customers_certificate_initializes(customer: Customer) -> None:
+def test_initialization_requires_the_customers_certificate(customer: Customer) -> None:
     cluster = customer.new_cluster()
     customer.add_hsm(cluster)
     csr = customer.described(cluster)["Certificates"]["ClusterCsr"]

@@ -1,4 +1,4 @@
-"""The process that serves AWS's interfaces is killed while it creates, copies and deletes."""
+"""The server's process is killed while it creates, copies and deletes resources."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ service.run_due_tasks(float(sys.argv[3]))
 
 
 def run_due_tasks(customer: Customer, steps: int) -> bool:
-    """Do what is due in another process that is killed after so many steps; tell whether it came to the end."""
+    """Run the due tasks in a process that is killed after this many steps; return whether it finished."""
     arguments = ["-c", _PROGRAM, str(customer.folder), str(steps), str(customer.clock.now)]
     ended = forking.run(arguments, dict(os.environ))
     assert ended.returncode in (0, -signal.SIGKILL), ended.stderr
@@ -48,14 +48,14 @@ def run_due_tasks(customer: Customer, steps: int) -> bool:
 
 
 def require_whole(customer: Customer) -> None:
-    """Fail unless whatever has a cluster's name can be opened."""
+    """Fail unless every cluster folder can be opened."""
     for home in customer.folder.glob("clusters/cluster-*"):
         with closing(Cluster(home, lambda: None)) as cluster:
             assert cluster.first().settings
 
 
 @pytest.mark.parametrize("stride", [pytest.param(1, marks=pytest.mark.soak), 9])
-def test_nothing_is_left_half_done(customer: Customer, stride: int) -> None:
+def test_killed_server_leaves_nothing_half_done(customer: Customer, stride: int) -> None:
     client = customer.cloudhsm
     cluster, empty, going = customer.active_cluster(), customer.new_cluster(), customer.new_cluster()
     customer.add_hsm(going)
@@ -69,13 +69,9 @@ def test_nothing_is_left_half_done(customer: Customer, stride: int) -> None:
         require_whole(customer)
         steps += stride
     assert steps > stride
-    shown = {
-        each["ClusterId"]: [hsm["State"] for hsm in each["Hsms"]] for each in client.describe_clusters()["Clusters"]
-    }
-    assert shown == {cluster: ["ACTIVE", "ACTIVE"], empty: ["ACTIVE"], going: []}
-    there = (
-        client.describe_backups()["Backups"] + customer.client("cloudhsmv2", "us-east-1").describe_backups()["Backups"]
-    )
-    assert {each["BackupState"] for each in there} == {"READY"}
+    states = {name: [hsm["State"] for hsm in customer.described(name)["Hsms"]] for name in (cluster, empty, going)}
+    assert states == {cluster: ["ACTIVE", "ACTIVE"], empty: ["ACTIVE"], going: []}
+    backups = customer.backups() + customer.client("cloudhsmv2", "us-east-1").describe_backups()["Backups"]
+    assert {each["BackupState"] for each in backups} == {"READY"}
     files = {path.name for path in Path(customer.folder / "aws" / "backups").iterdir()}
-    assert files == {each["BackupId"] for each in there} | {"master.key"}
+    assert files == {each["BackupId"] for each in backups} | {"master.key"}

@@ -1,4 +1,4 @@
-"""What AWS's API records for the report, and what it refuses in the strict mode."""
+"""The uses that AWS's API records for the report, and refuses in strict mode."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ import pytest
 from aws.account import REGION
 from aws.customer import Customer
 from aws.key_store import KeyStore
-from aws.kms import new_key, refused
+from aws.kms import NOTHING, new_key, refused
 from aws.strict import recording, refused_if
 from bridge.aws.additions import Additions
 from bridge.aws.cloudhsm import REALISTIC
@@ -25,24 +25,23 @@ from bridge.engine.strictness import Strictness
 from bridge.store.use_counts import Use, Uses, clear_uses, read_uses
 
 OFF, ON, LIMITS = Strictness
-NOTHING = {"Version": "2012-10-17", "Statement": []}
 TOO_QUICK = "You have exceeded the rate at which you may call KMS. Reduce the frequency of your calls."
 
 
 @pytest.fixture(scope="module")
 def store(region: Customer) -> KeyStore:
-    made = KeyStore(region)
-    assert made.connect() == "CONNECTED"
-    return made
+    created = KeyStore(region)
+    assert created.connect() == "CONNECTED"
+    return created
 
 
-def test_a_program_that_aws_would_let_pass_has_no_line(customer: Customer) -> None:
+def test_program_that_aws_accepts_records_no_addition(customer: Customer) -> None:
     kms, ec2 = customer.client("kms"), customer.client("ec2")
     with recording(customer, LIMITS) as rows:
         subnets = [subnet["SubnetId"] for subnet in ec2.describe_subnets()["Subnets"]]
-        made = customer.cloudhsm.create_cluster(HsmType="hsm2m.medium", Mode="FIPS", SubnetIds=subnets)["Cluster"]
-        hsm = customer.add_hsm(made["ClusterId"])
-        customer.cloudhsm.delete_hsm(ClusterId=made["ClusterId"], HsmId=hsm["HsmId"])
+        created = customer.cloudhsm.create_cluster(HsmType="hsm2m.medium", Mode="FIPS", SubnetIds=subnets)["Cluster"]
+        hsm = customer.add_hsm(created["ClusterId"])
+        customer.cloudhsm.delete_hsm(ClusterId=created["ClusterId"], HsmId=hsm["HsmId"])
         key = new_key(kms)
         for _ in range(7):
             kms.decrypt(CiphertextBlob=kms.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"])
@@ -53,7 +52,7 @@ def test_a_program_that_aws_would_let_pass_has_no_line(customer: Customer) -> No
     assert read_uses(customer.folder / "aws/kms" / REGION) == Counter()
 
 
-def test_a_subnet_that_nobody_made_is_only_recorded(customer: Customer) -> None:
+def test_unknown_subnet_is_only_recorded(customer: Customer) -> None:
     customer.client("ec2").describe_subnets(SubnetIds=["subnet-11111111"])
     with recording(customer, LIMITS) as rows:
         customer.new_cluster()
@@ -61,14 +60,14 @@ def test_a_subnet_that_nobody_made_is_only_recorded(customer: Customer) -> None:
 
 
 @pytest.mark.parametrize("key", ["test", FIRST_ACCOUNT])
-def test_the_keys_of_tests_are_only_recorded(customer: Customer, key: str) -> None:
+def test_test_credentials_are_only_recorded(customer: Customer, key: str) -> None:
     customer.api.identities = Identities(customer.users, customer.clock, tests=True)
     with recording(customer, LIMITS) as rows:
         customer.client_with({"AccessKeyId": key, "SecretAccessKey": "test", "SessionToken": None}, "kms").list_keys()
         assert rows() == {("test-login", ""): 1}
 
 
-def test_a_new_user_role_or_policy_is_recorded_for_some_seconds(customer: Customer) -> None:
+def test_new_user_role_or_policy_is_recorded_for_some_seconds(customer: Customer) -> None:
     with recording(customer, LIMITS) as rows:
         sts = customer.client("sts", user="new")
         customer.identities.put_role("app", FIRST_ACCOUNT, NOTHING, None, 3600)
@@ -80,7 +79,7 @@ def test_a_new_user_role_or_policy_is_recorded_for_some_seconds(customer: Custom
         assert rows() == {("policy-at-once", "new"): 1, ("policy-at-once", "app"): 1}
 
 
-def test_the_first_user_is_not_new(customer: Customer) -> None:
+def test_first_user_is_not_new(customer: Customer) -> None:
     customer.api.additions = Additions(uses := Uses(customer.folder), OFF, customer.clock)
     with closing(uses):
         customer.cloudhsm.describe_clusters()
@@ -88,7 +87,7 @@ def test_the_first_user_is_not_new(customer: Customer) -> None:
 
 
 @pytest.mark.parametrize(("action", "count"), [("cloudhsm:Connect", 1), ("cloudhsm:*", 0)])
-def test_a_policy_that_names_the_action_of_the_console(region: Customer, action: str, count: int) -> None:
+def test_policy_naming_the_connect_action_is_recorded(region: Customer, action: str, count: int) -> None:
     policy = {"Statement": [{"Effect": "Allow", "Action": [action], "Resource": "*"}]}
     caller, place = Caller(FIRST_ACCOUNT, "officer", "key", (policy,)), Place(FIRST_ACCOUNT, REGION)
     with recording(region, LIMITS) as rows:
@@ -97,33 +96,33 @@ def test_a_policy_that_names_the_action_of_the_console(region: Customer, action:
 
 
 @pytest.mark.parametrize("strictness", [OFF, ON])
-def test_a_new_grant_needs_its_token(region: Customer, kms: Any, strictness: Strictness) -> None:
+def test_new_grant_needs_its_token(region: Customer, kms: Any, strictness: Strictness) -> None:
     key, grantee = new_key(kms), region.client("kms", policy=NOTHING, user="grantee")
     arn = f"arn:aws:iam::{FIRST_ACCOUNT}:user/grantee"
-    given = {"KeyId": key, "Plaintext": b"x"}
+    params = {"KeyId": key, "Plaintext": b"x"}
     with recording(region, strictness) as rows:
         token = kms.create_grant(KeyId=key, GranteePrincipal=arn, Operations=["Encrypt"])["GrantToken"]
         other = kms.create_grant(KeyId=key, GranteePrincipal=arn, Operations=["Decrypt"])["GrantToken"]
-        grantee.encrypt(**given, GrantTokens=[token])
-        kms.encrypt(**given)
+        grantee.encrypt(**params, GrantTokens=[token])
+        kms.encrypt(**params)
         with refused("AccessDeniedException"):
             grantee.describe_key(KeyId=key)
         assert rows() == {}
-        said = (
+        message = (
             f"User: {arn} is not authorized to perform: kms:Encrypt on resource: arn:aws:kms:{REGION}:{FIRST_ACCOUNT}:"
             f"key/{key} because no identity-based policy allows the kms:Encrypt action. Like AWS"
         )
         for tokens in ([], [other]):
-            with refused_if(strictness is ON, "AccessDeniedException", said):
-                grantee.encrypt(**given, GrantTokens=tokens)
+            with refused_if(strictness is ON, "AccessDeniedException", message):
+                grantee.encrypt(**params, GrantTokens=tokens)
         region.clock.move(5)
-        grantee.encrypt(**given)
+        grantee.encrypt(**params)
         kms.create_grant(KeyId=key, GranteePrincipal=arn, Operations=["Encrypt"])
-        grantee.encrypt(**given)  # the old grant is enough
+        grantee.encrypt(**params)  # the old grant is enough
         assert rows() == {("grant-at-once", "kms:Encrypt"): 2}
 
 
-def test_a_new_grant_that_would_never_help_is_no_line(region: Customer, kms: Any) -> None:
+def test_new_grant_that_would_never_help_is_not_recorded(region: Customer, kms: Any) -> None:
     key, user = new_key(kms), region.client("kms", policy=NOTHING, user="grantee")
     with recording(region) as rows:
         kms.create_grant(KeyId=key, GranteePrincipal=f"arn:aws:iam::{FIRST_ACCOUNT}:root", Operations=["Encrypt"])
@@ -133,15 +132,17 @@ def test_a_new_grant_that_would_never_help_is_no_line(region: Customer, kms: Any
 
 
 @pytest.mark.parametrize("strictness", [OFF, ON])
-def test_key_pairs_in_a_key_store(store: KeyStore, strictness: Strictness, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_key_pair_in_a_key_store_is_an_addition(
+    store: KeyStore, strictness: Strictness, monkeypatch: pytest.MonkeyPatch
+) -> None:
     pair = {"KeySpec": "ECC_NIST_P256", "KeyUsage": "SIGN_VERIFY"}
-    said = "KeySpec ECC_NIST_P256 is not supported for Origin AWS_CLOUDHSM."
+    message = "KeySpec ECC_NIST_P256 is not supported for Origin AWS_CLOUDHSM."
     with recording(store.customer, strictness) as rows:
-        with refused("UnsupportedOperationException", said):
+        with refused("UnsupportedOperationException", message):
             store.new_key(**pair)
         assert rows() == {}
         monkeypatch.setattr(store.customer.service, "asymmetric", True)
-        with refused_if(strictness is ON, "UnsupportedOperationException", f"{said} Like AWS"):
+        with refused_if(strictness is ON, "UnsupportedOperationException", f"{message} Like AWS"):
             store.new_key(**pair)
         assert rows() == {("key-pairs-in-key-store", "ECC_NIST_P256"): 1}
 
@@ -164,89 +165,89 @@ def test_each_operation_has_its_quota(region: Customer, kms: Any, strictness: St
         assert rows() == {("kms-rate", "DescribeCustomKeyStores"): 1}
 
 
-def test_quotas_have_the_names_of_operations_and_specs() -> None:
+def test_quotas_name_existing_operations_and_specs() -> None:
     model = service_model("kms")
     known = {*model.operation_names, *model.shape_for("DataKeyPairSpec").enum, "RSA", "ECC", "ML", "ML_KEM"}
     assert set(quotas._RATES) <= known
 
 
-def test_both_operations_for_data_key_pairs_share_the_quota_of_a_spec(region: Customer, kms: Any) -> None:
-    given = {"KeyId": new_key(kms), "KeyPairSpec": "RSA_4096", "DryRun": True}
+def test_data_key_pair_operations_share_the_quota_of_a_spec(region: Customer, kms: Any) -> None:
+    params = {"KeyId": new_key(kms), "KeyPairSpec": "RSA_4096", "DryRun": True}
     with recording(region, LIMITS):
         with refused("DryRunOperationException"):
-            kms.generate_data_key_pair(**given)
+            kms.generate_data_key_pair(**params)
         with refused("ThrottlingException", "kms-rate"):
-            kms.generate_data_key_pair_without_plaintext(**given)
-        kms.generate_data_key_pair(KeyId=given["KeyId"], KeyPairSpec="ECC_NIST_P256")
+            kms.generate_data_key_pair_without_plaintext(**params)
+        kms.generate_data_key_pair(KeyId=params["KeyId"], KeyPairSpec="ECC_NIST_P256")
 
 
-def called(customer: Customer, times: int, operation: str, **given: Any) -> None:
+def call_repeatedly(customer: Customer, times: int, operation: str, **params: Any) -> None:
     """Call KMS many times, without the cost of a client."""
     place = Place(FIRST_ACCOUNT, REGION)
-    call = Call(operation, given, Caller(FIRST_ACCOUNT, "somebody", ""), place, customer.clock(), "")
+    call = Call(operation, params, Caller(FIRST_ACCOUNT, "somebody", ""), place, customer.clock(), "")
     method = {"Encrypt": customer.service.encrypt, "Sign": customer.service.sign}[operation]
     for _ in range(times):
         method(call._replace(additions=customer.api.additions))
 
 
-def test_signatures_share_the_quota_of_their_kind_of_key(region: Customer, kms: Any) -> None:
+def test_signatures_share_the_quota_of_their_key_type(region: Customer, kms: Any) -> None:
     first, second = (new_key(kms, spec, "SIGN_VERIFY") for spec in ("ECC_NIST_P256", "ECC_SECG_P256K1"))
-    given = {"Message": b"x", "SigningAlgorithm": "ECDSA_SHA_256"}
+    params = {"Message": b"x", "SigningAlgorithm": "ECDSA_SHA_256"}
     with recording(region, LIMITS):
-        called(region, 1000, "Sign", KeyId=first, **given)
+        call_repeatedly(region, 1000, "Sign", KeyId=first, **params)
         with refused("ThrottlingException", "kms-rate"):
-            kms.sign(KeyId=second, **given)
+            kms.sign(KeyId=second, **params)
 
 
 @pytest.mark.parametrize("strictness", [ON, LIMITS])
-def test_a_key_store_has_its_quota(store: KeyStore, strictness: Strictness) -> None:
+def test_key_store_has_its_quota(store: KeyStore, strictness: Strictness) -> None:
     clear_uses(store.home)
     store.disconnect()
     store.connect()
-    given = {"KeyId": store.new_key(), "Plaintext": b"x"}
+    params = {"KeyId": store.new_key(), "Plaintext": b"x"}
     with recording(store.customer, strictness) as rows:
-        called(store.customer, 1799, "Encrypt", **given)
+        call_repeatedly(store.customer, 1799, "Encrypt", **params)
         store.client.generate_random(NumberOfBytes=1, CustomKeyStoreId=store.identifier)
         assert rows() == {}
         with refused_if(strictness is LIMITS, "ThrottlingException", TOO_QUICK):
-            store.client.encrypt(**given)
+            store.client.encrypt(**params)
         store.customer.clock.move(1)
-        store.client.encrypt(**given)
+        store.client.encrypt(**params)
         assert rows() == {("key-store-rate", "Encrypt"): 1}
     assert read_uses(store.home) == Counter(), "KMS's own session is no program's"
 
 
-def test_a_key_store_that_nobody_waits_for(store: KeyStore, monkeypatch: pytest.MonkeyPatch) -> None:
-    given, named = {"KeyId": store.new_key(), "Plaintext": b"x"}, {"CustomKeyStoreId": store.identifier}
+def test_using_a_key_store_without_waiting_is_recorded(store: KeyStore, monkeypatch: pytest.MonkeyPatch) -> None:
+    params, named = {"KeyId": store.new_key(), "Plaintext": b"x"}, {"CustomKeyStoreId": store.identifier}
     with recording(store.customer) as rows:
         store.disconnect()
         store.client.connect_custom_key_store(**named)
-        store.client.encrypt(**given)
+        store.client.encrypt(**params)
         store.new_key()
         early = {("connect-at-once", "Encrypt"): 1, ("connect-at-once", "CreateKey"): 1}
         assert store.shown()["ConnectionState"] == "CONNECTED"
-        store.client.encrypt(**given)
+        store.client.encrypt(**params)
         assert rows() == early
     monkeypatch.setattr(store.customer.hsm, "delays", REALISTIC)  # as with limits
     with recording(store.customer, LIMITS) as rows:
         store.disconnect()
         store.client.connect_custom_key_store(**named)
         with refused("KMSInvalidStateException"):
-            store.client.encrypt(**given)
+            store.client.encrypt(**params)
         store.customer.clock.move(REALISTIC.connect_key_store)
-        store.client.encrypt(**given)
+        store.client.encrypt(**params)
         assert rows() == {}
 
 
-def test_an_hsm_that_nobody_waits_for(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_using_an_hsm_without_waiting_is_recorded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     customer = Customer(tmp_path)
     kms, named = customer.client("kms"), {"ClusterId": customer.active_cluster()}
 
-    def ordered() -> str:
+    def create_hsm() -> str:
         return str(customer.cloudhsm.create_hsm(**named, AvailabilityZone=f"{REGION}b")["Hsm"]["HsmId"])
 
     with recording(customer) as rows:
-        hsm = ordered()
+        hsm = create_hsm()
         kms.create_custom_key_store(
             CustomKeyStoreName="store",
             CloudHsmClusterId=named["ClusterId"],
@@ -258,7 +259,7 @@ def test_an_hsm_that_nobody_waits_for(tmp_path: Path, monkeypatch: pytest.Monkey
     customer.described(named["ClusterId"])
     monkeypatch.setattr(customer.hsm, "delays", REALISTIC)  # as with limits
     with recording(customer, LIMITS) as rows:
-        hsm = ordered()
+        hsm = create_hsm()
         with refused("CloudHsmInvalidRequestException", "is changing"):
             customer.cloudhsm.delete_hsm(**named, HsmId=hsm)
         customer.clock.move(REALISTIC.create_hsm)
