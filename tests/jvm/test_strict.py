@@ -40,7 +40,7 @@ def test_program_without_the_provider_uses_no_addition(home: Path) -> None:
 
 
 def test_variable_and_property_reach_a_daemon(pristine_home: Path, classes: Path) -> None:
-    with running(pristine_home, "--workers", "1") as daemon:
+    with running(pristine_home) as daemon:
         lax = Runner(find_jdk(), environment_of(daemon.home, find_jdk()))
         strict = lax.with_variables(HSMBRIDGE_AS_AWS="TRUE")
         hosted = lax.with_variables(HSMBRIDGE_ENDPOINT=f"unix:{daemon.socket}")

@@ -84,9 +84,11 @@ def short_copy(home: Path) -> Iterator[Path]:
     """Copy a home to a path that is short enough for a socket; at the end, stop its daemon and remove it."""
     folder = Path(tempfile.mkdtemp(prefix="hb", dir="/tmp"))
     shutil.copytree(home, folder / "h")
-    yield folder / "h"
-    run(folder / "h", {}, "serve", "--stop")
-    shutil.rmtree(folder)
+    try:
+        yield folder / "h"
+    finally:
+        run(folder / "h", {}, "serve", "--stop")
+        shutil.rmtree(folder)
 
 
 @pytest.fixture

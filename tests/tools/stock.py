@@ -73,7 +73,7 @@ class Stock:
 @contextmanager
 def stock_tools(jdk: Path, pristine_home: Path) -> Iterator[Stock]:
     """Start a daemon, and yield the tools of a JDK that use it."""
-    with running(pristine_home, "--workers", "1") as daemon, tempfile.TemporaryDirectory() as folder:
+    with running(pristine_home) as daemon, tempfile.TemporaryDirectory() as folder:
         for name in ("desk", "java"):
             (Path(folder) / name).mkdir()
         shutil.copy(jar_path(), Path(folder) / "java")
