@@ -34,8 +34,8 @@ public class Ending {
       case "input" -> System.out.println(System.in.read());
       case "deep" -> System.out.println(deep(0) > 1000);
       case "open" -> System.out.println(Object.class.getModule().isOpen("java.lang", Ending.class.getModule()));
-      case "place" -> System.out.println(
-          Ending.class.getProtectionDomain().getCodeSource().getLocation() + "\n" + Ending.class.getClassLoader().getName());
+      case "place" -> System.out.println(Ending.class.getProtectionDomain().getCodeSource().getLocation()
+          + "\n" + Ending.class.getClassLoader().getName());
       case "provider" -> System.out.println(Security.getProvider("CloudHSM").getName());
       case "self" -> {
         System.out.println(System.getProperty("greeting") + " " + Runtime.getRuntime().maxMemory());

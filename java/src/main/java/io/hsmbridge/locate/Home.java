@@ -17,12 +17,14 @@ record Home(Path folder) {
 
   /** Returns the home that the user chose, or the one in the platform's folder for user data. */
   static Home find() throws IOException {
+    if (Settings.HOME.get() != null) {
+      return new Home(Settings.HOME.path());
+    }
     String data = System.getenv().getOrDefault("XDG_DATA_HOME", "");
     if (!data.startsWith("/")) {
       data = userFolder() + "/" + Rules.get(SystemText.isMac() ? "home.data_on_mac" : "home.data");
     }
-    Path chosen = Settings.HOME.path();
-    return new Home(chosen != null ? chosen : absolute("The home folder", data + "/" + Rules.get("home.name")));
+    return new Home(absolute("The home folder", data + "/" + Rules.get("home.name")));
   }
 
   /** Returns $HOME, as Python does; Java's user.home comes from the password database. */

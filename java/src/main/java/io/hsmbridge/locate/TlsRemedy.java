@@ -43,7 +43,8 @@ record TlsRemedy(Server server, boolean byProgram, ConfigFile file, Home home) {
     if (byProgram || file == null) {
       return byProgram ? "in the program's CloudHsmProviderConfig" : "in HSMBRIDGE_TLS_CERT and HSMBRIDGE_TLS_KEY";
     }
-    String config = file.path().equals(home.file("java_config")) ? "" : "--config " + Quoting.forShell(file.path()) + " ";
+    boolean isDefault = file.path().equals(home.file("java_config"));
+    String config = isDefault ? "" : "--config " + Quoting.forShell(file.path()) + " ";
     return "with `hsmbridge configure " + config + options + "`";
   }
 
