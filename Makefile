@@ -15,7 +15,7 @@ SOCKET_TESTS := $(addprefix tests/provider/test_,login.py multi_provider.py \
 		availability_check_is_on_unless_the_program_switches_it_off) \
 	keystore.py::test_changes_by_others_are_visible_at_once \
 	cluster_homes.py::test_identifiers_name_homes_in_the_environment \
-	programs.py::test_environment_logs_in_and_explicit_login_is_unavailable)
+	system_login.py::test_environment_logs_in_and_explicit_login_is_unavailable)
 JDK_TESTS := tests/jvm tests/locate tests/examples tests/provider tests/tools
 C_SOURCES := $(wildcard bridge/pkcs11/*/*.[ch] tests/pkcs11/programs/*.[ch] tests/facts/*/*.[ch] examples/pkcs11/c/*.c)
 ENGINE ?= docker

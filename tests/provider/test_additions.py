@@ -51,7 +51,7 @@ from provider.maps import (
 )
 from provider.strict import provider_in_mode, recording
 from provider.test_agreement import agreement
-from provider.test_quorum import NAMES, Guarded, approval_by, guarded, key_by_handle  # noqa: F401 - the last is a fixture
+from provider.test_quorum import NAMES, QuorumKey, approval_by, key_by_handle, quorum_key  # noqa: F401 - the last is a fixture
 
 P1363 = "SHA256withECDSAinP1363Format"
 
@@ -102,7 +102,7 @@ def compressed_point(provider: Any) -> None:
     instance("KeyFactory", "EC", provider).generatePublic(java("java.security.spec.X509EncodedKeySpec")(encoded))
 
 
-def registered(program: Program, position: int = 99) -> Program:
+def while_registered(program: Program, position: int = 99) -> Program:
     """Return a program for which the provider is in the JVM's list."""
 
     def run(provider: Any) -> None:
@@ -151,7 +151,8 @@ CASES = [
     Case("short-names", partial(instance, "MessageDigest", "SHA1")),
     Case("short-names", lambda provider: cipher("AES", ENCRYPT, aes(provider), None, provider)),
     Case(
-        "short-names", registered(lambda provider: java(FACTORIES["Cipher"]).getInstance("AES").init(1, aes(provider)))
+        "short-names",
+        while_registered(lambda provider: java(FACTORIES["Cipher"]).getInstance("AES").init(1, aes(provider))),
     ),
     Case("algorithm-parameters", partial(instance, "AlgorithmParameters", "GCM")),
     Case("hkdf", derivation("HkdfParameterSpec", lambda size: ("SHA-256", None, None, size))),
@@ -178,9 +179,9 @@ CASES = [
     ),
     Case(
         "provider-by-key-ec",
-        registered(lambda provider: sign("SHA256withECDSA", new_ec_pair(provider, DERIVE=True).getPrivate())),
+        while_registered(lambda provider: sign("SHA256withECDSA", new_ec_pair(provider, DERIVE=True).getPrivate())),
     ),
-    Case("cloudhsm-first", registered(aes, 1)),
+    Case("cloudhsm-first", while_registered(aes, 1)),
     Case(
         "rsa-without-exponent",
         lambda provider: instance("KeyPairGenerator", "RSA", provider).initialize(
@@ -259,15 +260,15 @@ def test_aws_spec_for_unwrapping_is_not_an_addition(jvm: Jvm, providers: Callabl
     assert load_store(provider).getKey("by OAEP", None).equals(key)
 
 
-def test_approvals_are_recorded_and_refused(jvm: Jvm, providers: Callable[..., Any], guarded: Guarded) -> None:  # noqa: F811
+def test_approvals_are_recorded_and_refused(jvm: Jvm, providers: Callable[..., Any], quorum_key: QuorumKey) -> None:  # noqa: F811
     def sign_with(as_aws: str) -> bytes:
-        account = Account(guarded.account.name, providers(as_aws), guarded.account.session)
-        own = Guarded(account, None, key_by_handle(account, guarded.handle), guarded.handle)
+        account = Account(quorum_key.account.name, providers(as_aws), quorum_key.account.session)
+        own = QuorumKey(account, None, key_by_handle(account, quorum_key.handle), quorum_key.handle)
         own.set_handler(lambda request: approval_by(request, *NAMES[:2]))
         return own.sign()
 
     with recording(jvm.home) as uses:
-        guarded.check(sign_with("false"))
+        quorum_key.check(sign_with("false"))
         with refused(SIGNATURE_ERROR, "approvals-in-java") as caught:
             sign_with("true")
     assert caught.value.getCause().getClass().getSimpleName() == "KeyUsageException"
@@ -318,7 +319,7 @@ def test_services_that_jca_only_tries_are_not_recorded(
             instance("Cipher", "AES/CFB/NoPadding", provider)
 
     with recording(jvm.home) as uses:
-        registered(program, position)(providers("true"))
+        while_registered(program, position)(providers("true"))
     assert [use.name for use in uses] == ["cloudhsm-first"] * (position == 1)
 
 

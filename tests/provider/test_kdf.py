@@ -45,7 +45,7 @@ def hmac_kdf(
 
 
 def reference_kdf(key: bytes, bits: int, prefix: bytes, suffix: bytes, length: int) -> bytes:
-    """Derive as NIST SP 800-108, section 4.1, says."""
+    """Derive a key by NIST SP 800-108, section 4.1."""
     derived = b""
     for index in range(1, -(-length // 16) + 1):
         code = CMAC(AES(key))

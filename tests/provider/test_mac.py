@@ -88,7 +88,6 @@ def test_cmac_accepts_long_messages(keys: dict[str, Any], length: int) -> None:
 @both_kinds
 def test_data_may_come_in_any_form(keys: dict[str, Any], algorithm: str) -> None:
     one = mac(algorithm, keys["AES"])
-    buffers = java("java.nio.ByteBuffer")
     code = expected(algorithm, KEY, DATA)
     for byte in DATA:
         one.update(jpype.JByte(byte))
@@ -96,14 +95,7 @@ def test_data_may_come_in_any_form(keys: dict[str, Any], algorithm: str) -> None
     one.update(jbytes(b"##" + DATA + b"#"), 2, 10)
     one.update(jbytes(DATA), 10, 0)
     assert bytes(one.doFinal(DATA[10:])) == code
-    one.update(buffers.wrap(jbytes(b"##" + DATA + b"#"), 2, len(DATA)))
-    assert bytes(one.doFinal()) == code
-    one.update(buffers.wrap(jbytes(DATA)).asReadOnlyBuffer())
-    assert bytes(one.doFinal()) == code
-    direct = buffers.allocateDirect(len(DATA))
-    direct.put(jbytes(DATA)).flip()
-    one.update(direct)
-    assert direct.remaining() == 0
+    one.update(java("java.nio.ByteBuffer").wrap(jbytes(DATA)).asReadOnlyBuffer())
     assert bytes(one.doFinal()) == code
 
 

@@ -50,7 +50,7 @@ Handler = Callable[[Any], Any]
 
 
 @dataclass(frozen=True)
-class Guarded:
+class QuorumKey:
     """A key pair whose private half signs if two of three approvers say so."""
 
     account: Account
@@ -73,14 +73,14 @@ class Guarded:
 
 
 @pytest.fixture
-def guarded(jvm: Jvm, account: Account) -> Iterator[Guarded]:
+def quorum_key(jvm: Jvm, account: Account) -> Iterator[QuorumKey]:
     """A key that the account owns, and three approvers with registered keys."""
     approvers(jvm.hsm, Role.CRYPTO_USER, *NAMES)
     common: Attributes = {Attribute.LABEL: LABEL, Attribute.TOKEN: True}
     public, private = account.session.generate_key_pair(
         MechanismType.EC_KEY_PAIR_GEN, {**common, Attribute.EC_PARAMS: P256}, common, NAMES, TWO
     )
-    yield Guarded(account, key_by_handle(account, public), key_by_handle(account, private), private)
+    yield QuorumKey(account, key_by_handle(account, public), key_by_handle(account, private), private)
     account.session.destroy(private)
 
 
@@ -97,37 +97,37 @@ def approval_by(request: Any, *names: str) -> Any:
     return approval
 
 
-def test_handler_supplies_the_approvals(guarded: Guarded) -> None:
+def test_handler_supplies_the_approvals(quorum_key: QuorumKey) -> None:
     requests: list[Any] = []
 
     def approve(request: Any) -> Any:
         requests.append(request)
         return approval_by(request, *NAMES[:2])
 
-    guarded.set_handler(approve)
-    guarded.check(guarded.sign())
-    guarded.check(guarded.sign())
+    quorum_key.set_handler(approve)
+    quorum_key.check(quorum_key.sign())
+    quorum_key.check(quorum_key.sign())
     first, second = requests
     assert str(first.service()) == "key-usage"
-    assert str(first.keyReference()) == f"0x{guarded.handle:016x}"
+    assert str(first.keyReference()) == f"0x{quorum_key.handle:016x}"
     assert str(first.label()) == LABEL
     assert first.requiredApprovals() == 2
     assert 590 <= first.timeout().toSeconds() <= 600
     assert sha256(bytes(first.approvalData())).digest() == bytes(first.token())
     assert bytes(first.approvalData()) != bytes(second.approvalData())
     assert LABEL in str(first.toString())
-    assert guarded.account.session.tokens() == []
+    assert quorum_key.account.session.tokens() == []
 
 
-def test_signing_without_a_handler_is_refused_with_the_remedy(guarded: Guarded) -> None:
+def test_signing_without_a_handler_is_refused_with_the_remedy(quorum_key: QuorumKey) -> None:
     texts = ("Quorum approval is required for this operation", "QuorumApprovals", "hsmbridge.approval.file")
     with refused(SIGNATURE_ERROR, *texts) as caught:
-        guarded.sign()
+        quorum_key.sign()
     assert isinstance(caught.value.getCause(), api_exception("KeyUsageException"))
-    guarded.set_handler(lambda request: approval_by(request, *NAMES[:2]))
-    guarded.set_handler(None)
+    quorum_key.set_handler(lambda request: approval_by(request, *NAMES[:2]))
+    quorum_key.set_handler(None)
     with refused(SIGNATURE_ERROR, texts[0]):
-        guarded.sign()
+        quorum_key.sign()
 
 
 def failing_handler(request: Any) -> Any:
@@ -145,35 +145,35 @@ FAILURES: dict[str, tuple[Handler, str]] = {
 
 
 @pytest.mark.parametrize("failure", FAILURES)
-def test_failed_approval_refuses_the_signature(guarded: Guarded, failure: str) -> None:
+def test_failed_approval_refuses_the_signature(quorum_key: QuorumKey, failure: str) -> None:
     handler, text = FAILURES[failure]
-    guarded.set_handler(handler)
+    quorum_key.set_handler(handler)
     with refused(SIGNATURE_ERROR, text) as caught:
-        guarded.sign()
+        quorum_key.sign()
     assert isinstance(caught.value.getCause(), api_exception("KeyUsageException"))
     cause = caught.value.getCause().getCause()
     assert (cause.code(), cause.getClass().getSimpleName()) == (0x80000102, "HsmException")
     assert (failure == "throws") is isinstance(cause.getCause(), java(ILLEGAL_STATE))
-    guarded.set_handler(lambda request: approval_by(request, *NAMES))
-    guarded.check(guarded.sign())
+    quorum_key.set_handler(lambda request: approval_by(request, *NAMES))
+    quorum_key.check(quorum_key.sign())
 
 
-def test_handler_that_needs_approval_itself_is_refused(guarded: Guarded) -> None:
+def test_handler_that_needs_approval_itself_is_refused(quorum_key: QuorumKey) -> None:
     depth = 0
 
     def approve(request: Any) -> Any:
         nonlocal depth
         depth += 1
         with refused(SIGNATURE_ERROR, "Quorum approval is required for this operation"):
-            guarded.sign()
+            quorum_key.sign()
         return approval_by(request, *NAMES[:2])
 
-    guarded.set_handler(approve)
-    guarded.check(guarded.sign())
+    quorum_key.set_handler(approve)
+    quorum_key.check(quorum_key.sign())
     assert depth == 1
 
 
-def test_threads_wait_for_each_others_approvals(guarded: Guarded) -> None:
+def test_threads_wait_for_each_others_approvals(quorum_key: QuorumKey) -> None:
     one_at_a_time = threading.Semaphore(1)
     signatures: list[bytes] = []
 
@@ -183,48 +183,48 @@ def test_threads_wait_for_each_others_approvals(guarded: Guarded) -> None:
         one_at_a_time.release()
         return approval
 
-    guarded.set_handler(approve)
-    threads = [threading.Thread(target=lambda: signatures.append(guarded.sign())) for _ in range(4)]
+    quorum_key.set_handler(approve)
+    threads = [threading.Thread(target=lambda: signatures.append(quorum_key.sign())) for _ in range(4)]
     for thread in threads:
         thread.start()
     for thread in threads:
         thread.join(30)
     assert len(signatures) == 4
     for signature in signatures:
-        guarded.check(signature)
+        quorum_key.check(signature)
 
 
-def test_other_keys_do_not_call_the_handler(guarded: Guarded) -> None:
-    guarded.set_handler(failing_handler)
-    pair = generate("EC", guarded.account.provider)
-    signature = sign(ALGORITHM, pair.getPrivate(), provider=guarded.account.provider)
-    assert verifies(ALGORITHM, pair.getPublic(), DATA, signature, guarded.account.provider)
+def test_other_keys_do_not_call_the_handler(quorum_key: QuorumKey) -> None:
+    quorum_key.set_handler(failing_handler)
+    pair = generate("EC", quorum_key.account.provider)
+    signature = sign(ALGORITHM, pair.getPrivate(), provider=quorum_key.account.provider)
+    assert verifies(ALGORITHM, pair.getPublic(), DATA, signature, quorum_key.account.provider)
 
 
-def test_macs_use_the_handler_too(guarded: Guarded) -> None:
-    account = guarded.account
+def test_macs_use_the_handler_too(quorum_key: QuorumKey) -> None:
+    account = quorum_key.account
     template: Attributes = {Attribute.VALUE_LEN: 32, Attribute.LABEL: "hmac", Attribute.TOKEN: True}
     handle = account.session.generate_key(MechanismType.GENERIC_SECRET_KEY_GEN, template, NAMES, TWO)
     mac = instance("Mac", "HmacSHA256", account.provider)
     mac.init(key_by_handle(account, handle))
     with refused(f"{EXCEPTIONS}.KeyUsageException", "Quorum approval is required for this operation"):
         mac.doFinal(DATA)
-    guarded.set_handler(lambda request: approval_by(request, *NAMES[:2]))
+    quorum_key.set_handler(lambda request: approval_by(request, *NAMES[:2]))
     assert bytes(mac.doFinal(DATA)) == bytes(mac.doFinal(DATA))
     account.session.destroy(handle)
 
 
-def test_wrapping_is_refused_with_the_documented_text(guarded: Guarded) -> None:
-    provider = guarded.account.provider
+def test_wrapping_is_refused_with_the_documented_text(quorum_key: QuorumKey) -> None:
+    provider = quorum_key.account.provider
     generator = instance("KeyGenerator", "AES", provider)
     cipher = instance("Cipher", "AESWrap/ECB/ZeroPadding", provider)
     cipher.init(3, generator.generateKey())
     with refused(INVALID_KEY, "Quorum approval is required for this operation") as caught:
-        cipher.wrap(guarded.private)
+        cipher.wrap(quorum_key.private)
     assert isinstance(caught.value.getCause(), api_exception("KeyUsageException"))
 
 
-def test_token_file_has_the_format_of_the_command_line(guarded: Guarded) -> None:
+def test_token_file_has_the_format_of_the_command_line(quorum_key: QuorumKey) -> None:
     approval = java(f"{QUORUM}.Approval")
 
     def approve(request: Any) -> Any:
@@ -233,7 +233,7 @@ def test_token_file_has_the_format_of_the_command_line(guarded: Guarded) -> None
         assert file == {
             "version": "2.0",
             "service": "key-usage",
-            "key_reference": f"0x{guarded.handle:016x}",
+            "key_reference": f"0x{quorum_key.handle:016x}",
             "approval_data": base64.b64encode(data).decode(),
             "token": base64.b64encode(sha256(data).digest()).decode(),
             "signatures": [],
@@ -244,8 +244,8 @@ def test_token_file_has_the_format_of_the_command_line(guarded: Guarded) -> None
             file["signatures"].append({"username": name, **role, "signature": base64.b64encode(signature).decode()})
         return approval.ofTokenFile(json.dumps(file))
 
-    guarded.set_handler(approve)
-    guarded.check(guarded.sign())
+    quorum_key.set_handler(approve)
+    quorum_key.check(quorum_key.sign())
 
 
 def encode_token(token: dict[str, Any], form: str) -> bytes:
@@ -265,24 +265,24 @@ def await_token(file: Path, last: str = "") -> dict[str, Any]:
 
 
 def test_approval_file_may_have_any_usual_encoding(
-    guarded: Guarded, tmp_path: Path, capfd: pytest.CaptureFixture[str]
+    quorum_key: QuorumKey, tmp_path: Path, capfd: pytest.CaptureFixture[str]
 ) -> None:
     file = tmp_path / "approval.json"
     handler = java(f"{QUORUM}.TokenFileHandler")(java("java.nio.file.Path").of(str(file)))
-    java(f"{QUORUM}.QuorumApprovals").setHandler(guarded.account.provider, handler)
+    java(f"{QUORUM}.QuorumApprovals").setHandler(quorum_key.account.provider, handler)
     token: dict[str, Any] = {"token": ""}
     with ThreadPoolExecutor(1) as pool:
         for form in ("utf-8-sig", "utf-16", "wrapped Base64"):
-            signing = pool.submit(guarded.sign)
+            signing = pool.submit(quorum_key.sign)
             token = await_token(file, token["token"])
             for name in NAMES[:2]:
                 signature = base64.b64encode(signed(key_of(name), base64.b64decode(token["token"]))).decode()
                 token["signatures"].append({"username": name, "signature": signature})
             file.write_bytes(encode_token(token, form))
-            guarded.check(signing.result(30))
+            quorum_key.check(signing.result(30))
         assert "still waiting" not in capfd.readouterr().err
 
-        signing = pool.submit(guarded.sign)
+        signing = pool.submit(quorum_key.sign)
         unsigned = await_token(file, token["token"])
         file.write_bytes(encode_token({**unsigned, "signatures": [{"username": NAMES[0], "signature": "?"}]}, "utf-8"))
         printed = ""

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -11,7 +12,10 @@ from Cryptodome.Signature import eddsa
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, mldsa, utils
 from cryptography.hazmat.primitives.hashes import SHA256
 from engine.keys import private_info, public_info
+from jdk_choice import jdks
+from jvm.conftest import Runner, environment_of
 
+from bridge.jvm.jdk import release
 from provider.conftest import Jvm
 from provider.jca import (
     DATA,
@@ -158,3 +162,11 @@ def test_algorithm_without_parameters_refuses_them_after_update(pairs: dict[str,
     one.update(DATA)
     with refused(INVALID_PARAMETER):
         one.setParameter(java("java.security.spec.PSSParameterSpec")(20))
+
+
+@pytest.mark.parametrize("jdk", [jdk for jdk in jdks() if release(jdk) >= 24], ids=lambda jdk: f"jdk{release(jdk)}")
+def test_ml_dsa_works_with_the_jdks(home: Path, classes: Path, jdk: Path) -> None:
+    """JDK 24 is the first that has ML-DSA. The program also reads the parameters through ``AsymmetricKey``."""
+    ran = Runner(jdk, environment_of(home, jdk)).program("-cp", str(classes), "MlDsaBothWays")
+    assert (ran.returncode, ran.stderr) == (0, "")
+    assert ran.stdout.splitlines() == [f"ML-DSA-{size} ML-DSA-{size} 24" for size in (44, 65, 87)]

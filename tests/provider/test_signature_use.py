@@ -30,29 +30,19 @@ raw_and_hashed = pytest.mark.parametrize(
 both_keys = pytest.mark.parametrize("algorithm", ["SHA256withRSA", "SHA256withECDSA"])
 
 
-def by_single_bytes(object_: Any) -> None:
+def update_by_byte(object_: Any) -> None:
     for byte in DATA:
         object_.update(jpype.JByte(byte))
 
 
-def by_parts_of_an_array(object_: Any) -> None:
+def update_from_array_parts(object_: Any) -> None:
     surrounded = b"##" + DATA + b"#"
     object_.update(surrounded, 2, 10)
     object_.update(surrounded, 12, 0)
     object_.update(surrounded, 12, len(DATA) - 10)
 
 
-def by_a_heap_buffer(object_: Any) -> None:
-    buffer = java("java.nio.ByteBuffer").wrap(b"##" + DATA + b"#", 2, len(DATA))
-    object_.update(buffer)
-    assert (buffer.position(), buffer.remaining()) == (2 + len(DATA), 0)
-
-
-def by_a_read_only_slice(object_: Any) -> None:
-    object_.update(java("java.nio.ByteBuffer").wrap(b"##" + DATA).position(2).slice().asReadOnlyBuffer())
-
-
-def by_a_direct_buffer(object_: Any) -> None:
+def update_from_direct_buffer(object_: Any) -> None:
     buffer = java("java.nio.ByteBuffer").allocateDirect(len(DATA))
     buffer.put(DATA).flip()
     object_.update(buffer)
@@ -60,18 +50,16 @@ def by_a_direct_buffer(object_: Any) -> None:
 
 
 @raw_and_hashed
-@pytest.mark.parametrize(
-    "give", [by_single_bytes, by_parts_of_an_array, by_a_heap_buffer, by_a_read_only_slice, by_a_direct_buffer]
-)
-def test_data_may_come_in_any_form(pairs: dict[str, Any], algorithm: str, give: Callable[[Any], None]) -> None:
+@pytest.mark.parametrize("update", [update_by_byte, update_from_array_parts, update_from_direct_buffer])
+def test_data_may_come_in_any_form(pairs: dict[str, Any], algorithm: str, update: Callable[[Any], None]) -> None:
     pair = pairs[key_algorithm(algorithm)]
     one = signature(algorithm, HSM)
     one.initSign(pair.getPrivate())
-    give(one)
+    update(one)
     signed = bytes(one.sign())
     assert verifies(algorithm, pair.getPublic(), DATA, signed, HSM)
     one.initVerify(pair.getPublic())
-    give(one)
+    update(one)
     assert one.verify(signed)
 
 

@@ -1,6 +1,6 @@
 package io.hsmbridge.engine;
 
-/** The PKCS#11 attributes that the engine knows, and the numbers of object classes and key types. */
+/** The PKCS#11 attributes of the engine, and the numbers of object classes and key types. */
 public final class Attributes {
 
   /** Long, one of the {@code CLASS_} numbers. */

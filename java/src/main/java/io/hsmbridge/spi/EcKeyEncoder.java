@@ -24,7 +24,7 @@ final class EcKeyEncoder extends KeyEncoder {
     super("EC", Attributes.TYPE_EC, List.of("EC", "ECDSA", "ECDH"));
   }
 
-  /** Accepts Ed25519 too, if {@code EC_PARAMS} or {@code KEY_TYPE} says so. */
+  /** Accepts Ed25519 too, if {@code EC_PARAMS} or {@code KEY_TYPE} names it. */
   @Override
   KeyEncoder forAttributes(KeyAttributesMap map) {
     boolean edwards =

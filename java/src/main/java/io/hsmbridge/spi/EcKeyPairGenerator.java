@@ -40,7 +40,7 @@ final class EcKeyPairGenerator extends HsmKeyPairGenerator {
     }
   }
 
-  /** Accepts Ed25519 too, if {@code EC_PARAMS} says so. */
+  /** Accepts Ed25519 too, if {@code EC_PARAMS} names it. */
   @Override
   void complete(Map<String, Object> ofPublic, Map<String, Object> ofPrivate)
       throws InvalidAlgorithmParameterException {

@@ -1,4 +1,4 @@
-"""Java programs in a JVM of their own: system credentials, and ML-DSA beside the JDK's."""
+"""Login with system credentials, in Java programs that have a JVM of their own."""
 
 from __future__ import annotations
 
@@ -7,13 +7,11 @@ from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS, log_in
-from jdk_choice import jdks
 from jvm.conftest import Runner, environment_of
 from transport import over_socket
 
 from bridge.engine import Attribute, Hsm
 from bridge.jvm import find_jdk
-from bridge.jvm.jdk import release
 
 EXPLICIT = "java.lang.IllegalStateException: Explict login unavailable using system credentials."
 FAILED = (
@@ -89,10 +87,3 @@ def test_credentials_set_by_a_program_also_log_in_the_registered_provider(
         f"logout: {EXPLICIT}",
     ]
     assert labels_of(open_hsm(), "alice") == ["mine"]
-
-
-@pytest.mark.parametrize("jdk", [jdk for jdk in jdks() if release(jdk) >= 24], ids=lambda jdk: f"jdk{release(jdk)}")
-def test_ml_dsa_works_with_the_jdks(home: Path, classes: Path, jdk: Path) -> None:
-    """JDK 24 is the first that has ML-DSA. The program also reads the parameters through ``AsymmetricKey``."""
-    lines = run(Runner(jdk, environment_of(home, jdk)), classes, "MlDsaBothWays")
-    assert lines == [f"ML-DSA-{size} ML-DSA-{size} 24" for size in (44, 65, 87)]
