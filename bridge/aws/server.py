@@ -76,7 +76,7 @@ def create_services(home: Path, records: Records, trail: TrailFile, options: Opt
     delays = REALISTIC if options.realistic or options.as_aws is Strictness.LIMITS else AT_ONCE
     outside = Address(options.listen.host, options.hsm_ports) if options.listen and options.hsm_ports else None
     daemons = Daemons(foreground=options.foreground, as_aws=options.as_aws)
-    daemons.set_strictness(homes.initialized())
+    daemons.set_strictness(homes.initialized_homes())
     clusters = CloudHsm(records, homes, home_place, delays, daemons, outside)
     identities = Identities(records, tests=options.test_credentials)
     return {

@@ -22,7 +22,7 @@ def client(served: Served, service: str, **config: Any) -> Any:
 
 
 @pytest.mark.parametrize(
-    ("service", "operation", "given", "code"),
+    ("service", "operation", "params", "code"),
     [
         ("s3", "list_buckets", {}, "NotImplemented"),
         ("s3", "get_object", {"Bucket": "console", "Key": "login"}, "NotImplemented"),
@@ -35,9 +35,9 @@ def client(served: Served, service: str, **config: Any) -> Any:
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )
-def test_error_names_the_missing_service(served: Served, service: str, operation: str, given: Any, code: str) -> None:
+def test_error_names_the_missing_service(served: Served, service: str, operation: str, params: Any, code: str) -> None:
     with pytest.raises(ClientError, match=f"does not have the service {service}: ") as refused:
-        getattr(client(served, service), operation)(**given)
+        getattr(client(served, service), operation)(**params)
     answer = refused.value.response
     assert (answer["Error"]["Code"], answer["ResponseMetadata"]["RetryAttempts"]) == (code, 0)
 

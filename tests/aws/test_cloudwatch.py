@@ -116,12 +116,12 @@ def test_daemon_counts_sessions_their_keys_and_requests(pristine_home: Path) -> 
         session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
         new_aes(session)
 
-        def counted() -> bool:
+        def is_counted() -> bool:
             account.clock.move(60)
             names = ("HsmSessionCount", "HsmKeysSessionOccupied")
             return [statistics(account, name, 0)[0]["Sum"] for name in names] == [1, 1]
 
-        until(counted, "the HSM has a session with a key")
+        until(is_counted, "the HSM has a session with a key")
         for _ in range(10):
             session.random(8)
         account.clock.move(60)

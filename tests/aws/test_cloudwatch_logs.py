@@ -91,32 +91,32 @@ def test_events_are_the_audit_records_in_pages_both_ways(account: Watching, logs
 def test_events_are_filtered_by_terms_and_time(logs: Any, group: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("bridge.aws.cloudwatch_logs._READ_BATCH", 3)
 
-    def found(pattern: str = "", **params: Any) -> list[dict[str, Any]]:
+    def search(pattern: str = "", **params: Any) -> list[dict[str, Any]]:
         pages = logs.get_paginator("filter_log_events").paginate(
             logGroupName=group, filterPattern=pattern, PaginationConfig={"PageSize": 2}, **params
         )
         return [event for page in pages for event in page["events"]]
 
-    every = found()
+    every = search()
     assert [event["timestamp"] for event in every] == sorted(event["timestamp"] for event in every)
     assert len({(event["eventId"], event["logStreamName"]) for event in every}) == len(every)
-    logins = found("CN_LOGIN")
+    logins = search("CN_LOGIN")
     assert {event["logStreamName"] for event in logins} == {event["logStreamName"] for event in every}
     assert all("CN_LOGIN (0xd)" in event["message"] for event in logins)
-    assert len(found('CN_LOGIN "User Name : alice"')) == 2 * len(found('CN_LOGIN "User Name : bob"'))
-    assert len(found("CN_LOGIN ?alice ?bob")) == len(found("CN_LOGIN SUCCESS")) < len(logins)
-    assert found("CN_LOGIN -SUCCESS") == [event for event in logins if "SUCCESS" not in event["message"]]
+    assert len(search('CN_LOGIN "User Name : alice"')) == 2 * len(search('CN_LOGIN "User Name : bob"'))
+    assert len(search("CN_LOGIN ?alice ?bob")) == len(search("CN_LOGIN SUCCESS")) < len(logins)
+    assert search("CN_LOGIN -SUCCESS") == [event for event in logins if "SUCCESS" not in event["message"]]
     last = every[-1]["timestamp"]
-    assert found(startTime=last, endTime=last) == [event for event in every if event["timestamp"] == last]
-    assert found(startTime=last + 1) == []
+    assert search(startTime=last, endTime=last) == [event for event in every if event["timestamp"] == last]
+    assert search(startTime=last + 1) == []
     newest_first = {"startFromHead": False, "startTime": every[0]["timestamp"]}
-    assert found(**newest_first) == every[::-1]
-    assert found("CN_LOGIN", **newest_first) == logins[::-1]
+    assert search(**newest_first) == every[::-1]
+    assert search("CN_LOGIN", **newest_first) == logins[::-1]
     # The token's direction counts, and not the member's.
     token = logs.filter_log_events(logGroupName=group, limit=1, **newest_first)["nextToken"]
     assert logs.filter_log_events(logGroupName=group, nextToken=token, startFromHead=True)["events"] == every[-2::-1]
     one = logins[0]["logStreamName"]
-    assert found("CN_LOGIN", logStreamNames=[one]) == [event for event in logins if event["logStreamName"] == one]
+    assert search("CN_LOGIN", logStreamNames=[one]) == [event for event in logins if event["logStreamName"] == one]
 
 
 def test_invalid_requests_are_refused(logs: Any, group: str) -> None:
@@ -140,19 +140,19 @@ def test_invalid_requests_are_refused(logs: Any, group: str) -> None:
 
 
 def test_retention_and_deletion_hide_events(logs: Any, group: str, account: Watching) -> None:
-    def found() -> int:
+    def event_count() -> int:
         return len(logs.filter_log_events(logGroupName=group)["events"])
 
     logs.put_retention_policy(logGroupName=group, retentionInDays=7)
     assert logs.describe_log_groups()["logGroups"][0]["retentionInDays"] == 7
-    every, now = found(), time.time()
+    every, now = event_count(), time.time()
     assert every
     with patch("time.time", lambda: now + 8 * DAY):
-        assert found() == 0
+        assert event_count() == 0
         logs.delete_retention_policy(logGroupName=group)
-        assert found() == every
+        assert event_count() == every
     logs.delete_log_group(logGroupName=group)
-    assert found() == 0
+    assert event_count() == 0
     with pytest.raises(ClientError, match=r"Invalid retention value. Valid values are: \[1, 3, 5"):
         logs.put_retention_policy(logGroupName=group, retentionInDays=2)
     # The HSM's own log stays.

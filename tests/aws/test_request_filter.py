@@ -31,16 +31,16 @@ def test_requests_above_the_rate_limit_are_throttled() -> None:
         if message["type"] == "http.response.start":
             answers.append(message["status"])
 
-    async def ask(times: int) -> list[int]:
+    async def call(times: int) -> list[int]:
         answers.clear()
         for _ in range(times):
             scope = {"type": "http", "method": "POST", "query_string": b"", "headers": [(b"host", b"localhost")]}
             await guard(scope, None, send)  # type: ignore[arg-type]
         return answers
 
-    assert asyncio.run(ask(BURST + 2)) == [200] * BURST + [400] * 2
+    assert asyncio.run(call(BURST + 2)) == [200] * BURST + [400] * 2
     now[0] += 0.1
-    assert asyncio.run(ask(RATE)) == [200] * (RATE // 10) + [400] * (RATE - RATE // 10)
+    assert asyncio.run(call(RATE)) == [200] * (RATE // 10) + [400] * (RATE - RATE // 10)
 
 
 @pytest.mark.parametrize(
@@ -55,10 +55,10 @@ def test_private_host_names_are_recognized(name: str, private: bool) -> None:
 
 
 def test_cross_site_link_gets_an_intermediate_page() -> None:
-    async def ask(_scope: object, _receive: object, _send: object) -> None:
-        pytest.fail("the console was asked")
+    async def call(_scope: object, _receive: object, _send: object) -> None:
+        pytest.fail("the request reached the console")
 
-    browser = TestClient(RequestFilter(ask), "http://localhost")
+    browser = TestClient(RequestFilter(call), "http://localhost")
     followed = {"Sec-Fetch-Site": "cross-site", "Sec-Fetch-Mode": "navigate"}
     for path, further in (("/", "/console/"), ("/console/login?code=x&y", "/console/login?code=x&amp;y")):
         answer = browser.get(path, headers=followed)

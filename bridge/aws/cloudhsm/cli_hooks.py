@@ -28,7 +28,7 @@ class CliHooks:
         self._now = Clock(records).now()
 
     @contextmanager
-    def adding(self, address: str) -> Iterator[Membership]:
+    def add_hsm(self, address: str) -> Iterator[Membership]:
         """Back up, then let the block add an HSM in the zone with the fewest. An empty address means any.
 
         Raises ``ARGUMENTS_BAD`` if no subnet has the address, or the cluster is not activated.
@@ -53,7 +53,7 @@ class CliHooks:
         return service.new_hsm(place, cluster, last, address)
 
     @contextmanager
-    def removing(self, identifier: str) -> Iterator[None]:
+    def remove_hsm(self, identifier: str) -> Iterator[None]:
         """Save the log of the HSM that the block removes, then back up."""
         homes, cluster = self._service.homes, self._cluster["ClusterId"]
         for device in homes.devices(cluster):

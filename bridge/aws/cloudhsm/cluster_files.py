@@ -52,7 +52,7 @@ class Homes:
         own = cluster_identifier(self.home)
         return found if own is None else found | {own}
 
-    def initialized(self) -> list[Path]:
+    def initialized_homes(self) -> list[Path]:
         """Return the homes of the initialized clusters, which have a certificate."""
         return [path.parents[1] for path in self.home.glob(f"{CLUSTERS}/cluster-*/{IDENTITY}/{CERTIFICATE}")]
 

@@ -175,7 +175,7 @@ class Resources:
 
         Each cluster needs its own port, because the server sends its certificate before a client names a cluster.
         """
-        homes = {home.name: home for home in self.homes.initialized()}
+        homes = {home.name: home for home in self.homes.initialized_homes()}
         if self.outside is None:
             return dict.fromkeys(homes.values())
         clusters = sorted(self.records.scan(CLUSTER), key=lambda each: float(each[2]["CreateTimestamp"]))

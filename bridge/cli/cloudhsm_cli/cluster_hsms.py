@@ -89,7 +89,7 @@ def add(address: str) -> dict[str, object]:
     gets a subnet address and a backup is made first, as with CreateHsm.
     """
     with open_cluster(chosen_home()) as cluster, _aws_hooks(cluster) as aws:
-        with aws.adding(address) if aws else nullcontext(Membership(address=address)) as new:
+        with aws.add_hsm(address) if aws else nullcontext(Membership(address=address)) as new:
             created = members.add(cluster, new.address, new.identifier)
         return _hsm_result(cluster, created)
 
@@ -104,7 +104,7 @@ def remove(hsm: str) -> dict[str, object]:
     """
     with open_cluster(chosen_home()) as cluster, _aws_hooks(cluster) as aws:
         found = members.membership_of(members.find(cluster, hsm)).identifier
-        with aws.removing(found) if aws else nullcontext():
+        with aws.remove_hsm(found) if aws else nullcontext():
             removed = members.remove(cluster, found)
     return {"message": f"HSM {removed.identifier} removed successfully"}
 
