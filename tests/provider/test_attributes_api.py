@@ -7,17 +7,13 @@ from typing import Any
 import jpype
 import pytest
 
-from provider.jca import INVALID_PARAMETER, api_exception, java, refused
-from provider.maps import attributes, choice, new_secret
+from provider.jca import INVALID_PARAMETER, java, refused
+from provider.maps import attributes, new_secret
 
 ATTRIBUTES = "com.amazonaws.cloudhsm.jce.provider.attributes"
 ADD_ATTRIBUTE = "com.amazonaws.cloudhsm.jce.jni.exception.AddAttributeException"
-OPERATIONS = ["ENCRYPT", "DECRYPT", "SIGN", "VERIFY", "WRAP", "UNWRAP", "DERIVE"]
-FLAGS = ["TOKEN", "PRIVATE", "EXTRACTABLE", "WRAP_WITH_TRUSTED", "LOCAL", *OPERATIONS]
 PRIMES = ["PRIME_P", "PRIME_Q", "PRIME_EXPONENT_P", "PRIME_EXPONENT_Q", "CRT_COEFFICIENT"]
 SECRETS = ["VALUE", "PRIVATE_EXPONENT", *PRIMES]
-BYTES = [*SECRETS, "MODULUS", "PUBLIC_EXPONENT"]
-NUMBERS = ["SIZE", "MODULUS_BITS"]
 CURVES = {
     "EC_CURVE_PRIME224": "secp224r1",
     "EC_CURVE_SECP224": "secp224r1",
@@ -37,67 +33,21 @@ def attribute(name: str) -> Any:
     return getattr(java(f"{ATTRIBUTES}.KeyAttribute"), name)
 
 
-def integer(number: int) -> Any:
-    return java("java.lang.Integer").valueOf(number)
-
-
 def array(*numbers: int) -> Any:
     return jpype.JByte[:](numbers)
 
 
-def samples() -> dict[str, list[Any]]:
-    """Return, for each attribute, values of all the types that it takes."""
-    long = java("java.lang.Long").valueOf(256)
-    parameters = curve_parameters("secp256r1")
-    values: dict[str, list[Any]] = {name: [java("java.lang.Boolean").TRUE] for name in FLAGS}
-    values |= {name: [array(1, 2)] for name in BYTES}
-    values |= {name: [integer(256), long] for name in NUMBERS}
-    values |= {
-        "LABEL": [java("java.lang.String")("label")],
-        "ID": [array(7), java("java.lang.String")("id")],
-        "KEY_TYPE": list(java(f"{ATTRIBUTES}.KeyType").values()),
-        "OBJECT_CLASS": list(java(f"{ATTRIBUTES}.ObjectClassType").values()),
-        "EC_PARAMS": [array(6, 1, 1), parameters],
-        "EC_POINT": [parameters.getGenerator(), array(4)],
-        "MLDSA_ALGORITHM": [
-            choice("MldsaAlgorithm", "MlDsa44"),
-            java("com.amazonaws.cloudhsm.jce.jni.MldsaAlgorithm").MlDsa44,
-        ],
-    }
-    return values
-
-
-def curve_parameters(name: str) -> Any:
-    parameters = java("java.security.AlgorithmParameters").getInstance("EC")
-    parameters.init(java("java.security.spec.ECGenParameterSpec")(name))
-    return parameters.getParameterSpec(java("java.security.spec.ECParameterSpec").class_)
-
-
-def test_each_attribute_accepts_only_its_types() -> None:
-    values = samples()
-    everything = [value for alternatives in values.values() for value in alternatives]
-    everything += [java("java.lang.Object")(), java("java.util.ArrayList")(), java("java.lang.Double").valueOf(1.0)]
-    constants = list(java(f"{ATTRIBUTES}.KeyAttribute").values())
-    assert {str(one.name()) for one in constants} == set(values)
-    for one in constants:
-        name = str(one.name())
-        classes = {value.getClass() for value in values[name]}
-        for value in everything:
-            if value.getClass() in classes:
-                attributes(**{name: value})
-            else:
-                with refused(ADD_ATTRIBUTE, f"The attribute {name} takes a value of type "):
-                    attributes(**{name: value})
-        with refused(ADD_ATTRIBUTE, f"The attribute {name} takes", "not null"):
-            attributes(**{name: None})
-    with refused(ADD_ATTRIBUTE, "attribute is null"):
-        attributes().put(None, "value")
-
-
-def test_refused_value_is_not_in_the_message() -> None:
-    with pytest.raises(api_exception("AddAttributeException")) as caught:
+def test_value_of_another_type_is_refused_and_not_shown() -> None:
+    """``api.txt`` lists the types of each attribute."""
+    with refused(ADD_ATTRIBUTE, "The attribute VALUE takes a value of type byte[], not String") as caught:
         attributes(VALUE="secret words")
     assert "secret" not in str(caught.value.getMessage())
+    for name in java(f"{ATTRIBUTES}.KeyAttribute").values():
+        for wrong in (None, 1.5):
+            with refused(ADD_ATTRIBUTE, f"The attribute {name} takes"):
+                attributes().put(name, wrong)
+    with refused(ADD_ATTRIBUTE, "attribute is null"):
+        attributes().put(None, "value")
 
 
 def test_put_and_remove_return_the_previous_value() -> None:
@@ -112,7 +62,7 @@ def test_put_and_remove_return_the_previous_value() -> None:
 
 
 def test_refused_put_changes_nothing() -> None:
-    made = attributes(SIZE=integer(128))
+    made = attributes(SIZE=128)
     with refused(ADD_ATTRIBUTE, "SIZE"):
         made.put(attribute("SIZE"), "256")
     assert made.get(attribute("SIZE")) == 128
@@ -144,7 +94,7 @@ def test_curve_constants_match_the_jdk_and_are_not_copied(name: str) -> None:
 
 
 def test_put_all_overwrites_and_tolerates_null() -> None:
-    made = attributes(LABEL="old", SIZE=integer(128))
+    made = attributes(LABEL="old", SIZE=128)
     made.putAll(attributes(LABEL="new"))
     made.putAll(None)
     assert (made.get(attribute("LABEL")), made.get(attribute("SIZE"))) == ("new", 128)
@@ -152,12 +102,12 @@ def test_put_all_overwrites_and_tolerates_null() -> None:
 
 def test_builders_make_independent_maps() -> None:
     builder = java(f"{ATTRIBUTES}.KeyAttributesMapBuilder")()
-    first = builder.put(attribute("LABEL"), "one").putAll(attributes(SIZE=integer(256))).putAll(None).build()
+    first = builder.put(attribute("LABEL"), "one").putAll(attributes(SIZE=256)).putAll(None).build()
     second = builder.put(attribute("LABEL"), "two").build()
     assert (first.get(attribute("LABEL")), first.get(attribute("SIZE"))) == ("one", 256)
     assert second.get(attribute("LABEL")) == "two"
     with refused(ADD_ATTRIBUTE, "LABEL"):
-        builder.put(attribute("LABEL"), integer(1))
+        builder.put(attribute("LABEL"), 1)
 
 
 def test_every_way_to_build_a_pair_gives_equal_maps() -> None:

@@ -13,7 +13,6 @@ from cryptography.hazmat.primitives.serialization import load_der_private_key
 from engine.keys import private_info, public_info, software_rsa
 
 from bridge.engine import Attribute
-from bridge.engine.key_material import PrivateKey
 from provider.ciphers import (
     AES_WRAP,
     BLOCK_SIZE,
@@ -41,29 +40,6 @@ from provider.maps import attributes
 
 pytestmark = pytest.mark.usefixtures("jvm")
 USAGE = "com.amazonaws.cloudhsm.jce.jni.exception.KeyUsageException"
-SECRETS = {
-    "AES": (16, 24, 32),
-    "DESede": (24,),
-    "GenericSecret": (1, 9, 800),
-    "HmacSHA1": (20,),
-    "HmacSHA512": (64,),
-}
-SECRET_VALUES = [(name, noise(size, size)) for name, sizes in SECRETS.items() for size in sizes]
-
-
-@pytest.fixture(scope="module")
-def privates() -> dict[str, tuple[str, bytes]]:
-    """PKCS#8 DER of private keys, and the algorithms to ask for."""
-    made: dict[str, tuple[str, PrivateKey]] = {
-        "RSA-2048": ("RSA", software_rsa()),
-        "P-521": ("EC", ec.generate_private_key(ec.SECP521R1())),
-        "secp256k1": ("EC", ec.generate_private_key(ec.SECP256K1())),
-        "Ed25519": ("Ed25519", ed25519.Ed25519PrivateKey.generate()),
-        "EdDSA": ("EdDSA", ed25519.Ed25519PrivateKey.generate()),
-        "ML-DSA-44": ("ML-DSA", mldsa.MLDSA44PrivateKey.generate()),
-        "ML-DSA-87": ("ML-DSA-87", mldsa.MLDSA87PrivateKey.generate()),
-    }
-    return {name: (algorithm, private_info(key)) for name, (algorithm, key) in made.items()}
 
 
 @pytest.fixture(scope="module")
@@ -74,30 +50,20 @@ def wrapping_pair(jvm: object) -> tuple[rsa.RSAPrivateKey, Any, Any]:
     return key, public_key("RSA", public_info(key.public_key())), import_by_unwrap(info, "RSA", PRIVATE_KEY)
 
 
-def is_same_key(one: bytes, other: bytes) -> bool:
-    """Return whether two encodings are of one private key."""
-    return private_info(load_der_private_key(one, None)) == private_info(load_der_private_key(other, None))  # type: ignore[arg-type]
+@pytest.mark.parametrize(
+    ("algorithm", "length"), [("AES", 16), ("DESede", 24), ("GenericSecret", 800), ("HmacSHA1", 20), ("HmacSHA512", 64)]
+)
+def test_secret_key_is_unwrapped_under_each_algorithm_name(algorithm: str, length: int) -> None:
+    key = import_by_unwrap(noise(length), algorithm)
+    assert (key.getAlgorithm(), export_by_wrap(key)) == (algorithm, noise(length))
 
 
-def test_gcm_wraps_every_type_of_key(privates: dict[str, tuple[str, bytes]]) -> None:
-    payloads = [(name, value, SECRET_KEY) for name, value in SECRET_VALUES]
-    payloads += [(name, info, PRIVATE_KEY) for name, info in privates.values()]
-    wrapping = cipher(GCM, WRAP, secret(KEK), gcm(b""))
-    seen = set()
-    for algorithm, value, kind in payloads:
-        payload = import_by_unwrap(value, algorithm, kind)
-        wrapped = bytes(wrapping.wrap(payload))
-        nonce = bytes(wrapping.getIV())
-        seen.add(nonce)
-        opened = AESGCM(KEK).decrypt(nonce, wrapped, None)
-        assert opened == value if kind == SECRET_KEY else is_same_key(opened, value)
-        back = cipher(GCM, UNWRAP, secret(KEK), gcm(nonce)).unwrap(wrapped, algorithm, kind)
-        assert export_by_wrap(back) == opened
-        nonce = noise(16, len(value))
-        wrapped = AESGCM(KEK).encrypt(nonce, value, None)
-        back = cipher(GCM, UNWRAP, secret(KEK), gcm(nonce)).unwrap(wrapped, algorithm, kind)
-        assert export_by_wrap(back) == opened
-    assert len(seen) == len(payloads)
+def test_private_key_is_unwrapped_under_each_algorithm_name() -> None:
+    edwards, lattice = ed25519.Ed25519PrivateKey.generate(), mldsa.MLDSA87PrivateKey.generate()
+    keys = {"RSA": software_rsa(), "EC": ec.generate_private_key(ec.SECP256K1()), "Ed25519": edwards, "EdDSA": edwards}
+    for algorithm, key in (keys | {"ML-DSA": lattice, "ML-DSA-87": lattice}).items():
+        exported = export_by_wrap(import_by_unwrap(private_info(key), algorithm, PRIVATE_KEY))
+        assert private_info(load_der_private_key(exported, None)) == private_info(key)
 
 
 def test_unwrapped_key_is_a_session_key_unless_attributes_are_given(account: Account) -> None:

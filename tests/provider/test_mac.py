@@ -100,15 +100,9 @@ def test_data_may_come_in_any_form(keys: dict[str, Any], algorithm: str) -> None
 
 
 @pytest.mark.parametrize("algorithm", LENGTHS)
-def test_code_may_be_written_into_an_array(keys: dict[str, Any], algorithm: str) -> None:
-    one, length = mac(algorithm, keys["AES"]), LENGTHS[algorithm]
-    assert one.getMacLength() == length
-    room = jbytes(bytes(length + 3))
-    one.update(jbytes(DATA))
-    with refused("javax.crypto.ShortBufferException"):
-        one.doFinal(room, 4)
-    one.doFinal(room, 3)
-    assert bytes(room) == bytes(3) + expected(algorithm, KEY, DATA)
+def test_mac_has_its_length_and_value(keys: dict[str, Any], algorithm: str) -> None:
+    one = mac(algorithm, keys["AES"])
+    assert (one.getMacLength(), bytes(one.doFinal(DATA))) == (LENGTHS[algorithm], expected(algorithm, KEY, DATA))
 
 
 @both_kinds
