@@ -4,8 +4,6 @@ That saves the 0.3 s of imports, and passwords are hashed quickly. To test the i
 a real one.
 """
 
-from __future__ import annotations
-
 import atexit
 import contextlib
 import ctypes

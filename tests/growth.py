@@ -6,8 +6,6 @@ Each row is common work that returns no more data and writes to no more HSMs in 
 from start to end, a call in the server only.
 """
 
-from __future__ import annotations
-
 import resource
 import subprocess
 import sys

@@ -4,8 +4,6 @@ Tests of how our provider works with the JDK's own run on every JDK. Each other 
 file covers the oldest and the newest. ``--every-jdk``, which ``make soak`` passes, runs all tests on all.
 """
 
-from __future__ import annotations
-
 import os
 import re
 import zlib

@@ -1,7 +1,5 @@
 """File systems that a test mounts, in a namespace of their own, so that nothing stays mounted."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 

@@ -21,7 +21,7 @@ time.sleep(1000)
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGKILL])
-def test_forked_processes_end_with_the_test_process(number: signal.Signals) -> None:
+def test_forked_processes_end_with_the_test_process(number):
     command = [sys.executable, "-c", _PROGRAM]
     with subprocess.Popen(command, cwd=Path(__file__).parent, stdout=subprocess.PIPE, text=True) as process:
         assert process.stdout is not None

@@ -18,7 +18,7 @@ def packages_of(extra: str) -> list[str]:
     return [word for word in shlex.split(command_to_add(extra)) if "<" in word]
 
 
-def test_all_packages_of_each_extra_are_named() -> None:
+def test_all_packages_of_each_extra_are_named():
     project = tomllib.loads((Path(__file__).parents[1] / "pyproject.toml").read_text())["project"]
     for extra in ("aws", "jks", "plot"):
         wanted = [line.partition(">=")[0] for line in project["optional-dependencies"][extra]]
@@ -36,9 +36,7 @@ def test_all_packages_of_each_extra_are_named() -> None:
     ],
     ids=["pip", "uv", "pipx", "pipx with uv", "the system's Python"],
 )
-def test_the_command_suits_the_environment(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, files: list[str], modules: list[str], command: list[str]
-) -> None:
+def test_the_command_suits_the_environment(tmp_path, monkeypatch, files, modules, command):
     prefix = tmp_path / "hsmbridge"
     (prefix / "lib").mkdir(parents=True)
     for file in files:

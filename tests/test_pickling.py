@@ -31,7 +31,7 @@ def exceptions() -> set[type[BaseException]]:
     return {kind for kind in kinds if issubclass(kind, BaseException) and kind.__module__.startswith("bridge.")}
 
 
-def test_exceptions_survive_pickling_and_copying() -> None:
+def test_exceptions_survive_pickling_and_copying():
     kinds = exceptions()
     assert {"HsmError", "NotActivated", "NoJdk", "InvalidInput"} <= {kind.__name__ for kind in kinds}
     for kind in kinds:

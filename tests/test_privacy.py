@@ -44,7 +44,7 @@ SEES_ALL = {"SYS_PTRACE": 19, "SYS_ADMIN": 21, "PERFMON": 38}
 LIBC = ctypes.CDLL(None)
 
 
-def test_a_server_and_its_children_have_no_secret_of_the_shell(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_server_and_its_children_have_no_secret_of_the_shell(monkeypatch):
     secrets = {
         *("HSM_USER", "HSM_PASSWORD", "CLOUDHSM_PIN", "DESTINATION_CLOUDHSM_PIN", "HSMBRIDGE_BACKUP_PASSPHRASE"),
         *("AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "GITHUB_TOKEN"),
@@ -60,7 +60,7 @@ def test_a_server_and_its_children_have_no_secret_of_the_shell(monkeypatch: pyte
         assert "HSMBRIDGE_HOME" in os.environ
 
 
-def test_child_programs_still_get_the_hidden_variables() -> None:
+def test_child_programs_still_get_the_hidden_variables():
     code = "import os, bridge.privacy as p; p.hide_variables(); os.system('cat /proc/$PPID/environ; echo; env')"
     given = {"HSM_PASSWORD": "sesame", "MYSQL_PWD": "secret", "EMPTY": "", "LONG": "x" * 100_000, "LANG": "C.UTF-8"}
     twice: dict[str | bytes, str] = {"TWICE": "one-secret", b"TWICE": "another-secret"}
@@ -110,7 +110,7 @@ def drop_capabilities() -> None:
         LIBC.prctl(DROP_CAPABILITY, capability, 0, 0, 0)
 
 
-def test_no_server_shows_a_secret_or_its_memory(home: Path) -> None:
+def test_no_server_shows_a_secret_or_its_memory(home):
     environment = clean_environment(home, {**SECRETS, "HSM_USER": "alice", "TMPDIR": str(home)})
     reader, writer = os.pipe()
     os.write(writer, b"\n")  # asks for a temporary HSM

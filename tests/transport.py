@@ -4,8 +4,6 @@
 objects are marked ``in_process``, with the reason.
 """
 
-from __future__ import annotations
-
 import atexit
 import functools
 import re

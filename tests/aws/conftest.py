@@ -1,7 +1,5 @@
 """Fixtures for the tests of AWS's API: shared servers, and accounts inside the test process."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """The server of a container, and a shell on another machine."""
 
-from __future__ import annotations
-
 import random
 import re
 import socket

@@ -1,7 +1,5 @@
 """Just enough of S3 for a client that stores small objects."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer

@@ -1,7 +1,5 @@
 """A custom key store: a cluster with two HSMs, and ``kmsuser`` in it."""
 
-from __future__ import annotations
-
 from contextlib import closing
 from pathlib import Path
 from typing import Any

@@ -1,7 +1,5 @@
 """Helpers for tests with a KMS client."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any

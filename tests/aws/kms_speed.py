@@ -6,8 +6,6 @@
 Eight threads of one process send requests over persistent connections. Servers and clients share the processors.
 """
 
-from __future__ import annotations
-
 import json
 import os
 import socket

@@ -1,7 +1,5 @@
 """A cluster that was created through AWS's API, with a daemon at its HSMs' addresses."""
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 from collections.abc import Iterator

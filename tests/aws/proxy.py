@@ -1,7 +1,5 @@
 """``hsmbridge xks`` in its own process, and KMS's requests to it."""
 
-from __future__ import annotations
-
 import json
 import shlex
 import shutil

@@ -1,7 +1,5 @@
 """An account whose API records uses of additions, in strict mode or not."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, closing, contextmanager, nullcontext
 

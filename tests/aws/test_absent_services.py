@@ -1,7 +1,5 @@
 """With one endpoint for all of AWS, calls of other services arrive too. Their clients can read the error."""
 
-from __future__ import annotations
-
 from typing import Any
 from urllib.error import HTTPError
 from urllib.request import Request, urlopen
@@ -35,21 +33,21 @@ def client(served: Served, service: str, **config: Any) -> Any:
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )
-def test_error_names_the_missing_service(served: Served, service: str, operation: str, params: Any, code: str) -> None:
+def test_error_names_the_missing_service(served, service, operation, params, code):
     with pytest.raises(ClientError, match=f"does not have the service {service}: ") as refused:
         getattr(client(served, service), operation)(**params)
     answer = refused.value.response
     assert (answer["Error"]["Code"], answer["ResponseMetadata"]["RetryAttempts"]) == (code, 0)
 
 
-def test_unsigned_call_of_a_missing_service_gets_the_error(served: Served) -> None:
+def test_unsigned_call_of_a_missing_service_gets_the_error(served):
     with pytest.raises(ClientError, match="does not have the service AWSCognitoIdentityService"):
         client(served, "cognito-identity").get_id(IdentityPoolId="us-east-1:0")
     with pytest.raises(ClientError, match="does not have the service of this call"):
         client(served, "s3", signature_version=UNSIGNED).get_object(Bucket="a-bucket", Key="a")
 
 
-def test_presigned_url_with_the_bucket_in_the_host_gets_the_error(served: Served) -> None:
+def test_presigned_url_with_the_bucket_in_the_host_gets_the_error(served):
     url = client(served, "s3", signature_version="s3v4").generate_presigned_url("list_buckets")
     with pytest.raises(HTTPError) as refused:
         urlopen(Request(url, headers={"Host": "a-bucket.localhost"}))  # noqa: S310

@@ -1,7 +1,5 @@
 """Every way into an HSM refuses the same things, and clients find each HSM by its address and its CA."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
@@ -97,7 +95,7 @@ def doors(quick_passwords: None, tmp_path_factory: pytest.TempPathFactory) -> It
 
 
 @pytest.mark.parametrize("way", [*Door, "console"], ids=str)
-def test_every_door_refuses_the_same(doors: Doors, way: Door | str) -> None:
+def test_every_door_refuses_the_same(doors, way):
     carol = {"role": "crypto-user", "name": "carol"}
     admin = {"role": "admin", "name": "admin", "password": ADMIN_PASSWORD.decode()}
     with doors.enter(way) as run, closing(doors.with_certificate()) as officer:
@@ -120,19 +118,19 @@ def test_every_door_refuses_the_same(doors: Doors, way: Door | str) -> None:
         assert message == "" if passes else DISCONNECTED in message
 
 
-def test_client_without_a_certificate_does_not_learn_the_homes_path(doors: Doors) -> None:
+def test_client_without_a_certificate_does_not_learn_the_homes_path(doors):
     with closing(doors.place.connect()) as session:
         info = session._link.call("info")
     assert (info["HOME"], info["MODE"]) == ("", "non-fips")
 
 
-def test_client_refuses_a_cluster_of_another_ca(doors: Doors, tmp_path: Path) -> None:
+def test_client_refuses_a_cluster_of_another_ca(doors, tmp_path):
     (other := tmp_path / "other.crt").write_text(Authority().certificate)
     with refused(ReturnCode.DEVICE_REMOVED, "could not be authenticated"):
         connect(f"{doors.place.host}:2223", ca=other)
 
 
-def test_each_hsm_listens_while_it_runs(doors: Doors) -> None:
+def test_each_hsm_listens_while_it_runs(doors):
     place = doors.place
     with closing(Cluster(place.home)) as cluster:
         added = members.add(cluster)

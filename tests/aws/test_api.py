@@ -1,20 +1,17 @@
 """Service models and the error formats of each protocol."""
 
-from __future__ import annotations
-
 import json
 
 import pytest
 
 from aws.account import error_of
-from aws.customer import Customer
 from bridge.aws.errors import AwsError
 from bridge.aws.service_models import pattern, service_model
 from bridge.aws.service_names import SERVICES
 from bridge.aws.wire_formats import Cbor, Json, Query
 
 
-def test_every_pattern_of_the_models_compiles() -> None:
+def test_every_pattern_of_the_models_compiles():
     shapes = [service_model(name).shape_for(shape) for name in SERVICES for shape in service_model(name).shape_names]
     patterns = {shape.metadata["pattern"] for shape in shapes if "pattern" in shape.metadata}
     assert len([pattern(text) for text in patterns]) > 50
@@ -31,9 +28,7 @@ def test_every_pattern_of_the_models_compiles() -> None:
         ("kms", "list_keys", "UnrecognizedClientException", 400),
     ],
 )
-def test_each_service_has_its_own_error_for_a_revoked_key(
-    region: Customer, name: str, operation: str, code: str, status: int
-) -> None:
+def test_each_service_has_its_own_error_for_a_revoked_key(region, name, operation, code, status):
     client = region.client(name, user="gone")
     for key in next(user["access-keys"] for user in region.identities.users() if user["user"] == "gone"):
         region.identities.revoke_key(key)
@@ -42,7 +37,7 @@ def test_each_service_has_its_own_error_for_a_revoked_key(
 
 
 @pytest.mark.parametrize("code", ["InvalidParameterValue", "InvalidParameterValueException"])
-def test_query_compatible_service_names_errors_for_both_protocols(code: str) -> None:
+def test_query_compatible_service_names_errors_for_both_protocols(code):
     error, model = AwsError(code, "why"), service_model("cloudwatch")
     for form in (Json(), Cbor()):
         answer = form.refuse(error, "1", model)

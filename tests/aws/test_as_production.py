@@ -1,14 +1,11 @@
 """``hsmbridge aws`` like production: in strict mode, and with a first cluster of a given shape or a twin."""
 
-from __future__ import annotations
-
 import json
 import os
 import sys
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
-from typing import Any
 from unittest.mock import patch
 
 import boto3
@@ -68,7 +65,7 @@ def strict(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Container]:
         yield server
 
 
-def test_first_cluster_is_active_at_once_with_the_requested_shape(strict: Container, tmp_path: Path) -> None:
+def test_first_cluster_is_active_at_once_with_the_requested_shape(strict, tmp_path):
     (cluster,) = strict.client("cloudhsmv2", region="us-east-1").describe_clusters()["Clusters"]
     assert (cluster["State"], cluster["Mode"], cluster["HsmType"]) == ("ACTIVE", "FIPS", "hsm2m.medium")
     hsms = sorted((hsm["State"], hsm["AvailabilityZone"][-1]) for hsm in cluster["Hsms"])
@@ -82,7 +79,7 @@ def test_first_cluster_is_active_at_once_with_the_requested_shape(strict: Contai
     assert "take as long as with AWS" in status
 
 
-def test_report_covers_the_cluster_and_the_api(strict: Container, tmp_path: Path) -> None:
+def test_report_covers_the_cluster_and_the_api(strict, tmp_path):
     remote = login_variables(strict)
     sign(tmp_path, remote)
     boto3.client("kms", "us-east-1", endpoint_url=strict.url, **TEST_KEY).list_keys()
@@ -92,7 +89,7 @@ def test_report_covers_the_cluster_and_the_api(strict: Container, tmp_path: Path
     assert Use("policy-at-once", "admin") not in read_uses(strict.home / "aws")
 
 
-def test_clusters_are_as_strict_as_the_last_start(strict: Container) -> None:
+def test_clusters_are_as_strict_as_the_last_start(strict):
     (cluster,) = strict.home.glob("clusters/*")
     assert home_strictness(cluster) is Strictness.LIMITS
     assert strict.start("--as-aws")["AWS_ENDPOINT_URL_KMS"] == strict.url, "a stricter one will do"
@@ -105,7 +102,7 @@ def test_clusters_are_as_strict_as_the_last_start(strict: Container) -> None:
 
 
 @pytest.mark.parametrize(("as_aws", "delays"), [(Strictness.ON, AT_ONCE), (Strictness.LIMITS, REALISTIC)])
-def test_limits_add_delays_except_for_the_first_cluster(tmp_path: Path, as_aws: Strictness, delays: Any) -> None:
+def test_limits_add_delays_except_for_the_first_cluster(tmp_path, as_aws, delays):
     with closing(Records(aws_folder(tmp_path) / DATABASE)) as records, closing(TrailFile(tmp_path / "trail")) as trail:
         services = create_services(tmp_path, records, trail, Options(as_aws=as_aws))
         clusters = services["cloudhsmv2"]
@@ -118,7 +115,7 @@ def test_limits_add_delays_except_for_the_first_cluster(tmp_path: Path, as_aws: 
             each.close()
 
 
-def test_first_cluster_can_have_the_retired_type_and_exceed_the_hsm_quota(tmp_path: Path) -> None:
+def test_first_cluster_can_have_the_retired_type_and_exceed_the_hsm_quota(tmp_path):
     make_ready(tmp_path, hsm_type="hsm1.medium", hsms=7)
     (cluster,) = (homes := Homes(tmp_path)).all()
     settings = [(hsm.settings.hsm_type, hsm.settings.mode) for hsm in homes.devices(cluster)]
@@ -137,9 +134,7 @@ def test_first_cluster_can_have_the_retired_type_and_exceed_the_hsm_quota(tmp_pa
         ({}, ("--twin", "absent.json"), "absent.json cannot be read"),
     ],
 )
-def test_invalid_option_creates_nothing(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, variables: dict[str, str], options: tuple[str, ...], message: str
-) -> None:
+def test_invalid_option_creates_nothing(tmp_path, monkeypatch, variables, options, message):
     monkeypatch.chdir(tmp_path)
     Path("cut.json").write_text(json.dumps(KEYS)[:50])
     result = run(tmp_path / "home", variables, "aws", "--ready", *options)
@@ -147,13 +142,13 @@ def test_invalid_option_creates_nothing(
     assert not (tmp_path / "home").exists()
 
 
-def test_shape_options_require_ready(tmp_path: Path) -> None:
+def test_shape_options_require_ready(tmp_path):
     result = run(tmp_path, {}, "aws", "--mode", "FIPS")
     assert (result.exit_code, "require --ready" in result.stderr) == (2, True)
     assert run(tmp_path, {"HSMBRIDGE_MODE": "FIPS"}, "aws", "--status").exit_code == 3
 
 
-def test_restart_with_another_shape_is_refused(tmp_path: Path) -> None:
+def test_restart_with_another_shape_is_refused(tmp_path):
     home, twin = tmp_path / "home", twin_in(tmp_path)
     make_ready(home, [str(twin)], mode="FIPS")
     before = files_of(home)
@@ -173,7 +168,7 @@ def test_restart_with_another_shape_is_refused(tmp_path: Path) -> None:
     assert files_of(home) == before
 
 
-def test_volume_of_an_older_image_has_the_default_shape(tmp_path: Path) -> None:
+def test_volume_of_an_older_image_has_the_default_shape(tmp_path):
     make_ready(home := tmp_path / "home")
     with closing(Records(aws_folder(home) / DATABASE)) as records:
         records.put(*FIRST_CLUSTER, {"cluster": Homes(home).all().pop(), "ready": True})
@@ -182,7 +177,7 @@ def test_volume_of_an_older_image_has_the_default_shape(tmp_path: Path) -> None:
         make_ready(home, [str(twin_in(tmp_path))])
 
 
-def test_shape_is_refused_for_a_cluster_that_ready_did_not_create(home: Path) -> None:
+def test_shape_is_refused_for_a_cluster_that_ready_did_not_create(home):
     with pytest.raises(HsmError, match="was created without --mode"):
         make_ready(home, mode="FIPS")
 
@@ -190,7 +185,7 @@ def test_shape_is_refused_for_a_cluster_that_ready_did_not_create(home: Path) ->
 @pytest.mark.parametrize(
     ("owner", "name"), [(Homes, "create"), (Homes, "write_identity"), (Session, "create_user"), (members, "add")]
 )
-def test_killed_start_is_redone_with_the_next_options(tmp_path: Path, owner: object, name: str) -> None:
+def test_killed_start_is_redone_with_the_next_options(tmp_path, owner, name):
     home, twin = tmp_path / "home", [str(twin_in(tmp_path))]
     with pytest.raises(KeyboardInterrupt), patch.object(owner, name, side_effect=KeyboardInterrupt):
         make_ready(home, twin, hsms=2)
@@ -203,7 +198,7 @@ def test_killed_start_is_redone_with_the_next_options(tmp_path: Path, owner: obj
         assert (len(cluster.all()), session.settings.mode, len(session.find({}))) == (1, "fips", 1)
 
 
-def test_facts_hold_in_strict_mode(tmp_path_factory: pytest.TempPathFactory) -> None:
+def test_facts_hold_in_strict_mode(tmp_path_factory):
     facts = facts_of(Door.AWS)
     with Served(tmp_path_factory.mktemp("facts") / "home", "--as-aws") as served:
         with served.environment():

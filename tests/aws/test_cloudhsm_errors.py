@@ -1,7 +1,5 @@
 """The errors of every CloudHSM operation, with AWS's codes."""
 
-from __future__ import annotations
-
 import json
 from datetime import UTC, datetime
 from typing import Any
@@ -75,7 +73,7 @@ def with_ids(account: Customer, params: dict[str, Any]) -> dict[str, Any]:
     }
 
 
-def test_every_operation_needs_a_permission_and_a_database(account: Customer) -> None:
+def test_every_operation_needs_a_permission_and_a_database(account):
     assert len(CALLS) == len(service_model("cloudhsmv2").operation_names) == 18
     stranger = account.client("cloudhsmv2", policy=policy({"Effect": "Deny", "Action": "*"}), user="stranger")
     database = account.records._database
@@ -90,7 +88,7 @@ def test_every_operation_needs_a_permission_and_a_database(account: Customer) ->
         database.execute("ALTER TABLE lost RENAME TO records")
 
 
-def test_read_only_database_refuses_a_change(account: Customer) -> None:
+def test_read_only_database_refuses_a_change(account):
     account.records._database.execute("PRAGMA query_only = ON")
     try:
         refused = code_of(account.cloudhsm, "delete_backup", {"BackupId": account.names["BACKUP"]})
@@ -99,7 +97,7 @@ def test_read_only_database_refuses_a_change(account: Customer) -> None:
         account.records._database.execute("PRAGMA query_only = OFF")
 
 
-def test_every_operation_fails_if_due_changes_cannot_be_stored(account: Customer) -> None:
+def test_every_operation_fails_if_due_changes_cannot_be_stored(account):
     cluster = account.new_cluster()
     account.records._database.execute("PRAGMA query_only = ON")
     try:
@@ -112,7 +110,7 @@ def test_every_operation_fails_if_due_changes_cannot_be_stored(account: Customer
     account.cloudhsm.delete_cluster(ClusterId=cluster)
 
 
-def test_every_documented_error_can_be_injected(account: Customer) -> None:
+def test_every_documented_error_can_be_injected(account):
     for operation in service_model("cloudhsmv2").operation_names:
         method = xform_name(operation)
         errors = service_model("cloudhsmv2").operation_model(operation).error_shapes
@@ -138,9 +136,7 @@ def test_every_documented_error_can_be_injected(account: Customer) -> None:
         ),
     ],
 )
-def test_only_documented_errors_can_be_injected(
-    account: Customer, name: str, operation: str, code: str, reason: str
-) -> None:
+def test_only_documented_errors_can_be_injected(account, name, operation, code, reason):
     with pytest.raises(AwsError, match=reason):
         account.faults.order(name, operation, code)
 
@@ -203,11 +199,11 @@ UNKNOWN_ARN = f"arn:aws:cloudhsm:eu-central-1:111122223333:backup/backup-{NOBODY
         ("ValidationException", "create_cluster", NEW | {"SubnetIds": [f"subnet-{n:08x}" for n in range(11)]}),
     ],
 )
-def test_invalid_call_has_aws_error_code(account: Customer, code: str, operation: str, params: dict[str, Any]) -> None:
+def test_invalid_call_has_aws_error_code(account, code, operation, params):
     assert code_of(account.cloudhsm, operation, with_ids(account, params)) == (code, 400)
 
 
-def test_policies_see_the_tags_that_a_call_changes(account: Customer) -> None:
+def test_policies_see_the_tags_that_a_call_changes(account):
     deny = {"Effect": "Deny", "Action": "*", "Condition": {"ForAnyValue:StringEquals": {"aws:TagKeys": "owner"}}}
     client = account.client("cloudhsmv2", policy=policy({"Action": "*"}, deny), user="tagger")
     resource = account.names["BACKUP"]
@@ -217,7 +213,7 @@ def test_policies_see_the_tags_that_a_call_changes(account: Customer) -> None:
     client.untag_resource(ResourceId=resource, TagKeyList=["team"])
 
 
-def test_backup_pending_deletion_cannot_be_used(customer: Customer) -> None:
+def test_backup_pending_deletion_cannot_be_used(customer):
     customer.active_cluster()
     client = customer.cloudhsm
     (backup,) = client.describe_backups()["Backups"]
@@ -234,14 +230,14 @@ def test_backup_pending_deletion_cannot_be_used(customer: Customer) -> None:
     assert code_of(client, "restore_backup", params) == (MISSING, 400)
 
 
-def test_second_hsm_requires_the_activation(customer: Customer) -> None:
+def test_second_hsm_requires_the_activation(customer):
     cluster = customer.new_cluster()
     customer.add_hsm(cluster)
     with pytest.raises(ClientError, match="already contains an HSM but has not yet been fully activated"):
         customer.add_hsm(cluster)
 
 
-def test_cluster_and_hsm_quotas_are_enforced(customer: Customer) -> None:
+def test_cluster_and_hsm_quotas_are_enforced(customer):
     customer.hsm.max_clusters, customer.hsm.max_hsms = 2, 1
     first, second = customer.new_cluster(), customer.new_cluster()
     with pytest.raises(ClientError, match="has 2 clusters in this region, which is the limit"):
@@ -254,7 +250,7 @@ def test_cluster_and_hsm_quotas_are_enforced(customer: Customer) -> None:
     customer.new_cluster()
 
 
-def test_initialization_requires_the_customers_certificate(customer: Customer) -> None:
+def test_initialization_requires_the_customers_certificate(customer):
     cluster = customer.new_cluster()
     customer.add_hsm(cluster)
     csr = customer.described(cluster)["Certificates"]["ClusterCsr"]

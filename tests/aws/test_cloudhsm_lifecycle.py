@@ -1,7 +1,5 @@
 """The lifecycle of clusters, HSMs and backups, through boto3."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from contextlib import closing
@@ -53,7 +51,7 @@ def furnish(home: Path) -> bytes:
         return alice.sign(private, MechanismType.ECDSA, DIGEST)
 
 
-def test_cluster_goes_through_its_states(customer: Customer) -> None:
+def test_cluster_goes_through_its_states(customer):
     client = customer.cloudhsm
     created = client.create_cluster(HsmType="hsm2m.medium", SubnetIds=["subnet-11111111"], Mode="FIPS")["Cluster"]
     cluster = created["ClusterId"]
@@ -89,7 +87,7 @@ def test_cluster_goes_through_its_states(customer: Customer) -> None:
     assert client.describe_clusters(Filters={"clusterIds": [cluster]})["Clusters"] == []
 
 
-def test_hsm_certificates_chain_to_both_roots(customer: Customer) -> None:
+def test_hsm_certificates_chain_to_both_roots(customer):
     cluster = customer.new_cluster()
     customer.add_hsm(cluster)
     found = customer.described(cluster)["Certificates"]
@@ -108,7 +106,7 @@ def test_hsm_certificates_chain_to_both_roots(customer: Customer) -> None:
         assert "hsmbridge emulat" in hardware.issuer.rfc4514_string()
 
 
-def test_clone_in_another_region_has_the_keys(customer: Customer) -> None:
+def test_clone_in_another_region_has_the_keys(customer):
     cluster = customer.active_cluster()
     signature = furnish(customer.home(cluster))
     customer.add_hsm(cluster, "b")
@@ -130,7 +128,7 @@ def test_clone_in_another_region_has_the_keys(customer: Customer) -> None:
     assert clone not in {each["ClusterId"] for each in customer.cloudhsm.describe_clusters()["Clusters"]}
 
 
-def test_cluster_outlives_its_last_hsm(customer: Customer) -> None:
+def test_cluster_outlives_its_last_hsm(customer):
     cluster = customer.active_cluster()
     signature = furnish(customer.home(cluster))
     (hsm,) = customer.described(cluster)["Hsms"]
@@ -141,7 +139,7 @@ def test_cluster_outlives_its_last_hsm(customer: Customer) -> None:
     require_alices_key(customer.home(cluster), signature)
 
 
-def test_lost_home_is_restored_from_a_backup(customer: Customer) -> None:
+def test_lost_home_is_restored_from_a_backup(customer):
     cluster = customer.active_cluster()
     signature = furnish(customer.home(cluster))
     customer.clock.move(DAY)
@@ -156,7 +154,7 @@ def test_lost_home_is_restored_from_a_backup(customer: Customer) -> None:
         customer.add_hsm(cluster)
 
 
-def test_backup_files_survive_the_loss_of_the_records(customer: Customer) -> None:
+def test_backup_files_survive_the_loss_of_the_records(customer):
     customer.active_cluster()
     assert customer.backups()
     folder = customer.folder / "aws" / "backups"
@@ -168,7 +166,7 @@ def test_backup_files_survive_the_loss_of_the_records(customer: Customer) -> Non
     assert other < set(folder.iterdir())
 
 
-def test_hsms_changed_outside_the_api_are_described(customer: Customer) -> None:
+def test_hsms_changed_outside_the_api_are_described(customer):
     cluster = customer.active_cluster()
     with closing(Cluster(customer.home(cluster))) as opened:
         added = members.add(opened)
@@ -189,7 +187,7 @@ def test_hsms_changed_outside_the_api_are_described(customer: Customer) -> None:
     assert len(customer.described(cluster)["Hsms"]) == 1
 
 
-def test_hsm_that_cannot_be_deleted_yet_causes_no_backups(customer: Customer) -> None:
+def test_hsm_that_cannot_be_deleted_yet_causes_no_backups(customer):
     cluster = customer.active_cluster()
     remaining, gone = customer.described(cluster)["Hsms"][0], customer.add_hsm(cluster, "b")
     with closing(Cluster(customer.home(cluster))) as opened:
@@ -211,7 +209,7 @@ def test_hsm_that_cannot_be_deleted_yet_causes_no_backups(customer: Customer) ->
         assert len(customer.backups()) == before + 1
 
 
-def test_home_of_init_is_a_cluster_that_keeps_its_last_hsm(home: Path) -> None:
+def test_home_of_init_is_a_cluster_that_keeps_its_last_hsm(home):
     customer = Customer(home, delays=AT_ONCE._replace(delete_hsm=120))
     (cluster,) = customer.cloudhsm.describe_clusters()["Clusters"]
     assert (cluster["State"], cluster["Mode"], len(cluster["Hsms"])) == ("ACTIVE", "NON_FIPS", 1)
@@ -224,7 +222,7 @@ def test_home_of_init_is_a_cluster_that_keeps_its_last_hsm(home: Path) -> None:
         customer.clock.move(120)
 
 
-def test_realistic_states_last_as_long_as_with_aws(tmp_path: Path) -> None:
+def test_realistic_states_last_as_long_as_with_aws(tmp_path):
     customer = Customer(tmp_path, delays=REALISTIC)
     cluster = customer.new_cluster()
     for seconds, state in ((59, "CREATE_IN_PROGRESS"), (1, "UNINITIALIZED")):
@@ -235,7 +233,7 @@ def test_realistic_states_last_as_long_as_with_aws(tmp_path: Path) -> None:
     assert [hsm["State"] for hsm in customer.described(cluster)["Hsms"]] == ["ACTIVE"]
 
 
-def test_backups_are_created_and_expire_by_time(customer: Customer) -> None:
+def test_backups_are_created_and_expire_by_time(customer):
     client = customer.cloudhsm
     cluster = customer.active_cluster()
 
@@ -262,7 +260,7 @@ def test_backups_are_created_and_expire_by_time(customer: Customer) -> None:
     assert remaining["BackupId"] == second["BackupId"]
 
 
-def test_writes_are_limited_while_the_hsm_type_changes(tmp_path: Path) -> None:
+def test_writes_are_limited_while_the_hsm_type_changes(tmp_path):
     customer = Customer(tmp_path, delays=AT_ONCE._replace(activate=80, modify_hsm=1800))
     cluster = customer.active_cluster()
     assert customer.described(cluster)["State"] == "INITIALIZED"
@@ -288,7 +286,7 @@ def test_writes_are_limited_while_the_hsm_type_changes(tmp_path: Path) -> None:
         new_aes(alice, TOKEN=True)
 
 
-def test_type_change_can_be_rolled_back_for_a_day(customer: Customer) -> None:
+def test_type_change_can_be_rolled_back_for_a_day(customer):
     client = customer.cloudhsm
     cluster = customer.active_cluster()
     customer.make_old(cluster)
@@ -307,7 +305,7 @@ def test_type_change_can_be_rolled_back_for_a_day(customer: Customer) -> None:
         client.modify_cluster(ClusterId=cluster, HsmType="hsm1.medium")
 
 
-def test_rollback_waits_for_the_end_of_the_migration(tmp_path: Path) -> None:
+def test_rollback_waits_for_the_end_of_the_migration(tmp_path):
     customer = Customer(tmp_path, delays=AT_ONCE._replace(modify_hsm=1800))
     client, cluster = customer.cloudhsm, customer.active_cluster()
     customer.make_old(cluster)
@@ -325,7 +323,7 @@ def test_rollback_waits_for_the_end_of_the_migration(tmp_path: Path) -> None:
     furnish(customer.home(cluster))
 
 
-def test_second_terraform_plan_finds_no_change(customer: Customer) -> None:
+def test_second_terraform_plan_finds_no_change(customer):
     """The calls of aws_cloudhsm_v2_cluster and aws_cloudhsm_v2_hsm, in their order."""
     client, subnets = customer.cloudhsm, ["subnet-11111111", "subnet-22222222"]
     tags = [{"Key": "Name", "Value": "payments"}]
@@ -343,7 +341,7 @@ def test_second_terraform_plan_finds_no_change(customer: Customer) -> None:
     assert customer.described(created["ClusterId"]) == again
 
 
-def test_damaged_cluster_does_not_stop_others(customer: Customer) -> None:
+def test_damaged_cluster_does_not_stop_others(customer):
     damaged = customer.active_cluster()
     customer.described(damaged)
     for path in customer.home(damaged).glob("hsm.db*"):

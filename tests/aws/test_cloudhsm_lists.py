@@ -1,13 +1,11 @@
 """CloudHSM's lists with pages and filters, tags, and backups shared with other accounts."""
 
-from __future__ import annotations
-
 import json
 import time
 
 import pytest
 
-from aws.customer import NEW, Customer
+from aws.customer import NEW
 from aws.kms import policy
 from aws.test_cloudhsm_errors import SHARE, code_of
 from bridge.aws.identities import FIRST_ACCOUNT
@@ -16,7 +14,7 @@ from bridge.aws.records import Place
 OTHER = "444455556666"
 
 
-def test_clusters_are_listed_in_pages_newest_first(customer: Customer) -> None:
+def test_clusters_are_listed_in_pages_newest_first(customer):
     customer.hsm.max_clusters = 10
     made = []
     for _ in range(5):
@@ -31,7 +29,7 @@ def test_clusters_are_listed_in_pages_newest_first(customer: Customer) -> None:
     assert customer.client("cloudhsmv2", account=OTHER).describe_clusters()["Clusters"] == []
 
 
-def test_tags_are_added_listed_and_removed(customer: Customer) -> None:
+def test_tags_are_added_listed_and_removed(customer):
     client = customer.cloudhsm
     tags = [{"Key": f"key {number:02}", "Value": "Größe"} for number in range(50)]
     cluster = client.create_cluster(**NEW, TagList=tags[:49])["Cluster"]["ClusterId"]
@@ -43,7 +41,7 @@ def test_tags_are_added_listed_and_removed(customer: Customer) -> None:
     assert [page["TagList"] for page in pages] == [tags[10:40], tags[40:]]
 
 
-def test_permissions_can_depend_on_tags(customer: Customer) -> None:
+def test_permissions_can_depend_on_tags(customer):
     cluster = customer.new_cluster(TagList=[{"Key": "team", "Value": "a"}])
     statement = {"Action": "cloudhsm:*", "Condition": {"StringEquals": {"aws:ResourceTag/team": "a"}}}
     member = customer.client("cloudhsmv2", policy=policy(statement), user="member")
@@ -53,7 +51,7 @@ def test_permissions_can_depend_on_tags(customer: Customer) -> None:
     assert code_of(member, "modify_cluster", other) == ("CloudHsmAccessDeniedException", 400)
 
 
-def test_another_account_uses_a_shared_backup(customer: Customer) -> None:
+def test_another_account_uses_a_shared_backup(customer):
     customer.active_cluster()
     client, other = customer.cloudhsm, customer.client("cloudhsmv2", account=OTHER)
     (backup,) = client.describe_backups()["Backups"]
@@ -75,7 +73,7 @@ def test_another_account_uses_a_shared_backup(customer: Customer) -> None:
 
 
 @pytest.mark.soak
-def test_many_resources_are_described_quickly(customer: Customer) -> None:
+def test_many_resources_are_described_quickly(customer):
     place, records = Place(FIRST_ACCOUNT, "eu-central-1"), customer.records
     name = customer.active_cluster()
     customer.described(name)

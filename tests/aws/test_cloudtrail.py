@@ -1,17 +1,12 @@
 """The log of calls: error codes in events, and a full disk."""
 
-from __future__ import annotations
-
 import json
 from contextlib import closing
-from pathlib import Path
-from typing import Any
 from unittest.mock import patch
 
 import pytest
 
 from aws.account import error_of
-from aws.customer import Customer
 from bridge.aws import cloudtrail
 from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.errors import AwsError
@@ -19,7 +14,7 @@ from bridge.aws.identities import ADMINISTRATOR
 from bridge.aws.records import Place
 
 
-def test_change_is_refused_if_the_disk_is_too_full_to_log_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_change_is_refused_if_the_disk_is_too_full_to_log_it(tmp_path, monkeypatch):
     file = TrailFile(tmp_path / "cloudtrail.jsonl")
     file.require_room("CreateKey")
     monkeypatch.setattr(cloudtrail, "_MIN_FREE_BYTES", 2**80)
@@ -30,7 +25,7 @@ def test_change_is_refused_if_the_disk_is_too_full_to_log_it(tmp_path: Path, mon
     file.close()
 
 
-def test_service_event_does_not_fail_if_the_log_does(tmp_path: Path) -> None:
+def test_service_event_does_not_fail_if_the_log_does(tmp_path):
     file = TrailFile(tmp_path / "cloudtrail.jsonl")
     file.close()  # as if it could not be written
     file.record_service_event("kms.amazonaws.com", Place("1", "eu-west-1"), "DeleteKey", {})
@@ -51,9 +46,7 @@ def test_service_event_does_not_fail_if_the_log_does(tmp_path: Path) -> None:
         ("allowed", "kms", "describe_key", {"KeyId": "alias/none"}, "NotFoundException"),
     ],
 )
-def test_event_has_cloudtrails_error_code(
-    region: Customer, tmp_path: Path, user: str, service: str, operation: str, params: dict[str, Any], code: str
-) -> None:
+def test_event_has_cloudtrails_error_code(region, tmp_path, user, service, operation, params, code):
     client = region.client(service, user=user, policy=ADMINISTRATOR if user == "allowed" else {"Statement": []})
     with closing(TrailFile(tmp_path / "trail")) as trail, patch.object(region.api, "trail", trail.record):
         error = error_of(getattr(client, operation), **params)

@@ -1,7 +1,5 @@
 """Metrics of HSMs through CloudWatch's API."""
 
-from __future__ import annotations
-
 from contextlib import closing
 from datetime import UTC, datetime
 from pathlib import Path
@@ -12,7 +10,6 @@ from conftest import PASSWORDS
 from engine.keys import new_aes
 from server.daemon import running, until
 
-from aws.customer import Customer
 from aws.kms import refused
 from aws.watching import HERE, Watching
 from bridge.aws.cloudwatch_metrics import Sample, Samples
@@ -59,7 +56,7 @@ def statistics(account: Watching, name: str, minutes: float = 5, period: int = 6
     return [{"at": point.pop("Timestamp"), **point} for point in found["Datapoints"]]
 
 
-def test_each_hsm_has_its_metrics(account: Watching) -> None:
+def test_each_hsm_has_its_metrics(account):
     client = account.client("cloudwatch")
     listed = client.list_metrics(Namespace="AWS/CloudHSM", Dimensions=[{"Name": "HsmId"}])["Metrics"]
     names = {"HsmUnhealthy", "HsmKeysSessionOccupied", "HsmKeysTokenOccupied", "HsmSessionCount", "HsmUsersAvailable"}
@@ -74,7 +71,7 @@ def test_each_hsm_has_its_metrics(account: Watching) -> None:
     assert sorted(statistics(account, "HsmUnhealthy", Dimensions=hsm)[0]["Sum"] for hsm in hsms) == [0, 1]
 
 
-def test_samples_are_taken_each_minute_and_grouped_by_period(account: Watching) -> None:
+def test_samples_are_taken_each_minute_and_grouped_by_period(account):
     for _ in range(4):
         account.api.run_due_tasks()
         account.api.run_due_tasks()
@@ -101,7 +98,7 @@ def test_samples_are_taken_each_minute_and_grouped_by_period(account: Watching) 
         assert [value for result in mine for value in result["Values"]] == [1] * 5
 
 
-def test_samples_expire_after_15_days(account: Watching) -> None:
+def test_samples_expire_after_15_days(account):
     begun = account.clock.now
     for days in (0, 14, 2):
         account.clock.move(days * 24 * HOUR)
@@ -110,7 +107,7 @@ def test_samples_expire_after_15_days(account: Watching) -> None:
     assert times == {begun + days * 24 * HOUR for days in (14, 16)}
 
 
-def test_daemon_counts_sessions_their_keys_and_requests(pristine_home: Path) -> None:
+def test_daemon_counts_sessions_their_keys_and_requests(pristine_home):
     with running(pristine_home) as daemon, closing(connect(f"unix:{daemon.socket}")) as session:
         account = Watching(daemon.home)
         session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
@@ -141,17 +138,17 @@ def test_daemon_counts_sessions_their_keys_and_requests(pristine_home: Path) -> 
         ({"StartTime": datetime(2100, 1, 1, tzinfo=UTC)}, "ValidationError"),
     ],
 )
-def test_invalid_request_has_cloudwatchs_error(account: Watching, overrides: dict[str, Any], code: str) -> None:
+def test_invalid_request_has_cloudwatchs_error(account, overrides, code):
     with refused(code):
         statistics(account, "HsmUnhealthy", **overrides)
 
 
-def test_invalid_token_is_refused(region: Customer) -> None:
+def test_invalid_token_is_refused(region):
     with refused("InvalidNextToken"):
         region.client("cloudwatch").list_metrics(NextToken="9" * 5000)
 
 
-def test_damaged_database_is_reset(tmp_path: Path) -> None:
+def test_damaged_database_is_reset(tmp_path):
     file = tmp_path / "metrics.db"
     sample = Sample("cluster-1", "", 60, {"Requests": 1.0})
     for _ in range(2):
@@ -162,7 +159,7 @@ def test_damaged_database_is_reset(tmp_path: Path) -> None:
         file.write_bytes(bytes(file.stat().st_size))
 
 
-def test_starting_daemon_has_counted_nothing(account: Watching, home: Path) -> None:
+def test_starting_daemon_has_counted_nothing(account, home):
     lock = HomeLock(home)
     try:
         assert [point["Sum"] for point in statistics(account, "Requests", Namespace="hsmbridge")] == [0]

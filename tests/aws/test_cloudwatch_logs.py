@@ -1,7 +1,5 @@
 """Audit logs through the API of CloudWatch Logs."""
 
-from __future__ import annotations
-
 import shutil
 import sqlite3
 import time
@@ -16,7 +14,6 @@ from botocore.exceptions import ClientError
 from conftest import PASSWORDS
 
 from aws.account import DAY, error_of
-from aws.customer import Customer
 from aws.watching import Watching
 from bridge.cluster import Cluster, members
 from bridge.engine import HsmError, Role
@@ -48,7 +45,7 @@ def group(account: Watching) -> str:
     return f"/aws/cloudhsm/{account.cluster}"
 
 
-def test_each_cluster_is_a_group_and_each_hsm_a_stream(account: Watching, logs: Any, group: str) -> None:
+def test_each_cluster_is_a_group_and_each_hsm_a_stream(account, logs, group):
     (found,) = logs.describe_log_groups(logGroupNamePrefix="/aws/cloudhsm/")["logGroups"]
     assert found["logGroupName"] == group
     assert found["arn"] == f"arn:aws:logs:eu-central-1:111122223333:log-group:{group}:*"
@@ -67,7 +64,7 @@ def test_each_cluster_is_a_group_and_each_hsm_a_stream(account: Watching, logs: 
     assert account.client("logs", account="444455556666").describe_log_groups()["logGroups"] == []
 
 
-def test_events_are_the_audit_records_in_pages_both_ways(account: Watching, logs: Any, group: str) -> None:
+def test_events_are_the_audit_records_in_pages_both_ways(account, logs, group):
     wanted = [format_record(record) for record in read_audit(account.folder.parent)]
     with closing(Cluster(account.folder.parent)) as cluster:
         stream = members.members(cluster)[0].membership.identifier
@@ -88,7 +85,7 @@ def test_events_are_the_audit_records_in_pages_both_ways(account: Watching, logs
     assert [len(page) for page in forward[:-2]] == [2] * (len(forward) - 2)
 
 
-def test_events_are_filtered_by_terms_and_time(logs: Any, group: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_events_are_filtered_by_terms_and_time(logs, group, monkeypatch):
     monkeypatch.setattr("bridge.aws.cloudwatch_logs._READ_BATCH", 3)
 
     def search(pattern: str = "", **params: Any) -> list[dict[str, Any]]:
@@ -119,7 +116,7 @@ def test_events_are_filtered_by_terms_and_time(logs: Any, group: str, monkeypatc
     assert search("CN_LOGIN", logStreamNames=[one]) == [event for event in logins if event["logStreamName"] == one]
 
 
-def test_invalid_requests_are_refused(logs: Any, group: str) -> None:
+def test_invalid_requests_are_refused(logs, group):
     def code_of(operation: str, **params: Any) -> str:
         return str(error_of(getattr(logs, operation), **params)["Code"])
 
@@ -139,7 +136,7 @@ def test_invalid_requests_are_refused(logs: Any, group: str) -> None:
     assert code_of("describe_log_streams", logGroupName=group, logGroupIdentifier=group) == "ValidationException"
 
 
-def test_retention_and_deletion_hide_events(logs: Any, group: str, account: Watching) -> None:
+def test_retention_and_deletion_hide_events(logs, group, account):
     def event_count() -> int:
         return len(logs.filter_log_events(logGroupName=group)["events"])
 
@@ -159,7 +156,7 @@ def test_retention_and_deletion_hide_events(logs: Any, group: str, account: Watc
     assert len(list(read_audit(account.folder.parent))) > 4
 
 
-def test_damaged_cluster_does_not_hide_others(account: Watching, logs: Any, group: str) -> None:
+def test_damaged_cluster_does_not_hide_others(account, logs, group):
     home, other = account.folder.parent, "cluster-aaaaaaaaaaa"
     account.know(other)
     shutil.copytree(home, home / "clusters" / other, ignore=shutil.ignore_patterns("aws"))
@@ -171,7 +168,7 @@ def test_damaged_cluster_does_not_hide_others(account: Watching, logs: Any, grou
         logs.describe_log_streams(logGroupName=f"/aws/cloudhsm/{other}")
 
 
-def test_deleted_hsm_leaves_its_log_and_no_keys(customer: Customer) -> None:
+def test_deleted_hsm_leaves_its_log_and_no_keys(customer):
     cluster = customer.new_cluster()
     hsm = customer.add_hsm(cluster)["HsmId"]
     logs, group = customer.client("logs"), f"/aws/cloudhsm/{cluster}"

@@ -1,10 +1,7 @@
 """``hsmbridge`` commands for clusters that were created through AWS's API."""
 
-from __future__ import annotations
-
 import json
 from ipaddress import ip_address, ip_network
-from pathlib import Path
 
 import pytest
 from cli.command import answer, refusal, run
@@ -25,7 +22,7 @@ def servers(customer: Customer, *files: str) -> list[list[str]]:
     return [[server["hostname"] for server in each["clusters"][0]["cluster"]["servers"]] for each in contents]
 
 
-def test_configuration_follows_the_hsms(customer: Customer, cluster: str) -> None:
+def test_configuration_follows_the_hsms(customer, cluster):
     configure = ["configure", "--cluster-id", cluster]
     answer(run(customer.folder, {}, *configure))
     old, new = customer.described(cluster)["Hsms"][0], customer.add_hsm(cluster, "b")
@@ -37,7 +34,7 @@ def test_configuration_follows_the_hsms(customer: Customer, cluster: str) -> Non
     assert servers(customer, "cloudhsm-jce.cfg") == [["127.0.0.1"]]
 
 
-def test_added_hsm_gets_a_subnet_and_a_backup(customer: Customer, cluster: str) -> None:
+def test_added_hsm_gets_a_subnet_and_a_backup(customer, cluster):
     before = len(customer.backups())
     addresses = [], ["--address", "10.0.1.5"]
     added = [answer(run(customer.folder, {}, "cluster", "add-hsm", *address))["hsm"] for address in addresses]
@@ -53,7 +50,7 @@ def test_added_hsm_gets_a_subnet_and_a_backup(customer: Customer, cluster: str) 
     assert len(customer.backups()) == before + 2
 
 
-def test_uninitialized_cluster_cannot_be_activated(customer: Customer) -> None:
+def test_uninitialized_cluster_cannot_be_activated(customer):
     cluster = customer.new_cluster()
     customer.add_hsm(cluster)
     script = b"loginHSM PRECO admin password\nchangePswd PRECO admin a-new-password\ny\nA\n"
@@ -62,7 +59,7 @@ def test_uninitialized_cluster_cannot_be_activated(customer: Customer) -> None:
     assert "has not yet been fully activated" in refusal(run(customer.folder, {}, "cluster", "add-hsm"))
 
 
-def test_get_cert_returns_the_hsms_certificates(customer: Customer, cluster: str, tmp_path: Path) -> None:
+def test_get_cert_returns_the_hsms_certificates(customer, cluster, tmp_path):
     files = {kind: tmp_path / f"{kind}.crt" for kind in (1, 2, 4, 8, 16)}
     script = ["server 0", *(f"getCert {file} {kind}" for kind, file in files.items())]
     result = run(customer.folder, {}, "cloudhsm_mgmt_util", "--cluster-id", cluster, stdin="\n".join(script).encode())
@@ -75,7 +72,7 @@ def test_get_cert_returns_the_hsms_certificates(customer: Customer, cluster: str
     assert hsm.public_key() == signed.public_key()
 
 
-def test_removed_hsm_leaves_a_backup_and_its_log(customer: Customer, cluster: str) -> None:
+def test_removed_hsm_leaves_a_backup_and_its_log(customer, cluster):
     added, before = customer.add_hsm(cluster), len(customer.backups())
     answer(run(customer.folder, {}, "cluster", "remove-hsm", added["EniIp"]))
     assert len(customer.described(cluster)["Hsms"]) == 1

@@ -1,18 +1,13 @@
 """Condition keys of policies: each has AWS's value, or is refused."""
 
-from __future__ import annotations
-
 import json
 from contextlib import closing
-from pathlib import Path
 from typing import Any
 
 import pytest
 from starlette.requests import Request
 
-from aws.customer import Customer
 from aws.kms import refused
-from aws.served import Served
 from bridge.aws.authorization import is_permitted
 from bridge.aws.credentials_file import Profiles
 from bridge.aws.errors import AwsError
@@ -53,7 +48,7 @@ def policy(**denied: Any) -> dict[str, Any]:
         ("Null", "ec2:SourceInstanceARN", "true", "false"),
     ],
 )
-def test_request_has_the_same_keys_as_with_aws(region: Customer, name: str, key: str, value: Any, other: Any) -> None:
+def test_request_has_the_same_keys_as_with_aws(region, name, key, value, other):
     client = region.client("kms", user="keys", policy=policy(Action="kms:*", Condition={name: {key: value}}))
     with refused("AccessDeniedException", "explicit deny"):
         client.list_keys()
@@ -62,7 +57,7 @@ def test_request_has_the_same_keys_as_with_aws(region: Customer, name: str, key:
         client.list_keys()
 
 
-def test_referer_is_a_condition_key() -> None:
+def test_referer_is_a_condition_key():
     headers = [(b"user-agent", b"browser"), (b"referer", b"https://example.com/a")]
     client = client_of(Request({"type": "http", "client": ("127.0.0.1", 80), "headers": headers}))
     condition = {"StringLike": {"aws:Referer": "https://example.com/*", "aws:UserAgent": "browser"}}
@@ -70,7 +65,7 @@ def test_referer_is_a_condition_key() -> None:
     assert may_list_keys(client._replace(referer=""), condition) is True
 
 
-def test_ipv4_client_of_an_ipv6_server_has_its_own_address() -> None:
+def test_ipv4_client_of_an_ipv6_server_has_its_own_address():
     client = client_of(Request({"type": "http", "client": ("::ffff:127.0.0.1", 80), "headers": []}))
     assert may_list_keys(client, {"IpAddress": {"aws:SourceIp": "127.0.0.0/8"}}) is False
 
@@ -83,7 +78,7 @@ def may_list_keys(client: Client, denied: dict[str, Any]) -> bool:
 
 
 @pytest.mark.parametrize(("address", "secure"), [("127.0.0.1", True), ("::1", True), ("192.0.2.7", False), ("", False)])
-def test_only_loopback_requests_are_secure(address: str, secure: bool) -> None:
+def test_only_loopback_requests_are_secure(address, secure):
     assert may_list_keys(Client(address), {"Bool": {"aws:SecureTransport": "false"}}) is secure
 
 
@@ -104,7 +99,7 @@ def test_only_loopback_requests_are_secure(address: str, secure: bool) -> None:
         ("sts:AssumeRole", "iam:ResourceTag/team"),
     ],
 )
-def test_aws_key_is_accepted(action: str | list[str], key: str) -> None:
+def test_aws_key_is_accepted(action, key):
     require_policy(policy(Action=action, Condition={"StringEquals": {key: "x"}}))
 
 
@@ -119,12 +114,12 @@ def test_aws_key_is_accepted(action: str | list[str], key: str) -> None:
         ("ec2:*", "ec2:Vcp"),
     ],
 )
-def test_unknown_key_is_refused(action: str, key: str) -> None:
+def test_unknown_key_is_refused(action, key):
     with pytest.raises(AwsError, match=f"cannot check the condition key {key}: correct its name"):
         require_policy(policy(Action=action, Condition={"StringEquals": {key: "x"}}))
 
 
-def test_unknown_key_is_refused_wherever_a_policy_is_set(customer: Customer, served: Served, tmp_path: Path) -> None:
+def test_unknown_key_is_refused_wherever_a_policy_is_set(customer, served, tmp_path):
     wrong = policy(Condition={"StringEquals": {"aws:PrincipalTyp": "User"}})
     file = tmp_path / "policy.json"
     file.write_text(json.dumps(wrong))
@@ -144,7 +139,7 @@ def test_unknown_key_is_refused_wherever_a_policy_is_set(customer: Customer, ser
         cloudhsm.put_resource_policy(ResourceArn=backup["BackupArn"], Policy=json.dumps(wrong))
 
 
-def test_user_with_an_outdated_policy_can_get_a_new_key(tmp_path: Path) -> None:
+def test_user_with_an_outdated_policy_can_get_a_new_key(tmp_path):
     old = {"policy": policy(Condition={"StringEquals": {"aws:PrincipalTyp": "User"}})}
     with closing(Records(tmp_path / "aws.db")) as records:
         records.put("user", Place("111122223333", ""), "old", {"policies": old})

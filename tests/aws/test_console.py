@@ -1,7 +1,5 @@
 """The console's pages for clusters, backups, users, logs and metrics."""
 
-from __future__ import annotations
-
 import json
 import re
 import time
@@ -9,7 +7,6 @@ from base64 import b64decode, b64encode
 from contextlib import closing
 from datetime import UTC, timedelta
 from html import unescape
-from pathlib import Path
 
 import pytest
 from engine.approvers import key_of, pem, signed
@@ -19,14 +16,14 @@ from markupsafe import escape
 
 from aws.account import DAY, REGION
 from aws.customer import ADMIN_PASSWORD, Customer
-from aws.visitor import Visitor, logged_in, text
+from aws.visitor import logged_in, text
 from bridge.aws.cloudhsm import REALISTIC
 from bridge.aws.cloudhsm.resource_records import PORT
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, Role
 
 
-def test_cluster_is_created_and_initialized_with_forms(customer: Customer, visitor: Visitor) -> None:
+def test_cluster_is_created_and_initialized_with_forms(customer, visitor):
     assert f"There is no cluster in {REGION}" in visitor.read("/")
     fields = {"type": "hsm2m.medium", "mode": "NON_FIPS", "days": "30", "name": "payments"}
     cluster = visitor.submit("/create", "create", subnet=["subnet-11111111", "subnet-22222222"], **fields).url.path[
@@ -55,9 +52,7 @@ def test_cluster_is_created_and_initialized_with_forms(customer: Customer, visit
         (("HSMBRIDGE_CONTAINER", "KUBERNETES_SERVICE_HOST"), "kubectl exec deploy/hsm -- hsmbridge"),
     ],
 )
-def test_login_page_shows_commands_for_its_environment(
-    visitor: Visitor, monkeypatch: pytest.MonkeyPatch, variables: tuple[str, ...], command: str
-) -> None:
+def test_login_page_shows_commands_for_its_environment(visitor, monkeypatch, variables, command):
     for name in ("HSMBRIDGE_CONTAINER", "KUBERNETES_SERVICE_HOST"):
         monkeypatch.delenv(name, raising=False)
     for name in variables:
@@ -67,9 +62,7 @@ def test_login_page_shows_commands_for_its_environment(
     assert re.findall(r"(?:<code>|`)([^<`]*hsmbridge) aws", page) == 3 * [command]
 
 
-def test_container_shows_a_configuration_for_programs(
-    customer: Customer, visitor: Visitor, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_container_shows_a_configuration_for_programs(customer, visitor, monkeypatch):
     cluster = customer.active_cluster()
     page = f"/clusters/{cluster}"
     assert "hsmbridge configure --cluster-id" in visitor.read(page)
@@ -85,7 +78,7 @@ def test_container_shows_a_configuration_for_programs(
     assert "docker exec -it hsm hsmbridge key generate-symmetric" in text(users)
 
 
-def test_hsms_and_clusters_are_deleted(customer: Customer, visitor: Visitor) -> None:
+def test_hsms_and_clusters_are_deleted(customer, visitor):
     cluster = customer.new_cluster()
     hsm, page = customer.add_hsm(cluster)["HsmId"], f"/clusters/{cluster}"
     refused = visitor.submit(page, "delete")
@@ -96,7 +89,7 @@ def test_hsms_and_clusters_are_deleted(customer: Customer, visitor: Visitor) -> 
     assert customer.cloudhsm.describe_clusters()["Clusters"] == []
 
 
-def test_form_keeps_its_input_after_an_error(visitor: Visitor) -> None:
+def test_form_keeps_its_input_after_an_error(visitor):
     fields = {"type": "hsm2m.medium", "mode": "FIPS", "days": "5", "name": "ledger", "subnet": "subnet-11111111"}
     refused = visitor.submit("/create", "create", **fields)
     assert "7 to 379 DAYS" in text(refused)
@@ -105,7 +98,7 @@ def test_form_keeps_its_input_after_an_error(visitor: Visitor) -> None:
 
 
 @pytest.mark.parametrize("typed", ["<script>alert(1)</script>", '"><img src=x>', "' onfocus='x"])
-def test_input_is_escaped(visitor: Visitor, typed: str) -> None:
+def test_input_is_escaped(visitor, typed):
     refused = visitor.submit("/create", "create", type="hsm2m.medium", name=typed, subnet="subnet-11111111")
     assert "Tags have letters, digits" in text(refused)
     assert f'value="{escape(typed)}"' in refused.text
@@ -114,7 +107,7 @@ def test_input_is_escaped(visitor: Visitor, typed: str) -> None:
     assert typed not in refused.text + listed.text
 
 
-def test_errors_have_no_member_names_or_patterns(customer: Customer, visitor: Visitor) -> None:
+def test_errors_have_no_member_names_or_patterns(customer, visitor):
     cluster = customer.new_cluster()
     customer.add_hsm(cluster)
     page, signed = f"/clusters/{cluster}", customer.authority.certificate
@@ -130,7 +123,7 @@ def test_errors_have_no_member_names_or_patterns(customer: Customer, visitor: Vi
         assert not re.search("pattern|constraint|SignedCert|Invalid", text(answer))
 
 
-def test_nested_form_of_a_stranger_is_handled_quickly(visitor: Visitor) -> None:
+def test_nested_form_of_a_stranger_is_handled_quickly(visitor):
     nested = "".join(f"--b{n}\r\nContent-Type: multipart/mixed; boundary=b{n + 1}\r\n\r\n" for n in range(100))
     kind = {"Content-Type": "multipart/form-data; boundary=b0"}
     visitor.http.cookies.clear()
@@ -140,7 +133,7 @@ def test_nested_form_of_a_stranger_is_handled_quickly(visitor: Visitor) -> None:
         assert time.process_time() - begun < 0.5
 
 
-def test_tags_are_added_and_removed(customer: Customer, visitor: Visitor) -> None:
+def test_tags_are_added_and_removed(customer, visitor):
     cluster = customer.new_cluster()
     page = f"/clusters/{cluster}"
     assert "aws:" in text(visitor.submit(page, "tag", key="aws:x", value="1"))
@@ -152,14 +145,14 @@ def test_tags_are_added_and_removed(customer: Customer, visitor: Visitor) -> Non
     assert customer.described(cluster)["TagList"] == []
 
 
-def test_missing_resource_or_page_is_a_404(visitor: Visitor) -> None:
+def test_missing_resource_or_page_is_a_404(visitor):
     answer = visitor.http.get("/console/clusters/cluster-aaaaaaaaaaa")
     assert (answer.status_code, "There is no cluster" in text(answer)) == (404, True)
     answer = visitor.http.get("/console/keys")
     assert (answer.status_code, "There is no such page" in text(answer)) == (404, True)
 
 
-def test_backups_are_kept_copied_deleted_and_restored(customer: Customer, visitor: Visitor) -> None:
+def test_backups_are_kept_copied_deleted_and_restored(customer, visitor):
     cluster = customer.active_cluster()
     (backup,) = customer.backups()
     name = backup["BackupId"]
@@ -180,7 +173,7 @@ def test_backups_are_kept_copied_deleted_and_restored(customer: Customer, visito
     assert f"Created from {name}" in text(clone)
 
 
-def test_users_and_keys_are_managed_after_a_login_to_the_cluster(customer: Customer, visitor: Visitor) -> None:
+def test_users_and_keys_are_managed_after_a_login_to_the_cluster(customer, visitor):
     cluster = customer.new_cluster()
     page = f"/clusters/{cluster}/users"
     assert "when the cluster is active" in visitor.read(page)
@@ -217,7 +210,7 @@ def test_users_and_keys_are_managed_after_a_login_to_the_cluster(customer: Custo
     assert "has ended" in text(late)
 
 
-def test_login_with_a_second_factor(customer: Customer, visitor: Visitor) -> None:
+def test_login_with_a_second_factor(customer, visitor):
     cluster, key = customer.active_cluster(), key_of("admin")
     with closing(Cluster(customer.home(cluster))) as opened:
         admin = opened.open_session()
@@ -243,7 +236,7 @@ def test_login_with_a_second_factor(customer: Customer, visitor: Visitor) -> Non
     assert "signature is too old" in text(visitor.submit(page, "log-in", **fields, signature=first))
 
 
-def test_hsm_type_is_changed_and_rolled_back(customer: Customer, visitor: Visitor) -> None:
+def test_hsm_type_is_changed_and_rolled_back(customer, visitor):
     types = re.findall(r'value="(hsm.*)" required( \w+)', visitor.http.get("/console/create").text)
     assert types == [("hsm1.medium", " disabled"), ("hsm2m.medium", " checked")]
     cluster = customer.active_cluster()
@@ -258,14 +251,14 @@ def test_hsm_type_is_changed_and_rolled_back(customer: Customer, visitor: Visito
     assert "Change the type" not in visitor.read(page)
 
 
-def test_pages_show_that_the_clock_was_moved(customer: Customer, visitor: Visitor) -> None:
+def test_pages_show_that_the_clock_was_moved(customer, visitor):
     customer.clock.now = time.time()
     assert "was moved to" not in visitor.read("/")
     customer.clock.move(DAY)
     assert "was moved to" in visitor.read("/")
 
 
-def test_audit_log_is_searched(customer: Customer, visitor: Visitor) -> None:
+def test_audit_log_is_searched(customer, visitor):
     cluster = customer.new_cluster()
     page = f"/clusters/{cluster}/log"
     assert "No matches in the last hour" in visitor.read(page)
@@ -279,7 +272,7 @@ def test_audit_log_is_searched(customer: Customer, visitor: Visitor) -> None:
     assert (refused.status_code, "Invalid filter pattern" in text(refused)) == (400, True)
 
 
-def test_audit_log_starts_with_the_newest_events(customer: Customer, visitor: Visitor) -> None:
+def test_audit_log_starts_with_the_newest_events(customer, visitor):
     cluster = customer.active_cluster()
     with closing(Cluster(customer.home(cluster))) as opened:
         session = opened.open_session()
@@ -292,14 +285,14 @@ def test_audit_log_starts_with_the_newest_events(customer: Customer, visitor: Vi
     assert numbers == list(range(len(numbers)))[::-1]
 
 
-def test_metrics_are_plotted(customer: Customer, visitor: Visitor) -> None:
+def test_metrics_are_plotted(customer, visitor):
     cluster = customer.active_cluster()
     page = visitor.http.get(f"/console/clusters/{cluster}/metrics?last=day")
     assert "Keys 0 " in text(page)
     assert page.text.count("<polyline") == 4
 
 
-def test_page_refreshes_while_a_state_changes(tmp_path: Path) -> None:
+def test_page_refreshes_while_a_state_changes(tmp_path):
     customer = Customer(tmp_path, delays=REALISTIC)
     browser = logged_in(customer)
     cluster = customer.new_cluster()

@@ -1,16 +1,12 @@
 """The console in a real browser, if Playwright and Chromium are installed: forms, layout, keyboard and CSP."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
 import pytest
 
 from aws.customer import Authority
-from aws.served import Served
 
 CHROMIUM = shutil.which("chromium") or shutil.which("chromium-browser") or shutil.which("google-chrome")
 REGION = "ap-southeast-2"  # no other test creates clusters here
@@ -37,7 +33,7 @@ def require_room(page: Any) -> None:
         assert page.evaluate("document.documentElement.scrollWidth - innerWidth") <= 0, (page.url, width)
 
 
-def test_user_sets_up_a_cluster_and_pages_fit_every_width(served: Served, browser: Any, tmp_path: Path) -> None:
+def test_user_sets_up_a_cluster_and_pages_fit_every_width(served, browser, tmp_path):
     context = browser.new_context(viewport={"width": 1280, "height": 800})
     page, complaints = context.new_page(), list[str]()
     context.on("console", lambda message: complaints.append(message.text))

@@ -1,7 +1,5 @@
 """Every form and page of the console checks the user's policies, each time."""
 
-from __future__ import annotations
-
 import json
 import re
 from collections.abc import Iterator
@@ -89,7 +87,7 @@ def desk(quick_passwords: None, tmp_path_factory: pytest.TempPathFactory) -> Ite
     one.visitor.console.sessions.close()
 
 
-def test_form_list_covers_every_route(desk: Desk) -> None:
+def test_form_list_covers_every_route(desk):
     (mount,) = (route for route in desk.visitor.console.routes() if isinstance(route, Mount))
     taking = {route.path for route in mount.routes if isinstance(route, Route) and "POST" in (route.methods or ())}
     assert taking == OWN | {page.path for page in _PAGES}
@@ -97,7 +95,7 @@ def test_form_list_covers_every_route(desk: Desk) -> None:
 
 
 @pytest.mark.parametrize("policy", [NOTHING, auditor_policy()], ids=["nothing", "reading"])
-def test_every_form_is_denied_without_permission(desk: Desk, policy: Any) -> None:
+def test_every_form_is_denied_without_permission(desk, policy):
     desk.allow(policy)
     before = desk.everything()
     answers = {(path, do): text(desk.send(path, do=do)) for path, do in FORMS}
@@ -107,14 +105,14 @@ def test_every_form_is_denied_without_permission(desk: Desk, policy: Any) -> Non
     assert ("DeleteCluster", "cloudhsm.amazonaws.com", "CloudHsmAccessDeniedException") in desk.customer.trail
 
 
-def test_every_page_is_denied_without_permission(desk: Desk) -> None:
+def test_every_page_is_denied_without_permission(desk):
     desk.allow(NOTHING)
     paths = [page.path for page in _PAGES if "path" not in page.path]
     answers = {path: text(desk.visitor.http.get(f"{PATH}{path.format(**desk.names)}")) for path in paths}
     assert [path for path, answer in answers.items() if "grace is not authorized to perform" not in answer] == []
 
 
-def test_choosing_another_region_ends_the_login_to_a_cluster(desk: Desk) -> None:
+def test_choosing_another_region_ends_the_login_to_a_cluster(desk):
     here = {"Action": "cloudhsm:Connect", "Resource": f"arn:aws:cloudhsm:{REGION}:*:cluster/*"}
     policy = {**ADMINISTRATOR, "Statement": [*ADMINISTRATOR["Statement"], {"Effect": "Deny", **here}]}
     desk.allow(policy)
@@ -128,5 +126,5 @@ def test_choosing_another_region_ends_the_login_to_a_cluster(desk: Desk) -> None
 
 
 @pytest.mark.parametrize("action", ["logs:DeleteLogGroup", "logs:PutRetentionPolicy", "cloudhsm:Connect"])
-def test_documented_auditor_policy_is_read_only(action: str) -> None:
+def test_documented_auditor_policy_is_read_only(action):
     assert decide([auditor_policy()], action, "*", {}) is None

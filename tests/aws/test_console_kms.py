@@ -1,12 +1,9 @@
 """The console's pages of KMS keys."""
 
-from __future__ import annotations
-
 import json
 import re
 
 from aws.account import DAY, REGION
-from aws.customer import Customer
 from aws.key_store import KeyStore
 from aws.kms import new_key, state
 from aws.visitor import Visitor, text
@@ -20,7 +17,7 @@ def create(visitor: Visitor, **fields: str) -> tuple[str, str]:
     return str(response.url.path.rpartition("/")[2]), text(response)
 
 
-def test_key_is_created_changed_and_deleted(customer: Customer, visitor: Visitor) -> None:
+def test_key_is_created_changed_and_deleted(customer, visitor):
     client = customer.client("kms")
     assert f"There is no KMS key in {REGION}" in visitor.read("/kms")
     key, content = create(visitor, alias="payments", description="<b>pay\u202e")
@@ -44,7 +41,7 @@ def test_key_is_created_changed_and_deleted(customer: Customer, visitor: Visitor
     assert f"There is no KMS key {key} in {REGION}" in text(visitor.http.get(f"/console{page}"))
 
 
-def test_all_key_types_are_offered(customer: Customer, visitor: Visitor) -> None:
+def test_all_key_types_are_offered(customer, visitor):
     kinds = re.findall(r'<option value="(\w+ \w+)"', visitor.http.get("/console/kms/create").text)
     assert kinds[0] == SYMMETRIC
     assert len(kinds) > 15
@@ -53,7 +50,7 @@ def test_all_key_types_are_offered(customer: Customer, visitor: Visitor) -> None
     assert "Encapsulate and decapsulate" in create(visitor, kind=kinds[-1])[1]
 
 
-def test_key_remains_if_its_alias_is_refused(visitor: Visitor) -> None:
+def test_key_remains_if_its_alias_is_refused(visitor):
     first, _ = create(visitor, alias="payments")
     reasons = {"payments": "already exists", "a b": "Aliases have letters", "aws/x": "cannot begin with alias/aws/."}
     for alias, reason in reasons.items():
@@ -63,7 +60,7 @@ def test_key_remains_if_its_alias_is_refused(visitor: Visitor) -> None:
         assert reason in content
 
 
-def test_key_is_created_in_a_key_store(customer: Customer, visitor: Visitor) -> None:
+def test_key_is_created_in_a_key_store(customer, visitor):
     store = KeyStore(customer)
     place = f"AWS_CLOUDHSM {store.identifier}"
     offered = visitor.http.get("/console/kms/create").text
@@ -74,7 +71,7 @@ def test_key_is_created_in_a_key_store(customer: Customer, visitor: Visitor) -> 
     assert f"{key} Enabled SYMMETRIC_DEFAULT Encrypt and decrypt {store.cluster}" in visitor.read("/kms")
 
 
-def test_list_pages_all_keys_and_hides_forbidden_details(customer: Customer, visitor: Visitor) -> None:
+def test_list_pages_all_keys_and_hides_forbidden_details(customer, visitor):
     client = customer.client("kms")
     keys = {new_key(client) for _ in range(52)}
     hidden = min(keys)

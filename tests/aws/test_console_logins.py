@@ -1,10 +1,7 @@
 """Logins to the console, and its defenses against other origins."""
 
-from __future__ import annotations
-
 import time
 from contextlib import closing
-from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS
@@ -27,7 +24,7 @@ def visitor(customer: Customer) -> Visitor:
     return Visitor(customer)
 
 
-def test_link_opens_the_console_once(customer: Customer, visitor: Visitor) -> None:
+def test_link_opens_the_console_once(customer, visitor):
     link = new_link(customer.users, URL)
     assert visitor.http.head(link).status_code == 200  # a link preview does not use the link up
     assert "Clusters" in text(visitor.http.get(link))
@@ -36,13 +33,13 @@ def test_link_opens_the_console_once(customer: Customer, visitor: Visitor) -> No
     assert (again.status_code, "This link was used" in text(again)) == (403, True)
 
 
-def test_expired_link_is_refused(customer: Customer, visitor: Visitor, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_expired_link_is_refused(customer, visitor, monkeypatch):
     link, now = new_link(customer.users, URL), time.time()
     monkeypatch.setattr(one_time_links.time, "time", lambda: now + 601)
     assert visitor.http.get(link).status_code == 403
 
 
-def test_pages_redirect_to_the_login(customer: Customer, visitor: Visitor) -> None:
+def test_pages_redirect_to_the_login(customer, visitor):
     for path in ("/", "/console", "/console/create", "/console/clusters/cluster-aaaaaaaaaaa"):
         assert "Secret access key" in text(visitor.http.get(path))
     cluster = customer.new_cluster()
@@ -51,13 +48,13 @@ def test_pages_redirect_to_the_login(customer: Customer, visitor: Visitor) -> No
 
 
 @pytest.mark.parametrize("secret", ["", "wrong", "ü"])
-def test_wrong_secret_is_refused(customer: Customer, visitor: Visitor, secret: str) -> None:
+def test_wrong_secret_is_refused(customer, visitor, secret):
     key = customer.identities.add_user("grace")
     answer = visitor.http.post("/console/login", data={"key": key, "secret": secret})
     assert (answer.status_code, "secret is wrong" in text(answer)) == (403, True)
 
 
-def test_login_ends_with_logout_and_with_its_access_key(customer: Customer, visitor: Visitor) -> None:
+def test_login_ends_with_logout_and_with_its_access_key(customer, visitor):
     key = customer.identities.add_user("grace")
     visitor.log_in(key, customer.identities.secret(key))
     cookie = "; ".join(f"{name}={value}" for name, value in visitor.http.cookies.items())
@@ -73,7 +70,7 @@ def test_login_ends_with_logout_and_with_its_access_key(customer: Customer, visi
     assert not logins
 
 
-def test_form_without_the_sessions_token_does_nothing(customer: Customer, visitor: Visitor) -> None:
+def test_form_without_the_sessions_token_does_nothing(customer, visitor):
     visitor.http.get(new_link(customer.users, URL))
     cluster = customer.new_cluster()
     visitor.http.post("/console/region", data={"region": "eu-central-1", "token": visitor.token("/")})
@@ -85,7 +82,7 @@ def test_form_without_the_sessions_token_does_nothing(customer: Customer, visito
     assert "Clusters" in visitor.read("/")
 
 
-def test_cookie_and_headers_keep_other_origins_out(customer: Customer, visitor: Visitor) -> None:
+def test_cookie_and_headers_keep_other_origins_out(customer, visitor):
     answer = visitor.http.get(new_link(customer.users, URL), follow_redirects=False)
     cookie = answer.headers["set-cookie"]
     assert cookie.startswith("hsmbridge-4566=")
@@ -96,7 +93,7 @@ def test_cookie_and_headers_keep_other_origins_out(customer: Customer, visitor: 
     assert (headers["cache-control"], headers["x-content-type-options"]) == ("no-store", "nosniff")
 
 
-def test_idle_login_expires_and_a_cluster_login_sooner(home: Path) -> None:
+def test_idle_login_expires_and_a_cluster_login_sooner(home):
     now = [0.0]
     sessions = Sessions(lambda: now[0])
     cookie = sessions.begin("AKIA")
@@ -119,13 +116,13 @@ def test_idle_login_expires_and_a_cluster_login_sooner(home: Path) -> None:
     assert sessions.find(cookie) is None
 
 
-def test_oversized_upload_is_refused_with_a_page(visitor: Visitor) -> None:
+def test_oversized_upload_is_refused_with_a_page(visitor):
     answer = visitor.http.post("/console/create", files={"signed": "x" * MAX_BODY_BYTES})
     assert (answer.status_code, "at most" in text(answer)) == (413, True)
 
 
 @pytest.mark.parametrize("body", [b"\xff=1", b"&".join([b"a=1"] * 300)])
-def test_malformed_form_is_refused(visitor: Visitor, body: bytes) -> None:
+def test_malformed_form_is_refused(visitor, body):
     headers = {"content-type": "application/x-www-form-urlencoded"}
     answer = visitor.http.post("/console/login", content=body, headers=headers)
     assert (answer.status_code, "cannot be read" in text(answer)) == (400, True)

@@ -1,7 +1,5 @@
 """The messages with which services deny calls, in the words that AWS was seen to use."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Callable
 from typing import Any
@@ -9,7 +7,6 @@ from typing import Any
 import pytest
 
 from aws.account import IAM, REGION, error_of
-from aws.customer import Customer
 from aws.kms import NOTHING, OTHERS, OWNERS, new_key, policy, refused, user
 
 GROUP = f"arn:aws:logs:{REGION}:111122223333:log-group:"
@@ -34,9 +31,7 @@ def denial(call: Callable[..., object], **params: Any) -> str:
         ([ROLE | ALLOW], OTHER, OTHER, "because no session policy allows the kms:DescribeKey action"),
     ],
 )
-def test_denial_names_one_kind_of_policy(
-    region: Customer, kms: Any, of_key: list[Any], of_role: Any, of_session: Any, reason: str
-) -> None:
+def test_denial_names_one_kind_of_policy(region, kms, of_key, of_role, of_session, reason):
     region.identities.put_role("app", "111122223333", policy(of_role), None, 3600)
     key = kms.create_key(Policy=json.dumps(policy(*of_key)), BypassPolicyLockoutSafetyCheck=True)["KeyMetadata"]["Arn"]
     session = region.client("sts").assume_role(
@@ -48,14 +43,14 @@ def test_denial_names_one_kind_of_policy(
     )
 
 
-def test_user_of_another_account_needs_its_own_policy(region: Customer, kms: Any) -> None:
+def test_user_of_another_account_needs_its_own_policy(region, kms):
     guest = region.client("kms", account=OTHERS, user="guest", policy=NOTHING)
     key = new_key(kms, Policy=json.dumps(policy(OWNERS, {"Principal": user("guest", OTHERS), **ALLOW})))
     with refused("AccessDeniedException", "because no identity-based policy allows"):
         guest.describe_key(KeyId=kms.describe_key(KeyId=key)["KeyMetadata"]["Arn"])
 
 
-def test_kms_hides_from_other_accounts_whether_a_key_exists(region: Customer, kms: Any) -> None:
+def test_kms_hides_from_other_accounts_whether_a_key_exists(region, kms):
     guest = region.client("kms", account=OTHERS, user="guest", policy=policy(ALLOW))
     policies = policy(OWNERS), policy(OWNERS, {"Principal": "*", **ALLOW}, {"Principal": "*", **DENY})
     closed, denying = (kms.create_key(Policy=json.dumps(each))["KeyMetadata"]["Arn"] for each in policies)
@@ -91,9 +86,7 @@ def test_kms_hides_from_other_accounts_whether_a_key_exists(region: Customer, km
         ("logs", "logs:GetLogEvents", {"logGroupName": "/a", "logStreamName": "b"}, f"{GROUP}/a:log-stream:b"),
     ],
 )
-def test_each_service_names_the_resource_in_its_own_way(
-    region: Customer, service: str, action: str, params: Any, where: str
-) -> None:
+def test_each_service_names_the_resource_in_its_own_way(region, service, action, params, where):
     client = region.client(service, user="none", policy=NOTHING)
     (method,) = (name for name, each in client.meta.method_to_api_mapping.items() if action.endswith(f":{each}"))
     assert denial(getattr(client, method), **params) == (
@@ -104,7 +97,7 @@ def test_each_service_names_the_resource_in_its_own_way(
 
 
 @pytest.mark.parametrize("effect", ["Allow", "Deny"])
-def test_sts_gives_no_reason(region: Customer, effect: str) -> None:
+def test_sts_gives_no_reason(region, effect):
     sts = region.client("sts", user="guest", policy=policy({"Effect": effect, "Action": "sts:*"}))
     assert denial(sts.assume_role, RoleArn=f"{IAM}:role/missing", RoleSessionName="one") == (
         f"User: {IAM}:user/guest is not authorized to perform: sts:AssumeRole on resource: {IAM}:role/missing"
@@ -112,7 +105,7 @@ def test_sts_gives_no_reason(region: Customer, effect: str) -> None:
 
 
 @pytest.mark.parametrize(("end", "of_stream"), [("", "AccessDeniedException"), (":*", "ResourceNotFoundException")])
-def test_policies_match_a_log_group_by_two_arns(region: Customer, end: str, of_stream: str) -> None:
+def test_policies_match_a_log_group_by_two_arns(region, end, of_stream):
     about = {"Action": "logs:*", "Resource": f"{GROUP}/a{end}"}
     logs = region.client("logs", user="reader", policy=policy(about))
     with refused("ResourceNotFoundException"):

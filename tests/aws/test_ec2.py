@@ -1,7 +1,5 @@
 """EC2's networks, as the clients of a cluster use them."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest
@@ -16,7 +14,7 @@ def ec2(region: Customer) -> Any:
     return region.client("ec2")
 
 
-def test_network_is_found_with_terraforms_filters(ec2: Any) -> None:
+def test_network_is_found_with_terraforms_filters(ec2):
     (vpc,) = ec2.describe_vpcs(Filters=[{"Name": "isDefault", "Values": ["true"]}])["Vpcs"]
     attribute = ec2.describe_vpc_attribute(VpcId=vpc["VpcId"], Attribute="enableDnsSupport")
     assert attribute["EnableDnsSupport"] == {"Value": True}
@@ -29,7 +27,7 @@ def test_network_is_found_with_terraforms_filters(ec2: Any) -> None:
     assert ec2.describe_subnets(SubnetIds=[subnet["SubnetId"]])["Subnets"] == [subnet]
 
 
-def test_networks_are_created_and_deleted_as_terraform_does(customer: Customer) -> None:
+def test_networks_are_created_and_deleted_as_terraform_does(customer):
     """The calls of aws_vpc and aws_subnet before and after those of aws_cloudhsm_v2_cluster, in their order."""
     ec2, name = customer.client("ec2"), [{"Key": "Name", "Value": "example"}]
     of_vpc, of_subnet = ([{"ResourceType": kind, "Tags": name}] for kind in ("vpc", "subnet"))
@@ -76,7 +74,7 @@ def test_networks_are_created_and_deleted_as_terraform_does(customer: Customer) 
     assert code_of(ec2, "describe_vpcs", VpcIds=[vpc]) == "InvalidVpcID.NotFound"
 
 
-def test_new_subnets_get_different_zones_by_default(ec2: Any) -> None:
+def test_new_subnets_get_different_zones_by_default(ec2):
     vpc = ec2.create_vpc(CidrBlock="10.1.0.0/16")["Vpc"]["VpcId"]
     created = [ec2.create_subnet(VpcId=vpc, CidrBlock=f"10.1.{at}.0/24")["Subnet"] for at in range(2)]
     assert [subnet["AvailabilityZone"] for subnet in created] == [f"{REGION}a", f"{REGION}b"]
@@ -85,7 +83,7 @@ def test_new_subnets_get_different_zones_by_default(ec2: Any) -> None:
     ec2.delete_vpc(VpcId=vpc)
 
 
-def test_tags_are_added_and_deleted(ec2: Any) -> None:
+def test_tags_are_added_and_deleted(ec2):
     (vpc,) = ec2.describe_vpcs()["Vpcs"]
 
     def tags() -> dict[str, str]:
@@ -100,7 +98,7 @@ def test_tags_are_added_and_deleted(ec2: Any) -> None:
     assert tags() == {}
 
 
-def test_cluster_has_a_security_group_for_its_clients(customer: Customer) -> None:
+def test_cluster_has_a_security_group_for_its_clients(customer):
     cluster = customer.described(customer.new_cluster())
     ec2 = customer.client("ec2")
     (group,) = ec2.describe_security_groups(GroupIds=[cluster["SecurityGroup"]])["SecurityGroups"]
@@ -109,7 +107,7 @@ def test_cluster_has_a_security_group_for_its_clients(customer: Customer) -> Non
     assert (rule["FromPort"], rule["ToPort"], rule["UserIdGroupPairs"][0]["GroupId"]) == (2223, 2225, group["GroupId"])
 
 
-def test_regions_with_cloudhsm_are_listed(ec2: Any) -> None:
+def test_regions_with_cloudhsm_are_listed(ec2):
     assert REGION in {region["RegionName"] for region in ec2.describe_regions()["Regions"]}
 
 
@@ -139,13 +137,13 @@ def code_of(client: Any, operation: str, **params: Any) -> str:
         ("describe_availability_zones", {"ZoneNames": ["eu-central-1z"]}, "InvalidParameterValue"),
     ],
 )
-def test_invalid_request_has_ec2s_error(ec2: Any, operation: str, params: dict[str, Any], code: str) -> None:
+def test_invalid_request_has_ec2s_error(ec2, operation, params, code):
     (vpc,) = ec2.describe_vpcs()["Vpcs"]
     own = {name: vpc["VpcId" if name == "VpcId" else "CidrBlock"] for name in params if params[name] == "VPC"}
     assert code_of(ec2, operation, **params | own) == code
 
 
-def test_naming_an_unknown_subnet_creates_it_in_a_free_zone(customer: Customer) -> None:
+def test_naming_an_unknown_subnet_creates_it_in_a_free_zone(customer):
     ec2, elsewhere = customer.client("ec2"), customer.client("ec2", "us-east-1")
     first = ec2.describe_subnets()["Subnets"][0]
     named = ec2.describe_subnets(SubnetIds=[first["SubnetId"], "subnet-11111111", "subnet-0123456789abcdef0"])[
@@ -158,7 +156,7 @@ def test_naming_an_unknown_subnet_creates_it_in_a_free_zone(customer: Customer) 
     assert len({subnet["CidrBlock"] for subnet in everywhere}) == len(everywhere) == 8
 
 
-def test_default_subnets_are_recreated_if_all_are_deleted(customer: Customer) -> None:
+def test_default_subnets_are_recreated_if_all_are_deleted(customer):
     subnets, place = customer.hsm.subnets, customer.hsm.home_place
     first = subnets.default_subnets(place)
     subnets.delete(place, first[0]["SubnetId"])
@@ -168,7 +166,7 @@ def test_default_subnets_are_recreated_if_all_are_deleted(customer: Customer) ->
     assert len(subnets.default_subnets(place)) == 3
 
 
-def test_naming_too_many_subnets_creates_none(customer: Customer) -> None:
+def test_naming_too_many_subnets_creates_none(customer):
     subnets, place = customer.hsm.subnets, customer.hsm.home_place
     with pytest.raises(AwsError, match="'subnet-000000fb' does not exist"):
         subnets.find(place, [f"subnet-{number:08x}" for number in range(252)])

@@ -1,21 +1,17 @@
 """``hsmbridge aws --ready``, as containers start it: the next command signs, also on another machine."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil
 import signal
 import stat
 from contextlib import closing
-from pathlib import Path
 from typing import Any
 from unittest.mock import patch
 from urllib.request import urlopen
 
 import boto3
 import forking
-import pytest
 from cli.command import clean_environment, run
 from server.daemon import until
 
@@ -33,7 +29,7 @@ from bridge.engine import Role
 from bridge.server.listeners import Address
 
 
-def test_shell_on_another_machine_signs_and_finds_the_cluster(container: Container, tmp_path: Path) -> None:
+def test_shell_on_another_machine_signs_and_finds_the_cluster(container, tmp_path):
     sign(tmp_path, login_variables(container))
     describe = 'aws cloudhsmv2 describe-clusters --query "Clusters[].[State,Hsms[0].EniIp]" --output text'
     script = f'echo "$AWS_ACCESS_KEY_ID"; {describe} --endpoint-url "$AWS_ENDPOINT_URL_CLOUDHSM_V2"; hsmbridge key list'
@@ -41,7 +37,7 @@ def test_shell_on_another_machine_signs_and_finds_the_cluster(container: Contain
     assert (printed.split()[:3], '"signer"' in printed) == (["test", "ACTIVE", "127.0.0.1"], True)
 
 
-def test_random_password_is_only_in_the_private_login_file(container: Container) -> None:
+def test_random_password_is_only_in_the_private_login_file(container):
     (login,) = container.home.glob("clusters/*/env.sh")
     assert stat.S_IMODE(login.stat().st_mode) == 0o600
     password = login_variables(container)["HSM_PASSWORD"]
@@ -50,7 +46,7 @@ def test_random_password_is_only_in_the_private_login_file(container: Container)
     assert files == [login]
 
 
-def test_configure_writes_the_port_of_each_cluster(container: Container, tmp_path: Path) -> None:
+def test_configure_writes_the_port_of_each_cluster(container, tmp_path):
     service = container.client("cloudhsmv2", region="us-east-1")
     cluster = service.create_cluster(**NEW)["Cluster"]["ClusterId"]
     params = {"ClusterId": cluster}
@@ -74,7 +70,7 @@ def ready_cluster(customer: Customer) -> str:
     return cluster
 
 
-def test_published_address_comes_from_the_request_or_a_variable(tmp_path: Path) -> None:
+def test_published_address_comes_from_the_request_or_a_variable(tmp_path):
     customer = Customer(tmp_path, outside=Address("::", 1))
     ready_cluster(customer)
 
@@ -89,7 +85,7 @@ def test_published_address_comes_from_the_request_or_a_variable(tmp_path: Path) 
             assert address("localhost") == "hsm.example"
 
 
-def test_cluster_keeps_its_port_while_it_has_no_hsm(tmp_path: Path) -> None:
+def test_cluster_keeps_its_port_while_it_has_no_hsm(tmp_path):
     customer = Customer(tmp_path, outside=Address("127.0.0.1", 5000))
 
     def clusters() -> dict[int, str]:
@@ -101,7 +97,7 @@ def test_cluster_keeps_its_port_while_it_has_no_hsm(tmp_path: Path) -> None:
     assert (clusters().keys(), clusters()[5002]) == ({5001, 5002}, third)
 
 
-def test_passwords_come_from_variables_and_secret_files(tmp_path_factory: pytest.TempPathFactory) -> None:
+def test_passwords_come_from_variables_and_secret_files(tmp_path_factory):
     folder = tmp_path_factory.mktemp("given")  # sockets have short paths
     secret = folder / "secret"
     secret.write_text("from a file\n")
@@ -122,7 +118,7 @@ def test_passwords_come_from_variables_and_secret_files(tmp_path_factory: pytest
         assert identity["Arn"].endswith(":user/admin")
 
 
-def test_clusters_of_a_foreground_server_log_to_its_stderr(tmp_path_factory: pytest.TempPathFactory) -> None:
+def test_clusters_of_a_foreground_server_log_to_its_stderr(tmp_path_factory):
     folder = tmp_path_factory.mktemp("shown")
     home, errors = folder / "home", folder / "errors"
     options = ("--foreground", "--ready", "--listen", "127.0.0.1:0", "--hsm-ports", str(free_ports()))
@@ -143,7 +139,7 @@ def test_clusters_of_a_foreground_server_log_to_its_stderr(tmp_path_factory: pyt
     assert not list(home.glob("clusters/*/serve.log"))
 
 
-def test_deleted_first_cluster_is_not_recreated(tmp_path: Path) -> None:
+def test_deleted_first_cluster_is_not_recreated(tmp_path):
     home = tmp_path / "home"
     make_ready(home)
     (first,) = home.glob("clusters/*")
@@ -152,17 +148,17 @@ def test_deleted_first_cluster_is_not_recreated(tmp_path: Path) -> None:
     assert not first.exists()
 
 
-def test_home_with_a_cluster_is_left_unchanged(home: Path) -> None:
+def test_home_with_a_cluster_is_left_unchanged(home):
     make_ready(home)
     assert not (home / "clusters").exists()
 
 
-def test_hsm_ports_require_listen(tmp_path: Path) -> None:
+def test_hsm_ports_require_listen(tmp_path):
     result = run(tmp_path, {}, "aws", "--hsm-ports", "2223")
     assert (result.exit_code, "requires --listen" in result.stderr) == (2, True)
 
 
-def test_outdated_saved_password_locks_nobody_out(tmp_path: Path) -> None:
+def test_outdated_saved_password_locks_nobody_out(tmp_path):
     make_ready(tmp_path)
     (first,) = tmp_path.glob("clusters/*")
     with closing(Cluster(first)) as cluster, closing(cluster.open_session()) as session:

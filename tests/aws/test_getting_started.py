@@ -1,19 +1,16 @@
 """AWS's getting-started guide, run with AWS's clients against the server of ``hsmbridge aws``."""
 
-from __future__ import annotations
-
 import json
-from pathlib import Path
 
 from cli.command import process
 from server.daemon import until
 
 from aws.customer import ADMIN_PASSWORD, NEW, Authority
-from aws.served import REGION, Served
+from aws.served import REGION
 from bridge.server.home_lock import is_served
 
 
-def test_cluster_is_created_configured_and_activated_with_clients_alone(served: Served, tmp_path: Path) -> None:
+def test_cluster_is_created_configured_and_activated_with_clients_alone(served, tmp_path):
     client, authority = served.client("cloudhsmv2"), Authority()
     cluster = client.create_cluster(**NEW)["Cluster"]["ClusterId"]
 

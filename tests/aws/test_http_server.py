@@ -1,7 +1,5 @@
 """Connections of HTTP servers."""
 
-from __future__ import annotations
-
 import asyncio
 import socket
 import threading
@@ -21,7 +19,7 @@ from bridge.aws.request_signatures import HttpRequest
 
 
 @pytest.mark.parametrize("sent", [b"", b"GET / HTTP/1.1\r\n", b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\nGET"])
-def test_idle_connection_is_closed(sent: bytes, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_idle_connection_is_closed(sent, monkeypatch):
     monkeypatch.setattr(http_server, "_IDLE_CHECK_SECONDS", 0.05)
     config = uvicorn.Config(Starlette(), ws="none", lifespan="off", log_config=None)
 
@@ -45,7 +43,7 @@ def test_idle_connection_is_closed(sent: bytes, monkeypatch: pytest.MonkeyPatch)
     assert asyncio.run(ends())
 
 
-def test_tiny_chunks_do_not_block_other_clients() -> None:
+def test_tiny_chunks_do_not_block_other_clients():
     """The server parses only a few kilobytes at a time."""
     parts: list[int] = []
 
@@ -72,7 +70,7 @@ def test_tiny_chunks_do_not_block_other_clients() -> None:
     assert max(parts) <= 4096 / len("1\r\na\r\n") + 1
 
 
-def test_slow_requests_do_not_block_others() -> None:
+def test_slow_requests_do_not_block_others():
     """There are more slow requests than Starlette's default of 40 threads."""
     begun, released, ready = threading.Semaphore(0), threading.Event(), threading.Event()
 

@@ -1,9 +1,6 @@
 """IAM's descriptions of users and roles."""
 
-from __future__ import annotations
-
 from contextlib import closing
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -30,7 +27,7 @@ def iam(account: Account) -> Any:
     return account.client("iam", user="admin")
 
 
-def test_users_are_described(account: Account, iam: Any) -> None:
+def test_users_are_described(account, iam):
     user = iam.get_user()["User"]
     assert (user["UserName"], user["Arn"], user["Path"]) == ("admin", f"arn:aws:iam::{ACCOUNT}:user/admin", "/")
     assert user["CreateDate"].timestamp() == account.clock()
@@ -42,7 +39,7 @@ def test_users_are_described(account: Account, iam: Any) -> None:
     assert {(key["UserName"], key["Status"]) for key in keys} == {("admin", "Active")}
 
 
-def test_roles_are_described(iam: Any) -> None:
+def test_roles_are_described(iam):
     role = iam.get_role(RoleName="build")["Role"]
     assert (role["Path"], role["Arn"]) == ("/team/", f"arn:aws:iam::{ACCOUNT}:role/team/build")
     assert role["AssumeRolePolicyDocument"]["Statement"][0]["Principal"] == {"AWS": f"arn:aws:iam::{ACCOUNT}:root"}
@@ -52,7 +49,7 @@ def test_roles_are_described(iam: Any) -> None:
     assert iam.get_role_policy(RoleName="build", PolicyName="policy")["PolicyDocument"] == READER
 
 
-def test_lists_have_pages(iam: Any) -> None:
+def test_lists_have_pages(iam):
     pages = list(iam.get_paginator("list_roles").paginate(PaginationConfig={"PageSize": 1}))
     assert [[role["RoleName"] for role in page["Roles"]] for page in pages] == [["app"], ["build"]]
     with refused("ValidationError", "Marker"):
@@ -70,7 +67,7 @@ def test_lists_have_pages(iam: Any) -> None:
         ("list_account_aliases", {}, "AccountAliases"),
     ],
 )
-def test_unsupported_resources_are_empty_lists(iam: Any, operation: str, params: dict[str, str], member: str) -> None:
+def test_unsupported_resources_are_empty_lists(iam, operation, params, member):
     assert getattr(iam, operation)(**params)[member] == []
 
 
@@ -82,12 +79,12 @@ def test_unsupported_resources_are_empty_lists(iam: Any, operation: str, params:
         ("get_role_policy", {"RoleName": "app", "PolicyName": "other"}),
     ],
 )
-def test_missing_entity_is_refused(iam: Any, operation: str, params: dict[str, str]) -> None:
+def test_missing_entity_is_refused(iam, operation, params):
     with refused("NoSuchEntity", "cannot be found"):
         getattr(iam, operation)(**params)
 
 
-def test_policies_decide_who_may_read(account: Account) -> None:
+def test_policies_decide_who_may_read(account):
     reader = account.client("iam", user="reader", policy=READER)
     assert reader.get_role(RoleName="app")["Role"]["RoleName"] == "app"
     with refused("AccessDenied", "iam:ListRolePolicies on resource: role app"):
@@ -97,7 +94,7 @@ def test_policies_decide_who_may_read(account: Account) -> None:
         account.client_with(params["Credentials"], "iam").get_user()
 
 
-def test_user_of_an_earlier_version_gets_a_creation_date(tmp_path: Path) -> None:
+def test_user_of_an_earlier_version_gets_a_creation_date(tmp_path):
     place = Place(ACCOUNT, "")
     with closing(Records(tmp_path / "aws.db")) as records:
         records.put("user", place, "old", {"policies": {"policy": READER}})

@@ -1,7 +1,5 @@
 """AWS's Java clients work, and Python decrypts the data that they encrypt with KMS keys."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess
@@ -125,17 +123,17 @@ def key(served: Served, cluster: Cluster) -> str:
     return str(kms.create_key(Origin="AWS_CLOUDHSM", CustomKeyStoreId=store)["KeyMetadata"]["Arn"])
 
 
-def test_one_program_creates_a_cluster_and_signs_in_it(cluster: Cluster) -> None:
+def test_one_program_creates_a_cluster_and_signs_in_it(cluster):
     public = load_der_public_key(cluster.public)
     assert isinstance(public, ec.EllipticCurvePublicKey)
     public.verify(cluster.signature, b"message", ec.ECDSA(SHA256()))
 
 
-def test_the_sdk_parses_responses_in_xml_and_cbor(java: Java) -> None:
+def test_the_sdk_parses_responses_in_xml_and_cbor(java):
     assert java.send("forms") == ["111122223333", "HsmUnhealthy"]
 
 
-def test_the_encryption_sdks_of_java_and_python_interoperate(served: Served, java: Java, key: str) -> None:
+def test_the_encryption_sdks_of_java_and_python_interoperate(served, java, key):
     client = EncryptionSDKClient(commitment_policy=CommitmentPolicy.REQUIRE_ENCRYPT_REQUIRE_DECRYPT)
     with served.environment():
         provider = StrictAwsKmsMasterKeyProvider(key_ids=[key])
@@ -145,9 +143,7 @@ def test_the_encryption_sdks_of_java_and_python_interoperate(served: Served, jav
     assert java.open("encryption-sdk", key, sealed) == DATA
 
 
-def test_objects_of_the_s3_encryption_client_have_data_keys_of_kms(
-    served: Served, java: Java, objects: Objects, key: str
-) -> None:
+def test_objects_of_the_s3_encryption_client_have_data_keys_of_kms(served, java, objects, key):
     kms = served.client("kms", region=REGION)
     name = java.seal("s3", key).decode()
     content, metadata = objects.kept[f"/bucket/{name}"]
@@ -163,7 +159,7 @@ def test_objects_of_the_s3_encryption_client_have_data_keys_of_kms(
     assert java.open("s3", key, b"from-python") == DATA
 
 
-def test_envelopes_of_tink_have_data_keys_of_kms(served: Served, java: Java, key: str) -> None:
+def test_envelopes_of_tink_have_data_keys_of_kms(served, java, key):
     kms = served.client("kms", region=REGION)
     envelope = java.seal("tink", key)
     end = 4 + int.from_bytes(envelope[:4])

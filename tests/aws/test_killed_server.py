@@ -1,7 +1,5 @@
 """The server's process is killed while it creates, copies and deletes resources."""
 
-from __future__ import annotations
-
 import os
 import signal
 from contextlib import closing
@@ -55,7 +53,7 @@ def require_whole(customer: Customer) -> None:
 
 
 @pytest.mark.parametrize("stride", [pytest.param(1, marks=pytest.mark.soak), 9])
-def test_killed_server_leaves_nothing_half_done(customer: Customer, stride: int) -> None:
+def test_killed_server_leaves_nothing_half_done(customer, stride):
     client = customer.cloudhsm
     cluster, empty, going = customer.active_cluster(), customer.new_cluster(), customer.new_cluster()
     customer.add_hsm(going)

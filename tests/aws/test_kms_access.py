@@ -1,7 +1,5 @@
 """Access to KMS keys: key policies, policies of users, grants."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 
@@ -29,7 +27,7 @@ def _users(region: Customer) -> None:
     region.identities.set_policy("guest", OTHERS, NOTHING)
 
 
-def test_the_default_policy_delegates_to_iam(region: Customer, kms: Any) -> None:
+def test_the_default_policy_delegates_to_iam(region, kms):
     key = new_key(kms)
     shown = json.loads(kms.get_key_policy(KeyId=key)["Policy"])
     assert (shown["Id"], shown["Statement"][0]["Principal"]) == ("key-default-1", user("root"))
@@ -40,7 +38,7 @@ def test_the_default_policy_delegates_to_iam(region: Customer, kms: Any) -> None
         allowed.decrypt(CiphertextBlob=blob)
 
 
-def test_a_key_policy_alone_can_allow_or_deny(region: Customer, kms: Any) -> None:
+def test_a_key_policy_alone_can_allow_or_deny(region, kms):
     alice = {"Principal": user("alice"), "Action": USE}
     deny = {"Effect": "Deny", "Principal": "*", "Action": "kms:Decrypt"}
     key = new_key(kms, Policy=json.dumps(policy(OWNERS, alice)))
@@ -67,17 +65,17 @@ def test_a_key_policy_alone_can_allow_or_deny(region: Customer, kms: Any) -> Non
         ({"Condition": {"ForAllValues:StringLike": {"kms:EncryptionContext:a": "b"}}}, "OverlyPermissiveCondition"),
     ],
 )
-def test_malformed_policies_are_refused(kms: Any, change: dict[str, Any], message: str) -> None:
+def test_malformed_policies_are_refused(kms, change, message):
     with refused("MalformedPolicyDocumentException", message):
         arn_with_policy(kms, {name: value for name, value in (OWNERS | change).items() if value is not None})
 
 
-def test_a_policy_must_be_json(kms: Any) -> None:
+def test_a_policy_must_be_json(kms):
     with refused("MalformedPolicyDocumentException", "JSON"):
         kms.create_key(Policy="{")
 
 
-def test_other_accounts_need_both_policies(region: Customer, kms: Any) -> None:
+def test_other_accounts_need_both_policies(region, kms):
     arn = arn_with_policy(kms, OWNERS, {"Principal": user("root", OTHERS), "Action": USE})
     blob = encrypt(kms, arn)
     assert region.client("kms", account=OTHERS).decrypt(CiphertextBlob=blob)["KeyId"] == arn
@@ -88,7 +86,7 @@ def test_other_accounts_need_both_policies(region: Customer, kms: Any) -> None:
         region.client("kms", account="777788889999").decrypt(CiphertextBlob=blob)
 
 
-def test_other_accounts_use_keys_but_do_not_manage_them_or_their_aliases(region: Customer, kms: Any) -> None:
+def test_other_accounts_use_keys_but_do_not_manage_them_or_their_aliases(region, kms):
     arn = arn_with_policy(kms, OWNERS, {"Principal": user("root", OTHERS), "Action": "kms:*"})
     other = region.client("kms", account=OTHERS)
     retiring = {"RetiringPrincipal": user("somebody", OTHERS)["AWS"]}
@@ -106,7 +104,7 @@ def test_other_accounts_use_keys_but_do_not_manage_them_or_their_aliases(region:
     assert other.list_aliases(KeyId=arn)["Aliases"] == []
 
 
-def test_conditions_see_contexts_tags_and_aliases(region: Customer, kms: Any) -> None:
+def test_conditions_see_contexts_tags_and_aliases(region, kms):
     condition = {
         "StringEquals": {"kms:EncryptionContext:team": "blue", "aws:ResourceTag/stage": "test"},
         "ForAnyValue:StringEquals": {"kms:ResourceAliases": "alias/conditions"},
@@ -121,7 +119,7 @@ def test_conditions_see_contexts_tags_and_aliases(region: Customer, kms: Any) ->
         encrypt(client, key, EncryptionContext={"team": "red"})
 
 
-def test_a_grant_allows_use_until_it_is_retired(region: Customer, kms: Any) -> None:
+def test_a_grant_allows_use_until_it_is_retired(region, kms):
     key, other = new_key(kms), new_key(kms)
     guest = region.client("kms", user="guest", policy=NOTHING)
     given = grant_to("guest", key, "Encrypt", "CreateGrant") | {
@@ -157,7 +155,7 @@ def test_a_grant_allows_use_until_it_is_retired(region: Customer, kms: Any) -> N
         kms.create_grant(Operations=["Sign"], **passed)
 
 
-def test_a_grantee_cannot_retire_other_grants(region: Customer, kms: Any) -> None:
+def test_a_grantee_cannot_retire_other_grants(region, kms):
     key, guest = new_key(kms), region.client("kms", user="guest", policy=NOTHING)
     own, other = (kms.create_grant(**grant_to(name, key, "Encrypt", "RetireGrant")) for name in ("guest", "friend"))
     with refused("AccessDeniedException"):
@@ -167,7 +165,7 @@ def test_a_grantee_cannot_retire_other_grants(region: Customer, kms: Any) -> Non
     assert left["GrantId"] == other["GrantId"]
 
 
-def test_retiring_depends_on_iam_policies_and_not_on_the_key_policy(region: Customer, kms: Any) -> None:
+def test_retiring_depends_on_iam_policies_and_not_on_the_key_policy(region, kms):
     key = new_key(kms, Policy=json.dumps(policy(OWNERS, {"Principal": user("guest"), "Action": "kms:*"})))
     given = grant_to("friend", key, "Encrypt")
     grant = {"KeyId": key, "GrantId": kms.create_grant(**given, RetiringPrincipal=user("friend")["AWS"])["GrantId"]}
@@ -180,13 +178,13 @@ def test_retiring_depends_on_iam_policies_and_not_on_the_key_policy(region: Cust
     assert kms.list_grants(KeyId=key)["Grants"] == []
 
 
-def test_a_grant_with_the_name_of_a_narrower_one_is_a_new_one(kms: Any) -> None:
+def test_a_grant_with_the_name_of_a_narrower_one_is_a_new_one(kms):
     given = {"KeyId": new_key(kms), "GranteePrincipal": user("guest")["AWS"], "Operations": ["Decrypt"], "Name": "a"}
     narrow = kms.create_grant(**given, Constraints={"EncryptionContextEquals": {"a": "b"}})
     assert kms.create_grant(**given)["GrantId"] != narrow["GrantId"]
 
 
-def test_a_grant_is_revoked_with_its_own_key(kms: Any) -> None:
+def test_a_grant_is_revoked_with_its_own_key(kms):
     """Otherwise the permission to revoke the grants of one key would cover all keys."""
     key, other = new_key(kms), new_key(kms)
     grant = kms.create_grant(KeyId=key, GranteePrincipal=user("guest")["AWS"], Operations=["Decrypt"])["GrantId"]
@@ -195,7 +193,7 @@ def test_a_grant_is_revoked_with_its_own_key(kms: Any) -> None:
     assert kms.list_grants(KeyId=key)["Grants"]
 
 
-def test_grants_have_a_principal_and_one_constraint(kms: Any) -> None:
+def test_grants_have_a_principal_and_one_constraint(kms):
     given = grant_to("guest", new_key(kms), "Decrypt")
     equal, subset = {"EncryptionContextEquals": {"a": "b"}}, {"EncryptionContextSubset": {"a": "b"}}
     with refused("ValidationException", "More than one constraint"):
@@ -207,7 +205,7 @@ def test_grants_have_a_principal_and_one_constraint(kms: Any) -> None:
     assert kms.list_grants(KeyId=given["KeyId"])["Grants"][0]["Constraints"] == equal
 
 
-def test_constraints_have_limits_and_ignore_the_case_of_keys(region: Customer, kms: Any) -> None:
+def test_constraints_have_limits_and_ignore_the_case_of_keys(region, kms):
     key, guest = new_key(kms), region.client("kms", user="guest", policy=NOTHING)
     given = {"KeyId": key, "GranteePrincipal": user("guest")["AWS"], "Operations": ["Encrypt"]}
     for pairs in ({str(number): "x" for number in range(9)}, {"a": "x" * 385}):
@@ -220,7 +218,7 @@ def test_constraints_have_limits_and_ignore_the_case_of_keys(region: Customer, k
             encrypt(guest, key, EncryptionContext=context)
 
 
-def test_the_grants_of_a_key_are_limited(kms: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_grants_of_a_key_are_limited(kms, monkeypatch):
     given = {"KeyId": new_key(kms), "GranteePrincipal": user("guest")["AWS"], "Operations": ["Encrypt"], "Name": "a"}
     monkeypatch.setattr("bridge.aws.kms.grants.MAX_GRANTS_PER_KEY", 1)
     grant = kms.create_grant(**given)["GrantId"]
@@ -230,7 +228,7 @@ def test_the_grants_of_a_key_are_limited(kms: Any, monkeypatch: pytest.MonkeyPat
 
 
 @pytest.mark.parametrize("account", ["111122223333", OTHERS])
-def test_a_grant_to_an_account_delegates_to_its_policies(region: Customer, kms: Any, account: str) -> None:
+def test_a_grant_to_an_account_delegates_to_its_policies(region, kms, account):
     arn = arn_with_policy(kms, {"Principal": user("owner"), "Action": "kms:*"}, BypassPolicyLockoutSafetyCheck=True)
     grant = {"KeyId": arn, "GranteePrincipal": user("root", account)["AWS"], "Operations": ["Encrypt"]}
     region.client("kms", user="owner", policy=NOTHING).create_grant(**grant)
@@ -242,7 +240,7 @@ def test_a_grant_to_an_account_delegates_to_its_policies(region: Customer, kms: 
         region.client("kms", account=account, user="other", policy=NOTHING).encrypt(KeyId=arn, Plaintext=b"x")
 
 
-def test_a_dry_run_makes_all_checks(region: Customer, kms: Any) -> None:
+def test_a_dry_run_makes_all_checks(region, kms):
     key, other = new_key(kms), new_key(kms)
     with pytest.raises(kms.exceptions.DryRunOperationException) as dry_run:
         kms.decrypt(KeyId=key, DryRun=True, DryRunModifiers=["IGNORE_CIPHERTEXT"])
@@ -257,7 +255,7 @@ def test_a_dry_run_makes_all_checks(region: Customer, kms: Any) -> None:
         region.client("kms", user="d", policy=NOTHING).encrypt(KeyId=key, Plaintext=b"x", DryRun=True)
 
 
-def test_creating_an_aws_managed_key_requires_describe_key(region: Customer, kms: Any) -> None:
+def test_creating_an_aws_managed_key_requires_describe_key(region, kms):
     name = "alias/aws/ssm"
     with refused("AccessDeniedException", "kms:DescribeKey"):
         region.client("kms", user="guest", policy=NOTHING).describe_key(KeyId=name)
@@ -267,7 +265,7 @@ def test_creating_an_aws_managed_key_requires_describe_key(region: Customer, kms
     assert region.client("kms", user="guest", policy=allowed).describe_key(KeyId=name)
 
 
-def test_a_key_whose_policy_names_no_resource_stays_usable(region: Customer, kms: Any) -> None:
+def test_a_key_whose_policy_names_no_resource_stays_usable(region, kms):
     """In commit 062df20 such a statement had an effect."""
     owner = {"Effect": "Allow", "Principal": user("root"), "Action": "kms:*"}
     key = new_key(kms)
@@ -280,7 +278,7 @@ def test_a_key_whose_policy_names_no_resource_stays_usable(region: Customer, kms
 
 
 @pytest.mark.parametrize("holder", ["user", "kms-key", "role"])
-def test_an_old_deny_whose_wildcard_spans_colons_still_denies(customer: Customer, holder: str) -> None:
+def test_an_old_deny_whose_wildcard_spans_colons_still_denies(customer, holder):
     """Before policy format 3, ARNs were compared as plain strings."""
     deny = {"Effect": "Deny", "Action": "*", "Condition": {"ArnLike": {"aws:PrincipalArn": "arn:aws:iam:*user/bob"}}}
     own = policy({"Action": "*"}, *[deny] * (holder == "user"))
@@ -303,7 +301,7 @@ def test_an_old_deny_whose_wildcard_spans_colons_still_denies(customer: Customer
         call()
 
 
-def test_the_deny_of_an_old_session_still_denies(customer: Customer) -> None:
+def test_the_deny_of_an_old_session_still_denies(customer):
     deny = {"Effect": "Deny", "Action": "*", "Condition": {"ArnLike": {"aws:PrincipalArn": "arn:aws:iam:*role/app"}}}
     customer.identities.put_role("app", "111122223333", policy({"Action": "*"}), None, 3600)
     given = {"RoleSessionName": "one", "Policy": json.dumps(policy({"Action": "*"}, deny))}
@@ -316,7 +314,7 @@ def test_the_deny_of_an_old_session_still_denies(customer: Customer) -> None:
         kms.list_keys()
 
 
-def test_a_grant_for_a_service_needs_a_source_and_a_retiring_principal(kms: Any) -> None:
+def test_a_grant_for_a_service_needs_a_source_and_a_retiring_principal(kms):
     key, service, root = new_key(kms), "rds.us-east-1.amazonaws.com", user("root")["AWS"]
     grant = {"GranteeServicePrincipal": service, "Operations": ["Decrypt"]}
     source = {"Constraints": {"SourceArn": "arn:aws:rds:us-east-1:111122223333:db:orders"}}

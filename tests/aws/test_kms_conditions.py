@@ -1,7 +1,5 @@
 """The condition keys of KMS calls, including those for omitted parameters."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 
@@ -62,9 +60,7 @@ def denied_if(region: Customer, action: str, condition: dict[str, Any]) -> Any:
         ),
     ],
 )
-def test_a_deny_sees_the_condition_key(
-    region: Customer, keys: dict[str, Any], operation: str, given: dict[str, Any], name: str, key: str, value: Any
-) -> None:
+def test_a_deny_sees_the_condition_key(region, keys, operation, given, name, key, value):
     client = denied_if(region, "kms:*", {name: {f"kms:{key}": value}})
     params = {member: keys.get(one, one) if isinstance(one, str) else one for member, one in given.items()}
     with refused(DENIED, "explicit deny"):
@@ -73,7 +69,7 @@ def test_a_deny_sees_the_condition_key(
 
 @pytest.mark.parametrize("key", ["EncryptionAlgorithm", "RequestAlias"])
 @pytest.mark.parametrize("end", ["From", "To"])
-def test_reencryption_has_conditions_for_each_end(region: Customer, keys: dict[str, Any], end: str, key: str) -> None:
+def test_reencryption_has_conditions_for_each_end(region, keys, end, key):
     names = {"SourceKeyId": "alias/conditions", "DestinationKeyId": "alias/conditions"}
     value = {"EncryptionAlgorithm": "SYMMETRIC_DEFAULT", "RequestAlias": "alias/conditions"}[key]
     client = denied_if(region, f"kms:ReEncrypt{end}", {"StringEquals": {f"kms:{key}": value}})
@@ -81,7 +77,7 @@ def test_reencryption_has_conditions_for_each_end(region: Customer, keys: dict[s
         client.re_encrypt(CiphertextBlob=keys["BLOB"], **names)
 
 
-def test_a_statement_without_a_resource_or_an_action_has_no_effect(region: Customer, kms: Any) -> None:
+def test_a_statement_without_a_resource_or_an_action_has_no_effect(region, kms):
     owner = {"Effect": "Allow", "Principal": OWNER, "Action": "kms:*", "Resource": "*"}
     guest = {"Effect": "Allow", "Principal": {"AWS": "arn:aws:iam::111122223333:user/guest"}}
     client = region.client("kms", user="guest", policy=NOTHING)
@@ -93,14 +89,14 @@ def test_a_statement_without_a_resource_or_an_action_has_no_effect(region: Custo
         kms.create_key(Policy=json.dumps({"Statement": {"Effect": "Allow", "Principal": OWNER, "Action": "kms:*"}}))
 
 
-def test_a_key_policy_may_name_its_key(kms: Any) -> None:
+def test_a_key_policy_may_name_its_key(kms):
     key = kms.create_key()["KeyMetadata"]
     owner = {"Effect": "Allow", "Principal": OWNER, "Action": "kms:*", "Resource": key["Arn"]}
     kms.put_key_policy(KeyId=key["KeyId"], Policy=json.dumps({"Statement": owner}))
     kms.encrypt(KeyId=key["KeyId"], Plaintext=b"x")
 
 
-def test_a_grant_with_a_source_arn_allows_no_user(region: Customer, kms: Any) -> None:
+def test_a_grant_with_a_source_arn_allows_no_user(region, kms):
     guest = region.client("kms", user="guest", policy=NOTHING)
     key, principal = new_key(kms), "arn:aws:iam::111122223333:user/guest"
     constraint = {"SourceArn": "arn:aws:rds:eu-central-1:111122223333:db:x"}

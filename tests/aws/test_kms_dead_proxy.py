@@ -1,7 +1,5 @@
 """An external key store whose proxy was killed, and other servers at its address."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal
@@ -117,14 +115,12 @@ def http(body: bytes, length: int = 0) -> bytes:
     ],
     ids=["nobody", "half an answer", "no HTTP", "no JSON", "no fields", "no TLS"],
 )
-def test_each_operation_reports_a_broken_proxy(
-    dead: Dead, answer: bytes | None, tls: bool, code: str, message: str
-) -> None:
+def test_each_operation_reports_a_broken_proxy(dead, answer, tls, code, message):
     with fake_proxy(dead, answer, tls):
         dead.expect_errors(code, message)
 
 
-def test_missing_files_of_the_proxy_are_reported(dead: Dead) -> None:
+def test_missing_files_of_the_proxy_are_reported(dead):
     for file, message in ((dead.home / CERTIFICATES / CA, "TLS"), (record_of(dead.home), "cannot communicate")):
         away = file.rename(dead.home / "away")
         try:
@@ -134,12 +130,12 @@ def test_missing_files_of_the_proxy_are_reported(dead: Dead) -> None:
             away.rename(file)
 
 
-def test_a_forged_plaintext_is_refused(dead: Dead) -> None:
+def test_a_forged_plaintext_is_refused(dead):
     with fake_proxy(dead, http(b'{"plaintext": "eA=="}'), tls=True), refused("KMSInvalidStateException", "other data"):
         dead.kms.decrypt(CiphertextBlob=dead.blob)
 
 
-def test_the_store_connects_only_when_the_proxy_is_back(dead: Dead) -> None:
+def test_the_store_connects_only_when_the_proxy_is_back(dead):
     store = {"CustomKeyStoreId": dead.store}
 
     def connected() -> str:

@@ -1,7 +1,5 @@
 """ML-KEM with KMS keys, beyond what the facts show."""
 
-from __future__ import annotations
-
 import subprocess
 from functools import partial
 from pathlib import Path
@@ -11,7 +9,6 @@ import pytest
 from jdk_choice import jdks
 from short_lived import QUICK_START
 
-from aws.customer import Customer
 from aws.kms import NOTHING, new_key, policy, refused
 from aws.strict import recording
 from bridge.aws.kms import quotas
@@ -33,7 +30,7 @@ def decapsulate(kms: Any, key: str, blob: bytes = bytes(1088), **given: Any) -> 
 
 
 @pytest.mark.parametrize("jdk", [jdk for jdk in jdks() if release(jdk) >= 24], ids=lambda jdk: f"jdk{release(jdk)}")
-def test_the_jdk_encapsulates_to_the_public_key(kms: Any, jdk: Path) -> None:
+def test_the_jdk_encapsulates_to_the_public_key(kms, jdk):
     """JDK 24 is the first that has ML-KEM."""
     keys = [new_key(kms, spec, USAGE) for spec in ("ML_KEM_768", "ML_KEM_1024")]
     public = [kms.get_public_key(KeyId=key)["PublicKey"].hex() for key in keys]
@@ -44,7 +41,7 @@ def test_the_jdk_encapsulates_to_the_public_key(kms: Any, jdk: Path) -> None:
         assert decapsulate(kms, key, blob) == secret
 
 
-def test_decapsulate_checks_dry_run_usage_and_state(kms: Any) -> None:
+def test_decapsulate_checks_dry_run_usage_and_state(kms):
     key = new_key(kms, "ML_KEM_768", USAGE)
     with refused("DryRunOperationException"):
         decapsulate(kms, key, DryRun=True)
@@ -55,7 +52,7 @@ def test_decapsulate_checks_dry_run_usage_and_state(kms: Any) -> None:
         decapsulate(kms, key)
 
 
-def test_a_replica_decapsulates_by_its_alias_after_a_restart(region: Customer, kms: Any) -> None:
+def test_a_replica_decapsulates_by_its_alias_after_a_restart(region, kms):
     key, there = new_key(kms, "ML_KEM_1024", USAGE, MultiRegion=True), region.client("kms", "eu-west-1")
     kms.replicate_key(KeyId=key, ReplicaRegion="eu-west-1")
     for client in (kms, there):
@@ -65,7 +62,7 @@ def test_a_replica_decapsulates_by_its_alias_after_a_restart(region: Customer, k
     assert decapsulate(there, "alias/shared", blob) == secret
 
 
-def test_a_grant_allows_its_own_operations(region: Customer, kms: Any) -> None:
+def test_a_grant_allows_its_own_operations(region, kms):
     key, bob = new_key(kms, "ML_KEM_768", USAGE, MultiRegion=True), region.client("kms", user="bob", policy=NOTHING)
     grant = partial(kms.create_grant, KeyId=key, GranteePrincipal="arn:aws:iam::111122223333:user/bob")
     secret, blob = encapsulate(bob, key, GrantTokens=[grant(Operations=["Encapsulate", "GetPublicKey"])["GrantToken"]])
@@ -76,7 +73,7 @@ def test_a_grant_allows_its_own_operations(region: Customer, kms: Any) -> None:
         grant(Operations=["Decrypt"])
 
 
-def test_policies_see_the_algorithm(region: Customer, kms: Any) -> None:
+def test_policies_see_the_algorithm(region, kms):
     allowed = {"Action": "kms:*", "Condition": {"StringEquals": {"kms:EncapsulationAlgorithm": "ML_KEM"}}}
     key, carol = new_key(kms, "ML_KEM_768", USAGE), region.client("kms", user="carol", policy=policy(allowed))
     secret, blob = encapsulate(carol, key)
@@ -85,7 +82,7 @@ def test_policies_see_the_algorithm(region: Customer, kms: Any) -> None:
         carol.get_public_key(KeyId=key)
 
 
-def test_the_quota_is_not_that_of_ml_dsa(region: Customer, kms: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_quota_is_not_that_of_ml_dsa(region, kms, monkeypatch):
     monkeypatch.setitem(quotas._RATES, "ML_KEM", 1)
     key, signing = new_key(kms, "ML_KEM_768", USAGE), new_key(kms, "ML_DSA_44", "SIGN_VERIFY")
     with recording(region, Strictness.LIMITS):

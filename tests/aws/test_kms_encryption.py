@@ -1,9 +1,6 @@
 """Encryption and data keys, beyond what the facts show."""
 
-from __future__ import annotations
-
 import base64
-from typing import Any
 
 import pytest
 from cryptography.hazmat.primitives import hashes
@@ -11,14 +8,13 @@ from cryptography.hazmat.primitives.asymmetric.padding import MGF1, OAEP
 from cryptography.hazmat.primitives.asymmetric.rsa import RSAPublicKey
 from cryptography.hazmat.primitives.serialization import load_der_private_key, load_der_public_key
 
-from aws.customer import Customer
 from aws.kms import decrypt, encrypt, new_key, refused
 from bridge.aws.kms.ciphertexts import context_aad
 
 CONTEXT = {"purpose": "test", "Ärger": "größe"}
 
 
-def test_decryption_requires_the_same_context(kms: Any) -> None:
+def test_decryption_requires_the_same_context(kms):
     key = new_key(kms)
     made = kms.encrypt(KeyId=key, Plaintext=b"secret", EncryptionContext=CONTEXT)
     assert made["KeyId"].endswith(f":key/{key}")
@@ -30,7 +26,7 @@ def test_decryption_requires_the_same_context(kms: Any) -> None:
             kms.decrypt(CiphertextBlob=made["CiphertextBlob"], EncryptionContext=wrong)
 
 
-def test_an_empty_context_value_is_refused(region: Customer, kms: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_empty_context_value_is_refused(region, kms, monkeypatch):
     """Commit 062df20 allowed it, and its ciphertexts can still be decrypted."""
     key, empty = new_key(kms), {"purpose": ""}
     with refused("ValidationException", "Invalid EncryptionContext"):
@@ -43,12 +39,12 @@ def test_an_empty_context_value_is_refused(region: Customer, kms: Any, monkeypat
     assert kms.decrypt(CiphertextBlob=old, EncryptionContext=empty)["Plaintext"] == b"x"
 
 
-def test_a_context_value_is_limited(kms: Any) -> None:
+def test_a_context_value_is_limited(kms):
     with refused("ValidationException", "at most 65535 bytes"):
         kms.encrypt(KeyId=new_key(kms), Plaintext=b"x", EncryptionContext={"purpose": "x" * 65536})
 
 
-def test_a_ciphertext_with_one_changed_bit_is_refused(kms: Any) -> None:
+def test_a_ciphertext_with_one_changed_bit_is_refused(kms):
     blob = kms.encrypt(KeyId=new_key(kms), Plaintext=b"x" * 200)["CiphertextBlob"]
     for place in range(0, len(blob), 7):
         changed = blob[:place] + bytes([blob[place] ^ 1]) + blob[place + 1 :]
@@ -59,20 +55,20 @@ def test_a_ciphertext_with_one_changed_bit_is_refused(kms: Any) -> None:
             kms.decrypt(CiphertextBlob=cut)
 
 
-def test_another_region_cannot_decrypt(region: Customer, kms: Any) -> None:
+def test_another_region_cannot_decrypt(region, kms):
     made, there = kms.encrypt(KeyId=new_key(kms), Plaintext=b"x"), region.client("kms", "us-east-1")
     for given in ({}, {"KeyId": made["KeyId"]}, {"KeyId": new_key(there)}):
         with refused("AccessDeniedException", "ciphertext because the resource does not exist in this Region"):
             there.decrypt(CiphertextBlob=made["CiphertextBlob"], **given)
 
 
-def test_different_contexts_have_different_authenticated_data() -> None:
+def test_different_contexts_have_different_authenticated_data():
     contexts = [None, {"a": "bc"}, {"ab": "c"}, {"a": "b", "c": ""}, {"a": "", "b": "c"}, {"abc": ""}]
     assert len({context_aad(context) for context in contexts}) == len(contexts)
     assert context_aad({}) == b""
 
 
-def test_reencryption_changes_key_and_context(kms: Any) -> None:
+def test_reencryption_changes_key_and_context(kms):
     key, other = new_key(kms), new_key(kms)
     source = {"CiphertextBlob": encrypt(kms, key, EncryptionContext=CONTEXT), "SourceEncryptionContext": CONTEXT}
     made = kms.re_encrypt(**source, DestinationKeyId=other, DestinationEncryptionContext={"b": "2"})
@@ -83,7 +79,7 @@ def test_reencryption_changes_key_and_context(kms: Any) -> None:
 
 
 @pytest.mark.parametrize(("given", "size"), [({"KeySpec": "AES_128"}, 16), ({"NumberOfBytes": 1024}, 1024)])
-def test_a_data_key_has_the_requested_size_and_can_be_decrypted(kms: Any, given: dict[str, Any], size: int) -> None:
+def test_a_data_key_has_the_requested_size_and_can_be_decrypted(kms, given, size):
     key = new_key(kms)
     made = kms.generate_data_key(KeyId=key, EncryptionContext=CONTEXT, **given)
     assert len(made["Plaintext"]) == size
@@ -94,13 +90,13 @@ def test_a_data_key_has_the_requested_size_and_can_be_decrypted(kms: Any, given:
     assert len(kms.decrypt(CiphertextBlob=hidden["CiphertextBlob"])["Plaintext"]) == size
 
 
-def test_a_data_key_needs_a_size(kms: Any) -> None:
+def test_a_data_key_needs_a_size(kms):
     with refused("ValidationException", "either number of bytes or key spec"):
         kms.generate_data_key(KeyId=new_key(kms))
 
 
 @pytest.mark.parametrize("spec", ["RSA_2048", "ECC_NIST_P384", "ECC_NIST_EDWARDS25519"])
-def test_the_private_key_of_a_pair_can_be_decrypted(kms: Any, spec: str) -> None:
+def test_the_private_key_of_a_pair_can_be_decrypted(kms, spec):
     key = new_key(kms)
     made = kms.generate_data_key_pair(KeyId=key, KeyPairSpec=spec)
     opened = kms.decrypt(CiphertextBlob=made["PrivateKeyCiphertextBlob"])["Plaintext"]
@@ -113,9 +109,7 @@ def test_the_private_key_of_a_pair_can_be_decrypted(kms: Any, spec: str) -> None
     ("algorithm", "digest"),
     [("RSAES_OAEP_SHA_1", hashes.SHA1()), ("RSAES_OAEP_SHA_256", hashes.SHA256())],  # noqa: S303
 )
-def test_rsa_keys_decrypt_their_own_and_foreign_ciphertexts(
-    kms: Any, algorithm: str, digest: hashes.HashAlgorithm
-) -> None:
+def test_rsa_keys_decrypt_their_own_and_foreign_ciphertexts(kms, algorithm, digest):
     key = new_key(kms, "RSA_2048")
     public = load_der_public_key(kms.get_public_key(KeyId=key)["PublicKey"])
     assert isinstance(public, RSAPublicKey)
@@ -136,5 +130,5 @@ def test_rsa_keys_decrypt_their_own_and_foreign_ciphertexts(
         encrypt(kms, key)
 
 
-def test_random_bytes_differ(kms: Any) -> None:
+def test_random_bytes_differ(kms):
     assert len({kms.generate_random(NumberOfBytes=32)["Plaintext"] for _ in range(3)}) == 3

@@ -1,7 +1,5 @@
 """External key stores: KMS with ``hsmbridge xks`` as its proxy."""
 
-from __future__ import annotations
-
 import json
 import socket
 import threading
@@ -69,7 +67,7 @@ def key(kms: Any, store: str) -> str:
     return str(made["KeyId"])
 
 
-def test_the_description_has_the_proxy_but_no_secret(kms: Any, store: str, given: dict[str, Any]) -> None:
+def test_the_description_has_the_proxy_but_no_secret(kms, store, given):
     found = describe_store(kms, store)
     credential = given["XksProxyAuthenticationCredential"]
     assert found["ConnectionState"] == "CONNECTED"
@@ -82,7 +80,7 @@ def test_the_description_has_the_proxy_but_no_secret(kms: Any, store: str, given
     assert credential["RawSecretAccessKey"] not in str(found)
 
 
-def test_data_keys_are_encrypted_outside(kms: Any, key: str, proxy: Running) -> None:
+def test_data_keys_are_encrypted_outside(kms, key, proxy):
     made = kms.generate_data_key(KeyId=key, KeySpec="AES_256", EncryptionContext=CONTEXT)
     opened = kms.decrypt(CiphertextBlob=made["CiphertextBlob"], EncryptionContext=CONTEXT)
     assert opened["Plaintext"] == made["Plaintext"]
@@ -110,7 +108,7 @@ def traffic(monkeypatch: pytest.MonkeyPatch) -> list[bytes]:
     return found
 
 
-def test_the_proxy_sees_no_plaintext_no_data_key_and_no_context(kms: Any, key: str, traffic: list[bytes]) -> None:
+def test_the_proxy_sees_no_plaintext_no_data_key_and_no_context(kms, key, traffic):
     plaintext, context = b"card 4111" * 455, {"EncryptionContext": CONTEXT}
     blob = kms.encrypt(KeyId=key, Plaintext=plaintext, **context)["CiphertextBlob"]
     again = kms.re_encrypt(CiphertextBlob=blob, SourceEncryptionContext=CONTEXT, DestinationKeyId=key)
@@ -121,9 +119,7 @@ def test_the_proxy_sees_no_plaintext_no_data_key_and_no_context(kms: Any, key: s
     assert not any(secret in data for data in traffic for secret in (b"card 4111", made["Plaintext"], b"Team"))
 
 
-def test_a_key_of_commit_56060f1_still_decrypts_and_now_encrypts_twice(
-    region: Customer, kms: Any, store: str, proxy: Running, traffic: list[bytes]
-) -> None:
+def test_a_key_of_commit_56060f1_still_decrypts_and_now_encrypts_twice(region, kms, store, proxy, traffic):
     """It had no material in KMS's HSM, and gave the proxy the plaintext and the context."""
     proxy.add_key("old")
     service, new = region.service, {"Origin": "EXTERNAL_KEY_STORE", "CustomKeyStoreId": store, "XksKeyId": "old"}
@@ -152,7 +148,7 @@ def test_a_key_of_commit_56060f1_still_decrypts_and_now_encrypts_twice(
     assert not hsm.has_key(backing_key(record, material))
 
 
-def test_a_key_stays_enabled_without_its_external_key(kms: Any, store: str, proxy: Running) -> None:
+def test_a_key_stays_enabled_without_its_external_key(kms, store, proxy):
     proxy.add_key("lost")
     key = kms.create_key(Origin="EXTERNAL_KEY_STORE", CustomKeyStoreId=store, XksKeyId="lost")["KeyMetadata"]["KeyId"]
     assert run(proxy.home, ALICE, "key", "delete", "--filter", "attr.label=lost").exit_code == 0
@@ -162,9 +158,7 @@ def test_a_key_stays_enabled_without_its_external_key(kms: Any, store: str, prox
 
 
 @pytest.mark.parametrize("strictness", [Strictness.ON, Strictness.LIMITS])
-def test_a_proxy_slower_than_aws_allows_is_recorded(
-    region: Customer, kms: Any, store: str, key: str, strictness: Strictness, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_proxy_slower_than_aws_allows_is_recorded(region, kms, store, key, strictness, monkeypatch):
     send, seconds = Proxy.send, [0.3, 0.2]
 
     def slowly(*arguments: Any) -> Any:
@@ -181,7 +175,7 @@ def test_a_proxy_slower_than_aws_allows_is_recorded(
         assert rows() == {("slow-xks-proxy", "Encrypt"): 1}
 
 
-def test_only_unused_aes_256_keys_are_accepted(kms: Any, store: str, key: str, proxy: Running) -> None:
+def test_only_unused_aes_256_keys_are_accepted(kms, store, key, proxy):
     proxy.add_key("weak", 16)
     new = {"Origin": "EXTERNAL_KEY_STORE", "CustomKeyStoreId": store}
     for name, code in (
@@ -210,14 +204,12 @@ def test_only_unused_aes_256_keys_are_accepted(kms: Any, store: str, key: str, p
         ({}, "XksProxyUriInUseException"),
     ],
 )
-def test_a_wrong_proxy_configuration_is_refused(
-    kms: Any, store: str, given: dict[str, Any], changed: dict[str, Any], code: str
-) -> None:
+def test_a_wrong_proxy_configuration_is_refused(kms, store, given, changed, code):
     with refused(code):
         kms.create_custom_key_store(**{**given, "CustomKeyStoreName": "second", **changed})
 
 
-def test_kms_connects_to_nothing_but_proxies_of_this_machine(kms: Any, given: dict[str, Any]) -> None:
+def test_kms_connects_to_nothing_but_proxies_of_this_machine(kms, given):
     with socket.create_server(("127.0.0.1", 0)) as listener:
         listener.setblocking(False)
         port = listener.getsockname()[1]
@@ -229,7 +221,7 @@ def test_kms_connects_to_nothing_but_proxies_of_this_machine(kms: Any, given: di
             listener.accept()
 
 
-def test_credentials_change_while_the_store_is_connected(kms: Any, store: str, key: str, proxy: Running) -> None:
+def test_credentials_change_while_the_store_is_connected(kms, store, key, proxy):
     endpoint = proxy.variables["XKS_PROXY_URI_ENDPOINT"]
     blob = encrypt(kms, key)
     second = Path(proxy.run("add-key").strip())
@@ -249,9 +241,7 @@ def test_credentials_change_while_the_store_is_connected(kms: Any, store: str, k
     ("name", "value"),
     [("ciphertext", None), ("initializationVector", "AAAA"), ("ciphertextDataIntegrityValue", "AAAA"), ("", "")],
 )
-def test_a_damaged_response_is_refused(
-    kms: Any, key: str, monkeypatch: pytest.MonkeyPatch, name: str, value: str | None
-) -> None:
+def test_a_damaged_response_is_refused(kms, key, monkeypatch, name, value):
     send = URLLib3Session.send
 
     def damaged(session: URLLib3Session, request: AWSPreparedRequest) -> AWSResponse:
@@ -264,9 +254,7 @@ def test_a_damaged_response_is_refused(
         encrypt(kms, key)
 
 
-def test_a_proxy_that_hangs_keeps_only_one_caller_waiting(
-    region: Customer, kms: Any, store: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_proxy_that_hangs_keeps_only_one_caller_waiting(region, kms, store, monkeypatch):
     other, meanwhile = region.client("kms", account="444455556666"), []
     kms.disconnect_custom_key_store(CustomKeyStoreId=store)
     assert describe_store(kms, store)["ConnectionState"] == "DISCONNECTED"
@@ -277,9 +265,7 @@ def test_a_proxy_that_hangs_keeps_only_one_caller_waiting(
     assert meanwhile
 
 
-def test_connect_waits_for_the_timer_if_that_got_there_first(
-    kms: Any, store: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_connect_waits_for_the_timer_if_that_got_there_first(kms, store, monkeypatch):
     update, checking = KeyStoreConnections.update_connections, threading.Event()
 
     def slow_check(_proxy: Proxy) -> None:

@@ -1,7 +1,5 @@
 """Imported key material."""
 
-from __future__ import annotations
-
 import os
 from datetime import UTC, datetime, timedelta
 from typing import Any
@@ -53,7 +51,7 @@ def import_random(kms: Any, key: str, **more: Any) -> str:
     return import_material(kms, import_parameters(kms, key), os.urandom(32), **more)
 
 
-def test_a_key_works_once_it_is_imported_and_again_after_it_was_deleted(kms: Any) -> None:
+def test_a_key_works_once_it_is_imported_and_again_after_it_was_deleted(kms):
     key, material = new_key(kms, Origin="EXTERNAL"), os.urandom(32)
     shown = metadata(kms, key)
     assert (shown["KeyState"], shown["Enabled"], "ExpirationModel" in shown) == ("PendingImport", False, False)
@@ -70,7 +68,7 @@ def test_a_key_works_once_it_is_imported_and_again_after_it_was_deleted(kms: Any
     assert decrypt(kms, blob) == b"x"
 
 
-def test_material_expires(region: Customer, kms: Any) -> None:
+def test_material_expires(region, kms):
     key, material = new_key(kms, Origin="EXTERNAL"), os.urandom(32)
     given, until = import_parameters(kms, key), datetime.fromtimestamp(region.clock.now + DAY, UTC)
     with refused("ValidationException", "ValidTo"):
@@ -88,7 +86,7 @@ def test_material_expires(region: Customer, kms: Any) -> None:
     assert "ValidTo" not in metadata(kms, key)
 
 
-def test_imported_material_is_rotated(region: Customer, kms: Any) -> None:
+def test_imported_material_is_rotated(region, kms):
     key, first, second = new_key(kms, Origin="EXTERNAL"), os.urandom(32), os.urandom(32)
     given = import_parameters(kms, key)
     old = import_material(kms, given, first)
@@ -126,7 +124,7 @@ def material_states(kms: Any, key: str) -> dict[str, tuple[str, str]]:
     return {each["KeyMaterialId"]: (each["KeyMaterialState"], each["ImportState"]) for each in found}
 
 
-def test_material_that_waits_for_a_rotation_can_be_deleted(kms: Any) -> None:
+def test_material_that_waits_for_a_rotation_can_be_deleted(kms):
     key = new_key(kms, Origin="EXTERNAL")
     given = import_parameters(kms, key)
     old = import_material(kms, given, os.urandom(32))
@@ -142,7 +140,7 @@ def hsm_key_count(region: Customer, key: str) -> int:
     return len(region.service.hsms.region_hsm("eu-central-1").session.find({Attribute.LABEL: label}))
 
 
-def test_material_that_waits_for_a_rotation_is_deleted_with_its_key(region: Customer, kms: Any) -> None:
+def test_material_that_waits_for_a_rotation_is_deleted_with_its_key(region, kms):
     key = new_key(kms, Origin="EXTERNAL")
     for _ in range(2):
         import_random(kms, key, ImportType="NEW_KEY_MATERIAL")
@@ -154,7 +152,7 @@ def test_material_that_waits_for_a_rotation_is_deleted_with_its_key(region: Cust
     assert hsm_key_count(region, key) == 0
 
 
-def test_one_of_two_first_imports_fails(region: Customer, kms: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_one_of_two_first_imports_fails(region, kms, monkeypatch):
     key, read_token = new_key(kms, Origin="EXTERNAL"), region.service._read_token
 
     def late(*given: Any) -> tuple[bytes, str]:
@@ -168,7 +166,7 @@ def test_one_of_two_first_imports_fails(region: Customer, kms: Any, monkeypatch:
     assert (len(material_states(kms, key)), hsm_key_count(region, key)) == (1, 1)
 
 
-def test_one_of_two_concurrent_rotations_fails(region: Customer, kms: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_one_of_two_concurrent_rotations_fails(region, kms, monkeypatch):
     """A second rotation would need material that does not exist, and make the key unusable."""
     key, rotate = new_key(kms, Origin="EXTERNAL"), region.service.rotate
     for _ in range(2):
@@ -185,7 +183,7 @@ def test_one_of_two_concurrent_rotations_fails(region: Customer, kms: Any, monke
     assert encrypt(kms, key)
 
 
-def test_an_imported_key_of_commit_062df20_expires_and_rotates(region: Customer, kms: Any) -> None:
+def test_an_imported_key_of_commit_062df20_expires_and_rotates(region, kms):
     """It stored the expiration in the key, not with the material."""
     key, until = new_key(kms, Origin="EXTERNAL"), region.clock.now + DAY
     given, material = import_parameters(kms, key), os.urandom(32)
@@ -203,7 +201,7 @@ def test_an_imported_key_of_commit_062df20_expires_and_rotates(region: Customer,
     assert state(kms, key) == "PendingImport"
 
 
-def test_material_can_be_deleted_while_the_key_is_pending_deletion(kms: Any) -> None:
+def test_material_can_be_deleted_while_the_key_is_pending_deletion(kms):
     key = new_key(kms, Origin="EXTERNAL")
     import_random(kms, key)
     kms.schedule_key_deletion(KeyId=key)
@@ -214,7 +212,7 @@ def test_material_can_be_deleted_while_the_key_is_pending_deletion(kms: Any) -> 
 
 
 @pytest.mark.parametrize("algorithm", ["RSAES_OAEP_SHA_1", "RSA_AES_KEY_WRAP_SHA_1", "RSA_AES_KEY_WRAP_SHA_256"])
-def test_a_key_pair_can_be_imported(kms: Any, algorithm: str) -> None:
+def test_a_key_pair_can_be_imported(kms, algorithm):
     key, pair = new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY", Origin="EXTERNAL"), ec.generate_private_key(ec.SECP256R1())
     kms.import_key_material(**wrap(import_parameters(kms, key, algorithm), encode(pair), algorithm), **FOREVER)
     assert kms.get_public_key(KeyId=key)["PublicKey"] == encode(pair.public_key())
@@ -224,13 +222,13 @@ def test_a_key_pair_can_be_imported(kms: Any, algorithm: str) -> None:
     assert kms.verify(Signature=signature, **given)["SignatureValid"] is True
 
 
-def test_an_ec_key_may_lack_leading_zeros(kms: Any) -> None:
+def test_an_ec_key_may_lack_leading_zeros(kms):
     key = new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY", Origin="EXTERNAL")
     import_material(kms, import_parameters(kms, key), SHORT_EC)
     assert kms.get_public_key(KeyId=key)["PublicKey"] == encode(P256.public_key())
 
 
-def test_an_hmac_key_can_be_imported(kms: Any) -> None:
+def test_an_hmac_key_can_be_imported(kms):
     key, material = new_key(kms, "HMAC_256", "GENERATE_VERIFY_MAC", Origin="EXTERNAL"), os.urandom(32)
     import_material(kms, import_parameters(kms, key), material)
     code = HMAC(material, hashes.SHA256())
@@ -239,7 +237,7 @@ def test_an_hmac_key_can_be_imported(kms: Any) -> None:
 
 
 @pytest.mark.parametrize("strictness", [Strictness.OFF, Strictness.ON])
-def test_aws_unwraps_only_key_pairs_with_rsa_and_aes(region: Customer, kms: Any, strictness: Strictness) -> None:
+def test_aws_unwraps_only_key_pairs_with_rsa_and_aes(region, kms, strictness):
     secret, pair = new_key(kms, Origin="EXTERNAL"), new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY", Origin="EXTERNAL")
     with recording(region, strictness) as rows:
         import_parameters(kms, secret)
@@ -249,7 +247,7 @@ def test_aws_unwraps_only_key_pairs_with_rsa_and_aes(region: Customer, kms: Any,
         assert [use for use in rows() if use[0] != "kms-rate"] == [("rsa-aes-for-secrets", "SYMMETRIC_DEFAULT")]
 
 
-def test_wrong_material_and_wrong_tokens_are_refused(region: Customer, kms: Any) -> None:
+def test_wrong_material_and_wrong_tokens_are_refused(region, kms):
     key, other = new_key(kms, Origin="EXTERNAL"), new_key(kms, Origin="EXTERNAL")
     made = import_parameters(kms, key)
     given = wrap(made, os.urandom(32))
@@ -265,7 +263,7 @@ def test_wrong_material_and_wrong_tokens_are_refused(region: Customer, kms: Any)
         kms.import_key_material(**given, **FOREVER)
 
 
-def test_an_ml_dsa_key_of_an_earlier_version_still_accepts_material(region: Customer, kms: Any) -> None:
+def test_an_ml_dsa_key_of_an_earlier_version_still_accepts_material(region, kms):
     """CreateKey used to allow such keys."""
     key, private = new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY", Origin="EXTERNAL"), mldsa.MLDSA44PrivateKey.generate()
     old = {"KeySpec": "ML_DSA_44", "CustomerMasterKeySpec": "ML_DSA_44", "SigningAlgorithms": ["ML_DSA_SHAKE_256"]}

@@ -1,26 +1,22 @@
 """The life cycle of KMS keys, with their aliases, tags and rotations."""
 
-from __future__ import annotations
-
 import re
 from datetime import timedelta
 from functools import partial
 from pathlib import Path
-from typing import Any
 from unittest.mock import Mock
 
 import pytest
 from botocore import xform_name
 
 from aws.account import DAY
-from aws.customer import Customer
 from aws.kms import encrypt, metadata, new_key, refused, state
 from bridge.aws.kms import Kms
 from bridge.aws.kms.key_specs import SPECS
 from bridge.aws.service_models import service_model
 
 
-def test_a_new_key_is_described_as_requested(kms: Any) -> None:
+def test_a_new_key_is_described_as_requested(kms):
     made = kms.create_key(Description="for tests", Tags=[{"TagKey": "team", "TagValue": "blue"}])["KeyMetadata"]
     assert made["Arn"] == f"arn:aws:kms:eu-central-1:111122223333:key/{made['KeyId']}"
     assert (made["KeyState"], made["Enabled"], made["Origin"]) == ("Enabled", True, "AWS_KMS")
@@ -40,12 +36,12 @@ def test_a_new_key_is_described_as_requested(kms: Any) -> None:
         ("alias/aws/none", "NotFoundException"),
     ],
 )
-def test_unknown_keys_are_refused(kms: Any, name: str, code: str) -> None:
+def test_unknown_keys_are_refused(kms, name, code):
     with refused(code):
         kms.describe_key(KeyId=name)
 
 
-def test_a_key_is_deleted_after_its_waiting_period(region: Customer, kms: Any) -> None:
+def test_a_key_is_deleted_after_its_waiting_period(region, kms):
     key = new_key(kms)
     blob = encrypt(kms, key)
     kms.create_alias(AliasName="alias/doomed", TargetKeyId=key)
@@ -69,7 +65,7 @@ def test_a_key_is_deleted_after_its_waiting_period(region: Customer, kms: Any) -
     assert (name, facts["responseElements"]["keyId"]) == ("DeleteKey", shown["Arn"])
 
 
-def test_keys_are_deleted_even_if_the_log_fails(region: Customer, kms: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_keys_are_deleted_even_if_the_log_fails(region, kms, monkeypatch):
     monkeypatch.setattr(region.service.trail, "record_service_event", Mock(side_effect=OSError("the disk is full")))
     key, other = new_key(kms), new_key(kms)
     for name in (key, other):
@@ -80,7 +76,7 @@ def test_keys_are_deleted_even_if_the_log_fails(region: Customer, kms: Any, monk
             kms.describe_key(KeyId=name)
 
 
-def test_rotation_adds_material_and_old_ciphertexts_still_decrypt(region: Customer, kms: Any) -> None:
+def test_rotation_adds_material_and_old_ciphertexts_still_decrypt(region, kms):
     key = new_key(kms)
     blob = kms.encrypt(KeyId=key, Plaintext=b"old")["CiphertextBlob"]
     assert kms.get_key_rotation_status(KeyId=key)["KeyRotationEnabled"] is False
@@ -103,7 +99,7 @@ def test_rotation_adds_material_and_old_ciphertexts_still_decrypt(region: Custom
     assert len(kms.list_key_rotations(KeyId=key)["Rotations"]) == 2
 
 
-def test_a_disabled_key_is_rotated_when_it_is_enabled_again(region: Customer, kms: Any) -> None:
+def test_a_disabled_key_is_rotated_when_it_is_enabled_again(region, kms):
     key = new_key(kms)
     kms.enable_key_rotation(KeyId=key)
     kms.disable_key(KeyId=key)
@@ -115,7 +111,7 @@ def test_a_disabled_key_is_rotated_when_it_is_enabled_again(region: Customer, km
     assert status["NextRotationDate"] - rotation["RotationDate"] == timedelta(days=365)
 
 
-def test_a_key_pair_has_a_rotation_status_but_cannot_rotate(kms: Any) -> None:
+def test_a_key_pair_has_a_rotation_status_but_cannot_rotate(kms):
     pair = new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY")
     status = kms.get_key_rotation_status(KeyId=pair)  # Terraform asks for it
     assert (status["KeyRotationEnabled"], "RotationPeriodInDays" in status) == (False, False)
@@ -124,7 +120,7 @@ def test_a_key_pair_has_a_rotation_status_but_cannot_rotate(kms: Any) -> None:
             rotate(KeyId=pair)
 
 
-def test_on_demand_rotations_are_limited(kms: Any) -> None:
+def test_on_demand_rotations_are_limited(kms):
     key = new_key(kms)
     for _ in range(25):
         kms.rotate_key_on_demand(KeyId=key)
@@ -132,7 +128,7 @@ def test_on_demand_rotations_are_limited(kms: Any) -> None:
         kms.rotate_key_on_demand(KeyId=key)
 
 
-def test_aliases_name_keys(kms: Any) -> None:
+def test_aliases_name_keys(kms):
     first, second = new_key(kms), new_key(kms)
     kms.create_alias(AliasName="alias/app", TargetKeyId=first)
     blob = encrypt(kms, "alias/app")
@@ -154,7 +150,7 @@ def test_aliases_name_keys(kms: Any) -> None:
             kms.create_alias(AliasName=name, TargetKeyId=first)
 
 
-def test_an_alias_needs_the_prefix_and_no_reserved_name(kms: Any) -> None:
+def test_an_alias_needs_the_prefix_and_no_reserved_name(kms):
     key = new_key(kms)
     for change in (
         *(partial(each, TargetKeyId=key) for each in (kms.create_alias, kms.update_alias)),
@@ -166,7 +162,7 @@ def test_an_alias_needs_the_prefix_and_no_reserved_name(kms: Any) -> None:
             change(AliasName="alias/aws/app")
 
 
-def test_an_alias_moves_to_a_key_of_the_same_type(kms: Any) -> None:
+def test_an_alias_moves_to_a_key_of_the_same_type(kms):
     kms.create_alias(AliasName="alias/typed", TargetKeyId=new_key(kms))
     others = [("RSA_2048", "ENCRYPT_DECRYPT"), ("HMAC_256", "GENERATE_VERIFY_MAC"), ("ECC_NIST_P256", "SIGN_VERIFY")]
     for spec, usage in others:
@@ -174,7 +170,7 @@ def test_an_alias_moves_to_a_key_of_the_same_type(kms: Any) -> None:
             kms.update_alias(AliasName="alias/typed", TargetKeyId=new_key(kms, spec, usage))
 
 
-def test_a_key_has_at_most_fifty_aliases(kms: Any) -> None:
+def test_a_key_has_at_most_fifty_aliases(kms):
     key, other = new_key(kms), new_key(kms)
     for number in range(50):
         kms.create_alias(AliasName=f"alias/many/{number}", TargetKeyId=key)
@@ -186,7 +182,7 @@ def test_a_key_has_at_most_fifty_aliases(kms: Any) -> None:
     assert metadata(kms, "alias/one-more")["KeyId"] == other
 
 
-def test_only_its_service_can_use_an_aws_managed_key(region: Customer) -> None:
+def test_only_its_service_can_use_an_aws_managed_key(region):
     there, name = region.client("kms", "eu-west-2"), "alias/aws/s3"
     before = {alias["AliasName"]: alias for alias in there.list_aliases()["Aliases"]}
     assert "TargetKeyId" not in before[name]
@@ -208,14 +204,14 @@ def test_only_its_service_can_use_an_aws_managed_key(region: Customer) -> None:
     assert metadata(elsewhere, name)["KeyId"] != made["KeyId"]
 
 
-def test_the_deprecated_spec_parameter_works_and_a_policy_is_returned_unchanged(kms: Any) -> None:
+def test_the_deprecated_spec_parameter_works_and_a_policy_is_returned_unchanged(kms):
     """Terraform sends this parameter, and compares the policy's text."""
     policy = kms.get_key_policy(KeyId=new_key(kms))["Policy"]
     key = kms.create_key(CustomerMasterKeySpec="ECC_NIST_P256", KeyUsage="SIGN_VERIFY", Policy=policy)["KeyMetadata"]
     assert (key["KeySpec"], kms.get_key_policy(KeyId=key["KeyId"])["Policy"]) == ("ECC_NIST_P256", policy)
 
 
-def test_tags_are_added_replaced_and_removed(kms: Any) -> None:
+def test_tags_are_added_replaced_and_removed(kms):
     key = new_key(kms, Tags=[{"TagKey": "a", "TagValue": "1"}, {"TagKey": "b", "TagValue": "2"}])
     kms.tag_resource(KeyId=key, Tags=[{"TagKey": "b", "TagValue": "3"}, {"TagKey": "c", "TagValue": "4"}])
     kms.untag_resource(KeyId=key, TagKeys=["a", "none"])
@@ -224,7 +220,7 @@ def test_tags_are_added_replaced_and_removed(kms: Any) -> None:
         kms.tag_resource(KeyId=key, Tags=[{"TagKey": str(number), "TagValue": ""} for number in range(49)])
 
 
-def test_lists_have_pages(region: Customer) -> None:
+def test_lists_have_pages(region):
     there = region.client("kms", "us-east-1")
     keys = {new_key(there) for _ in range(5)}
     pages = list(there.get_paginator("list_keys").paginate(PaginationConfig={"PageSize": 2}))
@@ -236,22 +232,22 @@ def test_lists_have_pages(region: Customer) -> None:
     assert [len(there.list_aliases(**given)["Aliases"]) for given in ({}, {"Limit": 1000})] == [50, 100]
 
 
-def test_unsupported_specs_are_refused(kms: Any) -> None:
+def test_unsupported_specs_are_refused(kms):
     with refused("UnsupportedOperationException", "AWS has SM2 keys, but hsmbridge does not."):
         new_key(kms, "SM2", "SIGN_VERIFY")
     with refused("UnsupportedOperationException", "hsmbridge does not: use ML_KEM_768 or ML_KEM_1024."):
         new_key(kms, "ML_KEM_512", "ENCAPSULATE_DECAPSULATE")
 
 
-def test_both_spec_parameters_together_are_refused(kms: Any) -> None:
+def test_both_spec_parameters_together_are_refused(kms):
     with refused("ValidationException", "in the same request"):
         kms.create_key(KeySpec="RSA_2048", CustomerMasterKeySpec="RSA_2048")
 
 
-def test_every_operation_of_the_model_exists() -> None:
+def test_every_operation_of_the_model_exists():
     assert [name for name in service_model("kms").operation_names if not hasattr(Kms, xform_name(name))] == []
 
 
-def test_the_docs_list_the_unsupported_specs() -> None:
+def test_the_docs_list_the_unsupported_specs():
     (names,) = re.findall(r"all key specs but ([^.]+)\.", (Path(__file__).parents[2] / "docs/kms.md").read_text())
     assert set(re.findall(r"`([^`]+)`", names)) == set(service_model("kms").shape_for("KeySpec").enum) - SPECS.keys()

@@ -1,7 +1,5 @@
 """Multi-Region keys: a primary key, and replicas in other regions."""
 
-from __future__ import annotations
-
 import json
 import os
 from datetime import timedelta
@@ -36,7 +34,7 @@ def regions_of(client: Any, key: str) -> tuple[str, str, list[str]]:
     return shown["MultiRegionKeyType"], shown["PrimaryKey"]["Region"], [each["Region"] for each in shown["ReplicaKeys"]]
 
 
-def test_a_replica_is_described_with_its_related_keys(kms: Any, west: Any) -> None:
+def test_a_replica_is_described_with_its_related_keys(kms, west):
     tags = [{"TagKey": "team", "TagValue": "blue"}]
     made = kms.create_key(MultiRegion=True, Description="here", Tags=tags)["KeyMetadata"]
     key = made["KeyId"]
@@ -60,7 +58,7 @@ def test_a_replica_is_described_with_its_related_keys(kms: Any, west: Any) -> No
         kms.replicate_key(KeyId=new_key(kms), ReplicaRegion="eu-west-1")
 
 
-def test_each_region_decrypts_for_the_other_also_after_a_rotation(region: Customer, kms: Any, west: Any) -> None:
+def test_each_region_decrypts_for_the_other_also_after_a_rotation(region, kms, west):
     key = new_replicated_key(kms)
     blobs = [encrypt(client, key) for client in (kms, west)]
     kms.enable_key_rotation(KeyId=key)
@@ -78,13 +76,13 @@ def test_each_region_decrypts_for_the_other_also_after_a_rotation(region: Custom
             rotate(KeyId=key)
 
 
-def test_a_replica_verifies_signatures_of_its_primary_key(kms: Any, west: Any) -> None:
+def test_a_replica_verifies_signatures_of_its_primary_key(kms, west):
     key = new_replicated_key(kms, spec="ECC_NIST_P256", usage="SIGN_VERIFY")
     given = {"KeyId": key, "Message": b"x", "SigningAlgorithm": "ECDSA_SHA_256"}
     assert west.verify(Signature=kms.sign(**given)["Signature"], **given)["SignatureValid"] is True
 
 
-def test_each_key_has_its_own_state_policy_and_aliases(kms: Any, west: Any) -> None:
+def test_each_key_has_its_own_state_policy_and_aliases(kms, west):
     key = new_replicated_key(kms)
     west.disable_key(KeyId=key)
     west.create_alias(AliasName="alias/west", TargetKeyId=key)
@@ -94,7 +92,7 @@ def test_each_key_has_its_own_state_policy_and_aliases(kms: Any, west: Any) -> N
     assert kms.list_aliases(KeyId=key)["Aliases"] == []
 
 
-def test_another_region_becomes_the_primary_one(region: Customer, kms: Any, west: Any) -> None:
+def test_another_region_becomes_the_primary_one(region, kms, west):
     key = new_replicated_key(kms)
     kms.replicate_key(KeyId=key, ReplicaRegion="eu-west-1")
     kms.enable_key_rotation(KeyId=key)
@@ -109,7 +107,7 @@ def test_another_region_becomes_the_primary_one(region: Customer, kms: Any, west
         kms.update_primary_region(KeyId=key, PrimaryRegion=THERE)
 
 
-def test_a_primary_key_outlives_its_replicas(region: Customer, kms: Any, west: Any) -> None:
+def test_a_primary_key_outlives_its_replicas(region, kms, west):
     key = new_replicated_key(kms)
     blob = encrypt(west, key)
     planned = kms.schedule_key_deletion(KeyId=key, PendingWindowInDays=7)
@@ -130,7 +128,7 @@ def test_a_primary_key_outlives_its_replicas(region: Customer, kms: Any, west: A
     assert decrypt(west, blob) == b"x"
 
 
-def test_imported_material_is_imported_in_each_region(region: Customer, kms: Any, west: Any) -> None:
+def test_imported_material_is_imported_in_each_region(region, kms, west):
     key, first, second = new_key(kms, MultiRegion=True, Origin="EXTERNAL"), os.urandom(32), os.urandom(32)
     here = import_parameters(kms, key)
     old = import_material(kms, here, first)
@@ -165,7 +163,7 @@ def test_imported_material_is_imported_in_each_region(region: Customer, kms: Any
     assert [state(client, key) for client in (kms, west, new_region)] == ["Enabled", "PendingImport", "PendingImport"]
 
 
-def test_a_replica_shows_the_descriptions_of_materials_before_their_import(kms: Any, west: Any) -> None:
+def test_a_replica_shows_the_descriptions_of_materials_before_their_import(kms, west):
     key, material = new_key(kms, MultiRegion=True, Origin="EXTERNAL"), os.urandom(32)
     here = import_parameters(kms, key)
     import_material(kms, here, material, KeyMaterialDescription="first")
@@ -179,9 +177,7 @@ def test_a_replica_shows_the_descriptions_of_materials_before_their_import(kms: 
 
 
 @pytest.mark.parametrize("strictness", [Strictness.OFF, Strictness.ON])
-def test_use_right_after_replication_or_promotion_is_recorded(
-    region: Customer, kms: Any, west: Any, strictness: Strictness
-) -> None:
+def test_use_right_after_replication_or_promotion_is_recorded(region, kms, west, strictness):
     strict = strictness is Strictness.ON
     with recording(region, strictness) as rows:
         key = new_replicated_key(kms)
@@ -199,7 +195,7 @@ def test_use_right_after_replication_or_promotion_is_recorded(
         assert rows() == {("replica-at-once", "Decrypt"): 1, ("replica-at-once", "EnableKey"): 1}
 
 
-def test_replication_needs_permissions_in_both_regions(region: Customer, kms: Any) -> None:
+def test_replication_needs_permissions_in_both_regions(region, kms):
     key = new_key(kms, MultiRegion=True)
 
     def allowed(user: str, action: str, **condition: str) -> Any:

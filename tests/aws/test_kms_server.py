@@ -1,7 +1,5 @@
 """KMS through the server: the CloudTrail log, the Encryption SDK, and concurrent calls."""
 
-from __future__ import annotations
-
 import base64
 import json
 from concurrent.futures import ThreadPoolExecutor
@@ -19,7 +17,7 @@ def events(served: Served, name: str) -> list[dict[str, Any]]:
     return [event for event in map(json.loads, lines) if event["eventName"] == name]
 
 
-def test_the_log_names_the_backing_key_and_no_secret(served: Served) -> None:
+def test_the_log_names_the_backing_key_and_no_secret(served):
     kms = served.client("kms")
     key = kms.create_key()["KeyMetadata"]
     data_key = kms.generate_data_key(KeyId=key["KeyId"], KeySpec="AES_256", EncryptionContext={"Team": "blue"})
@@ -41,7 +39,7 @@ def test_the_log_names_the_backing_key_and_no_secret(served: Served) -> None:
     assert b"very-secret" not in logged
 
 
-def test_the_log_has_encapsulations_without_their_secrets(served: Served) -> None:
+def test_the_log_has_encapsulations_without_their_secrets(served):
     kms = served.client("kms")
     key = new_key(kms, "ML_KEM_768", "ENCAPSULATE_DECAPSULATE")
     blob = kms.encapsulate(KeyId=key, EncapsulationAlgorithm="ML_KEM")["SharedSecretCiphertextBlob"]
@@ -55,7 +53,7 @@ def test_the_log_has_encapsulations_without_their_secrets(served: Served) -> Non
     assert kms.get_key_last_usage(KeyId=key)["KeyLastUsage"]["Operation"] == "Decapsulate"
 
 
-def test_the_last_usage_of_a_key_comes_from_the_log(served: Served) -> None:
+def test_the_last_usage_of_a_key_comes_from_the_log(served):
     kms = served.client("kms")
     first, second = (kms.create_key()["KeyMetadata"]["Arn"] for _ in range(2))
     before = kms.get_key_last_usage(KeyId=first)
@@ -73,7 +71,7 @@ def test_the_last_usage_of_a_key_comes_from_the_log(served: Served) -> None:
         assert (used["Operation"], used["KmsRequestId"]) == ("ReEncrypt", request)
 
 
-def test_a_policy_can_protect_a_recently_created_or_used_key(served: Served) -> None:
+def test_a_policy_can_protect_a_recently_created_or_used_key(served):
     kms = served.client("kms")
     everything = {"Effect": "Allow", "Principal": "*", "Action": "kms:*", "Resource": "*"}
 
@@ -91,7 +89,7 @@ def test_a_policy_can_protect_a_recently_created_or_used_key(served: Served) -> 
         end(KeyId=free)
 
 
-def test_the_encryption_sdk_decrypts_with_a_replica(served: Served) -> None:
+def test_the_encryption_sdk_decrypts_with_a_replica(served):
     here, there = (served.client("kms", region=region) for region in (REGION, "eu-west-1"))
     key = new_key(here, MultiRegion=True)
     here.replicate_key(KeyId=key, ReplicaRegion="eu-west-1")
@@ -105,7 +103,7 @@ def test_the_encryption_sdk_decrypts_with_a_replica(served: Served) -> None:
         assert client.decrypt(source=sealed, key_provider=providers[1])[0] == b"x" * 9
 
 
-def test_concurrent_calls_get_their_own_responses_and_log_events(served: Served) -> None:
+def test_concurrent_calls_get_their_own_responses_and_log_events(served):
     kms = served.client("kms")
     first, second = new_key(kms), new_key(kms)
 

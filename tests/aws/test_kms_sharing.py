@@ -1,7 +1,5 @@
 """KMS keys that are shared with other accounts, as by AWS RAM."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 
@@ -29,7 +27,7 @@ def pages(kms: Any, **given: Any) -> list[list[str]]:
     return [[key["KeyArn"] for key in page["Keys"]] for page in kms.get_paginator("list_keys").paginate(**given)]
 
 
-def test_a_share_allows_another_account_until_it_is_removed(region: Customer, kms: Any) -> None:
+def test_a_share_allows_another_account_until_it_is_removed(region, kms):
     arn, others = new_arn(kms, MultiRegion=True), region.client("kms", account=OTHERS)
     assert not share(region, arn, OTHERS)
     blob = others.generate_data_key(KeyId=arn, KeySpec="AES_256")["CiphertextBlob"]
@@ -52,7 +50,7 @@ def test_a_share_allows_another_account_until_it_is_removed(region: Customer, km
     assert pages(others, ResourceOwners=SHARED) == [[]]
 
 
-def test_a_shared_key_has_a_second_read_only_policy(region: Customer, kms: Any) -> None:
+def test_a_shared_key_has_a_second_read_only_policy(region, kms):
     key = {"KeyId": new_arn(kms)}
     with refused("NotFoundException"):
         kms.get_key_policy(**key, PolicyName="AWS_RAM")
@@ -65,7 +63,7 @@ def test_a_shared_key_has_a_second_read_only_policy(region: Customer, kms: Any) 
         kms.put_key_policy(**key, PolicyName="AWS_RAM", Policy=text)
 
 
-def test_shared_keys_are_listed_on_request_after_the_own_ones(region: Customer, kms: Any) -> None:
+def test_shared_keys_are_listed_on_request_after_the_own_ones(region, kms):
     account = "555566667777"
     consumer = region.client("kms", account=account)
     own = sorted(new_arn(consumer) for _ in range(3))
@@ -84,7 +82,7 @@ def test_shared_keys_are_listed_on_request_after_the_own_ones(region: Customer, 
             consumer.list_keys(ResourceOwners=then, Marker=marker)
 
 
-def test_only_customers_keys_are_shared_and_only_with_other_accounts(region: Customer, kms: Any) -> None:
+def test_only_customers_keys_are_shared_and_only_with_other_accounts(region, kms):
     arn = new_arn(kms)
     for wrong in (arn.rpartition("/")[2], metadata(kms, "alias/aws/s3")["Arn"]):
         assert "There is no customer managed key" in share(region, wrong, OTHERS)

@@ -1,7 +1,5 @@
 """Signatures, authentication codes and ECDH with KMS keys, checked against ``cryptography``."""
 
-from __future__ import annotations
-
 import hashlib
 from functools import cache
 from typing import Any
@@ -45,7 +43,7 @@ def signing_key(kms: Any, spec: str) -> str:
         ("ECC_NIST_EDWARDS25519", "ED25519_SHA_512"),
     ],
 )
-def test_signatures_verify_locally_and_in_kms(kms: Any, spec: str, algorithm: str) -> None:
+def test_signatures_verify_locally_and_in_kms(kms, spec, algorithm):
     key = signing_key(kms, spec)
     signature = kms.sign(KeyId=key, Message=MESSAGE, SigningAlgorithm=algorithm)["Signature"]
     shown = kms.get_public_key(KeyId=key)
@@ -58,7 +56,7 @@ def test_signatures_verify_locally_and_in_kms(kms: Any, spec: str, algorithm: st
         assert kms.verify(Message=digest, MessageType="DIGEST", **given)["SignatureValid"] is True
 
 
-def test_ml_dsa_signs_messages_and_external_mu_but_no_digests(kms: Any) -> None:
+def test_ml_dsa_signs_messages_and_external_mu_but_no_digests(kms):
     given = {"KeyId": signing_key(kms, "ML_DSA_65"), "SigningAlgorithm": "ML_DSA_SHAKE_256", "Message": bytes(64)}
     for kind in ("RAW", "EXTERNAL_MU"):
         signature = kms.sign(MessageType=kind, **given)["Signature"]
@@ -68,7 +66,7 @@ def test_ml_dsa_signs_messages_and_external_mu_but_no_digests(kms: Any) -> None:
 
 
 @pytest.mark.parametrize("bits", [224, 256, 384, 512])
-def test_a_mac_has_the_size_of_its_key_and_verifies(kms: Any, bits: int) -> None:
+def test_a_mac_has_the_size_of_its_key_and_verifies(kms, bits):
     key, algorithm = new_key(kms, f"HMAC_{bits}", "GENERATE_VERIFY_MAC"), f"HMAC_SHA_{bits}"
     code = kms.generate_mac(KeyId=key, Message=MESSAGE, MacAlgorithm=algorithm)["Mac"]
     assert len(code) == bits // 8
@@ -83,7 +81,7 @@ def public_der(key: ec.EllipticCurvePrivateKey) -> bytes:
     ("spec", "curve"),
     [("ECC_NIST_P256", ec.SECP256R1()), ("ECC_NIST_P384", ec.SECP384R1()), ("ECC_NIST_P521", ec.SECP521R1())],
 )
-def test_both_sides_derive_the_same_secret(kms: Any, spec: str, curve: ec.EllipticCurve) -> None:
+def test_both_sides_derive_the_same_secret(kms, spec, curve):
     key, other = new_key(kms, spec, "KEY_AGREEMENT"), ec.generate_private_key(curve)
     shown = kms.get_public_key(KeyId=key)
     assert shown["KeyAgreementAlgorithms"] == ["ECDH"]
@@ -94,7 +92,7 @@ def test_both_sides_derive_the_same_secret(kms: Any, spec: str, curve: ec.Ellipt
     assert (derived["KeyId"][-36:], derived["KeyOrigin"]) == (key, "AWS_KMS")
 
 
-def test_key_agreement_needs_the_same_curve_and_a_key_for_it(kms: Any) -> None:
+def test_key_agreement_needs_the_same_curve_and_a_key_for_it(kms):
     peer = {"KeyAgreementAlgorithm": "ECDH", "PublicKey": public_der(ec.generate_private_key(ec.SECP384R1()))}
     with refused("ValidationException", None):
         kms.derive_shared_secret(KeyId=new_key(kms, "ECC_NIST_P256", "KEY_AGREEMENT"), **peer)

@@ -3,8 +3,6 @@
 The state Unavailable is in the tests of key stores. Creating and Updating are in the tests of replicas.
 """
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from typing import Any
 
@@ -12,7 +10,6 @@ import pytest
 from botocore.exceptions import ClientError
 
 from aws.account import DAY
-from aws.customer import Customer
 from aws.kms import encrypt, metadata, new_key, state
 from aws.test_kms_importing import import_random
 
@@ -69,9 +66,7 @@ def outcomes(kms: Any, key: str, blob: bytes, operations: list[str]) -> dict[str
         ("deleted", USES + SWITCHES + CHANGES, "KMSInvalidStateException: is pending replica deletion."),
     ],
 )
-def test_each_state_refuses_its_operations(
-    region: Customer, kms: Any, how: str, refusing: list[str], refusal: str
-) -> None:
+def test_each_state_refuses_its_operations(region, kms, how, refusing, refusal):
     key, until = new_key(kms, Origin="EXTERNAL", MultiRegion=True), datetime.fromtimestamp(region.clock.now + DAY, UTC)
     import_random(kms, key, ExpirationModel="KEY_MATERIAL_EXPIRES", ValidTo=until)
     blob = encrypt(kms, key)
@@ -85,7 +80,7 @@ def test_each_state_refuses_its_operations(
     assert outcomes(kms, key, blob, operations) == {name: refusal if name in refusing else "" for name in operations}
 
 
-def test_a_key_before_its_first_import_refuses_use_and_rotation(kms: Any) -> None:
+def test_a_key_before_its_first_import_refuses_use_and_rotation(kms):
     key = new_key(kms, Origin="EXTERNAL", MultiRegion=True)
     refusing = [name for name in USES + SWITCHES if name not in ("decrypt", "re_encrypt")]
     rotation = ["disable_key_rotation", "enable_key_rotation", "get_key_rotation_status"]

@@ -1,11 +1,8 @@
 """Custom key stores: KMS keys in the customer's own cluster, and changes to that cluster."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from contextlib import closing, contextmanager, suppress
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -55,7 +52,7 @@ def as_kmsuser(store: KeyStore) -> Iterator[Session]:
         yield session
 
 
-def test_the_key_is_in_the_cluster_and_decrypts_data_keys_there(store: KeyStore) -> None:
+def test_the_key_is_in_the_cluster_and_decrypts_data_keys_there(store):
     client, key = store.client, store.new_key()
     arn = metadata(client, key)["Arn"]
     data_key = client.generate_data_key(KeyId=key, KeySpec="AES_256", EncryptionContext={"a": "b"})
@@ -71,7 +68,7 @@ def test_the_key_is_in_the_cluster_and_decrypts_data_keys_there(store: KeyStore)
         assert opened == data_key["Plaintext"]
 
 
-def test_keys_in_the_store_encrypt_like_other_keys(store: KeyStore) -> None:
+def test_keys_in_the_store_encrypt_like_other_keys(store):
     client, key = store.client, store.new_key()
     shown = metadata(client, key)
     assert (shown["Origin"], shown["CustomKeyStoreId"]) == ("AWS_CLOUDHSM", store.identifier)
@@ -84,7 +81,7 @@ def test_keys_in_the_store_encrypt_like_other_keys(store: KeyStore) -> None:
     assert len(client.generate_random(NumberOfBytes=9, CustomKeyStoreId=store.identifier)["Plaintext"]) == 9
 
 
-def test_other_specs_rotation_and_data_key_pairs_are_refused(store: KeyStore) -> None:
+def test_other_specs_rotation_and_data_key_pairs_are_refused(store):
     client, key = store.client, store.new_key()
     for spec, usage in (("RSA_2048", "SIGN_VERIFY"), ("HMAC_256", "GENERATE_VERIFY_MAC")):
         with refused("UnsupportedOperationException"):
@@ -98,7 +95,7 @@ def test_other_specs_rotation_and_data_key_pairs_are_refused(store: KeyStore) ->
         client.create_key(Origin="AWS_CLOUDHSM")
 
 
-def test_the_asymmetric_option_allows_key_pairs(store: KeyStore, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_asymmetric_option_allows_key_pairs(store, monkeypatch):
     monkeypatch.setattr(store.customer.service, "asymmetric", True)
     key = store.new_key(KeySpec="ECC_NIST_P256", KeyUsage="SIGN_VERIFY")
     given = {"KeyId": key, "Message": b"x", "SigningAlgorithm": "ECDSA_SHA_256"}
@@ -110,7 +107,7 @@ def test_the_asymmetric_option_allows_key_pairs(store: KeyStore, monkeypatch: py
         store.new_key(KeySpec="ML_KEM_768", KeyUsage="ENCAPSULATE_DECAPSULATE")
 
 
-def test_the_server_passes_the_asymmetric_option_on(tmp_path: Path) -> None:
+def test_the_server_passes_the_asymmetric_option_on(tmp_path):
     (tmp_path / "aws").mkdir()
     for switched_on in (False, True):
         records = Records(tmp_path / "state.db")
@@ -122,7 +119,7 @@ def test_the_server_passes_the_asymmetric_option_on(tmp_path: Path) -> None:
         assert kms.asymmetric is switched_on
 
 
-def test_kms_alone_knows_the_password_and_stays_logged_in(store: KeyStore) -> None:
+def test_kms_alone_knows_the_password_and_stays_logged_in(store):
     with closing(Cluster(store.home)) as cluster, hsm_refuses(ReturnCode.PIN_INCORRECT):
         cluster.open_session().login(Role.CRYPTO_USER, "kmsuser", PASSWORD.encode())
     with hsm_refuses(ReturnCode.USER_ALREADY_LOGGED_IN):
@@ -132,7 +129,7 @@ def test_kms_alone_knows_the_password_and_stays_logged_in(store: KeyStore) -> No
     assert store.connect() == "CONNECTED"
 
 
-def test_keys_of_a_disconnected_store_are_unavailable(store: KeyStore) -> None:
+def test_keys_of_a_disconnected_store_are_unavailable(store):
     client, key, doomed = store.client, store.new_key(), store.new_key()
     blob = encrypt(client, key)
     client.schedule_key_deletion(KeyId=doomed)
@@ -154,7 +151,7 @@ def test_keys_of_a_disconnected_store_are_unavailable(store: KeyStore) -> None:
     assert decrypt(client, blob) == b"x"
 
 
-def test_a_connection_fails_with_a_wrong_password_until_it_is_updated(store: KeyStore) -> None:
+def test_a_connection_fails_with_a_wrong_password_until_it_is_updated(store):
     store.disconnect()
     store.update(KeyStorePassword="wrong-password")
     assert store.connect() == "INVALID_CREDENTIALS"
@@ -172,14 +169,14 @@ def test_a_connection_fails_with_a_wrong_password_until_it_is_updated(store: Key
     assert store.connect() == "CONNECTED"
 
 
-def test_a_connection_fails_while_kmsuser_is_logged_in_elsewhere(store: KeyStore) -> None:
+def test_a_connection_fails_while_kmsuser_is_logged_in_elsewhere(store):
     with as_kmsuser(store):
         assert store.connect() == "USER_LOGGED_IN"
     store.disconnect()
     assert store.connect() == "CONNECTED"
 
 
-def test_one_hsm_is_enough_to_work_and_not_for_new_keys(store: KeyStore) -> None:
+def test_one_hsm_is_enough_to_work_and_not_for_new_keys(store):
     client, key = store.client, store.new_key()
     blob = encrypt(client, key)
     names = [hsm["HsmId"] for hsm in store.customer.described(store.cluster)["Hsms"]]
@@ -200,7 +197,7 @@ def test_one_hsm_is_enough_to_work_and_not_for_new_keys(store: KeyStore) -> None
     assert decrypt(client, blob) == b"x"
 
 
-def test_a_clone_brings_back_a_key_that_was_deleted_in_the_cluster(store: KeyStore) -> None:
+def test_a_clone_brings_back_a_key_that_was_deleted_in_the_cluster(store):
     customer, client, key = store.customer, store.client, store.new_key()
     blob = encrypt(client, key)
     arn = metadata(client, key)["Arn"]
@@ -229,7 +226,7 @@ def test_a_clone_brings_back_a_key_that_was_deleted_in_the_cluster(store: KeySto
     store.update(CloudHsmClusterId=store.cluster, KeyStorePassword=PASSWORD)
 
 
-def test_deleted_keys_leave_the_cluster(store: KeyStore) -> None:
+def test_deleted_keys_leave_the_cluster(store):
     key = store.new_key()
     store.client.schedule_key_deletion(KeyId=key, PendingWindowInDays=7)
     store.customer.clock.move(7 * DAY)
@@ -241,7 +238,7 @@ def test_deleted_keys_leave_the_cluster(store: KeyStore) -> None:
     assert (status["deletionStatus"], more["clusterId"]) == ("SUCCESS", store.cluster)
 
 
-def test_a_store_needs_a_cluster_of_its_own(store: KeyStore) -> None:
+def test_a_store_needs_a_cluster_of_its_own(store):
     client, given = store.client, store.given
     assert {**store.shown(), "KeyStorePassword": PASSWORD}.items() >= given.items()  # as Terraform compares them
     other: dict[str, Any] = given | {"CustomKeyStoreName": "other"}
@@ -263,7 +260,7 @@ def test_a_store_needs_a_cluster_of_its_own(store: KeyStore) -> None:
     client.schedule_key_deletion(KeyId=key, PendingWindowInDays=7)
 
 
-def test_a_new_store_needs_an_active_cluster_its_anchor_and_two_hsms(customer: Customer) -> None:
+def test_a_new_store_needs_an_active_cluster_its_anchor_and_two_hsms(customer):
     client, cluster = customer.client("kms"), customer.new_cluster()
     given = {"CustomKeyStoreName": "store", "CloudHsmClusterId": cluster, "KeyStorePassword": PASSWORD}
     given["TrustAnchorCertificate"] = customer.authority.certificate
@@ -286,7 +283,7 @@ def test_a_new_store_needs_an_active_cluster_its_anchor_and_two_hsms(customer: C
     assert client.describe_custom_key_stores()["CustomKeyStores"] == []
 
 
-def test_kms_logs_in_again_after_a_restart(store: KeyStore) -> None:
+def test_kms_logs_in_again_after_a_restart(store):
     customer, key = store.customer, store.new_key()
     blob = encrypt(store.client, key)
     customer.service.close()
@@ -302,7 +299,7 @@ def test_kms_logs_in_again_after_a_restart(store: KeyStore) -> None:
     assert not any(PASSWORD.encode() in path.read_bytes() for path in files)
 
 
-def test_a_connection_is_completed_after_a_crash(store: KeyStore, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_connection_is_completed_after_a_crash(store, monkeypatch):
     """The HSMs have the new password, but the record has it only as the next one."""
     store.disconnect()
     close = BackingHsm.close
@@ -318,7 +315,7 @@ def test_a_connection_is_completed_after_a_crash(store: KeyStore, monkeypatch: p
     assert store.shown()["ConnectionState"] == "CONNECTED"
 
 
-def test_a_cluster_that_lost_all_hsms_comes_back_with_the_next_one(store: KeyStore) -> None:
+def test_a_cluster_that_lost_all_hsms_comes_back_with_the_next_one(store):
     customer, client, key = store.customer, store.client, store.new_key()
     blob = encrypt(client, key)
     for hsm in customer.described(store.cluster)["Hsms"]:
@@ -335,7 +332,7 @@ def test_a_cluster_that_lost_all_hsms_comes_back_with_the_next_one(store: KeySto
     assert client.generate_random(NumberOfBytes=9, CustomKeyStoreId=store.identifier)["Plaintext"]
 
 
-def test_calls_that_fail_together_log_in_again_once(store: KeyStore, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_calls_that_fail_together_log_in_again_once(store, monkeypatch):
     """A second login would end the one that the first call uses."""
     key, use = store.new_key(), BackingHsm.use
     used = list[BackingHsm]()

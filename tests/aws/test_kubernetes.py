@@ -5,8 +5,6 @@ from pathlib import Path
 
 import yaml
 
-from aws.visitor import Visitor
-
 ROOT = Path(__file__).parents[2]
 IMAGE = (ROOT / "Containerfile").read_text()
 OBJECTS = {each["kind"]: each for each in yaml.safe_load_all((ROOT / "examples/kubernetes/hsm.yaml").read_text())}
@@ -19,7 +17,7 @@ def instruction(name: str) -> str:
     return str(re.findall(rf"^{name} (.*)$", IMAGE, re.MULTILINE)[-1])
 
 
-def test_the_service_leads_to_the_ports_of_the_image() -> None:
+def test_the_service_leads_to_the_ports_of_the_image():
     service = OBJECTS["Service"]
     assert list(PORTS.values()) == [int(port) for port in instruction("EXPOSE").split()[:2]]
     assert {port["targetPort"]: port["port"] for port in service["spec"]["ports"]} == PORTS
@@ -27,13 +25,13 @@ def test_the_service_leads_to_the_ports_of_the_image() -> None:
     assert {"name": "HSMBRIDGE_HOST", "value": service["metadata"]["name"]} in CONTAINER["env"]
 
 
-def test_the_claim_is_the_volume_of_the_image_and_its_user_is_not_root() -> None:
+def test_the_claim_is_the_volume_of_the_image_and_its_user_is_not_root():
     assert [mount["mountPath"] for mount in CONTAINER["volumeMounts"]] == [instruction("VOLUME")]
     # Kubernetes can check this only for a numeric user.
     assert int(instruction("USER").partition(":")[0]) > 0
 
 
-def test_the_probes_request_a_page_that_needs_no_login(visitor: Visitor) -> None:
+def test_the_probes_request_a_page_that_needs_no_login(visitor):
     visitor.http.cookies.clear()
     for kind in ("startup", "readiness", "liveness"):
         probe = CONTAINER[f"{kind}Probe"]["httpGet"]
@@ -41,5 +39,5 @@ def test_the_probes_request_a_page_that_needs_no_login(visitor: Visitor) -> None
         assert visitor.http.get(probe["path"], follow_redirects=False).status_code == 200
 
 
-def test_there_is_no_default_password() -> None:
+def test_there_is_no_default_password():
     assert [value for name, value in OBJECTS["Secret"]["stringData"].items() if "PASSWORD" in name] == ["", ""]

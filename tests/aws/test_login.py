@@ -1,7 +1,5 @@
 """A container's output: the login in each format, the jars, and commands that need no further login."""
 
-from __future__ import annotations
-
 import json
 import os
 import re
@@ -19,7 +17,7 @@ from server.daemon import until
 from starlette.applications import Starlette
 from starlette.testclient import TestClient
 
-from aws.container import Container, free_ports
+from aws.container import free_ports
 from aws.remote import login_variables
 from bridge.aws import jar_downloads
 from bridge.aws.server import Options, launcher
@@ -43,7 +41,7 @@ ROOT = Path(__file__).parents[2]
         ("my_hsm", "http://my_hsm:{port}", "my_hsm"),
     ],
 )
-def test_login_and_console_use_the_published_host(container: Container, variable: str, url: str, host: str) -> None:
+def test_login_and_console_use_the_published_host(container, variable, url, host):
     own = container.url.rpartition(":")[2]
     url = url.format(port=own)
     variables = login_variables(container, "--hsm-port", "3223", HSMBRIDGE_HOST=variable)
@@ -56,17 +54,17 @@ def test_login_and_console_use_the_published_host(container: Container, variable
 @pytest.mark.parametrize(
     "variable", ["localhost:0", "localhost:65536", "https://hsm", "hsm/path", "a b", "$(id)", ":80"]
 )
-def test_invalid_published_address_is_refused(container: Container, tmp_path: Path, variable: str) -> None:
+def test_invalid_published_address_is_refused(container, tmp_path, variable):
     for home, arguments in ((container.home, ["login"]), (tmp_path, ["--foreground"])):
         result = run(home, {"HSMBRIDGE_HOST": variable}, "aws", *arguments)
         assert (result.exit_code, result.stdout, "HSMBRIDGE_HOST is not an address" in result.stderr) == (1, "", True)
 
 
-def test_variable_names_match_the_service_models() -> None:
+def test_variable_names_match_the_service_models():
     assert {name: service_model(name).metadata["serviceId"].upper().replace(" ", "_") for name in SERVICES} == SERVICES
 
 
-def test_services_option_leaves_other_endpoints_alone(container: Container) -> None:
+def test_services_option_leaves_other_endpoints_alone(container):
     variables = login_variables(container, "--services", "KMS, cloudhsmv2")
     assert [name for name in variables if "URL" in name] == ["AWS_ENDPOINT_URL_CLOUDHSM_V2", "AWS_ENDPOINT_URL_KMS"]
     earlier = {"AWS_ENDPOINT_URL_IAM": container.url, "AWS_ENDPOINT_URL_EC2": "http://127.0.0.1:9"}
@@ -80,14 +78,14 @@ def test_services_option_leaves_other_endpoints_alone(container: Container) -> N
     assert sorted(re.findall(r"AWS_ENDPOINT_URL_(\w+)", left)) == ["EC2", "KMS"]
 
 
-def test_login_bypasses_a_proxy_and_unsets_overriding_variables(container: Container) -> None:
+def test_login_bypasses_a_proxy_and_unsets_overriding_variables(container):
     before = "export http_proxy=http://127.0.0.1:9 NO_PROXY=other AWS_USE_FIPS_ENDPOINT=true; unset no_proxy"
     command = "aws sts get-caller-identity --query Account --output text"
     printed = container.elsewhere(f'{before}; eval "$1"; echo "$NO_PROXY ${{AWS_USE_FIPS_ENDPOINT-unset}}"; {command}')
     assert printed.split() == ["localhost,other", "unset", "111122223333"]
 
 
-def test_env_file_is_enough_for_the_cli_and_java(container: Container, tmp_path: Path) -> None:
+def test_env_file_is_enough_for_the_cli_and_java(container, tmp_path):
     variables = login_variables(container)
     assert answer(run(tmp_path, variables, "key", "list"))["total_key_count"] == 0
     keytool = ["keytool", "-J-cp", f"-J{jar_path()}", "-addprovider", "CloudHSM", "-storetype", "CloudHSM"]
@@ -96,7 +94,7 @@ def test_env_file_is_enough_for_the_cli_and_java(container: Container, tmp_path:
     assert "0 entries" in listed.stdout, listed.stdout + listed.stderr
 
 
-def test_powershell_lines_stand_alone_and_quote_their_values(container: Container) -> None:
+def test_powershell_lines_stand_alone_and_quote_their_values(container):
     printed = run(container.home, {}, "aws", "login", "--format", "PowerShell").stdout.splitlines()
     assert all(re.fullmatch(r"\$env:\w+ = (\$null|'[^']*')", line) for line in printed)
     assert {f"$env:{name} = '{value}'" for name, value in login_variables(container).items()} < set(printed)
@@ -104,19 +102,19 @@ def test_powershell_lines_stand_alone_and_quote_their_values(container: Containe
     assert list(FORMATS["powershell"](login))[-1] == "$env:HSM_PASSWORD = 'it''s \u2019\u2019 $(exit)'"
 
 
-def test_login_gives_up_without_a_server(tmp_path: Path) -> None:
+def test_login_gives_up_without_a_server(tmp_path):
     result = run(tmp_path, {}, "aws", "login", "--timeout", "0.1")
     assert (result.exit_code, result.stdout, "No server runs" in result.stderr) == (1, "", True)
 
 
-def test_stale_server_info_is_deleted_at_the_start(tmp_path: Path) -> None:
+def test_stale_server_info_is_deleted_at_the_start(tmp_path):
     record = aws_folder(tmp_path) / "serve.json"
     record.write_text(json.dumps({"pid": os.getpid()}))  # a container has the same process ids each time
     launcher(tmp_path, Options()).make().close()
     assert not record.exists()
 
 
-def test_commands_wait_for_the_first_cluster(tmp_path_factory: pytest.TempPathFactory) -> None:
+def test_commands_wait_for_the_first_cluster(tmp_path_factory):
     home = tmp_path_factory.mktemp("early") / "home"
     options = ("--foreground", "--ready", "--listen", "127.0.0.1:0", "--hsm-ports", str(free_ports()))
     server = forking.start(["-m", "bridge.cli", "aws", *options], clean_environment(home, {}))
@@ -130,7 +128,7 @@ def test_commands_wait_for_the_first_cluster(tmp_path_factory: pytest.TempPathFa
         server.wait(20)
 
 
-def test_owner_of_the_volume_needs_no_login(container: Container) -> None:
+def test_owner_of_the_volume_needs_no_login(container):
     home = container.home
     answer(run(home, {}, "user", "create", "--username", "bob", "--role", "crypto-user", "--password", "bobs-secret"))
     answer(run(home, {}, "key", "list"))
@@ -140,7 +138,7 @@ def test_owner_of_the_volume_needs_no_login(container: Container) -> None:
     assert "came from HSM_PASSWORD" in refusal(run(home, {"HSM_PASSWORD": "not the one"}, "key", "list"))
 
 
-def test_jar_comes_from_the_server_and_from_a_command(container: Container, tmp_path: Path) -> None:
+def test_jar_comes_from_the_server_and_from_a_command(container, tmp_path):
     jar = jar_path().read_bytes()
     with urlopen(f"{container.url}/hsmbridge.jar") as served:  # noqa: S310
         assert served.read() == jar
@@ -153,7 +151,7 @@ def test_jar_comes_from_the_server_and_from_a_command(container: Container, tmp_
         assert (page.status, b"Only the container" in page.read()) == (404, True)
 
 
-def test_maven_repository_serves_no_other_files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_maven_repository_serves_no_other_files(tmp_path, monkeypatch):
     repository = jar_downloads.MAVEN.relative_to(sys.prefix)
     assert f"file:///opt/hsmbridge/{repository}" in (ROOT / "Containerfile").read_text()
     monkeypatch.setattr(jar_downloads, "MAVEN", tmp_path / "maven")
@@ -166,7 +164,7 @@ def test_maven_repository_serves_no_other_files(tmp_path: Path, monkeypatch: pyt
         assert client.put("/maven/a.pom.sha1", content=b"other").status_code == 405
 
 
-def test_health_check_follows_the_server_and_ignores_proxies(container: Container, tmp_path: Path) -> None:
+def test_health_check_follows_the_server_and_ignores_proxies(container, tmp_path):
     (command,) = re.findall(r"^    CMD (.*)", (ROOT / "Containerfile").read_text(), re.MULTILINE)
 
     def healthy(home: Path) -> bool:

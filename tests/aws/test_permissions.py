@@ -1,7 +1,5 @@
 """The resources that each call needs permission for: denying one of them denies the call."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest
@@ -70,9 +68,7 @@ GROUP = "arn:aws:logs:eu-central-1:111122223333:log-group:/aws/cloudhsm/x"
         ("logs.describe_log_groups", {"logGroupNamePrefix": "/aws"}, "arn:aws:logs:*:*:log-group::log-stream:"),
     ],
 )
-def test_call_needs_permission_for_every_resource(
-    account: Customer, operation: str, params: dict[str, Any], resource: str
-) -> None:
+def test_call_needs_permission_for_every_resource(account, operation, params, resource):
     for name, value in account.names.items():
         resource = value if resource == name else resource.replace(f"/{name}", f"/{value}")
     denied = {"Effect": "Deny", "Action": "*", "Resource": resource}
@@ -96,14 +92,12 @@ def test_call_needs_permission_for_every_resource(
         ("describe_vpcs", {}, "ec2:Region", "eu-central-1"),
     ],
 )
-def test_conditions_see_the_properties_of_networks(
-    account: Customer, operation: str, params: dict[str, Any], key: str, value: str
-) -> None:
+def test_conditions_see_the_properties_of_networks(account, operation, params, key, value):
     denied = {"Effect": "Deny", "Action": "ec2:*", "Condition": {"StringLike": {key: value}}}
     assert code_of(account, f"ec2.{operation}", params, {"Action": "*"}, denied) == "UnauthorizedOperation"
 
 
-def test_permissions_for_those_resources_are_enough(account: Customer) -> None:
+def test_permissions_for_those_resources_are_enough(account):
     vpc, arn = account.names["VPC"], account.names["ARN"]
     new = {"Action": "cloudhsm:CreateCluster", "Resource": ["arn:aws:cloudhsm:*:*:cluster/*", arn]}
     assert code_of(account, "cloudhsmv2.create_cluster", {**NEW, "SourceBackupId": "BACKUP"}, new) == ""

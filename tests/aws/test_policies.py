@@ -1,13 +1,10 @@
 """Validation and evaluation of IAM policies."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 
 import pytest
 
-from aws.customer import Customer
 from bridge.aws.errors import AwsError
 from bridge.aws.policies import SESSION, decide, policy_size, read_policy, require_policy
 
@@ -51,11 +48,11 @@ def decision(statement: dict[str, Any], *others: dict[str, Any], action: str = "
     ],
     ids=str,
 )
-def test_actions_and_resources_are_matched(statement: dict[str, Any], allowed: bool | None) -> None:
+def test_actions_and_resources_are_matched(statement, allowed):
     assert decision(statement) is allowed
 
 
-def test_deny_overrides_allow() -> None:
+def test_deny_overrides_allow():
     deny = {"Effect": "Deny", "Action": "cloudhsm:Delete*", "Resource": "*"}
     assert decision({"Action": "*"}, deny) is False
     assert decision({"Action": "*"}, deny, action="cloudhsm:CreateCluster") is True
@@ -102,7 +99,7 @@ def test_deny_overrides_allow() -> None:
         ("DateGreaterThan", "aws:CurrentTime", 1782800000, True),
     ],
 )
-def test_condition_operators_compare_as_with_aws(name: str, key: str, value: Any, holds: bool) -> None:
+def test_condition_operators_compare_as_with_aws(name, key, value, holds):
     assert decision({"Action": "*", "Condition": {name: {key: value}}}) is (holds or None)
 
 
@@ -137,7 +134,7 @@ def test_condition_operators_compare_as_with_aws(name: str, key: str, value: Any
     ],
     ids=str,
 )
-def test_invalid_statement_is_refused(change: dict[str, Any], message: str) -> None:
+def test_invalid_statement_is_refused(change, message):
     statement = {"Effect": "Allow", "Action": "*", "Resource": "*", **change}
     with pytest.raises(AwsError, match=message) as refusal:
         require_policy({"Version": "2012-10-17", "Statement": statement})
@@ -153,35 +150,35 @@ def test_invalid_statement_is_refused(change: dict[str, Any], message: str) -> N
     ],
     ids=str,
 )
-def test_invalid_document_is_refused(policy: object) -> None:
+def test_invalid_document_is_refused(policy):
     with pytest.raises(AwsError):
         require_policy(policy)
 
 
-def test_statement_ids_must_be_unique() -> None:
+def test_statement_ids_must_be_unique():
     statement = {"Sid": "a", "Effect": "Allow", "Action": "*", "Resource": "*"}
     require_policy({"Statement": [statement, statement | {"Sid": "b"}]})
     with pytest.raises(AwsError, match="must be unique"):
         require_policy({"Statement": [statement, statement]})
 
 
-def test_pattern_with_many_stars_is_matched_quickly() -> None:
+def test_pattern_with_many_stars_is_matched_quickly():
     assert decision({"Action": "*", "Resource": "arn:" + "*a" * 5000}) is None
 
 
-def test_resource_with_many_unclosed_variables_is_checked_quickly() -> None:
+def test_resource_with_many_unclosed_variables_is_checked_quickly():
     with pytest.raises(AwsError, match="six parts"):
         require_policy({"Statement": {"Effect": "Allow", "Action": "*", "Resource": "arn:" + "${" * 200_000}}, SESSION)
 
 
-def test_duplicate_element_is_refused() -> None:
+def test_duplicate_element_is_refused():
     twice = '"Condition": {"StringEquals": {"aws:username": "bob"}, "StringEquals": {"aws:PrincipalType": "User"}}'
     with pytest.raises(AwsError, match="StringEquals appears twice"):
         read_policy(f'{{"Statement": {{"Effect": "Deny", "Action": "*", "Resource": "*", {twice}}}}}')
 
 
 @pytest.mark.parametrize("version", [{}, {"Version": "2008-10-17"}])
-def test_old_policy_version_has_no_variables(version: dict[str, str]) -> None:
+def test_old_policy_version_has_no_variables(version):
     condition = {"StringEquals": {"aws:ResourceTag/owner": "${aws:username}"}}
     policy = {**version, "Statement": {"Effect": "Allow", "Action": "*", "Resource": "*", "Condition": condition}}
     require_policy(policy)
@@ -191,9 +188,7 @@ def test_old_policy_version_has_no_variables(version: dict[str, str]) -> None:
 
 @pytest.mark.parametrize(("effect", "decided"), [("Deny", False), ("Allow", None)])
 @pytest.mark.parametrize("name", ["StringEquals", "StringNotEqualsIfExists"])
-def test_unknown_key_in_a_stored_policy_fails_closed(
-    caplog: pytest.LogCaptureFixture, effect: str, decided: bool | None, name: str
-) -> None:
+def test_unknown_key_in_a_stored_policy_fails_closed(caplog, effect, decided, name):
     """Policies that are stored may have keys that are refused today."""
     key = f"aws:{effect}{name}"
     statement = {"Effect": effect, "Action": "kms:*", "Resource": "*", "Condition": {name: {key: "x"}}}
@@ -203,7 +198,7 @@ def test_unknown_key_in_a_stored_policy_fails_closed(
     assert decide([{"Statement": statement}], "ec2:DescribeVpcs", "*", REQUEST) is None
 
 
-def test_variables_in_a_stored_policy_keep_working(customer: Customer) -> None:
+def test_variables_in_a_stored_policy_keep_working(customer):
     """In policies stored by commit 062df20 they worked without a Version too."""
     condition = {"StringEquals": {"aws:username": "${aws:username}"}}
     own = {"Effect": "Allow", "Action": "*", "Resource": "*", "Condition": condition}
@@ -231,9 +226,7 @@ STREAM = "arn:aws:logs:eu-central-1:111122223333:log-group:alice:log-stream:b"
         ("alice", "*", False, True),
     ],
 )
-def test_star_matches_across_arn_parts_only_in_a_resource(
-    value: str, pattern: str, in_condition: bool, as_resource: bool
-) -> None:
+def test_star_matches_across_arn_parts_only_in_a_resource(value, pattern, in_condition, as_resource):
     def allows(**more: Any) -> bool:
         statement = {"Effect": "Allow", "Action": "*", **more}
         context = REQUEST | {"aws:SourceArn": value}
@@ -244,13 +237,13 @@ def test_star_matches_across_arn_parts_only_in_a_resource(
     assert (allows(Resource=pattern), allows(NotResource=pattern)) == (as_resource, not as_resource)
 
 
-def test_variable_can_be_a_whole_arn() -> None:
+def test_variable_can_be_a_whole_arn():
     statement = {"Effect": "Allow", "Action": "*", "Condition": {"ArnEquals": {"aws:SourceArn": "${aws:PrincipalArn}"}}}
     context = {"aws:SourceArn": MINE, "aws:PrincipalArn": MINE}
     assert decide([{"Version": "2012-10-17", "Statement": statement}], "kms:Encrypt", "*", context)
 
 
-def test_size_counts_white_space_only_in_strings() -> None:
+def test_size_counts_white_space_only_in_strings():
     policy = {"Id": 'a "b" \\', "Statement": [{"Sid": " c "}]}
     assert policy_size(json.dumps(policy, indent=4)) == len(json.dumps(policy, separators=(",", ":")))
 
@@ -263,7 +256,7 @@ def test_size_counts_white_space_only_in_strings() -> None:
         ({"Action": "*", "Resource": "*", "Sid": "a" * 2000}, "PackedPolicyTooLarge", "A session policy has at most"),
     ],
 )
-def test_invalid_session_policy_is_refused(statement: dict[str, str], code: str, message: str) -> None:
+def test_invalid_session_policy_is_refused(statement, code, message):
     with pytest.raises(AwsError, match=f"^{message}") as refusal:
         read_policy(json.dumps({"Statement": {"Effect": "Allow", **statement}}), SESSION)
     assert refusal.value.code == code

@@ -1,7 +1,5 @@
 """Unknown principals in key policies, grants and trust policies, and ``--any-principal``."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 from typing import Any
@@ -48,7 +46,7 @@ def key(region: Customer, kms: Any) -> str:
         *("777788889999", "arn:aws:iam::777788889999:root"),
     ],
 )
-def test_existing_principal_is_accepted(kms: Any, key: str, principal: str) -> None:
+def test_existing_principal_is_accepted(kms, key, principal):
     kms.put_key_policy(KeyId=key, Policy=policy_naming(principal))
     grant(kms, key, GranteePrincipal=principal, RetiringPrincipal=principal)
     assert kms.list_grants(KeyId=key, GranteePrincipal=principal)["Grants"]
@@ -61,7 +59,7 @@ def test_existing_principal_is_accepted(kms: Any, key: str, principal: str) -> N
         *(f"{STS}:assumed-role/gone/any", f"{STS}:assumed-role/app", "arn:aws:iam::777788889999:user/somebody"),
     ],
 )
-def test_unknown_principal_is_refused(kms: Any, key: str, principal: str) -> None:
+def test_unknown_principal_is_refused(kms, key, principal):
     remedy = f"There is no {principal}: add it first with `hsmbridge aws add-role` or `add-user`, or start the server"
     for call, params in (
         (kms.create_key, {"BypassPolicyLockoutSafetyCheck": True}),
@@ -75,7 +73,7 @@ def test_unknown_principal_is_refused(kms: Any, key: str, principal: str) -> Non
             grant(kms, key, **{member: principal})
 
 
-def test_any_principal_is_recorded_and_its_keys_stay_usable_without_it(region: Customer, kms: Any) -> None:
+def test_any_principal_is_recorded_and_its_keys_stay_usable_without_it(region, kms):
     with recording(region) as rows:
         region.api.additions.any_principal = True
         key = new_key(kms, Policy=policy_naming(GONE))
@@ -85,7 +83,7 @@ def test_any_principal_is_recorded_and_its_keys_stay_usable_without_it(region: C
     assert region.client("kms", user="late", policy=NOTHING).encrypt(KeyId=key, Plaintext=b"x")
 
 
-def test_strict_mode_overrides_any_principal(region: Customer, kms: Any) -> None:
+def test_strict_mode_overrides_any_principal(region, kms):
     with recording(region, Strictness.ON):
         with refused(MALFORMED, "`hsmbridge aws add-role` or `add-user`."):  # the switch would not help
             new_key(kms, Policy=policy_naming(GONE))
@@ -94,7 +92,7 @@ def test_strict_mode_overrides_any_principal(region: Customer, kms: Any) -> None
             new_key(kms, Policy=policy_naming(GONE))
 
 
-def test_variable_reaches_the_endpoints_of_test_suites(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_variable_reaches_the_endpoints_of_test_suites(monkeypatch):
     monkeypatch.setenv("HSMBRIDGE_ANY_PRINCIPAL", "true")
     with AwsEndpoint() as endpoint:
         for principal in (GONE, f"{IAM}:user/test"):
@@ -103,7 +101,7 @@ def test_variable_reaches_the_endpoints_of_test_suites(monkeypatch: pytest.Monke
     assert ("role/gone" in str(endpoint.uses), "user/test" in str(endpoint.uses)) == (True, False)
 
 
-def test_role_is_added_to_the_endpoint_of_a_test_suite(tmp_path: Path) -> None:
+def test_role_is_added_to_the_endpoint_of_a_test_suite(tmp_path):
     with AwsEndpoint() as endpoint:
         kms, named = endpoint.client("kms"), policy_naming(f"{IAM}:role/trusting")
         endpoint.reset()
@@ -121,7 +119,7 @@ def add_role(folder: Path, trusted: str, sid: str = "") -> list[str | Path]:
     return ["add-role", "trusting", "--policy", folder / "policy.json", "--trust", folder / "trust.json"]
 
 
-def test_any_principal_applies_to_trust_policies_too(tmp_path: Path) -> None:
+def test_any_principal_applies_to_trust_policies_too(tmp_path):
     with Served(tmp_path / "home", "--any-principal") as server:
         assert new_key(server.client("kms"), Policy=policy_naming(GONE))
         server.run(*add_role(tmp_path, GONE))
@@ -132,12 +130,12 @@ def test_any_principal_applies_to_trust_policies_too(tmp_path: Path) -> None:
     server.run("--any-principal", *add_role(tmp_path, GONE))
 
 
-def test_running_server_without_any_principal_is_not_reused(served: Served) -> None:
+def test_running_server_without_any_principal_is_not_reused(served):
     ran = run(served.home, SWITCH, "aws")
     assert (ran.exit_code, "A server without --any-principal runs already" in ran.stderr) == (1, True)
 
 
-def test_oversized_policy_is_recorded_and_refused_in_strict_mode(tmp_path: Path) -> None:
+def test_oversized_policy_is_recorded_and_refused_in_strict_mode(tmp_path):
     home, strict = tmp_path / "home", {"HSMBRIDGE_AS_AWS": "true"}
     assert run(home, strict, "aws", *add_role(tmp_path, "111122223333", "x" * 1900)).exit_code == 0
     too_big = add_role(tmp_path, "111122223333", "x" * 2000)

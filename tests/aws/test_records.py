@@ -1,7 +1,5 @@
 """The database of AWS's resources."""
 
-from __future__ import annotations
-
 import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -22,7 +20,7 @@ def records(tmp_path: Path) -> Iterator[Records]:
         yield opened
 
 
-def test_refresh_shows_changes_of_another_process(records: Records, tmp_path: Path) -> None:
+def test_refresh_shows_changes_of_another_process(records, tmp_path):
     assert (records.get("key", PLACE, "one"), records.get("key", PLACE, "two")) == ({"state": "old"}, None)
     assert not list(records.due("key", 10))
     with closing(Records(tmp_path / "records.db")) as others:
@@ -33,7 +31,7 @@ def test_refresh_shows_changes_of_another_process(records: Records, tmp_path: Pa
     assert [name for _, name, _ in records.due("key", 10)] == ["two"]
 
 
-def test_version_changes_only_after_the_cache_is_cleared(records: Records, tmp_path: Path) -> None:
+def test_version_changes_only_after_the_cache_is_cleared(records, tmp_path):
     versions = list[int]()
 
     class Read(dict[tuple[str, Place, str], str]):
@@ -50,7 +48,7 @@ def test_version_changes_only_after_the_cache_is_cleared(records: Records, tmp_p
     assert records._version not in versions
 
 
-def test_transaction_starts_with_changes_of_another_process(records: Records, tmp_path: Path) -> None:
+def test_transaction_starts_with_changes_of_another_process(records, tmp_path):
     assert records.get("key", PLACE, "one") == {"state": "old"}
     with closing(Records(tmp_path / "records.db")) as others:
         others.put("key", PLACE, "one", {"state": "new"})
@@ -58,7 +56,7 @@ def test_transaction_starts_with_changes_of_another_process(records: Records, tm
         assert records.get("key", PLACE, "one") == {"state": "new"}
 
 
-def test_failed_transaction_leaves_nothing_behind(records: Records) -> None:
+def test_failed_transaction_leaves_nothing_behind(records):
     def fail() -> None:
         with records.transaction():
             records.put("key", PLACE, "one", {"state": "new", "_due": 5})
@@ -72,20 +70,20 @@ def test_failed_transaction_leaves_nothing_behind(records: Records) -> None:
     assert not list(records.due("key", 10))
 
 
-def test_database_with_access_keys_is_made_private(records: Records, tmp_path: Path) -> None:
+def test_database_with_access_keys_is_made_private(records, tmp_path):
     (tmp_path / "records.db").chmod(0o644)
     Records(tmp_path / "records.db").close()
     assert (tmp_path / "records.db").stat().st_mode & 0o777 == 0o600
 
 
-def test_changing_a_returned_record_does_not_change_the_stored_one(records: Records) -> None:
+def test_changing_a_returned_record_does_not_change_the_stored_one(records):
     for _ in range(2):
         found = records.get("key", PLACE, "one")
         assert found == {"state": "old"}
         found["state"] = "changed"
 
 
-def test_due_returns_the_earliest_record(records: Records) -> None:
+def test_due_returns_the_earliest_record(records):
     records.put("key", PLACE, "later", {"_due": 8})
     assert not list(records.due("key", 5))
     records.put("key", PLACE, "sooner", {"_due": 4})
@@ -94,7 +92,7 @@ def test_due_returns_the_earliest_record(records: Records) -> None:
     assert [name for _, name, _ in records.due("key", 9)] == ["later"]
 
 
-def test_change_is_seen_while_other_threads_refresh(records: Records, tmp_path: Path) -> None:
+def test_change_is_seen_while_other_threads_refresh(records, tmp_path):
     ended = threading.Event()
 
     def look() -> None:

@@ -1,7 +1,5 @@
 """Requests that are refused before a service sees them."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import time
@@ -19,7 +17,7 @@ from bridge.aws.service_models import service_model
 from bridge.aws.wire_formats import Cbor, Json, Query, parse_fields
 
 
-def test_requests_above_the_rate_limit_are_throttled() -> None:
+def test_requests_above_the_rate_limit_are_throttled():
     now, answers = [0.0], list[int]()
 
     async def answer(_scope: object, _receive: object, send: Any) -> None:
@@ -50,11 +48,11 @@ def test_requests_above_the_rate_limit_are_throttled() -> None:
         *((name, False) for name in ("rebound.example", "internal.example", "", "1.2.3.4.example")),
     ],
 )
-def test_private_host_names_are_recognized(name: str, private: bool) -> None:
+def test_private_host_names_are_recognized(name, private):
     assert is_private(name) is private
 
 
-def test_cross_site_link_gets_an_intermediate_page() -> None:
+def test_cross_site_link_gets_an_intermediate_page():
     async def call(_scope: object, _receive: object, _send: object) -> None:
         pytest.fail("the request reached the console")
 
@@ -76,9 +74,7 @@ def test_cross_site_link_gets_an_intermediate_page() -> None:
         ("ec2", {"content-type": "application/x-www-form-urlencoded"}),
     ],
 )
-def test_throttling_error_is_readable_in_every_protocol(
-    protocol: str, headers: dict[str, str], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_throttling_error_is_readable_in_every_protocol(protocol, headers, monkeypatch):
     """Otherwise the client would not retry."""
     monkeypatch.setattr("bridge.aws.request_filter.BURST", 0)
     answer = TestClient(RequestFilter(Starlette()), "http://localhost").post("/", headers=headers)
@@ -100,7 +96,7 @@ def test_throttling_error_is_readable_in_every_protocol(
     ],
     ids=range(8),
 )
-def test_deeply_nested_or_broken_body_is_refused_quickly(form: Any, body: bytes) -> None:
+def test_deeply_nested_or_broken_body_is_refused_quickly(form, body):
     begun = time.process_time()
     with pytest.raises(AwsError) as refusal:
         form.read(service_model("cloudhsmv2").operation_model("DescribeClusters"), body)
@@ -109,12 +105,12 @@ def test_deeply_nested_or_broken_body_is_refused_quickly(form: Any, body: bytes)
 
 
 @pytest.mark.parametrize("form", [Json(), Query()], ids=["JSON", "a form"])
-def test_impossible_time_is_refused(form: Any) -> None:
+def test_impossible_time_is_refused(form):
     body = b'{"StartTime":1e300}' if isinstance(form, Json) else b"StartTime=1e300"
     with pytest.raises(AwsError, match="cannot be read"):
         form.read(service_model("cloudwatch").operation_model("GetMetricData"), body)
 
 
-def test_form_with_too_many_fields_is_refused() -> None:
+def test_form_with_too_many_fields_is_refused():
     with pytest.raises(AwsError, match="cannot be read"):
         parse_fields(b"a&" * 1001)

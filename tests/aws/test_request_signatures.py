@@ -1,7 +1,5 @@
 """Verification of Signature Version 4."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -38,7 +36,7 @@ def code_of(account: Account, request: HttpRequest) -> str:
     return answer.body.decode().partition("<Code>")[2].partition("</Code>")[0]
 
 
-def test_long_unknown_keys_are_not_cached(account: Account, signed: HttpRequest) -> None:
+def test_long_unknown_keys_are_not_cached(account, signed):
     header_value, known = signed.headers["authorization"], set(account.users._cache)
     for key in ("A" * 60_000, "B" * 60_000):
         header = {"authorization": header_value.replace("Credential=AKIA", f"Credential={key}")}
@@ -46,14 +44,14 @@ def test_long_unknown_keys_are_not_cached(account: Account, signed: HttpRequest)
     assert set(account.users._cache) == known
 
 
-def test_disk_error_reveals_no_path(account: Account, signed: HttpRequest, tmp_path: Path) -> None:
+def test_disk_error_reveals_no_path(account, signed, tmp_path):
     account.users._cache.clear()
     account.users.close()
     answer = account.api.answer(signed)
     assert (answer.status, str(tmp_path) in answer.body.decode()) == (500, False)
 
 
-def test_changed_request_is_refused(account: Account, signed: HttpRequest) -> None:
+def test_changed_request_is_refused(account, signed):
     wrong = "SignatureDoesNotMatch"
     assert code_of(account, signed._replace(body=signed.body + b"&a=b")) == wrong
     assert code_of(account, signed._replace(url=f"{signed.url}?a=b")) == wrong
@@ -64,7 +62,7 @@ def test_changed_request_is_refused(account: Account, signed: HttpRequest) -> No
     assert code_of(account, signed._replace(headers={**signed.headers, "authorization": changed})) == wrong
 
 
-def test_amz_headers_must_be_signed(account: Account, signed: HttpRequest) -> None:
+def test_amz_headers_must_be_signed(account, signed):
     target = {**signed.headers, "x-amz-target": "BaldrApiService.DeleteCluster"}
     assert code_of(account, signed._replace(headers=target)) == "SignatureDoesNotMatch"
 
@@ -77,18 +75,18 @@ def test_amz_headers_must_be_signed(account: Account, signed: HttpRequest) -> No
         ("AWS4-HMAC-SHA256 Credential=AKIA/20260101/us-east-1/sts/aws4_request", "IncompleteSignature"),
     ],
 )
-def test_incomplete_signature_is_refused(account: Account, signed: HttpRequest, header_value: str, code: str) -> None:
+def test_incomplete_signature_is_refused(account, signed, header_value, code):
     assert code_of(account, signed._replace(headers={**signed.headers, "authorization": header_value})) == code
 
 
-def test_signature_for_another_service_is_refused(account: Account) -> None:
+def test_signature_for_another_service_is_refused(account):
     client = account.client("sts")
     client._request_signer._signing_name = "s3"
     with pytest.raises(ClientError, match="scoped to correct service: 'sts'"):
         client.get_caller_identity()
 
 
-def test_unknown_region_is_refused(account: Account) -> None:
+def test_unknown_region_is_refused(account):
     """Otherwise a mistyped one would seem to be empty."""
     with pytest.raises(ClientError, match="scoped to a valid region, not 'us-est-1'"):
         account.client("sts", "us-est-1").get_caller_identity()
@@ -96,7 +94,7 @@ def test_unknown_region_is_refused(account: Account) -> None:
 
 @pytest.mark.parametrize("target", ["", "/", "/a%20b/~c:d", "//a/./b/../c/", "/?b=2&a=&a-b=1&c&b=1", "/?d=%2F%20"])
 @pytest.mark.parametrize("body", [b"", "größe".encode()])
-def test_everything_that_botocore_signs_is_accepted(target: str, body: bytes) -> None:
+def test_everything_that_botocore_signs_is_accepted(target, body):
     header_value = {"Host": "aws.invalid:80", "X-Amz-Meta": "a   b\tc", "X-Amz-Empty": "", "Z": "größe"}
     request = AWSRequest("POST", f"http://aws.invalid:80{target}", header_value, body)
     SigV4Auth(Credentials("KEY", "secret", "token"), "kms", "eu-west-1").add_auth(request)
@@ -105,6 +103,6 @@ def test_everything_that_botocore_signs_is_accepted(target: str, body: bytes) ->
 
 
 @pytest.mark.parametrize("time", ["", "T", "T120000", "T250000Z", "T12:00:00Z", "T120000+01"])
-def test_time_in_another_format_is_refused(account: Account, signed: HttpRequest, time: str) -> None:
+def test_time_in_another_format_is_refused(account, signed, time):
     moment = {"x-amz-date": signed.headers["x-amz-date"][:8] + time}
     assert code_of(account, signed._replace(headers={**signed.headers, **moment})) == "IncompleteSignature"

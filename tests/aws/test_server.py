@@ -1,7 +1,5 @@
 """``hsmbridge aws``: start and stop, its variables, its users, and the requests that it refuses."""
 
-from __future__ import annotations
-
 import http.client
 import json
 import os
@@ -51,7 +49,7 @@ def auditor(tmp_path: Path) -> Path:
     return file
 
 
-def test_printed_variables_are_enough_and_hold_no_secret(served: Served) -> None:
+def test_printed_variables_are_enough_and_hold_no_secret(served):
     assert served.client("sts").get_caller_identity()["Arn"] == "arn:aws:iam::111122223333:user/admin"
     credentials = Path(served.variables["AWS_SHARED_CREDENTIALS_FILE"])
     assert stat.S_IMODE(credentials.stat().st_mode) == 0o600
@@ -60,12 +58,12 @@ def test_printed_variables_are_enough_and_hold_no_secret(served: Served) -> None
     assert secret not in "".join(served.variables.values())
 
 
-def test_new_home_is_private(tmp_path: Path) -> None:
+def test_new_home_is_private(tmp_path):
     folder = aws_folder(tmp_path / "new" / "home")
     assert [stat.S_IMODE(each.stat().st_mode) for each in (folder.parent, folder)] == [0o700] * 2
 
 
-def test_each_service_has_its_own_variable(served: Served) -> None:
+def test_each_service_has_its_own_variable(served):
     region = "sa-east-1"  # where no other test makes a cluster
     assert served.client("cloudhsmv2", region=region).describe_clusters()["Clusters"] == []
     assert served.client("logs", region=region).describe_log_groups()["logGroups"] == []
@@ -75,7 +73,7 @@ def test_each_service_has_its_own_variable(served: Served) -> None:
     assert "AWS_ENDPOINT_URL_S3" not in served.variables
 
 
-def test_users_own_default_profile_is_ignored(served: Served, tmp_path: Path) -> None:
+def test_users_own_default_profile_is_ignored(served, tmp_path):
     config = tmp_path / "config"
     config.write_text("[default]\nrole_arn = arn:aws:iam::444455556666:role/deploy\nsource_profile = base\n")
     with served.environment(), patch.dict(os.environ, {"AWS_CONFIG_FILE": str(config)}):
@@ -84,13 +82,13 @@ def test_users_own_default_profile_is_ignored(served: Served, tmp_path: Path) ->
         assert client.get_caller_identity()["Arn"].endswith(":user/admin")
 
 
-def test_overriding_variables_are_unset(served: Served) -> None:
+def test_overriding_variables_are_unset(served):
     others = {"AWS_DEFAULT_PROFILE": "work", "AWS_SESSION_TOKEN": "t", "AWS_USE_FIPS_ENDPOINT": "true"}
     printed = run(served.home, others, "aws").stdout
     assert {f"unset {name}" for name in others} <= set(printed.splitlines())
 
 
-def test_web_identity_of_the_environment_is_overridden(served: Served, tmp_path: Path) -> None:
+def test_web_identity_of_the_environment_is_overridden(served, tmp_path):
     pod = {"AWS_ROLE_ARN": "arn:aws:iam::111122223333:role/pod", "AWS_WEB_IDENTITY_TOKEN_FILE": str(tmp_path / "token")}
     ran = run(served.home, pod, "aws")
     assert "unset AWS_WEB_IDENTITY_TOKEN_FILE" in ran.stdout.splitlines()
@@ -102,26 +100,26 @@ def test_web_identity_of_the_environment_is_overridden(served: Served, tmp_path:
         assert client.get_caller_identity()["Arn"].endswith(":user/admin")
 
 
-def test_server_address_bypasses_a_proxy(served: Served) -> None:
+def test_server_address_bypasses_a_proxy(served):
     printed = run(served.home, {"HTTP_PROXY": "http://proxy.example", "no_proxy": "intra.example"}, "aws").stdout
     assert "export NO_PROXY=intra.example,127.0.0.1" in printed.splitlines()
     assert "NO_PROXY" not in run(served.home, {"HTTP_PROXY": "", "http_proxy": ""}, "aws").stdout
 
 
-def test_missing_packages_are_named(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_packages_are_named(tmp_path, monkeypatch):
     monkeypatch.setattr("bridge.cli.aws.find_spec", lambda name: None if name == "uvicorn" else name)
     result = run(tmp_path, {}, "aws")
     assert result.exit_code == 1
     assert f"Install them with `{command_to_add('aws')}`." in result.stderr
 
 
-def test_second_start_finds_the_first_server(served: Served) -> None:
+def test_second_start_finds_the_first_server(served):
     assert served.start() == served.variables
     assert "--stop" in served.refused("--realistic")
     assert served.url in served.run("--status")
 
 
-def test_killed_server_restarts_with_its_address_and_clock(tmp_path: Path) -> None:
+def test_killed_server_restarts_with_its_address_and_clock(tmp_path):
     with Served(tmp_path / "home") as server:
         server.run("move-clock", "25h")
         os.kill(json.loads((server.home / "aws/serve.json").read_text())["pid"], signal.SIGKILL)
@@ -140,7 +138,7 @@ def with_key(url: str, key: str, secret: str, token: str | None = None) -> dict[
     return dict(client.get_caller_identity())
 
 
-def test_test_credentials_work_only_with_the_option(served: Served, tmp_path: Path) -> None:
+def test_test_credentials_work_only_with_the_option(served, tmp_path):
     for key in ("test", "000000000000"):
         with pytest.raises(ClientError, match="InvalidClientTokenId"):
             with_key(served.url, key, "test")
@@ -154,7 +152,7 @@ def test_test_credentials_work_only_with_the_option(served: Served, tmp_path: Pa
         assert "may do everything" in server.run("--status")
 
 
-def test_test_user_has_all_permissions_only_with_the_option(tmp_path: Path) -> None:
+def test_test_user_has_all_permissions_only_with_the_option(tmp_path):
     with closing(Records(tmp_path / "state.db")) as records:
         identities = Identities(records, tests=True)
         identities.add_user("test", policy=AUDITOR)
@@ -170,7 +168,7 @@ def test_test_user_has_all_permissions_only_with_the_option(tmp_path: Path) -> N
         assert Identities(records).caller(identities.add_user("test", policy=None)).policies == (AUDITOR,)
 
 
-def test_users_get_a_profile_and_lose_access_with_their_key(served: Served, auditor: Path) -> None:
+def test_users_get_a_profile_and_lose_access_with_their_key(served, auditor):
     served.run("add-user", "alice", "--account", "444455556666")
     alice = served.client("sts", "alice")
     assert alice.get_caller_identity()["Arn"] == "arn:aws:iam::444455556666:user/alice"
@@ -186,7 +184,7 @@ def test_users_get_a_profile_and_lose_access_with_their_key(served: Served, audi
     assert users == [["admin", "111122223333"], ["alice", "444455556666"]]
 
 
-def test_injected_fault_fails_one_call(served: Served) -> None:
+def test_injected_fault_fails_one_call(served):
     logs = served.client("logs", region="sa-east-1")
     served.run("fault", "logs", "describe-log-groups", "InvalidParameterException")
     status = run(served.home, {}, "aws", "--status").stdout
@@ -200,9 +198,7 @@ def test_injected_fault_fails_one_call(served: Served) -> None:
 @pytest.mark.parametrize(
     ("own", "region"), [("region = eu-west-1", "eu-west-1"), ("", "us-east-1"), ("[", "us-east-1")]
 )
-def test_users_region_is_the_default_region(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, own: str, region: str
-) -> None:
+def test_users_region_is_the_default_region(tmp_path, monkeypatch, own, region):
     config, credentials = tmp_path / "config", tmp_path / "credentials"
     config.write_text(f"[default]\n{own}\n")
     for name in ("AWS_REGION", "AWS_DEFAULT_REGION", "AWS_PROFILE", "AWS_DEFAULT_PROFILE"):
@@ -223,7 +219,7 @@ def test_users_region_is_the_default_region(
     assert Login("key", used=0).region == "sa-east-1"
 
 
-def test_roles_are_added_and_removed(served: Served, auditor: Path) -> None:
+def test_roles_are_added_and_removed(served, auditor):
     trust = auditor.with_name("trust.json")
     trust.write_text('{"Statement": {"Effect": "Allow", "Principal": {"AWS": "111122223333"}, "Action": "sts:*"}}')
     served.run("add-role", "ops/auditor", "--policy", auditor, "--trust", trust, "--max-session-duration", "7200")
@@ -237,11 +233,11 @@ def test_roles_are_added_and_removed(served: Served, auditor: Path) -> None:
 
 
 @pytest.mark.parametrize("name", ["", "a b", "default", "hsmbridge", "[x]", "a\nb", "x" * 65])
-def test_invalid_user_name_is_refused(served: Served, name: str) -> None:
+def test_invalid_user_name_is_refused(served, name):
     assert "is not a valid user" in served.refused("add-user", name)
 
 
-def test_invalid_policy_file_is_refused(served: Served, auditor: Path) -> None:
+def test_invalid_policy_file_is_refused(served, auditor):
     auditor.write_text('{"Statement": [{"Effect": "Allow", "Actoin": "*"}]}')
     assert "Actoin" in served.refused("set-policy", "admin", auditor)
     assert "none.json" in served.refused("set-policy", "admin", auditor.with_name("none.json"))
@@ -257,7 +253,7 @@ def test_invalid_policy_file_is_refused(served: Served, auditor: Path) -> None:
             assert why in message
 
 
-def test_each_call_is_logged(served: Served) -> None:
+def test_each_call_is_logged(served):
     identity = served.client("sts", region="ap-south-1").get_caller_identity()
     lines = (served.home / "aws/cloudtrail.jsonl").read_text().splitlines()
     (event,) = (event for event in map(json.loads, lines) if event["awsRegion"] == "ap-south-1")
@@ -290,19 +286,19 @@ def send(served: Served, body: bytes = b"", method: str = "POST", **headers: str
     ],
     ids=str,
 )
-def test_requests_from_other_origins_are_refused(served: Served, headers: dict[str, str]) -> None:
+def test_requests_from_other_origins_are_refused(served, headers):
     assert send(served, **headers)[0] == 403
     assert send(served, method="OPTIONS", **headers)[0] == 403
 
 
-def test_oversized_body_is_refused_before_it_is_read(served: Served) -> None:
+def test_oversized_body_is_refused_before_it_is_read(served):
     with socket.create_connection(tuple(urlsplit(served.url).netloc.split(":")), timeout=10) as connection:
         head = f"POST / HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: {MAX_BODY_BYTES * 1000}\r\n\r\n"
         connection.sendall(head.encode())
         assert connection.recv(12) == b"HTTP/1.1 413"
 
 
-def test_timer_survives_failing_tasks(monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture) -> None:
+def test_timer_survives_failing_tasks(monkeypatch, caplog):
     monkeypatch.setattr(server, "_TIMER_SECONDS", 0)
     ended, failures = threading.Event(), [RuntimeError("defect"), HsmError(ReturnCode.DEVICE_ERROR, "disk full")]
 
@@ -315,7 +311,7 @@ def test_timer_survives_failing_tasks(monkeypatch: pytest.MonkeyPatch, caplog: p
     assert [record.message for record in caplog.records] == ["resources could not be changed"] * 2
 
 
-def test_foreground_server_prints_variables_and_stops_cleanly(tmp_path: Path) -> None:
+def test_foreground_server_prints_variables_and_stops_cleanly(tmp_path):
     """A missing AWS_PROFILE in its environment does not matter."""
     home, printed = tmp_path / "home", tmp_path / "printed"
     with printed.open("wb") as output, (tmp_path / "errors").open("wb") as errors:
@@ -332,7 +328,7 @@ def test_foreground_server_prints_variables_and_stops_cleanly(tmp_path: Path) ->
     assert not (home / "aws/serve.json").exists()
 
 
-def test_console_opens_with_a_printed_link(served: Served) -> None:
+def test_console_opens_with_a_printed_link(served):
     link = served.run("console").strip()
     assert link.startswith(f"{served.url}/console/login?code=")
     with Client(follow_redirects=True) as browser:
@@ -342,7 +338,7 @@ def test_console_opens_with_a_printed_link(served: Served) -> None:
         assert browser.get(served.url, headers={"Host": "rebound.example"}).status_code == 403
 
 
-def test_only_a_terminal_gets_the_console_link(served: Served) -> None:
+def test_only_a_terminal_gets_the_console_link(served):
     assert "console" not in process(served.home, {}, "aws").stderr
     ours, theirs = os.openpty()
     try:

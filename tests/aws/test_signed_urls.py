@@ -1,7 +1,5 @@
 """Presigned URLs, and signed requests that another server forwards."""
 
-from __future__ import annotations
-
 import json
 import re
 from base64 import urlsafe_b64decode
@@ -43,7 +41,7 @@ def url(served: Served) -> str:
     return str(served.client("sts").generate_presigned_url("get_caller_identity", HttpMethod="GET"))
 
 
-def test_kubernetes_token_proves_its_maker_and_cluster(served: Served) -> None:
+def test_kubernetes_token_proves_its_maker_and_cluster(served):
     with patch.dict(served.variables, AWS_ENDPOINT_URL_EKS=served.url):
         ran = served.command_line("eks", "get-token", "--cluster-name", "blue")
     token = json.loads(ran.stdout)["status"]["token"]
@@ -66,9 +64,7 @@ def test_kubernetes_token_proves_its_maker_and_cluster(served: Served) -> None:
         ("ec2", "describe_regions", {"RegionNames": ["eu-west-1"]}, "<regionName>eu-west-1<"),
     ],
 )
-def test_presigned_url_works_only_with_its_method(
-    served: Served, method: str, service: str, operation: str, params: Any, text: str
-) -> None:
+def test_presigned_url_works_only_with_its_method(served, method, service, operation, params, text):
     url = served.client(service).generate_presigned_url(operation, params, HttpMethod=method)
     assert text in send(url, method).text
     assert send(url, "GET" if method == "POST" else "POST").status_code in (401, 403)
@@ -88,7 +84,7 @@ def test_presigned_url_works_only_with_its_method(
         ("&X-Amz-.*", "", 403, "MissingAuthenticationToken"),
     ],
 )
-def test_changed_url_is_refused(url: str, old: str, new: str, status: int, code: str) -> None:
+def test_changed_url_is_refused(url, old, new, status, code):
     assert error_in(send(re.sub(old, new, url)))[:2] == (status, code)
 
 
@@ -99,13 +95,13 @@ def test_changed_url_is_refused(url: str, old: str, new: str, status: int, code:
         ("&#&Action=GetSessionToken", 400, "MalformedQueryString"),
     ],
 )
-def test_fields_after_a_number_sign_are_not_left_unsigned(url: str, more: str, status: int, code: str) -> None:
+def test_fields_after_a_number_sign_are_not_left_unsigned(url, more, status, code):
     target = f"/?{url.partition('?')[2]}{more}"  # HTTP clients would drop that part
     assert error_in(send(url, extensions={"target": target.encode()}))[:2] == (status, code)
 
 
 @pytest.mark.parametrize("body", ["", "Action=GetCallerIdentity"])
-def test_field_with_two_values_is_refused(served: Served, body: str) -> None:
+def test_field_with_two_values_is_refused(served, body):
     """Otherwise their order, which is not signed, would decide."""
     query = f"Version=2011-06-15&Action=GetSessionToken{'' if body else '&Action=GetCallerIdentity'}"
     request = sign(served, AWSRequest("POST", f"{served.url}/?{query}", data=body))
@@ -114,7 +110,7 @@ def test_field_with_two_values_is_refused(served: Served, body: str) -> None:
 
 
 @pytest.mark.parametrize(("query", "kind"), [("", "x-www-form-urlencoded"), ("?Action=ListKeys", "x-amz-json-1.1")])
-def test_kms_accepts_no_form(served: Served, query: str, kind: str) -> None:
+def test_kms_accepts_no_form(served, query, kind):
     headers = {"X-Amz-Target": "TrentService.ListKeys", "Content-Type": f"application/{kind}"}
     request = sign(served, AWSRequest("POST", f"{served.url}/{query}", headers, "{}"), "kms")
     assert error_in(send(request.url, "POST", headers=dict(request.headers), content="{}"))[1] == "InvalidAction"
@@ -129,17 +125,17 @@ def test_kms_accepts_no_form(served: Served, query: str, kind: str) -> None:
         ({"Accept-Language": "en"}, 403),  # an image in any page, if the server's address is not loopback
     ],
 )
-def test_web_page_cannot_call_with_a_url(url: str, headers: dict[str, str], status: int) -> None:
+def test_web_page_cannot_call_with_a_url(url, headers, status):
     """Any page can sign with the test credentials."""
     assert send(url, headers={"User-Agent": "Mozilla/5.0", **headers}).status_code == status
 
 
-def test_url_may_be_reordered_and_reencoded(url: str) -> None:
+def test_url_may_be_reordered_and_reencoded(url):
     address, _, query = url.replace("%2F", "/").partition("?")
     assert ADMIN in send(f"{address}?{'&'.join(reversed(query.split('&')))}").text
 
 
-def test_session_token_in_a_url_is_not_logged(served: Served) -> None:
+def test_session_token_in_a_url_is_not_logged(served):
     presigned = served.client("sts").generate_presigned_url("get_session_token", HttpMethod="GET")
     params = send(presigned, headers=JSON).json()["GetSessionTokenResponse"]["GetSessionTokenResult"]["Credentials"]
     assert isinstance(params["Expiration"], int | float)
@@ -162,7 +158,7 @@ def test_session_token_in_a_url_is_not_logged(served: Served) -> None:
         ("kms", {"Action": "ListKeys", "Version": "2014-11-01"}, "<Code>InvalidAction<"),
     ],
 )
-def test_get_with_the_signature_in_a_header_is_answered(served: Served, service: str, fields: Any, text: str) -> None:
+def test_get_with_the_signature_in_a_header_is_answered(served, service, fields, text):
     request = sign(served, AWSRequest("GET", f"{served.url}/", params=fields), service)
     assert text in send(request.url, headers=dict(request.headers)).text
 
@@ -171,7 +167,7 @@ def test_get_with_the_signature_in_a_header_is_answered(served: Served, service:
     ("host", "text"),
     [("sts.amazonaws.com", ADMIN), (f"sts.{REGION}.amazonaws.com", ADMIN), ("sts.s3.amazonaws.com", "by its address")],
 )
-def test_request_signed_for_aws_can_be_forwarded(served: Served, host: str, text: str) -> None:
+def test_request_signed_for_aws_can_be_forwarded(served, host, text):
     """Vault's login does so."""
     headers = {"Host": host, "Content-Type": "application/x-www-form-urlencoded", "X-Vault-AWS-IAM-Server-ID": "a"}
     request = sign(served, AWSRequest("POST", served.url, headers, "Action=GetCallerIdentity&Version=2011-06-15"))
@@ -179,5 +175,5 @@ def test_request_signed_for_aws_can_be_forwarded(served: Served, host: str, text
 
 
 @pytest.mark.parametrize("query", ["", "?from=mail"])
-def test_browser_is_redirected_to_the_console(served: Served, query: str) -> None:
+def test_browser_is_redirected_to_the_console(served, query):
     assert send(f"{served.url}/{query}").headers["location"] == "/console/"

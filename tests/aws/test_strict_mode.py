@@ -1,10 +1,7 @@
 """The uses that AWS's API records for the report, and refuses in strict mode."""
 
-from __future__ import annotations
-
 from collections import Counter
 from contextlib import closing
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -35,7 +32,7 @@ def store(region: Customer) -> KeyStore:
     return created
 
 
-def test_program_that_aws_accepts_records_no_addition(customer: Customer) -> None:
+def test_program_that_aws_accepts_records_no_addition(customer):
     kms, ec2 = customer.client("kms"), customer.client("ec2")
     with recording(customer, LIMITS) as rows:
         subnets = [subnet["SubnetId"] for subnet in ec2.describe_subnets()["Subnets"]]
@@ -52,7 +49,7 @@ def test_program_that_aws_accepts_records_no_addition(customer: Customer) -> Non
     assert read_uses(customer.folder / "aws/kms" / REGION) == Counter()
 
 
-def test_unknown_subnet_is_only_recorded(customer: Customer) -> None:
+def test_unknown_subnet_is_only_recorded(customer):
     customer.client("ec2").describe_subnets(SubnetIds=["subnet-11111111"])
     with recording(customer, LIMITS) as rows:
         customer.new_cluster()
@@ -60,14 +57,14 @@ def test_unknown_subnet_is_only_recorded(customer: Customer) -> None:
 
 
 @pytest.mark.parametrize("key", ["test", FIRST_ACCOUNT])
-def test_test_credentials_are_only_recorded(customer: Customer, key: str) -> None:
+def test_test_credentials_are_only_recorded(customer, key):
     customer.api.identities = Identities(customer.users, customer.clock, tests=True)
     with recording(customer, LIMITS) as rows:
         customer.client_with({"AccessKeyId": key, "SecretAccessKey": "test", "SessionToken": None}, "kms").list_keys()
         assert rows() == {("test-login", ""): 1}
 
 
-def test_new_user_role_or_policy_is_recorded_for_some_seconds(customer: Customer) -> None:
+def test_new_user_role_or_policy_is_recorded_for_some_seconds(customer):
     with recording(customer, LIMITS) as rows:
         sts = customer.client("sts", user="new")
         customer.identities.put_role("app", FIRST_ACCOUNT, NOTHING, None, 3600)
@@ -79,7 +76,7 @@ def test_new_user_role_or_policy_is_recorded_for_some_seconds(customer: Customer
         assert rows() == {("policy-at-once", "new"): 1, ("policy-at-once", "app"): 1}
 
 
-def test_first_user_is_not_new(customer: Customer) -> None:
+def test_first_user_is_not_new(customer):
     customer.api.additions = Additions(uses := Uses(customer.folder), OFF, customer.clock)
     with closing(uses):
         customer.cloudhsm.describe_clusters()
@@ -87,7 +84,7 @@ def test_first_user_is_not_new(customer: Customer) -> None:
 
 
 @pytest.mark.parametrize(("action", "count"), [("cloudhsm:Connect", 1), ("cloudhsm:*", 0)])
-def test_policy_naming_the_connect_action_is_recorded(region: Customer, action: str, count: int) -> None:
+def test_policy_naming_the_connect_action_is_recorded(region, action, count):
     policy = {"Statement": [{"Effect": "Allow", "Action": [action], "Resource": "*"}]}
     caller, place = Caller(FIRST_ACCOUNT, "officer", "key", (policy,)), Place(FIRST_ACCOUNT, REGION)
     with recording(region, LIMITS) as rows:
@@ -96,7 +93,7 @@ def test_policy_naming_the_connect_action_is_recorded(region: Customer, action: 
 
 
 @pytest.mark.parametrize("strictness", [OFF, ON])
-def test_new_grant_needs_its_token(region: Customer, kms: Any, strictness: Strictness) -> None:
+def test_new_grant_needs_its_token(region, kms, strictness):
     key, grantee = new_key(kms), region.client("kms", policy=NOTHING, user="grantee")
     arn = f"arn:aws:iam::{FIRST_ACCOUNT}:user/grantee"
     params = {"KeyId": key, "Plaintext": b"x"}
@@ -122,7 +119,7 @@ def test_new_grant_needs_its_token(region: Customer, kms: Any, strictness: Stric
         assert rows() == {("grant-at-once", "kms:Encrypt"): 2}
 
 
-def test_new_grant_that_would_never_help_is_not_recorded(region: Customer, kms: Any) -> None:
+def test_new_grant_that_would_never_help_is_not_recorded(region, kms):
     key, user = new_key(kms), region.client("kms", policy=NOTHING, user="grantee")
     with recording(region) as rows:
         kms.create_grant(KeyId=key, GranteePrincipal=f"arn:aws:iam::{FIRST_ACCOUNT}:root", Operations=["Encrypt"])
@@ -132,9 +129,7 @@ def test_new_grant_that_would_never_help_is_not_recorded(region: Customer, kms: 
 
 
 @pytest.mark.parametrize("strictness", [OFF, ON])
-def test_key_pair_in_a_key_store_is_an_addition(
-    store: KeyStore, strictness: Strictness, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_key_pair_in_a_key_store_is_an_addition(store, strictness, monkeypatch):
     pair = {"KeySpec": "ECC_NIST_P256", "KeyUsage": "SIGN_VERIFY"}
     message = "KeySpec ECC_NIST_P256 is not supported for Origin AWS_CLOUDHSM."
     with recording(store.customer, strictness) as rows:
@@ -148,7 +143,7 @@ def test_key_pair_in_a_key_store_is_an_addition(
 
 
 @pytest.mark.parametrize("strictness", [ON, LIMITS])
-def test_each_operation_has_its_quota(region: Customer, kms: Any, strictness: Strictness) -> None:
+def test_each_operation_has_its_quota(region, kms, strictness):
     key = new_key(kms)
     elsewhere = region.client("kms", region="eu-west-1")
     with recording(region, strictness) as rows:
@@ -165,13 +160,13 @@ def test_each_operation_has_its_quota(region: Customer, kms: Any, strictness: St
         assert rows() == {("kms-rate", "DescribeCustomKeyStores"): 1}
 
 
-def test_quotas_name_existing_operations_and_specs() -> None:
+def test_quotas_name_existing_operations_and_specs():
     model = service_model("kms")
     known = {*model.operation_names, *model.shape_for("DataKeyPairSpec").enum, "RSA", "ECC", "ML", "ML_KEM"}
     assert set(quotas._RATES) <= known
 
 
-def test_data_key_pair_operations_share_the_quota_of_a_spec(region: Customer, kms: Any) -> None:
+def test_data_key_pair_operations_share_the_quota_of_a_spec(region, kms):
     params = {"KeyId": new_key(kms), "KeyPairSpec": "RSA_4096", "DryRun": True}
     with recording(region, LIMITS):
         with refused("DryRunOperationException"):
@@ -190,7 +185,7 @@ def call_repeatedly(customer: Customer, times: int, operation: str, **params: An
         method(call._replace(additions=customer.api.additions))
 
 
-def test_signatures_share_the_quota_of_their_key_type(region: Customer, kms: Any) -> None:
+def test_signatures_share_the_quota_of_their_key_type(region, kms):
     first, second = (new_key(kms, spec, "SIGN_VERIFY") for spec in ("ECC_NIST_P256", "ECC_SECG_P256K1"))
     params = {"Message": b"x", "SigningAlgorithm": "ECDSA_SHA_256"}
     with recording(region, LIMITS):
@@ -200,7 +195,7 @@ def test_signatures_share_the_quota_of_their_key_type(region: Customer, kms: Any
 
 
 @pytest.mark.parametrize("strictness", [ON, LIMITS])
-def test_key_store_has_its_quota(store: KeyStore, strictness: Strictness) -> None:
+def test_key_store_has_its_quota(store, strictness):
     clear_uses(store.home)
     store.disconnect()
     store.connect()
@@ -217,7 +212,7 @@ def test_key_store_has_its_quota(store: KeyStore, strictness: Strictness) -> Non
     assert read_uses(store.home) == Counter(), "KMS's own session is no program's"
 
 
-def test_using_a_key_store_without_waiting_is_recorded(store: KeyStore, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_using_a_key_store_without_waiting_is_recorded(store, monkeypatch):
     params, named = {"KeyId": store.new_key(), "Plaintext": b"x"}, {"CustomKeyStoreId": store.identifier}
     with recording(store.customer) as rows:
         store.disconnect()
@@ -239,7 +234,7 @@ def test_using_a_key_store_without_waiting_is_recorded(store: KeyStore, monkeypa
         assert rows() == {}
 
 
-def test_using_an_hsm_without_waiting_is_recorded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_using_an_hsm_without_waiting_is_recorded(tmp_path, monkeypatch):
     customer = Customer(tmp_path)
     kms, named = customer.client("kms"), {"ClusterId": customer.active_cluster()}
 

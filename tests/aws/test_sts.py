@@ -1,10 +1,7 @@
 """Temporary credentials and their permissions."""
 
-from __future__ import annotations
-
 import json
 from contextlib import closing
-from pathlib import Path
 from typing import Any
 from unittest.mock import patch
 
@@ -46,7 +43,7 @@ def assume(client: Any, role: str = ROLE, **params: Any) -> Any:
     return client.assume_role(RoleArn=role, RoleSessionName="test", **params)["Credentials"]
 
 
-def test_role_has_its_own_permissions(region: Customer, kms: Any, role: str) -> None:
+def test_role_has_its_own_permissions(region, kms, role):
     key, sts = new_key(kms), region.client("sts")
     answer = sts.assume_role(RoleArn=role, RoleSessionName="test", DurationSeconds=900)
     assert answer["AssumedRoleUser"]["Arn"] == f"arn:aws:sts::{ACCOUNT}:assumed-role/app/test"
@@ -60,7 +57,7 @@ def test_role_has_its_own_permissions(region: Customer, kms: Any, role: str) -> 
     assert who["UserId"].startswith("AROA")
 
 
-def test_credentials_end_with_their_time_role_or_original_key(region: Customer, kms: Any, role: str) -> None:
+def test_credentials_end_with_their_time_role_or_original_key(region, kms, role):
     key, sts = new_key(kms), region.client("sts", user="short")
     params = assume(sts)
     with refused("UnrecognizedClientException"):
@@ -84,7 +81,7 @@ def test_credentials_end_with_their_time_role_or_original_key(region: Customer, 
         other.encrypt(KeyId=key, Plaintext=b"x")
 
 
-def test_new_role_does_not_revive_the_sessions_of_an_old_one(region: Customer) -> None:
+def test_new_role_does_not_revive_the_sessions_of_an_old_one(region):
     region.identities.put_role("again", ACCOUNT, policy({"Action": "kms:*"}, Resource="*"), None, 3600)
     session = region.client_with(assume(region.client("sts"), ROLE.replace("app", "again")), "kms")
     session.list_keys()
@@ -95,7 +92,7 @@ def test_new_role_does_not_revive_the_sessions_of_an_old_one(region: Customer) -
         session.list_keys()
 
 
-def test_trust_policy_decides_who_may_assume_a_role(region: Customer, role: str) -> None:
+def test_trust_policy_decides_who_may_assume_a_role(region, role):
     nobody, sts = region.client("sts", user="nobody", policy=NOTHING), region.client("sts")
     for client, name in ((nobody, role), (sts, f"{role}s"), (region.client("sts", account=OTHERS), role)):
         with refused(DENIED, f"sts:AssumeRole on resource: {name}"):
@@ -113,7 +110,7 @@ def test_trust_policy_decides_who_may_assume_a_role(region: Customer, role: str)
             assume(sts, wrong)
 
 
-def test_session_policy_only_removes_permissions(region: Customer, kms: Any, role: str) -> None:
+def test_session_policy_only_removes_permissions(region, kms, role):
     key, sts = new_key(kms), region.client("sts")
     limited = region.client_with(assume(sts, Policy=json.dumps(policy({"Action": "kms:Decrypt"}, Resource="*"))), "kms")
     with refused("AccessDeniedException"):
@@ -132,7 +129,7 @@ def test_session_policy_only_removes_permissions(region: Customer, kms: Any, rol
         assume(sts, Policy="{}")
 
 
-def test_grant_can_name_a_role(region: Customer, kms: Any) -> None:
+def test_grant_can_name_a_role(region, kms):
     region.identities.put_role("app", ACCOUNT, NOTHING, None, 3600)
     key, session = new_key(kms), region.client_with(assume(region.client("sts")), "kms")
     with refused("AccessDeniedException"):
@@ -156,14 +153,14 @@ def test_grant_can_name_a_role(region: Customer, kms: Any) -> None:
         ("StringEquals", "aws:SourceIdentity", "alice"),
     ],
 )
-def test_conditions_see_the_session(region: Customer, name: str, key: str, value: str) -> None:
+def test_conditions_see_the_session(region, name, key, value):
     allowed = policy({"Action": "kms:ListKeys", "Condition": {name: {key: value}}}, Resource="*")
     region.identities.put_role("app", ACCOUNT, allowed, None, 3600)
     tags = {"Tags": [{"Key": "team", "Value": "blue"}], "TransitiveTagKeys": ["team"]}
     region.client_with(assume(region.client("sts"), SourceIdentity="alice", **tags), "kms").list_keys()
 
 
-def test_chained_role_inherits_identity_and_tags_for_an_hour(region: Customer) -> None:
+def test_chained_role_inherits_identity_and_tags_for_an_hour(region):
     region.identities.put_role("first", ACCOUNT, policy({"Action": "sts:*"}, Resource="*"), None, 43200)
     condition = {"StringEquals": {"aws:PrincipalTag/team": "blue", "aws:SourceIdentity": "alice"}}
     allowed = policy({"Action": "kms:ListKeys", "Condition": condition}, Resource="*")
@@ -190,13 +187,13 @@ def chained(region: Customer) -> Any:
     return region.client_with(params, "sts")
 
 
-def test_source_identity_cannot_be_changed(chained: Any, role: str) -> None:
+def test_source_identity_cannot_be_changed(chained, role):
     assert assume(chained, SourceIdentity="alice")
     with refused(DENIED, "source identity"):
         assume(chained, SourceIdentity="bob")
 
 
-def test_source_identity_needs_the_roles_trust(region: Customer, chained: Any) -> None:
+def test_source_identity_needs_the_roles_trust(region, chained):
     region.identities.put_role("app", ACCOUNT, ENCRYPT, trust(ACCOUNT), 3600)
     with refused(DENIED, "sts:SetSourceIdentity"):
         assume(chained)
@@ -212,14 +209,12 @@ def test_source_identity_needs_the_roles_trust(region: Customer, chained: Any) -
         (["AWS:cost"], [], "reserved"),
     ],
 )
-def test_invalid_session_tags_are_refused(
-    chained: Any, role: str, keys: list[str], transitive: list[str], message: str
-) -> None:
+def test_invalid_session_tags_are_refused(chained, role, keys, transitive, message):
     with refused("InvalidParameterValue", message):
         assume(chained, Tags=[{"Key": key, "Value": "red"} for key in keys], TransitiveTagKeys=transitive)
 
 
-def test_only_transitive_tags_pass_through_a_chain_in_any_case(region: Customer) -> None:
+def test_only_transitive_tags_pass_through_a_chain_in_any_case(region):
     condition = {"StringEquals": {"aws:PrincipalTag/TEAM": "blue"}, "Null": {"aws:PrincipalTag/cost": "true"}}
     allowed = policy({"Action": "sts:*"}, {"Action": "kms:ListKeys", "Condition": condition}, Resource="*")
     region.identities.put_role("app", ACCOUNT, allowed, None, 3600)
@@ -237,13 +232,13 @@ def test_only_transitive_tags_pass_through_a_chain_in_any_case(region: Customer)
 
 
 @pytest.mark.parametrize(("least", "size", "percent"), [(0, 888, 21), (4096, 4096, 100)])
-def test_token_has_the_requested_size(region: Customer, role: str, least: int, size: int, percent: int) -> None:
+def test_token_has_the_requested_size(region, role, least, size, percent):
     answer = region.client("sts").assume_role(RoleArn=role, RoleSessionName="test", MinimumSessionTokenSize=least)
     assert len(answer["Credentials"]["SessionToken"]) == answer["SessionTokenSize"] == size
     assert answer["SessionTokenUtilization"] == answer["PackedPolicySize"] == percent
 
 
-def test_account_of_a_revoked_key_is_still_known(region: Customer) -> None:
+def test_account_of_a_revoked_key_is_still_known(region):
     sts, key = region.client("sts"), region.identities.add_user("gone", OTHERS)
     assert sts.get_access_key_info(AccessKeyId=key)["Account"] == OTHERS
     region.identities.revoke_key(key)
@@ -254,12 +249,12 @@ def test_account_of_a_revoked_key_is_still_known(region: Customer) -> None:
         region.client("sts", user="nobody", policy=NOTHING).get_access_key_info(AccessKeyId=key)
 
 
-def test_session_has_at_most_ten_managed_policies(region: Customer, role: str) -> None:
+def test_session_has_at_most_ten_managed_policies(region, role):
     with refused("ValidationError", "10 ARNs can be requested at most in an API request."):
         assume(region.client("sts"), PolicyArns=[{"arn": ROLE}] * 11)
 
 
-def test_user_session_has_the_users_identity(region: Customer, role: str) -> None:
+def test_user_session_has_the_users_identity(region, role):
     params = region.client("sts", user="alice").get_session_token()["Credentials"]
     sts = region.client_with(params, "sts")
     assert sts.get_caller_identity()["Arn"] == f"arn:aws:iam::{ACCOUNT}:user/alice"
@@ -274,7 +269,7 @@ def test_user_session_has_the_users_identity(region: Customer, role: str) -> Non
 @pytest.mark.parametrize(
     "params", [{"SerialNumber": "arn:aws:iam::1:mfa/a", "TokenCode": "123456"}, {"PolicyArns": [{"arn": ROLE}]}]
 )
-def test_unsupported_parameter_is_refused(region: Customer, role: str, params: dict[str, Any]) -> None:
+def test_unsupported_parameter_is_refused(region, role, params):
     with refused("ValidationError", "hsmbridge has no"):
         assume(region.client("sts"), **params)
 
@@ -289,14 +284,12 @@ def test_unsupported_parameter_is_refused(region: Customer, role: str, params: d
         ("b", ACCOUNT, policy({"Action": "sts:*"}), "Principal"),
     ],
 )
-def test_invalid_role_is_refused(
-    region: Customer, role: str, name: str, account: str, trusted: Any, message: str
-) -> None:
+def test_invalid_role_is_refused(region, role, name, account, trusted, message):
     with pytest.raises(AwsError, match=message):
         region.identities.put_role(name, account, ENCRYPT, trusted, 3600)
 
 
-def test_log_names_the_role_and_has_no_secret(region: Customer, role: str, tmp_path: Path) -> None:
+def test_log_names_the_role_and_has_no_secret(region, role, tmp_path):
     with closing(TrailFile(tmp_path / "trail")) as trail, patch.object(region.api, "trail", trail.record):
         params = assume(region.client("sts"))
         region.client_with(params, "sts").get_caller_identity()
@@ -309,12 +302,12 @@ def test_log_names_the_role_and_has_no_secret(region: Customer, role: str, tmp_p
     assert params["SessionToken"] not in text
 
 
-def test_console_accepts_no_temporary_key(region: Customer, role: str) -> None:
+def test_console_accepts_no_temporary_key(region, role):
     params = assume(region.client("sts"))
     assert region.identities.secret(params["AccessKeyId"]) is None
 
 
-def test_role_retires_its_grant(region: Customer, kms: Any, role: str) -> None:
+def test_role_retires_its_grant(region, kms, role):
     key, session = new_key(kms), region.client_with(assume(region.client("sts")), "kms")
     for params in ({"RetiringPrincipal": ROLE, "Operations": ["Encrypt"]}, {"Operations": ["Encrypt", "RetireGrant"]}):
         grant = kms.create_grant(KeyId=key, GranteePrincipal=ROLE, **params)
@@ -322,14 +315,14 @@ def test_role_retires_its_grant(region: Customer, kms: Any, role: str) -> None:
     assert kms.list_grants(KeyId=key)["Grants"] == []
 
 
-def test_session_policy_can_stop_a_role_from_retiring_its_grant(region: Customer, kms: Any, role: str) -> None:
+def test_session_policy_can_stop_a_role_from_retiring_its_grant(region, kms, role):
     grant = kms.create_grant(KeyId=new_key(kms), GranteePrincipal=ROLE, RetiringPrincipal=ROLE, Operations=["Encrypt"])
     limited = region.client_with(assume(region.client("sts"), Policy=json.dumps(ENCRYPT)), "kms")
     with refused("AccessDeniedException", "kms:RetireGrant"):
         limited.retire_grant(GrantToken=grant["GrantToken"])
 
 
-def test_users_of_a_retiring_account_need_a_policy(region: Customer, kms: Any) -> None:
+def test_users_of_a_retiring_account_need_a_policy(region, kms):
     params = {"RetiringPrincipal": f"arn:aws:iam::{OTHERS}:root", "Operations": ["Encrypt"]}
     token = kms.create_grant(KeyId=new_key(kms), GranteePrincipal=ROLE, **params)["GrantToken"]
     with refused("AccessDeniedException"):

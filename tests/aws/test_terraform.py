@@ -1,7 +1,5 @@
 """Terraform with AWS's own provider: plan, apply, a second plan without changes, destroy."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess
@@ -52,7 +50,7 @@ class Terraform:
         return done
 
 
-def test_the_example_makes_a_cluster(served: Served, tmp_path: Path) -> None:
+def test_the_example_makes_a_cluster(served, tmp_path):
     terraform = Terraform(served, EXAMPLE, tmp_path)
     assert "5 added, 0 changed" in terraform.apply()
     assert "5 destroyed" in terraform.run("destroy", "-auto-approve")
@@ -78,7 +76,7 @@ def proxy(container: Container) -> Iterator[Running]:
     running.run("--stop")
 
 
-def test_all_resources_are_made_changed_and_destroyed(container: Container, proxy: Running, tmp_path: Path) -> None:
+def test_all_resources_are_made_changed_and_destroyed(container, proxy, tmp_path):
     backup = container.client("cloudhsmv2", region="us-east-1").describe_backups()["Backups"][0]
     terraform = Terraform(
         container,

@@ -1,10 +1,7 @@
 """Roles for callers who have an identity provider's token and no access key."""
 
-from __future__ import annotations
-
 import json
 from base64 import urlsafe_b64encode
-from pathlib import Path
 from typing import Any
 
 import boto3
@@ -18,7 +15,6 @@ from engine.keys import software_rsa
 
 from aws.customer import Customer
 from aws.kms import refused
-from aws.served import Served
 from bridge.aws.errors import AwsError
 
 ACCOUNT, HOST = "111122223333", "oidc.example.com/id/7"
@@ -88,7 +84,7 @@ def assume(sts: Any, jwt: str, role: str = ROLE) -> Any:
 @pytest.mark.parametrize(
     ("key", "header"), [(RSA, None), (RSA, {"alg": "RS256"}), (CURVE, {"alg": "ES256", "kid": "b"})]
 )
-def test_pod_gets_its_role(region: Customer, sts: Any, key: Any, header: dict[str, str] | None) -> None:
+def test_pod_gets_its_role(region, sts, key, header):
     answer = assume(sts, token(key, header))
     assert answer["AssumedRoleUser"]["Arn"] == f"arn:aws:sts::{ACCOUNT}:assumed-role/pod/app"
     values = answer["SubjectFromWebIdentityToken"], answer["Provider"], answer["Audience"]
@@ -121,19 +117,19 @@ def test_pod_gets_its_role(region: Customer, sts: Any, key: Any, header: dict[st
         (token(**{f"{AWS}roles": ROLE}), "InvalidIdentityToken", "does not support"),
     ],
 )
-def test_invalid_token_is_refused(sts: Any, jwt: str, code: str, message: str) -> None:
+def test_invalid_token_is_refused(sts, jwt, code, message):
     with refused(code, message):
         assume(sts, jwt)
 
 
-def test_unknown_issuers_are_not_cached(region: Customer, sts: Any) -> None:
+def test_unknown_issuers_are_not_cached(region, sts):
     known = set(region.users._cache)
     with refused("InvalidIdentityToken"):
         assume(sts, token(iss="https://" + "a" * 9000))
     assert set(region.users._cache) == known
 
 
-def test_token_assumes_only_roles_that_trust_its_provider(region: Customer, sts: Any) -> None:
+def test_token_assumes_only_roles_that_trust_its_provider(region, sts):
     with refused("AccessDenied"):
         assume(sts, token(), ROLE.replace("pod", "other"))
     for operation in ("get_caller_identity", "get_session_token"):
@@ -144,7 +140,7 @@ def test_token_assumes_only_roles_that_trust_its_provider(region: Customer, sts:
 
 
 @pytest.mark.parametrize("principal", ["*", {"AWS": "*"}, {"Federated": "*"}], ids=str)
-def test_role_that_denies_everybody_is_not_assumed(region: Customer, sts: Any, principal: Any) -> None:
+def test_role_that_denies_everybody_is_not_assumed(region, sts, principal):
     trusted = {"Federated": f"arn:aws:iam::{ACCOUNT}:oidc-provider/{HOST}"}
     statements = [
         {"Effect": effect, "Principal": whom, "Action": "sts:AssumeRoleWithWebIdentity"}
@@ -156,12 +152,12 @@ def test_role_that_denies_everybody_is_not_assumed(region: Customer, sts: Any, p
 
 
 @pytest.mark.parametrize("issuer", ["oidc.example.com", "https://aws", "https://oidc.example.com:443", "https://a b.c"])
-def test_issuer_must_be_a_url_without_a_port(region: Customer, issuer: str) -> None:
+def test_issuer_must_be_a_url_without_a_port(region, issuer):
     with pytest.raises(AwsError, match="is not an issuer"):
         region.identities.put_provider(issuer, ACCOUNT, key_set(), [])
 
 
-def test_providers_are_added_and_removed(served: Served, tmp_path: Path) -> None:
+def test_providers_are_added_and_removed(served, tmp_path):
     file = tmp_path / "jwks.json"
     for content, why in (
         ("{", "not valid JSON"),
@@ -183,7 +179,7 @@ def test_providers_are_added_and_removed(served: Served, tmp_path: Path) -> None
         {f"{AWS}tags/principal_tags/Team": "blue", f"{AWS}tags/transitive_tag_keys": ["Team"]},
     ],
 )
-def test_token_carries_tags_and_a_source_identity(region: Customer, sts: Any, tags: dict[str, Any]) -> None:
+def test_token_carries_tags_and_a_source_identity(region, sts, tags):
     provider = {"Federated": f"arn:aws:iam::{ACCOUNT}:oidc-provider/{HOST}"}
     requested = {"StringEquals": {"aws:RequestTag/team": "blue"}}
     trusted = {"Effect": "Allow", "Principal": provider, "Action": "sts:*", "Condition": requested}

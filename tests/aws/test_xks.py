@@ -1,7 +1,5 @@
 """The responses of the external key store proxy."""
 
-from __future__ import annotations
-
 import json
 import logging
 from base64 import b64decode, b64encode
@@ -64,19 +62,19 @@ def flip_bit(fields: Mapping[str, Any], name: str) -> dict[str, Any]:
     return {**fields, name: b64encode(data).decode()}
 
 
-def test_the_integrity_value_is_that_of_the_specification() -> None:
+def test_the_integrity_value_is_that_of_the_specification():
     parts = "821c642b5b71783367deaf18", "1ccae5470f39700254779031", "bc1c4dda7707d6812447c5955e99b261"
     sealed = Sealed(*map(bytes.fromhex, parts), b"key_version=1")
     assert b64encode(sealed.integrity_value(b64decode(AAD))) == b"qHA/ImC9h5HsLRXqCyPmWgYx7tzyoTplzILbP0fPXsc="
 
 
-def test_the_hsm_authenticates_both_parts_with_their_lengths() -> None:
+def test_the_hsm_authenticates_both_parts_with_their_lengths():
     assert encode_aad(b"a" * 258, b"key_version=1") == b"\x01\x02" + b"a" * 258 + b"\x0dkey_version=1"
     assert encode_aad(b"", b"") == b"\0\0\0"
     assert encode_aad(b"x", b"") != encode_aad(b"", b"x")
 
 
-def test_the_examples_of_the_specification_encrypt_and_decrypt(ask: Ask) -> None:
+def test_the_examples_of_the_specification_encrypt_and_decrypt(ask):
     status, sealed = ask("keys/orders/encrypt")
     assert status == 200
     names = "ciphertext", "initializationVector", "authenticationTag", "ciphertextMetadata"
@@ -86,7 +84,7 @@ def test_the_examples_of_the_specification_encrypt_and_decrypt(ask: Ask) -> None
     assert ask("keys/orders/decrypt", to_decrypt(sealed)) == (200, {"plaintext": PLAINTEXT})
 
 
-def test_a_key_is_described(ask: Ask, session: Session) -> None:
+def test_a_key_is_described(ask, session):
     make_key(session, "weak", 16, decrypt=False, sign=False)
     creating = {"requestMetadata": {name: value for name, value in METADATA.items() if name != "kmsKeyArn"}}
     uses = ["ENCRYPT", "DECRYPT", "WRAP", "UNWRAP", "SIGN", "VERIFY"]
@@ -100,12 +98,12 @@ def test_a_key_is_described(ask: Ask, session: Session) -> None:
     "part",
     ["ciphertext", "initializationVector", "authenticationTag", "ciphertextMetadata", "additionalAuthenticatedData"],
 )
-def test_a_changed_bit_is_detected(ask: Ask, part: str) -> None:
+def test_a_changed_bit_is_detected(ask, part):
     request = to_decrypt(ask("keys/orders/encrypt")[1])
     assert refused(ask("keys/orders/decrypt", flip_bit(request, part))) == (400, "InvalidCiphertextException")
 
 
-def test_metadata_cannot_pass_as_authenticated_data(ask: Ask) -> None:
+def test_metadata_cannot_pass_as_authenticated_data(ask):
     without = {name: value for name, value in ENCRYPT.items() if name != "additionalAuthenticatedData"}
     sealed = ask("keys/orders/encrypt", without)[1]
     moved = {**to_decrypt(sealed), "additionalAuthenticatedData": sealed["ciphertextMetadata"]}
@@ -113,7 +111,7 @@ def test_metadata_cannot_pass_as_authenticated_data(ask: Ask) -> None:
     assert refused(ask("keys/orders/decrypt", moved)) == (400, "InvalidCiphertextException")
 
 
-def test_the_newest_key_of_a_label_encrypts_and_the_older_ones_decrypt(ask: Ask, session: Session) -> None:
+def test_the_newest_key_of_a_label_encrypts_and_the_older_ones_decrypt(ask, session):
     before = ask("keys/orders/encrypt")[1]
     make_key(session)
     after = ask("keys/orders/encrypt")[1]
@@ -122,13 +120,13 @@ def test_the_newest_key_of_a_label_encrypts_and_the_older_ones_decrypt(ask: Ask,
         assert ask("keys/orders/decrypt", to_decrypt(sealed)) == (200, {"plaintext": PLAINTEXT})
 
 
-def test_another_key_does_not_decrypt(ask: Ask, session: Session) -> None:
+def test_another_key_does_not_decrypt(ask, session):
     make_key(session, "other")
     sealed = ask("keys/orders/encrypt")[1]
     assert refused(ask("keys/other/decrypt", to_decrypt(sealed))) == (400, "InvalidCiphertextException")
 
 
-def test_data_up_to_the_limits_of_the_hsm_is_accepted(ask: Ask) -> None:
+def test_data_up_to_the_limits_of_the_hsm_is_accepted(ask):
     aad = b64encode(bytes(8192)).decode()
     large = {**ENCRYPT, "plaintext": b64encode(bytes(4300)).decode(), "additionalAuthenticatedData": aad}
     status, sealed = ask("keys/orders/encrypt", large)
@@ -153,7 +151,7 @@ def test_data_up_to_the_limits_of_the_hsm_is_accepted(ask: Ask) -> None:
         ("../v1/health", "InvalidUriPathException"),
     ],
 )
-def test_unknown_paths_and_keys_are_refused(ask: Ask, path: str, name: str) -> None:
+def test_unknown_paths_and_keys_are_refused(ask, path, name):
     assert refused(ask(path)) == (404, name)
 
 
@@ -174,16 +172,16 @@ def test_unknown_paths_and_keys_are_refused(ask: Ask, path: str, name: str) -> N
         {**ENCRYPT, "ciphertextDataIntegrityValueAlgorithm": "MD5"},
     ],
 )
-def test_malformed_requests_are_refused(ask: Ask, fields: Mapping[str, Any] | bytes) -> None:
+def test_malformed_requests_are_refused(ask, fields):
     assert refused(ask("keys/orders/encrypt", fields)) == (400, "ValidationException")
 
 
-def test_unknown_fields_are_ignored(ask: Ask) -> None:
+def test_unknown_fields_are_ignored(ask):
     metadata = {**METADATA, "kmsOperation": "BulkEncrypt", "sourceIdentity": "alice"}
     assert ask("keys/orders/encrypt", {**ENCRYPT, "requestMetadata": metadata})[0] == 200
 
 
-def test_only_signed_requests_are_answered(proxy: Proxy) -> None:
+def test_only_signed_requests_are_answered(proxy):
     request = signed(KMS, f"{URL}health", ENCRYPT)
     assert proxy.answer(request).status == 200
     unknown, wrong = Credentials("A" * 20, KMS.secret_key), Credentials(KMS.access_key, "x" * 44)
@@ -207,20 +205,18 @@ def test_only_signed_requests_are_answered(proxy: Proxy) -> None:
         (ReturnCode.DEVICE_REMOVED, 500, "InternalException"),
     ],
 )
-def test_hsm_errors_are_translated(
-    ask: Ask, session: Session, monkeypatch: pytest.MonkeyPatch, code: ReturnCode, status: int, name: str
-) -> None:
+def test_hsm_errors_are_translated(ask, session, monkeypatch, code, status, name):
     monkeypatch.setattr(session, "encrypt", Mock(side_effect=HsmError(code, "Schlüssel … " * 100)))
     assert refused(ask("keys/orders/encrypt")) == (status, name)
 
 
-def test_an_oversized_or_missing_body_is_refused(proxy: Proxy) -> None:
+def test_an_oversized_or_missing_body_is_refused(proxy):
     nothing = HttpRequest("POST", URL, {}, b"")
     assert proxy.refuse(nothing, AwsError("RequestEntityTooLargeException", "Too long.", 413)).status == 501
     assert proxy.refuse(nothing, AwsError("RequestTimeout", "Too slow.", 408)).status == 400
 
 
-def test_the_log_has_the_caller_and_no_plaintext(ask: Ask, caplog: pytest.LogCaptureFixture) -> None:
+def test_the_log_has_the_caller_and_no_plaintext(ask, caplog):
     with caplog.at_level(logging.INFO):
         ask("keys/orders/decrypt", to_decrypt(ask("keys/orders/encrypt")[1]))
     logged = [vars(record) for record in caplog.records if record.message == "request"]
@@ -229,7 +225,7 @@ def test_the_log_has_the_caller_and_no_plaintext(ask: Ask, caplog: pytest.LogCap
     assert PLAINTEXT not in str(logged)
 
 
-def test_an_unreadable_access_key_leaks_no_path(session: Session) -> None:
+def test_an_unreadable_access_key_leaks_no_path(session):
     fail = Mock(side_effect=HsmError(ReturnCode.TOKEN_NOT_PRESENT, "/home/alice/key.json has mode 0644"))
     answer = Proxy(ExternalKeys(session), dict, fail).answer(signed(KMS, f"{URL}health", METADATA))
     assert (answer.status, b"alice" in answer.body) == (500, False)

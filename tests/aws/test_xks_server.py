@@ -1,7 +1,5 @@
 """``hsmbridge xks``: start and stop, access keys, and client certificates."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal
@@ -33,7 +31,7 @@ def proxy(pristine_home: Path, tmp_path_factory: pytest.TempPathFactory) -> Iter
         yield running
 
 
-def test_a_key_of_the_hsm_encrypts_for_kms(proxy: Running) -> None:
+def test_a_key_of_the_hsm_encrypts_for_kms(proxy):
     home = proxy.home
     fleet = proxy.ask("health", HEALTH).json()["ekmFleetDetails"]
     assert [(hsm["id"][:4], hsm["healthStatus"]) for hsm in fleet] == [("hsm-", "ACTIVE")]
@@ -52,7 +50,7 @@ def test_a_key_of_the_hsm_encrypts_for_kms(proxy: Running) -> None:
         assert client.get(f"{proxy.url}/health").status_code == 405
 
 
-def test_one_hsm_of_two_is_enough(proxy: Running) -> None:
+def test_one_hsm_of_two_is_enough(proxy):
     proxy.add_key("shared")
     for words in (["add-hsm"], ["stop-hsm", "0"]):
         assert run(proxy.home, {}, "cluster", *words).exit_code == 0
@@ -64,7 +62,7 @@ def test_one_hsm_of_two_is_enough(proxy: Running) -> None:
         assert run(proxy.home, {}, "cluster", "start-hsm", "0").exit_code == 0
 
 
-def test_it_runs_until_it_is_stopped(start: Callable[..., Running], home: Path) -> None:
+def test_it_runs_until_it_is_stopped(start, home):
     assert run(home, {}, "xks", "--status").exit_code == 3
     proxy = start()
     assert proxy.variables["XKS_PROXY_URI_ENDPOINT"] in proxy.run("--status")
@@ -79,7 +77,7 @@ def test_it_runs_until_it_is_stopped(start: Callable[..., Running], home: Path) 
     assert "No proxy runs" in run(home, {}, "xks", "--stop").stderr
 
 
-def test_access_keys_can_be_added_and_removed_while_it_runs(proxy: Running) -> None:
+def test_access_keys_can_be_added_and_removed_while_it_runs(proxy):
     first = Path(proxy.variables["XKS_PROXY_CREDENTIALS"])
     second = Path(proxy.run("add-key").strip())
     assert [line.split() for line in proxy.run("list-keys").splitlines()] == [
@@ -93,7 +91,7 @@ def test_access_keys_can_be_added_and_removed_while_it_runs(proxy: Running) -> N
     assert "no access key" in run(proxy.home, {}, "xks", "remove-key", "../serve").stderr
 
 
-def test_only_the_named_client_certificate_may_connect(start: Callable[..., Running], home: Path) -> None:
+def test_only_the_named_client_certificate_may_connect(start, home):
     name = "cks.kms.eu-west-1.amazonaws.com"
     for words in (["create"], ["client", name], ["client", "somebody"]):
         assert run(home, {}, "certs", *words).exit_code == 0
@@ -104,7 +102,7 @@ def test_only_the_named_client_certificate_may_connect(start: Callable[..., Runn
             proxy.ask("health", HEALTH, certificate=certificate)
 
 
-def test_a_failed_start_reports_the_reason(home: Path, tmp_path: Path) -> None:
+def test_a_failed_start_reports_the_reason(home, tmp_path):
     wrong = run(home, {**ALICE, "HSM_PASSWORD": "wrong-password"}, "xks", "--listen", "0")
     assert (wrong.exit_code, wrong.stdout) == (1, "")
     assert "Wrong password" in wrong.stderr

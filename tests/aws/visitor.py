@@ -1,7 +1,5 @@
 """A console user with an HTTP client in place of a browser."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from html import unescape

@@ -1,7 +1,5 @@
 """An account with CloudWatch and its logs, for the cluster of a test's home."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from aws.account import REGION, Account, Clock

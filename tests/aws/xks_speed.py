@@ -6,8 +6,6 @@ Half of the requests encrypt a data key, with the integrity check, and half decr
 Each time counts from when the request was due, so that queueing counts too.
 """
 
-from __future__ import annotations
-
 import os
 import ssl
 import sys

@@ -16,7 +16,7 @@ def contents(jar: Path) -> dict[str, bytes]:
 
 
 @needs_gradle
-def test_gradle_builds_the_same_jar(tmp_path: Path) -> None:
+def test_gradle_builds_the_same_jar(tmp_path):
     # Use a copy, because Gradle would leave build/ and .gradle/ in the checkout.
     tree = tmp_path / "hsmbridge"
     shutil.copytree(build_jar.ROOT / "java/src", tree / "java/src")

@@ -2,7 +2,7 @@
 
 import ast
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from functools import cache
 from graphlib import CycleError, TopologicalSorter
 from pathlib import Path
@@ -53,7 +53,7 @@ def python_imports() -> dict[str, set[str]]:
 
 
 @pytest.mark.parametrize("imports", [java_imports, python_imports])
-def test_there_is_no_circle_of_imports(imports: Callable[[], dict[str, set[str]]]) -> None:
+def test_there_is_no_circle_of_imports(imports):
     graph = imports()
     assert len(graph) > 10
     try:
@@ -62,7 +62,7 @@ def test_there_is_no_circle_of_imports(imports: Callable[[], dict[str, set[str]]
         raise AssertionError(f"a circle: {' <- '.join(error.args[1])}") from None
 
 
-def test_no_python_package_imports_one_above_it() -> None:
+def test_no_python_package_imports_one_above_it():
     page = (ROOT / "docs/architecture.md").read_text(encoding="utf-8")
     listed = re.findall(r"^bridge/(\w+)(?:/|\.py) ", page, re.MULTILINE)
     folders = {path.parent.name for path in (ROOT / "bridge").glob("*/__init__.py")}

@@ -40,7 +40,7 @@ def tree(built: Path, tmp_path: Path) -> Path:
     return shutil.copytree(built, tmp_path / "tree")
 
 
-def test_the_jar_has_manifest_classes_and_resources(tree: Path) -> None:
+def test_the_jar_has_manifest_classes_and_resources(tree):
     with zipfile.ZipFile(build_jar.build(tree)) as jar:
         assert jar.namelist() == [
             "META-INF/MANIFEST.MF",
@@ -59,7 +59,7 @@ def test_the_jar_has_manifest_classes_and_resources(tree: Path) -> None:
 
 
 @pytest.mark.parametrize("changed", [SOURCE, RESOURCE, "bridge/__init__.py"])
-def test_the_jar_is_rebuilt_only_after_a_change(tree: Path, changed: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_jar_is_rebuilt_only_after_a_change(tree, changed, monkeypatch):
     monkeypatch.setattr(build_jar, "compile_sources", lambda *_, **__: None)
     before = build_jar.build(tree).stat()
     assert build_jar.build(tree).stat().st_ino == before.st_ino
@@ -68,14 +68,14 @@ def test_the_jar_is_rebuilt_only_after_a_change(tree: Path, changed: str, monkey
     assert build_jar.build(tree).stat().st_ino != before.st_ino
 
 
-def test_a_removed_source_leaves_the_jar(tree: Path) -> None:
+def test_a_removed_source_leaves_the_jar(tree):
     (tree / SOURCE).with_name("Other.java").write_text("package example;\n\nfinal class Other {}\n", encoding="utf-8")
     (tree / SOURCE).unlink()
     with zipfile.ZipFile(build_jar.build(tree)) as jar:
         assert [name for name in jar.namelist() if name.endswith(".class")] == ["example/Other.class"]
 
 
-def test_a_broken_jar_is_rebuilt_byte_for_byte(tree: Path) -> None:
+def test_a_broken_jar_is_rebuilt_byte_for_byte(tree):
     jar = build_jar.build(tree)
     whole = jar.read_bytes()
     jar.write_bytes(whole[:100])
@@ -83,7 +83,7 @@ def test_a_broken_jar_is_rebuilt_byte_for_byte(tree: Path) -> None:
     assert build_jar.build(tree).read_bytes() == whole
 
 
-def test_a_source_that_does_not_compile_is_named_and_the_old_jar_stays(tree: Path) -> None:
+def test_a_source_that_does_not_compile_is_named_and_the_old_jar_stays(tree):
     old = build_jar.build(tree).read_bytes()
     (tree / SOURCE).write_text("package example;\n\nclass Hello { int x = nothing; }\n", encoding="utf-8")
     with pytest.raises(build_jar.BuildError, match=r"Hello\.java:3: error: cannot find symbol"):
@@ -93,14 +93,14 @@ def test_a_source_that_does_not_compile_is_named_and_the_old_jar_stays(tree: Pat
     assert names - {"__pycache__"} == {"hsmbridge.jar", "jdk.py"}
 
 
-def test_warnings_fail_the_lint_and_not_the_build(tree: Path, tmp_path: Path) -> None:
+def test_warnings_fail_the_lint_and_not_the_build(tree, tmp_path):
     (tree / SOURCE).write_text("package example; class Hello { java.util.List<String> x = (java.util.List) null; }")
     build_jar.build(tree)
     with pytest.raises(build_jar.BuildError, match="unchecked conversion"):
         build_jar.compile_sources(tree, tmp_path / "classes", build_jar.PROVIDER, provider=tmp_path, lint=True)
 
 
-def test_a_missing_jdk_is_reported_in_one_line(tree: Path) -> None:
+def test_a_missing_jdk_is_reported_in_one_line(tree):
     finder = tree / "bridge" / "jvm" / "jdk.py"
     finder.write_text(finder.read_text(encoding="utf-8") + "\n\ndef _homes(): return iter(())\n", encoding="utf-8")
     (tree / build_jar.PROVIDER.jar).unlink()
@@ -110,12 +110,12 @@ def test_a_missing_jdk_is_reported_in_one_line(tree: Path) -> None:
     assert "JAVA_HOME" in str(caught.value)
 
 
-def test_a_java_home_without_a_compiler_is_skipped(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_a_java_home_without_a_compiler_is_skipped(monkeypatch, tmp_path):
     monkeypatch.setenv("JAVA_HOME", str(tmp_path))
     assert tmp_path not in build_jar.find_javac().parents
 
 
-def test_an_old_compiler_is_skipped(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_an_old_compiler_is_skipped(monkeypatch, tmp_path):
     javac = tmp_path / "bin" / "javac"
     javac.parent.mkdir()
     (tmp_path / "lib/server").mkdir(parents=True)
@@ -131,7 +131,7 @@ def test_an_old_compiler_is_skipped(monkeypatch: pytest.MonkeyPatch, tmp_path: P
     assert build_jar.find_javac() == javac
 
 
-def test_the_real_jar_is_up_to_date_and_a_provider() -> None:
+def test_the_real_jar_is_up_to_date_and_a_provider():
     subprocess.run([sys.executable, str(build_jar.ROOT / "java/build_jar.py")], check=True)
     with zipfile.ZipFile(build_jar.ROOT / build_jar.PROVIDER.jar) as jar:
         assert f"Implementation-Version: {__version__}\r\n" in jar.read("META-INF/MANIFEST.MF").decode()

@@ -11,7 +11,7 @@ from bridge.jvm import find_jdk
 SCRIPT = Path(__file__).parents[2] / "java/prerequisites.sh"
 
 
-def test_a_missing_compiler_is_reported_in_one_line(tmp_path: Path) -> None:
+def test_a_missing_compiler_is_reported_in_one_line(tmp_path):
     for program in ("dirname", "id"):  # and no apt-get
         (tmp_path / program).symlink_to(str(shutil.which(program)))
     environment = {"PATH": str(tmp_path), "JAVA_HOME": str(find_jdk())}

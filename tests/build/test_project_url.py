@@ -22,7 +22,7 @@ PLACEHOLDER = "https://placeholder.invalid/hsmbridge"
         ("", PLACEHOLDER),
     ],
 )
-def test_the_url_is_the_remote_without_credentials_or_a_placeholder(tmp_path: Path, remote: str, url: str) -> None:
+def test_the_url_is_the_remote_without_credentials_or_a_placeholder(tmp_path, remote, url):
     for folder in (".ci", "bin"):
         (tmp_path / folder).mkdir()
     script = shutil.copy(SCRIPT, tmp_path / ".ci")

@@ -28,7 +28,7 @@ def was_compiled_locally(name: str) -> bool:
     return "-linux_" in (distribution(name).read_text("WHEEL") or "")
 
 
-def test_users_need_no_compiler() -> None:
+def test_users_need_no_compiler():
     assert {"cryptography", "cffi", "jpype1"} <= dependencies_of("hsmbridge")
     assert [name for name in dependencies_of("hsmbridge") if was_compiled_locally(name)] == []
     # Only the extra with pyjks needs one.
@@ -39,9 +39,7 @@ def test_users_need_no_compiler() -> None:
     ("system", "machine", "chosen"),
     [("darwin", "x86_64", "48.0.1"), ("darwin", "arm64", "51.0.1"), ("linux", "x86_64", "51.0.1")],
 )
-def test_only_intel_macs_get_the_last_cryptography_with_a_wheel_for_them(
-    system: str, machine: str, chosen: str
-) -> None:
+def test_only_intel_macs_get_the_last_cryptography_with_a_wheel_for_them(system, machine, chosen):
     """pip picks the newest allowed version, even if it must compile it."""
     project = tomllib.loads((Path(__file__).parents[2] / "pyproject.toml").read_text())["project"]
     versions = ["48.0.1", "49.0.0", "50.0.2", "51.0.1"]

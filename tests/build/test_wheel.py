@@ -29,12 +29,12 @@ def tag(tree: Path) -> object:
     return data.get("tag")
 
 
-def test_a_wheel_with_a_compiled_module_is_for_this_platform(tree: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_wheel_with_a_compiled_module_is_for_this_platform(tree, monkeypatch):
     assert str(tag(tree)).startswith(("py3-none-linux_", "py3-none-macosx_"))
     monkeypatch.setenv("CC", "/nonexistent/cc")  # the module compiled earlier goes into the wheel
     assert tag(tree) is not None
 
 
-def test_a_wheel_without_one_is_for_all_platforms(tree: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_wheel_without_one_is_for_all_platforms(tree, monkeypatch):
     monkeypatch.setenv("CC", "/nonexistent/cc")
     assert tag(tree) is None

@@ -35,14 +35,14 @@ def verify(authority: Authority, certificate: Path, purpose: str, *options: str,
     return run.stdout + run.stderr
 
 
-def test_openssl_accepts_the_servers_certificate_for_each_of_its_hosts(authority: Authority) -> None:
+def test_openssl_accepts_the_servers_certificate_for_each_of_its_hosts(authority):
     check = partial(verify, authority, authority.folder / "server.crt", "sslserver")
     assert all(": OK" in check("-verify_hostname", host) for host in ("localhost", "hsm.example.org"))
     assert all(": OK" in check("-verify_ip", address) for address in ("127.0.0.1", "::1", "192.0.2.7"))
     assert "hostname mismatch" in check("-verify_hostname", "other.example.org")
 
 
-def test_openssl_accepts_a_clients_certificate_as_a_clients_only(authority: Authority) -> None:
+def test_openssl_accepts_a_clients_certificate_as_a_clients_only(authority):
     _, folder = authority.issue("build-server", None, NOW)
     assert folder == authority.folder / "clients" / "build-server"
     assert ": OK" in verify(authority, folder / "client.crt", "sslclient")
@@ -51,7 +51,7 @@ def test_openssl_accepts_a_clients_certificate_as_a_clients_only(authority: Auth
     assert (folder / "ca.crt").read_bytes() == (authority.folder / "ca.crt").read_bytes()
 
 
-def test_ca_is_valid_for_ten_years_and_other_certificates_for_825_days(authority: Authority) -> None:
+def test_ca_is_valid_for_ten_years_and_other_certificates_for_825_days(authority):
     server = authority.folder / "server.crt"
     assert ": OK" in verify(authority, server, "sslserver", at=NOW + timedelta(days=824))
     assert "certificate has expired" in verify(authority, server, "sslserver", at=NOW + timedelta(days=826))
@@ -59,7 +59,7 @@ def test_ca_is_valid_for_ten_years_and_other_certificates_for_825_days(authority
     assert ": OK" in verify(authority, server, "sslserver", at=NOW + timedelta(days=3650))
 
 
-def test_all_files_are_private(authority: Authority, tmp_path: Path) -> None:
+def test_all_files_are_private(authority, tmp_path):
     authority.issue("alice", None, NOW)
     authority.issue("bob", tmp_path / "a" / "b", NOW)
     authority.revoke("bob", NOW)
@@ -71,7 +71,7 @@ def test_all_files_are_private(authority: Authority, tmp_path: Path) -> None:
     assert (tmp_path / "a" / "b").stat().st_mode & 0o777 == 0o700
 
 
-def test_keys_are_pkcs8_on_p256_and_fit_their_certificates(authority: Authority) -> None:
+def test_keys_are_pkcs8_on_p256_and_fit_their_certificates(authority):
     _, folder = authority.issue("alice", None, NOW)
     for stem in (folder / "client", authority.folder / "server", authority.folder / "ca"):
         key = stem.with_suffix(".key").read_bytes()
@@ -80,7 +80,7 @@ def test_keys_are_pkcs8_on_p256_and_fit_their_certificates(authority: Authority)
         assert (public.curve.name, public) == ("secp256r1", load_pem_private_key(key, None).public_key())
 
 
-def test_revocation_list_has_exactly_the_revoked_certificates_and_a_new_number(authority: Authority) -> None:
+def test_revocation_list_has_exactly_the_revoked_certificates_and_a_new_number(authority):
     _, alice = authority.issue("alice", None, NOW)
     _, bob = authority.issue("bob", None, NOW)
     _, carol = authority.issue("carol", None, NOW)
@@ -97,7 +97,7 @@ def test_revocation_list_has_exactly_the_revoked_certificates_and_a_new_number(a
     assert revocations.extensions.get_extension_for_class(x509.CRLNumber).value.crl_number == 3
 
 
-def test_name_is_free_again_after_revocation_or_expiry(authority: Authority, tmp_path: Path) -> None:
+def test_name_is_free_again_after_revocation_or_expiry(authority, tmp_path):
     authority.issue("alice", tmp_path / "1", NOW)
     with refused(ReturnCode.ARGUMENTS_BAD, "has a certificate already", "certs revoke alice"):
         authority.issue("alice", tmp_path / "2", NOW)
@@ -112,7 +112,7 @@ def test_name_is_free_again_after_revocation_or_expiry(authority: Authority, tmp
         authority.revoke("alice", NOW)
 
 
-def test_existing_files_are_not_overwritten(authority: Authority, tmp_path: Path) -> None:
+def test_existing_files_are_not_overwritten(authority, tmp_path):
     before = {path: path.read_bytes() for path in authority.folder.rglob("*") if path.is_file()}
     with refused(ReturnCode.ACTION_PROHIBITED, "There is a CA"):
         authority.create([], NOW)
@@ -129,20 +129,20 @@ def test_existing_files_are_not_overwritten(authority: Authority, tmp_path: Path
 
 
 @pytest.mark.parametrize("name", ["", ".", "../x", "a/b", "-x", "a b", "x" * 65, "ü", "a\n"])
-def test_invalid_client_name_is_refused(authority: Authority, name: str) -> None:
+def test_invalid_client_name_is_refused(authority, name):
     with refused(ReturnCode.ARGUMENTS_BAD, "is not a valid client name"):
         authority.issue(name, None, NOW)
     assert authority.clients() == []
 
 
 @pytest.mark.parametrize("host", ["", "a b", "host:2223", "https://host", "-a", "a..b", "x" * 254, "1.2.3.4/8"])
-def test_invalid_host_is_refused(tmp_path: Path, host: str) -> None:
+def test_invalid_host_is_refused(tmp_path, host):
     with refused(ReturnCode.ARGUMENTS_BAD, "is neither the name nor the address"):
         Authority(tmp_path / "certs").create([host], NOW)
     assert list(tmp_path.iterdir()) == []
 
 
-def test_renewal_keeps_the_key_and_the_hosts_unless_others_are_given(authority: Authority) -> None:
+def test_renewal_keeps_the_key_and_the_hosts_unless_others_are_given(authority):
     key = (authority.folder / "server.key").read_bytes()
 
     def hosts(certificate: x509.Certificate) -> list[str]:
@@ -156,7 +156,7 @@ def test_renewal_keeps_the_key_and_the_hosts_unless_others_are_given(authority: 
     assert ": OK" in verify(authority, authority.folder / "server.crt", "sslserver")
 
 
-def test_missing_ca_is_reported_with_the_remedy(tmp_path: Path) -> None:
+def test_missing_ca_is_reported_with_the_remedy(tmp_path):
     authority = Authority(tmp_path / "certs")
     for act in (
         lambda: authority.renew([], NOW),
@@ -168,13 +168,13 @@ def test_missing_ca_is_reported_with_the_remedy(tmp_path: Path) -> None:
             act()
 
 
-def test_a_key_that_others_can_read_becomes_private(authority: Authority) -> None:
+def test_a_key_that_others_can_read_becomes_private(authority):
     (authority.folder / "ca.key").chmod(0o640)
     authority.issue("alice", None, NOW)
     assert (authority.folder / "ca.key").stat().st_mode & 0o777 == 0o600
 
 
-def test_concurrent_revocations_lose_nothing(authority: Authority) -> None:
+def test_concurrent_revocations_lose_nothing(authority):
     names = [f"client-{number}" for number in range(8)]
     for name in names:
         authority.issue(name, None, NOW)
@@ -182,7 +182,7 @@ def test_concurrent_revocations_lose_nothing(authority: Authority) -> None:
     assert all(client.revoked for client in authority.clients())
 
 
-def test_a_key_beside_the_cas_certificate_is_not_given_to_clients(authority: Authority) -> None:
+def test_a_key_beside_the_cas_certificate_is_not_given_to_clients(authority):
     ca = authority.folder / "ca.crt"
     certificate = ca.read_text()
     ca.write_text((authority.folder / "ca.key").read_text() + certificate)
@@ -190,7 +190,7 @@ def test_a_key_beside_the_cas_certificate_is_not_given_to_clients(authority: Aut
     assert (folder / "ca.crt").read_text() == certificate
 
 
-def test_damaged_file_is_named_and_utf_16_is_accepted(authority: Authority) -> None:
+def test_damaged_file_is_named_and_utf_16_is_accepted(authority):
     for name in ("ca.crt", "ca.key", "crl.pem"):
         path = authority.folder / name
         content = path.read_text()

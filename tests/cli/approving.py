@@ -1,7 +1,5 @@
 """Approvers' keys, and signing token files with ``openssl`` as AWS's guide describes."""
 
-from __future__ import annotations
-
 import base64
 import json
 from pathlib import Path

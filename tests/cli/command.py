@@ -1,7 +1,5 @@
 """Run the command line, in this process or in one of its own."""
 
-from __future__ import annotations
-
 import json
 import os
 import shlex

@@ -1,7 +1,5 @@
 """An interactive session that a test drives through pipes."""
 
-from __future__ import annotations
-
 import json
 import os
 from collections.abc import Iterator, Mapping

@@ -1,7 +1,5 @@
 """A user who runs ``hsmbridge import`` in a folder with the files of :mod:`cli.stock`."""
 
-from __future__ import annotations
-
 import shlex
 import subprocess
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Run the program ``openssl``."""
 
-from __future__ import annotations
-
 import subprocess
 from pathlib import Path
 

@@ -1,7 +1,5 @@
 """The output of cloudhsm-cli, field by field, as the user guide prints it ("cloudhsm_cli-reference")."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 

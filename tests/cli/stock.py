@@ -1,7 +1,5 @@
 """Key and certificate files as the JDK and OpenSSL write them."""
 
-from __future__ import annotations
-
 import base64
 import os
 import re

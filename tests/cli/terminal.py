@@ -1,7 +1,5 @@
 """Run programs on a pseudo-terminal."""
 
-from __future__ import annotations
-
 import os
 import pty
 from collections.abc import Callable, Mapping, Sequence

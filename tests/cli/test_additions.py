@@ -1,7 +1,5 @@
 """Commands and options that AWS's tools lack are recorded, and strict mode refuses some."""
 
-from __future__ import annotations
-
 import shutil
 from pathlib import Path
 
@@ -60,15 +58,13 @@ def home(home: Path) -> Path:
         ({**PIN, "CLOUDHSM_PIN": PIN["CLOUDHSM_PIN"] + "\r\n"}, "key list", {("odd-passwords", "")}),
     ],
 )
-def test_own_commands_and_options_are_recorded(
-    home: Path, variables: dict[str, str], line: str, expected: set[tuple[str, str]]
-) -> None:
+def test_own_commands_and_options_are_recorded(home, variables, line, expected):
     result = run(home, variables, *line.format(home=home).split())
     assert result.exit_code == 0 or line == "status", result.output
     assert recorded_uses(home) == expected
 
 
-def test_strict_mode_allows_own_commands(home: Path, tmp_path: Path) -> None:
+def test_strict_mode_allows_own_commands(home, tmp_path):
     set_strictness(home, Strictness.ON)
     answer(run(home, {}, "cluster", "add-hsm"))
     request = run(home, ALICE, "certificate", "request", "--label", "signer")
@@ -96,7 +92,7 @@ def test_strict_mode_allows_own_commands(home: Path, tmp_path: Path) -> None:
         ("cluster clone {new}/clone", "backup-by-order", "unrecognized subcommand 'clone'"),
     ],
 )
-def test_strict_mode_makes_additions_usage_errors(home: Path, tmp_path: Path, line: str, row: str, text: str) -> None:
+def test_strict_mode_makes_additions_usage_errors(home, tmp_path, line, row, text):
     (new := tmp_path / "new").mkdir()
     words = [*line.format(new=new).split(), *((*KEY, "--path", new / "file") if row == "key-files" else ())]
     refused = run(home, PIN | LAX, "--as-aws", *words)
@@ -108,7 +104,7 @@ def test_strict_mode_makes_additions_usage_errors(home: Path, tmp_path: Path, li
     assert [count for use, count in read_uses(home).items() if use.name in CLI_ADDITIONS] == [2]
 
 
-def test_strict_mode_refuses_importing_a_masked_object(home: Path, tmp_path: Path) -> None:
+def test_strict_mode_refuses_importing_a_masked_object(home, tmp_path):
     path = ("--path", tmp_path / "masked")
     answer(run(home, PIN, "key", "generate-file", "--encoding", "masked-object", *KEY, *path))
     answer(run(home, PIN, "key", "delete", *KEY))
@@ -118,19 +114,19 @@ def test_strict_mode_refuses_importing_a_masked_object(home: Path, tmp_path: Pat
     assert ("key-files", "key import masked-object") in recorded_uses(home)
 
 
-def test_interactive_mode_continues_after_a_strict_refusal(home: Path, tmp_path: Path) -> None:
+def test_interactive_mode_continues_after_a_strict_refusal(home, tmp_path):
     script = f"key import masked-object --path x\ncluster clone {tmp_path / 'clone'}\ncluster hsm-info\n"
     result = run(home, STRICT, "interactive", stdin=script.encode())
     assert result.stderr.count("Error: unrecognized subcommand") == 2
     assert answer(result)["hsms"]
 
 
-def test_misspelt_strict_mode_value_is_refused(home: Path, tmp_path: Path) -> None:
+def test_misspelt_strict_mode_value_is_refused(home, tmp_path):
     assert "not 'ture'" in refusal(run(home, {"HSMBRIDGE_AS_AWS": "ture"}, "cluster", "clone", tmp_path / "clone"))
 
 
 @pytest.mark.parametrize("tool", ["key_mgmt_util", "cloudhsm_mgmt_util"])
-def test_strict_mode_allows_sdk3_tools_only_on_hsm1(home: Path, tmp_path: Path, tool: str) -> None:
+def test_strict_mode_allows_sdk3_tools_only_on_hsm1(home, tmp_path, tool):
     assert run(home, {}, tool).exit_code == 0
     refused = run(home, LAX, tool, "--as-aws")
     assert refused.exit_code == 1
@@ -141,7 +137,7 @@ def test_strict_mode_allows_sdk3_tools_only_on_hsm1(home: Path, tmp_path: Path, 
     assert recorded_uses(old) == {("sdk3", tool)}
 
 
-def test_a_daemon_records_and_refuses(pristine_home: Path, tmp_path: Path) -> None:
+def test_a_daemon_records_and_refuses(pristine_home, tmp_path):
     with running(pristine_home) as daemon:
         where = ("--endpoint", f"unix:{daemon.socket}")
         answer(run(tmp_path, ALICE, "key", "list", *where))
@@ -151,13 +147,13 @@ def test_a_daemon_records_and_refuses(pristine_home: Path, tmp_path: Path) -> No
         assert recorded_uses(daemon.home) == expected
 
 
-def test_commands_work_where_nothing_can_be_recorded(home: Path) -> None:
+def test_commands_work_where_nothing_can_be_recorded(home):
     shutil.rmtree(home / FOLDER)
     (home / FOLDER).touch()
     assert run(home, {}, "audit", "verify").exit_code == run(home, ALICE, "keys").exit_code == 0
 
 
-def test_a_folder_without_an_hsm_stays_empty(tmp_path: Path) -> None:
+def test_a_folder_without_an_hsm_stays_empty(tmp_path):
     (empty := tmp_path / "empty").mkdir()
     assert run(empty, {}, "audit", "show").exit_code == run(empty, {}, "cluster", "list").exit_code == 1
     assert not any(empty.iterdir())

@@ -1,7 +1,5 @@
 """``hsmbridge audit``."""
 
-from __future__ import annotations
-
 import json
 import os
 import re
@@ -16,7 +14,7 @@ from conftest import PASSWORDS, log_in
 from engine.keys import new_aes, new_pair
 from store.tampering import execute
 
-from bridge.engine import Hsm, HsmError, ReturnCode, Role
+from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.audit import Event, Opcode, Record
 from bridge.engine.audit_text import format_record
 from bridge.engine.users import Actor
@@ -49,7 +47,7 @@ def json_records(home: Path, *options: str) -> list[dict[str, Any]]:
     return [json.loads(line) for line in result.stdout.splitlines()]
 
 
-def test_each_hsm_of_a_cluster_has_its_own_log(home: Path) -> None:
+def test_each_hsm_of_a_cluster_has_its_own_log(home):
     added = answer(run(home, {}, "cluster", "add-hsm"))["hsm"]
     answer(run(home, ALICE, "key", "list"))
     first, own = json_records(home), json_records(home, "--hsm", added["address"])
@@ -61,7 +59,7 @@ def test_each_hsm_of_a_cluster_has_its_own_log(home: Path) -> None:
     assert added["hsm-id"] in refusal(run(home, {}, "audit", "verify", "--json"))
 
 
-def test_record_has_the_layout_of_aws() -> None:
+def test_record_has_the_layout_of_aws():
     """The example of the user guide, "interpreting-audit-logs", but for the kind of user."""
     assert format_record(ALICE_RECORD) == (
         "Time: 12/19/17 21:01:17.174902, usecs:1513717277174902\n"
@@ -88,11 +86,11 @@ def test_record_has_the_layout_of_aws() -> None:
         (Event(Opcode.SIGN, 0, response=ReturnCode.KEY_FUNCTION_NOT_PERMITTED), "104:HSM Error: CKR_KEY_FUNCTION_NOT"),
     ],
 )
-def test_known_refusals_have_the_wording_of_aws(event: Event, line: str) -> None:
+def test_known_refusals_have_the_wording_of_aws(event, line):
     assert f"\nResponse : {line}" in format_record(Record(0, 0, event))
 
 
-def test_show_prints_all_records_without_a_login(home: Path, hsm: Hsm) -> None:
+def test_show_prints_all_records_without_a_login(home, hsm):
     session = log_in(hsm, "alice")
     new_pair(session, TOKEN=True)
     with pytest.raises(HsmError):
@@ -111,7 +109,7 @@ def test_show_prints_all_records_without_a_login(home: Path, hsm: Hsm) -> None:
         assert any(len(rest) == len(details) and all(map(re.fullmatch, details, rest)) for details in DETAILS), rest
 
 
-def test_json_has_all_fields(home: Path, hsm: Hsm) -> None:
+def test_json_has_all_fields(home, hsm):
     session = log_in(hsm, "alice")
     key = new_aes(session)
     login, made = json_records(home, "--since", "5")
@@ -137,7 +135,7 @@ def test_json_has_all_fields(home: Path, hsm: Hsm) -> None:
     }
 
 
-def test_commands_and_refusals_are_logged_without_secrets(home: Path) -> None:
+def test_commands_and_refusals_are_logged_without_secrets(home):
     run(home, ALICE, "keys")
     run(home, {**ALICE, "HSM_PASSWORD": "not-the-password"}, "keys")
     run(home, {**ALICE, "HSM_USER": "not_there"}, "keys")
@@ -155,13 +153,13 @@ def test_commands_and_refusals_are_logged_without_secrets(home: Path) -> None:
         assert secret not in printed
 
 
-def test_verify_counts_intact_records(home: Path, hsm: Hsm) -> None:
+def test_verify_counts_intact_records(home, hsm):
     log_in(hsm, "alice")
     assert run(home, {}, "audit", "verify").stdout == f"The audit log of {home} is intact: 6 records.\n"
     assert answer(run(home, {}, "audit", "verify", "--json")) == {"records": 6, "intact": True}
 
 
-def test_verify_names_the_first_record_that_is_wrong(home: Path, hsm: Hsm) -> None:
+def test_verify_names_the_first_record_that_is_wrong(home, hsm):
     log_in(hsm, "alice")
     execute(home, "UPDATE audit SET content = replace(content, '0', '1') WHERE sequence IN (2, 3)")
     result = run(home, {}, "audit", "verify")
@@ -169,7 +167,7 @@ def test_verify_names_the_first_record_that_is_wrong(home: Path, hsm: Hsm) -> No
     assert "record 2 (0x2)" in refusal(run(home, {}, "audit", "verify", "--json"))
 
 
-def test_only_verify_needs_the_passphrase(tmp_path: Path) -> None:
+def test_only_verify_needs_the_passphrase(tmp_path):
     home = tmp_path / "home"
     create_home(home, admin_password=b"admin-password", user="alice", password=b"alice-password", passphrase="open")
     assert len(json_records(home)) == 5
@@ -179,14 +177,14 @@ def test_only_verify_needs_the_passphrase(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("verb", ["show", "verify"])
-def test_missing_hsm_is_reported_and_not_created(tmp_path: Path, verb: str) -> None:
+def test_missing_hsm_is_reported_and_not_created(tmp_path, verb):
     result = run(tmp_path / "nothing", {}, "audit", verb)
     assert result.exit_code == 1
     assert "hsmbridge init" in result.stderr
     assert not (tmp_path / "nothing").exists()
 
 
-def test_follow_prints_new_records_until_ctrl_c(home: Path, hsm: Hsm, tmp_path: Path) -> None:
+def test_follow_prints_new_records_until_ctrl_c(home, hsm, tmp_path):
     code = "import signal, bridge.cli; signal.signal(signal.SIGINT, signal.default_int_handler); bridge.cli.main()"
     arguments = ["-c", code, "audit", "show", "--json", "--since", "5", "--follow"]
     reader, writer = os.pipe()

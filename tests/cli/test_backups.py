@@ -1,7 +1,5 @@
 """``hsmbridge cluster backup``, ``restore`` and ``clone``; the backups themselves are in tests/cluster."""
 
-from __future__ import annotations
-
 import stat
 from pathlib import Path
 
@@ -21,7 +19,7 @@ def file(home: Path, tmp_path: Path) -> Path:
     return tmp_path / "monday.backup"
 
 
-def test_restored_backup_is_a_clone(home: Path, file: Path, tmp_path: Path) -> None:
+def test_restored_backup_is_a_clone(home, file, tmp_path):
     made = answer(run(home, SEALED, "cluster", "backup", file))
     about = {"created": made["created"], "hsm-type": "hsm2m.medium", "mode": "non-fips", "keys": 1, "users": 4}
     assert made == {"backup": str(file), **about}
@@ -35,7 +33,7 @@ def test_restored_backup_is_a_clone(home: Path, file: Path, tmp_path: Path) -> N
     assert answer(run(clone, {}, "cluster", "add-hsm"))["hsm"]["keys"] == 1
 
 
-def test_refused_restore_creates_nothing(home: Path, file: Path, tmp_path: Path) -> None:
+def test_refused_restore_creates_nothing(home, file, tmp_path):
     restore = ["cluster", "restore", file, "--home", tmp_path / "clone"]
     assert "Wrong passphrase" in refusal(run(home, {"HSMBRIDGE_BACKUP_PASSPHRASE": "wrong"}, *restore))
     assert "hsm2m.medium in non-fips mode" in refusal(run(home, SEALED, *restore, "--mode", "fips"))
@@ -49,7 +47,7 @@ def test_refused_restore_creates_nothing(home: Path, file: Path, tmp_path: Path)
     assert [path.name for path in tmp_path.iterdir()] == ["home"]
 
 
-def test_key_file_replaces_the_passphrase_and_is_made_private(home: Path, tmp_path: Path) -> None:
+def test_key_file_replaces_the_passphrase_and_is_made_private(home, tmp_path):
     key, file = tmp_path / "backup.key", tmp_path / "monday.backup"
     for _ in range(2):
         answer(run(home, {}, "cluster", "backup", "--key-file", key, file))
@@ -66,13 +64,13 @@ def test_key_file_replaces_the_passphrase_and_is_made_private(home: Path, tmp_pa
     assert "empty.key" in refusal(run(home, {}, "cluster", "backup", "--key-file", tmp_path / "empty.key", file))
 
 
-def test_clone_needs_an_empty_folder(home: Path, tmp_path: Path) -> None:
+def test_clone_needs_an_empty_folder(home, tmp_path):
     assert answer(run(home, {}, "cluster", "clone", tmp_path / "clone"))["home"] == str(tmp_path / "clone")
     assert answer(run(tmp_path / "clone", ALICE, *KEY))
     assert "is not empty" in refusal(run(home, {}, "cluster", "clone", tmp_path / "clone"))
 
 
-def test_the_clone_of_a_protected_cluster_has_its_passphrase(tmp_path: Path) -> None:
+def test_the_clone_of_a_protected_cluster_has_its_passphrase(tmp_path):
     protected = {"HSMBRIDGE_PASSPHRASE": "a passphrase"}
     answer(run(tmp_path / "home", {**ALICE, **ADMIN, **protected}, "cluster", "create", "--hsms", "1"))
     answer(run(tmp_path / "home", protected, "cluster", "clone", tmp_path / "clone"))

@@ -1,7 +1,5 @@
 """``hsmbridge cluster create``, ``list``, ``add-hsm`` and the like, while a program uses the cluster."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
@@ -33,7 +31,7 @@ def hsms(home: Path) -> list[dict[str, Any]]:
     return listed
 
 
-def test_create_makes_several_hsms(tmp_path: Path) -> None:
+def test_create_makes_several_hsms(tmp_path):
     made = answer(run(tmp_path / "home", {**ALICE, **ADMIN}, "cluster", "create", "--hsms", "3", "--mode", "fips"))
     assert (made["home"], made["mode"]) == (str(tmp_path / "home"), "fips")
     assert [hsm["address"] for hsm in made["hsms"]] == ["127.0.1.1", "127.0.1.2", "127.0.1.3"]
@@ -43,7 +41,7 @@ def test_create_makes_several_hsms(tmp_path: Path) -> None:
     assert "is not empty" in refusal(run(tmp_path / "home", {**ALICE, **ADMIN}, "cluster", "create"))
 
 
-def test_create_keeps_the_login_and_the_passphrase(tmp_path: Path) -> None:
+def test_create_keeps_the_login_and_the_passphrase(tmp_path):
     new = {**ALICE, **ADMIN, "HSMBRIDGE_PASSPHRASE": "a passphrase"}
     made = answer(run(tmp_path / "none", new, "cluster", "create", "--home", str(tmp_path / "home"), "--keep-login"))
     assert made["login-file"] == str(tmp_path / "home" / "env.sh")
@@ -53,14 +51,14 @@ def test_create_keeps_the_login_and_the_passphrase(tmp_path: Path) -> None:
     assert run(tmp_path / "none", {}, *listing).exit_code == 2
 
 
-def test_an_unactivated_cluster_is_activated_everywhere(tmp_path: Path) -> None:
+def test_an_unactivated_cluster_is_activated_everywhere(tmp_path):
     answer(run(tmp_path, {}, "cluster", "create", "--home", str(tmp_path / "home"), "--unactivated"))
     answer(run(tmp_path / "home", {"HSMBRIDGE_NEW_PASSWORD": "admins-password"}, "cluster", "activate"))
     (admin, _) = answer(run(tmp_path / "home", {}, "user", "list"))["users"]
     assert (admin["role"], admin["cluster-coverage"]) == ("admin", "full")
 
 
-def test_a_home_becomes_a_cluster_while_a_program_uses_it(home: Path, program: Session) -> None:
+def test_a_home_becomes_a_cluster_while_a_program_uses_it(home, program):
     key = new_aes(program, TOKEN=True)
     (first,) = hsms(home)
     second = cluster(home, "add-hsm")["hsm"]
@@ -82,7 +80,7 @@ def test_a_home_becomes_a_cluster_while_a_program_uses_it(home: Path, program: S
     assert len(program.find({})) == 2
 
 
-def test_new_key_shows_that_an_hsm_lacks_it(home: Path) -> None:
+def test_new_key_shows_that_an_hsm_lacks_it(home):
     cluster(home, "add-hsm")
     third = cluster(home, "add-hsm")["hsm"]["address"]
     answer(run(home, {}, "fault", "--hsm", third, "--full"))
@@ -91,11 +89,11 @@ def test_new_key_shows_that_an_hsm_lacks_it(home: Path) -> None:
     assert answer(run(home, ALICE, "keys", "--json"))["matched_keys"] == [made["key"]]
 
 
-def test_last_hsm_cannot_be_removed(home: Path) -> None:
+def test_last_hsm_cannot_be_removed(home):
     assert "only copy of its keys" in refusal(run(home, {}, "cluster", "remove-hsm", "127.0.1.1"))
 
 
-def test_new_hsm_does_not_reuse_handles_of_a_removed_one(home: Path, program: Session) -> None:
+def test_new_hsm_does_not_reuse_handles_of_a_removed_one(home, program):
     second = cluster(home, "add-hsm")["hsm"]["hsm-id"]
     keys = [new_aes(program, TOKEN=True) for _ in range(2)]
     program.destroy(keys[1])
@@ -105,7 +103,7 @@ def test_new_hsm_does_not_reuse_handles_of_a_removed_one(home: Path, program: Se
     assert len({*keys}) == 4
 
 
-def test_only_hsm_can_be_stopped_and_started(home: Path, program: Session) -> None:
+def test_only_hsm_can_be_stopped_and_started(home, program):
     cluster(home, "stop-hsm", "127.0.1.1")
     with refused(ReturnCode.DEVICE_REMOVED, "hsmbridge cluster list"):
         program.find({})
@@ -113,7 +111,7 @@ def test_only_hsm_can_be_stopped_and_started(home: Path, program: Session) -> No
     assert program.find({}) == []
 
 
-def test_new_hsm_gets_the_given_or_next_free_address(home: Path) -> None:
+def test_new_hsm_gets_the_given_or_next_free_address(home):
     assert cluster(home, "add-hsm", "--address", "127.0.1.3")["hsm"]["address"] == "127.0.1.3"
     assert cluster(home, "add-hsm", "--address", "10.0.0.7")["hsm"]["address"] == "10.0.0.7"
     assert cluster(home, "add-hsm")["hsm"]["address"] == "127.0.1.4"
@@ -122,13 +120,13 @@ def test_new_hsm_gets_the_given_or_next_free_address(home: Path) -> None:
     assert "hsmbridge cluster list" in refusal(run(home, {}, "cluster", "stop-hsm", "127.0.1.9"))
 
 
-def test_cluster_commands_need_a_folder_not_a_daemon(home: Path) -> None:
+def test_cluster_commands_need_a_folder_not_a_daemon(home):
     refused = refusal(run(home, {"HSMBRIDGE_ENDPOINT": "127.0.0.1:2223"}, "cluster", "list"))
     assert "--home" in refused
     assert answer(run(home, {"HSMBRIDGE_ENDPOINT": "127.0.0.1:2223"}, "cluster", "list", "--home", str(home)))
 
 
-def test_cluster_commands_work_in_interactive_mode(home: Path) -> None:
+def test_cluster_commands_work_in_interactive_mode(home):
     with dialogue(home) as cli:
         assert cli.done("cluster add-hsm")["hsm"]["address"] == "127.0.1.2"
         assert len(cli.done("cluster list")["hsms"]) == 2

@@ -1,12 +1,9 @@
 """``hsmbridge configure``, and the mode that ``hsmbridge init`` chooses."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest
 
-from bridge.engine import Hsm
 from bridge.engine.settings import Settings
 from cli.command import ADMIN, ALICE, answer, refusal, run
 
@@ -26,20 +23,20 @@ def defaults(home: Path) -> dict[str, object]:
 
 
 @pytest.mark.parametrize("name", SWITCHES)
-def test_switch_changes_the_setting_which_is_shown_without_a_password(home: Path, hsm: Hsm, name: str) -> None:
+def test_switch_changes_the_setting_which_is_shown_without_a_password(home, hsm, name):
     for value in (True, False, True):
         shown = answer(run(home, ADMIN, "configure", f"--{'enable' if value else 'disable'}-{name}"))
         assert shown == answer(run(home, {}, "configure")) == defaults(home) | {name: value}
         assert getattr(hsm.settings, SWITCHES[name]) is value
 
 
-def test_switches_can_be_combined(home: Path, hsm: Hsm) -> None:
+def test_switches_can_be_combined(home, hsm):
     answer(run(home, ADMIN, "configure", "--enable-clear-key-extraction-in-software", "--disable-implicit-import"))
     assert hsm.settings == Settings(clear_extraction=True, implicit_import=False)
 
 
 @pytest.mark.parametrize("option", ["--enable-clear-key-extraction-in-software", "--enable-implicit-import"])
-def test_switch_requires_the_admins_password(home: Path, option: str) -> None:
+def test_switch_requires_the_admins_password(home, option):
     wrong = run(home, {"HSMBRIDGE_ADMIN_PASSWORD": "not-the-password"}, "configure", option, "-a", "one")
     assert "Wrong password" in refusal(wrong)
     assert "not-the-password" not in wrong.output
@@ -48,17 +45,17 @@ def test_switch_requires_the_admins_password(home: Path, option: str) -> None:
     assert answer(run(home, {}, "configure")) == defaults(home)  # and no file was written
 
 
-def test_unwritable_file_leaves_the_hsm_unchanged(home: Path) -> None:
+def test_unwritable_file_leaves_the_hsm_unchanged(home):
     options = ("--enable-clear-key-extraction-in-software", "--log-file", "\udcff")
     assert run(home, ADMIN, "configure", *options).exit_code == 1
     assert answer(run(home, {}, "configure")) == defaults(home)
 
 
-def test_missing_hsm_is_reported(tmp_path: Path) -> None:
+def test_missing_hsm_is_reported(tmp_path):
     assert "create one with `hsmbridge init --home " in refusal(run(tmp_path / "nothing", ADMIN, "configure"))
 
 
-def test_mode_cannot_be_changed(home: Path) -> None:
+def test_mode_cannot_be_changed(home):
     assert run(home, ADMIN, "configure", "--mode=fips").exit_code == 2
 
 
@@ -71,7 +68,7 @@ def test_mode_cannot_be_changed(home: Path) -> None:
         ("--hsm-type hsm1.medium", "fips", "hsm1.medium"),
     ],
 )
-def test_init_sets_mode_and_type(tmp_path: Path, options: str, mode: str, hsm_type: str) -> None:
+def test_init_sets_mode_and_type(tmp_path, options, mode, hsm_type):
     result = run(home := tmp_path / "home", NEW, "init", *options.split())
     assert ("in FIPS mode" in result.stdout) == (mode == "fips"), result.output
     assert answer(run(home, {}, "configure")) == defaults(home) | {"mode": mode, "hsm-type": hsm_type}
@@ -85,13 +82,13 @@ def test_init_sets_mode_and_type(tmp_path: Path, options: str, mode: str, hsm_ty
         ("--mode FIPS-140", 2, "--mode"),
     ],
 )
-def test_init_refuses_other_modes_and_types(tmp_path: Path, options: str, code: int, message: str) -> None:
+def test_init_refuses_other_modes_and_types(tmp_path, options, code, message):
     result = run(tmp_path / "home", NEW, "init", *options.split())
     assert (result.exit_code, list(tmp_path.iterdir())) == (code, [])
     assert message in result.stderr
 
 
-def test_setting_allows_a_weak_hash_in_fips_mode(tmp_path: Path) -> None:
+def test_setting_allows_a_weak_hash_in_fips_mode(tmp_path):
     home, login = tmp_path / "fips", {**ADMIN, **ALICE}
     assert run(home, login, "init", "--mode", "fips").exit_code == 0
     pair = "--curve secp384r1 --public-label pub --private-label priv --private-attributes sign=true"

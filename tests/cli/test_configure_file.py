@@ -1,7 +1,5 @@
 """``hsmbridge configure``, and the file ``cloudhsm-jce.cfg`` that it writes, with the options of ``configure-jce``."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path
@@ -60,7 +58,7 @@ def server(host: str, port: int = 2223) -> dict[str, object]:
         (["-a", "[::1]", "[fe80::2]:65535"], [server("::1"), server("fe80::2", 65535)]),
     ],
 )
-def test_addresses_become_servers(empty: Path, arguments: list[str], servers: list[object]) -> None:
+def test_addresses_become_servers(empty, arguments, servers):
     shown = answer(run(empty, {}, "configure", *arguments))
 
     written = {"clusters": [{"type": "hsm1", "cluster": {"servers": servers}}]}
@@ -72,7 +70,7 @@ def test_addresses_become_servers(empty: Path, arguments: list[str], servers: li
     assert answer(run(empty, {}, "configure", "remove-cluster"))["config"] == {"clusters": []}
 
 
-def test_every_option_is_written_under_the_key_of_configure_jce(empty: Path, desk: Path) -> None:
+def test_every_option_is_written_under_the_key_of_configure_jce(empty, desk):
     answer(run(empty, {}, "configure", *EVERY_OPTION.split()))
     files = {"hsm_ca_file": "ca", "client_cert_path": "cert", "client_key_path": "key"}
     files |= {"client_cert_hsm_tls_path": "hsm-cert", "client_key_hsm_tls_path": "hsm-key"}
@@ -83,7 +81,7 @@ def test_every_option_is_written_under_the_key_of_configure_jce(empty: Path, des
     assert content(empty) == {"clusters": [{"type": "hsm1", "cluster": cluster}], "logging": logging}
 
 
-def test_unknown_keys_are_kept(tmp_path: Path) -> None:
+def test_unknown_keys_are_kept(tmp_path):
     cluster = {"servers": [server("h", 3)], "options": {"x": 2}, "y": 1}
     file = {"new": [1, {"a": None}], "clusters": [{"type": "hsm2", "more": 1, "cluster": cluster}]}
     (tmp_path / "cloudhsm-jce.cfg").write_text(json.dumps(file))
@@ -92,7 +90,7 @@ def test_unknown_keys_are_kept(tmp_path: Path) -> None:
     assert content(tmp_path) == file | {"logging": {"log_type": "term"}}
 
 
-def test_servers_stay_if_the_look_up_fails(empty: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_servers_stay_if_the_look_up_fails(empty, monkeypatch):
     answer(run(empty, {}, "configure", "--cluster-id", "blue", "-a", "one"))
     client = Mock(**{"describe_clusters.return_value": {"Clusters": []}})
     monkeypatch.setattr("botocore.session.Session.create_client", Mock(return_value=client))
@@ -105,7 +103,7 @@ def test_servers_stay_if_the_look_up_fails(empty: Path, monkeypatch: pytest.Monk
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
 @pytest.mark.usefixtures("desk")
-def test_known_keys_are_read_in_any_letter_case(empty: Path, encoding: str) -> None:
+def test_known_keys_are_read_in_any_letter_case(empty, encoding):
     expected = answer(run(empty, {}, "configure", *EVERY_OPTION.split()))
     capitals = re.sub(r'"(\w+)":', lambda key: key[0].title(), json.dumps({**expected["config"], "mine": 1}))
     assert '"Servers"' in capitals
@@ -114,7 +112,7 @@ def test_known_keys_are_read_in_any_letter_case(empty: Path, encoding: str) -> N
     assert shown["config"] == {**expected["config"], "Mine": 1}
 
 
-def test_clusters_are_added_and_removed(empty: Path) -> None:
+def test_clusters_are_added_and_removed(empty):
     answer(run(empty, {}, "configure", "-a", "one"))
     answer(run(empty, {}, "configure", "add-cluster", "--cluster-id", "blue", "-a", "two", "three"))
     answer(run(empty, {}, "configure", "--cluster-id", "green", "-a", "four"))
@@ -137,7 +135,7 @@ def test_clusters_are_added_and_removed(empty: Path) -> None:
 
 
 @pytest.mark.parametrize("verb", [["configure"], ["configure", "add-cluster"]])
-def test_addresses_are_required_without_an_endpoint(empty: Path, verb: list[str]) -> None:
+def test_addresses_are_required_without_an_endpoint(empty, verb):
     result = run(empty, {}, *verb, "--cluster-id", "c-1", "--region", "eu-central-1")
     message = refusal(result)
     assert 'run `eval "$(hsmbridge aws)"` first, name the server that it starts with --endpoint' in message
@@ -146,9 +144,7 @@ def test_addresses_are_required_without_an_endpoint(empty: Path, verb: list[str]
 
 
 @pytest.mark.parametrize(("option", "region"), [([], "eu-west-3"), (["--region", "eu-north-1"], "eu-north-1")])
-def test_look_up_uses_the_region_of_the_java_sdk(
-    empty: Path, monkeypatch: pytest.MonkeyPatch, option: list[str], region: str
-) -> None:
+def test_look_up_uses_the_region_of_the_java_sdk(empty, monkeypatch, option, region):
     described = {"Clusters": [{"Hsms": [{"EniIp": "127.1.2.3"}]}], "ResponseMetadata": {"HTTPHeaders": {}}}
     client = Mock(**{"describe_clusters.return_value": described})
     create = Mock(return_value=client)
@@ -178,7 +174,7 @@ def test_look_up_uses_the_region_of_the_java_sdk(
         (["--enable-sdk3-compatibility-mode"], "key storage provider of Windows"),
     ],
 )
-def test_wrong_usage_writes_nothing(empty: Path, arguments: list[str], text: str) -> None:
+def test_wrong_usage_writes_nothing(empty, arguments, text):
     result = run(empty, {}, "configure", *arguments)
     assert result.exit_code == 2
     assert text in result.stderr
@@ -186,13 +182,13 @@ def test_wrong_usage_writes_nothing(empty: Path, arguments: list[str], text: str
 
 
 @pytest.mark.parametrize("option", [["--cmu", "10.0.0.1"], ["-m"]])
-def test_options_of_sdk_3_are_ignored_with_a_note(home: Path, option: list[str]) -> None:
+def test_options_of_sdk_3_are_ignored_with_a_note(home, option):
     result = run(home, {}, "configure", *option)
     assert answer(result)["config"] is None
     assert "cloudhsm_mgmt_util connects to all HSMs" in result.stderr
 
 
-def test_file_without_a_certificate_or_key_gets_a_warning(empty: Path, desk: Path) -> None:
+def test_file_without_a_certificate_or_key_gets_a_warning(empty, desk):
     (desk / "empty").touch()
     (desk / "ca.der").write_bytes(b"0\x00")
     own = ["--server-client-cert-file", "cert", "--server-client-key-file"]
@@ -207,7 +203,7 @@ def test_file_without_a_certificate_or_key_gets_a_warning(empty: Path, desk: Pat
         assert result.stderr == (f"hsmbridge: {why}, so programs will refuse it.\n" if why else "")
 
 
-def test_option_or_variable_names_the_file(empty: Path, tmp_path: Path) -> None:
+def test_option_or_variable_names_the_file(empty, tmp_path):
     by_option, by_variable = tmp_path / "a.cfg", tmp_path / "b.cfg"
     variable = {"HSMBRIDGE_CONFIG": str(by_variable)}
     answer(run(empty, variable, "configure", "-a", "one"))
@@ -220,7 +216,7 @@ def test_option_or_variable_names_the_file(empty: Path, tmp_path: Path) -> None:
     assert not empty.exists()
 
 
-def test_settings_are_shown_only_if_there_is_an_hsm(home: Path, empty: Path) -> None:
+def test_settings_are_shown_only_if_there_is_an_hsm(home, empty):
     for folder, has_settings in ((home, True), (empty, False)):
         answer(run(folder, {}, "configure", "-a", "one"))
         shown = answer(run(folder, {}, "configure"))
@@ -228,7 +224,7 @@ def test_settings_are_shown_only_if_there_is_an_hsm(home: Path, empty: Path) -> 
         assert ("mode" in shown) is has_settings
 
 
-def test_clear_extraction_is_also_written_to_an_existing_file(home: Path) -> None:
+def test_clear_extraction_is_also_written_to_an_existing_file(home):
     option = "--enable-clear-key-extraction-in-software"
     shown = answer(run(home, ADMIN, "configure", option))
     assert (shown["clear-key-extraction-in-software"], shown["config"]) == (True, None)
@@ -248,7 +244,7 @@ def test_clear_extraction_is_also_written_to_an_existing_file(home: Path) -> Non
         ('{"clusters": [{"cluster": {"options": []}}]}', '"options" must be an object'),
     ],
 )
-def test_unreadable_file_is_not_overwritten(empty: Path, text: str, message: str) -> None:
+def test_unreadable_file_is_not_overwritten(empty, text, message):
     empty.mkdir()
     path = empty / "cloudhsm-jce.cfg"
     path.write_bytes(text.encode("latin-1"))
@@ -258,13 +254,13 @@ def test_unreadable_file_is_not_overwritten(empty: Path, text: str, message: str
     assert path.read_bytes() == text.encode("latin-1")
 
 
-def test_unwritable_file_is_named(tmp_path: Path) -> None:
+def test_unwritable_file_is_named(tmp_path):
     (tmp_path / "file").touch()
     result = run(tmp_path, {}, "configure", "--config", tmp_path / "file" / "jce.cfg", "-a", "one")
     assert f"The configuration file {tmp_path}/file/jce.cfg cannot be" in refusal(result)
 
 
-def test_symbolic_link_is_kept(empty: Path, tmp_path: Path) -> None:
+def test_symbolic_link_is_kept(empty, tmp_path):
     empty.mkdir()
     (empty / "cloudhsm-jce.cfg").symlink_to(tmp_path / "shared.cfg")
     answer(run(empty, {}, "configure", "-a", "one"))
@@ -273,7 +269,7 @@ def test_symbolic_link_is_kept(empty: Path, tmp_path: Path) -> None:
 
 
 @given(st.lists(st.sampled_from(["-a", "x", "y", "--port", "--", "add-cluster"])))
-def test_repeating_the_option_changes_no_other_argument(arguments: list[str]) -> None:
+def test_repeating_the_option_changes_no_other_argument(arguments):
     written = repeat_variadic_options(arguments, {"-a"}, {"add-cluster"})
     assert [word for word in written if word != "-a"] == [word for word in arguments if word != "-a"]
     if "-a" not in arguments:

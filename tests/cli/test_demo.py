@@ -1,10 +1,7 @@
 """``hsmbridge demo``."""
 
-from __future__ import annotations
-
 import os
 import stat
-from pathlib import Path
 
 import pytest
 
@@ -13,7 +10,7 @@ from bridge.engine import HsmError
 from cli.command import run
 
 
-def test_keep_saves_the_files_and_the_login(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_keep_saves_the_files_and_the_login(tmp_path, monkeypatch):
     """This runs a shortened script; tests/docs runs the whole demo."""
     monkeypatch.setattr("bridge.cli.demo._KEYS", ())
     monkeypatch.setattr("bridge.cli.demo._PREPARE", "hsmbridge init")
@@ -35,7 +32,7 @@ def test_keep_saves_the_files_and_the_login(tmp_path: Path, monkeypatch: pytest.
     assert "is not empty" in again.stderr
 
 
-def test_failing_step_is_named_and_nothing_is_left(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_failing_step_is_named_and_nothing_is_left(tmp_path, monkeypatch):
     monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
     monkeypatch.setattr("bridge.cli.demo._PREPARE", "keytool -list -keystore nothing.p12")
     result = run(tmp_path / "home", {}, "demo")
@@ -48,13 +45,13 @@ def test_failing_step_is_named_and_nothing_is_left(tmp_path: Path, monkeypatch: 
     assert list(tmp_path.iterdir()) == []
 
 
-def test_the_first_failing_part_of_a_pipeline_is_named(tmp_path: Path) -> None:
+def test_the_first_failing_part_of_a_pipeline_is_named(tmp_path):
     walk = Walkthrough(tmp_path, {})
     with pytest.raises(HsmError, match="`keytool -printcert -file nothing` failed with exit code 1"):
         walk.run("keytool -printcert -file nothing | keytool -help")
 
 
-def test_command_must_print_the_expected_line(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_command_must_print_the_expected_line(tmp_path, capsys):
     walk = Walkthrough(tmp_path, {"NAME": "a value"})
     walk.set_secrets("SECRET")
     with pytest.raises(HsmError, match=r"did not print 'jar verified\.'"):

@@ -1,7 +1,5 @@
 """Commands give the same answers through a daemon as on a home."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -27,7 +25,7 @@ def on_socket(door: Door, environment: dict[str, str], command: str) -> Result:
     return run(NOWHERE, {**environment, "HSMBRIDGE_ENDPOINT": f"unix:{door.daemon.socket}"}, *command.split())
 
 
-def test_keys_are_created_used_and_moved(door: Door, tmp_path: Path) -> None:
+def test_keys_are_created_used_and_moved(door, tmp_path):
     def call(command: str) -> Any:
         return answer(on_socket(door, ALICE, command))
 
@@ -53,14 +51,14 @@ def test_keys_are_created_used_and_moved(door: Door, tmp_path: Path) -> None:
         call(f"key delete --filter attr.label={label}")
 
 
-def test_users_are_created_and_deleted(door: Door) -> None:
+def test_users_are_created_and_deleted(door):
     carol = "--username carol --role crypto-user"
     created = answer(on_socket(door, ADMIN, f"user create {carol} --password carols-password"))
     assert created == {"username": "carol", "role": "crypto-user"}
     answer(on_socket(door, ADMIN, f"user delete {carol}"))
 
 
-def test_interactive_mode_keeps_one_session_over_tls(door: Door, client: Path, tmp_path: Path) -> None:
+def test_interactive_mode_keeps_one_session_over_tls(door, client, tmp_path):
     variables = {
         f"HSMBRIDGE_TLS_{name}": str(file) for name, file in zip(("CA", "CERT", "KEY"), files(client), strict=True)
     }
@@ -75,7 +73,7 @@ def test_interactive_mode_keeps_one_session_over_tls(door: Door, client: Path, t
         assert cli.done("key list --filter attr.label=k")["total_key_count"] == 0
 
 
-def test_missing_daemon_is_reported(tmp_path: Path) -> None:
+def test_missing_daemon_is_reported(tmp_path):
     assert refusal(run(tmp_path, ALICE, "key", "list", "--endpoint", f"unix:{tmp_path}/none"))
 
 
@@ -97,7 +95,7 @@ def files(folder: Path) -> tuple[Path, Path, Path]:
     return folder / "ca.crt", folder / "client.crt", folder / "client.key"
 
 
-def test_answers_over_tls_are_those_of_the_home(door: Door, client: Path) -> None:
+def test_answers_over_tls_are_those_of_the_home(door, client):
     for environment, command in (
         (ALICE, "key delete --filter attr.label=none"),
         ({"CLOUDHSM_PIN": "bob:wrong-password"}, "key list"),
@@ -110,7 +108,7 @@ def test_answers_over_tls_are_those_of_the_home(door: Door, client: Path) -> Non
         assert remote.exit_code == bool(environment)
 
 
-def test_missing_or_foreign_certificate_is_refused(door: Door, client: Path, tmp_path: Path) -> None:
+def test_missing_or_foreign_certificate_is_refused(door, client, tmp_path):
     ca, authority = client / "ca.crt", make_certificate(tmp_path / "authority")
     certificate, own_key = make_certificate(tmp_path / "client", authority)
     own_key.chmod(0o600)
@@ -127,7 +125,7 @@ def test_missing_or_foreign_certificate_is_refused(door: Door, client: Path, tmp
         assert why in message
 
 
-def test_mutual_tls_is_enforced_and_lifted(door: Door, client: Path) -> None:
+def test_mutual_tls_is_enforced_and_lifted(door, client):
     tls, socket = over_tls(door, *files(client)), ["--endpoint", f"unix:{door.daemon.socket}"]
     enforce, show = ["cluster", "mtls", "set-enforcement", "--level"], ["cluster", "mtls", "get-enforcement"]
     refused = refusal(run(NOWHERE, ADMIN, *enforce, "cluster", *socket))

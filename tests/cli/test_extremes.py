@@ -1,9 +1,5 @@
 """Absurd numbers and texts, as a program might generate them, are refused with a clear message."""
 
-from __future__ import annotations
-
-from pathlib import Path
-
 import pytest
 
 from cli.command import ADMIN, ALICE, run
@@ -38,7 +34,7 @@ LOGIN = f"loginHSM -u CU -s alice -p {ALICE['HSM_PASSWORD']}".split()
     ],
     ids=lambda value: " ".join(value)[:40] if isinstance(value, list) else "",
 )
-def test_extreme_value_gives_a_message_not_a_crash(home: Path, arguments: list[str], message: str | None) -> None:
+def test_extreme_value_gives_a_message_not_a_crash(home, arguments, message):
     result = run(home, {**ADMIN, **ALICE}, *arguments)
     assert (result.exit_code == 0) is (message is None)
     assert message is None or message in result.stderr + result.stdout

@@ -1,13 +1,9 @@
 """``hsmbridge fault``; tests/cluster covers the effects of faults."""
 
-from __future__ import annotations
-
-from pathlib import Path
-
 from cli.command import ALICE, answer, refusal, run
 
 
-def test_faults_are_set_shown_and_cleared(home: Path) -> None:
+def test_faults_are_set_shown_and_cleared(home):
     assert answer(run(home, {}, "fault")) == {"faults": {}}
     ordered = answer(run(home, {}, "fault", "--busy", "--times", "1", "--slow", "2"))
     ((hsm, faults),) = ordered["faults"].items()
@@ -19,7 +15,7 @@ def test_faults_are_set_shown_and_cleared(home: Path) -> None:
     assert answer(run(home, {}, "fault", "--hsm", hsm, "--clear")) == {"faults": {}}
 
 
-def test_faults_of_one_hsm_are_shown(home: Path) -> None:
+def test_faults_of_one_hsm_are_shown(home):
     other = answer(run(home, {}, "cluster", "add-hsm"))["hsm"]["address"]
     answer(run(home, {}, "fault", "--full"))
     ((_, faults),) = answer(run(home, {}, "fault", "--hsm", other))["faults"].items()
@@ -27,18 +23,18 @@ def test_faults_of_one_hsm_are_shown(home: Path) -> None:
     assert "`hsmbridge cluster list`" in refusal(run(home, {}, "fault", "--hsm", "127.0.1.9"))
 
 
-def test_fault_affects_commands(home: Path) -> None:
+def test_fault_affects_commands(home):
     answer(run(home, {}, "fault", "--fail", "find", "--code", "DEVICE_MEMORY"))
     login = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"alice:{ALICE['HSM_PASSWORD']}"}
     assert refusal(run(home, login, "key", "list")) == "The operation find failed: `hsmbridge fault` ordered it."
 
 
-def test_contradicting_options_are_refused(home: Path) -> None:
+def test_contradicting_options_are_refused(home):
     assert "leave the other options out" in run(home, {}, "fault", "--clear", "--busy").stderr
     assert refusal(run(home, {}, "fault", "--percent", "5")).startswith("Say which operations fail: all, ")
 
 
-def test_throttled_command_is_retried_unless_retries_are_off(home: Path) -> None:
+def test_throttled_command_is_retried_unless_retries_are_off(home):
     once = ("fault", "--fail", "find", "--code", "DEVICE_BUSY", "--times", "1")
     assert run(home, {}, *once).exit_code == 0
     answer(run(home, ALICE, "key", "list"))

@@ -1,7 +1,5 @@
 """Help pages and usage errors."""
 
-from __future__ import annotations
-
 import re
 import shlex
 import subprocess
@@ -35,7 +33,7 @@ ALL = commands()
 
 
 @pytest.mark.parametrize("command", ALL, ids=" ".join)
-def test_every_verb_has_help_with_an_example_and_its_environment(tmp_path: Path, command: tuple[str, ...]) -> None:
+def test_every_verb_has_help_with_an_example_and_its_environment(tmp_path, command):
     result = run(tmp_path, {}, *command, "--help")
 
     assert result.exit_code == 0
@@ -47,7 +45,7 @@ def test_every_verb_has_help_with_an_example_and_its_environment(tmp_path: Path,
 
 
 @pytest.mark.parametrize("command", [words for words in ALL if words[0] in COMMANDS], ids=" ".join)
-def test_examples_use_existing_options(tmp_path: Path, command: tuple[str, ...]) -> None:
+def test_examples_use_existing_options(tmp_path, command):
     own = [words for words in examples(tmp_path, *command) if "<" not in words]
     assert own
     for words in own:
@@ -60,9 +58,7 @@ def examples(home: Path, *command: str) -> list[list[str]]:
     return [shlex.split(line)[1:] for line in shown.replace("\\\n", "").splitlines() if line.split()[0] == "hsmbridge"]
 
 
-def test_examples_work_with_the_keys_of_readme_and_other_examples(
-    home: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_examples_work_with_the_keys_of_readme_and_other_examples(home, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
 
     def enter(*words: str) -> Any:
@@ -94,7 +90,7 @@ def test_examples_work_with_the_keys_of_readme_and_other_examples(
         enter(*example)
 
 
-def test_help_lists_every_verb_and_the_exit_codes(tmp_path: Path) -> None:
+def test_help_lists_every_verb_and_the_exit_codes(tmp_path):
     result = run(tmp_path, {}, "--help")
 
     assert result.exit_code == 0
@@ -104,7 +100,7 @@ def test_help_lists_every_verb_and_the_exit_codes(tmp_path: Path) -> None:
     assert "Exit codes:" in result.stdout
 
 
-def test_help_loads_neither_the_engine_nor_jpype() -> None:
+def test_help_loads_neither_the_engine_nor_jpype():
     code = (
         "import sys; from click.testing import CliRunner; from bridge.cli import cli\n"
         "for verb in ([], ['keytool'], ['java']): assert CliRunner().invoke(cli, [*verb, '--help']).exit_code == 0\n"
@@ -118,7 +114,7 @@ def test_help_loads_neither_the_engine_nor_jpype() -> None:
     ("arguments", "nearest"),
     [(["kays"], "'keys'"), (["key", "lst"], "'list'"), (["key", "wrap", "aes-gmc"], "'aes-gcm'")],
 )
-def test_unknown_command_suggests_the_nearest(tmp_path: Path, arguments: list[str], nearest: str) -> None:
+def test_unknown_command_suggests_the_nearest(tmp_path, arguments, nearest):
     result = run(tmp_path, {}, *arguments)
     assert result.exit_code == 2
     assert "Did you mean" in result.stderr
@@ -126,22 +122,22 @@ def test_unknown_command_suggests_the_nearest(tmp_path: Path, arguments: list[st
 
 
 @pytest.mark.parametrize("arguments", [["nonsense"], ["keys", "--nonsense"], ["import"], ["keys", "extra"]])
-def test_wrong_usage_has_exit_code_two(tmp_path: Path, arguments: list[str]) -> None:
+def test_wrong_usage_has_exit_code_two(tmp_path, arguments):
     result = run(tmp_path, {}, *arguments)
     assert result.exit_code == 2
     assert "Try 'hsmbridge" in result.stderr
 
 
-def test_version_is_that_of_the_package(tmp_path: Path) -> None:
+def test_version_is_that_of_the_package(tmp_path):
 
     assert run(tmp_path, {}, "--version").stdout == f"hsmbridge, version {__version__}\n"
 
 
-def test_jar_prints_the_path_of_the_jar(tmp_path: Path) -> None:
+def test_jar_prints_the_path_of_the_jar(tmp_path):
     assert Path(run(tmp_path, {}, "jar").stdout.strip()).is_file()
 
 
-def test_bug_is_not_hidden_as_a_refusal(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_bug_is_not_hidden_as_a_refusal(tmp_path, monkeypatch):
     def broken() -> Path:
         raise ZeroDivisionError("a fault")
 
@@ -153,7 +149,7 @@ def test_bug_is_not_hidden_as_a_refusal(tmp_path: Path, monkeypatch: pytest.Monk
 @pytest.mark.parametrize(
     "arguments", [("status", "{}"), ("{}",), ("key", "{}"), ("key", "list", "--filter", "{}"), ("status", "--{}")]
 )
-def test_usage_errors_show_no_control_characters(tmp_path: Path, arguments: tuple[str, ...]) -> None:
+def test_usage_errors_show_no_control_characters(tmp_path, arguments):
     result = run(tmp_path, {}, *(word.format("a\x1b[2J\nError: forged") for word in arguments))
 
     assert result.exit_code == 2
@@ -162,5 +158,5 @@ def test_usage_errors_show_no_control_characters(tmp_path: Path, arguments: tupl
 
 
 @pytest.mark.parametrize("words", ["key wrap rsa-aes -h", "help key wrap rsa-aes", "key help wrap rsa-aes"])
-def test_help_is_requested_as_with_aws(tmp_path: Path, words: str) -> None:
+def test_help_is_requested_as_with_aws(tmp_path, words):
     assert "--hash-function" in run(tmp_path, {}, *words.split()).stdout

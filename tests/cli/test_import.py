@@ -1,7 +1,5 @@
 """``hsmbridge import`` of keys in every supported format."""
 
-from __future__ import annotations
-
 import base64
 import datetime
 import json
@@ -27,9 +25,9 @@ from cryptography.hazmat.primitives.serialization.pkcs12 import serialize_key_an
 from cryptography.x509 import CertificateBuilder, Name
 
 from bridge.der import items
-from bridge.engine import Attribute, Hsm
+from bridge.engine import Attribute
 from cli.command import ALICE, clean_environment
-from cli.importer import ENVIRONMENT, QUICK_JVM, STORE_PASSWORD, Importer, chains, der, public_key
+from cli.importer import ENVIRONMENT, QUICK_JVM, STORE_PASSWORD, chains, der, public_key
 from cli.stock import (
     KEY_PASSWORD,
     KEYSTORES,
@@ -53,7 +51,7 @@ def write_source(kind: str, passwords: dict[str, str], trusted: str = "ca") -> N
 
 
 @pytest.mark.parametrize(("name", "reader"), KEYSTORES, indirect=["reader"])
-def test_all_entries_of_a_keystore_are_imported(importer: Importer, name: str, reader: None) -> None:
+def test_all_entries_of_a_keystore_are_imported(importer, name, reader):
     output = importer.imports(name)
 
     secret = {} if name == "store.jks" else {"aes": None}
@@ -66,7 +64,7 @@ def test_all_entries_of_a_keystore_are_imported(importer: Importer, name: str, r
 
 
 @pytest.mark.parametrize(("name", "reader"), KEYSTORES, indirect=["reader"])
-def test_keys_of_every_kind_keep_type_and_value(importer: Importer, hsm: Hsm, name: str, reader: None) -> None:
+def test_keys_of_every_kind_keep_type_and_value(importer, hsm, name, reader):
     assert "'alice', extractable.\n" in importer.imports(f"kinds-{name} --extractable")
 
     assert chains() == {"ed": der("ed.pem")}
@@ -81,7 +79,7 @@ def test_keys_of_every_kind_keep_type_and_value(importer: Importer, hsm: Hsm, na
 @pytest.mark.parametrize(
     "name", ["chain.pem", "named.p12", "legacy.p12", "unnamed.p12", "no-mac.p12", "no-password.p12"]
 )
-def test_key_and_chain_from_openssl_are_imported(importer: Importer, name: str) -> None:
+def test_key_and_chain_from_openssl_are_imported(importer, name):
     output = importer.imports(name, HSMBRIDGE_SOURCE_PASSWORD="" if name == "no-password.p12" else PASSWORD)
 
     label = "server" if name in ("named.p12", "legacy.p12") else Path(name).stem
@@ -93,19 +91,19 @@ def test_key_and_chain_from_openssl_are_imported(importer: Importer, name: str) 
 @pytest.mark.parametrize(
     "name", ["encrypted.pem", "traditional.pem", "plain.der", "encrypted.der", "rsa.key", "ed.key"]
 )
-def test_key_without_certificate_needs_no_keystore_file(importer: Importer, name: str) -> None:
+def test_key_without_certificate_needs_no_keystore_file(importer, name):
     importer.imports(f"{name} --label mine", HSMBRIDGE_KEYSTORE_PASSWORD="")
     assert not Path("keys.p12").exists()
     assert importer.keys() == {"mine": public_key("ed.pem" if name == "ed.key" else "rsa.pem")}
 
 
-def test_curve_parameters_before_the_key_are_ignored(importer: Importer) -> None:
+def test_curve_parameters_before_the_key_are_ignored(importer):
     assert b"BEGIN EC PARAMETERS" in Path("with-parameters.pem").read_bytes()
     importer.imports("with-parameters.pem")
     assert list(importer.keys()) == ["with-parameters"]
 
 
-def test_ml_dsa_key_is_imported_in_each_form(importer: Importer) -> None:
+def test_ml_dsa_key_is_imported_in_each_form(importer):
     key, name, now = (
         MLDSA65PrivateKey.generate(),
         Name.from_rfc4514_string("CN=pq"),
@@ -126,7 +124,7 @@ def test_ml_dsa_key_is_imported_in_each_form(importer: Importer) -> None:
     assert chains() == {"pem": [certificate.public_bytes(Encoding.DER)]}
 
 
-def test_key_is_read_in_any_text_encoding(importer: Importer) -> None:
+def test_key_is_read_in_any_text_encoding(importer):
     pem = Path("ec.key").read_bytes()
     key = load_pem_private_key(pem, None)
     plain = key.private_bytes(Encoding.DER, PrivateFormat.PKCS8, NoEncryption())
@@ -150,7 +148,7 @@ def test_key_is_read_in_any_text_encoding(importer: Importer) -> None:
 
 
 @pytest.mark.parametrize("kind", ["rsa -b 2048", "ecdsa -b 521", "ed25519"])
-def test_openssh_key_is_imported(importer: Importer, kind: str) -> None:
+def test_openssh_key_is_imported(importer, kind):
     shell(f"ssh-keygen -q -t {kind} -N '' -f id && cp id locked && ssh-keygen -p -a 1 -N p\u00e4ssword -f locked")
     importer.imports("id")
     importer.refuses("locked", "Wrong password for locked")
@@ -159,7 +157,7 @@ def test_openssh_key_is_imported(importer: Importer, kind: str) -> None:
     assert importer.keys() == {"id": expected, "locked": expected}
 
 
-def test_dotnet_key_is_imported(importer: Importer) -> None:
+def test_dotnet_key_is_imported(importer):
     key = load_pem_private_key(Path("rsa.key").read_bytes(), None).private_numbers()
     numbers = {"Modulus": key.public_numbers.n, "Exponent": 65537, "P": key.p, "Q": key.q, "DP": key.dmp1, "D": key.d}
     xml = "".join(f"<{name}>{base64.b64encode(n.to_bytes(256)).decode()}</{name}>\n" for name, n in numbers.items())
@@ -168,7 +166,7 @@ def test_dotnet_key_is_imported(importer: Importer) -> None:
     assert importer.keys() == {"key": public_key("rsa.pem")}
 
 
-def test_every_cipher_of_openssl_is_decrypted(importer: Importer) -> None:
+def test_every_cipher_of_openssl_is_decrypted(importer):
     pkcs8 = "-v1 PBE-MD5-DES", "-v1 PBE-SHA1-RC2-64", "-v1 PBE-SHA1-RC4-40", "-v2 des", "-v2 rc2", "-v2 aes-192-cbc"
     pkcs8 += "-v2 aes-256-cbc -v2prf hmacWithSHA512-256", "-scrypt"
     for label, command in enumerate([*(f"pkcs8 -topk8 {how}" for how in pkcs8), "ec -des", "ec -aes192"]):
@@ -177,7 +175,7 @@ def test_every_cipher_of_openssl_is_decrypted(importer: Importer) -> None:
         assert importer.keys()[str(label)] == public_key("ec.pem"), command
 
 
-def test_passwords_may_end_in_a_newline(importer: Importer) -> None:
+def test_passwords_may_end_in_a_newline(importer):
     passwords = {"HSMBRIDGE_SOURCE_PASSWORD": f"{PASSWORD}\r\n", "HSMBRIDGE_KEYSTORE_PASSWORD": f"{STORE_PASSWORD}\n"}
     for name in ("named.p12", "unnamed.p12", "encrypted.pem"):
         importer.imports(name, **passwords)
@@ -185,7 +183,7 @@ def test_passwords_may_end_in_a_newline(importer: Importer) -> None:
 
 
 @pytest.mark.parametrize(("kind", "reader"), KINDS, indirect=["reader"])
-def test_keys_may_have_their_own_passwords(importer: Importer, kind: str, reader: None) -> None:
+def test_keys_may_have_their_own_passwords(importer, kind, reader):
     write_source(kind, {"empty": "", "one": "first secret", "two": "second secret"})
     reasons = "does not open its key 'two'", "HSMBRIDGE_KEY_PASSWORD, one per line"
     assert "secret" not in importer.refuses("source", *reasons, HSMBRIDGE_KEY_PASSWORD="first secret")
@@ -193,7 +191,7 @@ def test_keys_may_have_their_own_passwords(importer: Importer, kind: str, reader
     assert set(importer.keys()) == {"empty", "one", "two"}
 
 
-def test_key_passwords_may_hold_newlines_and_any_characters(importer: Importer, reader: None) -> None:
+def test_key_passwords_may_hold_newlines_and_any_characters(importer, reader):
     write_source("JKS", {"one": "two\nlines"})
     importer.imports("source", HSMBRIDGE_KEY_PASSWORD="two\nlines")
     write_source("JCEKS", {"two": "plain"})
@@ -201,7 +199,7 @@ def test_key_passwords_may_hold_newlines_and_any_characters(importer: Importer, 
     assert set(importer.keys()) == {"one", "two"}
 
 
-def test_pem_may_have_an_empty_password_or_several(importer: Importer) -> None:
+def test_pem_may_have_an_empty_password_or_several(importer):
     shell("openssl pkcs8 -topk8 -in ec.key -passout pass: -out empty.pem")
     importer.imports("empty.pem", HSMBRIDGE_SOURCE_PASSWORD="")
     shell("openssl ec -in ec.key -aes128 -passout pass:other | cat encrypted.pem - >two.pem")
@@ -210,7 +208,7 @@ def test_pem_may_have_an_empty_password_or_several(importer: Importer) -> None:
     assert set(importer.keys()) == {"empty", "two", "two-2"}
 
 
-def test_terminal_asks_once_for_each_password_and_shows_progress(importer: Importer) -> None:
+def test_terminal_asks_once_for_each_password_and_shows_progress(importer):
     write_source("PKCS12", {"empty": "", "one": KEY_PASSWORD, "two": "second secret", "again": KEY_PASSWORD})
     answers = [
         ("Password of crypto user alice", ALICE["HSM_PASSWORD"]),
@@ -229,7 +227,7 @@ def test_terminal_asks_once_for_each_password_and_shows_progress(importer: Impor
 
 
 @pytest.mark.parametrize(("kind", "reader"), KINDS, indirect=["reader"])
-def test_aliases_may_hold_any_characters(importer: Importer, kind: str, reader: None) -> None:
+def test_aliases_may_hold_any_characters(importer, kind, reader):
     labels = {"\U00020bb7\u91ce\u5bb6", "a\0b"}
     halves = [] if kind == "PKCS12" else ["half\ud842"]  # in PKCS#12, the JDK replaces half a surrogate pair
     write_source(kind, dict.fromkeys([*labels, *halves, "x" * 128], PASSWORD), trusted="\udfb7")
@@ -239,13 +237,13 @@ def test_aliases_may_hold_any_characters(importer: Importer, kind: str, reader: 
     assert set(importer.keys()) == labels
 
 
-def test_key_with_empty_alias_is_named_after_its_file(importer: Importer) -> None:
+def test_key_with_empty_alias_is_named_after_its_file(importer):
     write_source("JKS", {"": PASSWORD})
     importer.imports("source")
     assert set(importer.keys()) == {"source"}
 
 
-def test_keystore_file_is_private_and_keytool_finds_its_keys(importer: Importer) -> None:
+def test_keystore_file_is_private_and_keytool_finds_its_keys(importer):
     importer.imports("several.p12")
     shell("openssl req -x509 -key rsa.key -sigopt rsa_padding_mode:pss -subj /CN=x -set_serial 0 | cat rsa.key - >pss")
     importer.imports("pss")
@@ -260,13 +258,13 @@ def test_keystore_file_is_private_and_keytool_finds_its_keys(importer: Importer)
     importer.refuses(again, "it is a CloudHSM keystore file", HSMBRIDGE_SOURCE_PASSWORD=STORE_PASSWORD)
 
 
-def test_link_to_itself_is_replaced_by_the_keystore_file(importer: Importer) -> None:
+def test_link_to_itself_is_replaced_by_the_keystore_file(importer):
     Path("keys.p12").symlink_to("keys.p12")
     importer.imports("chain.pem")
     assert list(chains()) == ["chain"]
 
 
-def test_existing_keystore_file_keeps_its_entries_and_becomes_private(importer: Importer) -> None:
+def test_existing_keystore_file_keeps_its_entries_and_becomes_private(importer):
     write_keystore("keys.p12", "PKCS12", {}, {b"ca".hex(): java_certificate("ca.pem")})
     for file in ("several.p12", "chain.pem"):
         importer.imports(file, HSMBRIDGE_KEYSTORE_PASSWORD=PASSWORD)
@@ -274,7 +272,7 @@ def test_existing_keystore_file_keeps_its_entries_and_becomes_private(importer: 
     assert stat.S_IMODE(Path("keys.p12").stat().st_mode) == 0o600
 
 
-def test_certificates_that_openssl_put_into_the_keystore_file_are_kept(importer: Importer) -> None:
+def test_certificates_that_openssl_put_into_the_keystore_file_are_kept(importer):
     shell(f"openssl pkcs12 -export -nokeys -in ec.pem -passout pass:{STORE_PASSWORD} -out keys.p12")
     importer.imports("chain.pem")
     assert chains() == {"keys-certificate": der("ec.pem"), "chain": der("rsa.pem", "ca.pem")}
@@ -295,7 +293,7 @@ cli(arguments)
 
 
 @pytest.mark.parametrize(("step", "committed"), [("write_new", 0), ("import_keys", 3), ("sync", 3)])
-def test_killed_import_is_completed_by_the_next(importer: Importer, step: str, committed: int) -> None:
+def test_killed_import_is_completed_by_the_next(importer, step, committed):
     arguments = ["-c", KILL_AFTER, step, "import", "several.p12", "--keystore", "keys.p12"]
     killed = forking.run(arguments, clean_environment(importer.home, ENVIRONMENT | QUICK_JVM))
     assert killed.returncode == -signal.SIGKILL
@@ -313,7 +311,7 @@ def test_killed_import_is_completed_by_the_next(importer: Importer, step: str, c
 @pytest.mark.parametrize(
     ("label", "kind"), [("aes", "aes --key-length-bytes 24"), ("sha256", "generic-secret --key-length-bytes 32")]
 )
-def test_only_the_same_key_counts_as_already_imported(importer: Importer, label: str, kind: str) -> None:
+def test_only_the_same_key_counts_as_already_imported(importer, label, kind):
     importer.imports("kinds-several.p12")
     assert "Imported 0 keys" in importer.imports("kinds-several.p12")
     importer.refuses("kinds-several.p12 --extractable", "is in use by key")
@@ -323,7 +321,7 @@ def test_only_the_same_key_counts_as_already_imported(importer: Importer, label:
     importer.refuses("kinds-several.p12", f"The alias '{label}' is in use by key '{label}' (0x{handle:016x})")
 
 
-def test_import_fails_if_all_hsms_are_full(importer: Importer) -> None:
+def test_import_fails_if_all_hsms_are_full(importer):
     """Each HSM is tried with all keys; an empty second attempt would pass as "imported before"."""
     for command in ("cluster add-hsm", "fault --full"):
         assert importer.run(command).exit_code == 0

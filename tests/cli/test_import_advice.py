@@ -1,7 +1,5 @@
 """The commands that ``hsmbridge import`` suggests as the next step work."""
 
-from __future__ import annotations
-
 import re
 import zipfile
 from pathlib import Path
@@ -9,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from bridge.jvm import find_jdk
-from cli.importer import STORE_PASSWORD, Importer, chains, der, public_key
+from cli.importer import STORE_PASSWORD, chains, der, public_key
 from cli.stock import PASSWORD, shell
 
 LEGACY = "-provider legacy -provider default"
@@ -19,7 +17,7 @@ def advice(message: str) -> list[str]:
     return re.findall(r"`([^`]+)`", message)
 
 
-def test_key_with_a_pss_certificate_signs_jars_with_a_new_certificate(importer: Importer) -> None:
+def test_key_with_a_pss_certificate_signs_jars_with_a_new_certificate(importer):
     shell("openssl req -x509 -newkey rsa-pss -noenc -keyout - -subj /CN=pss >pss.pem")
     importer.refuses("pss.pem", "The certificate of 'pss' is for RSASSA-PSS signatures only.")
     assert importer.run(advice(importer.imports("pss.pem --skip-unsupported"))[1]).exit_code == 0
@@ -30,7 +28,7 @@ def test_key_with_a_pss_certificate_signs_jars_with_a_new_certificate(importer: 
     assert "jar verified" in shell(f"'{find_jdk()}/bin/jarsigner' -J-XX:TieredStopAtLevel=1 -verify app.jar")
 
 
-def test_certificates_can_be_imported_after_their_key(importer: Importer) -> None:
+def test_certificates_can_be_imported_after_their_key(importer):
     shell("cp certificates.pem fullchain.pem")
     command = advice(importer.imports("rsa.key --label 'my web'"))[0]
     assert importer.run(command).stdout == "Wrote 2 certificates of 'my web' to keys.p12.\n"
@@ -53,13 +51,13 @@ def test_certificates_can_be_imported_after_their_key(importer: Importer) -> Non
         ("pkcs12 -export -nokeys -in certificates.pem -passout env:PASS", "2 certificates"),
     ],
 )
-def test_reply_of_a_ca_is_read_in_each_form(importer: Importer, command: str, count: str) -> None:
+def test_reply_of_a_ca_is_read_in_each_form(importer, command, count):
     importer.imports("rsa.key")
     shell(f"openssl {command} >reply")
     assert importer.imports("reply") == f"Wrote {count} of 'rsa' to keys.p12.\n"
 
 
-def test_unsupported_entries_are_skipped_on_request(importer: Importer) -> None:
+def test_unsupported_entries_are_skipped_on_request(importer):
     shell("""openssl ecparam -name prime256v1 -genkey -noout -param_enc explicit -out explicit.key
         openssl req -x509 -key explicit.key -subj /CN=explicit -days 9 -out explicit.pem
         openssl ecparam -name brainpoolP256r1 -genkey -noout | cat explicit.key - explicit.pem ec.key ec.pem >all""")
@@ -88,21 +86,21 @@ def test_unsupported_entries_are_skipped_on_request(importer: Importer) -> None:
         "pkcs12 -export -legacy -inkey rsa.key -in rsa.pem -keypbe seed-cbc",
     ],
 )
-def test_advice_for_openssl_works(importer: Importer, command: str) -> None:
+def test_advice_for_openssl_works(importer, command):
     shell(f"openssl {command} -passout env:PASS -out FILE")
     shell(f"{advice(importer.refuses('FILE'))[0]} -passin env:PASS")
     importer.imports("NEW")
     assert importer.keys() == {"NEW": public_key("rsa.pem")}
 
 
-def test_advice_for_openssh_works(importer: Importer) -> None:
+def test_advice_for_openssh_works(importer):
     shell("ssh-keygen -q -t ed25519 -a 1 -N password -Z aes256-gcm@openssh.com -f FILE")
     shell(f"{advice(importer.refuses('FILE'))[0]} -P password")
     importer.imports("NEW")
     assert set(importer.keys()) == {"NEW"}
 
 
-def test_advice_for_nss_works(importer: Importer) -> None:
+def test_advice_for_nss_works(importer):
     shell("mkdir FOLDER && certutil -N -d FOLDER --empty-password && pk12util -i named.p12 -d FOLDER -W $PASS")
     listing, export = advice(importer.refuses("FOLDER/key4.db"))
     assert "server" in shell(listing)
@@ -113,12 +111,12 @@ def test_advice_for_nss_works(importer: Importer) -> None:
 
 
 @pytest.mark.parametrize("form", ["PEM", "DER"])
-def test_advice_for_a_public_key_works(importer: Importer, form: str) -> None:
+def test_advice_for_a_public_key_works(importer, form):
     shell(f"openssl pkey -in rsa.key -pubout -outform {form} -out FILE")
     assert importer.run(advice(importer.refuses("FILE", "a public key: `hsmbridge key import pem "))[0]).exit_code == 0
 
 
-def test_real_key_among_placeholders_is_imported_and_no_placeholder_signs(importer: Importer) -> None:
+def test_real_key_among_placeholders_is_imported_and_no_placeholder_signs(importer):
     importer.imports("chain.pem")
     Path("keys.p12").rename("mixed.p12")
     keytool = f"'{find_jdk()}/bin/keytool' -J-XX:TieredStopAtLevel=1 -storepass {STORE_PASSWORD}"

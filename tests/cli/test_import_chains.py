@@ -16,7 +16,7 @@ from cryptography.x509 import CertificateBuilder, Name
 from bridge.cli.import_formats.certificates import Certificate, by_subject, chain_from
 from bridge.der import items
 from bridge.jvm import keystores as jdk
-from cli.importer import Importer, chains, der
+from cli.importer import chains, der
 from cli.stock import PASSWORD, shell
 
 # renewed.pem has the key of old-ca.pem, and its name in another case, spacing and string type.
@@ -36,7 +36,7 @@ $ca pkix -out renewed.pem -subj "/O=EXAMPLE/CN=example  ca"
         ("sha256", "renewed.pem", ""),
     ],
 )
-def test_chain_is_that_of_the_jdk(importer: Importer, digest: str, ca: str, protection: str) -> None:
+def test_chain_is_that_of_the_jdk(importer, digest, ca, protection):
     shell(f"""{MAKE_CA}
         openssl req -new -key ec.key -subj /CN=web |
             openssl x509 -req -CA old-ca.pem -CAkey rsa.key -set_serial 7 -out web.pem -{digest}
@@ -60,7 +60,7 @@ class Authority:
         return Certificate(builder.sign(self.key, SHA256()).public_bytes(Encoding.DER))
 
 
-def test_among_cas_with_one_name_the_signer_with_a_known_issuer_is_chosen() -> None:
+def test_among_cas_with_one_name_the_signer_with_a_known_issuer_is_chosen():
     root, stranger, namesake, sub, leaf = map(Authority, ("Root", "Stranger", "Sub", "Sub", "leaf"))
     end, anchor = sub.issue(leaf), root.issue(root)
     expired, valid, crossed = root.issue(sub, 2021), root.issue(sub, 2060), stranger.issue(sub, 2070)
@@ -69,13 +69,13 @@ def test_among_cas_with_one_name_the_signer_with_a_known_issuer_is_chosen() -> N
         assert chain_from(end, by_subject([end, *others[first:], *others[:first]])) == (end, valid, anchor)
 
 
-def test_cycle_of_issuers_ends_the_chain() -> None:
+def test_cycle_of_issuers_ends_the_chain():
     one, two = Authority("One"), Authority("Two")
     first, second = one.issue(two), two.issue(one)
     assert chain_from(first, by_subject([first, second])) == (first, second)
 
 
-def test_certificate_of_old_java_versions_is_kept_unchanged(importer: Importer) -> None:
+def test_certificate_of_old_java_versions_is_kept_unchanged(importer):
     """They wrote a NULL after the ECDSA algorithm, which RFC 5758 forbids."""
     old = Authority("old")
     signed, algorithm, signature = items(old.issue(old).der)
@@ -88,7 +88,7 @@ def test_certificate_of_old_java_versions_is_kept_unchanged(importer: Importer) 
     assert chains() == {"old": [certificate]}
 
 
-def test_several_keys_in_pem_share_their_ca(importer: Importer) -> None:
+def test_several_keys_in_pem_share_their_ca(importer):
     shell("""openssl req -x509 -key ec.key -subj /CN=second -CA ca.pem -CAkey ca.key -out second.pem
         openssl pkcs12 -in named.p12 -passin env:PASS -noenc | cat rsa.csr - ec.key second.pem >two.pem""")
     assert "Bag Attributes" in Path("two.pem").read_text()

@@ -1,7 +1,5 @@
 """Refusals of ``hsmbridge import``. After each, nothing has changed."""
 
-from __future__ import annotations
-
 import base64
 import shutil
 from functools import partial
@@ -17,17 +15,17 @@ from bridge.cli.import_formats import Passwords, read
 from bridge.cli.keystore_file import stage_certificates
 from bridge.engine import HsmError
 from cli.command import ADMIN, ALICE, process, run
-from cli.importer import ENVIRONMENT, STORE_PASSWORD, WRONG, Importer, chains
+from cli.importer import ENVIRONMENT, STORE_PASSWORD, WRONG, chains
 from cli.stock import KEYSTORES, PASSWORD, java_certificate, private_entry, secret_entry, shell, write_keystore
 
 
 @pytest.mark.parametrize(("name", "reader"), KEYSTORES, indirect=["reader"])
-def test_wrong_keystore_password_is_refused(importer: Importer, name: str, reader: None) -> None:
+def test_wrong_keystore_password_is_refused(importer, name, reader):
     for password in (WRONG, ""):
         importer.refuses(name, f"Wrong password for {name}", HSMBRIDGE_SOURCE_PASSWORD=password)
 
 
-def test_wrong_password_of_an_openssl_file_is_refused(importer: Importer) -> None:
+def test_wrong_password_of_an_openssl_file_is_refused(importer):
     for name in ("encrypted.pem", "traditional.pem", "encrypted.der", "named.p12", "legacy.p12"):
         importer.refuses(name, f"Wrong password for {name}", HSMBRIDGE_SOURCE_PASSWORD=WRONG)
     # Without a MAC, and with its certificates in clear, only the key shows that the password is wrong.
@@ -35,20 +33,20 @@ def test_wrong_password_of_an_openssl_file_is_refused(importer: Importer) -> Non
 
 
 @pytest.mark.parametrize(("name", "reader"), KEYSTORES, indirect=["reader"])
-def test_truncated_keystore_is_refused(importer: Importer, name: str, reader: None) -> None:
+def test_truncated_keystore_is_refused(importer, name, reader):
     for end in (5, 100, -1000, -21, -1):
         Path("cut").write_bytes(Path(name).read_bytes()[:end])
         importer.refuses("cut", "cut")
 
 
-def test_keystore_with_a_damaged_field_name_is_refused(importer: Importer, reader: None) -> None:
+def test_keystore_with_a_damaged_field_name_is_refused(importer, reader):
     Path("file").write_bytes(Path("store.jceks").read_bytes().replace(b"encodedParams", b"encodedParans"))
     importer.refuses("file", "damaged")
 
 
 @pytest.mark.parametrize("name", ["chain.pem", "plain.der", "named.p12"])
 @pytest.mark.parametrize("end", [30, -60])
-def test_truncated_openssl_file_is_refused(importer: Importer, name: str, end: int) -> None:
+def test_truncated_openssl_file_is_refused(importer, name, end):
     Path("cut").write_bytes(Path(name).read_bytes()[:end])
     # Of the PEM, the key and its CA's certificate remain.
     importer.refuses("cut", "is for another key" if (name, end) == ("chain.pem", -60) else "cannot be imported")
@@ -114,13 +112,13 @@ CAUSES = {
 
 
 @pytest.mark.parametrize("name", CAUSES)
-def test_unusable_file_is_explained(importer: Importer, name: str) -> None:
+def test_unusable_file_is_explained(importer, name):
     content, cause = CAUSES[name]
     Path("file").write_bytes(content)
     importer.refuses("file", cause)
 
 
-def test_file_without_a_usable_key_is_explained(importer: Importer) -> None:
+def test_file_without_a_usable_key_is_explained(importer):
     key, certificate = Path("plain.der").read_bytes(), load_pem_x509_certificate(Path("rsa.pem").read_bytes())
     name = certificate.issuer.public_bytes()
     number_as_name = base64.encodebytes(certificate.public_bytes(Encoding.DER).replace(name, b"\x02" + name[1:]))
@@ -146,14 +144,14 @@ def test_file_without_a_usable_key_is_explained(importer: Importer) -> None:
 @pytest.mark.parametrize(
     ("file", "encoding"), [("rsa.key", "reference-pem"), ("ec.key", "reference-pem"), ("ec.key", "pkcs11-provider-pem")]
 )
-def test_key_reference_is_refused(importer: Importer, file: str, encoding: str) -> None:
+def test_key_reference_is_refused(importer, file, encoding):
     importer.imports(f"{file} --label mine")
     assert importer.run(f"key generate-file --filter attr.label=mine --encoding {encoding} --path FILE").exit_code == 0
     importer.refuses("FILE", "it only refers to a key that is in an HSM already")
 
 
 @pytest.mark.parametrize(("kind", "algorithm"), [("JKS", "DSA"), ("PKCS12", "DSA"), ("PKCS12", "X448")])
-def test_private_key_of_another_algorithm_is_refused(importer: Importer, kind: str, algorithm: str) -> None:
+def test_private_key_of_another_algorithm_is_refused(importer, kind, algorithm):
     """The reason is the algorithm, not that the key's certificate then matches no key."""
     chain = [java_certificate("ca.pem")]
     key = JClass("java.security.KeyPairGenerator").getInstance(algorithm).generateKeyPair().getPrivate()
@@ -164,19 +162,19 @@ def test_private_key_of_another_algorithm_is_refused(importer: Importer, kind: s
 @pytest.mark.parametrize(
     ("kind", "algorithm", "name"), [("JCEKS", "Blowfish", "Blowfish"), ("PKCS12", "DES", "DES-CBC")]
 )
-def test_secret_key_of_another_algorithm_is_refused(importer: Importer, kind: str, algorithm: str, name: str) -> None:
+def test_secret_key_of_another_algorithm_is_refused(importer, kind, algorithm, name):
     write_keystore("file", kind, {"odd": secret_entry(algorithm, 56)}, {})
     importer.refuses("file", f"Key 'odd' is refused: It is for the algorithm {name}; of secret keys the HSM holds AES")
 
 
-def test_library_warning_about_an_old_key_is_not_shown(home: Path, tmp_path: Path) -> None:
+def test_library_warning_about_an_old_key_is_not_shown(home, tmp_path):
     shell("openssl dsaparam -genkey -noout -out old.pem 1024", tmp_path)
     result = process(home, ENVIRONMENT, "import", tmp_path / "old.pem")
     assert (result.returncode, result.stderr.count("\n")) == (1, 1)
     assert result.stderr.startswith("hsmbridge: Key 'old' is refused")
 
 
-def test_key_that_fips_mode_bans_is_refused(tmp_path: Path, stock: Path) -> None:
+def test_key_that_fips_mode_bans_is_refused(tmp_path, stock):
     assert run(tmp_path / "home", ALICE | ADMIN, "init", "--mode", "fips").exit_code == 0
     result = run(tmp_path / "home", ENVIRONMENT, "import", stock / "ed.key")
     assert result.exit_code == 1
@@ -184,7 +182,7 @@ def test_key_that_fips_mode_bans_is_refused(tmp_path: Path, stock: Path) -> None
 
 
 @pytest.mark.parametrize("curve", ["secp112r1", "sect409r1"])
-def test_unknown_curve_is_named(importer: Importer, curve: str) -> None:
+def test_unknown_curve_is_named(importer, curve):
     shell(f"""openssl ecparam -name {curve} -genkey -noout -out odd.key
         openssl req -x509 -key odd.key -subj /CN=odd | cat odd.key - >both.pem
         openssl pkcs12 -export -in both.pem -out odd.p12 -name x -passout env:PASS""")
@@ -195,16 +193,14 @@ def test_unknown_curve_is_named(importer: Importer, curve: str) -> None:
 @pytest.mark.parametrize(
     ("command", "why"), [("genpkey -algorithm ed448", "Ed448"), ("genrsa 1280", "2048 to 4096 bits")]
 )
-def test_key_that_the_engine_refuses_is_named(importer: Importer, command: str, why: str) -> None:
+def test_key_that_the_engine_refuses_is_named(importer, command, why):
     shell(f"openssl {command} >bad.pem")
     importer.refuses("bad.pem", "Key 'bad' is refused", why)
 
 
 @pytest.mark.parametrize(("kind", "reader"), [("JKS", "pyjks"), ("JCEKS", "jdk"), ("PKCS12", "")], indirect=["reader"])
 @pytest.mark.parametrize("alias", ["web", "ca", "01"])
-def test_certificate_of_another_key_is_refused_or_skipped(
-    importer: Importer, kind: str, alias: str, reader: None
-) -> None:
+def test_certificate_of_another_key_is_refused_or_skipped(importer, kind, alias, reader):
     """An alias that looks hexadecimal does not make the key a placeholder of a CloudHSM keystore file."""
     wrong = private_entry("rsa")[0], PASSWORD, [java_certificate("ca.pem")]
     write_keystore("source", kind, {"good": private_entry("ec"), alias: wrong}, {})
@@ -215,13 +211,13 @@ def test_certificate_of_another_key_is_refused_or_skipped(
 
 
 @pytest.mark.parametrize("alias", ["rsa", "aes"])
-def test_alias_that_the_keystore_file_has_is_refused(importer: Importer, alias: str) -> None:
+def test_alias_that_the_keystore_file_has_is_refused(importer, alias):
     write_keystore("keys.p12", "PKCS12", {}, {alias.encode().hex(): java_certificate("ec.pem")})
     why = f"The keystore file keys.p12 has the alias '{alias}' already"
     importer.refuses("several.p12", why, HSMBRIDGE_KEYSTORE_PASSWORD=PASSWORD)
 
 
-def test_unusable_keystore_file_is_refused(importer: Importer) -> None:
+def test_unusable_keystore_file_is_refused(importer):
     refuses = partial(importer.refuses, "several.p12", HSMBRIDGE_KEYSTORE_PASSWORD=PASSWORD)
     shutil.copy("named.p12", "keys.p12")
     refuses("This PKCS#12 file holds private keys")
@@ -233,7 +229,7 @@ def test_unusable_keystore_file_is_refused(importer: Importer) -> None:
     importer.refuses("several.p12 --keystore missing/keys.p12", "It cannot be written (No such file or directory)")
 
 
-def test_keystore_file_that_java_cannot_read_is_refused(importer: Importer) -> None:
+def test_keystore_file_that_java_cannot_read_is_refused(importer):
     """An earlier version wrote such files, with a certificate whose curve has no name."""
     shell("openssl ecparam -name prime256v1 -genkey -noout -param_enc explicit -out explicit.key")
     certificate = load_pem_x509_certificate(shell("openssl req -x509 -key explicit.key -subj /CN=x").encode())
@@ -243,7 +239,7 @@ def test_keystore_file_that_java_cannot_read_is_refused(importer: Importer) -> N
     importer.refuses("several.p12", why)
 
 
-def test_wrong_label_or_keystore_password_is_refused(importer: Importer) -> None:
+def test_wrong_label_or_keystore_password_is_refused(importer):
     importer.refuses("several.p12", "6 characters or more", HSMBRIDGE_KEYSTORE_PASSWORD="12345")
     importer.refuses("several.p12", "must have ASCII characters only", HSMBRIDGE_KEYSTORE_PASSWORD="p\u00e4ssword")
     importer.refuses("several.p12", "HSMBRIDGE_KEYSTORE_PASSWORD is not set", code=2, HSMBRIDGE_KEYSTORE_PASSWORD="")
@@ -251,9 +247,7 @@ def test_wrong_label_or_keystore_password_is_refused(importer: Importer) -> None
     importer.refuses("several.p12 --label one", "--label names one key", code=2)
 
 
-def test_keys_are_deleted_if_the_keystore_file_cannot_be_renamed(
-    importer: Importer, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_keys_are_deleted_if_the_keystore_file_cannot_be_renamed(importer, monkeypatch):
     def fail(_path: Path, _target: Path) -> Path:
         raise OSError(5, "Input/output error")
 
@@ -261,7 +255,7 @@ def test_keys_are_deleted_if_the_keystore_file_cannot_be_renamed(
     importer.refuses("several.p12", "It cannot be written (Input/output error)")
 
 
-def test_import_does_not_overwrite_a_concurrent_one(importer: Importer, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_import_does_not_overwrite_a_concurrent_one(importer, monkeypatch):
     monkeypatch.setenv("HSMBRIDGE_KEYSTORE_PASSWORD", STORE_PASSWORD)
     slower = read(Path("ca.pem"), Passwords(Path("ca.pem")), lambda *_: None)
     with stage_certificates(Path("keys.p12"), slower, replace=False) as publish:

@@ -1,7 +1,5 @@
 """``hsmbridge init``."""
 
-from __future__ import annotations
-
 import pwd
 import stat
 import subprocess
@@ -24,7 +22,7 @@ def mode(path: Path) -> int:
     return stat.S_IMODE(path.stat().st_mode)
 
 
-def test_init_creates_an_hsm_with_its_first_users(tmp_path: Path) -> None:
+def test_init_creates_an_hsm_with_its_first_users(tmp_path):
     home = tmp_path / "new" / "home"
     result = run(home, NEW, "init")
 
@@ -39,19 +37,19 @@ def test_init_creates_an_hsm_with_its_first_users(tmp_path: Path) -> None:
     hsm.close()
 
 
-def test_the_next_step_is_the_command_of_the_readme(tmp_path: Path) -> None:
+def test_the_next_step_is_the_command_of_the_readme(tmp_path):
     made = run(tmp_path / "home", {**NEW, "HSMBRIDGE_KEYSTORE_PASSWORD": "of-a-file"}, "init", "--keep-login")
     command = dedent(made.stdout.partition("env.sh\n")[2])
     assert command.startswith("hsmbridge keytool ")
     assert command in (Path(__file__).parents[2] / "docs/getting-started.md").read_text()
 
 
-def test_next_steps_unset_the_endpoint_of_a_container(tmp_path: Path) -> None:
+def test_next_steps_unset_the_endpoint_of_a_container(tmp_path):
     result = run(tmp_path / "home", {"HSMBRIDGE_ENDPOINT": "127.0.0.1:9"}, "init", "--unactivated")
     assert "Next:\n  unset HSMBRIDGE_ENDPOINT HSMBRIDGE_CONFIG\n" in result.stdout
 
 
-def test_passwords_are_neither_shown_nor_stored_and_files_are_private(tmp_path: Path) -> None:
+def test_passwords_are_neither_shown_nor_stored_and_files_are_private(tmp_path):
     home = tmp_path / "home"
     result = process(home, {**NEW, **PASSPHRASE}, "init")
 
@@ -63,7 +61,7 @@ def test_passwords_are_neither_shown_nor_stored_and_files_are_private(tmp_path: 
     assert {mode(file) for file in home.iterdir()} == {0o600}
 
 
-def test_used_folder_is_refused_before_any_prompt(home: Path) -> None:
+def test_used_folder_is_refused_before_any_prompt(home):
     before = {file.name: file.read_bytes() for file in home.iterdir()}
     result = run(home, {}, "init")
 
@@ -80,7 +78,7 @@ def test_used_folder_is_refused_before_any_prompt(home: Path) -> None:
         ({"HSMBRIDGE_ADMIN_PASSWORD": "x" * 33}, "8 to 32 characters"),
     ],
 )
-def test_invalid_name_or_password_creates_nothing(tmp_path: Path, wrong: dict[str, str], why: str) -> None:
+def test_invalid_name_or_password_creates_nothing(tmp_path, wrong, why):
     result = run(tmp_path / "home", {**NEW, **wrong}, "init")
 
     assert result.exit_code == 1
@@ -90,7 +88,7 @@ def test_invalid_name_or_password_creates_nothing(tmp_path: Path, wrong: dict[st
 
 
 @pytest.mark.parametrize("missing", NEW)
-def test_missing_variable_is_named_without_a_terminal(tmp_path: Path, missing: str) -> None:
+def test_missing_variable_is_named_without_a_terminal(tmp_path, missing):
     result = run(tmp_path / "home", {name: value for name, value in NEW.items() if name != missing}, "init")
 
     assert result.exit_code == 2
@@ -99,7 +97,7 @@ def test_missing_variable_is_named_without_a_terminal(tmp_path: Path, missing: s
 
 
 @pytest.mark.parametrize("arguments", [["init", "--passphrase"], ["init"]])
-def test_passphrase_protects_the_home(tmp_path: Path, arguments: list[str]) -> None:
+def test_passphrase_protects_the_home(tmp_path, arguments):
     home = tmp_path / "home"
     assert run(home, {**NEW, **PASSPHRASE}, *arguments).exit_code == 0
 
@@ -112,7 +110,7 @@ def test_passphrase_protects_the_home(tmp_path: Path, arguments: list[str]) -> N
     assert "Wrong passphrase" in wrong.stderr
 
 
-def test_a_passphrase_that_is_missing_leaves_nothing(tmp_path: Path) -> None:
+def test_a_passphrase_that_is_missing_leaves_nothing(tmp_path):
     result = run(tmp_path / "home", NEW, "init", "--passphrase")
 
     assert result.exit_code == 2
@@ -120,7 +118,7 @@ def test_a_passphrase_that_is_missing_leaves_nothing(tmp_path: Path) -> None:
     assert list(tmp_path.iterdir()) == []
 
 
-def test_prompts_repeat_until_valid_and_the_login_is_saved(tmp_path: Path) -> None:
+def test_prompts_repeat_until_valid_and_the_login_is_saved(tmp_path):
     home = tmp_path / "a home"
     password = """dave's "$typed"`1"""
     answers = [
@@ -150,7 +148,7 @@ def test_prompts_repeat_until_valid_and_the_login_is_saved(tmp_path: Path) -> No
 
 
 @pytest.mark.parametrize("arguments", [["--keep-login"], ["--no-keep-login"], []])
-def test_login_is_saved_without_a_terminal_only_on_request(tmp_path: Path, arguments: list[str]) -> None:
+def test_login_is_saved_without_a_terminal_only_on_request(tmp_path, arguments):
     home = tmp_path / "home"
     result = run(home, {**NEW, **PASSPHRASE, "HSMBRIDGE_KEYSTORE_PASSWORD": "of-a-file"}, "init", *arguments)
     assert result.exit_code == 0, result.output
@@ -164,7 +162,7 @@ def test_login_is_saved_without_a_terminal_only_on_request(tmp_path: Path, argum
 
 
 @pytest.mark.parametrize("answer", ["y", "n"])
-def test_a_passphrase_is_kept_only_if_the_user_agrees_to_that_too(tmp_path: Path, answer: str) -> None:
+def test_a_passphrase_is_kept_only_if_the_user_agrees_to_that_too(tmp_path, answer):
     home = tmp_path / "home"
     answers = [("Only you can read that file. [y/N]: ", "y"), ("Keep the passphrase there too?", answer)]
     code, shown = converse(home, {**NEW, **PASSPHRASE}, ["init"], answers)
@@ -172,7 +170,7 @@ def test_a_passphrase_is_kept_only_if_the_user_agrees_to_that_too(tmp_path: Path
     assert ("a long passphrase" in (home / "env.sh").read_text()) is (answer == "y")
 
 
-def test_pasted_commands_are_not_taken_as_answers(tmp_path: Path) -> None:
+def test_pasted_commands_are_not_taken_as_answers(tmp_path):
     """This real process also hashes the passphrase at full cost."""
     script = f"{sys.executable} -m bridge.cli init\necho and on\nexit\n"
     home = tmp_path / "home"
@@ -185,14 +183,14 @@ def test_pasted_commands_are_not_taken_as_answers(tmp_path: Path) -> None:
     assert run(home, {**NEW, **PASSPHRASE}, "keys").exit_code == 0
 
 
-def test_trailing_newline_is_removed_from_new_passwords(tmp_path: Path) -> None:
+def test_trailing_newline_is_removed_from_new_passwords(tmp_path):
     home = tmp_path / "home"
     mounted = {name: f"{value}\r\n" if "PASSWORD" in name else value for name, value in NEW.items()}
     assert run(home, mounted, "init").exit_code == 0
     assert run(home, NEW, "keys").exit_code == 0
 
 
-def test_unactivated_hsm_suggests_the_activation(tmp_path: Path) -> None:
+def test_unactivated_hsm_suggests_the_activation(tmp_path):
     home = tmp_path / "home"
     result = run(tmp_path / "other", {}, "init", "--unactivated", "--home", home)
     commands = [line.strip() for line in result.stdout.splitlines() if line.startswith("  ")]
@@ -201,7 +199,7 @@ def test_unactivated_hsm_suggests_the_activation(tmp_path: Path) -> None:
     assert run(tmp_path / "other", {}, "init", "--unactivated", "--keep-login").exit_code == 2
 
 
-def test_home_option_overrides_the_variable(tmp_path: Path) -> None:
+def test_home_option_overrides_the_variable(tmp_path):
     result = process(tmp_path / "variable", NEW, "init", "--home", "option", cwd=tmp_path)
 
     assert result.returncode == 0, result.stderr
@@ -211,7 +209,7 @@ def test_home_option_overrides_the_variable(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("source", ["variable", "option"])
-def test_a_home_may_begin_with_a_quoted_tilde(tmp_path: Path, source: str) -> None:
+def test_a_home_may_begin_with_a_quoted_tilde(tmp_path, source):
     environment, option = (Path("~/hsm"), []) if source == "variable" else (tmp_path / "other", ["--home=~/hsm"])
     result = process(environment, {**NEW, "HOME": str(tmp_path)}, "init", *option, cwd=tmp_path)
     assert result.stdout.startswith(f"Created an HSM in {tmp_path}/hsm, "), result.stderr
@@ -219,7 +217,7 @@ def test_a_home_may_begin_with_a_quoted_tilde(tmp_path: Path, source: str) -> No
     assert listed.returncode == 0, listed.stdout
 
 
-def test_a_user_without_a_home_folder_is_told_to_name_one(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_user_without_a_home_folder_is_told_to_name_one(monkeypatch):
     """As in a container whose user has a number alone."""
 
     def unknown(uid: int) -> None:

@@ -1,7 +1,5 @@
 """``interactive``: scripted, and on a terminal."""
 
-from __future__ import annotations
-
 import json
 import stat
 from collections.abc import Mapping
@@ -13,7 +11,6 @@ from click.testing import Result
 from conftest import PASSWORDS
 
 from bridge.cli.cloudhsm_cli.history_and_completion import History, completions, may_hold_a_secret
-from bridge.engine import Session
 from cli.command import ALICE, refusal, run
 from cli.terminal import converse
 
@@ -34,7 +31,7 @@ def envelopes(text: str) -> list[dict[str, Any]]:
     return found
 
 
-def test_one_session_serves_all_commands_of_a_script(home: Path, session: Session) -> None:
+def test_one_session_serves_all_commands_of_a_script(home, session):
     result = script(
         home,
         LOGIN,
@@ -59,7 +56,7 @@ def test_one_session_serves_all_commands_of_a_script(home: Path, session: Sessio
     assert session.find({}) == []
 
 
-def test_script_may_have_a_bom_or_utf16(home: Path) -> None:
+def test_script_may_have_a_bom_or_utf16(home):
     for encoding in ("utf-16", "utf-8-sig"):
         result = run(home, {}, "interactive", stdin=f"{LOGIN}\r\nkey list\r\n".encode(encoding))
         assert [envelope["error_code"] for envelope in envelopes(result.stdout)] == [0, 0]
@@ -71,12 +68,12 @@ def test_script_may_have_a_bom_or_utf16(home: Path) -> None:
 
 
 @pytest.mark.parametrize("end", ["quit", "exit"])
-def test_quit_ends_the_session(home: Path, end: str) -> None:
+def test_quit_ends_the_session(home, end):
     result = script(home, LOGIN, end, "key list")
     assert (result.exit_code, len(envelopes(result.stdout))) == (0, 1)
 
 
-def test_mistakes_do_not_end_the_session(home: Path) -> None:
+def test_mistakes_do_not_end_the_session(home):
     mistakes = "key lst", "key list --nonsense", "key list 'open", f"key {'x' * 5_000_000}", "interactive"
     result = script(home, *mistakes, LOGIN, "key list")
     assert result.exit_code == 0
@@ -89,27 +86,27 @@ def test_mistakes_do_not_end_the_session(home: Path) -> None:
 
 
 @pytest.mark.parametrize("line", ["bogus", "--bogus", "help bogus"])
-def test_unknown_command_suggests_help(home: Path, line: str) -> None:
+def test_unknown_command_suggests_help(home, line):
     errors = script(home, line).stderr
     assert errors.startswith("Error: No such ")
     assert errors.endswith("bogus'. Type `help` for the commands.\n")
 
 
 @pytest.mark.parametrize("line", ["{}", "key {}", "key list --{}", "key list --max-items {}", '"{}'])
-def test_long_wrong_word_is_shortened_in_the_error(home: Path, line: str) -> None:
+def test_long_wrong_word_is_shortened_in_the_error(home, line):
     result = script(home, line.format("x" * 10_000))
     assert result.stderr.startswith(("Error: ", "Usage: "))
     assert len(result.stderr) < 4000
 
 
-def test_passwords_may_come_from_the_environment_of_that_user(home: Path) -> None:
+def test_passwords_may_come_from_the_environment_of_that_user(home):
     lines = [f"login --username {name} --role crypto-user" for name in ("alice", "bob")]
     result = script(home, lines[0], "logout", lines[1], environment=ALICE)
     assert [envelope["error_code"] for envelope in envelopes(result.stdout)] == [0, 0]
     assert "is not a terminal" in result.stderr
 
 
-def test_help_may_precede_or_follow_a_command(home: Path) -> None:
+def test_help_may_precede_or_follow_a_command(home):
     before, after = script(home, "help key list"), script(home, "key list --help")
     assert before.stdout == after.stdout
     assert before.stdout.startswith("Usage: key list [OPTIONS]")
@@ -117,14 +114,14 @@ def test_help_may_precede_or_follow_a_command(home: Path) -> None:
     assert "crypto" in script(home, "help").stdout
 
 
-def test_connection_options_are_refused_inside_a_session(home: Path, tmp_path: Path) -> None:
+def test_connection_options_are_refused_inside_a_session(home, tmp_path):
     result = script(home, f"key list --home {tmp_path}", f"user list --endpoint unix:{tmp_path}/s")
     assert result.stdout == ""
     assert result.stderr.count("its session stays where it is") == 2
     assert "create one with `hsmbridge init --home " in refusal(run(tmp_path / "none", {}, "interactive"))
 
 
-def test_a_terminal_has_a_prompt_and_hides_passwords(home: Path, tmp_path: Path) -> None:
+def test_a_terminal_has_a_prompt_and_hides_passwords(home, tmp_path):
     password = PASSWORDS["alice"].decode()
     environment = {"XDG_STATE_HOME": str(tmp_path / "state"), "PROMPT_TOOLKIT_NO_CPR": "1", "TERM": "xterm"}
     prompt = "aws-cloudhsm >"
@@ -150,7 +147,7 @@ def test_a_terminal_has_a_prompt_and_hides_passwords(home: Path, tmp_path: Path)
     assert stat.S_IMODE(history.stat().st_mode) == 0o600
 
 
-def test_the_end_of_input_ends_a_terminal_session(home: Path, tmp_path: Path) -> None:
+def test_the_end_of_input_ends_a_terminal_session(home, tmp_path):
     environment = {"XDG_STATE_HOME": str(tmp_path / "state"), "PROMPT_TOOLKIT_NO_CPR": "1", "TERM": "xterm"}
     code, shown = converse(home, environment, ["interactive"], [("aws-cloudhsm >", "\x04")])
     assert code == 0, shown
@@ -169,11 +166,11 @@ def test_the_end_of_input_ends_a_terminal_session(home: Path, tmp_path: Path) ->
         ("cluster activate --PASSWORD x", True),
     ],
 )
-def test_lines_with_secrets_are_detected(line: str, secret: bool) -> None:
+def test_lines_with_secrets_are_detected(line, secret):
     assert may_hold_a_secret(line) is secret
 
 
-def test_the_history_is_kept_between_sessions(tmp_path: Path) -> None:
+def test_the_history_is_kept_between_sessions(tmp_path):
     path = tmp_path / "state" / "history"
     history = History(path)
     history.append_string("key list")
@@ -202,5 +199,5 @@ def test_the_history_is_kept_between_sessions(tmp_path: Path) -> None:
         ("nonsense ", []),
     ],
 )
-def test_commands_options_and_values_are_completed(line: str, offered: list[str]) -> None:
+def test_commands_options_and_values_are_completed(line, offered):
     assert [text for text, _ in completions(line)] == offered

@@ -1,15 +1,13 @@
 """``key delete`` and ``key set-attribute``; test_tutorials has their usual use, and sharing."""
 
-from __future__ import annotations
-
 import pytest
 from engine.keys import new_aes
 
-from bridge.engine import Attribute, Session
-from cli.command import BOB, Cli
+from bridge.engine import Attribute
+from cli.command import BOB
 
 
-def test_filter_must_match_exactly_one_key(cli: Cli, session: Session) -> None:
+def test_filter_must_match_exactly_one_key(cli, session):
     first, second = (new_aes(session, TOKEN=True, LABEL="twin") for _ in range(2))
     message = cli.refused("key delete --filter attr.label=twin")
     assert message.startswith(
@@ -26,22 +24,22 @@ INVALID_ATTRIBUTES = ["label", "colour=red", "sign=perhaps", "class=door", "mlds
 
 
 @pytest.mark.parametrize("term", ["label=x", "key-reference=x", "''", *(f"attr.{each}" for each in INVALID_ATTRIBUTES)])
-def test_invalid_filter_is_a_usage_error(cli: Cli, term: str) -> None:
+def test_invalid_filter_is_a_usage_error(cli, term):
     assert "Error: " in cli.usage_error(f"key delete --filter {term}")
 
 
-def test_filter_is_required(cli: Cli) -> None:
+def test_filter_is_required(cli):
     assert "Missing option '--filter'" in cli.usage_error("key delete")
 
 
 @pytest.mark.parametrize(("name", "text", "value"), [("id", "0x0aff", b"\x0a\xff"), ("sign", "false", False)])
-def test_attribute_value_is_parsed(cli: Cli, session: Session, name: str, text: str, value: object) -> None:
+def test_attribute_value_is_parsed(cli, session, name, text, value):
     handle = new_aes(session, TOKEN=True, LABEL="k")
     cli.ok(f"key set-attribute --filter attr.label=k --name {name} --value {text}")
     assert session.attributes(handle)[Attribute[name.upper()]] == value
 
 
-def test_as_admin_logs_in_as_the_admin(cli: Cli, session: Session) -> None:
+def test_as_admin_logs_in_as_the_admin(cli, session):
     handle = new_aes(session, TOKEN=True, LABEL="kek")
     trust = "key set-attribute --filter attr.label=kek --name trusted --value true"
     assert "Attribute trusted cannot be set to the value true by the user for this operation" in cli.refused(trust)
@@ -51,6 +49,6 @@ def test_as_admin_logs_in_as_the_admin(cli: Cli, session: Session) -> None:
     assert session.attributes(handle)[Attribute.TRUSTED] is True
 
 
-def test_label_that_looks_like_an_attribute_is_quoted_unchanged(cli: Cli, session: Session) -> None:
+def test_label_that_looks_like_an_attribute_is_quoted_unchanged(cli, session):
     new_aes(session, TOKEN=True, LABEL="SIGN")
     assert "on key 'SIGN' (" in cli.refused("key set-attribute --filter attr.label=SIGN --name key-type --value rsa")

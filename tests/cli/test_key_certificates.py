@@ -1,9 +1,6 @@
 """``hsmbridge certificate``: requests and certificates for keys that are in the HSM."""
 
-from __future__ import annotations
-
 from datetime import UTC, datetime, timedelta
-from pathlib import Path
 
 import forking
 import pytest
@@ -49,9 +46,7 @@ def spki(signed: x509.Certificate | x509.CertificateSigningRequest) -> bytes:
     ],
     ids=["rsa", "k256", "p384", "p521", "ed25519", "ml-dsa"],
 )
-def test_request_and_certificate_work_for_every_key_type(
-    home: Path, session: Session, tmp_path: Path, kind: tuple[MechanismType, Attributes], hash_name: str | None
-) -> None:
+def test_request_and_certificate_work_for_every_key_type(home, session, tmp_path, kind, hash_name):
     public = make_pair(session, "signer", kind)
     requested = run(home, ALICE, "certificate", "request", "--label", "signer")
     assert requested.exit_code == 0, requested.output
@@ -70,7 +65,7 @@ def test_request_and_certificate_work_for_every_key_type(
     assert [algorithm and algorithm.name for algorithm in algorithms] == [hash_name, hash_name]
 
 
-def test_standard_output_may_be_named_as_a_file(home: Path, session: Session, tmp_path: Path) -> None:
+def test_standard_output_may_be_named_as_a_file(home, session, tmp_path):
     make_pair(session, "signer", ec("secp256r1"))
     arguments = ["-m", "bridge.cli", "certificate", "request", "--label", "signer", "--out", "/dev/stdout"]
     output = tmp_path / "output"
@@ -80,7 +75,7 @@ def test_standard_output_may_be_named_as_a_file(home: Path, session: Session, tm
     assert {path.name for path in tmp_path.iterdir()} == {"home", "output"}
 
 
-def test_openssl_accepts_request_and_certificate(home: Path, session: Session, tmp_path: Path) -> None:
+def test_openssl_accepts_request_and_certificate(home, session, tmp_path):
     make_pair(session, "tls", ec("secp256r1"))
     hosts = ["--host", "hsm.example", "--host", "192.0.2.7"]
     request = run(home, ALICE, "certificate", "request", "--label", "tls", *hosts).stdout_bytes
@@ -107,7 +102,7 @@ def test_openssl_accepts_request_and_certificate(home: Path, session: Session, t
         ("CN=signer,", None),
     ],
 )
-def test_subject_is_parsed_as_keytool_does(home: Path, session: Session, typed: str, name: str | None) -> None:
+def test_subject_is_parsed_as_keytool_does(home, session, typed, name):
     make_pair(session, "signer", ec("secp256r1"))
     result = run(home, ALICE, "certificate", "request", "--label", "signer", "--subject", typed)
     if name is None:
@@ -118,7 +113,7 @@ def test_subject_is_parsed_as_keytool_does(home: Path, session: Session, typed: 
         assert x509.load_pem_x509_csr(result.stdout_bytes).subject.rfc4514_string() == name
 
 
-def test_a_label_must_name_one_private_key(home: Path, session: Session) -> None:
+def test_a_label_must_name_one_private_key(home, session):
     request = ["certificate", "request", "--label"]
     assert "Crypto user 'bob' has no private keys" in run(home, BOB, *request, "signer").stderr
     make_pair(session, "signer", ec("secp256r1"))
@@ -138,7 +133,7 @@ def test_a_label_must_name_one_private_key(home: Path, session: Session) -> None
     assert "its attribute sign is false" in run(home, ALICE, *request, "kek").stderr
 
 
-def test_keystore_file_gains_the_certificate_and_keeps_others(home: Path, session: Session, tmp_path: Path) -> None:
+def test_keystore_file_gains_the_certificate_and_keeps_others(home, session, tmp_path):
     file = tmp_path / "keys.p12"
 
     def fill(label: str, *arguments: str, environment: dict[str, str] = STORE) -> tuple[int, str]:

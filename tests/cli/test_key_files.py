@@ -1,7 +1,5 @@
 """``key import`` and ``key generate-file``."""
 
-from __future__ import annotations
-
 import json
 import stat
 from pathlib import Path
@@ -10,7 +8,6 @@ import pytest
 
 from bridge.cli.reference_pem import MARK
 from cli.command import ALICE, Cli
-from cli.importer import Importer
 from cli.openssl import openssl
 
 PAIR = "key generate-asymmetric-pair {} --public-label pub --private-label priv"
@@ -25,7 +22,7 @@ def in_folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.parametrize(
     ("name", "kind", "key_type"), [("rsa", "rsa", "rsa"), ("ec", "ec", "ec"), ("ed", "ec", "ec-edwards")]
 )
-def test_imported_public_key_is_exported_unchanged(cli: Cli, stock: Path, name: str, kind: str, key_type: str) -> None:
+def test_imported_public_key_is_exported_unchanged(cli, stock, name, kind, key_type):
     openssl("pkey", "-in", stock / f"{name}.key", "-pubout", "-out", "peer.pem")
     key = cli.ok(f"key import pem --path peer.pem --label peer --key-type-class {kind}-public")["key"]
     assert (key["attributes"]["class"], key["attributes"]["key-type"]) == ("public-key", key_type)
@@ -33,7 +30,7 @@ def test_imported_public_key_is_exported_unchanged(cli: Cli, stock: Path, name: 
     assert Path("again.pem").read_bytes() == Path("peer.pem").read_bytes()
 
 
-def test_file_without_the_named_public_key_is_refused(cli: Cli, stock: Path) -> None:
+def test_file_without_the_named_public_key_is_refused(cli, stock):
     command = "key import pem --label peer --key-type-class rsa-public --path"
     Path("text").write_text("no key")
     assert "The type of this key is EC, not RSA." in cli.refused(f"{command} {stock}/ec.pem")
@@ -42,7 +39,7 @@ def test_file_without_the_named_public_key_is_refused(cli: Cli, stock: Path) -> 
 
 
 @pytest.mark.parametrize("name", ["ec", "rsa"])
-def test_reference_pem_has_the_public_key_and_the_handle(cli: Cli, importer: Importer, name: str) -> None:
+def test_reference_pem_has_the_public_key_and_the_handle(cli, importer, name):
     importer.imports(f"{name}.key")
     cli.ok(WRITE.format("cloudhsm-reference-pem", "new.pem", name))
     cli.ok(WRITE.format("reference-pem", "old.pem", name))
@@ -53,7 +50,7 @@ def test_reference_pem_has_the_public_key_and_the_handle(cli: Cli, importer: Imp
     assert MARK + importer.handles()[name].to_bytes(8) in openssl("pkey", "-in", "new.pem", "-outform", "DER")
 
 
-def test_encoding_that_does_not_fit_the_key_is_refused(cli: Cli) -> None:
+def test_encoding_that_does_not_fit_the_key_is_refused(cli):
     cli.ok(PAIR.format("ml-dsa --mldsa-algorithm ML-DSA-44"))
     assert "ML-DSA keys have no reference-pem" in cli.refused(WRITE.format("reference-pem", "out", "priv"))
     assert "for private keys" in cli.refused(WRITE.format("reference-pem", "out", "pub"))
@@ -63,7 +60,7 @@ def test_encoding_that_does_not_fit_the_key_is_refused(cli: Cli) -> None:
     assert not Path("out").exists()
 
 
-def test_ksp_references_are_written_for_all_private_keys(cli: Cli) -> None:
+def test_ksp_references_are_written_for_all_private_keys(cli):
     references = [cli.ok(PAIR.format("ec --curve secp256r1"))["private_key"]["key-reference"] for _ in range(2)]
     cli.ok("key generate-file --encoding ksp-key-reference --path . --all")
     for reference in references:
@@ -71,7 +68,7 @@ def test_ksp_references_are_written_for_all_private_keys(cli: Cli) -> None:
         assert (value["key-reference"], value["label"]) == (reference, "priv")
 
 
-def test_masked_object_copies_a_key_to_a_clone(cli: Cli, clone_home: Path) -> None:
+def test_masked_object_copies_a_key_to_a_clone(cli, clone_home):
     key = cli.ok(PAIR.format("ec --curve secp256r1 --share-crypto-users bob"))["private_key"]
     cli.ok(WRITE.format("masked-object", "masked", "priv"))
     assert stat.S_IMODE(Path("masked").stat().st_mode) == 0o600

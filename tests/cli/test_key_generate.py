@@ -1,23 +1,19 @@
 """``key generate-symmetric`` and ``key generate-asymmetric-pair``; test_tutorials compares whole AES and RSA keys."""
 
-from __future__ import annotations
-
 import pytest
 
-from bridge.engine import Session
-from cli.command import Cli
 from cli.shapes import AES
 
 NEW_AES = "key generate-symmetric aes --label k --key-length-bytes 16"
 NEW_PAIR = "key generate-asymmetric-pair {} --public-label pub --private-label priv"
 
 
-def test_attributes_override_the_defaults(cli: Cli) -> None:
+def test_attributes_override_the_defaults(cli):
     attributes = cli.ok(f"{NEW_AES} --attributes extractable=false sign=false")["key"]["attributes"]
     assert (attributes["extractable"], attributes["never-extractable"], attributes["sign"]) == (False, True, False)
 
 
-def test_session_key_ends_with_the_command(cli: Cli, session: Session) -> None:
+def test_session_key_ends_with_the_command(cli, session):
     assert cli.ok(f"{NEW_AES} --session")["key"]["attributes"]["token"] is False
     assert session.find({}) == []
 
@@ -36,9 +32,7 @@ def test_session_key_ends_with_the_command(cli: Cli, session: Session) -> None:
         ("ml-dsa --mldsa-algorithm", "ml-dsa", "ML-DSA-87", (2592, 54)),
     ],
 )
-def test_pair_shows_its_type_and_lengths(
-    cli: Cli, option: str, key_type: str, size: str, lengths: tuple[int, int]
-) -> None:
+def test_pair_shows_its_type_and_lengths(cli, option, key_type, size, lengths):
     """cloudhsm-cli prints the length of the public key's point or value, and of the private key in PKCS#8."""
     pair = cli.ok(NEW_PAIR.format(f"{option} {size.lower()}"))
     name, names = option.partition("--")[2], list(AES)
@@ -54,7 +48,7 @@ def test_pair_shows_its_type_and_lengths(
 
 
 @pytest.mark.parametrize("name", ["wrap-template", "unwrap-template", "derive-template"])
-def test_template_is_set_at_creation(cli: Cli, name: str) -> None:
+def test_template_is_set_at_creation(cli, name):
     key = cli.ok(f"{NEW_AES} --attributes {name}=extractable=true,label=inside,id=0x01,key-type=aes derive=true")["key"]
     templates = {each: value for each, value in key["attributes"].items() if each.endswith("-template")}
     assert templates == {name: {"extractable": True, "label": "inside", "id": "0x01", "key-type": "aes"}}
@@ -73,7 +67,7 @@ def test_template_is_set_at_creation(cli: Cli, name: str) -> None:
         (NEW_PAIR.format("ec --curve secp256r1 --public-attributes derive=true"), "derive is always false"),
     ],
 )
-def test_refusal_names_attributes_as_the_options_do(cli: Cli, session: Session, line: str, why: str) -> None:
+def test_refusal_names_attributes_as_the_options_do(cli, session, line, why):
     assert why in cli.refused(line)
     assert session.find({}) == []
 
@@ -90,6 +84,6 @@ WRONG_ATTRIBUTES += [f"wrap-template={inner}" for inner in ("sign", "sign=maybe"
         *(f"{NEW_AES} --attributes {wrong}" for wrong in WRONG_ATTRIBUTES),
     ],
 )
-def test_usage_error_creates_nothing(cli: Cli, session: Session, line: str) -> None:
+def test_usage_error_creates_nothing(cli, session, line):
     cli.usage_error(line)
     assert session.find({}) == []

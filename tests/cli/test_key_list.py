@@ -1,9 +1,6 @@
 """``key list`` with its filters and pages, and ``hsmbridge keys``."""
 
-from __future__ import annotations
-
 import json
-from pathlib import Path
 
 import pytest
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
@@ -23,7 +20,7 @@ def twelve(session: Session) -> list[int]:
     return [new_aes(session, TOKEN=True, LABEL=f"k{number}", ENCRYPT=number % 2 == 0) for number in range(12)]
 
 
-def test_page_has_ten_keys_by_default(cli: Cli, twelve: list[int]) -> None:
+def test_page_has_ten_keys_by_default(cli, twelve):
     page = cli.ok("key list")
     assert page["matched_keys"][0] == {"key-reference": f"0x{twelve[0]:016x}", "attributes": {"label": "k0"}}
     assert (page["total_key_count"], page["returned_key_count"]) == (12, 10)
@@ -32,18 +29,18 @@ def test_page_has_ten_keys_by_default(cli: Cli, twelve: list[int]) -> None:
     assert "next_token" in cli.ok("key list --max-items 11")
 
 
-def test_next_page_starts_after_a_deleted_key(cli: Cli, session: Session, twelve: list[int]) -> None:
+def test_next_page_starts_after_a_deleted_key(cli, session, twelve):
     token = cli.ok("key list --max-items 5")["next_token"]
     session.destroy(twelve[4])
     assert labels(cli, f"--max-items 5 --starting-token {token}") == ["k5", "k6", "k7", "k8", "k9"]
 
 
-def test_invalid_page_options_are_refused(cli: Cli) -> None:
+def test_invalid_page_options_are_refused(cli):
     assert "not the next_token" in cli.refused("key list --starting-token ten")
     cli.usage_error("key list --max-items 0")
 
 
-def test_all_terms_of_a_filter_must_match(cli: Cli, twelve: list[int]) -> None:
+def test_all_terms_of_a_filter_must_match(cli, twelve):
     for terms, found in {
         "attr.label=k3 --filter attr.key-length-bytes=32": ["k3"],
         "attr.encrypt=true attr.label=k3": [],
@@ -54,7 +51,7 @@ def test_all_terms_of_a_filter_must_match(cli: Cli, twelve: list[int]) -> None:
         assert labels(cli, f"--filter {terms}") == found
 
 
-def test_filter_finds_every_type_of_key(cli: Cli, session: Session) -> None:
+def test_filter_finds_every_type_of_key(cli, session):
     session.generate_key(MechanismType.DES3_KEY_GEN, {Attribute.TOKEN: True, Attribute.LABEL: "old"})
     cli.ok("key generate-symmetric generic-secret --label mac --key-length-bytes 20")
     pairs = {"ed": "ec --curve ed25519", "ec": "ec --curve secp256r1", "pq": "ml-dsa --mldsa-algorithm ml-dsa-65"}
@@ -72,7 +69,7 @@ def test_filter_finds_every_type_of_key(cli: Cli, session: Session) -> None:
             assert labels(cli, f"--filter attr.{term}") == found.split(), term
 
 
-def test_keys_prints_a_table(cli: Cli, session: Session, admin: Session) -> None:
+def test_keys_prints_a_table(cli, session, admin):
     pkcs8 = software_rsa().private_bytes(Encoding.DER, PrivateFormat.PKCS8, NoEncryption())
     token = {Attribute.TOKEN: True, Attribute.EXTRACTABLE: False}
     handles = [
@@ -94,19 +91,19 @@ def test_keys_prints_a_table(cli: Cli, session: Session, admin: Session) -> None
     ]
 
 
-def test_keys_as_json_is_the_verbose_list_without_pages(cli: Cli, twelve: list[int]) -> None:
+def test_keys_as_json_is_the_verbose_list_without_pages(cli, twelve):
     assert cli.ok("keys --json") == cli.ok("key list --verbose --max-items 99")
     assert cli.ok("key list", CLOUDHSM_ROLE="admin")["total_key_count"] == 12
     assert cli.run("keys", **BOB).stdout == f"Crypto user 'bob' sees no keys in {cli.home}.\n"
 
 
-def test_keys_escapes_control_characters(cli: Cli, session: Session) -> None:
+def test_keys_escapes_control_characters(cli, session):
     new_aes(session, TOKEN=True, LABEL="a\x1b[2Jb\n")
     assert "  a\\u001b[2Jb\\n  " in cli.run("keys").stdout
     assert labels(cli, "") == ["a\x1b[2Jb\n"]
 
 
-def test_keys_reports_a_refusal_as_text_or_json(cli: Cli) -> None:
+def test_keys_reports_a_refusal_as_text_or_json(cli):
     text, envelope = (cli.run(line, HSM_PASSWORD="not-the-password") for line in ("keys", "keys --json"))
 
     assert (text.exit_code, text.stdout) == (1, "")
@@ -116,7 +113,7 @@ def test_keys_reports_a_refusal_as_text_or_json(cli: Cli) -> None:
     assert "not-the-password" not in text.output
 
 
-def test_keys_without_an_hsm_suggests_init(tmp_path: Path) -> None:
+def test_keys_without_an_hsm_suggests_init(tmp_path):
     result = run(tmp_path / "nothing", ALICE, "keys")
     assert result.exit_code == 1
     assert "create one with `hsmbridge init --home " in result.stderr

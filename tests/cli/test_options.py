@@ -1,7 +1,5 @@
 """Every command has cloudhsm-cli's options (user guide, "cloudhsm_cli-reference"), and few others."""
 
-from __future__ import annotations
-
 import click
 import pytest
 
@@ -146,17 +144,17 @@ def options_of(command: str) -> dict[str, click.Parameter]:
     return {name.removeprefix("--"): parameter for parameter in own for name in parameter.opts}
 
 
-def test_commands_are_those_of_cloudhsm_cli() -> None:
+def test_commands_are_those_of_cloudhsm_cli():
     assert set(ALL_COMMANDS) == set(OPTIONS)
 
 
 @pytest.mark.parametrize("command", OPTIONS)
-def test_command_has_the_options_of_cloudhsm_cli(command: str) -> None:
+def test_command_has_the_options_of_cloudhsm_cli(command):
     assert sorted(options_of(command)) == sorted(OPTIONS[command].split())
 
 
 @pytest.mark.parametrize(("command", "option"), CHOICES)
-def test_option_has_the_choices_of_cloudhsm_cli(command: str, option: str) -> None:
+def test_option_has_the_choices_of_cloudhsm_cli(command, option):
     kind = options_of(command)[option].type
     assert isinstance(kind, click.Choice)
     assert list(kind.choices) == CHOICES[command, option].split()

@@ -1,7 +1,5 @@
 """Output that cannot be written ends every command with one line and exit code 74."""
 
-from __future__ import annotations
-
 import errno
 import os
 import subprocess
@@ -13,7 +11,7 @@ from pathlib import Path
 import forking
 import pytest
 
-from cli.command import ADMIN, ALICE, Cli, clean_environment
+from cli.command import ADMIN, ALICE, clean_environment
 
 LINE = "hsmbridge: The output cannot be written (No space left on device). The command may have succeeded.\n"
 
@@ -48,34 +46,34 @@ def run_interpreter(
 @pytest.mark.parametrize(
     "line", ["--version", "keys --json", "keytool --help", "configure", "jar", "status --prometheus"]
 )
-def test_full_disk_is_reported_in_one_line(home: Path, full: int, line: str) -> None:
+def test_full_disk_is_reported_in_one_line(home, full, line):
     assert run_into(full, home, line) == (74, LINE)
 
 
 @pytest.mark.parametrize("unbuffered", ["", "1"])
-def test_buffering_makes_no_difference(home: Path, full: int, unbuffered: str) -> None:
+def test_buffering_makes_no_difference(home, full, unbuffered):
     assert run_interpreter(home, "--help", output=full, PYTHONUNBUFFERED=unbuffered) == (74, None, LINE)
 
 
-def test_command_takes_effect_although_its_output_fails(tmp_path: Path, full: int) -> None:
+def test_command_takes_effect_although_its_output_fails(tmp_path, full):
     assert run_into(full, tmp_path / "new", "init") == (74, LINE)
     assert (tmp_path / "new/hsm.db").is_file()
 
 
 @pytest.mark.parametrize("line", ["nonsense", "import missing"])
-def test_error_that_cannot_be_written_has_the_same_exit_code(home: Path, full: int, line: str) -> None:
+def test_error_that_cannot_be_written_has_the_same_exit_code(home, full, line):
     assert run_into(full, home, line, errors=full) == (74, "")
 
 
 @pytest.mark.parametrize("line", ["--help", "audit show", "status --prometheus", "interactive"])
-def test_closed_pipe_is_reported_by_exit_code_only(home: Path, line: str) -> None:
+def test_closed_pipe_is_reported_by_exit_code_only(home, line):
     reader, writer = os.pipe()
     os.close(reader)
     with open(writer, "wb"):
         assert run_into(writer, home, line) == (74, "")
 
 
-def test_full_non_blocking_pipe_is_reported_in_one_line(home: Path) -> None:
+def test_full_non_blocking_pipe_is_reported_in_one_line(home):
     reader, writer = os.pipe()
     with open(reader, "rb"), open(writer, "wb"):
         os.set_blocking(writer, False)
@@ -88,13 +86,13 @@ def test_full_non_blocking_pipe_is_reported_in_one_line(home: Path) -> None:
         )
 
 
-def test_characters_that_the_terminal_lacks_are_escaped(cli: Cli) -> None:
+def test_characters_that_the_terminal_lacks_are_escaped(cli):
     cli.ok("key generate-symmetric aes --label k\u20acy --key-length-bytes 32")
     code, output, errors = run_interpreter(cli.home, "keys", PYTHONIOENCODING="latin-1")
     assert (code, errors, r"k\u20acy" in output) == (0, "", True)
 
 
-def test_other_os_error_is_not_taken_for_an_output_error(home: Path) -> None:
+def test_other_os_error_is_not_taken_for_an_output_error(home):
     code = "import bridge.cli as c\ndef broken(**_): raise OSError(28, 'No space')\nc.cli.main = broken\nc.main()"
     result = forking.run(["-c", code], clean_environment(home, {}))
     assert (result.returncode, "Traceback" in result.stderr) == (1, True)

@@ -1,7 +1,5 @@
 """``quorum token-sign`` and trust anchors; test_tutorials_quorum has the usual use of approvals."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
@@ -50,7 +48,7 @@ def new_token(cli: Dialogue, folder: Path, service: str, *signers: str) -> Path:
     return token
 
 
-def test_unsigned_foreign_or_deleted_token_is_refused(cli: Cli, tmp_path: Path) -> None:
+def test_unsigned_foreign_or_deleted_token_is_refused(cli, tmp_path):
     cli.ok(f"user create --username officer1 --role admin --password {PASSWORD}")
     with approvers(cli.home, tmp_path, "admin", "officer1") as (admin, other):
         admin.done("quorum token-sign set-quorum-value --value 2 --service quorum")
@@ -62,7 +60,7 @@ def test_unsigned_foreign_or_deleted_token_is_refused(cli: Cli, tmp_path: Path) 
         assert "Invalid username-signature pair" in admin.refused(approved)
 
 
-def test_timeout_that_is_not_given_is_unchanged(cli: Cli) -> None:
+def test_timeout_that_is_not_given_is_unchanged(cli):
     assert cli.ok("quorum token-sign set-timeout --generated 300") == "Set token timeout successful"
     assert cli.ok("quorum token-sign list-timeouts") == {"generated": 300, "approved": 600}
     assert "86401" in cli.refused("quorum token-sign set-timeout --approved 86401")
@@ -70,12 +68,12 @@ def test_timeout_that_is_not_given_is_unchanged(cli: Cli) -> None:
 
 
 @pytest.mark.parametrize("service", ["key-usage", "user --filter attr.label=k"])
-def test_filter_is_required_for_key_services_only(cli: Cli, tmp_path: Path, service: str) -> None:
+def test_filter_is_required_for_key_services_only(cli, tmp_path, service):
     cli.usage_error(f"quorum token-sign generate --token {tmp_path}/token --service {service}")
     assert not (tmp_path / "token").exists()
 
 
-def test_trust_anchor_missing_on_one_hsm_is_repaired(cli: Cli, stock: Path) -> None:
+def test_trust_anchor_missing_on_one_hsm_is_repaired(cli, stock):
     register = f"cluster mtls register-trust-anchor --path {stock}/ca.pem"
     for command in ("cluster add-hsm", "cluster stop-hsm 127.0.1.1", register, "cluster start-hsm 127.0.1.1"):
         cli.ok(command)
@@ -84,7 +82,7 @@ def test_trust_anchor_missing_on_one_hsm_is_repaired(cli: Cli, stock: Path) -> N
     assert cli.ok(register)["trust_anchor"] == anchor | {"cluster-coverage": "full"}
 
 
-def test_mtls_commands_print_what_cloudhsm_cli_prints(cli: Cli, stock: Path) -> None:
+def test_mtls_commands_print_what_cloudhsm_cli_prints(cli, stock):
     anchor = cli.ok(f"cluster mtls register-trust-anchor --path {stock}/ca.pem")["trust_anchor"]
     assert list(anchor) == ["certificate-reference", "certificate", "cluster-coverage"]
     assert (anchor["certificate-reference"], anchor["certificate"][:27]) == ("0x01", "-----BEGIN CERTIFICATE-----")

@@ -1,7 +1,5 @@
 """``key replicate`` and ``user replicate``: logins and cluster names. tests/engine has the rules of masked objects."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from pathlib import Path
@@ -47,38 +45,38 @@ def key(cli: Cli) -> Any:
     return cli.ok(f"{NEW_KEY} --attributes extractable=false --share-crypto-users bob --cluster-id one")["key"]
 
 
-def test_key_is_copied_to_the_destination(cli: Cli, key: Any) -> None:
+def test_key_is_copied_to_the_destination(cli, key):
     result = cli.ok(KEY)
     copy = {**key, "key-reference": result["key"]["key-reference"]}
     assert list(result.items()) == [("key", copy), ("message", "Successfully replicated key")]
     assert cli.ok("key list --verbose --cluster-id two")["matched_keys"] == [copy]
 
 
-def test_user_is_copied_to_the_destination(cli: Cli) -> None:
+def test_user_is_copied_to_the_destination(cli):
     assert cli.ok(USER) == {"user": user("carol"), "message": "Successfully replicated user"}
     assert cli.ok("key list --cluster-id two", CLOUDHSM_PIN="carol:carols-password")
 
 
-def test_admin_may_log_in_on_either_side(cli: Cli) -> None:
+def test_admin_may_log_in_on_either_side(cli):
     assert cli.ok(KEY, CLOUDHSM_ROLE="admin")["key"]["key-info"]["key-owners"][0]["username"] == "alice"
     cli.ok("key delete --filter attr.label=k --cluster-id two")
     cli.ok(KEY, DESTINATION_CLOUDHSM_ROLE="admin", DESTINATION_CLOUDHSM_PIN=f"admin:{PASSWORDS['admin'].decode()}")
 
 
-def test_destination_may_have_its_own_password(cli: Cli) -> None:
+def test_destination_may_have_its_own_password(cli):
     cli.ok("user change-password --username alice --role crypto-user --password other-password --cluster-id two")
     assert cli.refused(KEY).startswith("Cluster two: Wrong password")
     assert "DESTINATION_CLOUDHSM_PIN must be a user" in cli.usage_error(KEY, DESTINATION_CLOUDHSM_PIN="alice")
     cli.ok(KEY, DESTINATION_CLOUDHSM_PIN="alice:other-password")
 
 
-def test_terminal_asks_once_for_both_logins(home: Path, both: dict[str, str]) -> None:
+def test_terminal_asks_once_for_both_logins(home, both):
     answers = [("Crypto user:", "alice"), ("Password of crypto user alice:", ALICE["HSM_PASSWORD"])]
     code, shown = converse(home, both, KEY.split(), answers)
     assert (code, "Successfully replicated key" in shown, ALICE["HSM_PASSWORD"] in shown) == (0, True, False)
 
 
-def test_approval_goes_to_the_destination(cli: Cli, clone_home: Path, both: dict[str, str], tmp_path: Path) -> None:
+def test_approval_goes_to_the_destination(cli, clone_home, both, tmp_path):
     cli.ok(f"user create --username officer1 --role admin --password {PASSWORD} --cluster-id two")
     with approvers(clone_home, tmp_path, "admin", "officer1", environment=both | ADMIN) as (admin, _):
         value = "quorum token-sign set-quorum-value --value 2 --service"
@@ -89,7 +87,7 @@ def test_approval_goes_to_the_destination(cli: Cli, clone_home: Path, both: dict
 
 
 @pytest.mark.parametrize("command", [KEY, USER], ids=["key", "user"])
-def test_other_clusters_are_refused_before_any_login(home: Path, tmp_path: Path, command: str) -> None:
+def test_other_clusters_are_refused_before_any_login(home, tmp_path, command):
     create_home(tmp_path / "stranger", admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"])
     cli = Cli(home, clusters(one=home, two=tmp_path / "stranger", none=tmp_path / "none", same=home / "."))
     for destination, why in {
@@ -103,7 +101,7 @@ def test_other_clusters_are_refused_before_any_login(home: Path, tmp_path: Path,
     assert "--cluster-id does not apply" in cli.usage_error(f"{command} --cluster-id one")
 
 
-def test_daemon_resolves_the_cluster_names(cli: Cli, tmp_path: Path) -> None:
+def test_daemon_resolves_the_cluster_names(cli, tmp_path):
     with short_home(tmp_path / "home") as one:
         both = clusters(one=one, two=Path(shutil.move(tmp_path / "clone", tmp_path / "two")))
         remote = Cli(tmp_path / "none", {**ALICE, **ADMIN, "HSMBRIDGE_ENDPOINT": f"unix:{one / 'engine.sock'}"})
@@ -117,7 +115,7 @@ def test_daemon_resolves_the_cluster_names(cli: Cli, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("side", "other_pin"), [("home", "DESTINATION_CLOUDHSM_PIN"), ("clone", "CLOUDHSM_PIN")])
-def test_interactive_session_is_one_side(both: dict[str, str], tmp_path: Path, side: str, other_pin: str) -> None:
+def test_interactive_session_is_one_side(both, tmp_path, side, other_pin):
     with dialogue(tmp_path / side, {**both, other_pin: PIN}) as cli:
         assert "No user is logged in to this session" in cli.refused(KEY)
         cli.done(f"login --username alice --role crypto-user --password {ALICE['HSM_PASSWORD']}")
@@ -125,13 +123,13 @@ def test_interactive_session_is_one_side(both: dict[str, str], tmp_path: Path, s
         assert cli.done("key list")["total_key_count"] == 1
 
 
-def test_interactive_session_on_a_third_cluster_is_neither_side(both: dict[str, str], tmp_path: Path) -> None:
+def test_interactive_session_on_a_third_cluster_is_neither_side(both, tmp_path):
     create_home(tmp_path / "third", admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"])
     with dialogue(tmp_path / "third", {**both, "CLOUDHSM_PIN": PIN}) as cli:
         cli.done(KEY)
 
 
-def test_no_password_is_shown_or_logged(cli: Cli, home: Path, clone_home: Path) -> None:
+def test_no_password_is_shown_or_logged(cli, home, clone_home):
     shown = "".join(cli.run(command).output for command in (USER, KEY, KEY))
     shown += repr([*read_audit(home), *read_audit(clone_home)])
     assert not [password for password in (*PASSWORDS.values(), b"carols-password") if password.decode() in shown]

@@ -1,7 +1,5 @@
 """How a command logs in and connects."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import sys
@@ -12,7 +10,7 @@ import pytest
 from conftest import PASSWORDS, set_old_password
 from engine.keys import new_aes
 
-from bridge.engine import Hsm, Session
+from bridge.engine import Session
 from cli.command import ADMIN, ALICE, BOB, answer, refusal, run
 from cli.terminal import converse
 
@@ -38,16 +36,16 @@ def key(session: Session) -> None:
         {**{name: f"{value}\r\n" for name, value in ALICE.items()}, "CLOUDHSM_ROLE": "crypto-user\r"},
     ],
 )
-def test_login_comes_from_the_variables(home: Path, key: None, environment: dict[str, str]) -> None:
+def test_login_comes_from_the_variables(home, key, environment):
     assert answer(run(home, environment, *LIST))["total_key_count"] == 1
 
 
-def test_an_old_password_may_hold_colons(home: Path, hsm: Hsm) -> None:
+def test_an_old_password_may_hold_colons(home, hsm):
     set_old_password(hsm, b"pass:with:colons")
     assert answer(run(home, {"CLOUDHSM_PIN": "alice:pass:with:colons"}, *LIST))["total_key_count"] == 0
 
 
-def test_an_admin_may_use_the_same_variables(home: Path) -> None:
+def test_an_admin_may_use_the_same_variables(home):
     admin = {"CLOUDHSM_ROLE": "admin", "CLOUDHSM_PIN": f"admin:{PASSWORDS['admin'].decode()}"}
     new = {"HSMBRIDGE_NEW_PASSWORD": "alice's new one"}
     arguments = ["user", "change-password", "--username", "alice", "--role", "crypto-user"]
@@ -55,7 +53,7 @@ def test_an_admin_may_use_the_same_variables(home: Path) -> None:
     assert answer(run(home, {"CLOUDHSM_PIN": "alice:alice's new one"}, *LIST))["total_key_count"] == 0
 
 
-def test_crypto_user_can_change_only_the_own_password(home: Path) -> None:
+def test_crypto_user_can_change_only_the_own_password(home):
     arguments = ["user", "change-password", "--role", "crypto-user", "--password", "a new password", "--username"]
     assert "Only an admin" in refusal(run(home, PIN, *arguments, "bob"))
     assert answer(run(home, PIN, *arguments, "alice"))
@@ -72,14 +70,14 @@ def test_crypto_user_can_change_only_the_own_password(home: Path) -> None:
         ({"CLOUDHSM_ROLE": "admin"}, "HSMBRIDGE_ADMIN_PASSWORD is not set"),
     ],
 )
-def test_missing_or_malformed_variable_is_a_usage_error(home: Path, environment: dict[str, str], why: str) -> None:
+def test_missing_or_malformed_variable_is_a_usage_error(home, environment, why):
     result = run(home, environment, *LIST)
     assert (result.exit_code, result.stdout) == (2, "")
     assert why in result.stderr
     assert "secret-password" not in result.output
 
 
-def test_saved_login_is_suggested_when_variables_are_missing(home: Path) -> None:
+def test_saved_login_is_suggested_when_variables_are_missing(home):
     (home / "env.sh").touch()
     hint = f"`. {home}/env.sh` sets the login that was kept for this HSM."
     assert hint in run(home, {}, "keys").stderr
@@ -90,7 +88,7 @@ def test_saved_login_is_suggested_when_variables_are_missing(home: Path) -> None
     assert shown.count(hint) == 1
 
 
-def test_single_login_only_checks_the_password(home: Path) -> None:
+def test_single_login_only_checks_the_password(home):
     one = ["login", "--username", "Alice", "--role", "crypto-user"]
     assert answer(run(home, ALICE, *one)) == {"username": "alice", "role": "crypto-user"}
     assert answer(run(home, {}, *one, "--password", PASSWORDS["alice"].decode()))
@@ -100,7 +98,7 @@ def test_single_login_only_checks_the_password(home: Path) -> None:
     assert "logs in and out by itself" in refusal(run(home, ALICE, "logout"))
 
 
-def test_a_cluster_is_found_by_its_identifier(home: Path, key: None, tmp_path: Path) -> None:
+def test_a_cluster_is_found_by_its_identifier(home, key, tmp_path):
     clusters = {"HSMBRIDGE_CLUSTERS": f"cluster-1={home}{os.pathsep}cluster-2={tmp_path / 'none'}"}
     elsewhere = tmp_path / "elsewhere"
     found = run(elsewhere, {**ALICE, **clusters}, *LIST, "--cluster-id", "cluster-1")
@@ -110,7 +108,7 @@ def test_a_cluster_is_found_by_its_identifier(home: Path, key: None, tmp_path: P
     assert answer(run(elsewhere, ALICE, *LIST, "--home", home))["total_key_count"] == 1
 
 
-def test_only_cluster_of_a_home_is_the_default(home: Path, key: None, tmp_path: Path) -> None:
+def test_only_cluster_of_a_home_is_the_default(home, key, tmp_path):
     parent = tmp_path / "many"
     for name in ("blue", "green"):
         shutil.copytree(home, parent / "clusters" / name)
@@ -124,21 +122,19 @@ def test_only_cluster_of_a_home_is_the_default(home: Path, key: None, tmp_path: 
     "arguments",
     [["--endpoint", "unix:/s", "--home", "x"], ["--endpoint", "h:1", "--cluster-id", "c"], ["--client-key", "k"]],
 )
-def test_contradicting_connection_options_are_usage_errors(home: Path, arguments: list[str]) -> None:
+def test_contradicting_connection_options_are_usage_errors(home, arguments):
     assert run(home, ALICE, *LIST, *arguments).exit_code == 2
 
 
 @pytest.mark.parametrize("command", [LIST, ["configure"], ["configure", "remove-cluster"]])
-def test_empty_cluster_id_is_refused(home: Path, command: list[str]) -> None:
+def test_empty_cluster_id_is_refused(home, command):
     refused = run(home, ALICE, *command, "--cluster-id", "")
     assert refused.exit_code == 2
     assert "'--cluster-id': it is empty" in refused.stderr
 
 
 @pytest.mark.parametrize("where", [{"HSMBRIDGE_ENDPOINT": "h:1"}, {}])
-def test_tls_files_are_passed_to_the_connection(
-    home: Path, hsm: Hsm, key: None, monkeypatch: pytest.MonkeyPatch, where: dict[str, str]
-) -> None:
+def test_tls_files_are_passed_to_the_connection(home, hsm, key, monkeypatch, where):
     calls: list[object] = []
 
     def connect(endpoint: str, cluster: None, min_hsms: None, **files: Path | None) -> Session:

@@ -1,10 +1,7 @@
 """``crypto sign`` and ``crypto verify``: each option reaches the HSM, and signatures have cloudhsm-cli's format."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -44,7 +41,7 @@ class Signer:
 
 
 @pytest.mark.parametrize(("curve", "size"), [("secp224r1", 28), ("secp256k1", 32), ("secp521r1", 66)])
-def test_ecdsa_signature_is_r_and_s(cli: Cli, session: Session, curve: str, size: int) -> None:
+def test_ecdsa_signature_is_r_and_s(cli, session, curve, size):
     key, ecdsa = Signer(cli, session, f"ec --curve {curve}"), "ecdsa --hash-function sha512"
     signature = key.sign(f"{ecdsa} {RAW}")
     assert len(signature) == 2 * size
@@ -56,7 +53,7 @@ def test_ecdsa_signature_is_r_and_s(cli: Cli, session: Session, curve: str, size
         assert not key.verifies(f"{ecdsa} {RAW}", wrong)
 
 
-def test_rsa_signs_with_every_hash(cli: Cli, session: Session) -> None:
+def test_rsa_signs_with_every_hash(cli, session):
     key = Signer(cli, session, "rsa --modulus-size-bits 2048 --public-exponent 65537")
     for name in ("sha1", "sha224", "sha256", "sha384", "sha512"):
         algorithm, pkcs1 = getattr(hashes, name.upper())(), f"rsa-pkcs --hash-function {name}"
@@ -74,7 +71,7 @@ def test_rsa_signs_with_every_hash(cli: Cli, session: Session) -> None:
     )
 
 
-def test_ed25519ph_differs_from_ed25519(cli: Cli, session: Session) -> None:
+def test_ed25519ph_differs_from_ed25519(cli, session):
     key, prehash = Signer(cli, session, "ec --curve ed25519"), "ed25519ph --hash-function sha512"
     plain, prehashed = key.sign(f"ed25519 {RAW}"), key.sign(f"{prehash} {RAW}")
     key.public.verify(plain, DATA)
@@ -83,7 +80,7 @@ def test_ed25519ph_differs_from_ed25519(cli: Cli, session: Session) -> None:
     assert [key.verifies(f"{prehash} {RAW}", each) for each in (plain, prehashed)] == [False, True]
 
 
-def test_ml_dsa_signs_data_or_external_mu(cli: Cli, session: Session) -> None:
+def test_ml_dsa_signs_data_or_external_mu(cli, session):
     key, ml_dsa = Signer(cli, session, "ml-dsa --mldsa-algorithm ML-DSA-65"), "ml-dsa --hash-function shake256"
     mu = hashlib.shake_256(hashlib.shake_256(key.public.public_bytes_raw()).digest(64) + b"\0\0" + DATA).digest(64)
     raw, external = f"{ml_dsa} {RAW}", f"{ml_dsa} --data-type external-mu --data {base64.b64encode(mu).decode()}"
@@ -92,14 +89,14 @@ def test_ml_dsa_signs_data_or_external_mu(cli: Cli, session: Session) -> None:
     assert not key.verifies(raw, bytes(3309))
 
 
-def test_invalid_data_is_refused(cli: Cli) -> None:
+def test_invalid_data_is_refused(cli):
     sign = "crypto sign ecdsa --key-filter attr.label=priv --hash-function sha256"
     assert "32 bytes; 6 were given" in cli.refused(f"{sign} {RAW} --data-type digest")
     assert "cannot be read" in cli.refused(f"{sign} --data-path /missing")
     cli.usage_error(sign)
 
 
-def test_signature_may_be_text_but_data_is_never_decoded(cli: Cli, session: Session, tmp_path: Path) -> None:
+def test_signature_may_be_text_but_data_is_never_decoded(cli, session, tmp_path):
     key, data, file = Signer(cli, session, "ec --curve secp256r1"), tmp_path / "data", tmp_path / "signature"
     lines = base64.encodebytes(DATA * 20).decode().replace("\n", "\r\n")
     signature = key.sign(f"ecdsa --hash-function sha256 --data '{lines}'")

@@ -1,7 +1,5 @@
 """``hsmbridge status``, of real daemons in every state."""
 
-from __future__ import annotations
-
 import fcntl
 import json
 import os
@@ -74,7 +72,7 @@ def samples(text: str) -> Samples:
     }
 
 
-def test_text_has_the_daemon_and_its_counters(daemon: Daemon) -> None:
+def test_text_has_the_daemon_and_its_counters(daemon):
     text = status_text(daemon.home, RUNNING)
     assert f"The daemon of {daemon.home} runs (pid {daemon.facts()['pid']})." in text
     assert f"version      {__version__}, mode non-fips" in text
@@ -86,7 +84,7 @@ def test_text_has_the_daemon_and_its_counters(daemon: Daemon) -> None:
     assert 0 < float(row[3]) < 1000
 
 
-def test_json_has_the_daemon_and_its_counters(daemon: Daemon) -> None:
+def test_json_has_the_daemon_and_its_counters(daemon):
     status = status_json(daemon.home, RUNNING)
     facts = daemon.facts()
     assert (status["state"], status["home"], status["mode"]) == ("running", str(daemon.home), "non-fips")
@@ -101,7 +99,7 @@ def test_json_has_the_daemon_and_its_counters(daemon: Daemon) -> None:
     assert "problem" not in status
 
 
-def test_prometheus_format_has_the_counters(daemon: Daemon) -> None:
+def test_prometheus_format_has_the_counters(daemon):
     with daemon.alice():
         text = status_text(daemon.home, RUNNING, "--prometheus")
     found = samples(text)
@@ -123,7 +121,7 @@ def test_prometheus_format_has_the_counters(daemon: Daemon) -> None:
         assert family.documentation, family.name
 
 
-def test_closed_sessions_are_not_counted(daemon: Daemon) -> None:
+def test_closed_sessions_are_not_counted(daemon):
     with daemon.peer(), daemon.peer():
         assert status_json(daemon.home, RUNNING)["sessions"] >= 2
 
@@ -135,7 +133,7 @@ def test_closed_sessions_are_not_counted(daemon: Daemon) -> None:
     until(none_left, "ended sessions are not counted")
 
 
-def test_without_a_daemon_the_exit_code_is_three(home: Path) -> None:
+def test_without_a_daemon_the_exit_code_is_three(home):
     assert status_json(home, STOPPED) == stopped(home)
     found = samples(status_text(home, STOPPED, "--prometheus"))
     assert found.pop(("hsmbridge_up", ())) == 0
@@ -147,7 +145,7 @@ def test_without_a_daemon_the_exit_code_is_three(home: Path) -> None:
     assert uses.startswith(f"Commands, Java programs and C programs use the HSM in {home}, because no ")
 
 
-def test_metrics_survive_the_removal_of_the_first_hsm(home: Path) -> None:
+def test_metrics_survive_the_removal_of_the_first_hsm(home):
     answer(run(home, {}, "cluster", "add-hsm"))
     before = run(home, {}, "status", "--json").stdout
     assert '"HsmUsersAvailable": 1020' in before
@@ -155,13 +153,13 @@ def test_metrics_survive_the_removal_of_the_first_hsm(home: Path) -> None:
     assert run(home, {}, "status", "--json").stdout == before
 
 
-def test_damaged_settings_do_not_crash(home: Path) -> None:
+def test_damaged_settings_do_not_crash(home):
     execute(home, "UPDATE records SET readable = x'7b' WHERE name = ?", [SETTINGS_NAME])
     assert run(home, {}, "status").exit_code == 3
     assert "is not what was written" in run(home, {}, "audit", "show", "--hsm", "x").stderr
 
 
-def test_files_of_a_killed_daemon_are_ignored(pristine_home: Path) -> None:
+def test_files_of_a_killed_daemon_are_ignored(pristine_home):
     with running(pristine_home) as daemon:
         daemon.kill()
         assert (daemon.home / "serve.json").exists()
@@ -170,7 +168,7 @@ def test_files_of_a_killed_daemon_are_ignored(pristine_home: Path) -> None:
         assert status_json(daemon.home, RUNNING)["state"] == "running"
 
 
-def test_restart_is_counted_and_keeps_the_counters(pristine_home: Path) -> None:
+def test_restart_is_counted_and_keeps_the_counters(pristine_home):
     with running(pristine_home) as daemon:
         with daemon.peer() as peer:
             for _ in range(5):
@@ -185,7 +183,7 @@ def test_restart_is_counted_and_keeps_the_counters(pristine_home: Path) -> None:
         assert samples(status_text(daemon.home, RUNNING, "--prometheus"))["hsmbridge_worker_restarts_total", ()] == 1
 
 
-def test_suspended_daemon_is_reported_as_not_answering(pristine_home: Path) -> None:
+def test_suspended_daemon_is_reported_as_not_answering(pristine_home):
     with running(pristine_home) as daemon:
         stopped = daemon.pids()
         for pid in stopped:
@@ -204,7 +202,7 @@ def test_suspended_daemon_is_reported_as_not_answering(pristine_home: Path) -> N
         assert status_json(daemon.home, RUNNING)["state"] == "running"
 
 
-def test_damaged_status_files_are_reported(pristine_home: Path) -> None:
+def test_damaged_status_files_are_reported(pristine_home):
     with running(pristine_home) as daemon:
         (daemon.home / "serve.metrics").unlink()
         (daemon.home / "serve.metrics").write_text("nonsense")
@@ -255,7 +253,7 @@ def drip(connection: socket.socket) -> None:
         (b"\0\0\0\x09\x93\0\xcc\xb1\xa4full", "It refuses: full"),
     ],
 )
-def test_wrong_reply_is_reported(pristine_home: Path, reply: bytes | None, problem: str) -> None:
+def test_wrong_reply_is_reported(pristine_home, reply, problem):
     def behave(connection: socket.socket) -> None:
         if reply is not None and connection.recv(99) and reply:
             connection.sendall(reply)
@@ -264,12 +262,12 @@ def test_wrong_reply_is_reported(pristine_home: Path, reply: bytes | None, probl
         assert problem in status_json(home, NOT_ANSWERING)["problem"]
 
 
-def test_timeout_covers_the_whole_exchange(pristine_home: Path) -> None:
+def test_timeout_covers_the_whole_exchange(pristine_home):
     with short_home(pristine_home) as home, fake_daemon(home, drip):
         assert "within 0.5 s" in status_json(home, NOT_ANSWERING, "--timeout", "0.5")["problem"]
 
 
-def test_prometheus_and_jpype_are_not_loaded(home: Path) -> None:
+def test_prometheus_and_jpype_are_not_loaded(home):
     code = (
         "import sys; from bridge.cli import cli\n"
         "try: cli(['status'])\n"
@@ -280,13 +278,13 @@ def test_prometheus_and_jpype_are_not_loaded(home: Path) -> None:
     assert result.stdout.splitlines()[-1] == "3 False False"
 
 
-def test_without_an_hsm_init_is_suggested(tmp_path: Path) -> None:
+def test_without_an_hsm_init_is_suggested(tmp_path):
     uses, advice = status_text(home := tmp_path / "none", STOPPED).splitlines()
     assert uses.startswith("Commands, Java programs and C programs use no HSM, because ")
     assert advice.startswith(f"There is no HSM in {home}: create one with `hsmbridge init --home {home}`")
 
 
-def test_only_cluster_is_named_with_the_reason(home: Path, tmp_path: Path) -> None:
+def test_only_cluster_is_named_with_the_reason(home, tmp_path):
     cluster = tmp_path / "many" / "clusters" / "blue"
     shutil.copytree(home, cluster)
     assert f" use the HSM in {cluster}, because it is the only " in run(tmp_path / "many", {}, "status").stdout

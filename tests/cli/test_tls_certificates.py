@@ -1,16 +1,13 @@
 """``hsmbridge certs``: its output and refusals."""
 
-from __future__ import annotations
-
 import os
-from pathlib import Path
 
 import pytest
 
 from cli.command import Cli
 
 
-def test_clients_are_issued_listed_and_revoked(cli: Cli, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_clients_are_issued_listed_and_revoked(cli, tmp_path, monkeypatch):
     server = cli.ok("certs create --host hsm.example.org --host 192.0.2.7")
     assert server["folder"] == str(cli.home / "certs")
     assert server["hosts"] == ["localhost", "127.0.0.1", "::1", "hsm.example.org", "192.0.2.7"]
@@ -29,18 +26,18 @@ def test_clients_are_issued_listed_and_revoked(cli: Cli, tmp_path: Path, monkeyp
     assert cli.ok("certs list") == {"clients": [{**alice, "revoked": revoked["revoked"]}, bob]}
 
 
-def test_renewal_keeps_the_hosts_unless_new_ones_are_given(cli: Cli) -> None:
+def test_renewal_keeps_the_hosts_unless_new_ones_are_given(cli):
     assert cli.ok("certs create --host a.example.org")["hosts"] == cli.ok("certs renew")["hosts"]
     assert cli.ok("certs renew --host b.example.org")["hosts"][-1] == "b.example.org"
 
 
 @pytest.mark.parametrize("command", ["client x", "list", "renew", "revoke x"])
-def test_command_without_a_ca_suggests_create(cli: Cli, command: str) -> None:
+def test_command_without_a_ca_suggests_create(cli, command):
     assert "`hsmbridge certs create`" in cli.refused(f"certs {command}")
     assert not (cli.home / "certs").exists()
 
 
-def test_nothing_is_overwritten(cli: Cli) -> None:
+def test_nothing_is_overwritten(cli):
     cli.ok("certs create")
     assert "There is a CA in" in cli.refused("certs create")
     cli.ok("certs client alice")
@@ -50,7 +47,7 @@ def test_nothing_is_overwritten(cli: Cli) -> None:
     assert "client.key exists already" in cli.refused("certs client alice")
 
 
-def test_invalid_name_or_folder_is_refused(cli: Cli) -> None:
+def test_invalid_name_or_folder_is_refused(cli):
     assert "is neither the name nor the address of a host" in cli.refused("certs create --host 'a b'")
     cli.ok("certs create")
     assert "is not a valid client name" in cli.refused("certs client ../x")
@@ -60,7 +57,7 @@ def test_invalid_name_or_folder_is_refused(cli: Cli) -> None:
     assert cli.ok("certs list") == {"clients": []}
 
 
-def test_folder_without_an_hsm_stays_empty(tmp_path: Path) -> None:
+def test_folder_without_an_hsm_stays_empty(tmp_path):
     for folder in (tmp_path, tmp_path / "missing"):
         assert "There is no HSM in" in Cli(folder, {}).refused("certs create")
     assert list(tmp_path.iterdir()) == []

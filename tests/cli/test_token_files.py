@@ -1,7 +1,5 @@
 """Reading and writing token files; test_tutorials_quorum compares the tokens of services and keys."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json
@@ -29,13 +27,13 @@ def content(path: Path) -> Any:
     return json.loads(path.read_text())
 
 
-def test_token_file_is_private_and_has_the_digest(path: Path) -> None:
+def test_token_file_is_private_and_has_the_digest(path):
     write_token(path, Service.USER, DATA)
     assert content(path) == {"version": "2.0", "approval_data": ENCODED, "token": DIGEST, "signatures": []}
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
 
 
-def test_existing_file_is_replaced_and_made_private(path: Path) -> None:
+def test_existing_file_is_replaced_and_made_private(path):
     path.write_text("x" * 10_000)
     path.chmod(0o644)
     write_mfa(path, b"digest")
@@ -43,7 +41,7 @@ def test_existing_file_is_replaced_and_made_private(path: Path) -> None:
     assert stat.S_IMODE(path.stat().st_mode) == 0o600
 
 
-def test_approvals_are_read_with_and_without_a_role(path: Path) -> None:
+def test_approvals_are_read_with_and_without_a_role(path):
     write_token(path, Service.USER, DATA)
     signatures = [
         {"username": "officer1", "role": "Admin", "signature": "AQI="},
@@ -60,14 +58,14 @@ def test_approvals_are_read_with_and_without_a_role(path: Path) -> None:
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
-def test_approvals_are_read_as_shells_and_openssl_write_them(path: Path, encoding: str) -> None:
+def test_approvals_are_read_as_shells_and_openssl_write_them(path, encoding):
     signature = bytes(range(64))
     text = json.dumps({**TOKEN, "signatures": [{"username": "o", "signature": "BASE64"}]})
     path.write_text(text.replace("BASE64", base64.encodebytes(signature).decode()), encoding=encoding, newline="\r\n")
     assert read_approval(path) == Approval(DATA, (Signature("o", None, signature),))
 
 
-def test_a_registration_is_read_from_either_place(path: Path) -> None:
+def test_a_registration_is_read_from_either_place(path):
     token = {"approval_data": ENCODED, "unsigned": DIGEST, "signed": "AQI="}
     path.write_text(json.dumps({"version": "2.0", "tokens": [token]}))
     assert read_registration(path) == (DATA, b"\x01\x02")
@@ -99,7 +97,7 @@ BAD = [
 
 
 @pytest.mark.parametrize(("file", "text"), BAD)
-def test_invalid_approval_is_refused(path: Path, file: object, text: str) -> None:
+def test_invalid_approval_is_refused(path, file, text):
     path.write_text(file if isinstance(file, str) else json.dumps(file))
     with pytest.raises(HsmError, match=text):
         read_approval(path)
@@ -116,13 +114,13 @@ def test_invalid_approval_is_refused(path: Path, file: object, text: str) -> Non
         ({"tokens": [{"approval_data": ENCODED, "signed": "?"}]}, INVALID),
     ],
 )
-def test_invalid_registration_is_refused(path: Path, file: object, text: str) -> None:
+def test_invalid_registration_is_refused(path, file, text):
     path.write_text(json.dumps(file))
     with pytest.raises(HsmError, match=text):
         read_registration(path)
 
 
-def test_unsigned_or_missing_mfa_file_is_refused(path: Path, tmp_path: Path) -> None:
+def test_unsigned_or_missing_mfa_file_is_refused(path, tmp_path):
     write_mfa(path, b"digest")
     with pytest.raises(HsmError, match=NONE):
         read_mfa(path)

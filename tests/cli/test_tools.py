@@ -1,7 +1,5 @@
 """``hsmbridge keytool``, ``jarsigner`` and ``java``: what reaches the tool."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 import sys
@@ -13,7 +11,7 @@ import pytest
 from short_lived import QUICK_START, compile_java_once
 
 import bridge.jvm
-from bridge.engine import Role, Session
+from bridge.engine import Role
 from cli.command import ADMIN, ALICE, clean_environment, process, run
 from cli.terminal import converse
 
@@ -24,7 +22,7 @@ LISTING = ["keytool", "-list", "-keystore", "NONE", "-storetype", "CloudHSM", "-
 
 @pytest.mark.parametrize("tool", ["keytool", "jarsigner", "java"])
 @pytest.mark.parametrize("arguments", UNTOUCHED, ids=" ".join)
-def test_arguments_reach_the_tool(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, tool: str, arguments: list) -> None:
+def test_arguments_reach_the_tool(tmp_path, monkeypatch, tool, arguments):
     def check(given: Sequence[str], passphrase: Callable, login: Callable, home: Path) -> NoReturn:
         assert (list(given), passphrase(), login(), home) == (arguments, "a passphrase", None, tmp_path)
         raise SystemExit(7)
@@ -34,13 +32,13 @@ def test_arguments_reach_the_tool(tmp_path: Path, monkeypatch: pytest.MonkeyPatc
 
 
 @pytest.mark.parametrize("tool", ["keytool", "jarsigner", "java"])
-def test_help_names_the_tools_own_help(home: Path, tool: str) -> None:
+def test_help_names_the_tools_own_help(home, tool):
     result = run(home, {}, tool, "--help")
     assert result.exit_code == 0
     assert f"`hsmbridge {tool} -help` shows the tool's own help." in result.stdout
 
 
-def test_password_works_in_a_missing_locale(home: Path, admin: Session) -> None:
+def test_password_works_in_a_missing_locale(home, admin):
     password = "p\u00e4ssw\u00f6rd\u20ac1"
     admin.change_password(Role.CRYPTO_USER, "alice", password.encode())
     environment = clean_environment(home, {**ALICE, "HSM_PASSWORD": password, "LC_ALL": "tlh_QO.UTF-8"})
@@ -49,7 +47,7 @@ def test_password_works_in_a_missing_locale(home: Path, admin: Session) -> None:
     assert "0 entries" in subprocess.check_output(command, env=environment, text=True)
 
 
-def test_aborted_passphrase_prompt_is_not_a_jvm_error(tmp_path: Path) -> None:
+def test_aborted_passphrase_prompt_is_not_a_jvm_error(tmp_path):
     sealed = {**ADMIN, **ALICE, "HSMBRIDGE_PASSPHRASE": "a long passphrase"}
     assert run(tmp_path / "home", sealed, "init", "--passphrase").exit_code == 0
     code, shown = converse(tmp_path / "home", ALICE, LISTING, [("Passphrase of", "\x04")])
@@ -64,7 +62,7 @@ def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return compile_java_once(Path(__file__).parent / "java", tmp_path_factory)
 
 
-def test_terminal_prompts_for_the_login(home: Path, classes: Path, admin: Session) -> None:
+def test_terminal_prompts_for_the_login(home, classes, admin):
     password = "p\u00e4ssw\u00f6rd\u20ac1"
     admin.change_password(Role.CRYPTO_USER, "alice", password.encode())
     asked = [("Crypto user: ", "alice"), ("Password of crypto user alice: ", password)]
@@ -81,13 +79,13 @@ def test_terminal_prompts_for_the_login(home: Path, classes: Path, admin: Sessio
 @pytest.mark.parametrize(
     "command", [["keytool", "-printcert", "-file", "none.pem"], ["java", "-version"]], ids=" ".join
 )
-def test_no_prompt_if_no_login_is_needed(home: Path, command: list[str]) -> None:
+def test_no_prompt_if_no_login_is_needed(home, command):
     code, shown = converse(home, {}, command, [])
     assert "Crypto user" not in shown
     assert code == (1 if command[0] == "keytool" else 0)
 
 
-def test_program_can_log_in_itself(home: Path, classes: Path) -> None:
+def test_program_can_log_in_itself(home, classes):
     question = "Crypto user (empty if the program logs in itself): "
     code, shown = converse(
         home, {}, ["java", *QUICK_START, "-cp", str(classes), "ShowKeys", "HOME", "none"], [(question, "")]
@@ -96,9 +94,7 @@ def test_program_can_log_in_itself(home: Path, classes: Path) -> None:
     assert "No keys, " in shown
 
 
-def test_relative_class_path_works_in_a_non_ascii_folder_in_the_c_locale(
-    home: Path, classes: Path, tmp_path: Path
-) -> None:
+def test_relative_class_path_works_in_a_non_ascii_folder_in_the_c_locale(home, classes, tmp_path):
     folder = tmp_path / "K\u00e4se"
     shutil.copytree(classes, folder)
     ran = process(home, {**ALICE, "LC_ALL": "C"}, "java", *QUICK_START, "-cp", ".", "ShowKeys", "LC_ALL", cwd=folder)

@@ -1,7 +1,5 @@
 """The user guide's tutorials for users and keys. Each is one session, and all output is compared."""
 
-from __future__ import annotations
-
 import json
 import re
 from pathlib import Path
@@ -22,7 +20,6 @@ from cli.shapes import (
     RSA_PRIVATE,
     RSA_PUBLIC,
     Attributes,
-    Tutorial,
     brief,
     compare,
     key,
@@ -45,7 +42,7 @@ def on_a_terminal(home: Path, folder: Path, *answers: Any) -> list[dict[str, Any
     return [json.loads(envelope) for envelope in re.findall(r"^\{$.*?^\}$", text, re.MULTILINE | re.DOTALL)]
 
 
-def test_cluster_is_activated_and_users_are_managed(tmp_path: Path) -> None:
+def test_cluster_is_activated_and_users_are_managed(tmp_path):
     """Every password is typed without echo, and a new one twice."""
     home, who = tmp_path / "home", {"username": "user1", "role": "crypto-user"}
     assert run(home, {}, "init", "--unactivated").exit_code == 0
@@ -92,7 +89,7 @@ def test_cluster_is_activated_and_users_are_managed(tmp_path: Path) -> None:
     compare(shown, expected)
 
 
-def test_the_second_factor_is_registered_and_used(home: Path, tmp_path: Path) -> None:
+def test_the_second_factor_is_registered_and_used(home, tmp_path):
     """The prompts are those of the user guide; openssl signs the tokens."""
     public, login = write_keys(tmp_path, "alice"), "login --username alice --role crypto-user"
     password, token = PASSWORDS["alice"].decode(), tmp_path / "alice.token"
@@ -141,7 +138,7 @@ EC_PAIR = {
 }
 
 
-def test_keys_are_generated_listed_changed_and_shared(alice: Tutorial) -> None:
+def test_keys_are_generated_listed_changed_and_shared(alice):
     made = alice.does(
         "key generate-symmetric aes --label aes --key-length-bytes 32 --attributes encrypt=true decrypt=true id=0x0a0b",
         {"key": key(AES, "aes", {"encrypt": True, "decrypt": True, "id": "0x0a0b"})},
@@ -189,7 +186,7 @@ def test_keys_are_generated_listed_changed_and_shared(alice: Tutorial) -> None:
     alice.refuses(f"key delete {one}", "No key of this user matches")
 
 
-def test_an_admin_makes_a_wrapping_key_trusted(alice: Tutorial) -> None:
+def test_an_admin_makes_a_wrapping_key_trusted(alice):
     """The tutorial on trusted keys: an untrusted key does not wrap what is only for trusted ones."""
     alice.does(
         "key generate-symmetric aes --label kek --key-length-bytes 32 --attributes wrap=true",
@@ -214,7 +211,7 @@ def test_an_admin_makes_a_wrapping_key_trusted(alice: Tutorial) -> None:
     alice.does("key list --filter attr.label=kek --verbose", listing)
 
 
-def test_single_commands_print_the_same_as_in_a_session(home: Path) -> None:
+def test_single_commands_print_the_same_as_in_a_session(home):
     """As processes of their own, with the variables of cloudhsm-cli."""
     pin = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"alice:{PASSWORDS['alice'].decode()}"}
     for command, code, data in (

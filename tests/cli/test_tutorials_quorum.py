@@ -1,7 +1,5 @@
 """The user guide's tutorials for the quorums of admins and of keys. openssl makes the signatures."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import json
@@ -90,7 +88,7 @@ def check_record(token: Path, service: int, name: str, handle: int = 0) -> None:
     assert base64.b64decode(file["token"]) == hashlib.sha256(data).digest()
 
 
-def test_admins_set_a_quorum_up_and_approve_a_user(quorum: Quorum) -> None:
+def test_admins_set_a_quorum_up_and_approve_a_user(quorum):
     officers, create = ("officer1", "officer2"), "user create --username {} --role {} --password " + f"'{PASSWORD}'"
     quorum.log_in("admin", "admin", password("admin"))
     for name in officers:
@@ -142,7 +140,7 @@ def key_token(service: str, reference: str) -> dict[str, object]:
     return {"version": "2.0", "service": service, "key_reference": reference} | dict(list(ADMIN_TOKEN.items())[1:])
 
 
-def test_crypto_users_approve_use_and_management_of_a_key(home: Path, quorum: Quorum) -> None:
+def test_crypto_users_approve_use_and_management_of_a_key(home, quorum):
     answer(run(home, ADMIN, "user", "create", "--username", "carol", "--role", "crypto-user", "--password", PASSWORD))
     quorum.register("bob", "crypto-user")
     quorum.log_out()

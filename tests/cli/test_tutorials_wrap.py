@@ -1,7 +1,5 @@
 """The user guide's tutorials for wrapping: each mechanism is unwrapped both outside and inside the HSM."""
 
-from __future__ import annotations
-
 import base64
 import stat
 from pathlib import Path
@@ -82,7 +80,7 @@ KINDS = [
 """A mechanism, its options, the wrapping key for outside, and the keys that wrap and unwrap inside."""
 
 
-def test_secret_key_survives_every_mechanism(alice: Tutorial, wrapping: Path, tmp_path: Path) -> None:
+def test_secret_key_survives_every_mechanism(alice, wrapping, tmp_path):
     data = alice.does("key generate-symmetric aes --label data --key-length-bytes 32", {"key": key(AES, "data")})
     check, file, found = data["key"]["attributes"]["check-value"], tmp_path / "data.wrapped", set[bytes]()
     back: Attributes = {"check-value": check, "token": False, "decrypt": True, **UNWRAPPED}
@@ -106,7 +104,7 @@ def test_secret_key_survives_every_mechanism(alice: Tutorial, wrapping: Path, tm
     assert (len(secret), check_value(secret)) == (32, check)
 
 
-def test_private_key_is_wrapped_as_pkcs8(alice: Tutorial, wrapping: Path, tmp_path: Path) -> None:
+def test_private_key_is_wrapped_as_pkcs8(alice, wrapping, tmp_path):
     made = alice.does(EC, EC_PAIR)
     check, pem = made["private_key"]["attributes"]["check-value"], tmp_path / "ec.pem"
     alice.does(f"key generate-file --encoding pem --path {pem} --filter attr.label=ec-pub", WRITTEN)

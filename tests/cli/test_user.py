@@ -1,7 +1,5 @@
 """``user`` and the second factor; test_tutorials has their usual use."""
 
-from __future__ import annotations
-
 import shlex
 import stat
 import subprocess
@@ -28,7 +26,7 @@ def listed(cli: Cli, name: str) -> list[dict[str, object]]:
     return [user for user in cli.ok("user list")["users"] if user["username"] == name]
 
 
-def test_list_shows_a_locked_account_until_it_gets_a_new_password(cli: Cli) -> None:
+def test_list_shows_a_locked_account_until_it_gets_a_new_password(cli):
     for _ in range(5):
         cli.refused("key list", HSM_PASSWORD="wrong-password")
     assert listed(cli, "alice")[0]["locked"] == "true"
@@ -38,11 +36,11 @@ def test_list_shows_a_locked_account_until_it_gets_a_new_password(cli: Cli) -> N
     assert cli.ok("key list", HSM_PASSWORD="a new one")
 
 
-def test_invalid_new_password_is_refused(cli: Cli) -> None:
+def test_invalid_new_password_is_refused(cli):
     assert "8 to 32 characters" in cli.refused(f"user change-password {ALICE}", HSMBRIDGE_NEW_PASSWORD="short")
 
 
-def test_saved_login_gets_the_new_password(tmp_path: Path) -> None:
+def test_saved_login_gets_the_new_password(tmp_path):
     cli, file = Cli(tmp_path / "home", ADMIN), tmp_path / "home/env.sh"
     assert cli.run("init --keep-login", HSM_USER="Alice", HSM_PASSWORD="alice's first").exit_code == 0
     before = file.read_text()
@@ -60,7 +58,7 @@ def test_saved_login_gets_the_new_password(tmp_path: Path) -> None:
     assert len(file.read_text().splitlines()) == len(before.splitlines())
 
 
-def test_hsm_info_needs_no_login(home: Path) -> None:
+def test_hsm_info_needs_no_login(home):
     (hsm,) = Cli(home, {}).ok("cluster hsm-info")["hsms"]
     versions = [f"{part}-version-{level}" for part in ("hardware", "firmware") for level in ("major", "minor")]
     assert list(hsm) == [
@@ -74,7 +72,7 @@ def test_hsm_info_needs_no_login(home: Path) -> None:
     ]
 
 
-def test_script_names_the_signed_files_on_its_next_lines(home: Path, tmp_path: Path) -> None:
+def test_script_names_the_signed_files_on_its_next_lines(home, tmp_path):
     public, token, signed_token = write_keys(tmp_path, "alice"), tmp_path / "mfa.json", tmp_path / "signed.json"
     password = PASSWORDS["alice"].decode()
     login, change = f"login {ALICE} --password {password}", f"user change-mfa token-sign {ALICE}"
@@ -105,7 +103,7 @@ def wait_for(path: Path) -> None:
 
 
 @pytest.mark.parametrize("options", ["", "--deregister --token t"])
-def test_change_mfa_needs_either_token_or_deregister(cli: Cli, options: str) -> None:
+def test_change_mfa_needs_either_token_or_deregister(cli, options):
     cli.usage_error(f"user change-mfa token-sign {ALICE} {options}")
 
 
@@ -125,7 +123,7 @@ def carols(cli: Cli) -> list[tuple[object, object]]:
 
 
 @pytest.mark.parametrize(("added", "coverage"), [(1, "full"), (2, "inconsistent")])
-def test_user_with_different_roles_on_two_hsms_is_repaired(cli: Cli, added: int, coverage: str) -> None:
+def test_user_with_different_roles_on_two_hsms_is_repaired(cli, added, coverage):
     for _ in range(added):
         cli.ok("cluster add-hsm")
     create_at_one_hsm(cli.home, 0, Role.CRYPTO_USER)
@@ -137,7 +135,7 @@ def test_user_with_different_roles_on_two_hsms_is_repaired(cli: Cli, added: int,
     assert carols(cli) == [("crypto-user", "full")]
 
 
-def test_name_with_both_roles_on_one_hsm_is_two_users(cli: Cli) -> None:
+def test_name_with_both_roles_on_one_hsm_is_two_users(cli):
     cli.ok("cluster add-hsm")
     cli.ok(CREATE_CAROL)
     create_at_one_hsm(cli.home, 1, Role.ADMIN)
@@ -158,7 +156,7 @@ def test_name_with_both_roles_on_one_hsm_is_two_users(cli: Cli) -> None:
         ("change-mfa token-sign --deregister --change-password new-password --change-quorum", False),
     ],
 )
-def test_approver_key_is_removed_only_on_request(cli: Cli, command: str, keeps_key: bool) -> None:
+def test_approver_key_is_removed_only_on_request(cli, command, keeps_key):
     with closing(Cluster(cli.home)) as cluster:
         register(log_in(cluster, "alice"), "alice")
     cli.ok(f"user {command} {ALICE}", HSMBRIDGE_NEW_PASSWORD="new-password")
@@ -166,7 +164,7 @@ def test_approver_key_is_removed_only_on_request(cli: Cli, command: str, keeps_k
     assert cli.run("key list").exit_code == ("change-password" in command)
 
 
-def test_second_factor_on_only_one_hsm_is_repaired(cli: Cli) -> None:
+def test_second_factor_on_only_one_hsm_is_repaired(cli):
     cli.ok("cluster add-hsm")
     key = key_of("alice")
     with closing(Cluster(cli.home)) as cluster:

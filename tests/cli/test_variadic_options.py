@@ -1,7 +1,5 @@
 """Options that take several values."""
 
-from __future__ import annotations
-
 import pytest
 
 from bridge.cli.options import repeat_variadic_options
@@ -25,5 +23,5 @@ NAMES = {"--filter", "--attributes"}
         ("--filter a -- b c", "--filter a -- b c"),
     ],
 )
-def test_option_is_repeated_before_each_value(given: str, expected: str) -> None:
+def test_option_is_repeated_before_each_value(given, expected):
     assert repeat_variadic_options(given.split(), NAMES) == expected.split()

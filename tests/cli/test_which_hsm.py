@@ -1,7 +1,5 @@
 """Warnings and advice on a machine with several HSMs."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 import sys
@@ -34,7 +32,7 @@ def failures(home: Path) -> list[int]:
         return [user.failures for user in hsm.open_session().users()]
 
 
-def test_change_of_the_default_hsm_is_reported_with_the_way_back(home: Path, blue: Path) -> None:
+def test_change_of_the_default_hsm_is_reported_with_the_way_back(home, blue):
     chosen = run(home, {}, "configure", "--cluster-id", "blue", "--endpoint", "http://127.0.0.1:9")
     assert f"programs now use the HSM in {blue}, because " in chosen.stderr
     assert f"the one in {home}, run `hsmbridge configure remove-cluster --cluster-id blue`." in chosen.stderr
@@ -50,7 +48,7 @@ def test_change_of_the_default_hsm_is_reported_with_the_way_back(home: Path, blu
     assert added.endswith("To undo this, run `hsmbridge configure remove-cluster --cluster-id far`.\n")
 
 
-def test_init_beside_the_only_cluster_reports_the_change(home: Path, blue: Path, tmp_path: Path) -> None:
+def test_init_beside_the_only_cluster_reports_the_change(home, blue, tmp_path):
     other = tmp_path / "other"
     shutil.copytree(blue, other / "clusters" / "blue")
     result = run(other, {**ALICE, **ADMIN}, "init")
@@ -58,7 +56,7 @@ def test_init_beside_the_only_cluster_reports_the_change(home: Path, blue: Path,
     assert result.stderr.endswith("run `hsmbridge configure --cluster-id blue`.\n")
 
 
-def test_init_beside_a_configured_cluster_reports_that_it_is_not_used(home: Path, blue: Path, tmp_path: Path) -> None:
+def test_init_beside_a_configured_cluster_reports_that_it_is_not_used(home, blue, tmp_path):
     other = tmp_path / "other"
     shutil.copytree(blue, other / "clusters" / "blue")
     assert run(other, {}, "configure", "--cluster-id", "blue", "--endpoint", "http://127.0.0.1:9").exit_code == 0
@@ -69,14 +67,14 @@ def test_init_beside_a_configured_cluster_reports_that_it_is_not_used(home: Path
     assert run(other, {}, "status").stdout.startswith(f"Commands, Java programs and C programs use the HSM in {other},")
 
 
-def test_unknown_cluster_is_refused_with_the_known_ones(home: Path, blue: Path) -> None:
+def test_unknown_cluster_is_refused_with_the_known_ones(home, blue):
     refused = run(home, ALICE, "keys", "--cluster-id", "bleu").stderr
     own = cluster_identifier(home)
     assert refused == f"hsmbridge: There is no cluster 'bleu'; the known ones are blue, {own}.\n"
     assert run(home, ALICE, "keys", "--cluster-id", str(own)).exit_code == 0
 
 
-def test_unknown_cluster_gets_the_only_hsm_and_a_warning(home: Path) -> None:
+def test_unknown_cluster_gets_the_only_hsm_and_a_warning(home):
     own = cluster_identifier(home)
     for command in (("keys",), ("user", "list"), ("cluster", "list")):
         ran = run(home, ALICE | ADMIN, *command, "--cluster-id", "typo")
@@ -89,7 +87,7 @@ def test_unknown_cluster_gets_the_only_hsm_and_a_warning(home: Path) -> None:
     assert run(home, ALICE, "keys", "--cluster-id", "c-1").stderr == ""
 
 
-def test_unactivated_cluster_names_the_activate_command(home: Path) -> None:
+def test_unactivated_cluster_names_the_activate_command(home):
     create_unactivated_home(home / "clusters" / "new")
     for command in (("keys",), ("user", "create", "--username", "carol", "--role", "crypto-user")):
         ran = run(home, ALICE | ADMIN | {"HSMBRIDGE_NEW_PASSWORD": "password"}, *command, "--cluster-id", "new")
@@ -109,7 +107,7 @@ def without_hsm(home: Path) -> str:
 
 
 @pytest.mark.parametrize("others", [False, True])
-def test_cluster_without_an_hsm_names_create_hsm(home: Path, without_hsm: str, others: bool) -> None:
+def test_cluster_without_an_hsm_names_create_hsm(home, without_hsm, others):
     if others:
         create_unactivated_home(home / "clusters" / "blue")
     refused = run(home, ALICE, "keys", "--cluster-id", without_hsm).stderr
@@ -117,7 +115,7 @@ def test_cluster_without_an_hsm_names_create_hsm(home: Path, without_hsm: str, o
     assert refused == f"hsmbridge: The cluster {without_hsm} has no HSM yet: create one with {create}.\n"
 
 
-def test_configured_cluster_without_an_hsm_gets_one_warning(home: Path, without_hsm: str) -> None:
+def test_configured_cluster_without_an_hsm_gets_one_warning(home, without_hsm):
     assert run(home, {}, "configure", "--cluster-id", without_hsm, "-a", "127.0.0.1:9").exit_code == 0
     for command in (("keys",), ("cluster", "list"), ("status",)):
         warning = run(home, ALICE, *command).stderr
@@ -128,7 +126,7 @@ def test_configured_cluster_without_an_hsm_gets_one_warning(home: Path, without_
     assert run(home, ALICE, "keys").stderr == ""
 
 
-def test_status_explains_which_daemon_it_shows(home: Path, blue: Path) -> None:
+def test_status_explains_which_daemon_it_shows(home, blue):
     assert run(home, {}, "configure", "--cluster-id", "blue", "--endpoint", "http://127.0.0.1:9").exit_code == 0
     assert f"\nPrograms reach the cluster blue through the daemon of {home}:\n" in run(home, {}, "status").stdout
     (blue / "identity").mkdir()
@@ -136,7 +134,7 @@ def test_status_explains_which_daemon_it_shows(home: Path, blue: Path) -> None:
     assert f"`hsmbridge status --home {home} --cluster-id blue` shows" in run(home, {}, "status").stdout
 
 
-def test_local_cluster_is_configured_without_an_endpoint(home: Path, blue: Path, tmp_path: Path) -> None:
+def test_local_cluster_is_configured_without_an_endpoint(home, blue, tmp_path):
     """A new shell has no variable of AWS's interfaces."""
     (blue / "identity").mkdir()
     (blue / "identity" / CUSTOMER_CA).touch()
@@ -146,7 +144,7 @@ def test_local_cluster_is_configured_without_an_endpoint(home: Path, blue: Path,
     assert f"`hsmbridge configure remove-cluster --home {home} --cluster-id blue`" in chosen.stderr
 
 
-def test_refused_login_names_the_hsm_and_the_variable(home: Path, blue: Path) -> None:
+def test_refused_login_names_the_hsm_and_the_variable(home, blue):
     refused = refusal(run(home, {"CLOUDHSM_PIN": "alice:wrong-password"}, "key", "list", "--cluster-id", "blue"))
     assert refused.endswith(f"This is the HSM in {blue}. The password came from CLOUDHSM_PIN.")
     (home / "env.sh").touch()
@@ -154,9 +152,7 @@ def test_refused_login_names_the_hsm_and_the_variable(home: Path, blue: Path) ->
 
 
 @pytest.mark.parametrize(("given", "name"), [(ADMIN, "admin"), (ALICE, "alice")], ids=["admin", "user"])
-def test_password_of_another_hsm_does_not_count_as_a_failure(
-    home: Path, blue: Path, given: dict[str, str], name: str
-) -> None:
+def test_password_of_another_hsm_does_not_count_as_a_failure(home, blue, given, name):
     command = ("user", "create", "--username", "carol", "--role", "crypto-user") if name == "admin" else ("key", "list")
     new = {"HSMBRIDGE_NEW_PASSWORD": "carols-password"}
     for _ in range(6):
@@ -165,7 +161,7 @@ def test_password_of_another_hsm_does_not_count_as_a_failure(
     assert set(failures(blue)) == {0}
 
 
-def test_user_of_another_hsm_gets_the_create_command(home: Path, blue: Path) -> None:
+def test_user_of_another_hsm_gets_the_create_command(home, blue):
     with closing(open_home(blue)) as hsm:
         admin = hsm.open_session()
         admin.login(Role.ADMIN, "admin", b"another-admin")
@@ -176,7 +172,7 @@ def test_user_of_another_hsm_gets_the_create_command(home: Path, blue: Path) -> 
     )
 
 
-def test_password_of_another_hsm_does_not_count_in_java_and_c_either(home: Path, blue: Path) -> None:
+def test_password_of_another_hsm_does_not_count_in_java_and_c_either(home, blue):
     assert run(home, {}, "configure", "--cluster-id", "blue", "--endpoint", "http://127.0.0.1:9").exit_code == 0
     keystore = ("-list", "-storetype", "CloudHSM", "-keystore", str(home / "none.p12"), "-storepass", "password")
     library = process(home, {}, "pkcs11").stdout.strip()
@@ -193,7 +189,7 @@ def test_password_of_another_hsm_does_not_count_in_java_and_c_either(home: Path,
     assert set(failures(blue)) == {0}
 
 
-def test_same_password_works_at_two_hsms(home: Path, blue: Path) -> None:
+def test_same_password_works_at_two_hsms(home, blue):
     with closing(open_home(blue)) as hsm:
         admin = hsm.open_session()
         admin.login(Role.ADMIN, "admin", b"another-admin")
@@ -202,14 +198,14 @@ def test_same_password_works_at_two_hsms(home: Path, blue: Path) -> None:
         assert answer(run(home, BOB, "key", "list", *options))["total_key_count"] == 0
 
 
-def test_init_refuses_an_existing_hsm(home: Path) -> None:
+def test_init_refuses_an_existing_hsm(home):
     refused = run(home, {**ALICE, **ADMIN}, "init").stderr
     assert "it holds an HSM already. To go on with that, use the passwords that you gave it. For a new" in refused
     (home / "env.sh").touch()
     assert f"To go on with that, type `. {home}/env.sh`. For a new" in run(home, ALICE | ADMIN, "init").stderr
 
 
-def test_advice_about_a_daemon_names_its_home(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_advice_about_a_daemon_names_its_home(monkeypatch):
     monkeypatch.setenv("HSMBRIDGE_HOME", "/srv/other")
     assert "`hsmbridge serve --stop --home /srv/other` ends it" in AlreadyServed(default_home()).message
     blue = default_home() / "clusters" / "blue"

@@ -1,9 +1,6 @@
 """Options of ``key wrap`` and ``key unwrap``; test_tutorials_wrap covers each mechanism."""
 
-from __future__ import annotations
-
 import base64
-from pathlib import Path
 
 import pytest
 from Cryptodome.Cipher import AES
@@ -25,12 +22,12 @@ def wrapped(cli: Cli, session: Session) -> str:
     return cli.ok(WRAP.format("aes-zero-pad"))["wrapped_key_data"]
 
 
-def test_wrapped_key_file_may_hold_base64(cli: Cli, wrapped: str, tmp_path: Path) -> None:
+def test_wrapped_key_file_may_hold_base64(cli, wrapped, tmp_path):
     (tmp_path / "file").write_bytes(f"{wrapped}\r\n".encode("utf-16"))
     assert cli.ok(UNWRAP.format(f"aes-zero-pad --data-path {tmp_path}/file"))
 
 
-def test_gcm_options_reach_the_hsm(cli: Cli) -> None:
+def test_gcm_options_reach_the_hsm(cli):
     gcm = "aes-gcm --tag-length-bits 64 --aad 0x10ff"
     result = cli.ok(WRAP.format(gcm))
     data = base64.b64decode(result["wrapped_key_data"])
@@ -40,14 +37,14 @@ def test_gcm_options_reach_the_hsm(cli: Cli) -> None:
 
 
 @pytest.mark.parametrize("kind", ["generic-secret", "des3", "aes"])
-def test_unwrapped_key_gets_the_named_type(cli: Cli, wrapped: str, kind: str) -> None:
+def test_unwrapped_key_gets_the_named_type(cli, wrapped, kind):
     attributes = cli.ok(f"{UNWRAP.format('aes-zero-pad')} --data {wrapped} --key-type-class {kind}")["key"][
         "attributes"
     ]
     assert (attributes["key-type"], attributes["key-length-bytes"], attributes["sign"]) == (kind, 24, kind != "des3")
 
 
-def test_invalid_options_are_refused(cli: Cli, session: Session, wrapped: str) -> None:
+def test_invalid_options_are_refused(cli, session, wrapped):
     unwrap = UNWRAP.format("aes-zero-pad")
     for line in (WRAP.format("aes-gcm --tag-length-bits 128 --aad xyz"), WRAP.format("aes-gcm")):
         cli.usage_error(line)
@@ -59,7 +56,7 @@ def test_invalid_options_are_refused(cli: Cli, session: Session, wrapped: str) -
     assert session.find({Attribute.LABEL: "back"}) == []
 
 
-def test_unwrapped_key_gets_its_quorum_values(cli: Cli, wrapped: str) -> None:
+def test_unwrapped_key_gets_its_quorum_values(cli, wrapped):
     unwrap = UNWRAP.format(f"aes-zero-pad --data {wrapped} --manage-key-quorum-value 2 --use-key-quorum-value 2")
     assert "quorum value" in cli.refused(unwrap)
     info = cli.ok(f"{unwrap} --share-crypto-users bob")["key"]["key-info"]

@@ -91,7 +91,7 @@ def log_in_without_key_check(clone: Cluster, name: str) -> Session:
     return session
 
 
-def test_a_clone_has_everything_but_session_keys_tokens_and_logs(cluster: Cluster, tmp_path: Path) -> None:
+def test_a_clone_has_everything_but_session_keys_tokens_and_logs(cluster, tmp_path):
     populate(cluster)
     data = seal(backup.take(cluster), PASSPHRASE, no_progress)
     with opened(restore_to(unseal(FILE, data, PASSPHRASE), tmp_path / "clone")) as clone:
@@ -102,7 +102,7 @@ def test_a_clone_has_everything_but_session_keys_tokens_and_logs(cluster: Cluste
         assert sign_with_signer(log_in_without_key_check(clone, "bob"))
 
 
-def test_new_keys_of_clones_have_handles_of_their_own(cluster: Cluster, tmp_path: Path) -> None:
+def test_new_keys_of_clones_have_handles_of_their_own(cluster, tmp_path):
     new_aes(log_in(cluster, "alice"), TOKEN=True)
     first = restore_to(backup.take(cluster), tmp_path / "first")
     with opened(first) as clone:
@@ -113,7 +113,7 @@ def test_new_keys_of_clones_have_handles_of_their_own(cluster: Cluster, tmp_path
     assert {handle // HANDLES_PER_HSM for handle in made} == {2, 4}
 
 
-def test_clone_with_one_hsm_creates_no_keys_unless_the_check_is_off(cluster: Cluster, tmp_path: Path) -> None:
+def test_clone_with_one_hsm_creates_no_keys_unless_the_check_is_off(cluster, tmp_path):
     """AWS does the same, and a rehearsal should show it."""
     members.add(cluster)
     with opened(restore_to(backup.take(cluster), tmp_path / "clone")) as clone:
@@ -122,7 +122,7 @@ def test_clone_with_one_hsm_creates_no_keys_unless_the_check_is_off(cluster: Clu
         assert new_aes(log_in_without_key_check(clone, "alice"), TOKEN=True)
 
 
-def test_backup_takes_the_hsm_with_the_most_keys(cluster: Cluster, tmp_path: Path) -> None:
+def test_backup_takes_the_hsm_with_the_most_keys(cluster, tmp_path):
     """Bob is a user of the second HSM only."""
     first, second = cluster.all()
     with first.transaction(local=True) as transaction:
@@ -134,7 +134,7 @@ def test_backup_takes_the_hsm_with_the_most_keys(cluster: Cluster, tmp_path: Pat
         assert [key.label for key in clone.first().all()] == ["bob's"]
 
 
-def test_backup_is_a_consistent_snapshot(cluster: Cluster) -> None:
+def test_backup_is_a_consistent_snapshot(cluster):
     """Other threads create pairs, and delete the public half first."""
     done = threading.Event()
 
@@ -157,7 +157,7 @@ def test_backup_is_a_consistent_snapshot(cluster: Cluster) -> None:
         assert {key.label for key in keys} == private
 
 
-def test_changed_or_truncated_backup_is_refused(cluster: Cluster) -> None:
+def test_changed_or_truncated_backup_is_refused(cluster):
     data = seal(backup.take(cluster), PASSPHRASE, no_progress)
     assert b"alice" not in data
     for at, byte in enumerate(data):
@@ -172,14 +172,14 @@ def test_changed_or_truncated_backup_is_refused(cluster: Cluster) -> None:
             unseal(FILE, forged + hashlib.sha256(forged).digest(), PASSPHRASE)
 
 
-def test_wrong_passphrase_is_refused(cluster: Cluster) -> None:
+def test_wrong_passphrase_is_refused(cluster):
     data = seal(backup.take(cluster), PASSPHRASE, no_progress)
     with refused(ReturnCode.PIN_INCORRECT, "monday.backup"):
         unseal(FILE, data, "wrong")
     assert unseal(FILE, data, f"{PASSPHRASE}\n").created
 
 
-def test_backup_of_a_newer_version_is_refused(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_backup_of_a_newer_version_is_refused(cluster, monkeypatch):
     taken = backup.take(cluster)
     with monkeypatch.context() as patch:
         patch.setattr("bridge.store.backup._FORMAT", b"hsmbridge backup 2")
@@ -192,21 +192,21 @@ def test_backup_of_a_newer_version_is_refused(cluster: Cluster, monkeypatch: pyt
             unseal(FILE, data, PASSPHRASE)
 
 
-def test_backup_with_other_files_than_certificates_is_refused(cluster: Cluster) -> None:
+def test_backup_with_other_files_than_certificates_is_refused(cluster):
     for name in ("../outside", "/outside", "certs/../../outside", "command"):
         data = seal(replace(backup.take(cluster), files={name: b""}), PASSPHRASE, no_progress)
         with refused(ReturnCode.ENCRYPTED_DATA_INVALID):
             unseal(FILE, data, PASSPHRASE)
 
 
-def test_a_certificate_that_is_being_written_is_left_out(cluster: Cluster) -> None:
+def test_a_certificate_that_is_being_written_is_left_out(cluster):
     (cluster.home / CERTIFICATES).mkdir()
     for name in ("ca.crt", ".hsmbridge-01234567"):
         (cluster.home / CERTIFICATES / name).touch()
     assert list(backup.take(cluster).files) == ["certs/", "certs/ca.crt"]
 
 
-def test_damaged_key_fails_the_backup(home: Path) -> None:
+def test_damaged_key_fails_the_backup(home):
     with opened(home) as cluster:
         new_aes(log_in(cluster, "alice"), TOKEN=True)
     execute(home, "UPDATE records SET readable = readable || ' ' WHERE CAST(name AS TEXT) LIKE 'key%'")
@@ -214,7 +214,7 @@ def test_damaged_key_fails_the_backup(home: Path) -> None:
         backup.take(cluster)
 
 
-def test_clone_has_its_own_passphrase(cluster: Cluster, tmp_path: Path) -> None:
+def test_clone_has_its_own_passphrase(cluster, tmp_path):
     home = restore_to(backup.take(cluster), tmp_path / "clone", PASSPHRASE)
     assert needs_passphrase(home / "master.key")
     with opened(home, PASSPHRASE) as clone:
@@ -222,7 +222,7 @@ def test_clone_has_its_own_passphrase(cluster: Cluster, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("last", [False, True])
-def test_killed_restore_leaves_no_home_and_the_next_one_cleans_up(cluster: Cluster, tmp_path: Path, last: bool) -> None:
+def test_killed_restore_leaves_no_home_and_the_next_one_cleans_up(cluster, tmp_path, last):
     populate(cluster)
     data = seal(backup.take(cluster), PASSPHRASE, no_progress)
     (tmp_path / FILE).write_bytes(data)
@@ -244,7 +244,7 @@ def test_killed_restore_leaves_no_home_and_the_next_one_cleans_up(cluster: Clust
     assert [*home.parent.iterdir()] == [home]
 
 
-def test_backup_of_the_first_version_is_restored(tmp_path: Path) -> None:
+def test_backup_of_the_first_version_is_restored(tmp_path):
     taken = unseal(OLD_BACKUP, OLD_BACKUP.read_bytes(), PASSPHRASE)
     assert taken.created == "2026-12-21T15:00:00Z"
     with opened(restore_to(taken, tmp_path / "home")) as cluster:
@@ -257,7 +257,7 @@ def test_backup_of_the_first_version_is_restored(tmp_path: Path) -> None:
         assert sign_with_signer(log_in(cluster, "bob"))
 
 
-def test_format_matches_the_documentation() -> None:
+def test_format_matches_the_documentation():
     data = OLD_BACKUP.read_bytes()
     assert hashlib.sha256(data[:-32]).digest() == data[-32:]
     first, second, content = data[:-32].split(b"\n", 2)

@@ -71,7 +71,7 @@ def assert_no_problems(load: Load, daemon: Daemon) -> None:
     assert_only_kept_keys(load, daemon)
 
 
-def test_load_continues_while_hsms_change(daemon: Daemon, classes: Path) -> None:
+def test_load_continues_while_hsms_change(daemon, classes):
     with closing(Cluster(daemon.home)) as cluster:
         owner = Owner(cluster)
         with loading(daemon.home, jdks()[0], classes, THREADS, SEED, **QUICK) as load:
@@ -85,9 +85,7 @@ def test_load_continues_while_hsms_change(daemon: Daemon, classes: Path) -> None
 
 @pytest.mark.soak
 @pytest.mark.timeout(SOAK_SECONDS + 600)
-def test_long_load_survives_changes_and_kills_of_the_daemon(
-    daemon: Daemon, classes: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_long_load_survives_changes_and_kills_of_the_daemon(daemon, classes, capsys):
     with closing(Cluster(daemon.home)) as cluster:
         owner, end = Owner(cluster), time.monotonic() + SOAK_SECONDS
         with loading(daemon.home, jdks()[-1], classes, THREADS, SEED, LOAD_PAUSE_MS="5") as load:

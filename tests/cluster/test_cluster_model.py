@@ -75,5 +75,5 @@ class ClusterMachine(UsersMachine):
 
 
 @examples(3)
-def test_cluster_behaves_like_the_model(pristine_home: Path, examples: int) -> None:
+def test_cluster_behaves_like_the_model(pristine_home, examples):
     run(ClusterMachine, pristine_home, examples)

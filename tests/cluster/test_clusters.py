@@ -21,7 +21,7 @@ def clusters(home: Path) -> Iterator[Clusters]:
         yield clusters
 
 
-def test_new_cluster_is_found_at_once(clusters: Clusters, home: Path, pristine_home: Path) -> None:
+def test_new_cluster_is_found_at_once(clusters, home, pristine_home):
     assert clusters.find("blue") is clusters.find(None)
     shutil.copytree(pristine_home, home / "clusters" / "blue")
     blue = clusters.find("blue")
@@ -31,9 +31,7 @@ def test_new_cluster_is_found_at_once(clusters: Clusters, home: Path, pristine_h
         clusters.find("green")
 
 
-def test_deleted_cluster_is_closed_and_not_confused_with_its_successor(
-    clusters: Clusters, home: Path, pristine_home: Path
-) -> None:
+def test_deleted_cluster_is_closed_and_not_confused_with_its_successor(clusters, home, pristine_home):
     shutil.copytree(pristine_home, home / "clusters" / "blue")
     session = log_in(clusters.find("blue"), "alice")
     new_aes(session, TOKEN=True)
@@ -46,7 +44,7 @@ def test_deleted_cluster_is_closed_and_not_confused_with_its_successor(
     until(lambda: code_of(lambda: session.find({})) is ReturnCode.SESSION_CLOSED, "the HSM that was removed is closed")
 
 
-def test_deleted_cluster_invalidates_its_sessions(clusters: Clusters, home: Path, pristine_home: Path) -> None:
+def test_deleted_cluster_invalidates_its_sessions(clusters, home, pristine_home):
     """Otherwise a login to one HSM would count for its successor."""
     for _ in range(3):
         shutil.copytree(pristine_home, home / "clusters" / "blue")
@@ -58,9 +56,7 @@ def test_deleted_cluster_invalidates_its_sessions(clusters: Clusters, home: Path
 
 
 @pytest.mark.parametrize("identifier", ["..", ".", "", "../clusters/blue", "blue/", "a\0b", "x" * 300])
-def test_identifier_cannot_name_another_path(
-    home: Path, pristine_home: Path, monkeypatch: pytest.MonkeyPatch, identifier: str
-) -> None:
+def test_identifier_cannot_name_another_path(home, pristine_home, monkeypatch, identifier):
     shutil.copytree(pristine_home, home / "clusters" / "blue")
     monkeypatch.setenv("HSMBRIDGE_HOME", str(home))
     monkeypatch.delenv("HSMBRIDGE_CLUSTERS", raising=False)
@@ -72,7 +68,7 @@ def test_identifier_cannot_name_another_path(
         home_of(identifier)
 
 
-def test_home_is_found_by_its_own_identifier(home: Path, pristine_home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_home_is_found_by_its_own_identifier(home, pristine_home, monkeypatch):
     blue = home / "clusters" / "blue"
     shutil.copytree(pristine_home, blue)
     monkeypatch.setenv("HSMBRIDGE_CLUSTERS", f"green={home}")

@@ -1,8 +1,6 @@
 """Sessions and logins while HSMs fail and come back."""
 
 import shutil
-from collections.abc import Callable
-from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
@@ -10,13 +8,13 @@ from conftest import PASSWORDS, log_in
 from engine.keys import new_aes, refused
 from store.tampering import guess_password
 
-from bridge.cluster import Cluster, faults, members
+from bridge.cluster import faults, members
 from bridge.cluster.session import ClusterSession
 from bridge.engine import ReturnCode, Role, Session, users
 from bridge.engine.session_state import SessionState
 
 
-def test_session_works_again_when_the_only_hsm_comes_back(cluster: Cluster, other: Cluster) -> None:
+def test_session_works_again_when_the_only_hsm_comes_back(cluster, other):
     session = cluster.open_session()
     members.stop(other, "0")
     for _ in range(2):
@@ -27,7 +25,7 @@ def test_session_works_again_when_the_only_hsm_comes_back(cluster: Cluster, othe
 
 
 @pytest.mark.parametrize("use", [lambda session, key: session.attributes(key), lambda session, _: session.random(1)])
-def test_fast_path_fails_over_to_an_hsm_that_was_added_later(cluster: Cluster, other: Cluster, use: Callable) -> None:
+def test_fast_path_fails_over_to_an_hsm_that_was_added_later(cluster, other, use):
     alice = log_in(cluster, "alice")
     use(alice, key := new_aes(alice, TOKEN=True))
     members.add(other)
@@ -35,7 +33,7 @@ def test_fast_path_fails_over_to_an_hsm_that_was_added_later(cluster: Cluster, o
     assert use(alice, key)
 
 
-def test_thread_with_an_older_list_of_hsms_disturbs_no_other(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_thread_with_an_older_list_of_hsms_disturbs_no_other(cluster, monkeypatch):
     session = log_in(cluster, "alice")
     session.random(1)
     earlier = {"_sessions": session._sessions, "_known_hsms": session._known_hsms}
@@ -44,7 +42,7 @@ def test_thread_with_an_older_list_of_hsms_disturbs_no_other(cluster: Cluster, m
     assert session._open_sessions() != earlier["_sessions"]
 
 
-def test_close_ends_the_login_while_no_hsm_is_reachable(cluster: Cluster, other: Cluster) -> None:
+def test_close_ends_the_login_while_no_hsm_is_reachable(cluster, other):
     alice = log_in(cluster, "alice")
     members.stop(other, "0")
     alice.close()
@@ -52,7 +50,7 @@ def test_close_ends_the_login_while_no_hsm_is_reachable(cluster: Cluster, other:
     log_in(other, "admin").change_password(Role.CRYPTO_USER, "alice", b"new-password")
 
 
-def test_password_is_hashed_once_per_call_for_all_hsms(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_password_is_hashed_once_per_call_for_all_hsms(cluster, monkeypatch):
     admin = log_in(cluster, "admin")
     monkeypatch.setattr(users, "Argon2id", argon2 := Mock(wraps=users.Argon2id))
     for _ in range(3):
@@ -64,7 +62,7 @@ def test_password_is_hashed_once_per_call_for_all_hsms(cluster: Cluster, monkeyp
         members.add(cluster)
 
 
-def test_challenge_is_used_up_even_if_an_hsm_fails_before_checking_it(cluster: Cluster, second: str) -> None:
+def test_challenge_is_used_up_even_if_an_hsm_fails_before_checking_it(cluster, second):
     faults.order(cluster, second, fail="login")
     session = cluster.open_session(state=(state := SessionState(cluster.presence)))
     session.mfa_token()
@@ -72,9 +70,7 @@ def test_challenge_is_used_up_even_if_an_hsm_fails_before_checking_it(cluster: C
     assert state.challenge(None) is None
 
 
-def test_session_does_not_use_an_hsm_that_has_stopped(
-    home: Path, pristine_home: Path, cluster: Cluster, other: Cluster
-) -> None:
+def test_session_does_not_use_an_hsm_that_has_stopped(home, pristine_home, cluster, other):
     """Another home has the same passwords, so the login checks them before it tries."""
     shutil.copytree(pristine_home, home / "clusters/blue")
     members.add(cluster)
@@ -96,9 +92,7 @@ def test_session_does_not_use_an_hsm_that_has_stopped(
     assert admin.partial_users() == []
 
 
-def test_login_survives_a_stop_of_the_first_hsm_during_the_checks(
-    cluster: Cluster, other: Cluster, second: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_login_survives_a_stop_of_the_first_hsm_during_the_checks(cluster, other, second, monkeypatch):
     admit = Session.admit
 
     def admit_and_stop(session: Session, *arguments: object) -> object:
@@ -111,9 +105,7 @@ def test_login_survives_a_stop_of_the_first_hsm_during_the_checks(
     assert new_aes(log_in(cluster, "alice"))
 
 
-def test_login_without_a_reachable_hsm_does_not_blame_the_password(
-    home: Path, pristine_home: Path, cluster: Cluster
-) -> None:
+def test_login_without_a_reachable_hsm_does_not_blame_the_password(home, pristine_home, cluster):
     shutil.copytree(pristine_home, home / "clusters/blue")
     members.stop(cluster, "0")
     with refused(ReturnCode.DEVICE_REMOVED):

@@ -69,7 +69,7 @@ def program(start: Callable[..., Program]) -> Program:
     return start()
 
 
-def test_failures_are_counted_across_programs(cluster: Cluster, start: Callable[..., Program]) -> None:
+def test_failures_are_counted_across_programs(cluster, start):
     one, other = start(), start()
     order(cluster, fail="sign", times=3)
     one.session.random(1)
@@ -81,7 +81,7 @@ def test_failures_are_counted_across_programs(cluster: Cluster, start: Callable[
     other.generate()
 
 
-def test_seed_decides_which_operations_fail(cluster: Cluster, start: Callable[..., Program]) -> None:
+def test_seed_decides_which_operations_fail(cluster, start):
     program, seen = start(), []
     for seed in (1, 1, 2):
         order(cluster, fail="sign", percent=30, seed=seed)
@@ -90,7 +90,7 @@ def test_seed_decides_which_operations_fail(cluster: Cluster, start: Callable[..
     assert 5 <= seen[0].count("E") <= 20
 
 
-def test_busy_hsm_refuses_everything_until_the_fault_is_cleared(cluster: Cluster, program: Program) -> None:
+def test_busy_hsm_refuses_everything_until_the_fault_is_cleared(cluster, program):
     order(cluster, busy=True)
     assert program.outcomes(2) == "BB"
     later = program.cluster.open_session()
@@ -103,7 +103,7 @@ def test_busy_hsm_refuses_everything_until_the_fault_is_cleared(cluster: Cluster
     program.log_in(later)
 
 
-def test_session_with_retries_survives_three_busy_answers(cluster: Cluster, start: Callable[..., Program]) -> None:
+def test_session_with_retries_survives_three_busy_answers(cluster, start):
     program = start(repeats=True)
     order(cluster, busy=True, times=3)
     assert program.outcomes(1) == "."
@@ -114,9 +114,7 @@ def test_session_with_retries_survives_three_busy_answers(cluster: Cluster, star
     program.log_in(program.session)
 
 
-def test_operation_that_discovers_a_new_order_still_runs_correctly(
-    cluster: Cluster, start: Callable[..., Program]
-) -> None:
+def test_operation_that_discovers_a_new_order_still_runs_correctly(cluster, start):
     session, key = (program := start()).session, program.key
     known = key, MechanismType.AES_CMAC, b"data"
     signature = session.sign(*known)
@@ -140,7 +138,7 @@ def test_operation_that_discovers_a_new_order_still_runs_correctly(
         use()
 
 
-def test_full_hsm_accepts_only_session_keys(cluster: Cluster, program: Program) -> None:
+def test_full_hsm_accepts_only_session_keys(cluster, program):
     order(cluster, full=True)
     with refused(ReturnCode.DEVICE_MEMORY, "this one has 16,666"):
         program.generate()
@@ -149,7 +147,7 @@ def test_full_hsm_accepts_only_session_keys(cluster: Cluster, program: Program) 
     program.generate()
 
 
-def test_limit_applies_to_all_programs_together(cluster: Cluster, start: Callable[..., Program]) -> None:
+def test_limit_applies_to_all_programs_together(cluster, start):
     one, other = start(), start()
     order(cluster, limit=4)
     assert one.outcomes(3) + other.outcomes(3) == "....BB"
@@ -157,7 +155,7 @@ def test_limit_applies_to_all_programs_together(cluster: Cluster, start: Callabl
     assert one.outcomes(3) == "..B"
 
 
-def test_real_limit_is_that_of_the_hsm_type(tmp_path: Path) -> None:
+def test_real_limit_is_that_of_the_hsm_type(tmp_path):
     program = Program(new_home(tmp_path, hsm_type=HsmType.HSM1_MEDIUM))
     _, private = new_pair(program.session)
 
@@ -171,7 +169,7 @@ def test_real_limit_is_that_of_the_hsm_type(tmp_path: Path) -> None:
     program.cluster.close()
 
 
-def test_faulty_hsm_fails_over_to_another(cluster: Cluster, program: Program) -> None:
+def test_faulty_hsm_fails_over_to_another(cluster, program):
     second = members.add(cluster)
     for faults in (Order(busy=True), Order(unreachable=True), Order(fail="sign")):
         order(cluster, second.identifier, **faults)
@@ -187,7 +185,7 @@ def test_faulty_hsm_fails_over_to_another(cluster: Cluster, program: Program) ->
     assert program.outcomes(4) == "BBBB"
 
 
-def test_full_hsm_gets_the_missed_keys_later(cluster: Cluster, start: Callable[..., Program]) -> None:
+def test_full_hsm_gets_the_missed_keys_later(cluster, start):
     second = members.add(cluster)
     program = start()
     order(cluster, second.address, full=True)
@@ -210,7 +208,7 @@ def test_full_hsm_gets_the_missed_keys_later(cluster: Cluster, start: Callable[.
         (Order(fail="sign", code="BROKEN"), "There is no return code 'BROKEN'"),
     ],
 )
-def test_invalid_order_is_refused(cluster: Cluster, faults: Order, message: str) -> None:
+def test_invalid_order_is_refused(cluster, faults, message):
     with refused(ReturnCode.ARGUMENTS_BAD, message):
         order(cluster, **faults)
     with refused(ReturnCode.ARGUMENTS_BAD, "no HSM '127.9.9.9'"):
@@ -218,6 +216,6 @@ def test_invalid_order_is_refused(cluster: Cluster, faults: Order, message: str)
     assert current_faults(cluster) == {}
 
 
-def test_each_kind_has_operations() -> None:
+def test_each_kind_has_operations():
     names = {name.partition("_")[0] for name in dir(Session)}
     assert set(KINDS) - names == {"all"}

@@ -1,6 +1,6 @@
 """Searches while another program is copying a change, and after it was killed there."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
@@ -76,7 +76,7 @@ def fail_if_called(*_: object, **__: object) -> NoReturn:
     raise AssertionError("this was not needed")
 
 
-def test_half_copied_pair_is_completed(two: Programs, half: int) -> None:
+def test_half_copied_pair_is_completed(two, half):
     with two.killed(half):
         new_pair(two.writer, TOKEN=True, LABEL="pair")
     assert two.lister.labels("") == ["pair"]
@@ -84,7 +84,7 @@ def test_half_copied_pair_is_completed(two: Programs, half: int) -> None:
     assert two.have_same_keys()
 
 
-def test_a_half_destroyed_key_is_gone(two: Programs, half: int) -> None:
+def test_a_half_destroyed_key_is_gone(two, half):
     key = new_aes(two.writer, TOKEN=True)
     with two.killed(half):
         two.writer.destroy(key)
@@ -93,7 +93,7 @@ def test_a_half_destroyed_key_is_gone(two: Programs, half: int) -> None:
         two.lister.attributes(key)
 
 
-def test_a_half_changed_key_is_found_by_its_new_label(two: Programs, half: int) -> None:
+def test_a_half_changed_key_is_found_by_its_new_label(two, half):
     key = new_aes(two.writer, TOKEN=True)
     for label in "abc":  # the HSMs take turns
         with two.killed(half):
@@ -102,7 +102,7 @@ def test_a_half_changed_key_is_found_by_its_new_label(two: Programs, half: int) 
         assert {two.lister.attributes(key)[Attribute.LABEL] for _ in range(3)} == {label}
 
 
-def test_half_copied_key_works_by_its_handle(two: Programs) -> None:
+def test_half_copied_key_works_by_its_handle(two):
     with two.killed():
         new_aes(two.writer, TOKEN=True)
     (key,) = (handle for hsm in two.cluster.reachable_hsms() for handle in hsm.versions())
@@ -110,7 +110,7 @@ def test_half_copied_key_works_by_its_handle(two: Programs) -> None:
 
 
 @pytest.mark.parametrize("destroys", [False, True])
-def test_half_copied_ban_applies_everywhere_once_one_hsm_refuses(two: Programs, half: int, destroys: bool) -> None:
+def test_half_copied_ban_applies_everywhere_once_one_hsm_refuses(two, half, destroys):
     key, hsms = new_aes(two.writer, TOKEN=True), len(two.cluster.reachable_hsms())
 
     def signs() -> bool:
@@ -126,7 +126,7 @@ def test_half_copied_ban_applies_everywhere_once_one_hsm_refuses(two: Programs, 
     assert two.have_same_keys()
 
 
-def test_half_copied_certificates_are_finished(two: Programs, half: int) -> None:
+def test_half_copied_certificates_are_finished(two, half):
     def listed() -> list[Certificate]:
         found = two.lister.certificates()
         assert all(list(hsm.certificates().values()) == found for hsm in two.cluster.reachable_hsms())
@@ -141,7 +141,7 @@ def test_half_copied_certificates_are_finished(two: Programs, half: int) -> None
 
 
 @pytest.mark.parametrize("away", ["0", "1"])
-def test_returning_hsm_does_not_undo_the_change_of_a_certificate(two: Programs, away: str) -> None:
+def test_returning_hsm_does_not_undo_the_change_of_a_certificate(two, away):
     other = "1" if away == "0" else "0"
     handle = two.writer.put_certificate(Certificate(0, b"value", b"subject"))
     members.stop(two.cluster, away)
@@ -153,7 +153,7 @@ def test_returning_hsm_does_not_undo_the_change_of_a_certificate(two: Programs, 
 
 
 @pytest.mark.parametrize("destroys", [False, True])
-def test_a_listing_waits_only_for_the_key_that_is_being_copied(two: Programs, destroys: bool) -> None:
+def test_a_listing_waits_only_for_the_key_that_is_being_copied(two, destroys):
     kept, old = new_aes(two.writer, TOKEN=True, LABEL="kept"), new_aes(two.writer, TOKEN=True)
     enter = InterProcessLock.__enter__
     with ThreadPoolExecutor(1) as writer:
@@ -180,7 +180,7 @@ def test_a_listing_waits_only_for_the_key_that_is_being_copied(two: Programs, de
         assert two.have_same_keys()
 
 
-def test_no_lock_is_taken_while_all_copies_are_there(two: Programs) -> None:
+def test_no_lock_is_taken_while_all_copies_are_there(two):
     key = new_aes(two.writer, TOKEN=True)
     two.writer.set_attributes(key, {Attribute.LABEL: "new"})
     two.writer.destroy(new_aes(two.writer, TOKEN=True))
@@ -197,9 +197,7 @@ def test_no_lock_is_taken_while_all_copies_are_there(two: Programs) -> None:
     ],
     ids=["full", "unreachable", "stopped"],
 )
-def test_key_that_no_other_hsm_accepts_is_refused_without_retrying(
-    two: Programs, hinder: Callable[[Cluster], object]
-) -> None:
+def test_key_that_no_other_hsm_accepts_is_refused_without_retrying(two, hinder):
     hinder(two.cluster)
     unchecked = two.cluster.open_session(SessionRules(min_hsms=1))
     unchecked.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
@@ -212,7 +210,7 @@ def test_key_that_no_other_hsm_accepts_is_refused_without_retrying(
     assert two.generations() == before
 
 
-def test_a_key_counts_once_a_second_hsm_has_its_owner(two: Programs) -> None:
+def test_a_key_counts_once_a_second_hsm_has_its_owner(two):
     admin, user = log_in(two.cluster, "admin"), (Role.CRYPTO_USER, "carol", b"carols-password")
     members.stop(two.cluster, "1")
     admin.create_user(*user)
@@ -228,7 +226,7 @@ def test_a_key_counts_once_a_second_hsm_has_its_owner(two: Programs) -> None:
     assert log_in(two.listing, "admin").find({}) == [key]
 
 
-def test_failed_copy_is_retried_later(two: Programs) -> None:
+def test_failed_copy_is_retried_later(two):
     with two.killed():
         new_aes(two.writer, TOKEN=True)
     with two.patch.context() as patch, refused(ReturnCode.FUNCTION_FAILED, "availability requirements"):

@@ -2,14 +2,12 @@
 
 import threading
 from collections.abc import Callable
-from pathlib import Path
 
-import pytest
 from conftest import log_in
 from engine.keys import refused
 from store.tampering import guess_password
 
-from bridge.cluster import Cluster, interprocess_lock, members
+from bridge.cluster import interprocess_lock, members
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import ReturnCode
 
@@ -25,7 +23,7 @@ def finishes_while_locked(work: Callable[[], object], lock: InterProcessLock, se
     return ended
 
 
-def test_wrong_password_is_counted_without_the_clusters_lock(cluster: Cluster, second: str) -> None:
+def test_wrong_password_is_counted_without_the_clusters_lock(cluster, second):
     """Counting holds the HSM's lock, and the cluster's must never be taken after it."""
     members.stop(cluster, second)
     session = cluster.open_session()
@@ -33,14 +31,14 @@ def test_wrong_password_is_counted_without_the_clusters_lock(cluster: Cluster, s
     assert [user.failures for user in session.users() if user.name == "alice"] == [1]
 
 
-def test_operation_on_all_hsms_waits_for_the_lock(cluster: Cluster, home: Path, second: str) -> None:
+def test_operation_on_all_hsms_waits_for_the_lock(cluster, home, second):
     """Otherwise two could use one approval, each at another HSM."""
     admin = log_in(cluster, "admin")
     assert not finishes_while_locked(lambda: admin.configure(clear_extraction=True), InterProcessLock(home), 0.05)
     assert [hsm.settings.clear_extraction for hsm in cluster.reachable_hsms()] == [True, True]
 
 
-def test_fork_does_not_own_its_parents_lock(tmp_path: Path) -> None:
+def test_fork_does_not_own_its_parents_lock(tmp_path):
     lock = InterProcessLock(tmp_path)
     lock.__enter__()
     lock.renew_locks()  # as a fork does
@@ -49,7 +47,7 @@ def test_fork_does_not_own_its_parents_lock(tmp_path: Path) -> None:
         InterProcessLock(tmp_path).if_free()
 
 
-def test_waiting_times_out(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_waiting_times_out(tmp_path, monkeypatch):
     """A process may be suspended while it has the lock."""
     monkeypatch.setattr(interprocess_lock, "_TIMEOUT_SECONDS", 0.01)
     with InterProcessLock(tmp_path), refused(ReturnCode.FUNCTION_FAILED, "too long"), InterProcessLock(tmp_path):

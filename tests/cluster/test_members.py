@@ -38,7 +38,7 @@ def create_carol_on_the_first_hsm(cluster: Cluster, second: str, admin: Session)
     members.start(cluster, second)
 
 
-def test_failed_add_changes_nothing(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_failed_add_changes_nothing(cluster, monkeypatch):
     alice = log_in(cluster, "alice")
     monkeypatch.setattr(members, "add_hsm", Mock(side_effect=HsmError(ReturnCode.DEVICE_MEMORY, "The disk is full.")))
     with refused(ReturnCode.DEVICE_MEMORY):
@@ -47,7 +47,7 @@ def test_failed_add_changes_nothing(cluster: Cluster, monkeypatch: pytest.Monkey
     assert alice.find({}) == [key]
 
 
-def test_new_hsm_is_deleted_if_the_cluster_cannot_record_it(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_new_hsm_is_deleted_if_the_cluster_cannot_record_it(cluster, monkeypatch):
     monkeypatch.setattr(SqlStorage, "_finish", Mock(side_effect=sqlite3.OperationalError("disk full")))
     with pytest.raises((HsmError, sqlite3.OperationalError)):
         add(cluster)
@@ -57,9 +57,7 @@ def test_new_hsm_is_deleted_if_the_cluster_cannot_record_it(cluster: Cluster, mo
 
 
 @pytest.mark.parametrize("user", ["alice", "admin"])
-def test_key_or_user_created_during_an_add_reaches_the_new_hsm(
-    cluster: Cluster, other: Cluster, monkeypatch: pytest.MonkeyPatch, user: str
-) -> None:
+def test_key_or_user_created_during_an_add_reaches_the_new_hsm(cluster, other, monkeypatch, user):
     session, begin = log_in(cluster, user), SqlStorage.transaction
 
     def add_and_begin(storage: SqlStorage) -> object:
@@ -76,9 +74,7 @@ def test_key_or_user_created_during_an_add_reaches_the_new_hsm(
         assert [hsm.versions() for hsm in other.reachable_hsms()] == [{key: 0}] * 2
 
 
-def test_user_created_while_waiting_for_an_add_reaches_the_new_hsm(
-    cluster: Cluster, other: Cluster, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_user_created_while_waiting_for_an_add_reaches_the_new_hsm(cluster, other, monkeypatch):
     add(cluster)
     admin = log_in(cluster, "admin")
     begin = type(cluster.lock).__enter__
@@ -94,9 +90,7 @@ def test_user_created_while_waiting_for_an_add_reaches_the_new_hsm(
     assert admin.partial_users() == []
 
 
-def test_hsm_added_while_the_cluster_is_being_opened_is_found(
-    home: Path, other: Cluster, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_hsm_added_while_the_cluster_is_being_opened_is_found(home, other, monkeypatch):
     def list_then_add(folder: Path) -> Sequence[Path]:
         monkeypatch.undo()
         found = hsm_folders(folder)
@@ -108,11 +102,11 @@ def test_hsm_added_while_the_cluster_is_being_opened_is_found(
         assert len(cluster.reachable_hsms()) == 2
 
 
-def test_numbers_of_removed_hsms_are_not_reused(cluster: Cluster) -> None:
+def test_numbers_of_removed_hsms_are_not_reused(cluster):
     assert [members.remove(cluster, add(cluster)).number for _ in range(2)] == [1, 2]
 
 
-def test_managing_processes_see_each_others_changes(cluster: Cluster, other: Cluster) -> None:
+def test_managing_processes_see_each_others_changes(cluster, other):
     added = [members.add(each) for each in (cluster, other, cluster)]
     assert [hsm.number for hsm in added] == [1, 2, 3]
     members.stop(other, added[0].identifier)
@@ -121,7 +115,7 @@ def test_managing_processes_see_each_others_changes(cluster: Cluster, other: Clu
     assert [hsm.membership.number for hsm in members.members(other)] == [0, 1, 3]
 
 
-def test_old_password_on_one_hsm_gives_no_access_to_another(cluster: Cluster) -> None:
+def test_old_password_on_one_hsm_gives_no_access_to_another(cluster):
     one, two = "0", add(cluster)
     members.stop(cluster, two)
     log_in(cluster, "admin").change_password(Role.CRYPTO_USER, "alice", b"new-password")
@@ -135,7 +129,7 @@ def test_old_password_on_one_hsm_gives_no_access_to_another(cluster: Cluster) ->
         old.find({})
 
 
-def test_failure_of_one_hsm_to_change_a_password_is_logged(cluster: Cluster, caplog: pytest.LogCaptureFixture) -> None:
+def test_failure_of_one_hsm_to_change_a_password_is_logged(cluster, caplog):
     """The old password still works there."""
     two, admin = add(cluster), log_in(cluster, "admin")
     faults.order(cluster, two, fail="all", code="DEVICE_ERROR")
@@ -143,12 +137,12 @@ def test_failure_of_one_hsm_to_change_a_password_is_logged(cluster: Cluster, cap
     assert "An HSM of the cluster did not do what the others did. The operation change_password failed" in caplog.text
 
 
-def test_new_session_uses_hsms_that_were_added(cluster: Cluster, other: Cluster) -> None:
+def test_new_session_uses_hsms_that_were_added(cluster, other):
     add(cluster)
     assert len(other.open_session().hsms()) == 2
 
 
-def test_login_uses_hsms_that_were_started(cluster: Cluster, other: Cluster) -> None:
+def test_login_uses_hsms_that_were_started(cluster, other):
     two = add(cluster)
     members.stop(cluster, two)
     admin = log_in(cluster, "admin")
@@ -162,7 +156,7 @@ def test_login_uses_hsms_that_were_started(cluster: Cluster, other: Cluster) -> 
 @pytest.mark.parametrize(
     ("stop", "start"), [(members.stop, members.start), (partial(faults.order, unreachable=True), faults.order)]
 )
-def test_returning_hsm_gets_the_current_tokens(cluster: Cluster, stop: Switch, start: Switch) -> None:
+def test_returning_hsm_gets_the_current_tokens(cluster, stop, start):
     two, admin = add(cluster), log_in(cluster, "admin")
     admin.generate_token(Service.REGISTRATION)
     stop(cluster, two)
@@ -172,14 +166,14 @@ def test_returning_hsm_gets_the_current_tokens(cluster: Cluster, stop: Switch, s
     assert [[token.approval_data for token in hsm.tokens()] for hsm in cluster.reachable_hsms()] == [[kept], [kept]]
 
 
-def test_new_hsm_gets_the_current_tokens(cluster: Cluster) -> None:
+def test_new_hsm_gets_the_current_tokens(cluster):
     log_in(cluster, "admin").generate_token(Service.USER)
     add(cluster)
     one, two = cluster.reachable_hsms()
     assert one.tokens() == two.tokens() != []
 
 
-def test_approval_is_used_up_on_an_hsm_that_refused_too(cluster: Cluster) -> None:
+def test_approval_is_used_up_on_an_hsm_that_refused_too(cluster):
     create_carol_on_the_first_hsm(cluster, add(cluster), admin := log_in(cluster, "admin"))
     approvers(cluster, Role.ADMIN, "one", "two")
     admin.set_quorum_value(Service.QUORUM, 2)
@@ -192,7 +186,7 @@ def test_approval_is_used_up_on_an_hsm_that_refused_too(cluster: Cluster) -> Non
         admin.create_user(Role.CRYPTO_USER, "dave", b"daves-password", given)
 
 
-def test_last_change_of_a_key_wins(cluster: Cluster) -> None:
+def test_last_change_of_a_key_wins(cluster):
     one, two, alice = "0", add(cluster), log_in(cluster, "alice")
     key = new_aes(alice, TOKEN=True)
     members.stop(cluster, two)
@@ -204,7 +198,7 @@ def test_last_change_of_a_key_wins(cluster: Cluster) -> None:
     assert {alice.attributes(key)[Attribute.LABEL] for _ in range(4)} == {"second"}
 
 
-def test_hsm_with_the_only_current_copy_of_a_key_cannot_be_removed(cluster: Cluster) -> None:
+def test_hsm_with_the_only_current_copy_of_a_key_cannot_be_removed(cluster):
     two, alice = add(cluster), log_in(cluster, "alice")
     key = new_aes(alice, TOKEN=True)
     members.stop(cluster, two)
@@ -213,7 +207,7 @@ def test_hsm_with_the_only_current_copy_of_a_key_cannot_be_removed(cluster: Clus
         members.remove(cluster, "0")
 
 
-def test_a_destroyed_key_does_not_come_back(cluster: Cluster) -> None:
+def test_a_destroyed_key_does_not_come_back(cluster):
     one, two, away, alice = "0", add(cluster), add(cluster), log_in(cluster, "alice")
     key = new_aes(alice, TOKEN=True)
     members.stop(cluster, away)
@@ -226,9 +220,7 @@ def test_a_destroyed_key_does_not_come_back(cluster: Cluster) -> None:
 
 
 @pytest.mark.parametrize("connected", [True, False])
-def test_session_fails_over_from_a_removed_hsm(
-    cluster: Cluster, other: Cluster, monkeypatch: pytest.MonkeyPatch, connected: bool
-) -> None:
+def test_session_fails_over_from_a_removed_hsm(cluster, other, monkeypatch, connected):
     two = add(cluster)
     alice = other.open_session(SessionRules(min_hsms=1))
     alice.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
@@ -242,9 +234,7 @@ def test_session_fails_over_from_a_removed_hsm(
     assert [new_aes(alice, TOKEN=True) for _ in range(4)]
 
 
-def test_files_of_an_interrupted_removal_are_deleted_later(
-    cluster: Cluster, home: Path, monkeypatch: pytest.MonkeyPatch, second: str
-) -> None:
+def test_files_of_an_interrupted_removal_are_deleted_later(cluster, home, monkeypatch, second):
     with monkeypatch.context() as patch:
         patch.setattr(members, "remove_files", lambda _: 1 / 0)  # as if the process was killed
         with pytest.raises(ZeroDivisionError):
@@ -255,7 +245,7 @@ def test_files_of_an_interrupted_removal_are_deleted_later(
         members.remove(cluster, second)
 
 
-def test_session_key_on_a_new_hsm_survives_another_workers_call(cluster: Cluster, other: Cluster, home: Path) -> None:
+def test_session_key_on_a_new_hsm_survives_another_workers_call(cluster, other, home):
     state = SessionState(HomePresence(home))
     alice, at_other = cluster.open_session(state=state), other.open_session(state=state)
     add(cluster)
@@ -264,7 +254,7 @@ def test_session_key_on_a_new_hsm_survives_another_workers_call(cluster: Cluster
     assert at_other.find({}) == sorted(keys)
 
 
-def test_a_new_key_is_used_at_once_by_another_process(cluster: Cluster, other: Cluster) -> None:
+def test_a_new_key_is_used_at_once_by_another_process(cluster, other):
     add(cluster)
     here, there = log_in(cluster, "alice"), log_in(other, "alice")
     there.sign(new_aes(here, TOKEN=True), MechanismType.AES_CMAC, b"data")
@@ -273,7 +263,7 @@ def test_a_new_key_is_used_at_once_by_another_process(cluster: Cluster, other: C
     assert there.partial_keys([key]) == []
 
 
-def test_key_is_not_created_if_too_few_hsms_accept_it(cluster: Cluster) -> None:
+def test_key_is_not_created_if_too_few_hsms_accept_it(cluster):
     """An HSM does not accept a key if it lacks the owner, or is full."""
     create_carol_on_the_first_hsm(cluster, two := add(cluster), log_in(cluster, "admin"))
     carol = cluster.open_session()
@@ -287,7 +277,7 @@ def test_key_is_not_created_if_too_few_hsms_accept_it(cluster: Cluster) -> None:
         new_aes(alice, TOKEN=True)
 
 
-def test_missing_user_is_added_only_with_the_same_password(cluster: Cluster) -> None:
+def test_missing_user_is_added_only_with_the_same_password(cluster):
     create_carol_on_the_first_hsm(cluster, add(cluster), admin := log_in(cluster, "admin"))
     assert admin.partial_users() == ["crypto-user carol"]
     admin.create_user(Role.CRYPTO_USER, "dave", b"daves-password")
@@ -300,7 +290,7 @@ def test_missing_user_is_added_only_with_the_same_password(cluster: Cluster) -> 
         cluster.open_session().login(*CAROL)
 
 
-def test_differences_between_copies_of_a_user_are_reported(cluster: Cluster) -> None:
+def test_differences_between_copies_of_a_user_are_reported(cluster):
     two, admin = add(cluster), log_in(cluster, "admin")
     assert admin.unequal_users() == {}
     members.stop(cluster, two)
@@ -309,7 +299,7 @@ def test_differences_between_copies_of_a_user_are_reported(cluster: Cluster) -> 
     assert admin.unequal_users() == {"crypto-user alice": ["locked"]}
 
 
-def test_key_in_use_keeps_working_when_one_of_two_hsms_fails(cluster: Cluster, second: str) -> None:
+def test_key_in_use_keeps_working_when_one_of_two_hsms_fails(cluster, second):
     """AWS checks availability only when a key is created or looked up."""
     alice = log_in(cluster, "alice")
     key = new_aes(alice, TOKEN=True)
@@ -319,9 +309,7 @@ def test_key_in_use_keeps_working_when_one_of_two_hsms_fails(cluster: Cluster, s
         alice.find({})
 
 
-def test_a_damaged_hsm_is_left_out_with_one_warning(
-    cluster: Cluster, home: Path, caplog: pytest.LogCaptureFixture, second: str
-) -> None:
+def test_a_damaged_hsm_is_left_out_with_one_warning(cluster, home, caplog, second):
     cluster.close()
     (home / "hsms" / second / "hsm.db").write_bytes(b"no database")
     with closing(Cluster(home)) as later:
@@ -332,9 +320,7 @@ def test_a_damaged_hsm_is_left_out_with_one_warning(
     assert second in warning.getMessage()
 
 
-def test_copied_folder_of_an_hsm_is_left_out(
-    cluster: Cluster, home: Path, caplog: pytest.LogCaptureFixture, second: str
-) -> None:
+def test_copied_folder_of_an_hsm_is_left_out(cluster, home, caplog, second):
     cluster.close()
     shutil.copytree(home / "hsms" / second, home / "hsms" / "backup")
     with closing(Cluster(home)) as later:

@@ -276,23 +276,23 @@ def check_uses(title: str, row: Row, doors: Doors, config: pytest.Config) -> Non
 
 
 @pytest.mark.parametrize("row", TABLE)
-def test_change_applies_to_the_next_call(doors: Doors, row: str, pytestconfig: pytest.Config) -> None:
+def test_change_applies_to_the_next_call(doors, row, pytestconfig):
     check_uses(row, TABLE[row], doors, pytestconfig)
 
 
 @pytest.mark.parametrize("row", IN_CLUSTERS)
 @pytest.mark.parametrize("doors", [3], indirect=True, ids=["three HSMs"])
-def test_change_of_the_cluster_applies_to_the_next_call(doors: Doors, row: str, pytestconfig: pytest.Config) -> None:
+def test_change_of_the_cluster_applies_to_the_next_call(doors, row, pytestconfig):
     check_uses(row, IN_CLUSTERS[row], doors, pytestconfig)
 
 
-def test_each_option_of_the_command_has_a_row() -> None:
+def test_each_option_of_the_command_has_a_row():
     tried = {word for row in (*TABLE, SLOW, "--clear") for word in row.split()}
     assert {option.opts[0] for option in fault.params if option.expose_value} <= tried
 
 
 @pytest.mark.parametrize("name", USES)
-def test_a_slow_hsm_delays_the_next_call(doors: Doors, name: str) -> None:
+def test_a_slow_hsm_delays_the_next_call(doors, name):
     use = Use(doors, name)
     use.warm_up()
     order(SLOW)(use)
@@ -306,7 +306,7 @@ def test_a_slow_hsm_delays_the_next_call(doors: Doors, name: str) -> None:
 
 
 @pytest.mark.parametrize("name", USES)
-def test_each_use_is_audited_once_while_audit_crypto_is_on(doors: Doors, name: str) -> None:
+def test_each_use_is_audited_once_while_audit_crypto_is_on(doors, name):
     def records() -> int:
         total = 0
         for hsm in doors.cluster.reachable_hsms():
@@ -324,7 +324,7 @@ def test_each_use_is_audited_once_while_audit_crypto_is_on(doors: Doors, name: s
             assert records() - before == is_on * (len(use.hsms) + 1), door
 
 
-def test_fips_mode_checks_the_digest_of_every_call(doors: Doors) -> None:
+def test_fips_mode_checks_the_digest_of_every_call(doors):
     use = Use(doors, "sign")
     for door, program in doors.programs.items():
         use.warm_up(program)
@@ -334,7 +334,7 @@ def test_fips_mode_checks_the_digest_of_every_call(doors: Doors) -> None:
         use.warm_up(program)
 
 
-def test_one_approval_gives_one_signature(doors: Doors) -> None:
+def test_one_approval_gives_one_signature(doors):
     use = Use(doors, "sign")
     register(doors.programs["in process"], "bob")
     with closing(doors.cluster.open_session()) as carol:

@@ -50,7 +50,7 @@ class FakeLink:
         return result
 
 
-def test_new_method_gets_its_codecs_from_its_signature(session: Session, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_new_method_gets_its_codecs_from_its_signature(session, monkeypatch):
     session.__class__ = Extended
     new_aes(session, LABEL="one")
     new_aes(session, LABEL="two")
@@ -65,12 +65,12 @@ def test_new_method_gets_its_codecs_from_its_signature(session: Session, monkeyp
         labels_like(remote, [{Attribute.LABEL: "two"}], quorum=5)
 
 
-def test_type_without_a_codec_fails_at_once() -> None:
+def test_type_without_a_codec_fails_at_once():
     with pytest.raises(KeyError):
         codec_of("Path")
 
 
-def test_every_operation_is_forwarded_with_its_signature_and_docstring() -> None:
+def test_every_operation_is_forwarded_with_its_signature_and_docstring():
     for name, member in inspect.getmembers_static(Session):
         if not name.startswith("_"):
             assert name in vars(ForwardingSession), f"add `{name} = forward(Session.{name})` to engine/forwarding.py"

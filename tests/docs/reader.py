@@ -1,7 +1,5 @@
 """Somebody who reads the documentation, and types the commands of its pages."""
 
-from __future__ import annotations
-
 import contextlib
 import itertools
 import json

@@ -1,7 +1,5 @@
 """The first block of the README, with processes in the place of Docker; tests/soak/test_container.py has the image."""
 
-from __future__ import annotations
-
 import json
 import re
 import shlex
@@ -26,14 +24,14 @@ export HSMBRIDGE_AUTOSTART=false
 _REPORT = 'docker exec hsm hsmbridge report --json | grep -q \'"verdict": "passes"\''
 
 
-def test_pasted_at_once_it_signs_a_jar() -> None:
+def test_pasted_at_once_it_signs_a_jar():
     with reader() as newcomer:
         printed = newcomer.types(_DOCKER, CONTAINER, _REPORT, "docker exec hsm hsmbridge aws --stop", "wait")
         assert re.search(r"(?s)\tACTIVE\n.*jar signed\..*jar verified\..*\n[0-9a-f]{512}\n$", printed), printed
         assert {json.loads(line)["level"] for line in (newcomer.folder / "log").read_text().splitlines()} == {"INFO"}
 
 
-def test_without_a_container_it_does_not_ask_aws() -> None:
+def test_without_a_container_it_does_not_ask_aws():
     login = CONTAINER.partition("docker cp")[0]
     with reader() as newcomer:
         assert newcomer.types("set +e", "docker() { false; }; aws() { echo asked; }", login, "echo end") == "end\n"

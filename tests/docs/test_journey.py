@@ -1,13 +1,11 @@
 """Somebody who goes from page to page in one terminal, and comes back the next day."""
 
-from __future__ import annotations
-
 import re
 
 from docs.reader import FIRST_STEPS, JOURNEY, blocks, reader
 
 
-def test_nothing_is_lost_from_page_to_page_or_overnight() -> None:
+def test_nothing_is_lost_from_page_to_page_or_overnight():
     create, _sign, program = FIRST_STEPS
     with reader() as newcomer:
         newcomer.types(

@@ -1,7 +1,5 @@
 """The commands of each page, in their order, in a new terminal of somebody who has made the first steps."""
 
-from __future__ import annotations
-
 import re
 import shutil
 from collections.abc import Iterator
@@ -45,20 +43,20 @@ def newcomer() -> Iterator[Reader]:
 
 
 @pytest.mark.parametrize("page", PAGES)
-def test_the_commands_of_a_page_work_in_their_order(newcomer: Reader, page: str) -> None:
+def test_the_commands_of_a_page_work_in_their_order(newcomer, page):
     if shutil.which("jq") is None and "jq " in "".join(blocks(page)):
         pytest.skip("jq is not installed, which this page says it needs")
     with reader(newcomer) as follower:
         follower.types(GO_ON, *(block for block in blocks(page) if block not in FIRST_STEPS))
 
 
-def test_what_cannot_run_is_there() -> None:
+def test_what_cannot_run_is_there():
     text = "".join(file.read_text() for file in ROOT.glob("docs/*.md"))
     assert [command for command in CANNOT_RUN if text.count(command) != 1] == []
     assert [page for page in ELSEWHERE if not (ROOT / page).exists()] == []
 
 
-def test_no_command_has_a_comment_which_zsh_would_take_for_arguments() -> None:
+def test_no_command_has_a_comment_which_zsh_would_take_for_arguments():
     pages = [*ROOT.glob("*.md"), *ROOT.glob("docs/*.md"), *ROOT.glob("examples/**/*.md")]
     typed = "".join(block for page in pages for block in blocks(str(page)))
     prompted = "".join(line for page in pages for line in page.read_text().splitlines(True) if line.startswith("$ "))

@@ -27,7 +27,7 @@ SAMPLES = {
 
 
 @pytest.mark.parametrize("attribute", list(Attribute), ids=lambda attribute: attribute.name)
-def test_every_attribute_changes_only_as_specified(session: Session, attribute: Attribute) -> None:
+def test_every_attribute_changes_only_as_specified(session, attribute):
     for token in (False, True):
         for handle in one_of_each(session, TOKEN=token).values():
             try_changes(session, attribute, handle)
@@ -58,7 +58,7 @@ def try_changes(session: Session, attribute: Attribute, handle: int) -> None:
 
 
 @pytest.mark.parametrize("token", [False, True])
-def test_unmodifiable_key_refuses_every_change(session: Session, token: bool) -> None:
+def test_unmodifiable_key_refuses_every_change(session, token):
     handle = new_aes(session, TOKEN=token, MODIFIABLE=False, LABEL="stone")
     for name, value in (("LABEL", "sand"), ("SIGN", False), ("MODIFIABLE", True), ("EXTRACTABLE", False)):
         with refused(ReturnCode.ACTION_PROHIBITED, "MODIFIABLE", "'stone'"):
@@ -66,7 +66,7 @@ def test_unmodifiable_key_refuses_every_change(session: Session, token: bool) ->
     session.set_attributes(handle, {Attribute.LABEL: "stone", Attribute.SIGN: True})  # changes nothing
 
 
-def test_a_change_of_many_attributes_is_all_or_nothing(session: Session) -> None:
+def test_a_change_of_many_attributes_is_all_or_nothing(session):
     handle = new_aes(session, TOKEN=True)
     before = session.attributes(handle)
     with refused(ReturnCode.ATTRIBUTE_READ_ONLY):
@@ -75,7 +75,7 @@ def test_a_change_of_many_attributes_is_all_or_nothing(session: Session) -> None
 
 
 @pytest.mark.parametrize("secret", sorted(SECRET_VALUES))
-def test_secret_value_cannot_be_set_or_searched(session: Session, secret: Attribute) -> None:
+def test_secret_value_cannot_be_set_or_searched(session, secret):
     handle = new_aes(session)
     with refused(ReturnCode.ATTRIBUTE_TYPE_INVALID, secret.name) as refusal:
         session.set_attributes(handle, {secret: b"\x5a" * 32})
@@ -84,7 +84,7 @@ def test_secret_value_cannot_be_set_or_searched(session: Session, secret: Attrib
         session.find({secret: b"\x5a" * 32})
 
 
-def test_admin_changes_only_trusted(session: Session, admin: Session) -> None:
+def test_admin_changes_only_trusted(session, admin):
     handle = new_aes(session, TOKEN=True)
     before = dict(session.attributes(handle))
     for attribute in set(Attribute) - {Attribute.TRUSTED}:

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from conftest import PASSWORDS, log_in
 
-from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Role, Session
+from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session
 from bridge.engine.audit import CommandType, Event, LogType, Opcode, Record
 from bridge.engine.users import Actor
 from bridge.store import open_home, read_audit, verify_audit
@@ -48,7 +48,7 @@ def fields(event: Event) -> tuple[object, ...]:
     return event.opcode, event.actor, event.key, event.public_key, event.by, event.user, event.response
 
 
-def test_log_begins_with_the_first_users(pristine_home: Path) -> None:
+def test_log_begins_with_the_first_users(pristine_home):
     begun = [(record.event.opcode, record.event.user) for record in read_audit(pristine_home)]
     assert begun == [
         (Opcode.INIT_TOKEN, None),
@@ -59,7 +59,7 @@ def test_log_begins_with_the_first_users(pristine_home: Path) -> None:
     ]
 
 
-def test_login_logout_and_close_are_recorded_once(hsm: Hsm, home: Path) -> None:
+def test_login_logout_and_close_are_recorded_once(hsm, home):
     log = Log(home)
     session = hsm.open_session()
     session.login(Role.CRYPTO_USER, "ALICE", PASSWORDS["alice"])
@@ -91,16 +91,14 @@ def test_login_logout_and_close_are_recorded_once(hsm: Hsm, home: Path) -> None:
         (Role.CRYPTO_USER, "\ud800", None),
     ],
 )
-def test_refused_login_names_only_existing_users(
-    hsm: Hsm, home: Path, role: Role, name: str, user: Actor | None
-) -> None:
+def test_refused_login_names_only_existing_users(hsm, home, role, name, user):
     log = Log(home)
     with refused(ReturnCode.PIN_INCORRECT):
         hsm.open_session().login(role, name, b"wrong-password")
     assert fields(log.one()) == (Opcode.LOGIN, None, 0, 0, 0, user, ReturnCode.PIN_INCORRECT)
 
 
-def test_lockout_and_unlock_are_recorded(hsm: Hsm, log: Log, admin: Session) -> None:
+def test_lockout_and_unlock_are_recorded(hsm, log, admin):
     log.new()
     for code in [ReturnCode.PIN_INCORRECT] * 5 + [ReturnCode.PIN_LOCKED]:
         with refused(code):
@@ -110,7 +108,7 @@ def test_lockout_and_unlock_are_recorded(hsm: Hsm, log: Log, admin: Session) -> 
     assert fields(log.one()) == (Opcode.CHANGE_PSWD, ADMIN, 0, 0, 0, BOB, 0)
 
 
-def test_key_operations_are_recorded_with_their_handles(hsm: Hsm, session: Session, log: Log) -> None:
+def test_key_operations_are_recorded_with_their_handles(hsm, session, log):
     for token in (False, True):
         public, private = new_pair(session, TOKEN=token)
         assert fields(log.one()) == (Opcode.GENERATE_KEY_PAIR, ALICE, private, public, 0, None, 0)
@@ -137,7 +135,7 @@ def test_key_operations_are_recorded_with_their_handles(hsm: Hsm, session: Sessi
     assert [event.opcode for event in log.new()] == [Opcode.GENERATE_KEY, Opcode.MODIFY_OBJECT]
 
 
-def test_each_imported_key_has_its_own_record(session: Session, log: Log) -> None:
+def test_each_imported_key_has_its_own_record(session, log):
     templates = [{Attribute.VALUE: bytes([number]) * 16, Attribute.TOKEN: number > 1} for number in range(1, 4)]
     handles = session.import_keys(templates)
     assert [(event.opcode, event.key) for event in log.new()] == [(Opcode.CREATE_OBJECT, key) for key in handles]
@@ -146,7 +144,7 @@ def test_each_imported_key_has_its_own_record(session: Session, log: Log) -> Non
     assert fields(log.one()) == (Opcode.CREATE_OBJECT, ALICE, 0, 0, 0, None, ReturnCode.KEY_SIZE_RANGE)
 
 
-def test_export_of_a_private_key_is_recorded(hsm: Hsm, session: Session, log: Log) -> None:
+def test_export_of_a_private_key_is_recorded(hsm, session, log):
     public, private = new_pair(session)
     log.new()
     session.export(public)
@@ -160,7 +158,7 @@ def test_export_of_a_private_key_is_recorded(hsm: Hsm, session: Session, log: Lo
     ]
 
 
-def test_changes_of_settings_are_recorded(session: Session, admin: Session, log: Log) -> None:
+def test_changes_of_settings_are_recorded(session, admin, log):
     log.new()
     admin.configure(implicit_import=False)
     with refused(ReturnCode.ACTION_PROHIBITED):
@@ -174,7 +172,7 @@ def test_changes_of_settings_are_recorded(session: Session, admin: Session, log:
     ]
 
 
-def test_key_uses_are_recorded_only_if_enabled(session: Session, admin: Session, log: Log) -> None:
+def test_key_uses_are_recorded_only_if_enabled(session, admin, log):
     public, private = new_pair(session, TOKEN=True)
     aes = new_aes(session, TOKEN=True)
     log.new()
@@ -245,7 +243,7 @@ def operations_on_key(session: Session, handle: int) -> dict[Opcode, list[Callab
 
 
 @pytest.mark.parametrize("who", ["nobody", "bob", "admin", "closed"])
-def test_every_refusal_is_recorded_once(hsm: Hsm, session: Session, log: Log, who: str) -> None:
+def test_every_refusal_is_recorded_once(hsm, session, log, who):
     handle = new_aes(session, TOKEN=True)
     stranger = log_in(hsm, who) if who in PASSWORDS else hsm.open_session()
     if who == "closed":
@@ -266,9 +264,7 @@ def test_every_refusal_is_recorded_once(hsm: Hsm, session: Session, log: Log, wh
     assert refusals >= (11 if who in PASSWORDS else 21)
 
 
-def test_unexpected_error_is_recorded_as_general_error(
-    session: Session, log: Log, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_unexpected_error_is_recorded_as_general_error(session, log, monkeypatch):
     def broken(*_: object) -> None:
         raise ZeroDivisionError
 
@@ -278,9 +274,7 @@ def test_unexpected_error_is_recorded_as_general_error(
     assert fields(log.one()) == (Opcode.GENERATE_KEY, ALICE, 0, 0, 0, None, ReturnCode.GENERAL_ERROR)
 
 
-def test_operation_fails_if_it_cannot_be_recorded(
-    hsm: Hsm, session: Session, log: Log, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_operation_fails_if_it_cannot_be_recorded(hsm, session, log, monkeypatch):
     own, token = new_aes(session, LABEL="old"), new_aes(session, TOKEN=True)
     log.new()
 
@@ -308,7 +302,7 @@ def test_operation_fails_if_it_cannot_be_recorded(
     assert log.new() == []
 
 
-def test_records_of_threads_have_no_gaps(hsm: Hsm, home: Path, log: Log) -> None:
+def test_records_of_threads_have_no_gaps(hsm, home, log):
     def work() -> None:
         session = log_in(hsm, "alice")
         for token in (True, False) * 5:
@@ -324,7 +318,7 @@ def test_records_of_threads_have_no_gaps(hsm: Hsm, home: Path, log: Log) -> None
     assert verify_audit(home, lambda: None) == log.next
 
 
-def test_records_have_the_time_and_the_number_of_reboots(home: Path) -> None:
+def test_records_have_the_time_and_the_number_of_reboots(home):
     log = Log(home)
     now = 1_784_900_000.123456
     for expected in (3, 4):
@@ -341,7 +335,7 @@ def test_records_have_the_time_and_the_number_of_reboots(home: Path) -> None:
         assert [(record.reboots, record.event.time) for record in records] == [(expected, 1_784_900_000_123_456)] * 3
 
 
-def test_opcodes_have_the_log_and_command_types_of_aws() -> None:
+def test_opcodes_have_the_log_and_command_types_of_aws():
     assert Opcode.LOGIN.log_type is Opcode.CREATE_USER.log_type is LogType.MGMT_USER_DETAILS_LOG
     assert Opcode.GENERATE_KEY.log_type is Opcode.TOMBSTONE_OBJECT.log_type is LogType.MGMT_KEY_DETAILS_LOG
     assert Opcode.CLOSE_SESSION.log_type is LogType.MINIMAL_LOG_ENTRY

@@ -8,7 +8,7 @@ import pytest
 from Cryptodome.Cipher import AES, DES3
 from Cryptodome.Util.Padding import pad
 
-from bridge.engine import Attribute, KeyType, MechanismType, ReturnCode, Session
+from bridge.engine import Attribute, KeyType, MechanismType, ReturnCode
 from bridge.engine.parameters import Iv
 from engine.keys import AES_KEY, import_secret, refused, value_of
 
@@ -42,7 +42,7 @@ EACH = pytest.mark.parametrize(
 
 @EACH
 @pytest.mark.parametrize("suffix", ["", "_PAD"])
-def test_ecb_and_cbc_agree_with_pycryptodomex(session: Session, cipher: Cipher, suffix: str) -> None:
+def test_ecb_and_cbc_agree_with_pycryptodomex(session, cipher, suffix):
     handle = import_secret(session, KEY, cipher.key_type)
     for data in (random.Random(size).randbytes(size) for size in LENGTHS if suffix or size % cipher.block == 0):
         for mechanism, parameter, peer in cipher.modes(suffix):
@@ -52,7 +52,7 @@ def test_ecb_and_cbc_agree_with_pycryptodomex(session: Session, cipher: Cipher, 
 
 
 @pytest.mark.parametrize("mechanism", [M.AES_ECB, M.AES_CBC, M.AES_CTR], ids=lambda mechanism: mechanism.name)
-def test_memory_is_encrypted_and_decrypted_in_place(session: Session, mechanism: MechanismType) -> None:
+def test_memory_is_encrypted_and_decrypted_in_place(session, mechanism):
     rng = random.Random(mechanism)
     parameter = None if mechanism is M.AES_ECB else Iv(rng.randbytes(16))
     handle = import_secret(session, rng.randbytes(32))
@@ -67,7 +67,7 @@ def test_memory_is_encrypted_and_decrypted_in_place(session: Session, mechanism:
 
 
 @pytest.mark.parametrize("length", [16, 24, 32])
-def test_ctr_agrees_with_pycryptodomex_also_where_the_counter_wraps(session: Session, length: int) -> None:
+def test_ctr_agrees_with_pycryptodomex_also_where_the_counter_wraps(session, length):
     rng = random.Random(length)
     key = rng.randbytes(length)
     handle = import_secret(session, key)
@@ -81,7 +81,7 @@ def test_ctr_agrees_with_pycryptodomex_also_where_the_counter_wraps(session: Ses
 
 
 @pytest.mark.parametrize("length", [0, 8, 12, 15, 17, 32])
-def test_iv_must_have_the_length_of_a_block(session: Session, length: int) -> None:
+def test_iv_must_have_the_length_of_a_block(session, length):
     handle = import_secret(session, bytes(16))
     for mechanism in (M.AES_CBC, M.AES_CBC_PAD, M.AES_CTR):
         for operation in (session.encrypt, session.decrypt):
@@ -92,7 +92,7 @@ def test_iv_must_have_the_length_of_a_block(session: Session, length: int) -> No
 
 
 @EACH
-def test_partial_blocks_are_refused(session: Session, cipher: Cipher) -> None:
+def test_partial_blocks_are_refused(session, cipher):
     handle = import_secret(session, KEY, cipher.key_type)
     for length in (1, cipher.block - 1, cipher.block + 1):
         for mechanism, parameter, _ in cipher.modes():
@@ -107,7 +107,7 @@ def test_partial_blocks_are_refused(session: Session, cipher: Cipher) -> None:
 
 
 @EACH
-def test_every_bad_padding_has_the_same_message(session: Session, cipher: Cipher) -> None:
+def test_every_bad_padding_has_the_same_message(session, cipher):
     handle, block, messages = import_secret(session, KEY, cipher.key_type), cipher.block, set()
     for ending in (b"\0", bytes([block + 1]), b"\xff", b"\2\2\3", b"\1\2", bytes([block - 1]) * (block - 2)):
         for mechanism, parameter, peer in cipher.modes("_PAD"):
@@ -117,7 +117,7 @@ def test_every_bad_padding_has_the_same_message(session: Session, cipher: Cipher
     assert len(messages) == 1
 
 
-def test_cbc_unwraps_without_padding(session: Session) -> None:
+def test_cbc_unwraps_without_padding(session):
     handle, iv, value = import_secret(session, KEY), Iv(bytes(range(16))), bytes(range(32))
     wrapped = AES.new(KEY, AES.MODE_CBC, iv.iv).encrypt(value)
     assert value_of(session, session.unwrap(handle, M.AES_CBC, wrapped, AES_KEY, iv)) == value
@@ -125,7 +125,7 @@ def test_cbc_unwraps_without_padding(session: Session) -> None:
         session.unwrap(handle, M.AES_CBC, wrapped + b"\x00", AES_KEY, iv)
 
 
-def test_new_triple_des_keys_have_odd_parity_and_three_parts(session: Session) -> None:
+def test_new_triple_des_keys_have_odd_parity_and_three_parts(session):
     handle = session.generate_key(M.DES3_KEY_GEN, {})
     assert session.attributes(handle)[Attribute.VALUE_LEN] == 24
     value = value_of(session, handle)

@@ -42,7 +42,7 @@ def small(open_small: Opener) -> Session:
     return log_in(open_small(), "alice")
 
 
-def test_the_limits_are_those_of_the_user_guide() -> None:
+def test_the_limits_are_those_of_the_user_guide():
     assert {name: (profile.keys, profile.asymmetric_keys, profile.users) for name, profile in PROFILES.items()} == {
         HsmType.HSM1_MEDIUM: (3_300, 3_300, 250),
         HsmType.HSM2M_MEDIUM: (16_666, 3_333, 1_024),
@@ -50,7 +50,7 @@ def test_the_limits_are_those_of_the_user_guide() -> None:
     assert Settings().hsm_type is HsmType.HSM2M_MEDIUM
 
 
-def test_secret_keys_beyond_the_limit_are_refused(small: Session) -> None:
+def test_secret_keys_beyond_the_limit_are_refused(small):
     keys = [new_aes(small, TOKEN=True) for _ in range(SMALL.keys)]
     before = small.find({})
     for _ in range(2):
@@ -63,7 +63,7 @@ def test_secret_keys_beyond_the_limit_are_refused(small: Session) -> None:
         new_aes(small, TOKEN=True)
 
 
-def test_each_half_of_a_pair_counts_and_a_pair_is_added_whole(small: Session) -> None:
+def test_each_half_of_a_pair_counts_and_a_pair_is_added_whole(small):
     _, private = new_pair(small, TOKEN=True)
     one_token_half = {Attribute.EC_PARAMS: P256, Attribute.TOKEN: True}, {}
     small.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, *one_token_half)
@@ -81,7 +81,7 @@ def test_each_half_of_a_pair_counts_and_a_pair_is_added_whole(small: Session) ->
         new_aes(small, TOKEN=True)
 
 
-def test_import_that_exceeds_the_limit_adds_no_key(small: Session) -> None:
+def test_import_that_exceeds_the_limit_adds_no_key(small):
     keys: list[Template] = [{Attribute.VALUE: bytes(16), Attribute.TOKEN: True} for _ in range(SMALL.keys + 1)]
     with refused(ReturnCode.DEVICE_MEMORY, "has 0"):
         small.import_keys(keys)
@@ -89,7 +89,7 @@ def test_import_that_exceeds_the_limit_adds_no_key(small: Session) -> None:
     assert len(small.import_keys(keys[1:])) == SMALL.keys
 
 
-def test_derived_and_unwrapped_keys_count(small: Session) -> None:
+def test_derived_and_unwrapped_keys_count(small):
     by = new_key(small, KeyType.AES, ObjectClass.SECRET_KEY)
     calls = [
         prepare(small, Use(*use, KeyType.AES)) for use in ((MechanismType.HKDF_DERIVE, "derive"), (NO_PAD, "unwrap"))
@@ -101,7 +101,7 @@ def test_derived_and_unwrapped_keys_count(small: Session) -> None:
             call(by, {Attribute.TOKEN: True})
 
 
-def test_a_session_key_becomes_persistent_if_there_is_room(small: Session) -> None:
+def test_a_session_key_becomes_persistent_if_there_is_room(small):
     _, private = new_pair(small)
     for _ in range(SMALL.keys):
         new_aes(small, TOKEN=True)
@@ -114,14 +114,14 @@ def test_a_session_key_becomes_persistent_if_there_is_room(small: Session) -> No
     assert small.attributes(private)[Attribute.TOKEN]
 
 
-def test_concurrent_keys_do_not_exceed_the_limit(open_small: Opener) -> None:
+def test_concurrent_keys_do_not_exceed_the_limit(open_small):
     sessions = [log_in(open_small(), name) for name in ("alice", "bob", "alice", "bob")]
     codes = in_threads(*[partial(new_aes, session, TOKEN=True) for session in sessions] * SMALL.keys)
     assert Counter(codes) == {None: SMALL.keys, ReturnCode.DEVICE_MEMORY: 3 * SMALL.keys}
     assert counts(open_small()) == (SMALL.keys, 0)
 
 
-def test_every_process_has_the_same_counts_and_labels(open_hsm: Callable[[], Hsm]) -> None:
+def test_every_process_has_the_same_counts_and_labels(open_hsm):
     rng, machines, labels = random.Random(7), [open_hsm(), open_hsm()], {}
     sessions = [log_in(hsm, "alice") for hsm in machines]
     for _ in range(60):
@@ -150,7 +150,7 @@ def hsm1(quick_passwords: None) -> Hsm:
     return hsm
 
 
-def test_hsm1_has_only_fips_mode(hsm1: Hsm, tmp_path: Path) -> None:
+def test_hsm1_has_only_fips_mode(hsm1, tmp_path):
     assert hsm1.settings == Settings(Mode.FIPS, hsm_type=HsmType.HSM1_MEDIUM)
     users = {"admin_password": PASSWORDS["admin"], "user": "alice", "password": PASSWORDS["alice"]}
     with refused(ReturnCode.ARGUMENTS_BAD, "hsm1.medium", "mode non-fips", "has fips"):
@@ -158,7 +158,7 @@ def test_hsm1_has_only_fips_mode(hsm1: Hsm, tmp_path: Path) -> None:
     assert not (tmp_path / "other").exists()
 
 
-def test_the_type_stays_when_settings_change(hsm1: Hsm) -> None:
+def test_the_type_stays_when_settings_change(hsm1):
     admin = log_in(hsm1, "admin")
     admin.configure(clear_extraction=True, implicit_import=False)
     assert hsm1.settings.hsm_type is HsmType.HSM1_MEDIUM
@@ -171,9 +171,7 @@ FIXED: list[Template] = [{Attribute.ID: b"new"}, {Attribute.DERIVE: True}, {Attr
 
 @pytest.mark.parametrize("token", [False, True])
 @pytest.mark.parametrize("change", FIXED, ids=lambda change: next(iter(change)).name)
-def test_hsm1_does_not_change_id_derive_or_extractable(
-    hsm1: Hsm, session: Session, token: bool, change: Template
-) -> None:
+def test_hsm1_does_not_change_id_derive_or_extractable(hsm1, session, token, change):
     old = log_in(hsm1, "alice")
     (name,) = change
     for handle in (new_aes(old, TOKEN=token), new_pair(old, TOKEN=token)[1]):
@@ -190,7 +188,7 @@ def test_hsm1_does_not_change_id_derive_or_extractable(
     assert session.attributes(newer)[name] == change[name]
 
 
-def test_hsm1_has_no_ml_dsa(hsm1: Hsm) -> None:
+def test_hsm1_has_no_ml_dsa(hsm1):
     session = log_in(hsm1, "alice")
     with refused(ReturnCode.KEY_TYPE_INCONSISTENT, "ML-DSA", "hsm2m.medium only"):
         session.generate_key_pair(MechanismType.ML_DSA_KEY_PAIR_GEN, {Attribute.PARAMETER_SET: 1}, {})
@@ -199,7 +197,7 @@ def test_hsm1_has_no_ml_dsa(hsm1: Hsm) -> None:
     assert session.find({}) == []
 
 
-def test_hsm1_has_no_mutual_tls(hsm1: Hsm) -> None:
+def test_hsm1_has_no_mutual_tls(hsm1):
     admin = log_in(hsm1, "admin")
     assert admin.quorum_values() == {Service.USER: 1, Service.QUORUM: 1}
     with refused(ReturnCode.ARGUMENTS_BAD, "cluster", "user, quorum have"):
@@ -219,7 +217,7 @@ def test_hsm1_has_no_mutual_tls(hsm1: Hsm) -> None:
 
 @pytest.mark.soak
 @pytest.mark.timeout(600)
-def test_full_hsm_holds_the_documented_number_of_keys(home: Path) -> None:
+def test_full_hsm_holds_the_documented_number_of_keys(home):
     profile: Profile = PROFILES[HsmType.HSM2M_MEDIUM]
     hsm = open_home(home)
     session = log_in(hsm, "alice")

@@ -1,11 +1,9 @@
 """Certificates that programs keep in the HSM."""
 
-from collections.abc import Callable
-
 import pytest
 from conftest import log_in
 
-from bridge.engine import Hsm, ReturnCode, Session
+from bridge.engine import ReturnCode
 from bridge.engine.limits import MAX_CERTIFICATES
 from bridge.engine.objects import Certificate
 from engine.keys import refused
@@ -13,9 +11,7 @@ from engine.keys import refused
 NEW = Certificate(0, b"value", b"subject", label="first", id=b"\x01")
 
 
-def test_certificates_persist_and_are_read_without_login(
-    session: Session, bob: Session, open_hsm: Callable[[], Hsm]
-) -> None:
+def test_certificates_persist_and_are_read_without_login(session, bob, open_hsm):
     handle = session.put_certificate(NEW)
     bob.put_certificate(Certificate(handle, b"value", b"subject", label="second"))
     expected = [Certificate(handle, b"value", b"subject", label="second")]
@@ -39,12 +35,12 @@ def test_certificates_persist_and_are_read_without_login(
     ],
     ids=["no value", "no subject", "long value", "long id", "long label"],
 )
-def test_missing_or_long_fields_are_refused(session: Session, wrong: Certificate, code: ReturnCode) -> None:
+def test_missing_or_long_fields_are_refused(session, wrong, code):
     with refused(code):
         session.put_certificate(wrong)
 
 
-def test_there_are_sixty_at_most_and_only_crypto_users_change_them(hsm: Hsm, session: Session) -> None:
+def test_there_are_sixty_at_most_and_only_crypto_users_change_them(hsm, session):
     for _ in range(MAX_CERTIFICATES):
         session.put_certificate(NEW)
     with refused(ReturnCode.DEVICE_MEMORY):

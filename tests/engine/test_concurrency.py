@@ -12,7 +12,7 @@ def rsa(session: Session, bits: int) -> tuple[int, int]:
     return session.generate_key_pair(MechanismType.RSA_PKCS_KEY_PAIR_GEN, {Attribute.MODULUS_BITS: bits}, {})
 
 
-def test_rsa_generation_blocks_only_keys_of_the_same_size(session: Session) -> None:
+def test_rsa_generation_blocks_only_keys_of_the_same_size(session):
     with ThreadPoolExecutor(1) as pool:
         with ExitStack() as generating:
             for _ in range(processor_count()):

@@ -9,7 +9,7 @@ from Cryptodome.Hash import CMAC
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from bridge.engine import Attribute, KeyType, MechanismType, ReturnCode, Session
-from bridge.engine.curves import CURVES, Curve
+from bridge.engine.curves import CURVES
 from bridge.engine.parameters import CounterKdf, Ecdh, Hkdf, Parameter
 from engine.keys import Template, flipped, import_secret, private_info, public_info, refused, software_rsa, value_of
 from engine.operations import parameter_of
@@ -42,7 +42,7 @@ def x963(name: str, shared: bytes, info: bytes, length: int) -> bytes:
 
 
 @pytest.mark.parametrize("curve", CURVES, ids=lambda curve: curve.name)
-def test_ecdh_returns_the_end_of_the_secret_or_its_x963_derivation(session: Session, curve: Curve) -> None:
+def test_ecdh_returns_the_end_of_the_secret_or_its_x963_derivation(session, curve):
     mine, theirs = (ec.generate_private_key(curve.curve) for _ in range(2))
     shared = theirs.exchange(ec.ECDH(), mine.public_key())
     base, peer = import_base(session, mine), public_info(theirs.public_key())
@@ -56,7 +56,7 @@ def test_ecdh_returns_the_end_of_the_secret_or_its_x963_derivation(session: Sess
             assert derive(session, base, ECDH, Ecdh(number, info, peer), length) == x963(name, shared, info, length)
 
 
-def test_ecdh_requires_a_public_key_on_its_own_curve(session: Session) -> None:
+def test_ecdh_requires_a_public_key_on_its_own_curve(session):
     base = import_base(session, P256)
     others = ec.generate_private_key(ec.SECP384R1()), ec.generate_private_key(ec.SECP256K1()), software_rsa()
     off_curve = flipped(public_info(P256.public_key()))
@@ -66,7 +66,7 @@ def test_ecdh_requires_a_public_key_on_its_own_curve(session: Session) -> None:
                 session.derive(base, ECDH, template(16), Ecdh(number, b"", peer))
 
 
-def test_ecdh_refuses_other_parameters(session: Session) -> None:
+def test_ecdh_refuses_other_parameters(session):
     base, peer = import_base(session, P256), public_info(P256.public_key())
     for number in (0, 3, 4, 9, 2**32 - 1):
         with refused(ReturnCode.MECHANISM_PARAM_INVALID, f"no KDF {number}"):
@@ -82,7 +82,7 @@ def counter_kdf(key: bytes, bits: int, prefix: bytes, suffix: bytes, length: int
 
 
 @pytest.mark.parametrize(("key_length", "bits"), [(16, 8), (24, 16), (32, 24), (16, 32)])
-def test_counter_kdf_agrees_with_pycryptodomex(session: Session, key_length: int, bits: int) -> None:
+def test_counter_kdf_agrees_with_pycryptodomex(session, key_length, bits):
     rng = random.Random(bits)
     key = rng.randbytes(key_length)
     base = import_secret(session, key)
@@ -92,7 +92,7 @@ def test_counter_kdf_agrees_with_pycryptodomex(session: Session, key_length: int
             assert derive(session, base, COUNTER_KDF, CounterKdf(bits, prefix, suffix), length) == expected
 
 
-def test_counter_kdf_matches_the_nist_vector(session: Session) -> None:
+def test_counter_kdf_matches_the_nist_vector(session):
     """CAVS 14.4, KDF SP 800-108, CMAC_AES128, counter of 8 bits before the fixed input, count 10."""
     base = import_secret(session, bytes.fromhex("682e814d872397eba71170a693514904"))
     fixed = (
@@ -104,7 +104,7 @@ def test_counter_kdf_matches_the_nist_vector(session: Session) -> None:
 
 
 @pytest.mark.parametrize(("key_type", "length"), [(KeyType.AES, 32), (KeyType.DES3, 24), (KeyType.GENERIC_SECRET, 5)])
-def test_every_type_of_secret_key_can_be_derived(session: Session, key_type: KeyType, length: int) -> None:
+def test_every_type_of_secret_key_can_be_derived(session, key_type, length):
     base = import_secret(session, bytes(16))
     given: Template = {Attribute.KEY_TYPE: key_type, Attribute.VALUE_LEN: length}
     handle = session.derive(base, COUNTER_KDF, given, CounterKdf(8, b"a", b"b"))
@@ -113,7 +113,7 @@ def test_every_type_of_secret_key_can_be_derived(session: Session, key_type: Key
 
 
 @pytest.mark.parametrize("bits", [0, 1, 7, 12, 40, 64])
-def test_counter_kdf_refuses_other_counters(session: Session, bits: int) -> None:
+def test_counter_kdf_refuses_other_counters(session, bits):
     with refused(ReturnCode.MECHANISM_PARAM_INVALID, "8, 16, 24 or 32", str(bits)):
         session.derive(import_secret(session, bytes(16)), COUNTER_KDF, template(16), CounterKdf(bits, b"", b""))
 
@@ -128,7 +128,7 @@ def test_counter_kdf_refuses_other_counters(session: Session, bits: int) -> None
     ],
     ids=["ECDH", "counter KDF", "HKDF", "labelled KDF"],
 )
-def test_kdfs_make_1_to_800_bytes(session: Session, number: int, parameter: Parameter) -> None:
+def test_kdfs_make_1_to_800_bytes(session, number, parameter):
     base = import_base(session, P256) if number == ECDH else import_secret(session, bytes(16))
     for length in (0, 801, 2**40):
         with refused(ReturnCode.KEY_SIZE_RANGE, "800", str(length)):
@@ -139,7 +139,7 @@ def test_kdfs_make_1_to_800_bytes(session: Session, number: int, parameter: Para
         session.derive(base, number, template(None), parameter)
 
 
-def test_hkdf_refuses_unknown_hashes(session: Session) -> None:
+def test_hkdf_refuses_unknown_hashes(session):
     with refused(ReturnCode.MECHANISM_PARAM_INVALID, "SHA-512"):
         session.derive(
             import_secret(session, bytes(16)), MechanismType.HKDF_DERIVE, template(16), Hkdf(0x2B0, b"", b"")

@@ -7,8 +7,8 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature, encode_dss_signature
 from cryptography.hazmat.primitives.serialization import load_der_public_key
 
-from bridge.engine import Attribute, MechanismType, ReturnCode, Session
-from bridge.engine.curves import CURVES, Curve
+from bridge.engine import Attribute, MechanismType, ReturnCode
+from bridge.engine.curves import CURVES
 from engine import ecdsa_by_hand
 from engine.ecdsa_by_hand import ORDERS
 from engine.keys import flipped, import_both, new_pair, refused
@@ -20,7 +20,7 @@ LENGTHS = (0, 1, 20, 27, 28, 29, 31, 32, 33, 47, 48, 49, 63, 64)
 
 
 @CURVE
-def test_generated_halves_belong_together(session: Session, curve: Curve) -> None:
+def test_generated_halves_belong_together(session, curve):
     public, private = (session.attributes(handle) for handle in new_pair(session, curve.params))
     for name in (Attribute.PUBLIC_KEY_INFO, Attribute.EC_POINT, Attribute.EC_PARAMS, Attribute.CHECK_VALUE):
         assert public[name] == private[name]
@@ -31,7 +31,7 @@ def test_generated_halves_belong_together(session: Session, curve: Curve) -> Non
 
 
 @CURVE
-def test_digests_of_every_length_satisfy_the_ecdsa_equation(session: Session, curve: Curve) -> None:
+def test_digests_of_every_length_satisfy_the_ecdsa_equation(session, curve):
     rng, order = random.Random(curve.name), ORDERS[curve.name]
     secret = rng.randrange(1, order)
     public, private = import_both(session, ec.derive_private_key(secret, curve.curve))
@@ -46,7 +46,7 @@ def test_digests_of_every_length_satisfy_the_ecdsa_equation(session: Session, cu
             session.verify(public, ECDSA, other, signature)
 
 
-def test_digest_of_65_bytes_is_refused(session: Session) -> None:
+def test_digest_of_65_bytes_is_refused(session):
     public, private = new_pair(session)
     with refused(ReturnCode.DATA_LEN_RANGE, "64", "65"):
         session.sign(private, ECDSA, bytes(65))
@@ -57,7 +57,7 @@ def test_digest_of_65_bytes_is_refused(session: Session) -> None:
 @pytest.mark.parametrize(
     "signature", [b"", b"\x30", bytes(64), b"\x30\x06\x02\x01\x01\x02\x01", b"\x30\x07\x02\x01\x01\x02\x01\x01\x00"]
 )
-def test_malformed_and_wrong_signatures_have_different_codes(session: Session, signature: bytes) -> None:
+def test_malformed_and_wrong_signatures_have_different_codes(session, signature):
     public, _ = new_pair(session)
     with refused(ReturnCode.SIGNATURE_LEN_RANGE, "DER"):
         session.verify(public, ECDSA, bytes(32), signature)
@@ -65,18 +65,18 @@ def test_malformed_and_wrong_signatures_have_different_codes(session: Session, s
         session.verify(public, ECDSA, bytes(32), encode_dss_signature(1, 1))
 
 
-def test_nonce_is_never_reused(session: Session) -> None:
+def test_nonce_is_never_reused(session):
     _, private = new_pair(session)
     nonces = {decode_dss_signature(session.sign(private, ECDSA, bytes(32)))[0] for _ in range(50)}
     assert len(nonces) == 50
 
 
 @pytest.mark.parametrize("params", [b"", b"\x06\x00", CURVES[1].params + b"\x00", CURVES[1].params[:-1], b"\x05\x00"])
-def test_unknown_curve_is_refused(session: Session, params: bytes) -> None:
+def test_unknown_curve_is_refused(session, params):
     with refused(ReturnCode.CURVE_NOT_SUPPORTED, "secp256r1"):
         new_pair(session, params)
 
 
-def test_generation_requires_a_curve(session: Session) -> None:
+def test_generation_requires_a_curve(session):
     with refused(ReturnCode.TEMPLATE_INCOMPLETE, "EC_PARAMS"):
         session.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, {}, {})

@@ -19,7 +19,7 @@ def import_seed(session: Session, seed: bytes) -> tuple[int, int]:
     return import_both(session, Ed25519PrivateKey.from_private_bytes(seed))
 
 
-def test_ed25519ph_matches_rfc_8032_section_7_3(session: Session) -> None:
+def test_ed25519ph_matches_rfc_8032_section_7_3(session):
     seed = bytes.fromhex("833fe62409237b9d62ec77587520911e9a759cec1d19755b7da901b96dca3d42")
     public, private = import_seed(session, seed)
     signature = bytes.fromhex(
@@ -32,7 +32,7 @@ def test_ed25519ph_matches_rfc_8032_section_7_3(session: Session) -> None:
 
 
 @pytest.mark.parametrize("template", [{}, {Attribute.EC_PARAMS: ED25519_PARAMS}], ids=["default", "named"])
-def test_generated_pair_signs(session: Session, template: dict[Attribute, bytes]) -> None:
+def test_generated_pair_signs(session, template):
     public, private = session.generate_key_pair(GENERATE, dict(template), {})
     attributes = session.attributes(public)
     assert attributes[Attribute.KEY_TYPE] == session.attributes(private)[Attribute.KEY_TYPE] == KeyType.EC_EDWARDS
@@ -40,14 +40,14 @@ def test_generated_pair_signs(session: Session, template: dict[Attribute, bytes]
     key.verify(session.sign(private, EDDSA, b"data", PURE), b"data")
 
 
-def test_other_curves_are_refused(session: Session) -> None:
+def test_other_curves_are_refused(session):
     for params in (b"", CURVES[1].params, bytes.fromhex("06032b6571")):
         with refused(ReturnCode.CURVE_NOT_SUPPORTED, "Ed25519"):
             session.generate_key_pair(GENERATE, {Attribute.EC_PARAMS: params}, {})
 
 
 @pytest.mark.parametrize("parameter", [PURE, PREHASHED], ids=["pure", "prehashed"])
-def test_wrong_signatures_are_refused(session: Session, parameter: Eddsa) -> None:
+def test_wrong_signatures_are_refused(session, parameter):
     public, private = import_seed(session, bytes(32))
     signature = session.sign(private, EDDSA, bytes(64), parameter)
     for position in (0, 15, 31, 32, 47, 63):
@@ -64,7 +64,7 @@ def test_wrong_signatures_are_refused(session: Session, parameter: Eddsa) -> Non
             session.verify(public, EDDSA, bytes(64), bytes(length), parameter)
 
 
-def test_ed25519ph_requires_a_64_byte_digest(session: Session) -> None:
+def test_ed25519ph_requires_a_64_byte_digest(session):
     public, private = import_seed(session, bytes(32))
     for length in (0, 32, 63, 65):
         with refused(ReturnCode.DATA_LEN_RANGE, "64", str(length)):
@@ -75,7 +75,7 @@ def test_ed25519ph_requires_a_64_byte_digest(session: Session) -> None:
         session.sign(private, EDDSA, bytes(64), Eddsa(2))
 
 
-def test_a_message_has_at_most_16000_bytes(session: Session) -> None:
+def test_a_message_has_at_most_16000_bytes(session):
     public, private = session.generate_key_pair(GENERATE, {}, {})
     signature = session.sign(private, EDDSA, bytes(16_000), PURE)
     session.verify(public, EDDSA, bytes(16_000), signature, PURE)
@@ -85,7 +85,7 @@ def test_a_message_has_at_most_16000_bytes(session: Session) -> None:
         session.verify(public, EDDSA, bytes(16_001), signature, PURE)
 
 
-def test_a_private_key_may_carry_its_public_half(session: Session) -> None:
+def test_a_private_key_may_carry_its_public_half(session):
     """RFC 8410, section 10.3, prints such a key; BouncyCastle writes all keys so."""
     printed = (
         "3072020101300506032b657004220420d4ee72dbf913584ad5b6d8f1f769f8ad3afe7c28cbf1d4fbe097a88f44755842"

@@ -6,8 +6,8 @@ import pytest
 from conftest import PASSWORDS, log_in
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from bridge.engine import Attribute, Hsm, KeyType, MechanismType, ObjectClass, ReturnCode, Session
-from bridge.engine.curves import CURVES, Curve
+from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode, Session
+from bridge.engine.curves import CURVES
 from bridge.engine.parameters import Ecdh
 from bridge.engine.settings import Mode
 from engine.keys import NO_PAD, import_both, private_info, refused, software_rsa
@@ -26,7 +26,7 @@ def fips(quick_passwords: None) -> Session:
     return log_in(hsm, "alice")
 
 
-def test_hsm_info_reports_the_mode_and_that_it_is_emulated(fips: Session, session: Session) -> None:
+def test_hsm_info_reports_the_mode_and_that_it_is_emulated(fips, session):
     assert fips.hsm_info()["fips-state"] == "2 [FIPS mode with single factor authentication]"
     info = session.hsm_info()
     assert info["fips-state"] == "0 [non-FIPS mode with single factor authentication]"
@@ -44,7 +44,7 @@ DECRYPT_DES3 = [use for use in uses() if (use.operation, use.key_type) == ("decr
 
 
 @pytest.mark.parametrize("use", [use for use in uses() if use not in DECRYPT_DES3], ids=str)
-def test_only_banned_operations_are_refused(fips: Session, use: Use) -> None:
+def test_only_banned_operations_are_refused(fips, use):
     if use.key_type is KeyType.EC_EDWARDS:
         with refused(ReturnCode.KEY_TYPE_INCONSISTENT, "FIPS mode", "Ed25519"):
             new_key(fips, use.key_type, use.object_class)
@@ -56,7 +56,7 @@ def test_only_banned_operations_are_refused(fips: Session, use: Use) -> None:
         prepare(fips, use)(new_key(fips, use.key_type, use.object_class), {})
 
 
-def test_banned_keys_are_not_generated(fips: Session) -> None:
+def test_banned_keys_are_not_generated(fips):
     with refused(ReturnCode.MECHANISM_INVALID, "FIPS mode", "DES3_KEY_GEN"):
         fips.generate_key(MechanismType.DES3_KEY_GEN, {})
     with refused(ReturnCode.MECHANISM_INVALID, "FIPS mode", "EC_EDWARDS_KEY_PAIR_GEN"):
@@ -64,13 +64,13 @@ def test_banned_keys_are_not_generated(fips: Session) -> None:
 
 
 @pytest.mark.parametrize("use", DECRYPT_DES3, ids=str)
-def test_triple_des_still_decrypts(fips: Session, session: Session, use: Use) -> None:
+def test_triple_des_still_decrypts(fips, session, use):
     data, parameter = bytes(range(32)), parameter_of(use.mechanism)
     encrypted = session.encrypt(new_key(session, use.key_type, SECRET), use.mechanism, data, parameter)
     assert fips.decrypt(new_key(fips, use.key_type, SECRET), use.mechanism, encrypted, parameter) == data
 
 
-def test_triple_des_keys_are_unwrapped(fips: Session) -> None:
+def test_triple_des_keys_are_unwrapped(fips):
     wrapping = new_key(fips, KeyType.AES, SECRET)
     wrapped = fips.wrap(wrapping, NO_PAD, new_key(fips, KeyType.DES3, SECRET))
     key = fips.unwrap(wrapping, NO_PAD, wrapped, {Attribute.CLASS: SECRET, Attribute.KEY_TYPE: KeyType.DES3})
@@ -79,7 +79,7 @@ def test_triple_des_keys_are_unwrapped(fips: Session) -> None:
 
 
 @pytest.mark.parametrize("curve", CURVES, ids=lambda curve: curve.name)
-def test_ecdsa_does_not_sign_a_hash_that_is_weaker_than_the_key(fips: Session, session: Session, curve: Curve) -> None:
+def test_ecdsa_does_not_sign_a_hash_that_is_weaker_than_the_key(fips, session, curve):
     key, bits = ec.generate_private_key(curve.curve), min(curve.curve.key_size, 512)
     (public, private), (_, elsewhere) = import_both(fips, key), import_both(session, key)
     for hash_bits in (160, 224, 256, 384, 512, 160):
@@ -93,7 +93,7 @@ def test_ecdsa_does_not_sign_a_hash_that_is_weaker_than_the_key(fips: Session, s
         fips.verify(public, MechanismType.ECDSA, digest, session.sign(elsewhere, MechanismType.ECDSA, digest))
 
 
-def test_short_secrets_and_small_rsa_keys_are_refused(fips: Session, session: Session) -> None:
+def test_short_secrets_and_small_rsa_keys_are_refused(fips, session):
     generic = MechanismType.GENERIC_SECRET_KEY_GEN
     with refused(ReturnCode.MECHANISM_INVALID, "FIPS mode", "112 bits"):
         fips.generate_key(generic, {Attribute.VALUE_LEN: 13})
@@ -103,7 +103,7 @@ def test_short_secrets_and_small_rsa_keys_are_refused(fips: Session, session: Se
         fips.import_key({Attribute.PRIVATE_KEY_INFO: private_info(software_rsa(1536))})
 
 
-def test_ecdh_without_a_kdf_must_be_enabled(hsm: Hsm, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_ecdh_without_a_kdf_must_be_enabled(hsm, monkeypatch):
     session = log_in(hsm, "alice")
     ecdh = MechanismType.ECDH1_DERIVE
     key = new_key(session, KeyType.EC, ObjectClass.PRIVATE_KEY, {Attribute.EXTRACTABLE: False})
@@ -123,7 +123,7 @@ def test_ecdh_without_a_kdf_must_be_enabled(hsm: Hsm, monkeypatch: pytest.Monkey
         session.derive_value(key, ecdh, derived_template(), replace(plain, kdf=6))
 
 
-def test_a_derive_template_keeps_the_secret_of_ecdh_in_the_hsm(hsm: Hsm, session: Session) -> None:
+def test_a_derive_template_keeps_the_secret_of_ecdh_in_the_hsm(hsm, session):
     hsm.configure(ecdh_without_kdf=True)
     inside = {Attribute.DERIVE_TEMPLATE: ((Attribute.EXTRACTABLE, False),)}
     key = new_key(session, KeyType.EC, ObjectClass.PRIVATE_KEY, inside)

@@ -3,7 +3,7 @@
 import pytest
 from Cryptodome.Cipher import AES
 
-from bridge.engine import MechanismType, ReturnCode, Session
+from bridge.engine import MechanismType, ReturnCode
 from bridge.engine.parameters import Gcm
 from engine.keys import AES_KEY, flipped, import_secret, refused
 
@@ -18,14 +18,14 @@ def seal(key: bytes, iv: bytes, aad: bytes, data: bytes) -> bytes:
     return b"".join(cipher.encrypt_and_digest(data))
 
 
-def test_every_encryption_gets_a_new_iv_from_the_hsm(session: Session) -> None:
+def test_every_encryption_gets_a_new_iv_from_the_hsm(session):
     handle = import_secret(session, bytes(16))
     ivs = {session.encrypt(handle, SEAL, b"", Gcm(bytes(12), b""))[:12] for _ in range(200)}
     assert len(ivs) == 200
     assert bytes(12) not in ivs
 
 
-def test_every_change_is_refused_with_the_same_message(session: Session) -> None:
+def test_every_change_is_refused_with_the_same_message(session):
     handle, other = import_secret(session, bytes(16)), import_secret(session, bytes(15) + b"1")
     result = session.encrypt(handle, SEAL, bytes(40), Gcm(b"", b"aad"))
     assert result[12:] == seal(bytes(16), result[:12], b"aad", bytes(40))
@@ -39,7 +39,7 @@ def test_every_change_is_refused_with_the_same_message(session: Session) -> None
     assert len(messages) == 1
 
 
-def test_decryption_has_the_same_limit_as_encryption(session: Session) -> None:
+def test_decryption_has_the_same_limit_as_encryption(session):
     """tests/facts/java/GcmOfTooMuch.java proves the limit of encryption."""
     handle = import_secret(session, bytes(16))
     too_long = seal(bytes(16), bytes(12), b"", bytes(LIMIT + 1))
@@ -51,7 +51,7 @@ def test_decryption_has_the_same_limit_as_encryption(session: Session) -> None:
         session.unwrap(handle, OPEN, too_long, AES_KEY, Gcm(bytes(12), b""))
 
 
-def test_data_shorter_than_iv_and_tag_is_refused(session: Session) -> None:
+def test_data_shorter_than_iv_and_tag_is_refused(session):
     handle = import_secret(session, bytes(16))
     for length in (0, 1, 15):
         with refused(ReturnCode.ENCRYPTED_DATA_LEN_RANGE, "tag of 16 bytes", str(length)):
@@ -62,7 +62,7 @@ def test_data_shorter_than_iv_and_tag_is_refused(session: Session) -> None:
 
 
 @pytest.mark.parametrize("bits", [0, 32, 64, 96, 104, 120, 127, 129, 2**32 - 1])
-def test_tags_have_128_bits(session: Session, bits: int) -> None:
+def test_tags_have_128_bits(session, bits):
     handle = import_secret(session, bytes(16))
     with refused(ReturnCode.MECHANISM_PARAM_INVALID, "128", str(bits)):
         session.encrypt(handle, SEAL, b"data", Gcm(b"", b"", bits))
@@ -70,7 +70,7 @@ def test_tags_have_128_bits(session: Session, bits: int) -> None:
         session.decrypt(handle, OPEN, bytes(40), Gcm(bytes(12), b"", bits))
 
 
-def test_decryption_needs_an_iv_and_encryption_refuses_a_foreign_one(session: Session) -> None:
+def test_decryption_needs_an_iv_and_encryption_refuses_a_foreign_one(session):
     handle = import_secret(session, bytes(16))
     with refused(ReturnCode.MECHANISM_PARAM_INVALID, "IV"):
         session.decrypt(handle, OPEN, bytes(40), Gcm(b"", b""))
@@ -78,7 +78,7 @@ def test_decryption_needs_an_iv_and_encryption_refuses_a_foreign_one(session: Se
         session.encrypt(handle, OPEN, bytes(40), Gcm(bytes(12), b""))
 
 
-def test_iv_made_in_advance_encrypts_once(session: Session) -> None:
+def test_iv_made_in_advance_encrypts_once(session):
     handle = import_secret(session, bytes(16))
     parameter = Gcm(session.make_iv(), b"aad")
     with refused(ReturnCode.DATA_LEN_RANGE):

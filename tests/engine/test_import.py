@@ -10,13 +10,11 @@ from cryptography.hazmat.primitives.serialization import BestAvailableEncryption
 
 from bridge.engine import (
     Attribute,
-    Hsm,
     HsmError,
     KeyType,
     MechanismType,
     ObjectClass,
     ReturnCode,
-    Session,
     SessionRules,
 )
 from engine.keys import (
@@ -33,7 +31,7 @@ from engine.keys import (
     software_rsa,
 )
 from engine.odd_encodings import NULL, RSA, der, integer, pkcs1, pkcs8
-from engine.operations import Use, import_template, parameter_of, perform, uses
+from engine.operations import import_template, parameter_of, perform, uses
 
 PRIVATE, PUBLIC, VALUE = Attribute.PRIVATE_KEY_INFO, Attribute.PUBLIC_KEY_INFO, Attribute.VALUE
 SIGNING = (MechanismType.RSA_PKCS, MechanismType.ECDSA, MechanismType.EDDSA, MechanismType.ML_DSA)
@@ -41,7 +39,7 @@ EC_KEY = ec.derive_private_key(0x1234567890ABCDEF, ec.SECP256R1())
 
 
 @pytest.mark.parametrize("bits", [2048, 3072])
-def test_imported_rsa_pair_keeps_its_numbers(session: Session, bits: int) -> None:
+def test_imported_rsa_pair_keeps_its_numbers(session, bits):
     key = software_rsa(bits)
     for handle in import_both(session, key):
         attributes = session.attributes(handle)
@@ -50,7 +48,7 @@ def test_imported_rsa_pair_keeps_its_numbers(session: Session, bits: int) -> Non
         assert attributes[Attribute.LOCAL] is False
 
 
-def test_a_private_key_may_come_with_its_public_half(session: Session) -> None:
+def test_a_private_key_may_come_with_its_public_half(session):
     info = public_info(EC_KEY.public_key())
     handle = session.import_key({PRIVATE: private_info(EC_KEY), PUBLIC: info})
     assert session.attributes(handle)[PUBLIC] == info
@@ -60,7 +58,7 @@ def test_a_private_key_may_come_with_its_public_half(session: Session) -> None:
 
 
 @pytest.mark.parametrize("length", [0, 1, 15, 17, 31, 33, 64, 10_000])
-def test_aes_keys_of_other_lengths_are_refused(session: Session, length: int) -> None:
+def test_aes_keys_of_other_lengths_are_refused(session, length):
     with refused(ReturnCode.KEY_SIZE_RANGE, "128, 192 or 256"):
         session.import_key({VALUE: bytes(length)})
     with refused(ReturnCode.KEY_SIZE_RANGE, "128, 192 or 256"):
@@ -68,7 +66,7 @@ def test_aes_keys_of_other_lengths_are_refused(session: Session, length: int) ->
 
 
 @pytest.mark.parametrize("length", [1, 16, 800, 801, 5000])
-def test_imported_generic_secret_may_have_any_length(session: Session, length: int) -> None:
+def test_imported_generic_secret_may_have_any_length(session, length):
     value = random.Random(length).randbytes(length)
     attributes = session.attributes(import_secret(session, value, KeyType.GENERIC_SECRET))
     assert attributes[Attribute.KEY_TYPE] == KeyType.GENERIC_SECRET
@@ -77,7 +75,7 @@ def test_imported_generic_secret_may_have_any_length(session: Session, length: i
         import_secret(session, b"", KeyType.GENERIC_SECRET)
 
 
-def test_triple_des_keys_are_imported_unchanged(session: Session) -> None:
+def test_triple_des_keys_are_imported_unchanged(session):
     """Also with even parity, and with three equal keys: the check value is that of single DES then."""
     attributes = session.attributes(import_secret(session, bytes(24), KeyType.DES3))
     assert attributes[Attribute.CHECK_VALUE] == bytes.fromhex("8ca64d")
@@ -87,7 +85,7 @@ def test_triple_des_keys_are_imported_unchanged(session: Session) -> None:
             import_secret(session, bytes(length), KeyType.DES3)
 
 
-def test_template_must_match_the_type_and_class_of_the_value(session: Session) -> None:
+def test_template_must_match_the_type_and_class_of_the_value(session):
     for template in ({PRIVATE: private_info(EC_KEY)}, {PUBLIC: public_info(EC_KEY.public_key())}):
         session.import_key({**template, Attribute.KEY_TYPE: KeyType.EC})
         with refused(ReturnCode.KEY_TYPE_INCONSISTENT, "EC"):
@@ -96,7 +94,7 @@ def test_template_must_match_the_type_and_class_of_the_value(session: Session) -
             session.import_key({**template, Attribute.CLASS: ObjectClass.SECRET_KEY})
 
 
-def test_ed25519_keys_report_curve_and_point(session: Session) -> None:
+def test_ed25519_keys_report_curve_and_point(session):
     """The key pair of RFC 8032, section 7.1, test 1."""
     key = ed25519.Ed25519PrivateKey.from_private_bytes(
         bytes.fromhex("9d61b19deffd5a60ba844af492ec2cc44449c5697b326919703bac031cae7f60")
@@ -115,13 +113,13 @@ def test_ed25519_keys_report_curve_and_point(session: Session) -> None:
     [{}, {Attribute.LABEL: "x"}, {VALUE: bytes(16), PUBLIC: b""}, {VALUE: bytes(16), PRIVATE: b""}],
     ids=["nothing", "label", "value and public", "value and private"],
 )
-def test_import_requires_exactly_one_value(session: Session, template: dict[Attribute, bytes]) -> None:
+def test_import_requires_exactly_one_value(session, template):
     with refused(ReturnCode.TEMPLATE_INCOMPLETE, "exactly one"):
         session.import_key(template)
 
 
 @pytest.mark.parametrize("bits", [1024, 1536])
-def test_legacy_rsa_sizes_are_accepted_for_private_keys_only(session: Session, bits: int) -> None:
+def test_legacy_rsa_sizes_are_accepted_for_private_keys_only(session, bits):
     key, wrapping = software_rsa(bits), new_aes(session)
     signer = session.import_key({PRIVATE: private_info(key)})
     signature = session.sign(signer, MechanismType.RSA_PKCS, b"data")
@@ -134,14 +132,14 @@ def test_legacy_rsa_sizes_are_accepted_for_private_keys_only(session: Session, b
 
 
 @pytest.mark.parametrize("bits", [1280, 2056])
-def test_other_rsa_sizes_are_refused(session: Session, bits: int) -> None:
+def test_other_rsa_sizes_are_refused(session, bits):
     with refused(ReturnCode.KEY_SIZE_RANGE, str(bits), "1024 or 1536"):
         session.import_key({PRIVATE: private_info(software_rsa(bits))})
     with refused(ReturnCode.KEY_SIZE_RANGE, str(bits)):
         session.import_key({PUBLIC: public_info(software_rsa(bits).public_key())})
 
 
-def test_other_curves_are_refused(session: Session) -> None:
+def test_other_curves_are_refused(session):
     key = ec.generate_private_key(ec.BrainpoolP256R1())
     with refused(ReturnCode.CURVE_NOT_SUPPORTED, "brainpoolP256r1", "secp256r1"):
         session.import_key({PRIVATE: private_info(key)})
@@ -149,7 +147,7 @@ def test_other_curves_are_refused(session: Session) -> None:
         session.import_key({PUBLIC: public_info(key.public_key())})
 
 
-def test_other_key_types_are_refused(session: Session) -> None:
+def test_other_key_types_are_refused(session):
     dsa_key = dsa.generate_private_key(1024)  # noqa: S505
     for key in (ed448.Ed448PrivateKey.generate(), x25519.X25519PrivateKey.generate(), dsa_key):
         for template in ({PRIVATE: private_info(key)}, {PUBLIC: public_info(key.public_key())}):
@@ -157,7 +155,7 @@ def test_other_key_types_are_refused(session: Session) -> None:
                 session.import_key(template)
 
 
-def test_malformed_keys_are_refused(session: Session) -> None:
+def test_malformed_keys_are_refused(session):
     encrypted = EC_KEY.private_bytes(Encoding.DER, PrivateFormat.PKCS8, BestAvailableEncryption(b"passphrase"))
     for value in (b"", b"\x30", b"\x30\x80", b"text", bytes(1000), encrypted, public_info(EC_KEY.public_key())):
         with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "PKCS#8"):
@@ -167,14 +165,14 @@ def test_malformed_keys_are_refused(session: Session) -> None:
             session.import_key({PUBLIC: value})
 
 
-def test_rsa_key_with_a_wrong_prime_is_refused_without_showing_it(session: Session) -> None:
+def test_rsa_key_with_a_wrong_prime_is_refused_without_showing_it(session):
     prime = software_rsa().private_numbers().p.to_bytes(128)
     with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID) as refusal:
         session.import_key({PRIVATE: private_info(software_rsa()).replace(prime, flipped(prime, 100))})
     assert prime[:8].hex() not in refusal.message
 
 
-def test_rsa_key_with_a_composite_factor_is_refused_every_time(session: Session) -> None:
+def test_rsa_key_with_a_composite_factor_is_refused_every_time(session):
     p, q = software_rsa().private_numbers().p + 2, software_rsa().private_numbers().q
     d = pow(65537, -1, math.lcm(p - 1, q - 1))
     key = pkcs1(software_rsa(), n=p * q, d=d, p=p, dmp1=d % (p - 1), dmq1=d % (q - 1), iqmp=pow(q, -1, p))
@@ -186,7 +184,7 @@ def test_rsa_key_with_a_composite_factor_is_refused_every_time(session: Session)
 @pytest.mark.parametrize(
     "use", [use for use in uses() if use.operation in ("sign", "verify") and use.mechanism in SIGNING], ids=str
 )
-def test_damaged_key_is_refused_or_usable(session: Session, use: Use) -> None:
+def test_damaged_key_is_refused_or_usable(session, use):
     """With one wrong bit anywhere, the import or the use may raise HsmError, and nothing else."""
     ((attribute, whole),) = import_template(use.key_type, use.object_class).items()
     rng, parameter = random.Random(7), parameter_of(use.mechanism)
@@ -207,7 +205,7 @@ def test_damaged_key_is_refused_or_usable(session: Session, use: Use) -> None:
             )
 
 
-def test_import_of_several_keys_is_all_or_nothing(session: Session) -> None:
+def test_import_of_several_keys_is_all_or_nothing(session):
     good: Template = {VALUE: bytes(16), Attribute.TOKEN: True}
     with refused(ReturnCode.KEY_SIZE_RANGE):
         session.import_keys([good, {**good, VALUE: bytes(17)}])
@@ -217,7 +215,7 @@ def test_import_of_several_keys_is_all_or_nothing(session: Session) -> None:
     assert session.import_keys([]) == []
 
 
-def test_session_rules_can_forbid_imports(hsm: Hsm) -> None:
+def test_session_rules_can_forbid_imports(hsm):
     session = log_in(hsm, "alice", SessionRules(imports=False))
     for template in ({VALUE: bytes(16)}, {PRIVATE: private_info(EC_KEY)}):
         with refused(ReturnCode.ACTION_PROHIBITED):
@@ -225,19 +223,19 @@ def test_session_rules_can_forbid_imports(hsm: Hsm) -> None:
     assert session.find({}) == []
 
 
-def test_even_modulus_is_refused(session: Session) -> None:
+def test_even_modulus_is_refused(session):
     numbers = rsa.RSAPublicNumbers(65537, software_rsa().public_key().public_numbers().n - 1)
     with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "even"):
         session.import_key({PUBLIC: public_info(numbers.public_key())})
 
 
-def test_ec_point_may_be_compressed(session: Session) -> None:
+def test_ec_point_may_be_compressed(session):
     point = EC_KEY.public_key().public_bytes(Encoding.X962, PublicFormat.CompressedPoint)
     handle = session.import_key({PUBLIC: bytes.fromhex("3039301306072a8648ce3d020106082a8648ce3d030107032200") + point})
     assert session.attributes(handle)[PUBLIC] == public_info(EC_KEY.public_key())
 
 
-def test_huge_keys_and_exponents_are_refused(session: Session) -> None:
+def test_huge_keys_and_exponents_are_refused(session):
     """Huge numbers would keep the HSM busy for minutes."""
     for value in (PUBLIC, Attribute.PRIVATE_KEY_INFO):
         with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "16384 bytes"):
@@ -248,7 +246,7 @@ def test_huge_keys_and_exponents_are_refused(session: Session) -> None:
 
 
 @pytest.mark.parametrize("oid", ["06092a864886f70d010301", "06072a8648ce3e0201"])
-def test_diffie_hellman_key_is_refused_without_a_warning(session: Session, oid: str) -> None:
+def test_diffie_hellman_key_is_refused_without_a_warning(session, oid):
     """Warnings are errors in these tests; a program would print them."""
     algorithm = bytes.fromhex(oid) + der(0x30, integer(2**64 - 1), integer(2))
     public = der(0x30, der(0x30, algorithm), der(3, b"\0", integer(5)))
@@ -258,6 +256,6 @@ def test_diffie_hellman_key_is_refused_without_a_warning(session: Session, oid: 
 
 
 @pytest.mark.parametrize("number", [KeyType.RSA, KeyType.EC, KeyType.ML_DSA, 0x13, 2**40])
-def test_value_requires_a_secret_key_type(session: Session, number: int) -> None:
+def test_value_requires_a_secret_key_type(session, number):
     with refused(ReturnCode.KEY_TYPE_INCONSISTENT, "AES, triple DES or generic secret"):
         session.import_key({VALUE: bytes(24), Attribute.KEY_TYPE: number})

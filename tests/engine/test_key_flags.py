@@ -2,14 +2,13 @@
 
 import pytest
 
-from bridge.engine import Attribute, Hsm, KeyType, MechanismType, ObjectClass, ReturnCode, Session
+from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.attributes import KEY_TYPES, RULES
 from engine.keys import AES_KEY, NO_PAD, Template, refused
 from engine.operations import (
     GIVEN_FLAGS,
     SECRET,
     USAGE,
-    Use,
     derived_template,
     import_template,
     may_have,
@@ -25,13 +24,13 @@ USES = list(uses())
 NEW_KEY_USES = pytest.mark.parametrize("use", [use for use in USES if use.operation in ("unwrap", "derive")], ids=str)
 
 
-def test_the_table_has_every_operation() -> None:
+def test_the_table_has_every_operation():
     assert {use.operation for use in USES} == set(USAGE)
     assert len(USES) > 60
 
 
 @pytest.mark.parametrize("use", USES, ids=str)
-def test_operation_needs_its_usage_flag_and_no_other(session: Session, use: Use) -> None:
+def test_operation_needs_its_usage_flag_and_no_other(session, use):
     call, usage = prepare(session, use), USAGE[use.operation]
     flags = [flag for flag in GIVEN_FLAGS if may_have(use.object_class, flag)]
     for value in (True, False):
@@ -48,7 +47,7 @@ def test_operation_needs_its_usage_flag_and_no_other(session: Session, use: Use)
 
 
 @pytest.mark.parametrize("use", USES, ids=str)
-def test_keys_of_other_types_and_classes_are_refused(session: Session, use: Use) -> None:
+def test_keys_of_other_types_and_classes_are_refused(session, use):
     call = prepare(session, use)
     same = {other.key_type for other in USES if (other.mechanism, other.operation) == (use.mechanism, use.operation)}
     for key_type in KEY_TYPES:
@@ -65,7 +64,7 @@ def test_keys_of_other_types_and_classes_are_refused(session: Session, use: Use)
 
 
 @pytest.mark.parametrize("use", USES, ids=str)
-def test_a_parameter_of_another_class_is_refused(session: Session, use: Use) -> None:
+def test_a_parameter_of_another_class_is_refused(session, use):
     other = parameter_of(MechanismType.EDDSA if parameter_of(use.mechanism) is None else MechanismType.HKDF_DERIVE)
     if use.mechanism is MechanismType.HKDF_DERIVE:
         other = None
@@ -75,9 +74,7 @@ def test_a_parameter_of_another_class_is_refused(session: Session, use: Use) -> 
 
 
 @pytest.mark.parametrize("use", [use for use in USES if use.operation == "wrap"], ids=str)
-def test_only_extractable_and_wrap_with_trusted_prevent_wrapping(
-    hsm: Hsm, session: Session, admin: Session, use: Use
-) -> None:
+def test_only_extractable_and_wrap_with_trusted_prevent_wrapping(hsm, session, admin, use):
     plain = new_key(session, use.key_type, use.object_class)
     trusted = new_key(session, use.key_type, use.object_class, {Attribute.TOKEN: True})
     admin.set_attributes(trusted, {Attribute.TRUSTED: True})
@@ -102,7 +99,7 @@ def _wrap_refusal(attribute: Attribute, value: bool, *, trusted: bool) -> Return
 
 
 @NEW_KEY_USES
-def test_unwrapped_and_derived_keys_get_the_given_or_default_flags(session: Session, use: Use) -> None:
+def test_unwrapped_and_derived_keys_get_the_given_or_default_flags(session, use):
     call = prepare(session, use)
     base = new_key(session, use.key_type, use.object_class)
     defaults: Template = {name: RULES[name].default for name in GIVEN_FLAGS}
@@ -116,7 +113,7 @@ def test_unwrapped_and_derived_keys_get_the_given_or_default_flags(session: Sess
 
 
 @NEW_KEY_USES
-def test_unwrap_and_derive_templates_are_enforced(session: Session, use: Use) -> None:
+def test_unwrap_and_derive_templates_are_enforced(session, use):
     name = Attribute.UNWRAP_TEMPLATE if use.operation == "unwrap" else Attribute.DERIVE_TEMPLATE
     call = prepare(session, use)
     for attribute in GIVEN_FLAGS:
@@ -131,7 +128,7 @@ def test_unwrap_and_derive_templates_are_enforced(session: Session, use: Use) ->
 
 
 @pytest.mark.parametrize("attribute", GIVEN_FLAGS, ids=lambda attribute: attribute.name)
-def test_wrap_template_is_enforced(session: Session, attribute: Attribute) -> None:
+def test_wrap_template_is_enforced(session, attribute):
     for value in (True, False):
         if _wrap_refusal(attribute, value, trusted=False):
             continue
@@ -145,9 +142,7 @@ def test_wrap_template_is_enforced(session: Session, attribute: Attribute) -> No
 
 
 @pytest.mark.parametrize("attribute", GIVEN_FLAGS, ids=lambda attribute: attribute.name)
-def test_clear_extraction_needs_the_setting_and_an_extractable_key(
-    hsm: Hsm, session: Session, attribute: Attribute
-) -> None:
+def test_clear_extraction_needs_the_setting_and_an_extractable_key(hsm, session, attribute):
     for on in (False, True):
         hsm.configure(clear_extraction=on)
         for value in (True, False):
@@ -161,9 +156,7 @@ def test_clear_extraction_needs_the_setting_and_an_extractable_key(
 
 @pytest.mark.parametrize("sensitive", [True, False])
 @pytest.mark.parametrize("extractable", [True, False])
-def test_derived_key_inherits_its_history_and_unwrapped_key_has_none(
-    session: Session, sensitive: bool, extractable: bool
-) -> None:
+def test_derived_key_inherits_its_history_and_unwrapped_key_has_none(session, sensitive, extractable):
     given: Template = {Attribute.SENSITIVE: sensitive, Attribute.EXTRACTABLE: extractable}
     length: Template = {Attribute.VALUE_LEN: 32, Attribute.DERIVE: True}
     base = session.generate_key(MechanismType.AES_KEY_GEN, length | given)
@@ -178,12 +171,12 @@ def test_derived_key_inherits_its_history_and_unwrapped_key_has_none(
         assert attributes[Attribute.NEVER_EXTRACTABLE] is (known and not extractable)
 
 
-def test_public_key_is_always_exported(session: Session) -> None:
+def test_public_key_is_always_exported(session):
     public = new_key(session, KeyType.EC, ObjectClass.PUBLIC_KEY)
     assert session.export(public) == session.attributes(public)[Attribute.PUBLIC_KEY_INFO]
 
 
-def test_implicit_import_can_be_disabled(hsm: Hsm, session: Session) -> None:
+def test_implicit_import_can_be_disabled(hsm, session):
     secret, public = import_template(KeyType.AES, SECRET), import_template(KeyType.EC, ObjectClass.PUBLIC_KEY)
     private = import_template(KeyType.EC, ObjectClass.PRIVATE_KEY)
     for template in (secret, public, private):

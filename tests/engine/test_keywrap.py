@@ -4,7 +4,7 @@ import pytest
 from Cryptodome.Cipher import AES
 from Cryptodome.Util.Padding import pad
 
-from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode, Session
+from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.mechanisms import mechanism
 from engine.keys import (
     GENERIC_KEY,
@@ -24,7 +24,7 @@ ALL = (NO_PAD, PKCS5_PAD, ZERO_PAD)
 PRIVATE: Template = {Attribute.CLASS: ObjectClass.PRIVATE_KEY, Attribute.KEY_TYPE: KeyType.RSA}
 
 
-def test_pkcs5_padding_agrees_with_pycryptodomex(session: Session) -> None:
+def test_pkcs5_padding_agrees_with_pycryptodomex(session):
     handle = import_secret(session, bytes(16))
     for size in (1, 7, 8, 9, 15, 16, 17, 24, 33):
         value = bytes(range(size))
@@ -44,7 +44,7 @@ def test_pkcs5_padding_agrees_with_pycryptodomex(session: Session) -> None:
         "c867bdcdeac8aa291eb9612db671802b494832a90c4f7d2e84a75e48f72e8f72c7ac4d42ad76635c",
     ],
 )
-def test_keys_that_the_jdk_padded_to_16_bytes_are_unwrapped(session: Session, wrapped: str) -> None:
+def test_keys_that_the_jdk_padded_to_16_bytes_are_unwrapped(session, wrapped):
     """AES/KW/PKCS5Padding of SunJCE (JDK 17) with a zero key; the values are 00, 01, 02 and so on."""
     handle = session.unwrap(import_secret(session, bytes(16)), PKCS5_PAD, bytes.fromhex(wrapped), GENERIC_KEY)
     value = value_of(session, handle)
@@ -53,14 +53,14 @@ def test_keys_that_the_jdk_padded_to_16_bytes_are_unwrapped(session: Session, wr
 
 
 @pytest.mark.parametrize("number", ALL)
-def test_empty_payload_is_refused(number: MechanismType) -> None:
+def test_empty_payload_is_refused(number):
     wrap = mechanism(number).wrap
     with refused(ReturnCode.KEY_SIZE_RANGE):
         wrap(bytes(16), None, b"")
 
 
 @pytest.mark.parametrize("number", ALL)
-def test_every_change_is_refused_with_the_same_message(session: Session, number: MechanismType) -> None:
+def test_every_change_is_refused_with_the_same_message(session, number):
     handle, other = import_secret(session, bytes(16)), import_secret(session, bytes(15) + b"1")
     wrapped = session.wrap(handle, number, import_secret(session, bytes(24), KeyType.GENERIC_SECRET))
     messages = set()
@@ -78,7 +78,7 @@ def test_every_change_is_refused_with_the_same_message(session: Session, number:
     assert len(messages) == 1
 
 
-def test_each_padding_has_its_own_integrity_check(session: Session) -> None:
+def test_each_padding_has_its_own_integrity_check(session):
     handle = import_secret(session, bytes(16))
     target = import_secret(session, bytes(24), KeyType.GENERIC_SECRET)
     for made, read in ((NO_PAD, ZERO_PAD), (ZERO_PAD, NO_PAD), (NO_PAD, PKCS5_PAD), (PKCS5_PAD, ZERO_PAD)):
@@ -86,7 +86,7 @@ def test_each_padding_has_its_own_integrity_check(session: Session) -> None:
             session.unwrap(handle, read, session.wrap(handle, made, target), GENERIC_KEY)
 
 
-def test_unwrapped_value_must_match_the_template(session: Session) -> None:
+def test_unwrapped_value_must_match_the_template(session):
     handle = import_secret(session, bytes(16))
     _, private = import_both(session, software_rsa())
     wrapped = session.wrap(handle, ZERO_PAD, private)

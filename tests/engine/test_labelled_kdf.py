@@ -49,7 +49,7 @@ def by_openssl(prf: MechanismType, key: bytes, label: bytes, context: bytes, len
 
 
 @pytest.mark.parametrize("prf", [*HASHES, CMAC_PRF], ids=lambda prf: prf.name)
-def test_kdf_agrees_with_openssl(session: Session, prf: MechanismType) -> None:
+def test_kdf_agrees_with_openssl(session, prf):
     rng = random.Random(prf)
     for key_length, length, label, context in ((16, 1, b"a", b"b"), (32, 800, rng.randbytes(7), rng.randbytes(90))):
         key = rng.randbytes(key_length)
@@ -62,9 +62,7 @@ def test_kdf_agrees_with_openssl(session: Session, prf: MechanismType) -> None:
 @pytest.mark.parametrize("length_bits", [8, 16, 32, 64])
 @pytest.mark.parametrize("counter_bits", [16, 32])
 @pytest.mark.parametrize("prf", [HMAC, CMAC_PRF], ids=lambda prf: prf.name)
-def test_every_counter_and_length_width_follows_the_standard(
-    session: Session, prf: MechanismType, counter_bits: int, length_bits: int
-) -> None:
+def test_every_counter_and_length_width_follows_the_standard(session, prf, counter_bits, length_bits):
     rng = random.Random(f"{prf} {counter_bits} {length_bits}")
     key = rng.randbytes(24)
     base = new_base(session, prf, key)
@@ -75,7 +73,7 @@ def test_every_counter_and_length_width_follows_the_standard(
 
 
 @pytest.mark.parametrize("prf", HASHES, ids=lambda prf: prf.name)
-def test_base_key_has_1_to_800_bytes(session: Session, prf: MechanismType) -> None:
+def test_base_key_has_1_to_800_bytes(session, prf):
     for key in (random.Random(length).randbytes(length) for length in (1, 63, 64, 65, 128, 200, 800)):
         assert derive(session, new_base(session, prf, key), parameter(prf), 40) == by_hand(key, parameter(prf), 40)
     with refused(ReturnCode.KEY_SIZE_RANGE, "800", "801"):
@@ -97,7 +95,7 @@ def test_base_key_has_1_to_800_bytes(session: Session, prf: MechanismType) -> No
         (parameter(method=0), ["method 1", "method 0"]),
     ],
 )
-def test_other_parameters_are_refused(session: Session, wrong: LabelledKdf, texts: list[str]) -> None:
+def test_other_parameters_are_refused(session, wrong, texts):
     base = import_secret(session, bytes(32), KeyType.GENERIC_SECRET)
     before = session.find({})
     with refused(ReturnCode.MECHANISM_PARAM_INVALID, *texts):
@@ -106,13 +104,13 @@ def test_other_parameters_are_refused(session: Session, wrong: LabelledKdf, text
 
 
 @pytest.mark.parametrize("prf", HASHES, ids=lambda prf: prf.name)
-def test_hmac_also_derives_from_an_aes_key(session: Session, prf: MechanismType) -> None:
+def test_hmac_also_derives_from_an_aes_key(session, prf):
     """AWS's sample hmac_kdf does this."""
     key, given = bytes(range(32)), parameter(prf, b"label", b"context")
     assert derive(session, import_secret(session, key, KeyType.AES), given, 32) == by_hand(key, given, 32)
 
 
-def test_cmac_derives_from_aes_keys_alone(session: Session) -> None:
+def test_cmac_derives_from_aes_keys_alone(session):
     generic = import_secret(session, bytes(32), KeyType.GENERIC_SECRET)
     with refused(ReturnCode.KEY_TYPE_INCONSISTENT, "is generic secret"):
         session.derive(generic, KDF, secret(16), parameter(CMAC_PRF))

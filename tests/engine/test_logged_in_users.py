@@ -1,12 +1,11 @@
 """A user who is logged in to another session cannot be deleted or changed."""
 
 from collections.abc import Callable
-from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS, log_in
 
-from bridge.engine import Hsm, ReturnCode, Role, Session
+from bridge.engine import ReturnCode, Role, Session
 from bridge.engine.audit import Opcode
 from bridge.engine.quorum import Service
 from bridge.engine.users import Actor
@@ -32,9 +31,7 @@ CHANGES: dict[Opcode, Change] = {**OWN, Opcode.DELETE_USER: lambda session: sess
 
 
 @pytest.mark.parametrize("opcode", CHANGES, ids=lambda opcode: opcode.name)
-def test_logged_in_user_cannot_be_changed(
-    hsm: Hsm, open_hsm: Callable[[], Hsm], admin: Session, home: Path, opcode: Opcode
-) -> None:
+def test_logged_in_user_cannot_be_changed(hsm, open_hsm, admin, home, opcode):
     sessions, before = [log_in(hsm, "alice"), log_in(open_hsm(), "alice")], admin.users()
     for session, leave in zip(sessions, (Session.logout, Session.close), strict=True):
         with refused(ReturnCode.USER_ALREADY_LOGGED_IN, "'alice' is logged in to another session", "log out there"):
@@ -50,9 +47,7 @@ def test_logged_in_user_cannot_be_changed(
 
 @pytest.mark.parametrize("opcode", OWN, ids=lambda opcode: opcode.name)
 @pytest.mark.parametrize("same", [True, False], ids=["one HSM", "opened twice"])
-def test_callers_own_session_does_not_block_the_change(
-    hsm: Hsm, open_hsm: Callable[[], Hsm], opcode: Opcode, same: bool
-) -> None:
+def test_callers_own_session_does_not_block_the_change(hsm, open_hsm, opcode, same):
     session, other = log_in(hsm, "alice"), log_in(hsm if same else open_hsm(), "alice")
     with refused(ReturnCode.USER_ALREADY_LOGGED_IN, "'alice'"):
         OWN[opcode](session)
@@ -60,7 +55,7 @@ def test_callers_own_session_does_not_block_the_change(
     OWN[opcode](session)
 
 
-def test_logins_of_other_users_and_roles_do_not_block(hsm: Hsm, admin: Session, bob: Session, session: Session) -> None:
+def test_logins_of_other_users_and_roles_do_not_block(hsm, admin, bob, session):
     admin.create_user(ADMIN, "alice", NEW)
     admin.change_password(ADMIN, "alice", PASSWORDS["alice"])
     namesake = log_in_as(hsm, "alice", PASSWORDS["alice"], ADMIN)
@@ -72,7 +67,7 @@ def test_logins_of_other_users_and_roles_do_not_block(hsm: Hsm, admin: Session, 
         namesake.change_password(ADMIN, "admin", NEW)
 
 
-def test_unauthorized_caller_does_not_learn_who_is_logged_in(session: Session, bob: Session, hsm: Hsm) -> None:
+def test_unauthorized_caller_does_not_learn_who_is_logged_in(session, bob, hsm):
     for who, code in ((bob, ReturnCode.ACTION_PROHIBITED), (hsm.open_session(), ReturnCode.USER_NOT_LOGGED_IN)):
         for opcode in (Opcode.DELETE_USER, Opcode.CHANGE_PSWD, Opcode.DEREGISTER_MFA_KEY):
             with refused(code) as refusal:
@@ -80,7 +75,7 @@ def test_unauthorized_caller_does_not_learn_who_is_logged_in(session: Session, b
             assert "another session" not in refusal.message
 
 
-def test_refusal_does_not_consume_the_approval(hsm: Hsm, session: Session) -> None:
+def test_refusal_does_not_consume_the_approval(hsm, session):
     admin = require_two(hsm, Service.USER)
     with refused(ReturnCode.QUORUM_REQUIRED):
         admin.delete_user(CRYPTO_USER, "alice")
@@ -91,7 +86,7 @@ def test_refusal_does_not_consume_the_approval(hsm: Hsm, session: Session) -> No
     admin.delete_user(CRYPTO_USER, "alice", given)
 
 
-def test_refused_login_does_not_block(hsm: Hsm, admin: Session) -> None:
+def test_refused_login_does_not_block(hsm, admin):
     session = hsm.open_session()
     with refused(ReturnCode.PIN_INCORRECT):
         session.login(CRYPTO_USER, "alice", b"wrong-password")
@@ -101,7 +96,7 @@ def test_refused_login_does_not_block(hsm: Hsm, admin: Session) -> None:
     admin.delete_user(CRYPTO_USER, "alice")
 
 
-def test_closing_the_hsm_ends_its_logins(open_hsm: Callable[[], Hsm], admin: Session) -> None:
+def test_closing_the_hsm_ends_its_logins(open_hsm, admin):
     other = open_hsm()
     session = log_in(other, "alice")
     other.close()

@@ -2,10 +2,9 @@
 
 from dataclasses import replace
 
-import pytest
 from conftest import log_in
 
-from bridge.engine import Hsm, ReturnCode, Role, Session
+from bridge.engine import ReturnCode, Role
 from bridge.engine.limits import MAX_FAILED_LOGINS
 from bridge.engine.quorum import Service
 from engine.approvers import approved, log_in_as, require_two, set_mfa
@@ -15,7 +14,7 @@ CRYPTO_USER, ADMIN = Role.CRYPTO_USER, Role.ADMIN
 CAROL = b"carols-password"
 
 
-def test_replicated_user_keeps_password_key_and_second_factor(clone: Hsm, admin: Session) -> None:
+def test_replicated_user_keeps_password_key_and_second_factor(clone, admin):
     admin.create_user(CRYPTO_USER, "carol", CAROL)
     before = set_mfa(admin, "carol", CAROL)
     assert log_in(clone, "admin").insert_masked_user(admin.extract_masked_user(CRYPTO_USER, "Carol")) == before
@@ -24,7 +23,7 @@ def test_replicated_user_keeps_password_key_and_second_factor(clone: Hsm, admin:
     log_in_as(clone, "carol", CAROL, mfa=True)
 
 
-def test_a_users_number_is_kept_if_it_is_free(hsm: Hsm, clone: Hsm, admin: Session) -> None:
+def test_a_users_number_is_kept_if_it_is_free(hsm, clone, admin):
     there = log_in(clone, "admin")
     first, second = (admin.create_user(CRYPTO_USER, name, CAROL) for name in ("carol", "dave"))
     other = there.create_user(CRYPTO_USER, "erin", CAROL)
@@ -35,7 +34,7 @@ def test_a_users_number_is_kept_if_it_is_free(hsm: Hsm, clone: Hsm, admin: Sessi
     assert carol.number == second.number + 1
 
 
-def test_wrong_passwords_are_counted_by_each_hsm(hsm: Hsm, clone: Hsm, admin: Session) -> None:
+def test_wrong_passwords_are_counted_by_each_hsm(hsm, clone, admin):
     admin.create_user(CRYPTO_USER, "carol", CAROL)
     for _ in range(MAX_FAILED_LOGINS):
         with refused(ReturnCode.PIN_INCORRECT):
@@ -45,7 +44,7 @@ def test_wrong_passwords_are_counted_by_each_hsm(hsm: Hsm, clone: Hsm, admin: Se
     clone.open_session().login(CRYPTO_USER, "carol", CAROL)
 
 
-def test_replication_can_replace_an_existing_user(clone: Hsm, admin: Session, there: Session) -> None:
+def test_replication_can_replace_an_existing_user(clone, admin, there):
     known = next(user for user in there.users() if user.name == "alice")
     admin.change_password(CRYPTO_USER, "alice", b"another-password")
     blob = admin.extract_masked_user(CRYPTO_USER, "alice")
@@ -57,9 +56,7 @@ def test_replication_can_replace_an_existing_user(clone: Hsm, admin: Session, th
     there.login(CRYPTO_USER, "alice", b"another-password")
 
 
-def test_only_admins_replicate_and_only_real_users(
-    hsm: Hsm, clone: Hsm, session: Session, admin: Session, there: Session
-) -> None:
+def test_only_admins_replicate_and_only_real_users(hsm, clone, session, admin, there):
     with refused(ReturnCode.USER_NOT_LOGGED_IN):
         hsm.open_session().extract_masked_user(CRYPTO_USER, "bob")
     with refused(ReturnCode.ACTION_PROHIBITED, "Only an admin"):
@@ -76,7 +73,7 @@ def test_only_admins_replicate_and_only_real_users(
         log_in(clone, "admin").insert_masked_user(blob)
 
 
-def test_full_clone_refuses_a_user(clone: Hsm, admin: Session, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_full_clone_refuses_a_user(clone, admin, monkeypatch):
     admin.create_user(CRYPTO_USER, "carol", CAROL)
     there = log_in(clone, "admin")
     monkeypatch.setattr(clone, "_profiles", {clone.profile.hsm_type: replace(clone.profile, users=len(there.users()))})
@@ -84,7 +81,7 @@ def test_full_clone_refuses_a_user(clone: Hsm, admin: Session, monkeypatch: pyte
         there.insert_masked_user(admin.extract_masked_user(CRYPTO_USER, "carol"))
 
 
-def test_replication_needs_the_same_approval_as_creation(hsm: Hsm, clone: Hsm, admin: Session) -> None:
+def test_replication_needs_the_same_approval_as_creation(hsm, clone, admin):
     """Otherwise one admin of a clone without a quorum could make officers for one that has it."""
     admin.create_user(ADMIN, "carol", CAROL)
     blob = admin.extract_masked_user(ADMIN, "carol")

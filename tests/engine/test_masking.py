@@ -2,12 +2,11 @@
 
 import base64
 from dataclasses import replace
-from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS, log_in
 
-from bridge.engine import Attribute, Hsm, HsmError, KeyType, MechanismType, ReturnCode, Role, Session
+from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Role, Session
 from bridge.engine.audit import LogType, Opcode
 from bridge.engine.quorum import KeyQuorum, Service
 from bridge.engine.session_context import SessionRules
@@ -28,13 +27,13 @@ def description(session: Session, handle: int) -> object:
     return session.info(handle)._replace(handle=0)
 
 
-def test_only_clones_share_a_lineage(hsm: Hsm, clone: Hsm, stranger: Hsm) -> None:
+def test_only_clones_share_a_lineage(hsm, clone, stranger):
     assert hsm.open_session().lineage == clone.open_session().lineage != stranger.open_session().lineage
     assert len(hsm.open_session().lineage) == 16
 
 
 @pytest.mark.parametrize("key_type", [KeyType.RSA, KeyType.EC, KeyType.EC_EDWARDS, KeyType.ML_DSA])
-def test_unextractable_private_key_is_replicated_and_signs(session: Session, there: Session, key_type: KeyType) -> None:
+def test_unextractable_private_key_is_replicated_and_signs(session, there, key_type):
     given = {Attribute.TOKEN: True, Attribute.EXTRACTABLE: False, Attribute.LABEL: "signer", Attribute.ID: b"\1"}
     private = new_key(session, key_type, PRIVATE, given)
     copy = there.insert_masked(session.extract_masked(private))
@@ -46,7 +45,7 @@ def test_unextractable_private_key_is_replicated_and_signs(session: Session, the
     perform(session, use._replace(operation="verify"), public, parameter_of(use.mechanism), signature)
 
 
-def test_shares_and_quorum_values_are_replicated(hsm: Hsm, clone: Hsm, session: Session, there: Session) -> None:
+def test_shares_and_quorum_values_are_replicated(hsm, clone, session, there):
     register(log_in(clone, "alice"), "alice")
     register(log_in(clone, "bob"), "bob")
     template = {Attribute.VALUE_LEN: 32, Attribute.TOKEN: True}
@@ -67,9 +66,7 @@ def test_shares_and_quorum_values_are_replicated(hsm: Hsm, clone: Hsm, session: 
 
 @pytest.mark.parametrize("key_type", [KeyType.AES, KeyType.GENERIC_SECRET, KeyType.DES3])
 @pytest.mark.parametrize(("value", "name"), [(True, "alice"), (False, "admin")])
-def test_replicated_secret_key_is_equal_except_for_its_handle(
-    hsm: Hsm, clone: Hsm, session: Session, key_type: KeyType, value: bool, name: str
-) -> None:
+def test_replicated_secret_key_is_equal_except_for_its_handle(hsm, clone, session, key_type, value, name):
     given = {**dict.fromkeys(GIVEN_FLAGS, value), Attribute.LABEL: "\0ä🔑" * 42, Attribute.ID: b"\0\xff"}
     key = new_key(session, key_type, SECRET, {**given, Attribute.TOKEN: True})
     if value:
@@ -78,14 +75,14 @@ def test_replicated_secret_key_is_equal_except_for_its_handle(
     assert clone.get(copy) == replace(hsm.get(key), handle=copy)
 
 
-def test_destroyed_key_can_be_inserted_again(session: Session) -> None:
+def test_destroyed_key_can_be_inserted_again(session):
     key = new_aes(session, TOKEN=True)
     blob = session.extract_masked(key)
     session.destroy(key)
     assert session.insert_masked(blob) != key
 
 
-def test_each_clone_allocates_its_own_handles(session: Session, there: Session) -> None:
+def test_each_clone_allocates_its_own_handles(session, there):
     mine = [new_aes(there, TOKEN=True) for _ in range(3)]
     keys = [new_aes(session, TOKEN=True) for _ in range(3)]
     assert mine == keys
@@ -96,7 +93,7 @@ def test_each_clone_allocates_its_own_handles(session: Session, there: Session) 
     assert set(there.find({})).isdisjoint(copies)
 
 
-def test_only_the_owner_and_admins_replicate_a_key(hsm: Hsm, clone: Hsm, session: Session, bob: Session) -> None:
+def test_only_the_owner_and_admins_replicate_a_key(hsm, clone, session, bob):
     admin = log_in(hsm, "admin")
     shared, own = new_aes(session, TOKEN=True, LABEL="shared"), new_aes(session, TOKEN=True, LABEL="own")
     session.share(shared, "bob")
@@ -120,12 +117,12 @@ def test_only_the_owner_and_admins_replicate_a_key(hsm: Hsm, clone: Hsm, session
     assert log_in(clone, "admin").insert_masked(session.extract_masked(public))
 
 
-def test_session_key_cannot_be_replicated(session: Session) -> None:
+def test_session_key_cannot_be_replicated(session):
     with refused(ReturnCode.ACTION_PROHIBITED, "session key", "token"):
         session.extract_masked(new_aes(session))
 
 
-def test_unrelated_hsm_refuses_masked_objects(stranger: Hsm, session: Session, admin: Session) -> None:
+def test_unrelated_hsm_refuses_masked_objects(stranger, session, admin):
     key, user = session.extract_masked(new_aes(session, TOKEN=True)), admin.extract_masked_user(CRYPTO_USER, "bob")
     for name in ("alice", "admin"):
         with refused(ReturnCode.ACTION_PROHIBITED, "clone of this one"):
@@ -135,9 +132,7 @@ def test_unrelated_hsm_refuses_masked_objects(stranger: Hsm, session: Session, a
     assert not stranger.all()
 
 
-def test_owner_and_shared_users_must_exist_in_the_clone(
-    hsm: Hsm, clone: Hsm, session: Session, admin: Session, there: Session
-) -> None:
+def test_owner_and_shared_users_must_exist_in_the_clone(hsm, clone, session, admin, there):
     for name in ("carol", "dave"):
         admin.create_user(CRYPTO_USER, name, CAROL)
     # An admin of that name is another user.
@@ -159,7 +154,7 @@ def test_owner_and_shared_users_must_exist_in_the_clone(
     assert log_in(clone, "admin").insert_masked(owned)
 
 
-def test_duplicate_key_is_refused(session: Session, there: Session) -> None:
+def test_duplicate_key_is_refused(session, there):
     key = import_secret(session, VALUE, LABEL="k", TOKEN=True)
     blob = session.extract_masked(key)
     copy = there.insert_masked(blob)
@@ -175,7 +170,7 @@ def test_duplicate_key_is_refused(session: Session, there: Session) -> None:
     assert len(there.find({})) == 2
 
 
-def test_old_masked_copy_cannot_undo_restrictions(session: Session, admin: Session) -> None:
+def test_old_masked_copy_cannot_undo_restrictions(session, admin):
     key = import_secret(session, VALUE, LABEL="k", TOKEN=True, WRAP=True)
     admin.set_attributes(key, {Attribute.TRUSTED: True})
     blob = session.extract_masked(key)
@@ -198,9 +193,7 @@ def test_old_masked_copy_cannot_undo_restrictions(session: Session, admin: Sessi
         ({"hsm_type": HsmType.HSM1_MEDIUM}, KeyType.ML_DSA, "ML-DSA"),
     ],
 )
-def test_clone_refuses_keys_that_its_mode_or_type_lacks(
-    clone: Hsm, session: Session, changes: dict, key_type: KeyType, text: str
-) -> None:
+def test_clone_refuses_keys_that_its_mode_or_type_lacks(clone, session, changes, key_type, text):
     with clone.transaction() as transaction:
         transaction.put(replace(clone.settings, **changes))
     there = log_in(clone, "alice")
@@ -210,20 +203,20 @@ def test_clone_refuses_keys_that_its_mode_or_type_lacks(
     assert there.insert_masked(session.extract_masked(new_aes(session, TOKEN=True)))
 
 
-def test_full_clone_refuses_keys(clone: Hsm, session: Session, there: Session, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_full_clone_refuses_keys(clone, session, there, monkeypatch):
     monkeypatch.setattr(clone, "_profiles", {clone.profile.hsm_type: replace(clone.profile, keys=1)})
     there.insert_masked(session.extract_masked(new_aes(session, TOKEN=True)))
     with refused(ReturnCode.DEVICE_MEMORY, "at most 1 persistent keys"):
         there.insert_masked(session.extract_masked(new_aes(session, TOKEN=True)))
 
 
-def test_replication_obeys_the_key_availability_check(clone: Hsm, session: Session) -> None:
+def test_replication_obeys_the_key_availability_check(clone, session):
     checked = log_in(clone, "alice", SessionRules(min_hsms=2))
     with refused(ReturnCode.FUNCTION_FAILED, "at least 2 HSMs"):
         checked.insert_masked(session.extract_masked(new_aes(session, TOKEN=True)))
 
 
-def test_malformed_blobs_are_refused(clone: Hsm, session: Session, there: Session) -> None:
+def test_malformed_blobs_are_refused(clone, session, there):
     blob = session.extract_masked(new_aes(session, TOKEN=True))
     for each in (b"", b"garbage", flipped(blob), blob[:-1], bytes(len(blob))):
         with refused(ReturnCode.ENCRYPTED_DATA_INVALID, "masked object"):
@@ -233,7 +226,7 @@ def test_malformed_blobs_are_refused(clone: Hsm, session: Session, there: Sessio
     assert not clone.all()
 
 
-def test_masked_key_and_masked_user_are_not_interchangeable(clone: Hsm, session: Session, admin: Session) -> None:
+def test_masked_key_and_masked_user_are_not_interchangeable(clone, session, admin):
     key, user = session.extract_masked(new_aes(session, TOKEN=True)), admin.extract_masked_user(CRYPTO_USER, "bob")
     there = log_in(clone, "admin")
     with refused(ReturnCode.ARGUMENTS_BAD, "is a user, where a key"):
@@ -242,9 +235,7 @@ def test_masked_key_and_masked_user_are_not_interchangeable(clone: Hsm, session:
         there.insert_masked_user(key)
 
 
-def test_both_sides_record_replications_and_refusals(
-    home: Path, clone_home: Path, clone: Hsm, session: Session, admin: Session, there: Session
-) -> None:
+def test_both_sides_record_replications_and_refusals(home, clone_home, clone, session, admin, there):
     chief = log_in(clone, "admin")
     admin.create_user(CRYPTO_USER, "carol", CAROL)
     key, session_key = new_aes(session, TOKEN=True), new_aes(session)
@@ -273,9 +264,7 @@ def test_both_sides_record_replications_and_refusals(
         assert event.opcode.log_type is (LogType.MGMT_USER_DETAILS_LOG if event.user else LogType.MGMT_KEY_DETAILS_LOG)
 
 
-def test_no_secret_is_in_blobs_messages_and_logs(
-    home: Path, clone_home: Path, hsm: Hsm, clone: Hsm, session: Session, admin: Session, there: Session
-) -> None:
+def test_no_secret_is_in_blobs_messages_and_logs(home, clone_home, hsm, clone, session, admin, there):
     key = import_secret(session, VALUE, LABEL="unmistakable", TOKEN=True, EXTRACTABLE=False)
     admin.create_user(CRYPTO_USER, "carol", CAROL)
     blobs = session.extract_masked(key), admin.extract_masked_user(CRYPTO_USER, "carol")

@@ -4,7 +4,7 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PrivateKey, MLDSA65PrivateKey
 from cryptography.hazmat.primitives.serialization import load_der_public_key
 
-from bridge.engine import Attribute, KeyType, MechanismType, ReturnCode, Session
+from bridge.engine import Attribute, KeyType, MechanismType, ReturnCode
 from engine.keys import flipped, import_both, refused
 
 GENERATE, ML_DSA = MechanismType.ML_DSA_KEY_PAIR_GEN, MechanismType.ML_DSA
@@ -12,7 +12,7 @@ EXTERNAL_MU = MechanismType.ML_DSA_EXTERNAL_MU
 
 
 @pytest.mark.parametrize(("number", "length"), [(1, 2420), (2, 3309), (3, 4627)], ids=["44", "65", "87"])
-def test_generated_pair_signs_and_verifies_only_its_own_signatures(session: Session, number: int, length: int) -> None:
+def test_generated_pair_signs_and_verifies_only_its_own_signatures(session, number, length):
     public, private = session.generate_key_pair(GENERATE, {Attribute.PARAMETER_SET: number}, {})
     for attributes in (session.attributes(public), session.attributes(private)):
         assert (attributes[Attribute.KEY_TYPE], attributes[Attribute.PARAMETER_SET]) == (KeyType.ML_DSA, number)
@@ -29,7 +29,7 @@ def test_generated_pair_signs_and_verifies_only_its_own_signatures(session: Sess
 
 
 @pytest.mark.parametrize("length", [0, 32, 63, 65])
-def test_mu_has_64_bytes(session: Session, length: int) -> None:
+def test_mu_has_64_bytes(session, length):
     public, private = import_both(session, MLDSA44PrivateKey.generate())
     with refused(ReturnCode.DATA_LEN_RANGE, "64", str(length)):
         session.sign(private, EXTERNAL_MU, bytes(length))
@@ -38,14 +38,14 @@ def test_mu_has_64_bytes(session: Session, length: int) -> None:
 
 
 @pytest.mark.parametrize("number", [0, 4, 44, 65, 87, 2**40])
-def test_other_parameter_sets_are_refused(session: Session, number: int) -> None:
+def test_other_parameter_sets_are_refused(session, number):
     with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "PARAMETER_SET", "ML-DSA-87"):
         session.generate_key_pair(GENERATE, {Attribute.PARAMETER_SET: number}, {})
     with refused(ReturnCode.TEMPLATE_INCOMPLETE, "PARAMETER_SET"):
         session.generate_key_pair(GENERATE, {}, {})
 
 
-def test_expanded_key_must_match_its_seed(session: Session) -> None:
+def test_expanded_key_must_match_its_seed(session):
     """OpenSSL writes the seed and the expanded key, which begins with 32 bytes of the public one."""
     key = MLDSA65PrivateKey.from_seed_bytes(bytes(range(32)))
     public = key.public_key().public_bytes_raw()
@@ -60,7 +60,7 @@ def test_expanded_key_must_match_its_seed(session: Session) -> None:
         session.import_key({Attribute.PRIVATE_KEY_INFO: both(bytes(32))})
 
 
-def test_external_mu_needs_cryptography_49(session: Session, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_external_mu_needs_cryptography_49(session, monkeypatch):
     public, private = session.generate_key_pair(GENERATE, {Attribute.PARAMETER_SET: 1}, {})
     monkeypatch.delattr(MLDSA44PrivateKey, "sign_mu", raising=False)
     signature = session.sign(private, ML_DSA, b"data")

@@ -9,7 +9,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-from bridge.engine import Hsm, ReturnCode, Role, Session, SessionRules
+from bridge.engine import ReturnCode, Role, SessionRules
 from bridge.engine.door_permissions import Door
 from bridge.engine.quorum import Service
 from bridge.engine.settings import MtlsEnforcement
@@ -26,7 +26,7 @@ def authority(name: str) -> bytes:
     return builder.not_valid_after(now.replace(year=2036)).sign(key, SHA256()).public_bytes(Encoding.PEM)
 
 
-def test_at_most_two_anchors_are_registered(hsm: Hsm, admin: Session) -> None:
+def test_at_most_two_anchors_are_registered(hsm, admin):
     first, second = authority("one"), authority("two")
     assert [admin.register_trust_anchor(each).reference for each in (first, second)] == [1, 2]
     assert [anchor.certificate.encode() for anchor in hsm.open_session().trust_anchors()] == [first, second]
@@ -41,7 +41,7 @@ def test_at_most_two_anchors_are_registered(hsm: Hsm, admin: Session) -> None:
     assert admin.register_trust_anchor(first).reference == 1
 
 
-def test_only_the_certificates_of_a_file_are_stored(admin: Session) -> None:
+def test_only_the_certificates_of_a_file_are_stored(admin):
     key = ec.generate_private_key(ec.SECP256R1()).private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
     first, second = authority("one"), authority("two")
     saved = (b"Friendly name: caf\xe9\n" + key + first + key + second).replace(b"\n", b"\r\n")
@@ -54,14 +54,14 @@ def test_only_the_certificates_of_a_file_are_stored(admin: Session) -> None:
     assert admin.register_trust_anchor(der).certificate.encode() == first
 
 
-def test_certificate_of_older_java_is_accepted(admin: Session) -> None:
+def test_certificate_of_older_java_is_accepted(admin):
     old = odd_encodings.certificate(public_info(odd_encodings.P256.public_key()))
     assert ssl.PEM_cert_to_DER_cert(admin.register_trust_anchor(old).certificate) == old
     with refused(ReturnCode.DATA_INVALID, "already exists"):
         admin.register_trust_anchor(odd_encodings.in_pem("CERTIFICATE", old))
 
 
-def test_malformed_certificate_is_refused(admin: Session) -> None:
+def test_malformed_certificate_is_refused(admin):
     key = public_info(odd_encodings.P256.public_key())
     whole = odd_encodings.certificate(key)
     for wrong in (b"", b"no certificate", b"\xff" * 100, whole[:-9], whole + b"\x30\0", key):
@@ -69,13 +69,13 @@ def test_malformed_certificate_is_refused(admin: Session) -> None:
             admin.register_trust_anchor(wrong)
 
 
-def test_oversized_chain_is_refused(admin: Session) -> None:
+def test_oversized_chain_is_refused(admin):
     with refused(ReturnCode.DATA_LEN_RANGE, "Oversized Certificate: Certificate is too long"):
         admin.register_trust_anchor(b"".join(authority(f"number {number}") for number in range(20)))
     assert admin.trust_anchors() == []
 
 
-def test_only_the_first_admin_manages_mutual_tls(hsm: Hsm, admin: Session, session: Session) -> None:
+def test_only_the_first_admin_manages_mutual_tls(hsm, admin, session):
     admin.create_user(Role.ADMIN, "officer1", PASSWORD)
     for each in (log_in_as(hsm, "officer1", PASSWORD, Role.ADMIN), session):
         with refused(ReturnCode.ACTION_PROHIBITED, "admin"):
@@ -86,7 +86,7 @@ def test_only_the_first_admin_manages_mutual_tls(hsm: Hsm, admin: Session, sessi
             each.set_mtls_enforcement(MtlsEnforcement.NONE)
 
 
-def test_enforcement_is_enabled_only_over_mutual_tls(hsm: Hsm, admin: Session) -> None:
+def test_enforcement_is_enabled_only_over_mutual_tls(hsm, admin):
     with refused(ReturnCode.ACTION_PROHIBITED, "Current connection must be mtls to set this enforcement."):
         admin.set_mtls_enforcement(MtlsEnforcement.CLUSTER)
     log_in(hsm, "admin", SessionRules(door=Door.CERTIFICATE)).set_mtls_enforcement(MtlsEnforcement.CLUSTER)
@@ -96,7 +96,7 @@ def test_enforcement_is_enabled_only_over_mutual_tls(hsm: Hsm, admin: Session) -
     admin.set_mtls_enforcement(MtlsEnforcement.NONE)
 
 
-def test_mutual_tls_changes_need_the_cluster_quorum(hsm: Hsm) -> None:
+def test_mutual_tls_changes_need_the_cluster_quorum(hsm):
     admin, certificate = require_two(hsm, Service.CLUSTER), authority("one")
     with refused(ReturnCode.QUORUM_REQUIRED):
         admin.register_trust_anchor(certificate)

@@ -3,7 +3,7 @@
 import pytest
 from conftest import log_in
 
-from bridge.engine import Attribute, Hsm, KeyType, MechanismType, ObjectClass, ReturnCode, Session, SessionRules
+from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode, Session, SessionRules
 from bridge.engine.attributes import RULES, SECRET_VALUES, Origin, Value, number
 from engine.keys import P256, Template, import_both, new_aes, new_pair, refused, software_rsa
 
@@ -39,14 +39,14 @@ def one_of_each(session: Session, **given: Value) -> dict[ObjectClass, int]:
     return dict(zip(CLASSES, (new_aes(session, **given), public, private), strict=True))
 
 
-def test_generated_and_imported_keys_have_the_documented_defaults(session: Session) -> None:
+def test_generated_and_imported_keys_have_the_documented_defaults(session):
     imported = (session.import_key({Attribute.VALUE: bytes(16)}), *import_both(session, software_rsa()))
     for handles in (tuple(one_of_each(session).values()), imported):
         keys = [session.attributes(handle) for handle in handles]
         assert {name: tuple(key.get(Attribute[name]) for key in keys) for name in DEFAULTS} == DEFAULTS
 
 
-def test_every_key_has_exactly_the_attributes_of_its_class_and_type(session: Session) -> None:
+def test_every_key_has_exactly_the_attributes_of_its_class_and_type(session):
     rsa_only = {Attribute.MODULUS, Attribute.MODULUS_BITS, Attribute.PUBLIC_EXPONENT}
     ec_only = {Attribute.EC_PARAMS, Attribute.EC_POINT}
     for handle in (*one_of_each(session).values(), *import_both(session, software_rsa())):
@@ -61,9 +61,7 @@ def test_every_key_has_exactly_the_attributes_of_its_class_and_type(session: Ses
 
 @pytest.mark.parametrize("attribute", list(Attribute), ids=lambda attribute: attribute.name)
 @pytest.mark.parametrize("object_class", CLASSES, ids=lambda object_class: object_class.name)
-def test_every_given_attribute_is_applied_or_refused(
-    session: Session, attribute: Attribute, object_class: ObjectClass
-) -> None:
+def test_every_given_attribute_is_applied_or_refused(session, attribute, object_class):
     rule = RULES[attribute]
     right: dict[Attribute, Value] = {
         Attribute.CLASS: object_class,
@@ -111,15 +109,13 @@ def test_every_given_attribute_is_applied_or_refused(
     ("name", "value"),
     [("CLASS", 4), ("CLASS", 99), ("KEY_TYPE", 0x1F), ("KEY_TYPE", -1), ("KEY_TYPE", 2**63), ("KEY_TYPE", 10**30)],
 )
-def test_attribute_that_contradicts_the_key_is_refused(session: Session, name: str, value: int) -> None:
+def test_attribute_that_contradicts_the_key_is_refused(session, name, value):
     with refused(ReturnCode.TEMPLATE_INCONSISTENT, name):
         new_pair(session, **{name: value})
 
 
 @pytest.mark.parametrize(("sensitive", "extractable"), [(True, True), (True, False), (False, True), (False, False)])
-def test_local_always_sensitive_and_never_extractable_reflect_the_origin(
-    session: Session, sensitive: bool, extractable: bool
-) -> None:
+def test_local_always_sensitive_and_never_extractable_reflect_the_origin(session, sensitive, extractable):
     given = {Attribute.SENSITIVE: sensitive, Attribute.EXTRACTABLE: extractable}
     generated = session.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 16, **given})
     imported = session.import_key({Attribute.VALUE: bytes(16), **given})
@@ -134,7 +130,7 @@ def test_local_always_sensitive_and_never_extractable_reflect_the_origin(
             assert changed[name] is attributes[name]
 
 
-def test_a_session_may_have_other_defaults(hsm: Hsm) -> None:
+def test_a_session_may_have_other_defaults(hsm):
     session = log_in(hsm, "alice", SessionRules({Attribute.EXTRACTABLE: False, Attribute.TOKEN: True}))
     public, private = new_pair(session)
     assert session.attributes(private)[Attribute.EXTRACTABLE] is False
@@ -144,7 +140,7 @@ def test_a_session_may_have_other_defaults(hsm: Hsm) -> None:
 
 
 @pytest.mark.parametrize("label", ["", "x" * 127, "ä" * 127, "\x00", "a\x00b", "key 🔑", "'; DROP TABLE objects; --"])
-def test_label_may_be_any_unicode_text(session: Session, label: str) -> None:
+def test_label_may_be_any_unicode_text(session, label):
     for token in (False, True):
         handle = new_aes(session, LABEL=label, TOKEN=token)
         assert session.attributes(handle)[Attribute.LABEL] == label
@@ -152,7 +148,7 @@ def test_label_may_be_any_unicode_text(session: Session, label: str) -> None:
 
 
 @pytest.mark.parametrize(("label", "text"), [("x" * 128, "127 characters; 128"), ("\ud800", "LABEL")], ids=ascii)
-def test_long_or_malformed_label_is_refused(session: Session, label: str, text: str) -> None:
+def test_long_or_malformed_label_is_refused(session, label, text):
     for token in (False, True):
         with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, text):
             new_aes(session, LABEL=label, TOKEN=token)

@@ -5,7 +5,7 @@ from collections.abc import Callable
 import pytest
 from conftest import log_in
 
-from bridge.engine import Attribute, Hsm, MechanismType, ReturnCode, Session
+from bridge.engine import Attribute, MechanismType, ReturnCode, Session
 from engine.keys import NO_PAD, new_aes, new_pair, refused
 
 ECDSA = MechanismType.ECDSA
@@ -22,7 +22,7 @@ def operations(session: Session, handle: int) -> dict[str, Callable[[], object]]
     }
 
 
-def test_foreign_key_is_indistinguishable_from_a_missing_one(session: Session, bob: Session) -> None:
+def test_foreign_key_is_indistinguishable_from_a_missing_one(session, bob):
     for handle in (new_pair(session, TOKEN=True)[1], new_aes(session, TOKEN=True)):
         for name, operation in operations(bob, handle).items():
             with refused(ReturnCode.OBJECT_HANDLE_INVALID) as foreign:
@@ -32,7 +32,7 @@ def test_foreign_key_is_indistinguishable_from_a_missing_one(session: Session, b
             assert foreign.message.replace(f"{handle:016x}", f"{NOWHERE:016x}") == missing.message
 
 
-def test_a_key_is_seen_by_every_session_of_its_owner(hsm: Hsm, session: Session) -> None:
+def test_a_key_is_seen_by_every_session_of_its_owner(hsm, session):
     handle = new_aes(session, TOKEN=True)
     other = log_in(hsm, "alice")
     assert other.find({}) == [handle]
@@ -42,13 +42,13 @@ def test_a_key_is_seen_by_every_session_of_its_owner(hsm: Hsm, session: Session)
 
 
 @pytest.mark.parametrize("handle", [0, -1, 1, 2**63, 2**64, -(2**63) - 1, 2**200])
-def test_unknown_handles_are_refused(session: Session, handle: int) -> None:
+def test_unknown_handles_are_refused(session, handle):
     for operation in operations(session, handle).values():
         with refused(ReturnCode.OBJECT_HANDLE_INVALID):
             operation()
 
 
-def test_handle_is_never_reused(open_hsm: Callable[[], Hsm]) -> None:
+def test_handle_is_never_reused(open_hsm):
     seen: set[int] = set()
     for _ in range(3):
         session = log_in(open_hsm(), "alice")
@@ -59,7 +59,7 @@ def test_handle_is_never_reused(open_hsm: Callable[[], Hsm]) -> None:
             seen.add(handle)
 
 
-def test_only_a_key_that_an_admin_trusts_wraps_protected_keys(session: Session, admin: Session) -> None:
+def test_only_a_key_that_an_admin_trusts_wraps_protected_keys(session, admin):
     wrapping, payload = new_aes(session, TOKEN=True, LABEL="wrapping"), new_aes(session, WRAP_WITH_TRUSTED=True)
     assert admin.info(wrapping).owner == "alice"
     admin.set_attributes(wrapping, {Attribute.TRUSTED: True})
@@ -69,7 +69,7 @@ def test_only_a_key_that_an_admin_trusts_wraps_protected_keys(session: Session, 
         session.wrap(wrapping, NO_PAD, payload)
 
 
-def test_only_an_admin_changes_settings(hsm: Hsm, session: Session, admin: Session) -> None:
+def test_only_an_admin_changes_settings(hsm, session, admin):
     with refused(ReturnCode.ACTION_PROHIBITED, "admin", "'alice'"):
         session.configure(clear_extraction=True)
     with refused(ReturnCode.USER_NOT_LOGGED_IN):

@@ -26,18 +26,18 @@ def parameters() -> st.SearchStrategy[Parameter]:
 
 
 @given(parameters())
-def test_encoding_is_decoded_to_the_same_parameter(parameter: Parameter) -> None:
+def test_encoding_is_decoded_to_the_same_parameter(parameter):
     assert decode(type(parameter), encode(parameter)) == parameter
 
 
 @pytest.mark.parametrize("number", [-1, 2**32])
-def test_a_number_that_does_not_fit_is_refused(number: int) -> None:
+def test_a_number_that_does_not_fit_is_refused(number):
     with refused(ReturnCode.MECHANISM_PARAM_INVALID, "tag_bits"):
         encode(Gcm(b"iv", b"", number))
 
 
 @given(parameters(), st.data())
-def test_a_cut_or_extended_parameter_is_refused(parameter: Parameter, data: st.DataObject) -> None:
+def test_a_cut_or_extended_parameter_is_refused(parameter, data):
     encoded = encode(parameter)
     cut = data.draw(st.integers(0, len(encoded) - 1))
     for wrong in (encoded[:cut], encoded + b"\x00"):
@@ -46,7 +46,7 @@ def test_a_cut_or_extended_parameter_is_refused(parameter: Parameter, data: st.D
 
 
 @given(kind=st.sampled_from(CLASSES), encoded=st.binary(max_size=60))
-def test_arbitrary_bytes_are_decoded_or_refused(kind: ParameterClass, encoded: bytes) -> None:
+def test_arbitrary_bytes_are_decoded_or_refused(kind, encoded):
     try:
         parameter = decode(kind, encoded)
     except HsmError as error:
@@ -55,6 +55,6 @@ def test_arbitrary_bytes_are_decoded_or_refused(kind: ParameterClass, encoded: b
         assert encode(parameter) == encoded
 
 
-def test_encoding_is_the_one_that_java_writes() -> None:
+def test_encoding_is_the_one_that_java_writes():
     assert encode(Gcm(b"iv", b"", 128)).hex() == "000000026976" + "00000000" + "00000080"
     assert encode(Oaep(0x250, 0x220, b"L")).hex() == "00000250" + "00000220" + "000000014c"

@@ -11,7 +11,7 @@ from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.asymmetric import ec, mldsa, rsa
 from cryptography.hazmat.primitives.keywrap import aes_key_wrap_with_padding
 
-from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode, Session
+from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
 from bridge.engine.key_import import import_private
 from bridge.engine.private_key_parsing import UnusableKey, load_key_file, load_private_key
 from engine.keys import ZERO_PAD, openssl, public_info, refused, software_rsa
@@ -37,13 +37,13 @@ ROOT = Path(__file__).parents[2]
 CURVE = PARAMS["secp256r1"]
 
 
-def test_unusual_encodings_give_the_intended_key(session: Session) -> None:
+def test_unusual_encodings_give_the_intended_key(session):
     for name, encoded, key in odd_keys():
         handle = session.import_key({Attribute.PRIVATE_KEY_INFO: encoded})
         assert session.attributes(handle)[Attribute.PUBLIC_KEY_INFO] == public_info(key.public_key()), name
 
 
-def test_openssl_reads_the_same_keys() -> None:
+def test_openssl_reads_the_same_keys():
     # OpenSSL keeps the form of a point and of an algorithm; only the JDK reads the rest.
     others = re.compile("compressed|hybrid|PSS|version 2|no public exponent|Ed25519 with NULL")
     for name, encoded, key in odd_keys():
@@ -53,7 +53,7 @@ def test_openssl_reads_the_same_keys() -> None:
 
 
 @pytest.mark.parametrize("name", ["secp224r1", "prime256v1", "secp256k1", "secp384r1", "secp521r1"])
-def test_curves_may_have_explicit_parameters(name: str) -> None:
+def test_curves_may_have_explicit_parameters(name):
     named = openssl(f"ecparam -genkey -noout -name {name}")
     public = openssl("pkey -pubout -outform DER", named)
     for form in ("uncompressed", "compressed", "hybrid"):
@@ -63,7 +63,7 @@ def test_curves_may_have_explicit_parameters(name: str) -> None:
         assert public_info(key.public_key()) == public
 
 
-def test_curve_with_another_base_point_is_refused() -> None:
+def test_curve_with_another_base_point_is_refused():
     explicit = openssl("ecparam -name prime256v1 -param_enc explicit -outform DER")
     changed = explicit.replace(point(ec.derive_private_key(1, ec.SECP256R1())), point(P256))
     assert changed != explicit
@@ -72,22 +72,22 @@ def test_curve_with_another_base_point_is_refused() -> None:
 
 
 @pytest.mark.parametrize("curve", ["1.3.36.3.3.2.8.1.1.7", "1.2.250.1.223.101.256.1"])
-def test_short_key_on_an_unknown_curve_reports_the_curve(curve: str) -> None:
+def test_short_key_on_an_unknown_curve_reports_the_curve(curve):
     with refused(ReturnCode.CURVE_NOT_SUPPORTED):
         import_private(pkcs8(EC + DerObjectId(curve).encode(), sec1(P256, 31)))
 
 
-def test_sec1_and_pkcs1_are_parsed() -> None:
+def test_sec1_and_pkcs1_are_parsed():
     assert load_private_key(sec1(P256, 31, der(0xA0, CURVE))).public_key() == P256.public_key()
     assert load_private_key(pkcs1(software_rsa(), **NO_PRIMES)).public_key() == software_rsa().public_key()
 
 
-def test_missing_exponent_3_is_recovered() -> None:
+def test_missing_exponent_3_is_recovered():
     key = rsa.generate_private_key(3, 2048)
     assert load_private_key(pkcs1(key, **NO_PRIMES, e=0)).public_key() == key.public_key()
 
 
-def test_ml_dsa_seed_is_read_in_every_form() -> None:
+def test_ml_dsa_seed_is_read_in_every_form():
     seed, name = bytes(range(32)), DerObjectId("2.16.840.1.101.3.4.3.17").encode()
     public = mldsa.MLDSA44PrivateKey.from_seed_bytes(seed).public_key()
     for value in (seed, der(4, seed), der(0x80, seed)):
@@ -97,7 +97,7 @@ def test_ml_dsa_seed_is_read_in_every_form() -> None:
             import_private(pkcs8(name, expanded))
 
 
-def test_inconsistent_or_incomplete_keys_are_refused() -> None:
+def test_inconsistent_or_incomplete_keys_are_refused():
     key, other = software_rsa(), point(ec.derive_private_key(5, ec.SECP256R1()))
     has = key.private_numbers()
     beyond = der(0x30, b"\2\1\1", der(4, (ec.SECP256R1().group_order + 5).to_bytes(33)))
@@ -121,7 +121,7 @@ def test_inconsistent_or_incomplete_keys_are_refused() -> None:
             import_private(encoded)
 
 
-def test_damaged_and_hostile_keys_do_not_crash_the_parser() -> None:
+def test_damaged_and_hostile_keys_do_not_crash_the_parser():
     chance = random.Random(9)
     for name, encoded, _ in odd_keys():
         for _ in range(25):
@@ -136,7 +136,7 @@ def test_damaged_and_hostile_keys_do_not_crash_the_parser() -> None:
             import_private(pkcs8(RSA + NULL, pkcs1(software_rsa(), **given)))
 
 
-def test_unwrapping_accepts_unusual_encodings(session: Session) -> None:
+def test_unwrapping_accepts_unusual_encodings(session):
     secret = bytes(range(32))
     by = session.import_key({Attribute.VALUE: secret, Attribute.UNWRAP: True})
     template = {Attribute.CLASS: ObjectClass.PRIVATE_KEY, Attribute.KEY_TYPE: KeyType.EC}
@@ -144,7 +144,7 @@ def test_unwrapping_accepts_unusual_encodings(session: Session) -> None:
     assert session.attributes(handle)[Attribute.PUBLIC_KEY_INFO] == public_info(P256.public_key())
 
 
-def test_key_file_must_have_exactly_one_key() -> None:
+def test_key_file_must_have_exactly_one_key():
     one = in_pem("PRIVATE KEY", SHORT_EC)
     for saved in (SHORT_EC, one, one + one, (in_pem("EC PARAMETERS", CURVE) + one).decode().encode("utf-16")):
         assert load_key_file(saved).public_key() == P256.public_key()
@@ -152,7 +152,7 @@ def test_key_file_must_have_exactly_one_key() -> None:
         load_key_file(one + in_pem("RSA PRIVATE KEY", pkcs1(software_rsa())))
 
 
-def test_only_one_module_parses_foreign_private_keys() -> None:
+def test_only_one_module_parses_foreign_private_keys():
     readers = {
         source.relative_to(ROOT / "bridge").as_posix()
         for source in (ROOT / "bridge").rglob("*.py")

@@ -2,10 +2,8 @@
 
 import hashlib
 import struct
-from collections.abc import Callable
 from contextlib import closing
 from functools import partial
-from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS
@@ -60,7 +58,7 @@ def names(session: Session) -> set[str]:
     return {user.name for user in session.users()}
 
 
-def test_invalid_quorum_values_are_refused(officers: dict[str, Session]) -> None:
+def test_invalid_quorum_values_are_refused(officers):
     session = officers["admin"]
     for value in (-1, 0, 9):
         with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "Invalid quorum value provided."):
@@ -78,14 +76,14 @@ def test_invalid_quorum_values_are_refused(officers: dict[str, Session]) -> None
     assert session.quorum_values() == {Service.USER: 1, Service.QUORUM: 2, Service.CLUSTER: 1}
 
 
-def test_value_of_the_quorum_service_stays_the_largest(two: Session) -> None:
+def test_value_of_the_quorum_service_stays_the_largest(two):
     two.set_quorum_value(Service.QUORUM, 3, officers_approve(two, Service.QUORUM))
     two.set_quorum_value(Service.USER, 3, approved(two, Service.QUORUM, *NAMES))
     with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "Invalid quorum value provided."):
         two.set_quorum_value(Service.QUORUM, 2, approved(two, Service.QUORUM, *NAMES))
 
 
-def test_a_quorum_is_switched_off_with_approval(two: Session) -> None:
+def test_a_quorum_is_switched_off_with_approval(two):
     with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "no other may be larger"):
         two.set_quorum_value(Service.QUORUM, 1, officers_approve(two, Service.QUORUM))
     with refused(ReturnCode.QUORUM_REQUIRED):
@@ -96,7 +94,7 @@ def test_a_quorum_is_switched_off_with_approval(two: Session) -> None:
     create(two, "carol", None)
 
 
-def test_tokens_end_with_their_login(two: Session) -> None:
+def test_tokens_end_with_their_login(two):
     two.generate_token(Service.USER)
     two.logout()
     with refused(ReturnCode.USER_NOT_LOGGED_IN):
@@ -107,11 +105,11 @@ def test_tokens_end_with_their_login(two: Session) -> None:
         two.token(Service.USER)
 
 
-def test_nothing_needs_approval_at_first(hsm: Hsm) -> None:
+def test_nothing_needs_approval_at_first(hsm):
     assert hsm.open_session().quorum_values() == {Service.USER: 1, Service.QUORUM: 1, Service.CLUSTER: 1}
 
 
-def test_changes_of_other_users_need_approval(two: Session, officers: dict[str, Session]) -> None:
+def test_changes_of_other_users_need_approval(two, officers):
     officers["officer2"].logout()
     for change in (
         partial(create, two, "carol"),
@@ -127,7 +125,7 @@ def test_changes_of_other_users_need_approval(two: Session, officers: dict[str, 
     two.change_password(ADMIN, "admin", PASSWORD)  # the own password needs no approval
 
 
-def test_admin_needed_for_the_quorum_cannot_be_deleted(two: Session, officers: dict[str, Session]) -> None:
+def test_admin_needed_for_the_quorum_cannot_be_deleted(two, officers):
     for name in ("officer1", "officer2"):
         officers[name].logout()
     two.delete_user(ADMIN, "officer1", officers_approve(two))
@@ -135,7 +133,7 @@ def test_admin_needed_for_the_quorum_cannot_be_deleted(two: Session, officers: d
         two.delete_user(ADMIN, "officer2", approval(two.generate_token(Service.USER), "admin", "officer2"))
 
 
-def test_the_requester_may_sign_and_openssl_signs_as_in_the_user_guide(two: Session, tmp_path: Path) -> None:
+def test_the_requester_may_sign_and_openssl_signs_as_in_the_user_guide(two, tmp_path):
     data = two.generate_token(Service.USER)
     digest = hashlib.sha256(data).digest()
     given = tuple(
@@ -146,7 +144,7 @@ def test_the_requester_may_sign_and_openssl_signs_as_in_the_user_guide(two: Sess
     assert "carol" in names(two)
 
 
-def test_approval_data_has_the_layout_of_aws(hsm: Hsm, officers: dict[str, Session]) -> None:
+def test_approval_data_has_the_layout_of_aws(hsm, officers):
     version, service, number, key, nonce, name, created, zero = struct.unpack(
         ">HHIQ16s32sQQ", officers["officer1"].generate_token(Service.USER)
     )
@@ -156,7 +154,7 @@ def test_approval_data_has_the_layout_of_aws(hsm: Hsm, officers: dict[str, Sessi
     assert nonce != bytes(16)
 
 
-def test_token_is_consumed_only_by_a_successful_operation(two: Session) -> None:
+def test_token_is_consumed_only_by_a_successful_operation(two):
     given = officers_approve(two)
     with refused(ReturnCode.ARGUMENTS_BAD):
         create(two, "alice", given)
@@ -166,7 +164,7 @@ def test_token_is_consumed_only_by_a_successful_operation(two: Session) -> None:
     assert "dave" not in names(two)
 
 
-def test_too_few_approvals_are_refused(two: Session) -> None:
+def test_too_few_approvals_are_refused(two):
     data = two.generate_token(Service.USER)
     with refused(ReturnCode.QUORUM_FAILED, "No token signatures provided"):
         create(two, "carol", Approval(data))
@@ -177,7 +175,7 @@ def test_too_few_approvals_are_refused(two: Session) -> None:
     create(two, "carol", approval(data, "officer1", "officer2"))
 
 
-def test_invalid_signatures_are_refused(two: Session, hsm: Hsm, session: Session) -> None:
+def test_invalid_signatures_are_refused(two, hsm, session):
     register(session, "alice")
     data = two.generate_token(Service.USER)
     digest = hashlib.sha256(data).digest()
@@ -196,14 +194,14 @@ def test_invalid_signatures_are_refused(two: Session, hsm: Hsm, session: Session
     assert "carol" not in names(two)
 
 
-def test_admin_without_a_key_cannot_approve(two: Session) -> None:
+def test_admin_without_a_key_cannot_approve(two):
     given = officers_approve(two)
     two.create_user(ADMIN, "bob", PASSWORD, given)
     with refused(ReturnCode.QUORUM_FAILED, "Invalid username-signature pair"):
         create(two, "carol", approval(two.generate_token(Service.USER), "officer1", "bob"))
 
 
-def test_token_of_another_login_is_refused(two: Session, officers: dict[str, Session], hsm: Hsm) -> None:
+def test_token_of_another_login_is_refused(two, officers, hsm):
     given = approval(officers["officer1"].generate_token(Service.USER), "officer1", "officer2")
     with refused(ReturnCode.QUORUM_FAILED, "Quorum Failed", "another login session"):
         create(two, "carol", given)
@@ -213,14 +211,14 @@ def test_token_of_another_login_is_refused(two: Session, officers: dict[str, Ses
         create(officers["officer1"], "carol", given)
 
 
-def test_token_for_another_service_is_refused(two: Session) -> None:
+def test_token_for_another_service_is_refused(two):
     for service in (Service.QUORUM, Service.CLUSTER, Service.REGISTRATION):
         given = officers_approve(two, service)
         with refused(ReturnCode.QUORUM_FAILED, "Quorum Failed", f"for the service {service}"):
             create(two, "carol", given)
 
 
-def test_a_new_token_replaces_the_old_one(two: Session, officers: dict[str, Session]) -> None:
+def test_a_new_token_replaces_the_old_one(two, officers):
     old = officers_approve(two)
     others = approval(officers["officer1"].generate_token(Service.USER), "admin", "officer2")
     new = officers_approve(two)
@@ -230,7 +228,7 @@ def test_a_new_token_replaces_the_old_one(two: Session, officers: dict[str, Sess
     create(officers["officer1"], "dave", others)
 
 
-def test_tokens_are_listed_and_deleted(two: Session, officers: dict[str, Session]) -> None:
+def test_tokens_are_listed_and_deleted(two, officers):
     mine = two.generate_token(Service.USER)
     officers["officer1"].generate_token(Service.USER)
     (first, second) = two.tokens()
@@ -244,7 +242,7 @@ def test_tokens_are_listed_and_deleted(two: Session, officers: dict[str, Session
     assert two.tokens() == []
 
 
-def test_crypto_user_sees_and_deletes_only_own_tokens(two: Session, session: Session) -> None:
+def test_crypto_user_sees_and_deletes_only_own_tokens(two, session):
     two.generate_token(Service.USER)
     session.generate_token(Service.REGISTRATION)
     assert [token.name for token in session.tokens()] == ["alice"]
@@ -255,7 +253,7 @@ def test_crypto_user_sees_and_deletes_only_own_tokens(two: Session, session: Ses
             session.generate_token(service)
 
 
-def test_a_token_expires(home: Path) -> None:
+def test_a_token_expires(home):
     now = [1_700_000_000.0]
     with closing(open_home(home, clock=lambda: now[0])) as hsm:
         session = approvers(hsm, ADMIN, *NAMES)["admin"]
@@ -273,16 +271,14 @@ def test_a_token_expires(home: Path) -> None:
 
 
 @pytest.mark.parametrize("seconds", [-1, 0, 86_401, 10**9])
-def test_timeout_out_of_range_is_refused(admin: Session, seconds: int) -> None:
+def test_timeout_out_of_range_is_refused(admin, seconds):
     for given in ({"generated": seconds}, {"approved": seconds}):
         with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "1 to 86400 seconds"):
             admin.set_timeouts(**given)
     assert admin.timeouts() == Timeouts(600, 600)
 
 
-def test_tokens_beyond_the_limit_are_refused(
-    admin: Session, session: Session, bob: Session, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_tokens_beyond_the_limit_are_refused(admin, session, bob, monkeypatch):
     assert MAX_TOKENS == 1024
     monkeypatch.setattr("bridge.engine.quorum_management.MAX_TOKENS", 2)
     admin.generate_token(Service.USER)
@@ -292,7 +288,7 @@ def test_tokens_beyond_the_limit_are_refused(
         bob.generate_token(Service.REGISTRATION)
 
 
-def test_a_key_is_registered_with_proof_of_possession(session: Session, hsm: Hsm) -> None:
+def test_a_key_is_registered_with_proof_of_possession(session, hsm):
     data = session.generate_token(Service.REGISTRATION)
     digest = hashlib.sha256(data).digest()
     with refused(ReturnCode.QUORUM_FAILED, "InvalidQuorumSignature"):
@@ -303,7 +299,7 @@ def test_a_key_is_registered_with_proof_of_possession(session: Session, hsm: Hsm
         session.register_approver_key(pem(key_of("alice")), data, signed(key_of("alice"), digest))
 
 
-def test_the_second_factor_is_not_replaced_by_a_registration(session: Session) -> None:
+def test_the_second_factor_is_not_replaced_by_a_registration(session):
     set_mfa(session, "alice", PASSWORD)
     register(session, "alice")  # the same key
     data = session.generate_token(Service.REGISTRATION)
@@ -312,7 +308,7 @@ def test_the_second_factor_is_not_replaced_by_a_registration(session: Session) -
         session.register_approver_key(pem(key_of("bob")), data, proof)
 
 
-def test_another_process_sees_values_and_tokens_but_cannot_use_them(two: Session, open_hsm: Callable[[], Hsm]) -> None:
+def test_another_process_sees_values_and_tokens_but_cannot_use_them(two, open_hsm):
     other = log_in_as(open_hsm(), "officer1", PASSWORD, ADMIN)
     data = two.generate_token(Service.USER)
     assert other.quorum_values()[Service.USER] == 2
@@ -325,7 +321,7 @@ def test_another_process_sees_values_and_tokens_but_cannot_use_them(two: Session
     assert "carol" in names(two)
 
 
-def test_token_returns_only_the_callers_token(two: Session, officers: dict[str, Session]) -> None:
+def test_token_returns_only_the_callers_token(two, officers):
     two.generate_token(Service.USER)
     other = officers["officer1"]
     with refused(ReturnCode.ARGUMENTS_BAD, "officer1", "no token for user"):
@@ -335,7 +331,7 @@ def test_token_returns_only_the_callers_token(two: Session, officers: dict[str, 
     assert (token.name, token.service, token.key, token.required) == ("officer1", Service.USER, None, 2)
 
 
-def test_approvals_from_doors_are_parsed_or_refused() -> None:
+def test_approvals_from_doors_are_parsed_or_refused():
     given = [("bob", None, b"one"), ("carol", "crypto-user", b"two"), ("admin", "admin", b"three")]
     roles = (None, CRYPTO_USER, ADMIN)
     signatures = tuple(Signature(name, role, data) for (name, _, data), role in zip(given, roles, strict=True))

@@ -4,15 +4,13 @@ tests/contract/test_ended_permissions.py has the changes that each door sees.
 """
 
 import gc
-from collections.abc import Callable
-from pathlib import Path
 from typing import NamedTuple
 from weakref import ref
 
 import pytest
 from conftest import log_in
 
-from bridge.engine import Attribute, Hsm, MechanismType, ReturnCode, Session, crypto
+from bridge.engine import Attribute, MechanismType, ReturnCode, Session, crypto
 from bridge.engine.limits import MAX_DATA_BYTES
 from bridge.engine.parameters import Iv, Pss
 from bridge.store import read_audit
@@ -50,19 +48,19 @@ def use(session: Session, bob: Session) -> Use:
     return use
 
 
-def test_closed_session_refuses_a_cached_use(use: Use) -> None:
+def test_closed_session_refuses_a_cached_use(use):
     use.bob.close()
     use.expect_refusal(ReturnCode.SESSION_CLOSED)
 
 
-def test_refusal_of_a_cached_use_is_audited(use: Use, open_hsm: Callable[[], Hsm], home: Path) -> None:
+def test_refusal_of_a_cached_use_is_audited(use, open_hsm, home):
     log_in(open_hsm(), "alice").destroy(use.key)
     before = len(list(read_audit(home)))
     use.expect_refusal(ReturnCode.OBJECT_HANDLE_INVALID)
     assert len(list(read_audit(home))) == before + 2
 
 
-def test_cache_does_not_keep_destroyed_keys_in_memory(hsm: Hsm, session: Session, use: Use) -> None:
+def test_cache_does_not_keep_destroyed_keys_in_memory(hsm, session, use):
     own = new_aes(session)
     Use(session, own).encrypt()
     token_key, session_key = ref(hsm.get(use.key)), ref(session._context.session.get(own))
@@ -72,7 +70,7 @@ def test_cache_does_not_keep_destroyed_keys_in_memory(hsm: Hsm, session: Session
     assert (token_key(), session_key()) == (None, None)
 
 
-def test_change_of_a_session_key_invalidates_the_cache(session: Session) -> None:
+def test_change_of_a_session_key_invalidates_the_cache(session):
     key = new_aes(session)
     use = Use(session, key)
     use.encrypt()
@@ -85,7 +83,7 @@ def test_change_of_a_session_key_invalidates_the_cache(session: Session) -> None
     use.expect_refusal(ReturnCode.OBJECT_HANDLE_INVALID)
 
 
-def test_parameters_and_data_are_checked_each_time(use: Use) -> None:
+def test_parameters_and_data_are_checked_each_time(use):
     for _ in range(2):
         for wrong in (None, Pss(int(M.SHA256), 1, 32)):
             with refused(ReturnCode.MECHANISM_PARAM_INVALID):
@@ -95,7 +93,7 @@ def test_parameters_and_data_are_checked_each_time(use: Use) -> None:
         use.encrypt()
 
 
-def test_cached_use_does_not_allow_another_operation(session: Session) -> None:
+def test_cached_use_does_not_allow_another_operation(session):
     key = new_aes(session, DECRYPT=False)
     for _ in range(2):
         data = session.encrypt(key, M.AES_CBC_PAD, DIGEST, IV)
@@ -105,7 +103,7 @@ def test_cached_use_does_not_allow_another_operation(session: Session) -> None:
             session.sign(key, M.ECDSA, DIGEST)
 
 
-def test_more_keys_than_the_cache_holds_still_work(session: Session, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_more_keys_than_the_cache_holds_still_work(session, monkeypatch):
     monkeypatch.setattr(crypto, "_MAX_CACHED_USES", 4)
     pairs = [new_pair(session) for _ in range(6)]
     for _ in range(2):
@@ -114,7 +112,7 @@ def test_more_keys_than_the_cache_holds_still_work(session: Session, monkeypatch
 
 
 @pytest.mark.parametrize("attempt", range(4))
-def test_destroyed_key_is_refused_while_other_threads_use_it(session: Session, attempt: int) -> None:
+def test_destroyed_key_is_refused_while_other_threads_use_it(session, attempt):
     use = Use(session, new_aes(session))
 
     def work() -> None:

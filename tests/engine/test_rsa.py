@@ -9,7 +9,7 @@ from cryptography.hazmat.primitives.asymmetric.padding import PKCS1v15
 from cryptography.hazmat.primitives.asymmetric.utils import NoDigestInfo, Prehashed
 from cryptography.hazmat.primitives.serialization import load_der_public_key
 
-from bridge.engine import Attribute, MechanismType, ReturnCode, Session
+from bridge.engine import Attribute, MechanismType, ReturnCode
 from bridge.engine.parameters import Pss
 from engine.keys import import_both, refused, software_rsa
 
@@ -25,7 +25,7 @@ HASHES = {
 
 
 @pytest.mark.parametrize("bits", [2304, pytest.param(4096, marks=pytest.mark.soak)])
-def test_generated_pair_signs(session: Session, bits: int) -> None:
+def test_generated_pair_signs(session, bits):
     public, private = session.generate_key_pair(RSA_GEN, {Attribute.MODULUS_BITS: bits}, {})
     of_public, of_private = session.attributes(public), session.attributes(private)
     info, modulus = of_public[Attribute.PUBLIC_KEY_INFO], of_public[Attribute.MODULUS]
@@ -41,18 +41,18 @@ def test_generated_pair_signs(session: Session, bits: int) -> None:
 
 
 @pytest.mark.parametrize("bits", [-2048, 0, 1, 1024, 2047, 2049, 2056, 4095, 4097, 4352, 2**31, 2**64])
-def test_other_sizes_are_refused(session: Session, bits: int) -> None:
+def test_other_sizes_are_refused(session, bits):
     with refused(ReturnCode.KEY_SIZE_RANGE, "2048", "4096", str(bits)):
         session.generate_key_pair(RSA_GEN, {Attribute.MODULUS_BITS: bits}, {})
 
 
-def test_generation_requires_a_size(session: Session) -> None:
+def test_generation_requires_a_size(session):
     with refused(ReturnCode.TEMPLATE_INCOMPLETE, "MODULUS_BITS"):
         session.generate_key_pair(RSA_GEN, {}, {})
 
 
 @pytest.mark.parametrize("exponent", [65537, 2**64 - 59])
-def test_odd_public_exponents_from_65537_are_accepted(session: Session, exponent: int) -> None:
+def test_odd_public_exponents_from_65537_are_accepted(session, exponent):
     given = b"\x00" + exponent.to_bytes(8, "big")
     public, private = session.generate_key_pair(
         RSA_GEN, {Attribute.MODULUS_BITS: 2048, Attribute.PUBLIC_EXPONENT: given}, {}
@@ -62,14 +62,14 @@ def test_odd_public_exponents_from_65537_are_accepted(session: Session, exponent
 
 
 @pytest.mark.parametrize("exponent", [0, 1, 3, 65535, 65536, 65538, 2**64 + 13, 2**2047 + 1])
-def test_other_public_exponents_are_refused(session: Session, exponent: int) -> None:
+def test_other_public_exponents_are_refused(session, exponent):
     given = exponent.to_bytes(256, "big")
     with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "PUBLIC_EXPONENT", "65537"):
         session.generate_key_pair(RSA_GEN, {Attribute.MODULUS_BITS: 2048, Attribute.PUBLIC_EXPONENT: given}, {})
 
 
 @pytest.mark.parametrize("bits", [2048, 3072])
-def test_pkcs1_signs_at_most_the_modulus_size_minus_11_bytes(session: Session, bits: int) -> None:
+def test_pkcs1_signs_at_most_the_modulus_size_minus_11_bytes(session, bits):
     key = software_rsa(bits)
     public, private = import_both(session, key)
     limit = bits // 8 - 11
@@ -82,7 +82,7 @@ def test_pkcs1_signs_at_most_the_modulus_size_minus_11_bytes(session: Session, b
         session.sign(private, RSA_PKCS, bytes(limit + 1))
 
 
-def test_pkcs1_signs_and_verifies_empty_data(session: Session) -> None:
+def test_pkcs1_signs_and_verifies_empty_data(session):
     """The empty string has a right PKCS#1 v1.5 signature, which OpenSSL makes and then does not accept."""
     public, private = import_both(session, software_rsa())
     numbers = software_rsa().public_key().public_numbers()
@@ -93,7 +93,7 @@ def test_pkcs1_signs_and_verifies_empty_data(session: Session) -> None:
         session.verify(public, RSA_PKCS, b"", session.sign(private, RSA_PKCS, b"\0"))
 
 
-def test_pkcs1_refuses_other_data_and_signature_lengths(session: Session) -> None:
+def test_pkcs1_refuses_other_data_and_signature_lengths(session):
     public, private = import_both(session, software_rsa())
     signature = session.sign(private, RSA_PKCS, b"data")
     for length in (0, 255, 257, 512):
@@ -107,7 +107,7 @@ def test_pkcs1_refuses_other_data_and_signature_lengths(session: Session) -> Non
     session.verify(public, RSA_PKCS, b"data", signature)
 
 
-def test_mechanism_refuses_operations_that_it_does_not_have(session: Session) -> None:
+def test_mechanism_refuses_operations_that_it_does_not_have(session):
     _, private = import_both(session, software_rsa())
     with refused(ReturnCode.MECHANISM_INVALID, "RSA_PKCS_KEY_PAIR_GEN"):
         session.sign(private, RSA_GEN, b"data")
@@ -123,7 +123,7 @@ def test_mechanism_refuses_operations_that_it_does_not_have(session: Session) ->
 
 
 @pytest.mark.parametrize(("digest", "mgf"), [*zip(HASHES, HASHES, strict=True), *itertools.pairwise(HASHES)])
-def test_pss_uses_the_hashes_and_salt_length_of_its_parameter(session: Session, digest: int, mgf: int) -> None:
+def test_pss_uses_the_hashes_and_salt_length_of_its_parameter(session, digest, mgf):
     public, private = import_both(session, software_rsa())
     data = bytes(HASHES[digest].digest_size)
     for salt in (0, len(data), 256 - len(data) - 2):
@@ -138,7 +138,7 @@ def test_pss_uses_the_hashes_and_salt_length_of_its_parameter(session: Session, 
 
 
 @pytest.mark.parametrize("digest", HASHES, ids=lambda digest: digest.name)
-def test_pss_refuses_wrong_lengths_and_unknown_hashes(session: Session, digest: int) -> None:
+def test_pss_refuses_wrong_lengths_and_unknown_hashes(session, digest):
     public, private = import_both(session, software_rsa())
     size = HASHES[digest].digest_size
     for code, text, length, parameter in (
@@ -157,7 +157,7 @@ def test_pss_refuses_wrong_lengths_and_unknown_hashes(session: Session, digest: 
             session.verify(public, PSS, bytes(size), bytes(length), Pss(digest, digest, 0))
 
 
-def test_raw_signature_needs_a_number_below_the_modulus(session: Session) -> None:
+def test_raw_signature_needs_a_number_below_the_modulus(session):
     public, private = import_both(session, software_rsa())
     for data, code in ((bytes(257), ReturnCode.DATA_LEN_RANGE), (b"\xff" * 256, ReturnCode.DATA_INVALID)):
         with refused(code):

@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 from cryptography.hazmat.primitives.keywrap import aes_key_unwrap_with_padding
 
-from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode, Session
+from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.parameters import Oaep, RsaAesKeyWrap
 from engine.keys import AES_KEY, GENERIC_KEY, flipped, import_both, import_secret, refused, software_rsa, value_of
 
@@ -18,9 +18,7 @@ SHA_256 = MechanismType.SHA256
 
 
 @pytest.mark.parametrize(("mechanism", "parameter", "limit"), [(PKCS1, None, 245), (OAEP, Oaep(SHA_256, SHA_256), 190)])
-def test_data_that_does_not_fit_the_modulus_is_refused(
-    session: Session, mechanism: MechanismType, parameter: Oaep | None, limit: int
-) -> None:
+def test_data_that_does_not_fit_the_modulus_is_refused(session, mechanism, parameter, limit):
     public, private = import_both(session, software_rsa())
     encrypted = session.encrypt(public, mechanism, bytes(limit), parameter)
     assert session.decrypt(private, mechanism, encrypted, parameter) == bytes(limit)
@@ -28,7 +26,7 @@ def test_data_that_does_not_fit_the_modulus_is_refused(
         session.encrypt(public, mechanism, bytes(limit + 1), parameter)
 
 
-def test_pkcs1_hides_whether_the_padding_was_valid(session: Session) -> None:
+def test_pkcs1_hides_whether_the_padding_was_valid(session):
     """Wrong padding gives bytes that look random, the same ones each time (implicit rejection)."""
     public, private = import_both(session, software_rsa())
     lengths = set()
@@ -42,7 +40,7 @@ def test_pkcs1_hides_whether_the_padding_was_valid(session: Session) -> None:
     assert len(lengths) > 5
 
 
-def test_pkcs1_unwrap_refuses_bad_padding_like_a_key_of_wrong_length(session: Session) -> None:
+def test_pkcs1_unwrap_refuses_bad_padding_like_a_key_of_wrong_length(session):
     public, private = import_both(session, software_rsa())
     padded = session.encrypt(public, PKCS1, bytes(17))
     # The random bytes that stand for a wrong padding have the length of an AES key now and then.
@@ -55,7 +53,7 @@ def test_pkcs1_unwrap_refuses_bad_padding_like_a_key_of_wrong_length(session: Se
             session.unwrap(private, PKCS1, wrapped, {Attribute.CLASS: ObjectClass.PRIVATE_KEY})
 
 
-def test_oaep_refuses_every_mismatch_with_the_same_message(session: Session) -> None:
+def test_oaep_refuses_every_mismatch_with_the_same_message(session):
     public, private = import_both(session, software_rsa())
     made = Oaep(SHA_256, SHA_256, b"label")
     encrypted = session.encrypt(public, OAEP, b"data", made)
@@ -75,7 +73,7 @@ def test_oaep_refuses_every_mismatch_with_the_same_message(session: Session) -> 
 
 
 @pytest.mark.parametrize("length", [0, 1, 255, 257, 512])
-def test_ciphertext_must_be_as_long_as_the_modulus(session: Session, length: int) -> None:
+def test_ciphertext_must_be_as_long_as_the_modulus(session, length):
     _, private = import_both(session, software_rsa())
     for mechanism, parameter in ((PKCS1, None), (OAEP, Oaep(SHA_256, SHA_256))):
         with refused(ReturnCode.ENCRYPTED_DATA_LEN_RANGE, "256", str(length)):
@@ -85,7 +83,7 @@ def test_ciphertext_must_be_as_long_as_the_modulus(session: Session, length: int
 
 
 @pytest.mark.parametrize("number", [0, MechanismType.AES_ECB, MechanismType.SHA256_HMAC, 2**32 - 1])
-def test_oaep_refuses_unknown_hashes(session: Session, number: int) -> None:
+def test_oaep_refuses_unknown_hashes(session, number):
     public, private = import_both(session, software_rsa())
     for parameter in (Oaep(number, SHA_256), Oaep(SHA_256, number)):
         with refused(ReturnCode.MECHANISM_PARAM_INVALID, "SHA-512"):
@@ -95,7 +93,7 @@ def test_oaep_refuses_unknown_hashes(session: Session, number: int) -> None:
 
 
 @pytest.mark.parametrize("bits", [2048, pytest.param(4096, marks=pytest.mark.soak)])
-def test_raw_rsa_is_modular_exponentiation(session: Session, bits: int) -> None:
+def test_raw_rsa_is_modular_exponentiation(session, bits):
     rng = random.Random(bits)
     key = software_rsa(bits)
     public, private = import_both(session, key)
@@ -121,7 +119,7 @@ def test_raw_rsa_is_modular_exponentiation(session: Session, bits: int) -> None:
 
 
 @pytest.mark.parametrize(("digest", "bits"), [(MechanismType.SHA_1, 128), (SHA_256, 192), (MechanismType.SHA512, 256)])
-def test_rsa_aes_uses_the_hash_and_key_size_of_its_parameter(session: Session, digest: int, bits: int) -> None:
+def test_rsa_aes_uses_the_hash_and_key_size_of_its_parameter(session, digest, bits):
     public, private = import_both(session, software_rsa())
     parameter, value = RsaAesKeyWrap(bits, digest, digest), bytes(range(200)) * 10
     wrapped = session.wrap(public, RSA_AES, import_secret(session, value, KeyType.GENERIC_SECRET), parameter)
@@ -131,7 +129,7 @@ def test_rsa_aes_uses_the_hash_and_key_size_of_its_parameter(session: Session, d
     assert value_of(session, session.unwrap(private, RSA_AES, wrapped, GENERIC_KEY, parameter)) == value
 
 
-def test_rsa_aes_refuses_every_change_with_the_same_message(session: Session) -> None:
+def test_rsa_aes_refuses_every_change_with_the_same_message(session):
     public, private = import_both(session, software_rsa())
     parameter = RsaAesKeyWrap(256, SHA_256, SHA_256)
     wrapped = session.wrap(public, RSA_AES, import_secret(session, bytes(24)), parameter)

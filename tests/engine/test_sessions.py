@@ -1,6 +1,5 @@
 """Session keys, searching, and the end of a session."""
 
-from collections.abc import Callable
 from functools import partial
 
 import pytest
@@ -8,12 +7,10 @@ from conftest import PASSWORDS, log_in
 
 from bridge.engine import (
     Attribute,
-    Hsm,
     HsmError,
     MechanismType,
     ReturnCode,
     Role,
-    Session,
     SessionRules,
     key_management,
     key_search,
@@ -25,7 +22,7 @@ from engine.keys import P256, code_of, new_aes, new_pair, refused, run_after
 ECDSA = MechanismType.ECDSA
 
 
-def test_session_key_is_visible_only_in_its_session(hsm: Hsm, session: Session) -> None:
+def test_session_key_is_visible_only_in_its_session(hsm, session):
     public, private = new_pair(session, LABEL="mine")
     assert session.find({}) == session.find({Attribute.LABEL: "mine"}) == [public, private]
     for other in (log_in(hsm, name) for name in ("alice", "bob", "admin")):
@@ -40,9 +37,7 @@ def test_session_key_is_visible_only_in_its_session(hsm: Hsm, session: Session) 
     session.verify(public, ECDSA, bytes(32), session.sign(private, ECDSA, bytes(32)))
 
 
-def test_labels_are_returned_sorted_and_in_pages(
-    session: Session, bob: Session, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_labels_are_returned_sorted_and_in_pages(session, bob, monkeypatch):
     new_pair(session, LABEL="pair")
     session.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, {Attribute.EC_PARAMS: P256, Attribute.LABEL: "public"}, {})
     for label in ("\U0001f511", "twice", "twice", "", "a"):
@@ -54,7 +49,7 @@ def test_labels_are_returned_sorted_and_in_pages(
     assert [session.labels(""), session.labels("pair")] == [["a", "pair"], ["twice"]]
 
 
-def test_the_revision_changes_with_the_keys(hsm: Hsm, session: Session) -> None:
+def test_the_revision_changes_with_the_keys(hsm, session):
     other = log_in(hsm, "alice")
     seen = [session.revision()]
     token = new_aes(other, TOKEN=True)
@@ -73,7 +68,7 @@ def test_the_revision_changes_with_the_keys(hsm: Hsm, session: Session) -> None:
             question()
 
 
-def test_session_keys_end_with_the_login(session: Session) -> None:
+def test_session_keys_end_with_the_login(session):
     _, private = new_pair(session)
     session.logout()
     session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
@@ -82,7 +77,7 @@ def test_session_keys_end_with_the_login(session: Session) -> None:
         session.sign(private, ECDSA, bytes(32))
 
 
-def test_session_keys_end_with_the_session(open_hsm: Callable[[], Hsm]) -> None:
+def test_session_keys_end_with_the_session(open_hsm):
     hsm = open_hsm()
     session = log_in(hsm, "alice")
     handle = new_aes(session)
@@ -97,7 +92,7 @@ def test_session_keys_end_with_the_session(open_hsm: Callable[[], Hsm]) -> None:
 
 
 @pytest.mark.parametrize("logged_in", [False, True])
-def test_closed_session_refuses_every_operation(hsm: Hsm, logged_in: bool) -> None:
+def test_closed_session_refuses_every_operation(hsm, logged_in):
     session = log_in(hsm, "alice") if logged_in else hsm.open_session()
     session.close()
     for operation in (
@@ -118,7 +113,7 @@ def test_closed_session_refuses_every_operation(hsm: Hsm, logged_in: bool) -> No
             operation()
 
 
-def test_session_closed_during_its_login_stays_closed(hsm: Hsm, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_session_closed_during_its_login_stays_closed(hsm, monkeypatch):
     session = hsm.open_session()
     run_after(monkeypatch, login, "authenticate", session.close)
     with refused(ReturnCode.SESSION_CLOSED):
@@ -129,9 +124,7 @@ def test_session_closed_during_its_login_stays_closed(hsm: Hsm, monkeypatch: pyt
 
 @pytest.mark.parametrize("token", [False, True])
 @pytest.mark.parametrize("next_login", [False, True])
-def test_key_is_not_added_if_the_login_ends_meanwhile(
-    hsm: Hsm, session: Session, monkeypatch: pytest.MonkeyPatch, token: bool, next_login: bool
-) -> None:
+def test_key_is_not_added_if_the_login_ends_meanwhile(hsm, session, monkeypatch, token, next_login):
     log_in_bob = partial(session.login, Role.CRYPTO_USER, "bob", PASSWORDS["bob"])
     run_after(monkeypatch, hsm, "next_handle", session.logout, *[log_in_bob] * next_login)
     with refused(ReturnCode.USER_NOT_LOGGED_IN):
@@ -141,9 +134,7 @@ def test_key_is_not_added_if_the_login_ends_meanwhile(
     assert session.find({}) == hsm.all() == []
 
 
-def test_session_key_does_not_become_a_token_key_of_a_deleted_user(
-    admin: Session, bob: Session, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_session_key_does_not_become_a_token_key_of_a_deleted_user(admin, bob, monkeypatch):
     handle = new_aes(bob)
     run_after(monkeypatch, key_management, "change", bob.logout, partial(admin.delete_user, Role.CRYPTO_USER, "bob"))
     with refused(ReturnCode.USER_NOT_LOGGED_IN):
@@ -151,7 +142,7 @@ def test_session_key_does_not_become_a_token_key_of_a_deleted_user(
     assert admin.find({}) == []
 
 
-def test_session_key_can_become_a_token_key_but_not_back(open_hsm: Callable[[], Hsm]) -> None:
+def test_session_key_can_become_a_token_key_but_not_back(open_hsm):
     session = log_in(open_hsm(), "alice")
     public, private = new_pair(session, LABEL="kept")
     signature = session.sign(private, ECDSA, bytes(32))
@@ -168,7 +159,7 @@ def test_session_key_can_become_a_token_key_but_not_back(open_hsm: Callable[[], 
     assert other.find({}) == [private]
 
 
-def test_each_half_of_a_pair_has_its_own_token_flag(open_hsm: Callable[[], Hsm]) -> None:
+def test_each_half_of_a_pair_has_its_own_token_flag(open_hsm):
     session = log_in(open_hsm(), "alice")
     templates = {Attribute.EC_PARAMS: P256, Attribute.TOKEN: False}, {Attribute.TOKEN: True}
     public, private = session.generate_key_pair(MechanismType.EC_KEY_PAIR_GEN, *templates)
@@ -176,7 +167,7 @@ def test_each_half_of_a_pair_has_its_own_token_flag(open_hsm: Callable[[], Hsm])
     assert log_in(open_hsm(), "alice").find({}) == [private]
 
 
-def test_find_matches_every_attribute_of_the_template(session: Session) -> None:
+def test_find_matches_every_attribute_of_the_template(session):
     one = new_aes(session, LABEL="one", ID=b"1")
     two = new_aes(session, 16, LABEL="two", ID=b"1", TOKEN=True)
     assert session.find({Attribute.ID: b"1"}) == [one, two]
@@ -187,7 +178,7 @@ def test_find_matches_every_attribute_of_the_template(session: Session) -> None:
     assert session.find({Attribute.LABEL: ""}) == []
 
 
-def test_availability_check_refuses_to_create_or_find_token_keys(hsm: Hsm, session: Session) -> None:
+def test_availability_check_refuses_to_create_or_find_token_keys(hsm, session):
     key = new_aes(session, TOKEN=True)
     checked = log_in(hsm, "alice", SessionRules(min_hsms=2))
     with refused(ReturnCode.FUNCTION_FAILED, "at least 2 HSMs", "--disable-key-availability-check"):
@@ -198,7 +189,7 @@ def test_availability_check_refuses_to_create_or_find_token_keys(hsm: Hsm, sessi
         assert checked.sign(known, MechanismType.AES_CMAC, b"data")
 
 
-def test_closed_hsm_refuses_operations(open_hsm: Callable[[], Hsm]) -> None:
+def test_closed_hsm_refuses_operations(open_hsm):
     hsm = open_hsm()
     session = log_in(hsm, "alice")
     handle = new_aes(session, TOKEN=True)
@@ -213,14 +204,14 @@ def test_closed_hsm_refuses_operations(open_hsm: Callable[[], Hsm]) -> None:
             operation()
 
 
-def test_random_returns_at_most_one_message(session: Session) -> None:
+def test_random_returns_at_most_one_message(session):
     assert len(session.random(MAX_DATA_BYTES)) == MAX_DATA_BYTES
     for count in (-1, MAX_DATA_BYTES + 1):
         with refused(ReturnCode.ARGUMENTS_BAD, str(count)):
             session.random(count)
 
 
-def test_session_rules_can_require_unique_labels(hsm: Hsm) -> None:
+def test_session_rules_can_require_unique_labels(hsm):
     session = log_in(hsm, "alice", SessionRules(unique_labels=True))
     new_aes(session, LABEL="taken", TOKEN=True)
     with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "'taken' is in use"):

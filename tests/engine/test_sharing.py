@@ -1,8 +1,6 @@
 """Shared keys, and keys that need approvals."""
 
-from collections.abc import Callable
 from functools import partial
-from pathlib import Path
 
 import pytest
 from conftest import log_in
@@ -46,9 +44,7 @@ def to_manage(session: Session, key: int) -> Approval:
     return approved(session, Service.KEY_MANAGEMENT, "alice", "bob", key=key)
 
 
-def test_shared_key_is_visible_until_it_is_unshared(
-    session: Session, bob: Session, open_hsm: Callable[[], Hsm]
-) -> None:
+def test_shared_key_is_visible_until_it_is_unshared(session, bob, open_hsm):
     key, there = new_aes(session, TOKEN=True), log_in(open_hsm(), "bob")
     session.share(key, "BOB")
     assert bob.info(key).shared_with == session.info(key).shared_with == {"bob"}
@@ -60,7 +56,7 @@ def test_shared_key_is_visible_until_it_is_unshared(
             each.info(key)
 
 
-def test_invalid_shares_are_refused(session: Session, bob: Session) -> None:
+def test_invalid_shares_are_refused(session, bob):
     public, private = new_pair(session, TOKEN=True)
     with refused(ReturnCode.ACTION_PROHIBITED, "public key"):
         session.share(public, "bob")
@@ -79,7 +75,7 @@ def test_invalid_shares_are_refused(session: Session, bob: Session) -> None:
         bob.share(new_aes(session, TOKEN=True), "alice")
 
 
-def test_key_can_be_shared_at_generation(session: Session, bob: Session) -> None:
+def test_key_can_be_shared_at_generation(session, bob):
     template = {Attribute.VALUE_LEN: 16, **TOKEN}
     key = session.generate_key(MechanismType.AES_KEY_GEN, template, ["bob"])
     assert bob.find({}) == [key]
@@ -104,13 +100,13 @@ def test_key_can_be_shared_at_generation(session: Session, bob: Session) -> None
         (KeyQuorum(-2, -2), "must be set to a value greater than 1"),
     ],
 )
-def test_invalid_quorum_values_are_refused(session: Session, bob: Session, quorum: KeyQuorum, text: str) -> None:
+def test_invalid_quorum_values_are_refused(session, bob, quorum, text):
     with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, text):
         quorum_pair(session, quorum)
     assert session.find({}) == []
 
 
-def test_a_quorum_key_signs_with_approval_only(alice: Session, bob: Session) -> None:
+def test_a_quorum_key_signs_with_approval_only(alice, bob):
     key = quorum_pair(alice)
     assert alice.info(key).quorum == bob.info(key).quorum == BOTH
     for each in (alice, bob):
@@ -124,7 +120,7 @@ def test_a_quorum_key_signs_with_approval_only(alice: Session, bob: Session) -> 
             each.sign(key, ECDSA, DIGEST, None, given)
 
 
-def test_failed_signature_does_not_consume_the_approval(alice: Session) -> None:
+def test_failed_signature_does_not_consume_the_approval(alice):
     key = quorum_pair(alice)
     given = to_use(alice, key)
     with refused(ReturnCode.DATA_LEN_RANGE):
@@ -134,7 +130,7 @@ def test_failed_signature_does_not_consume_the_approval(alice: Session) -> None:
     alice.sign(key, ECDSA, DIGEST, None, given)
 
 
-def test_only_users_of_the_key_can_approve(alice: Session, hsm: Hsm) -> None:
+def test_only_users_of_the_key_can_approve(alice, hsm):
     key = quorum_pair(alice)
     approvers(hsm, Role.ADMIN, "admin")
     for stranger in ("carol", "admin"):
@@ -144,7 +140,7 @@ def test_only_users_of_the_key_can_approve(alice: Session, hsm: Hsm) -> None:
     alice.sign(key, ECDSA, DIGEST, None, to_use(alice, key))
 
 
-def test_approval_for_another_service_key_or_login_is_refused(alice: Session, bob: Session) -> None:
+def test_approval_for_another_service_key_or_login_is_refused(alice, bob):
     key, other = quorum_pair(alice), quorum_pair(alice)
     for given, text in (
         (to_manage(alice, key), "for the service key-management"),
@@ -156,7 +152,7 @@ def test_approval_for_another_service_key_or_login_is_refused(alice: Session, bo
             alice.sign(key, ECDSA, DIGEST, None, given)
 
 
-def test_wrapping_sharing_and_changing_need_approval(alice: Session) -> None:
+def test_wrapping_sharing_and_changing_need_approval(alice):
     key, plain = quorum_aes(alice), new_aes(alice)
     wrapped = alice.wrap(key, ZERO_PAD, plain, None, None, to_manage(alice, key))
     for manage in (
@@ -173,7 +169,7 @@ def test_wrapping_sharing_and_changing_need_approval(alice: Session) -> None:
     assert alice.attributes(key)[Attribute.LABEL] == "new"
 
 
-def test_wrap_needs_an_approval_for_each_key(alice: Session) -> None:
+def test_wrap_needs_an_approval_for_each_key(alice):
     key, kek = quorum_aes(alice), quorum_aes(alice)
     of_key, of_kek = to_manage(alice, key), to_manage(alice, kek)
     for swapped in ((of_kek, of_key), (of_key, None), (None, of_kek)):
@@ -182,7 +178,7 @@ def test_wrap_needs_an_approval_for_each_key(alice: Session) -> None:
     assert alice.wrap(kek, ZERO_PAD, key, None, of_key, of_kek)
 
 
-def test_unsharing_below_the_quorum_is_refused(alice: Session) -> None:
+def test_unsharing_below_the_quorum_is_refused(alice):
     key = quorum_aes(alice)
     given = to_manage(alice, key)
     with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "Invalid quorum value provided."):
@@ -190,7 +186,7 @@ def test_unsharing_below_the_quorum_is_refused(alice: Session) -> None:
     alice.share(key, "carol", given)
 
 
-def test_token_requires_a_visible_key_with_quorum_values(alice: Session, hsm: Hsm) -> None:
+def test_token_requires_a_visible_key_with_quorum_values(alice, hsm):
     carol = log_in_as(hsm, "carol", PASSWORD)
     key, plain = quorum_pair(alice), new_aes(alice, TOKEN=True)
     with refused(ReturnCode.KEY_FUNCTION_NOT_PERMITTED, "needs no approval"):
@@ -203,7 +199,7 @@ def test_token_requires_a_visible_key_with_quorum_values(alice: Session, hsm: Hs
         alice.generate_token(Service.REGISTRATION, key)
 
 
-def test_quorum_key_is_not_exported_in_clear(session: Session, admin: Session) -> None:
+def test_quorum_key_is_not_exported_in_clear(session, admin):
     admin.configure(clear_extraction=True)
     key = quorum_aes(session)
     with refused(ReturnCode.QUORUM_REQUIRED, "Quorum approval is required for this operation"):
@@ -211,7 +207,7 @@ def test_quorum_key_is_not_exported_in_clear(session: Session, admin: Session) -
     assert session.export(new_aes(session))
 
 
-def test_raw_rsa_cannot_bypass_the_signing_quorum(session: Session, bob: Session) -> None:
+def test_raw_rsa_cannot_bypass_the_signing_quorum(session, bob):
     """Raw decryption of a padded digest is a signature."""
     template = {Attribute.MODULUS_BITS: 2048, **TOKEN}
     public, private = session.generate_key_pair(MechanismType.RSA_PKCS_KEY_PAIR_GEN, template, TOKEN, ["bob"], BOTH)
@@ -225,7 +221,7 @@ def test_raw_rsa_cannot_bypass_the_signing_quorum(session: Session, bob: Session
     assert bob.decrypt(private, MechanismType.RSA_PKCS_OAEP, ciphertext, oaep) == DIGEST
 
 
-def test_encryption_and_derivation_cannot_bypass_the_signing_quorum(session: Session, bob: Session) -> None:
+def test_encryption_and_derivation_cannot_bypass_the_signing_quorum(session, bob):
     """A CMAC is the last block of a CBC encryption, and what the counter KDF derives."""
     template: Template = {Attribute.VALUE_LEN: 32, Attribute.DERIVE: True, **TOKEN}
     key = session.generate_key(MechanismType.AES_KEY_GEN, template, ["bob"], BOTH)
@@ -242,7 +238,7 @@ def test_encryption_and_derivation_cannot_bypass_the_signing_quorum(session: Ses
     assert bob.decrypt(only, MechanismType.AES_ECB, ciphertext) == DIGEST
 
 
-def test_refused_unwrap_does_not_consume_the_approval(alice: Session, home: Path) -> None:
+def test_refused_unwrap_does_not_consume_the_approval(alice, home):
     kek = quorum_aes(alice)
     wrapped = alice.wrap(kek, ZERO_PAD, new_aes(alice), None, None, to_manage(alice, kek))
     unwrap, given, before = partial(alice.unwrap, kek, ZERO_PAD, wrapped), to_manage(alice, kek), alice.find({})
@@ -259,7 +255,7 @@ def test_refused_unwrap_does_not_consume_the_approval(alice: Session, home: Path
     assert alice.attributes(unwrap(AES_KEY, None, to_manage(alice, kek)))[Attribute.TOKEN] is False
 
 
-def test_user_needed_for_a_keys_quorum_cannot_be_deleted(admin: Session, bob: Session, session: Session) -> None:
+def test_user_needed_for_a_keys_quorum_cannot_be_deleted(admin, bob, session):
     key = quorum_aes(session)
     bob.logout()
     with refused(ReturnCode.ACTION_PROHIBITED, "2 approvals", f"0x{key:016x}"):
@@ -269,18 +265,14 @@ def test_user_needed_for_a_keys_quorum_cannot_be_deleted(admin: Session, bob: Se
     admin.delete_user(CRYPTO_USER, "bob")
 
 
-def test_key_is_not_added_if_its_owner_is_deleted_meanwhile(
-    admin: Session, bob: Session, hsm: Hsm, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_key_is_not_added_if_its_owner_is_deleted_meanwhile(admin, bob, hsm, monkeypatch):
     run_after(monkeypatch, SessionState, "put", bob.logout, partial(admin.delete_user, CRYPTO_USER, "bob"))
     with refused(ReturnCode.USER_NOT_LOGGED_IN):
         new_aes(bob, TOKEN=True)
     assert hsm.all() == []
 
 
-def test_key_is_not_added_if_a_shared_user_is_deleted_meanwhile(
-    admin: Session, session: Session, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_key_is_not_added_if_a_shared_user_is_deleted_meanwhile(admin, session, monkeypatch):
     run_after(monkeypatch, SessionState, "put", partial(admin.delete_user, CRYPTO_USER, "bob"))
     with refused(ReturnCode.ARGUMENTS_BAD, "'bob'", "any more"):
         session.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32, **TOKEN}, ["bob"])

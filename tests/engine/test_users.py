@@ -1,16 +1,14 @@
 """Creating, changing and deleting users; activation; second factors."""
 
-from collections.abc import Callable
 from contextlib import closing
 from dataclasses import replace
 from functools import partial
-from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS, log_in
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from bridge.engine import Hsm, ReturnCode, Role, Session, users
+from bridge.engine import ReturnCode, Role, users
 from bridge.store import create_unactivated_home, open_home
 from engine.approvers import key_of, log_in_as, pem, set_mfa, signed, signed_by_openssl
 from engine.keys import new_aes, public_info, refused, software_rsa
@@ -19,7 +17,7 @@ NEW = b"new-password"
 CRYPTO_USER, ADMIN = Role.CRYPTO_USER, Role.ADMIN
 
 
-def test_users_are_listed_without_login(hsm: Hsm) -> None:
+def test_users_are_listed_without_login(hsm):
     listed = [(user.role.value, user.name, user.locked, user.mfa, user.quorum) for user in hsm.open_session().users()]
     assert sorted(listed) == [
         ("admin", "admin", False, False, False),
@@ -29,7 +27,7 @@ def test_users_are_listed_without_login(hsm: Hsm) -> None:
     ]
 
 
-def test_new_users_can_log_in_at_once(hsm: Hsm, admin: Session, open_hsm: Callable[[], Hsm]) -> None:
+def test_new_users_can_log_in_at_once(hsm, admin, open_hsm):
     other = open_hsm()
     made = admin.create_user(CRYPTO_USER, "Carol_1", NEW)
     assert (made.role, made.name) == (CRYPTO_USER, "carol_1")
@@ -39,14 +37,14 @@ def test_new_users_can_log_in_at_once(hsm: Hsm, admin: Session, open_hsm: Callab
         log_in_as(each, "carol_1", b"another-password", ADMIN)
 
 
-def test_duplicate_user_is_refused(admin: Session) -> None:
+def test_duplicate_user_is_refused(admin):
     before = admin.users()
     with refused(ReturnCode.ARGUMENTS_BAD, "'alice' already"):
         admin.create_user(CRYPTO_USER, "ALICE", NEW)
     assert admin.users() == before
 
 
-def test_users_beyond_the_limit_are_refused(hsm: Hsm, admin: Session, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_users_beyond_the_limit_are_refused(hsm, admin, monkeypatch):
     monkeypatch.setattr(hsm, "_profiles", {hsm.profile.hsm_type: replace(hsm.profile, users=len(admin.users()) + 1)})
     admin.create_user(CRYPTO_USER, "carol", NEW)
     with refused(ReturnCode.DEVICE_MEMORY, "users", "delete others"):
@@ -54,7 +52,7 @@ def test_users_beyond_the_limit_are_refused(hsm: Hsm, admin: Session, monkeypatc
 
 
 @pytest.mark.parametrize("role", [Role.APPLIANCE_USER, Role.UNACTIVATED_ADMIN])
-def test_internal_roles_cannot_be_managed(admin: Session, role: Role) -> None:
+def test_internal_roles_cannot_be_managed(admin, role):
     for manage in (admin.create_user, admin.change_password):
         with refused(ReturnCode.ARGUMENTS_BAD, role.value):
             manage(role, "app_user", NEW)
@@ -62,12 +60,12 @@ def test_internal_roles_cannot_be_managed(admin: Session, role: Role) -> None:
         admin.delete_user(role, "app_user")
 
 
-def test_appliance_user_cannot_log_in(hsm: Hsm) -> None:
+def test_appliance_user_cannot_log_in(hsm):
     with refused(ReturnCode.PIN_INCORRECT):
         log_in_as(hsm, "app_user", PASSWORDS["admin"], Role.APPLIANCE_USER)
 
 
-def test_only_admins_manage_users(hsm: Hsm, session: Session) -> None:
+def test_only_admins_manage_users(hsm, session):
     for caller, code in ((session, ReturnCode.ACTION_PROHIBITED), (hsm.open_session(), ReturnCode.USER_NOT_LOGGED_IN)):
         for manage in (
             partial(caller.create_user, CRYPTO_USER, "carol", NEW),
@@ -81,12 +79,12 @@ def test_only_admins_manage_users(hsm: Hsm, session: Session) -> None:
         hsm.open_session().register_approver_key(b"", b"", b"")
 
 
-def test_admin_cannot_delete_own_account(admin: Session) -> None:
+def test_admin_cannot_delete_own_account(admin):
     with refused(ReturnCode.ACTION_PROHIBITED, "logged in"):
         admin.delete_user(ADMIN, "admin")
 
 
-def test_login_of_a_deleted_user_is_invalid(hsm: Hsm, open_hsm: Callable[[], Hsm]) -> None:
+def test_login_of_a_deleted_user_is_invalid(hsm, open_hsm):
     """The user can be deleted while the password is still being checked."""
     here, there = log_in(hsm, "bob"), log_in(open_hsm(), "bob")
     key = new_aes(here)
@@ -99,7 +97,7 @@ def test_login_of_a_deleted_user_is_invalid(hsm: Hsm, open_hsm: Callable[[], Hsm
         here.attributes(key)
 
 
-def test_owner_of_keys_cannot_be_deleted(admin: Session, session: Session) -> None:
+def test_owner_of_keys_cannot_be_deleted(admin, session):
     key = new_aes(session, TOKEN=True)
     with refused(ReturnCode.ACTION_PROHIBITED, "'alice' owns 1 keys", f"{key:016x}"):
         admin.delete_user(CRYPTO_USER, "alice")
@@ -108,7 +106,7 @@ def test_owner_of_keys_cannot_be_deleted(admin: Session, session: Session) -> No
     admin.delete_user(CRYPTO_USER, "alice")
 
 
-def test_recreated_user_does_not_get_old_shares(hsm: Hsm, admin: Session, session: Session) -> None:
+def test_recreated_user_does_not_get_old_shares(hsm, admin, session):
     key = new_aes(session, TOKEN=True)
     session.share(key, "bob")
     admin.delete_user(CRYPTO_USER, "bob")
@@ -117,7 +115,7 @@ def test_recreated_user_does_not_get_old_shares(hsm: Hsm, admin: Session, sessio
     assert log_in(hsm, "bob").find({}) == []
 
 
-def test_a_new_hsm_is_activated_once(tmp_path: Path) -> None:
+def test_a_new_hsm_is_activated_once(tmp_path):
     home = tmp_path / "home"
     create_unactivated_home(home)
     with closing(open_home(home)) as hsm:
@@ -139,7 +137,7 @@ def test_a_new_hsm_is_activated_once(tmp_path: Path) -> None:
         assert session.create_user(CRYPTO_USER, "alice", NEW).number == 3
 
 
-def test_login_requires_the_second_factor(hsm: Hsm, admin: Session, session: Session, tmp_path: Path) -> None:
+def test_login_requires_the_second_factor(hsm, admin, session, tmp_path):
     key = key_of("alice")
     signature = signed_by_openssl(tmp_path, key, session.mfa_token())
     assert session.change_mfa(CRYPTO_USER, "alice", NEW, pem(key), signature).mfa
@@ -158,13 +156,13 @@ def test_login_requires_the_second_factor(hsm: Hsm, admin: Session, session: Ses
     assert again.find({}) == []
 
 
-def test_password_change_removes_the_second_factor(hsm: Hsm, session: Session) -> None:
+def test_password_change_removes_the_second_factor(hsm, session):
     set_mfa(session, "alice", NEW)
     assert not session.change_password(CRYPTO_USER, "alice", PASSWORDS["alice"]).quorum
     log_in(hsm, "alice")
 
 
-def test_a_second_factor_is_removed_by_its_user_or_an_admin(hsm: Hsm, admin: Session, session: Session) -> None:
+def test_a_second_factor_is_removed_by_its_user_or_an_admin(hsm, admin, session):
     for remover in (session, admin):
         set_mfa(session, "alice", NEW)
         if remover is admin:
@@ -175,7 +173,7 @@ def test_a_second_factor_is_removed_by_its_user_or_an_admin(hsm: Hsm, admin: Ses
         assert remover.deregister_mfa(CRYPTO_USER, "alice") == changed
 
 
-def test_wrong_second_factors_lock_the_account(hsm: Hsm, session: Session) -> None:
+def test_wrong_second_factors_lock_the_account(hsm, session):
     set_mfa(session, "alice", NEW)
     for _ in range(users.MAX_FAILED_LOGINS):
         with refused(ReturnCode.PIN_INCORRECT):
@@ -184,7 +182,7 @@ def test_wrong_second_factors_lock_the_account(hsm: Hsm, session: Session) -> No
         log_in_as(hsm, "alice", NEW, mfa=True)
 
 
-def test_new_second_factor_requires_a_valid_signature(hsm: Hsm, session: Session) -> None:
+def test_new_second_factor_requires_a_valid_signature(hsm, session):
     key = key_of("alice")
     with refused(ReturnCode.SIGNATURE_INVALID, "openssl pkeyutl"):
         session.change_mfa(CRYPTO_USER, "alice", NEW, pem(key), signed(key, bytes(32)))
@@ -193,7 +191,7 @@ def test_new_second_factor_requires_a_valid_signature(hsm: Hsm, session: Session
     log_in(hsm, "alice")
 
 
-def test_second_factor_must_be_an_rsa_2048_key(session: Session) -> None:
+def test_second_factor_must_be_an_rsa_2048_key(session):
     others = pem(software_rsa(3072)), public_info(ec.generate_private_key(ec.SECP256R1()).public_key())
     for wrong in (*others, b"", b"-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n", b"-----BEGIN x"):
         with refused(ReturnCode.PUBLIC_KEY_INVALID, "RSA key of 2048 bits", "openssl genrsa"):

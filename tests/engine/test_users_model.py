@@ -353,5 +353,5 @@ def run(machine: type[UsersMachine], home: Path, examples: int) -> None:
 
 
 @examples(12)
-def test_hsm_behaves_like_the_model(pristine_home: Path, examples: int) -> None:
+def test_hsm_behaves_like_the_model(pristine_home, examples):
     run(UsersMachine, pristine_home, examples)

@@ -10,7 +10,7 @@ import pytest
 from Cryptodome.Cipher import AES
 from Cryptodome.Util.Padding import pad, unpad
 
-from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode, Session
+from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.parameters import Gcm, Oaep, Parameter, RsaAesKeyWrap
 from engine.keys import (
     AES_KEY,
@@ -96,9 +96,7 @@ PAYLOADS = [
 
 @pytest.mark.parametrize("kind", KINDS, ids=lambda kind: kind.mechanism.name)
 @pytest.mark.parametrize(("key_type", "object_class"), PAYLOADS, ids=lambda value: value.name)
-def test_keys_wrapped_here_unwrap_elsewhere_and_back(
-    session: Session, kind: Kind, key_type: KeyType, object_class: ObjectClass
-) -> None:
+def test_keys_wrapped_here_unwrap_elsewhere_and_back(session, kind, key_type, object_class):
     template = import_template(key_type, object_class)
     value = template.get(Attribute.VALUE) or template[Attribute.PRIVATE_KEY_INFO]
     payload = session.import_key(template)
@@ -122,7 +120,7 @@ def test_keys_wrapped_here_unwrap_elsewhere_and_back(
     ("hash_", "limit"),
     [(None, 245), (M.SHA_1, 214), (M.SHA224, 198), (M.SHA256, 190), (M.SHA384, 158), (M.SHA512, 126)],
 )
-def test_rsa_wraps_only_keys_that_fit_the_modulus(session: Session, hash_: int | None, limit: int) -> None:
+def test_rsa_wraps_only_keys_that_fit_the_modulus(session, hash_, limit):
     public, private = import_both(session, software_rsa())
     mechanism, parameter = (M.RSA_PKCS, None) if hash_ is None else (M.RSA_PKCS_OAEP, Oaep(hash_, hash_))
     value = random.Random(limit).randbytes(limit + 1)
@@ -135,7 +133,7 @@ def test_rsa_wraps_only_keys_that_fit_the_modulus(session: Session, hash_: int |
 
 @pytest.mark.parametrize("mechanism", [M.AES_GCM, M.CLOUDHSM_AES_GCM], ids=lambda number: number.name)
 @pytest.mark.parametrize("bits", [64, 96, 104, 112, 120, 128])
-def test_a_gcm_wrap_may_have_a_shorter_tag(session: Session, mechanism: MechanismType, bits: int) -> None:
+def test_a_gcm_wrap_may_have_a_shorter_tag(session, mechanism, bits):
     by = import_secret(session, KEY)
     value = random.Random(bits).randbytes(32)
 
@@ -158,7 +156,7 @@ def test_a_gcm_wrap_may_have_a_shorter_tag(session: Session, mechanism: Mechanis
 
 
 @pytest.mark.parametrize("bits", [0, 8, 32, 56, 63, 72, 136, 2**32 - 1])
-def test_other_tags_are_refused(session: Session, bits: int) -> None:
+def test_other_tags_are_refused(session, bits):
     by, payload = import_secret(session, KEY), new_aes(session)
     for mechanism in (M.AES_GCM, M.CLOUDHSM_AES_GCM):
         with refused(ReturnCode.MECHANISM_PARAM_INVALID, "64, 96, 104, 112, 120 or 128", str(bits)):
@@ -167,7 +165,7 @@ def test_other_tags_are_refused(session: Session, bits: int) -> None:
             session.unwrap(by, mechanism, bytes(60), AES_KEY, Gcm(bytes(12), b"", bits))
 
 
-def test_the_hsm_makes_the_iv_of_every_wrap(session: Session) -> None:
+def test_the_hsm_makes_the_iv_of_every_wrap(session):
     by, payload = import_secret(session, KEY), new_aes(session)
     for mechanism in (M.AES_GCM, M.CLOUDHSM_AES_GCM):
         ivs = {session.wrap(by, mechanism, payload, Gcm(bytes(12), b""))[:12] for _ in range(50)}

@@ -1,7 +1,5 @@
 """A daemon for the examples that run in JVMs of their own."""
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Build the examples that are separate projects, with Maven and Gradle."""
 
-from __future__ import annotations
-
 import fcntl
 import os
 import re

@@ -1,9 +1,7 @@
 """The programs under ``examples/`` compile against the jar alone, run, and print the expected output."""
 
-from __future__ import annotations
-
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from dataclasses import replace
 from pathlib import Path
 
@@ -125,17 +123,17 @@ def unexpected_outputs(runner: Runner, classes: Path, programs: Iterable[str]) -
     return {program: text for program, text in outputs.items() if not matches(text, OUTPUTS[program])}
 
 
-def test_the_programs_print_the_expected_output_and_clean_up(home: Path, hsm: Hsm, classes: Path) -> None:
+def test_the_programs_print_the_expected_output_and_clean_up(home, hsm, classes):
     assert unexpected_outputs(Runner(find_jdk(), environment_of(home, find_jdk())), classes, OUTPUTS) == {}
     assert keys_of(hsm, "alice") == []
 
 
-def test_some_programs_also_run_on_the_newest_jdk(home: Path, classes: Path) -> None:
+def test_some_programs_also_run_on_the_newest_jdk(home, classes):
     newest = jdks()[-1]
     assert unexpected_outputs(Runner(newest, environment_of(home, newest)), classes, ON_THE_NEWEST_JDK) == {}
 
 
-def test_every_program_is_run_and_listed() -> None:
+def test_every_program_is_run_and_listed():
     programs = {source.stem for source in PROGRAMS.glob("*.java")} - HELPERS
     assert programs == set(OUTPUTS) | SPECIAL
     readme = (EXAMPLES / "README.md").read_text()
@@ -144,7 +142,7 @@ def test_every_program_is_run_and_listed() -> None:
         assert f" {program}" in readme.replace("`", " ")
 
 
-def test_the_login_examples_show_each_outcome(home: Path, classes: Path) -> None:
+def test_the_login_examples_show_each_outcome(home, classes):
     runner = runner_without_login(home, EXAMPLE_USER="alice", EXAMPLE_PASSWORD=PASSWORDS["alice"].decode())
     outputs = run_in_one_jvm(runner, classes, "LoginExample", "AuthenticationStrategyLogin")
     assert outputs["LoginExample"].splitlines() == [
@@ -161,15 +159,13 @@ def test_the_login_examples_show_each_outcome(home: Path, classes: Path) -> None
     ]
 
 
-def test_examples_with_explicit_login_refuse_login_variables(home: Path, classes: Path) -> None:
+def test_examples_with_explicit_login_refuse_login_variables(home, classes):
     runner = Runner(find_jdk(), environment_of(home, find_jdk()))
     for program, text in run_in_one_jvm(runner, classes, "LoginExample", "MultiUserMultiCluster").items():
         assert text.startswith("java.lang.IllegalStateException: Unset HSM_USER and HSM_PASSWORD"), program
 
 
-def test_the_keystore_example_creates_finds_and_deletes_its_key(
-    home: Path, classes: Path, tmp_path: Path, hsm: Hsm
-) -> None:
+def test_the_keystore_example_creates_finds_and_deletes_its_key(home, classes, tmp_path, hsm):
     environment = {**environment_of(home, find_jdk()), "KEYSTORE_PASSWORD": "store-password"}
     runner = Runner(find_jdk(), environment)
     file = tmp_path / "keys.p12"
@@ -185,7 +181,7 @@ def test_the_keystore_example_creates_finds_and_deletes_its_key(
     assert not file.exists()
 
 
-def test_two_providers_use_separate_clusters(home: Path, clone_home: Path, classes: Path) -> None:
+def test_two_providers_use_separate_clusters(home, clone_home, classes):
     variables = {"HSMBRIDGE_CLUSTERS": f"blue={home}:green={clone_home}"}
     for side, cluster, address, user in (
         ("FIRST", "blue", "10.0.0.1", "alice"),
@@ -207,7 +203,7 @@ def test_two_providers_use_separate_clusters(home: Path, clone_home: Path, class
     )
 
 
-def test_a_key_is_found_by_its_reference(home: Path, classes: Path, open_hsm: Callable[[], Hsm]) -> None:
+def test_a_key_is_found_by_its_reference(home, classes, open_hsm):
     session = log_in(open_hsm(), "alice")
     handle = session.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32, Attribute.TOKEN: True})
     runner = Runner(find_jdk(), environment_of(home, find_jdk()))

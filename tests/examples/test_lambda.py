@@ -1,7 +1,5 @@
 """The Lambda example signs, logs in with a secret, writes only to the temporary folder, and measures itself."""
 
-from __future__ import annotations
-
 import base64
 import re
 import shutil
@@ -55,7 +53,7 @@ def run(libraries: str, served: Served, server_key: ServerKey, tmp_path: Path) -
     return run_java
 
 
-def test_it_signs_with_a_login_from_a_secret(run: Run, server_key: ServerKey) -> None:
+def test_it_signs_with_a_login_from_a_secret(run, server_key):
     ran = run(CONTAINER)
     assert (ran.returncode, ran.stderr) == (0, ""), ran
     certificate = x509.load_pem_x509_certificate(server_key.certificate.read_bytes())
@@ -64,7 +62,7 @@ def test_it_signs_with_a_login_from_a_secret(run: Run, server_key: ServerKey) ->
     key.verify(base64.b64decode(ran.stdout), b"an event", ec.ECDSA(hashes.SHA256()))
 
 
-def test_it_signs_where_only_the_temporary_folder_can_be_written(run: Run) -> None:
+def test_it_signs_where_only_the_temporary_folder_can_be_written(run):
     read_only = [*READ_ONLY, tempfile.gettempdir()]
     if not shutil.which("unshare") or subprocess.run([*read_only, "true"], capture_output=True).returncode:
         pytest.skip("a read-only mount needs root or user namespaces on Linux")
@@ -73,14 +71,14 @@ def test_it_signs_where_only_the_temporary_folder_can_be_written(run: Run) -> No
     assert len(base64.b64decode(ran.stdout)) > 60
 
 
-def test_a_wrong_secret_is_refused_and_not_printed(run: Run) -> None:
+def test_a_wrong_secret_is_refused_and_not_printed(run):
     ran = run(CONTAINER, secret="bob:not-the-password")  # no other test needs bob's account
     assert ran.returncode == 1
     assert "FailedLoginException" in ran.stderr
     assert "not-the-password" not in ran.stdout + ran.stderr
 
 
-def test_it_measures_cold_starts(run: Run) -> None:
+def test_it_measures_cold_starts(run):
     ran = run("com.example.lambda.ColdStart", "1")
     assert (ran.returncode, ran.stderr) == (0, ""), ran
     line = (

@@ -1,7 +1,5 @@
 """The examples for programs that load the PKCS#11 module."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 import sys
@@ -35,7 +33,7 @@ def run(folder: Path, environment: Mapping[str, str], *command: str | Path) -> s
 
 
 @pytest.mark.skipif(shutil.which("cmake") is None, reason="CMake is not installed, and only C developers need it")
-def test_the_c_example_signs(environment: Mapping[str, str], tmp_path: Path) -> None:
+def test_the_c_example_signs(environment, tmp_path):
     run(tmp_path, environment, "cmake", "-S", ROOT / "examples/pkcs11/c", "-B", tmp_path)
     run(tmp_path, environment, "cmake", "--build", tmp_path)
     pin = f"{environment['HSM_USER']}:{environment['HSM_PASSWORD']}"
@@ -44,10 +42,10 @@ def test_the_c_example_signs(environment: Mapping[str, str], tmp_path: Path) -> 
 
 
 @pytest.mark.skipif(shutil.which("go") is None, reason="Go is not installed, and only Go developers need it")
-def test_the_go_example_issues_a_certificate(environment: Mapping[str, str], tmp_path: Path) -> None:
+def test_the_go_example_issues_a_certificate(environment, tmp_path):
     output = run(copy_of("pkcs11", tmp_path) / "go", environment, "go", "run", ".")
     assert "issued a certificate with ECDSA-SHA256\n" in output  # go also prints its downloads
 
 
-def test_the_python_example_signs(environment: Mapping[str, str]) -> None:
+def test_the_python_example_signs(environment):
     assert run(ROOT / "examples/pkcs11/python", environment, sys.executable, "sign.py") == "verified: True\n"

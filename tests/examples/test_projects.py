@@ -1,7 +1,5 @@
 """The Maven and the Gradle example build and pass their own tests, in JVMs that Python did not start."""
 
-from __future__ import annotations
-
 import re
 from pathlib import Path
 
@@ -15,13 +13,13 @@ from examples.projects import EXAMPLES, build, copy_of, gradle, needs_gradle, ne
 PASSES = "Nothing was used that AWS is known to refuse."
 
 
-def test_every_folder_is_listed() -> None:
+def test_every_folder_is_listed():
     readme = (EXAMPLES / "README.md").read_text()
     folders = [folder.name for folder in EXAMPLES.iterdir() if folder.is_dir()]
     assert [name for name in folders if f"| [{name}/](" not in readme] == []
 
 
-def test_the_testcontainers_example_names_this_version() -> None:
+def test_the_testcontainers_example_names_this_version():
     assert f"<hsmbridge.version>{__version__}<" in (EXAMPLES / "testcontainers/pom.xml").read_text()
 
 
@@ -32,7 +30,7 @@ def environment(tmp_path: Path) -> dict[str, str]:
 
 
 @needs_maven
-def test_the_maven_example_passes_its_tests(environment: dict[str, str], tmp_path: Path) -> None:
+def test_the_maven_example_passes_its_tests(environment, tmp_path):
     project = copy_of("maven", tmp_path)
     output = build(project, environment, "verify")
     assert re.search(r"Tests run: 6, Failures: 0, Errors: 0, Skipped: 0", output), output
@@ -41,7 +39,7 @@ def test_the_maven_example_passes_its_tests(environment: dict[str, str], tmp_pat
 
 
 @needs_gradle
-def test_the_gradle_example_passes_its_tests(environment: dict[str, str], tmp_path: Path) -> None:
+def test_the_gradle_example_passes_its_tests(environment, tmp_path):
     output = gradle(copy_of("gradle", tmp_path), environment, f"-PcloudhsmJar={jar_path()}", "test")
     assert output.count(" PASSED\n") == 4, output
     assert "SKIPPED" not in output

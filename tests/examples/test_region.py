@@ -1,7 +1,5 @@
 """The loss of a region, as docs/clusters.md describes it."""
 
-from __future__ import annotations
-
 import os
 import runpy
 import shutil
@@ -61,9 +59,7 @@ def lost(pristine_home: Path) -> Iterator[Region]:
         yield region
 
 
-def test_a_clone_takes_over_after_the_loss_of_a_region(
-    lost: Region, tmp_path: Path, classes: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_a_clone_takes_over_after_the_loss_of_a_region(lost, tmp_path, classes, monkeypatch, capsys):
     # A program on another machine has only the cluster's address and certificates.
     config, files = tmp_path / "cloudhsm-jce.cfg", tmp_path / "files"
     lost.run_command("certs", "client", "program", "--out", files)

@@ -1,7 +1,5 @@
 """The example TLS servers respond, with a key that never leaves the HSM."""
 
-from __future__ import annotations
-
 import http.client
 import shutil
 import ssl
@@ -59,18 +57,14 @@ def spring(
 
 
 @pytest.mark.parametrize("jdk", jdks(), ids=lambda home: f"jdk{release(home)}")
-def test_spring_boot_serves_tls_12_and_13(
-    jdk: Path, spring_jar: Path, served: Served, server_key: ServerKey, tmp_path: Path
-) -> None:
+def test_spring_boot_serves_tls_12_and_13(jdk, spring_jar, served, server_key, tmp_path):
     with spring(jdk, spring_jar, served, server_key, tmp_path) as port:
         for version, name in (TLS12, "TLSv1.2"), (TLS13, "TLSv1.3"):
             assert get(port, server_key.certificate, version) == (200, f"hello, nobody known, over {name}\n")
 
 
 @pytest.mark.soak
-def test_spring_boot_can_require_a_client_certificate(
-    spring_jar: Path, served: Served, server_key: ServerKey, tmp_path: Path
-) -> None:
+def test_spring_boot_can_require_a_client_certificate(spring_jar, served, server_key, tmp_path):
     client = client_certificate(tmp_path)
     trusted = tmp_path / "clients.p12"
     imported = Runner(find_jdk(), served.environment).run(
@@ -105,7 +99,7 @@ def client_certificate(folder: Path) -> tuple[Path, Path]:
         pytest.param("9.0.98", "server-attributes.xml", marks=pytest.mark.soak),  # the connector's old attributes
     ],
 )
-def test_tomcat_serves_tls(version: str, settings: str, served: Served, server_key: ServerKey, tmp_path: Path) -> None:
+def test_tomcat_serves_tls(version, settings, served, server_key, tmp_path):
     installed = tomcat(version, tmp_path, served.environment)
     base = copy_of("tomcat", tmp_path)
     shutil.copy(installed / "conf" / "web.xml", base / "conf")

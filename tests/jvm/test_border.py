@@ -70,5 +70,5 @@ def ran(pristine_home: Path, tmp_path_factory: pytest.TempPathFactory) -> Comple
 
 
 @pytest.mark.parametrize("rule", RULES)
-def test_rule_of_the_shared_memory_holds(ran: CompletedProcess[str], rule: str) -> None:
+def test_rule_of_the_shared_memory_holds(ran, rule):
     assert rule in ran.stdout.splitlines(), ran.stderr

@@ -3,7 +3,6 @@
 import re
 import signal
 import time
-from pathlib import Path
 
 import pytest
 from forking import run
@@ -11,15 +10,14 @@ from short_lived import QUICK_START
 
 from bridge.jvm import jar_path
 from bridge.jvm.jdk import release
-from jvm.conftest import Runner
 
 
 @pytest.mark.parametrize("ending", ["exit", "late-failure", "handler", "self input deep open hook thread-throws"])
-def test_program_ends_as_under_plain_java(runner: Runner, classes: Path, ending: str) -> None:
+def test_program_ends_as_under_plain_java(runner, classes, ending):
     runner.assert_same("-cp", str(classes), "Ending", *ending.split())
 
 
-def test_source_file_runs(runner: Runner, tmp_path: Path) -> None:
+def test_source_file_runs(runner, tmp_path):
     (tmp_path / "Main.java").write_text(
         "class Main { public static void main(String[] a) { System.out.print(a[0]); } }"
     )
@@ -27,11 +25,11 @@ def test_source_file_runs(runner: Runner, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("arguments", ["", "-jar missing.jar", "Missing", "-unknown Ending", "@missing"])
-def test_wrong_command_line_gets_the_message_of_java(runner: Runner, arguments: str) -> None:
+def test_wrong_command_line_gets_the_message_of_java(runner, arguments):
     runner.assert_same(*arguments.split())
 
 
-def test_failed_jvm_start_reports_the_reason(runner: Runner) -> None:
+def test_failed_jvm_start_reports_the_reason(runner):
     run = runner.bridge("java", "-Djava.system.class.loader=Mine", "-cp", "\N{GRINNING FACE}", "Ending")
     assert (run.returncode, run.stdout) == (1, "")
     reason, *java_lines = run.stderr.splitlines()
@@ -40,7 +38,7 @@ def test_failed_jvm_start_reports_the_reason(runner: Runner) -> None:
     assert java_lines[0] == "Error: Could not create the Java Virtual Machine."
 
 
-def test_unsafe_memory_access_is_not_needed(runner: Runner, classes: Path) -> None:
+def test_unsafe_memory_access_is_not_needed(runner, classes):
     """JDK 23 and newer can deny it; in an older one, the module is left out."""
     denied = "--sun-misc-unsafe-memory-access=deny" if release(runner.jdk) >= 23 else "--limit-modules=java.se"
     strict = runner.with_variables(_JAVA_OPTIONS=denied)
@@ -49,7 +47,7 @@ def test_unsafe_memory_access_is_not_needed(runner: Runner, classes: Path) -> No
     assert strict.python("import bridge.jvm; print(bridge.jvm.start().getName())").stdout == "CloudHSM\n"
 
 
-def test_refused_login_exits_cleanly_after_python_has_grown(runner: Runner) -> None:
+def test_refused_login_exits_cleanly_after_python_has_grown(runner):
     """When Python has taken memory from malloc, JPype has the JVM collect garbage too, up to Python's last moments."""
     program = (
         "import atexit, bridge.cli; grown = []\n"
@@ -64,7 +62,7 @@ def test_refused_login_exits_cleanly_after_python_has_grown(runner: Runner) -> N
 @pytest.mark.parametrize(
     ("number", "work"), [(signal.SIGINT, "wait"), (signal.SIGHUP, "wait"), (signal.SIGTERM, "storm")]
 )
-def test_signal_runs_the_hooks_and_sets_the_exit_code(runner: Runner, classes: Path, number: int, work: str) -> None:
+def test_signal_runs_the_hooks_and_sets_the_exit_code(runner, classes, number, work):
     """In a storm, eight threads sign."""
     with runner.start("-m", "bridge.cli", "java", *QUICK_START, "-cp", str(classes), "Ending", "hook", work) as started:
         process, output = started
@@ -74,7 +72,7 @@ def test_signal_runs_the_hooks_and_sets_the_exit_code(runner: Runner, classes: P
         assert (process.wait(30), output.read()) == (128 + number, "hook\n")
 
 
-def test_module_that_requires_the_provider_runs(runner: Runner, tmp_path: Path) -> None:
+def test_module_that_requires_the_provider_runs(runner, tmp_path):
     main = """package app; public class Main { public static void main(String[] args) throws Exception {
       System.out.println(com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider.class.getModule());
       System.out.println(java.security.KeyStore.getInstance("CloudHSM").getProvider().getName()); } }"""

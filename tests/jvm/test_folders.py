@@ -9,21 +9,21 @@ import pytest
 from short_lived import QUICK_START
 
 import bridge
-from jvm.conftest import Runner, jar_in
+from jvm.conftest import jar_in
 
 
-def test_jar_gets_its_arguments_and_its_location(runner: Runner, classes: Path, tmp_path: Path) -> None:
+def test_jar_gets_its_arguments_and_its_location(runner, classes, tmp_path):
     runner.assert_same("-jar", jar_in(tmp_path / "jörg 鍵", classes), "place", "--two", "-J3")
 
 
 @pytest.mark.parametrize("locale", ["C", "tlh_QO.UTF-8"])
-def test_jar_runs_in_an_ascii_or_missing_locale(runner: Runner, classes: Path, tmp_path: Path, locale: str) -> None:
+def test_jar_runs_in_an_ascii_or_missing_locale(runner, classes, tmp_path, locale):
     java = [sys.executable, "-m", "bridge.cli", "java", *QUICK_START, "-jar", jar_in(tmp_path / "jörg", classes)]
     ran = runner.with_variables(LC_ALL=locale).run([*java, "place"], None)
     assert ran.stdout.endswith("/j%c3%b6rg/app.jar\napp\n"), ran.stderr
 
 
-def test_jar_runs_in_a_folder_with_an_emoji(runner: Runner, classes: Path, tmp_path: Path) -> None:
+def test_jar_runs_in_a_folder_with_an_emoji(runner, classes, tmp_path):
     ran = runner.bridge("java", "-jar", *QUICK_START, jar_in(tmp_path / "\N{GRINNING FACE}", classes), "provider")
     assert ran.stdout == "CloudHSM\n", ran.stderr  # and options may stand between -jar and its file
 
@@ -39,7 +39,7 @@ for loaded in provider.getClass(), jpype.JClass("Ending").class_, jpype.JClass("
 """
 
 
-def test_hsmbridge_can_be_installed_in_such_a_folder(runner: Runner, classes: Path, tmp_path: Path) -> None:
+def test_hsmbridge_can_be_installed_in_such_a_folder(runner, classes, tmp_path):
     folder = Path(jar_in(tmp_path / "jörg", classes)).parent
     for package in (bridge, jpype):
         shutil.copytree(package.__path__[0], folder / "site" / package.__name__)

@@ -3,14 +3,11 @@
 import base64
 import subprocess
 from collections.abc import Iterator
-from pathlib import Path
 
 from cli.command import ALICE, run
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
 from short_lived import QUICK_START, for_tool
-
-from jvm.conftest import Runner
 
 PrivateKey = rsa.RSAPrivateKey | ec.EllipticCurvePrivateKey
 
@@ -35,7 +32,7 @@ def _traces(key: PrivateKey) -> Iterator[bytes]:
     yield from (text[60:100], text[-44:-4])
 
 
-def test_imported_keys_in_use_leave_no_trace(runner: Runner, classes: Path, home: Path, tmp_path: Path) -> None:
+def test_imported_keys_in_use_leave_no_trace(runner, classes, home, tmp_path):
     keys: dict[str, tuple[PrivateKey, str]] = {
         "rsa": (rsa.generate_private_key(65537, 2048), "SHA256withRSA"),
         "ec": (ec.generate_private_key(ec.SECP256R1()), "SHA256withECDSA"),

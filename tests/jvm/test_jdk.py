@@ -26,23 +26,23 @@ def link_jdk(folder: Path, *names: str) -> Path:
     return folder
 
 
-def test_jdk_behind_a_shim_takes_precedence(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_jdk_behind_a_shim_takes_precedence(tmp_path, monkeypatch):
     real, chosen = find_jdk().resolve(), link_jdk(tmp_path / "jörg's choice", "bin", "lib", "conf")
     install_shims(tmp_path, monkeypatch, f'exec "{real}/bin/${{0##*/}}" "-Djava.home={chosen}" "$@"')
     assert find_jdk() == chosen
 
 
-def test_shim_without_a_version_is_skipped(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_shim_without_a_version_is_skipped(tmp_path, monkeypatch):
     real, glob = find_jdk().resolve(), Path.glob
     monkeypatch.setattr(Path, "glob", lambda path, names: [real] if path.name == "jvm" else glob(path, names))
     install_shims(tmp_path, monkeypatch, "echo 'No version is set' >&2; exit 126")
     assert find_jdk() == real
 
 
-def test_jdk_without_a_release_file_is_asked_for_its_version(tmp_path: Path) -> None:
+def test_jdk_without_a_release_file_is_asked_for_its_version(tmp_path):
     assert release(link_jdk(tmp_path / "jdk", "bin", "lib")) == release(find_jdk())
 
 
-def test_java_home_with_only_programs_is_skipped(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_java_home_with_only_programs_is_skipped(tmp_path, monkeypatch):
     monkeypatch.setenv("JAVA_HOME", str(link_jdk(tmp_path / "jdk", "bin")))
     assert find_jdk() != tmp_path / "jdk"

@@ -14,11 +14,11 @@ def run_program(runner: Runner, classes: Path, *arguments: str) -> str:
     return run.stdout
 
 
-def test_program_can_put_its_provider_first(runner: Runner, classes: Path) -> None:
+def test_program_can_put_its_provider_first(runner, classes):
     assert run_program(runner, classes, "OwnProvider", "insert") == "1\nCloudHSM\n"
 
 
-def test_java_security_file_can_name_the_provider(runner: Runner, classes: Path, tmp_path: Path) -> None:
+def test_java_security_file_can_name_the_provider(runner, classes, tmp_path):
     line = "security.provider.13=com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider\n"
     (tmp_path / "extra").write_text(line)
     output = run_program(runner, classes, f"-Djava.security.properties={tmp_path / 'extra'}", "OwnProvider", "list")
@@ -26,5 +26,5 @@ def test_java_security_file_can_name_the_provider(runner: Runner, classes: Path,
 
 
 @pytest.mark.parametrize("user", ["alice", "bob"])
-def test_wrong_password_does_not_end_the_hosts_login(runner: Runner, classes: Path, user: str) -> None:
+def test_wrong_password_does_not_end_the_hosts_login(runner, classes, user):
     assert run_program(runner, classes, "OwnProvider", "wrong-password", user) == "FailedLoginException\n0 true\n"

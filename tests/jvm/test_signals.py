@@ -3,7 +3,6 @@
 import signal
 import sys
 import time
-from pathlib import Path
 from subprocess import PIPE, CompletedProcess, Popen
 
 import pytest
@@ -72,18 +71,16 @@ signal.signal(signal.SIGUSR1, lambda *_: other.start())"""
         pytest.param(signal.SIGUSR1, "threading.Event().wait()", TO_OTHER_THREAD, 143, id="to another thread"),
     ],
 )
-def test_signal_ends_a_program_after_its_clean_up(
-    runner: Runner, number: int, body: str, before: str, code: int
-) -> None:
+def test_signal_ends_a_program_after_its_clean_up(runner, number, body, before, code):
     assert signal_program(runner, number, body, before) == (code, ["finally", "atexit"])
 
 
-def test_own_handler_runs_while_java_waits(runner: Runner) -> None:
+def test_own_handler_runs_while_java_waits(runner):
     own = 'signal.signal(signal.SIGTERM, lambda *_: (print("own"), sys.exit(7)))'
     assert signal_program(runner, signal.SIGTERM, "Thread.sleep(60_000)", own) == (7, ["own", "finally", "atexit"])
 
 
-def test_java_call_after_ctrl_c_is_not_interrupted(runner: Runner) -> None:
+def test_java_call_after_ctrl_c_is_not_interrupted(runner):
     body = """
     try:
         time.sleep(60)
@@ -93,7 +90,7 @@ def test_java_call_after_ctrl_c_is_not_interrupted(runner: Runner) -> None:
     assert signal_program(runner, signal.SIGINT, body) == (0, ["slept", "finally", "atexit"])
 
 
-def test_busy_threads_neither_crash_nor_delay_the_exit(runner: Runner) -> None:
+def test_busy_threads_neither_crash_nor_delay_the_exit(runner):
     task = 'jpype.JProxy("java.lang.Runnable", dict=dict(run=generate))'
     body = f"""
     Executors.newFixedThreadPool(2).submit({task})
@@ -103,7 +100,7 @@ def test_busy_threads_neither_crash_nor_delay_the_exit(runner: Runner) -> None:
     assert (code, lines[0]) == (128 + signal.SIGINT, "finally")
 
 
-def test_signal_ends_a_program_that_only_java_threads_keep_alive(runner: Runner) -> None:
+def test_signal_ends_a_program_that_only_java_threads_keep_alive(runner):
     code, lines = signal_program(runner, signal.SIGTERM, "Executors.newFixedThreadPool(1).submit(Thread())")
     assert (code, lines) == (128 + signal.SIGTERM, ["finally"])
 
@@ -124,14 +121,14 @@ threading._register_atexit(signalled, "threads")
 """
 
 
-def test_sigterm_lets_an_exiting_program_finish(runner: Runner) -> None:
+def test_sigterm_lets_an_exiting_program_finish(runner):
     """This is how a process pool ends its workers."""
     run = run_python(runner, LATE.format(seconds=0.1, patience=50))
     assert (run.returncode, run.stdout, run.stderr) == (0, "threads\nfirst\nbefore the JVM\nafter the JVM\n", "")
 
 
 @pytest.mark.parametrize("hanging", ["first", "after the JVM"])
-def test_sigterm_ends_a_program_whose_clean_up_hangs(runner: Runner, hanging: str) -> None:
+def test_sigterm_ends_a_program_whose_clean_up_hangs(runner, hanging):
     program = LATE.format(seconds=50, patience=0.2).replace("os.kill", f"if name != {hanging!r}: return\n    os.kill")
     run = run_python(runner, program)
     assert (run.returncode, run.stdout, run.stderr) == (128 + signal.SIGTERM, "", "")
@@ -178,7 +175,7 @@ if __name__ == "__main__":
 """
 
 
-def test_fork_is_refused_and_spawn_works(runner: Runner, tmp_path: Path) -> None:
+def test_fork_is_refused_and_spawn_works(runner, tmp_path):
     (tmp_path / "forks.py").write_text(FORKS)
     run = runner.run([sys.executable, "-W", "ignore", str(tmp_path / "forks.py")], None)
     before, refused, old, spawned, last = run.stdout.splitlines()
@@ -187,7 +184,7 @@ def test_fork_is_refused_and_spawn_works(runner: Runner, tmp_path: Path) -> None
     assert last == f"{-signal.SIGTERM} CloudHSM"
 
 
-def test_forks_do_not_hang_while_java_is_busy(runner: Runner) -> None:
+def test_forks_do_not_hang_while_java_is_busy(runner):
     program = PROGRAM.format(
         before="import os",
         body="""
@@ -208,13 +205,13 @@ def test_forks_do_not_hang_while_java_is_busy(runner: Runner) -> None:
     assert (run.stdout.split(), run.returncode) == (["ready", "refused"], 0), run.stderr
 
 
-def test_program_exits_quietly_at_the_limit_of_open_files(runner: Runner) -> None:
+def test_program_exits_quietly_at_the_limit_of_open_files(runner):
     body = "while True: os.dup(0)\nexcept OSError: pass"
     run = run_python(runner, PROGRAM.format(before=MANY_FILES, body=body))
     assert (run.returncode, run.stdout.split(), run.stderr) == (0, ["ready", "finally", "atexit"], "")
 
 
-def test_start_after_a_shutdown_is_refused(runner: Runner) -> None:
+def test_start_after_a_shutdown_is_refused(runner):
     body = """
     jpype.shutdownJVM()
     bridge.jvm.stop()
@@ -248,7 +245,7 @@ if __name__ == "__main__":
 """
 
 
-def test_errors_get_from_a_worker_to_its_pool(runner: Runner, tmp_path: Path) -> None:
+def test_errors_get_from_a_worker_to_its_pool(runner, tmp_path):
     (tmp_path / "pool.py").write_text(POOL)
     run = runner.run([sys.executable, str(tmp_path / "pool.py")], None)
     assert (run.returncode, run.stderr) == (0, "")

@@ -2,8 +2,6 @@
 
 import pytest
 
-from jvm.conftest import Runner
-
 PRELUDE = """
 import json, logging, jpype, bridge.jvm
 from bridge.engine import HsmError, Session
@@ -24,22 +22,22 @@ def start(**arguments):
         ("bridge.jvm.jdk._homes = list; start()", "NoJdk No JDK 17 or newer was found: set JAVA_HOME"),
     ],
 )
-def test_refused_start_names_the_cause(runner: Runner, program: str, expected: str) -> None:
+def test_refused_start_names_the_cause(runner, program, expected):
     ran = runner.python(PRELUDE + program)
     assert (ran.stdout[: len(expected)], ran.stderr) == (expected, "")
 
 
-def test_running_jvm_with_the_jar_gets_the_provider(runner: Runner) -> None:
+def test_running_jvm_with_the_jar_gets_the_provider(runner):
     ran = runner.python(PRELUDE + "jpype.startJVM(classpath=[str(bridge.jvm.jar_path())]); print(start().getName())")
     assert ran.stdout == "CloudHSM\n", ran.stderr
 
 
-def test_python_recurses_as_deeply_as_without_a_jvm(runner: Runner) -> None:
+def test_python_recurses_as_deeply_as_without_a_jvm(runner):
     program = "start()\ntry: json.loads('[' * 100_000)\nexcept RecursionError: print('refused')"
     assert runner.python(PRELUDE + program).stdout == "refused\n"
 
 
-def test_defect_of_the_engine_reaches_java_without_python_details(runner: Runner) -> None:
+def test_defect_of_the_engine_reaches_java_without_python_details(runner):
     program = """
 logging.disable(logging.CRITICAL)
 def broken(self, after): raise RuntimeError("inner detail")
@@ -57,7 +55,7 @@ except jpype.JException as error:
     assert ".py" not in trace
 
 
-def test_arguments_override_the_environment_and_a_refused_start_can_be_repeated(runner: Runner) -> None:
+def test_arguments_override_the_environment_and_a_refused_start_can_be_repeated(runner):
     program = """
 start(user="bob", password="wrong-password")
 provider = start(user="bob", password="bobs-password")

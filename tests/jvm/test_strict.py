@@ -1,7 +1,5 @@
 """Strictness reaches the engine from each way to start Java, and the report names the place in the program."""
 
-from __future__ import annotations
-
 import platform
 from pathlib import Path
 
@@ -27,19 +25,19 @@ def additions(home: Path) -> set[Use]:
     return {use for use in uses - other if use.name != "other-jdk"}
 
 
-def test_option_makes_a_hosted_program_strict(runner: Runner, home: Path, classes: Path) -> None:
+def test_option_makes_a_hosted_program_strict(runner, home, classes):
     ran = runner.bridge("java", "--as-aws", *QUICK_START, "-cp", str(classes), "Additions", "127.0.0.1")
     assert ran.stdout.startswith(REFUSAL), ran.stderr
     assert additions(home) == {USE, Use("wrong-address")}
 
 
-def test_program_without_the_provider_uses_no_addition(home: Path) -> None:
+def test_program_without_the_provider_uses_no_addition(home):
     ran = Runner(find_jdk(), environment_of(home, find_jdk())).bridge("keytool", "-showinfo", "-tls")
     assert ran.returncode == 0, ran.stderr
     assert not ADDITIONS.keys() & {use.name for use in read_uses(home)}
 
 
-def test_variable_and_property_reach_a_daemon(pristine_home: Path, classes: Path) -> None:
+def test_variable_and_property_reach_a_daemon(pristine_home, classes):
     with running(pristine_home) as daemon:
         lax = Runner(find_jdk(), environment_of(daemon.home, find_jdk()))
         strict = lax.with_variables(HSMBRIDGE_AS_AWS="TRUE")

@@ -1,7 +1,5 @@
 """Plain JVMs that run ``java/Probe.java``."""
 
-from __future__ import annotations
-
 import base64
 import shutil
 import subprocess

@@ -1,7 +1,5 @@
 """The configuration file as Java reads it: ``cloudhsm-jce.cfg``."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Iterator
 from pathlib import Path
@@ -13,7 +11,7 @@ from cli.command import run
 from bridge.engine import HsmError
 from bridge.locate.config_check import CLIENT_FILES
 from bridge.locate.config_file import ConfigFile
-from locate.conftest import IO_EXCEPTION, Probe, Refused
+from locate.conftest import IO_EXCEPTION, Refused
 
 HSM_TLS = ("client-cert-hsm-tls-file", "client-key-hsm-tls-file")
 
@@ -26,7 +24,7 @@ def put(tmp_path: Path, *clusters: dict[str, Any], **more: Any) -> Path:
     return path
 
 
-def test_file_from_the_aws_user_guide_is_read(probe: Probe, tmp_path: Path) -> None:
+def test_file_from_the_aws_user_guide_is_read(probe, tmp_path):
     files = {"hsm_ca_file": "/etc/ca.crt", "client_cert_path": "/etc/client.crt", "client_key_path": "/etc/client.key"}
     servers = [{"hostname": f"10.0.0.{n}", "port": 2223, "enable": n == 1} for n in (1, 2)] + [{"hostname": "::1"}]
     logging = {"log_type": "file", "log_file": "/run/jce.log", "log_level": "info", "log_interval": "daily"}
@@ -40,7 +38,7 @@ def test_file_from_the_aws_user_guide_is_read(probe: Probe, tmp_path: Path) -> N
     )
 
 
-def test_file_that_configure_writes_is_read(probe: Probe, tmp_path: Path) -> None:
+def test_file_that_configure_writes_is_read(probe, tmp_path):
     options = [
         "-a",
         "h1:5",
@@ -74,25 +72,25 @@ def test_file_that_configure_writes_is_read(probe: Probe, tmp_path: Path) -> Non
         ({"disable_key_availability_check": None, "unknown": {"x": [1.5e3]}}, "{}"),
     ],
 )
-def test_options_become_session_rules(probe: Probe, tmp_path: Path, options: dict[str, Any], rules: str) -> None:
+def test_options_become_session_rules(probe, tmp_path, options, rules):
     put(tmp_path, {"options": options})
     assert probe("cluster", "").endswith(f" {rules}")
 
 
-def test_paths_are_relative_to_the_file(probe: Probe, tmp_path: Path) -> None:
+def test_paths_are_relative_to_the_file(probe, tmp_path):
     put(tmp_path, {"hsm_ca_file": "ca.crt"}, logging={"log_file": "../jce.log"})
     assert f"hsmCa={tmp_path}/ca.crt" in probe("file")
     assert f"file={tmp_path}/../jce.log" in probe("file")
 
 
-def test_clusters_are_found_by_their_identifier(probe: Probe, tmp_path: Path) -> None:
+def test_clusters_are_found_by_their_identifier(probe, tmp_path):
     put(tmp_path, {"servers": [{"hostname": "a"}]}, {"cluster_id": "blue", "servers": [{"hostname": "b"}]})
     assert "servers=[a:2223]" in probe("cluster", "")
     assert "servers=[b:2223]" in probe("cluster", "blue")
     assert probe("cluster", "red").startswith("null")
 
 
-def test_setting_names_another_file_which_must_exist(probe: Probe, tmp_path: Path) -> None:
+def test_setting_names_another_file_which_must_exist(probe, tmp_path):
     assert probe("file") == "null"
     put(tmp_path, {"cluster_id": "other"}).rename(tmp_path / "other.cfg")
     put(tmp_path, {"cluster_id": "own"})
@@ -138,7 +136,7 @@ def test_setting_names_another_file_which_must_exist(probe: Probe, tmp_path: Pat
         ('{"clusters":\n', "this is not JSON: the file ends"),
     ],
 )
-def test_invalid_file_is_refused_with_path_and_line(probe: Probe, tmp_path: Path, text: str, why: str) -> None:
+def test_invalid_file_is_refused_with_path_and_line(probe, tmp_path, text, why):
     path = tmp_path / "cloudhsm-jce.cfg"
     path.write_text(text)
     message = probe.refuses("default", kind=IO_EXCEPTION)
@@ -171,7 +169,7 @@ def variations(value: Any) -> Iterator[Any]:
         yield copy
 
 
-def test_python_and_java_refuse_the_same_files_with_the_same_words(probe: Probe, tmp_path: Path) -> None:
+def test_python_and_java_refuse_the_same_files_with_the_same_words(probe, tmp_path):
     path = tmp_path / "cloudhsm-jce.cfg"
     differences = []
     refused = 0
@@ -193,7 +191,7 @@ def test_python_and_java_refuse_the_same_files_with_the_same_words(probe: Probe,
     assert refused > 200
 
 
-def test_unreadable_file_is_refused(probe: Probe, tmp_path: Path) -> None:
+def test_unreadable_file_is_refused(probe, tmp_path):
     path = tmp_path / "cloudhsm-jce.cfg"
     path.write_bytes(b'"\xff"')
     assert f"{path} cannot be read: it is not text in UTF-8 (byte 0xff" in probe.refuses("default", kind=IO_EXCEPTION)
@@ -204,7 +202,7 @@ def test_unreadable_file_is_refused(probe: Probe, tmp_path: Path) -> None:
     assert f"{path} cannot be read (" in probe.refuses("default", kind=IO_EXCEPTION)
 
 
-def test_keys_may_be_in_any_letter_case(probe: Probe, tmp_path: Path) -> None:
+def test_keys_may_be_in_any_letter_case(probe, tmp_path):
     cluster = {"Cluster_ID": "blue", "Servers": [{"HostName": "h", "Port": 5}]}
     cluster["Options"] = {"DEFAULT_RETRY_MODE": "off"}
     path = tmp_path / "cloudhsm-jce.cfg"

@@ -1,7 +1,5 @@
 """Commands, Java and C choose the same default HSM."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil
@@ -18,7 +16,7 @@ from conftest import log_in
 from bridge.engine import Attribute, MechanismType
 from bridge.pkcs11 import build
 from bridge.store import open_home
-from locate.conftest import HSMBRIDGE, Probe, Refused
+from locate.conftest import HSMBRIDGE, Refused
 
 LABELS = re.compile(r"\b(own|blue|green)\b")
 
@@ -55,7 +53,7 @@ with pkcs11.lib(sys.argv[1]).get_token().open(user_pin=f"alice:{os.environ['HSM_
 
 
 @pytest.mark.parametrize(("first", "existing", "used"), ROWS, ids=str)
-def test_all_doors_use_the_same_hsm(hsms: dict[str, Path], probe: Probe, first: str, existing: list, used: str) -> None:
+def test_all_doors_use_the_same_hsm(hsms, probe, first, existing, used):
     with tempfile.TemporaryDirectory(prefix="hb", dir="/tmp") as folder, ExitStack() as daemons:
         home = Path(folder)
         for name in existing:

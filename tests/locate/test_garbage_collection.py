@@ -1,11 +1,8 @@
 """The garbage collector and a provider's session."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Sequence
 from contextlib import closing
-from pathlib import Path
 from typing import Any
 
 from cli.command import clean_environment
@@ -26,7 +23,7 @@ def answer_slowly(request: Sequence[Any]) -> bytes:
     return frame(request[0], 0, ANSWERS.get(request[1]))
 
 
-def test_session_of_an_unreferenced_provider_stays_open_during_a_call(probe_classes: Path, short_home: Path) -> None:
+def test_session_of_an_unreferenced_provider_stays_open_during_a_call(probe_classes, short_home):
     """Only compiled code drops a reference before its method ends."""
     compiling = ["-Xcomp", "-XX:CompileCommand=quiet", *(f"-XX:CompileCommand=compileonly,{n}.*" for n in COMPILED)]
     program = ["-cp", f"{jar_path()}:{probe_classes}", "io.hsmbridge.locate.Fleeting"]

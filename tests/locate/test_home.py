@@ -1,7 +1,5 @@
 """The home: the same folder in Java as in Python."""
 
-from __future__ import annotations
-
 import os
 import pwd
 from pathlib import Path
@@ -9,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from bridge.store import default_home
-from locate.conftest import IO_EXCEPTION, NewProbe, Probe
+from locate.conftest import IO_EXCEPTION
 
 ENVIRONMENTS = [
     (
@@ -23,9 +21,7 @@ ENVIRONMENTS = [
 
 
 @pytest.mark.parametrize(("variables", "home"), ENVIRONMENTS)
-def test_python_and_java_find_the_same_home(
-    new_probe: NewProbe, monkeypatch: pytest.MonkeyPatch, variables: dict[str, str], home: str
-) -> None:
+def test_python_and_java_find_the_same_home(new_probe, monkeypatch, variables, home):
     variables = {"HSMBRIDGE_HOME": "", "XDG_DATA_HOME": "", **variables}
     for name, value in variables.items():
         monkeypatch.setenv(name, value)
@@ -37,7 +33,7 @@ def test_python_and_java_find_the_same_home(
         assert probe("home") == str(default_home()) == str(Path(value).absolute())
 
 
-def test_home_that_the_locale_cannot_encode_is_refused(new_probe: NewProbe) -> None:
+def test_home_that_the_locale_cannot_encode_is_refused(new_probe):
     probe = new_probe(Path(), LC_ALL="C", XDG_DATA_HOME="", HSMBRIDGE_HOME="", HOME="/home/\xe4")
     message = probe.refuses("default", kind=IO_EXCEPTION)
     assert message.startswith("Start the program with LC_ALL=C.UTF-8. ")
@@ -46,7 +42,7 @@ def test_home_that_the_locale_cannot_encode_is_refused(new_probe: NewProbe) -> N
     assert "-Dhsmbridge.home has characters that Java cannot read" in probe.refuses("default", kind=IO_EXCEPTION)
 
 
-def test_too_long_socket_path_is_refused(probe: Probe) -> None:
+def test_too_long_socket_path_is_refused(probe):
     fits = Path("/srv") / ("h" * (106 - len("/srv//engine.sock")))
     probe("set", "hsmbridge.home", fits)
     assert f"the socket {fits}/engine.sock: No such file or directory" in probe.refuses("default")

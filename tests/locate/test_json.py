@@ -1,7 +1,5 @@
 """The reader of JSON in the jar, against Python's."""
 
-from __future__ import annotations
-
 import json
 from typing import Any
 
@@ -10,7 +8,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from bridge.text import json_value
-from locate.conftest import IO_EXCEPTION, Probe, Refused
+from locate.conftest import IO_EXCEPTION, Refused
 
 VALUES = st.recursive(
     st.none()
@@ -36,13 +34,13 @@ def dump(value: Any) -> str:
 
 @settings(deadline=None)
 @given(VALUES, st.sampled_from([None, 1, "\t"]), st.booleans())
-def test_json_from_python_is_read(shared_probe: Probe, value: Any, indent: int | str | None, ascii_only: bool) -> None:
+def test_json_from_python_is_read(shared_probe, value, indent, ascii_only):
     assert shared_probe("json", json.dumps(value, indent=indent, ensure_ascii=ascii_only)) == dump(value)
 
 
 @settings(deadline=None)
 @given(VALUES, st.data())
-def test_damaged_json_is_refused_or_read_as_in_python(shared_probe: Probe, value: Any, data: st.DataObject) -> None:
+def test_damaged_json_is_refused_or_read_as_in_python(shared_probe, value, data):
     whole = json.dumps(value, indent=1)
     at = data.draw(st.integers(0, len(whole)))
     broken = whole[:at] + data.draw(st.text('{}[],:"\\ue0-1.+\ntrfnN \x00', max_size=2)) + whole[at + 1 :]
@@ -76,13 +74,13 @@ def test_damaged_json_is_refused_or_read_as_in_python(shared_probe: Probe, value
         ("\n" * 9 + "[" * 50_000, 10, "more than 100 objects and lists"),
     ],
 )
-def test_error_names_the_cause_and_the_line(shared_probe: Probe, broken: str, line: int, why: str) -> None:
+def test_error_names_the_cause_and_the_line(shared_probe, broken, line, why):
     message = shared_probe.refuses("json", broken, kind=IO_EXCEPTION)
     assert message.startswith(f"test.json, line {line}: this is not JSON: ")
     assert why in message
 
 
-def test_nesting_is_limited_to_100_levels_as_in_python(shared_probe: Probe) -> None:
+def test_nesting_is_limited_to_100_levels_as_in_python(shared_probe):
     nested = "[" * 100 + "1" + "]" * 100
     assert shared_probe("json", nested) == nested
     json_value(nested.encode())

@@ -1,7 +1,5 @@
 """The provider's log: destination, rotation, levels and content."""
 
-from __future__ import annotations
-
 import json
 from pathlib import Path
 
@@ -40,9 +38,7 @@ def lines(*times: str) -> str:
         ("hourly", {suffix: (time,) for suffix, time in HOURS.items()}),
     ],
 )
-def test_interval_starts_new_files(
-    probe: Probe, tmp_path: Path, interval: str, files: dict[str, tuple[str, ...]]
-) -> None:
+def test_interval_starts_new_files(probe, tmp_path, interval, files):
     folder = tmp_path / "logs"
     folder.mkdir()
     probe("log", folder / "jce.log", interval, MORNING, EVENING, NEXT_DAY, NEXT_WEEK)
@@ -53,7 +49,7 @@ def test_interval_starts_new_files(
     assert sum(len(path.read_text().splitlines()) for path in folder.iterdir()) == 5
 
 
-def test_levels_are_those_of_aws_and_a_shared_file_gets_the_lower_one(own_probe: Probe, tmp_path: Path) -> None:
+def test_levels_are_those_of_aws_and_a_shared_file_gets_the_lower_one(own_probe, tmp_path):
     for count, level in enumerate(LEVELS, 1):
         own_probe("logs", "file", tmp_path / level, level.lower())
         assert levels((tmp_path / level).read_text()) == LEVELS[:count]
@@ -62,7 +58,7 @@ def test_levels_are_those_of_aws_and_a_shared_file_gets_the_lower_one(own_probe:
     assert own_probe.end() == ""
 
 
-def test_warnings_go_to_the_programs_handlers_until_a_log_is_configured(own_probe: Probe, tmp_path: Path) -> None:
+def test_warnings_go_to_the_programs_handlers_until_a_log_is_configured(own_probe, tmp_path):
     own_probe("logs", "", "")
     errors = own_probe.take_errors()
     assert "WARNING: a line of level WARNING" in errors
@@ -72,7 +68,7 @@ def test_warnings_go_to_the_programs_handlers_until_a_log_is_configured(own_prob
     assert not (tmp_path / "unused").exists()
 
 
-def test_log_has_the_connection_and_no_password(new_probe: NewProbe, short_home: Path, tmp_path: Path) -> None:
+def test_log_has_the_connection_and_no_password(new_probe, short_home, tmp_path):
     logging = {"log_file": str(tmp_path / "jce.log"), "log_interval": "never", "log_level": "trace"}
     (short_home / "cloudhsm-jce.cfg").write_text(json.dumps({"logging": logging}))
     environment = {**ALICE, "HSMBRIDGE_AUTOSTART": "true", "HSMBRIDGE_COMMAND": str(HSMBRIDGE)}
@@ -85,13 +81,13 @@ def test_log_has_the_connection_and_no_password(new_probe: NewProbe, short_home:
     assert probe.end() == ""
 
 
-def test_unwritable_log_file_is_refused(probe: Probe, tmp_path: Path) -> None:
+def test_unwritable_log_file_is_refused(probe, tmp_path):
     message = probe.refuses("logs", "file", tmp_path / "missing" / "jce.log", "info", kind=IO_EXCEPTION)
     assert message.startswith(f"The log file {tmp_path}/missing/jce.log cannot be written (")
     assert message.endswith("Name another with `hsmbridge configure --log-file FILE`, or withLogFile.")
 
 
-def test_interrupt_does_not_close_the_file(own_probe: Probe, tmp_path: Path) -> None:
+def test_interrupt_does_not_close_the_file(own_probe, tmp_path):
     path = tmp_path / "jce.log"
     path.touch(0o644)
     assert own_probe("interrupted", path) == "true"

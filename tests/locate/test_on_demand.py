@@ -1,7 +1,5 @@
 """The daemon that a JVM starts on demand."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import signal
@@ -14,7 +12,7 @@ from jdk_choice import jdks
 from server.daemon import Daemon, serving
 
 from bridge.jvm import jar_path
-from locate.conftest import HSMBRIDGE, IO_EXCEPTION, NewProbe, Probe
+from locate.conftest import HSMBRIDGE, IO_EXCEPTION, Probe
 
 
 def autostart(probe: Probe, home: Path, command: Path) -> None:
@@ -29,7 +27,7 @@ def script(path: Path, text: str = "exit 9") -> Path:
     return path
 
 
-def test_daemon_starts_from_the_path_with_few_variables(new_probe: NewProbe, short_home: Path, tmp_path: Path) -> None:
+def test_daemon_starts_from_the_path_with_few_variables(new_probe, short_home, tmp_path):
     folder, shown = tmp_path / "bin", tmp_path / "environment"
     script(folder / "hsmbridge", f'cat /proc/$$/environ >{shown}\nexec {HSMBRIDGE} "$@"')
     path = f".:{folder}:{os.environ['PATH']}"
@@ -49,7 +47,7 @@ def test_daemon_starts_from_the_path_with_few_variables(new_probe: NewProbe, sho
     assert probe.end() == ""
 
 
-def test_new_provider_does_not_reuse_a_login_that_has_ended(new_probe: NewProbe, short_home: Path) -> None:
+def test_new_provider_does_not_reuse_a_login_that_has_ended(new_probe, short_home):
     probe = new_probe(short_home)
     with serving(Daemon(short_home)):
         probe("login", f"alice:{ALICE['HSM_PASSWORD']}")
@@ -59,7 +57,7 @@ def test_new_provider_does_not_reuse_a_login_that_has_ended(new_probe: NewProbe,
         assert probe("login", "alice:a-new-password") == "CloudHSM true"
 
 
-def test_autostart_can_be_disabled(probe: Probe, short_home: Path) -> None:
+def test_autostart_can_be_disabled(probe, short_home):
     autostart(probe, short_home, HSMBRIDGE)
     probe("set", "hsmbridge.autostart", "FALSE")
     message = probe.refuses("default")
@@ -70,7 +68,7 @@ def test_autostart_can_be_disabled(probe: Probe, short_home: Path) -> None:
     assert probe.refuses("default", kind=IO_EXCEPTION) == '-Dhsmbridge.autostart must be true or false, not "maybe".'
 
 
-def test_missing_command_is_reported(new_probe: NewProbe, short_home: Path, tmp_path: Path) -> None:
+def test_missing_command_is_reported(new_probe, short_home, tmp_path):
     jar = Path(shutil.copy(jar_path(), tmp_path))
     # Java cannot encode this path in the C locale.
     (short_home / "command").write_text("/opt/\xfc/bin/hsmbridge")
@@ -93,9 +91,7 @@ def test_missing_command_is_reported(new_probe: NewProbe, short_home: Path, tmp_
         ("project/build/lib/renamed.jar", "project/venv/bin/hsmbridge"),
     ],
 )
-def test_command_near_the_jar_is_used_unless_others_can_change_it(
-    probe: Probe, tmp_path: Path, jar: str, command: str
-) -> None:
+def test_command_near_the_jar_is_used_unless_others_can_change_it(probe, tmp_path, jar, command):
     wanted = script(tmp_path / command)
     (tmp_path / jar).parent.mkdir(parents=True)
     shutil.copy(jar_path(), tmp_path / jar)
@@ -110,7 +106,7 @@ def test_command_near_the_jar_is_used_unless_others_can_change_it(
         assert probe("program", tmp_path / jar) == str(wanted)
 
 
-def test_command_that_created_the_home_is_used_unless_others_can_change_it(probe: Probe, tmp_path: Path) -> None:
+def test_command_that_created_the_home_is_used_unless_others_can_change_it(probe, tmp_path):
     jar, home = Path(shutil.copy(jar_path(), tmp_path)), tmp_path / "home"
     assert run(home, {**ADMIN, **ALICE}, "init").exit_code == 0
     probe("set", "hsmbridge.home", home)
@@ -126,14 +122,14 @@ def test_command_that_created_the_home_is_used_unless_others_can_change_it(probe
     assert probe("program", jar) == "null"
 
 
-def test_failed_start_is_reported_and_not_repeated_at_once(probe: Probe, short_home: Path, tmp_path: Path) -> None:
+def test_failed_start_is_reported_and_not_repeated_at_once(probe, short_home, tmp_path):
     text = 'echo "args: $*; home: $HSMBRIDGE_HOME; user: $HSM_USER; input: $(cat | wc -c)" >&2; echo no; exit 7'
     autostart(probe, short_home, script(tmp_path / "a command; with blanks", f"echo x >> {tmp_path}/count; {text}"))
     assert f"exit code 7: args: serve --on-demand; home: {short_home}; user: ; input: 0" in probe.refuses("default")
     assert (tmp_path / "count").read_text() == "x\n"  # although one provider tries several times to connect
 
 
-def test_child_that_keeps_standard_error_open_does_not_block(probe: Probe, short_home: Path, tmp_path: Path) -> None:
+def test_child_that_keeps_standard_error_open_does_not_block(probe, short_home, tmp_path):
     autostart(probe, short_home, script(tmp_path / "command", "sleep 20 & echo $! >&2; exit 1"))
     begin = time.monotonic()
     message = probe.refuses("default")
@@ -141,7 +137,7 @@ def test_child_that_keeps_standard_error_open_does_not_block(probe: Probe, short
     os.kill(int(message.partition("exit code 1: ")[2]), signal.SIGTERM)
 
 
-def test_many_threads_start_one_new_daemon(new_probe: NewProbe, short_home: Path, tmp_path: Path) -> None:
+def test_many_threads_start_one_new_daemon(new_probe, short_home, tmp_path):
     command = script(tmp_path / "command", f'echo x >> {tmp_path}/count; exec {HSMBRIDGE} "$@"')
     probe = new_probe(short_home, **ALICE, HSMBRIDGE_AUTOSTART="true", HSMBRIDGE_COMMAND=str(command))
     with serving(Daemon(short_home)):
@@ -150,7 +146,7 @@ def test_many_threads_start_one_new_daemon(new_probe: NewProbe, short_home: Path
     assert (tmp_path / "count").read_text() == "x\n"
 
 
-def test_first_provider_restarts_its_daemon(new_probe: NewProbe, short_home: Path) -> None:
+def test_first_provider_restarts_its_daemon(new_probe, short_home):
     """The start needs random numbers for a file name, which must not come from the daemon."""
     probe = new_probe(short_home, **ALICE, HSMBRIDGE_AUTOSTART="true", HSMBRIDGE_COMMAND=str(HSMBRIDGE))
     with serving(Daemon(short_home)):
@@ -160,12 +156,12 @@ def test_first_provider_restarts_its_daemon(new_probe: NewProbe, short_home: Pat
     assert time.monotonic() - begin < 20
 
 
-def test_interrupt_does_not_stop_the_start(probe: Probe, short_home: Path, tmp_path: Path) -> None:
+def test_interrupt_does_not_stop_the_start(probe, short_home, tmp_path):
     autostart(probe, short_home, script(tmp_path / "command", f'sleep 0.3; exec {HSMBRIDGE} "$@"'))
     assert probe("startInterrupted", 200) == "CloudHSM true true"
 
 
 @pytest.mark.parametrize("new_probe", jdks(), ids=lambda jdk: jdk.name, indirect=True)
-def test_undeployed_application_leaves_no_class_behind(new_probe: NewProbe, short_home: Path) -> None:
+def test_undeployed_application_leaves_no_class_behind(new_probe, short_home):
     probe = new_probe(short_home, **ALICE, HSMBRIDGE_AUTOSTART="true", HSMBRIDGE_COMMAND=str(HSMBRIDGE))
     assert probe("unloads", jar_path()) == "true"

@@ -1,7 +1,5 @@
 """Servers over TLS, from the configuration file or the program, and failover between them."""
 
-from __future__ import annotations
-
 import json
 import shutil
 from collections.abc import Iterator
@@ -9,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
-from locate.conftest import IO_EXCEPTION, Probe, short_copy
+from locate.conftest import IO_EXCEPTION, short_copy
 from locate.tls_server import Server, free_port
 
 
-def test_server_of_the_configuration_file_is_used(server: Server, tmp_path: Path, probe: Probe) -> None:
+def test_server_of_the_configuration_file_is_used(server, tmp_path, probe):
     server.configure(tmp_path, "-a", server.address)
     assert f"HOME={server.home}" in probe("session")
     assert probe("default") == "CloudHSM true"
@@ -24,7 +22,7 @@ def test_server_of_the_configuration_file_is_used(server: Server, tmp_path: Path
     )
 
 
-def test_program_names_the_server_and_the_file_the_certificate(server: Server, tmp_path: Path, probe: Probe) -> None:
+def test_program_names_the_server_and_the_file_the_certificate(server, tmp_path, probe):
     server.configure(tmp_path, "-a", "192.0.2.1", "--cluster-id", "blue")
     ca = server.client / "ca.crt"
     assert probe("configured", "blue", ca, "", "localhost", server.port) == "blue true"
@@ -37,14 +35,14 @@ def test_program_names_the_server_and_the_file_the_certificate(server: Server, t
     )
 
 
-def test_settings_and_the_home_can_name_the_certificates(server: Server, probe: Probe, tmp_path: Path) -> None:
+def test_settings_and_the_home_can_name_the_certificates(server, probe, tmp_path):
     shutil.copytree(server.client, tmp_path / "certs")
     probe("set", "hsmbridge.tls.cert", server.client / "client.crt")
     probe("set", "hsmbridge.tls.key", server.client / "client.key")
     assert probe("configured", "", "", "", "127.0.0.1", server.port).endswith(" true")
 
 
-def test_provider_fails_over_and_reconnects(server: Server, tmp_path: Path, probe: Probe) -> None:
+def test_provider_fails_over_and_reconnects(server, tmp_path, probe):
     dead = free_port()
     server.configure(tmp_path, "-a", f"127.0.0.1:{dead}", server.address)
     assert probe("default") == "CloudHSM true"
@@ -63,7 +61,7 @@ def test_provider_fails_over_and_reconnects(server: Server, tmp_path: Path, prob
     probe.take_errors()
 
 
-def test_servers_are_tried_in_turn_beginning_with_the_last_good_one(probe: Probe) -> None:
+def test_servers_are_tried_in_turn_beginning_with_the_last_good_one(probe):
     tried = probe("failover", "abc", "c", "abc", "b", "", "a", "c")
     assert tried == "a,abc,c,cab,bca[b: dead; c: dead; a: dead],bca,abc,"
     assert probe.take_errors().count("Connections go to") == 4
@@ -76,7 +74,7 @@ def foreign(pristine_home: Path) -> Iterator[Server]:
         yield Server(home, home.parent / "client")
 
 
-def test_foreign_ca_is_refused_on_both_sides(server: Server, foreign: Server, probe: Probe, tmp_path: Path) -> None:
+def test_foreign_ca_is_refused_on_both_sides(server, foreign, probe, tmp_path):
     config, files = tmp_path / "own.cfg", shutil.copytree(foreign.client, tmp_path / "client")
     server.configure(tmp_path, "-a", server.address, "--config", config, files=files)
     probe("set", "hsmbridge.config", config)
@@ -89,7 +87,7 @@ def test_foreign_ca_is_refused_on_both_sides(server: Server, foreign: Server, pr
     assert f"--config {config} --server-client-cert-file client.crt --server-client-key-file client.key`.\n" in message
 
 
-def test_disabled_servers_do_not_fall_back_to_the_home(server: Server, tmp_path: Path, probe: Probe) -> None:
+def test_disabled_servers_do_not_fall_back_to_the_home(server, tmp_path, probe):
     server.configure(tmp_path, "-a", server.address, "--cluster-id", "blue")
     path = tmp_path / "cloudhsm-jce.cfg"
     settings = json.loads(path.read_text())
@@ -100,9 +98,7 @@ def test_disabled_servers_do_not_fall_back_to_the_home(server: Server, tmp_path:
         assert f'In the configuration file {path} all servers of the cluster blue have "enable": false.' in message
 
 
-def test_server_that_refuses_the_client_is_skipped(
-    server: Server, foreign: Server, probe: Probe, tmp_path: Path
-) -> None:
+def test_server_that_refuses_the_client_is_skipped(server, foreign, probe, tmp_path):
     """The refusal comes after the handshake."""
     files = shutil.copytree(server.client, tmp_path / "client")
     (files / "ca.crt").write_text((files / "ca.crt").read_text() + (foreign.client / "ca.crt").read_text())

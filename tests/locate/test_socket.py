@@ -1,7 +1,5 @@
 """Java programs and the socket in the home; the message if there is no HSM."""
 
-from __future__ import annotations
-
 import json
 import os
 import shutil
@@ -27,7 +25,7 @@ from transport import security_properties
 from bridge.cluster.identifiers import cluster_identifier
 from bridge.engine import ReturnCode
 from bridge.jvm import jar_path
-from locate.conftest import HSMBRIDGE, IO_EXCEPTION, UNREACHABLE, NewProbe, Probe, short_copy
+from locate.conftest import HSMBRIDGE, IO_EXCEPTION, UNREACHABLE, short_copy
 
 INTERNAL = "com.amazonaws.cloudhsm.jce.jni.exception.InternalException"
 RULE = "must be available on at least 2 HSMs"
@@ -39,7 +37,7 @@ def daemon(pristine_home: Path) -> Iterator[Daemon]:
         yield one
 
 
-def test_error_has_the_remedy_and_all_attempts(probe: Probe) -> None:
+def test_error_has_the_remedy_and_all_attempts(probe):
     with tempfile.TemporaryDirectory(prefix="hb", dir="/tmp") as home:
         probe("set", "hsmbridge.home", home)
         assert probe.refuses("default").splitlines() == [
@@ -58,7 +56,7 @@ def test_error_has_the_remedy_and_all_attempts(probe: Probe) -> None:
         assert remedy in probe.refuses("default")
 
 
-def test_socket_of_the_home_is_used_with_the_cluster_identifier(probe: Probe, daemon: Daemon) -> None:
+def test_socket_of_the_home_is_used_with_the_cluster_identifier(probe, daemon):
     probe("set", "hsmbridge.home", daemon.home)
     assert f"HOME={daemon.home}, MODE=non-fips" in probe("session")
     assert probe("default") == "CloudHSM true"
@@ -66,7 +64,7 @@ def test_socket_of_the_home_is_used_with_the_cluster_identifier(probe: Probe, da
     assert "There is no cluster 'red'" in probe.refuses("configured", "red", "", "")
 
 
-def test_configured_cluster_without_a_customer_ca_uses_the_socket(probe: Probe, daemon: Daemon, tmp_path: Path) -> None:
+def test_configured_cluster_without_a_customer_ca_uses_the_socket(probe, daemon, tmp_path):
     cluster = ("--cluster-id", cluster_identifier(daemon.home), "--endpoint", "http://127.0.0.1:1")
     answer(run(daemon.home, {}, "configure", "--config", tmp_path / "own.cfg", *cluster))
     probe("set", "hsmbridge.home", daemon.home)
@@ -74,7 +72,7 @@ def test_configured_cluster_without_a_customer_ca_uses_the_socket(probe: Probe, 
     assert f"HOME={daemon.home}" in probe("session")
 
 
-def test_session_rules_reach_the_daemon(probe: Probe, daemon: Daemon, tmp_path: Path) -> None:
+def test_session_rules_reach_the_daemon(probe, daemon, tmp_path):
     def set_options(**options: bool) -> None:
         (tmp_path / "own.cfg").write_text(json.dumps({"clusters": [{"cluster": {"options": options}}]}))
 
@@ -93,7 +91,7 @@ def test_session_rules_reach_the_daemon(probe: Probe, daemon: Daemon, tmp_path: 
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can be another user")
-def test_another_user_cannot_use_the_home(pristine_home: Path, probe_classes: Path) -> None:
+def test_another_user_cannot_use_the_home(pristine_home, probe_classes):
     with running(pristine_home) as daemon:
         home, folder = daemon.home, daemon.home.parent
         shutil.copy(jar_path(), shutil.copytree(probe_classes, folder / "classes"))
@@ -110,7 +108,7 @@ def test_another_user_cannot_use_the_home(pristine_home: Path, probe_classes: Pa
         assert message.endswith(f"\n(3) the socket {home}/engine.sock: Permission denied")
 
 
-def test_hosted_jvm_uses_its_host_and_ignores_addresses(short_home: Path, probe_classes: Path) -> None:
+def test_hosted_jvm_uses_its_host_and_ignores_addresses(short_home, probe_classes):
     # A hosted JVM ignores a damaged file.
     (short_home / "cloudhsm-jce.cfg").write_text("{")
     environment = {**ALICE, "HSMBRIDGE_HOME": str(short_home), "JAVA_HOME": str(jdks()[-1]), "PATH": "/usr/bin:/bin"}
@@ -123,13 +121,13 @@ def test_hosted_jvm_uses_its_host_and_ignores_addresses(short_home: Path, probe_
     assert not_found.startswith("Key does not meet the availability requirements")
 
 
-def test_jar_needs_only_java_base_and_java_logging() -> None:
+def test_jar_needs_only_java_base_and_java_logging():
     jdeps = [jdks()[-1] / "bin" / "jdeps", *for_tool(*QUICK_START), "--print-module-deps", "--ignore-missing-deps"]
     assert subprocess.check_output([*jdeps, jar_path()], text=True) == "java.base,java.logging\n"
 
 
 @pytest.mark.parametrize("new_probe", jdks(), ids=lambda jdk: jdk.name, indirect=True)
-def test_password_has_the_same_bytes_in_every_locale(new_probe: NewProbe, short_home: Path) -> None:
+def test_password_has_the_same_bytes_in_every_locale(new_probe, short_home):
     password = "p\xe4ssw\xf6rd \u20ac\n"
     with closing(Fake(short_home / "engine.sock", lambda _: b"")) as fake:
         for locale in ("C", "C.UTF-8"):
@@ -138,7 +136,7 @@ def test_password_has_the_same_bytes_in_every_locale(new_probe: NewProbe, short_
 
 
 @pytest.mark.parametrize("jdk", jdks(), ids=lambda jdk: jdk.name)
-def test_wrong_password_is_tried_once_though_the_jdk_creates_the_provider_twice(jdk: Path, short_home: Path) -> None:
+def test_wrong_password_is_tried_once_though_the_jdk_creates_the_provider_twice(jdk, short_home):
     logins = []
 
     def refuse_login(request: Sequence[Any]) -> bytes | None:

@@ -15,7 +15,6 @@ import pytest
 from server.daemon import until
 
 from locate.conftest import Probe
-from locate.tls_server import Server
 
 
 def is_kept_alive(port: int) -> bool:
@@ -100,7 +99,7 @@ def proxy(probe: Probe) -> Iterator[SocksServer]:
         one.shutdown()
 
 
-def test_proxy_gets_the_host_as_it_is_configured(server: Server, proxy: SocksServer, probe: Probe, tmp_path) -> None:
+def test_proxy_gets_the_host_as_it_is_configured(server, proxy, probe, tmp_path):
     for host in ("127.0.0.1", "hsm.invalid", "localhost"):
         server.configure(tmp_path, "-a", f"{host}:{server.port}")
         assert f"HOME={server.home}" in probe("session")
@@ -111,9 +110,7 @@ def test_proxy_gets_the_host_as_it_is_configured(server: Server, proxy: SocksSer
     assert "the name proxy.invalid is not known" in probe.refuses("session")
 
 
-def test_proxy_gets_the_address_if_it_cannot_resolve_the_name(
-    server: Server, proxy: SocksServer, probe: Probe, tmp_path
-) -> None:
+def test_proxy_gets_the_address_if_it_cannot_resolve_the_name(server, proxy, probe, tmp_path):
     proxy.unknown = {"localhost", "hsm.invalid"}
     server.configure(tmp_path, "-a", f"hsm.invalid:{server.port}")
     assert "the SOCKS proxy does not reach hsm.invalid" in probe.refuses("session")
@@ -123,21 +120,19 @@ def test_proxy_gets_the_address_if_it_cannot_resolve_the_name(
     assert {host for host, _ in proxy.requests} == {"hsm.invalid", "localhost", "127.0.0.1"}
 
 
-def test_proxy_gets_the_address_if_it_hangs_up_as_ssh_does(
-    server: Server, proxy: SocksServer, probe: Probe, tmp_path
-) -> None:
+def test_proxy_gets_the_address_if_it_hangs_up_as_ssh_does(server, proxy, probe, tmp_path):
     proxy.dropped = {"localhost"}
     server.configure(tmp_path, "-a", f"localhost:{server.port}")
     assert f"HOME={server.home}" in probe("session")
     assert {host for host, _ in proxy.requests} == {"localhost", "127.0.0.1"}
 
 
-def test_certificate_must_have_the_requested_name(server: Server, tmp_path: Path, probe: Probe) -> None:
+def test_certificate_must_have_the_requested_name(server, tmp_path, probe):
     server.configure(tmp_path, "-a", f"other.invalid:{server.port}")
     assert "No subject alternative DNS name matching other.invalid" in probe.refuses("session")
 
 
-def test_proxy_gets_the_programs_login(server: Server, proxy: SocksServer, probe: Probe, tmp_path) -> None:
+def test_proxy_gets_the_programs_login(server, proxy, probe, tmp_path):
     server.configure(tmp_path, "-a", server.address)
     proxy.password = b"open sesame"
     assert "the SOCKS proxy refuses the login: give one with java.net.Authenticator" in probe.refuses("session")
@@ -145,7 +140,7 @@ def test_proxy_gets_the_programs_login(server: Server, proxy: SocksServer, probe
     assert f"HOME={server.home}" in probe("session")
 
 
-def test_version_4_works_with_ipv4_addresses(server: Server, proxy: SocksServer, probe: Probe, tmp_path) -> None:
+def test_version_4_works_with_ipv4_addresses(server, proxy, probe, tmp_path):
     probe("set", "socksProxyVersion", 4)
     server.configure(tmp_path, "-a", server.address)
     assert f"HOME={server.home}" in probe("session")

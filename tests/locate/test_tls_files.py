@@ -1,7 +1,5 @@
 """The certificates and keys that Java programs accept and refuse."""
 
-from __future__ import annotations
-
 import shutil
 import subprocess
 from pathlib import Path
@@ -12,7 +10,7 @@ from engine import odd_encodings
 from jdk_choice import jdks
 
 from bridge.engine.private_key_parsing import load_key_file
-from locate.conftest import IO_EXCEPTION, NewProbe, Probe
+from locate.conftest import IO_EXCEPTION
 from locate.tls_server import Server
 
 
@@ -28,7 +26,7 @@ def openssl(folder: Path, command: str) -> str:
 
 
 @pytest.mark.parametrize("new_probe", jdks(), ids=lambda jdk: jdk.name, indirect=True)
-def test_client_keys_of_every_kind_are_accepted(server: Server, new_probe: NewProbe, files: Path) -> None:
+def test_client_keys_of_every_kind_are_accepted(server, new_probe, files):
     (files / "ext").write_text("extendedKeyUsage=clientAuth\nauthorityKeyIdentifier=keyid\n")
     authority = f"-CA {server.home}/certs/ca.crt -CAkey {server.home}/certs/ca.key -set_serial 77"
     probe = new_probe(files.parent, **ALICE)
@@ -43,7 +41,7 @@ def test_client_keys_of_every_kind_are_accepted(server: Server, new_probe: NewPr
     assert probe.end() == ""
 
 
-def test_files_are_read_in_common_encodings_and_layouts(probe: Probe, files: Path) -> None:
+def test_files_are_read_in_common_encodings_and_layouts(probe, files):
     ca, certificate, key = ((files / name).read_text() for name in ("ca.crt", "client.crt", "client.key"))
     sec1_key = openssl(files, "ec -in client.key")
     assert "BEGIN EC PRIVATE KEY" in sec1_key
@@ -81,14 +79,14 @@ def pem(label: str, body: str) -> bytes:
         ("client.key", pem("PRIVATE KEY", "MAA="), "{}: its key is neither EC, RSA, Ed25519 nor Ed448"),
     ],
 )
-def test_invalid_file_is_named(probe: Probe, files: Path, name: str, content: bytes | None, reason: str) -> None:
+def test_invalid_file_is_named(probe, files, name, content, reason):
     (files / name).unlink()
     if content is not None:
         (files / name).write_bytes(content)
     assert reason.format(files / name) in probe.refuses("default", kind=IO_EXCEPTION)
 
 
-def test_key_of_another_certificate_is_refused(probe: Probe, files: Path) -> None:
+def test_key_of_another_certificate_is_refused(probe, files):
     openssl(files, "genpkey -algorithm EC -pkeyopt group:P-256 -out client.key")
     expected = f"The key in {files}/client.key is not that of the first certificate in {files}/client.crt. Name the two"
     assert probe.refuses("default", kind=IO_EXCEPTION).startswith(expected)

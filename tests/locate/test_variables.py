@@ -1,7 +1,5 @@
 """HSMBRIDGE_ENDPOINT and HSMBRIDGE_TLS_CA_DATA lead Java programs and commands to a cluster, without any file."""
 
-from __future__ import annotations
-
 import json
 import ssl
 from base64 import b64encode
@@ -13,7 +11,7 @@ from aws.customer import Authority
 from aws.place import Place
 from cli.command import ALICE, answer, refusal, run
 
-from locate.conftest import IO_EXCEPTION, NewProbe, Probe
+from locate.conftest import IO_EXCEPTION, Probe
 
 NOWHERE = Path("/nonexistent")
 DATA = "HSMBRIDGE_TLS_CA_DATA"
@@ -46,13 +44,13 @@ def java_uses(variables: dict[str, str]) -> str:
     return str(json.loads(run(NOWHERE, variables, "status", "--json").stdout)["data"]["uses"]["java-programs"])
 
 
-def test_program_needs_no_file(probe: Probe, place: Place) -> None:
+def test_program_needs_no_file(probe, place):
     assert probe("default") == "CloudHSM true"
     assert probe("configured", place.cluster, "", "") == f"{place.cluster} true"
 
 
 @pytest.mark.parametrize("form", FORMS)
-def test_ca_is_accepted_in_every_form(probe: Probe, place: Place, variables: dict[str, str], form: str) -> None:
+def test_ca_is_accepted_in_every_form(probe, place, variables, form):
     data = FORMS[form](place.ca.read_text())
     probe("set", "hsmbridge.tls.ca.data", data)
     assert "MODE=" in probe("session")
@@ -60,7 +58,7 @@ def test_ca_is_accepted_in_every_form(probe: Probe, place: Place, variables: dic
 
 
 @pytest.mark.parametrize("data", ["/etc/ca.crt", "AAAA", " ", "-----BEGIN CERTIFICATE-----", "MIIBkTCB"])
-def test_invalid_ca_is_refused(probe: Probe, variables: dict[str, str], data: str) -> None:
+def test_invalid_ca_is_refused(probe, variables, data):
     message = refusal(run(NOWHERE, variables | {DATA: data}, "user", "list"))
     assert message.startswith(f"{DATA} holds no certificate: set it to the CA's certificate in Base64 or PEM")
     probe("set", "hsmbridge.tls.ca.data", data)
@@ -69,7 +67,7 @@ def test_invalid_ca_is_refused(probe: Probe, variables: dict[str, str], data: st
 
 
 @pytest.mark.parametrize("address", ["hsm", "hsm:", "hsm:65536", "https://hsm:2223/"])
-def test_invalid_address_is_refused(probe: Probe, variables: dict[str, str], address: str) -> None:
+def test_invalid_address_is_refused(probe, variables, address):
     probe("set", "hsmbridge.endpoint", address)
     assert probe.refuses("default", kind=IO_EXCEPTION) == (
         f'-Dhsmbridge.endpoint is "{address}", which is not an address: write HOST:PORT.'
@@ -77,7 +75,7 @@ def test_invalid_address_is_refused(probe: Probe, variables: dict[str, str], add
     assert "is not an address" in java_uses(variables | {"HSMBRIDGE_ENDPOINT": address})
 
 
-def test_failure_names_the_setting_to_correct(probe: Probe, variables: dict[str, str]) -> None:
+def test_failure_names_the_setting_to_correct(probe, variables):
     other = Authority("another").certificate
     assert f"name its CA in {DATA}" in refusal(run(NOWHERE, variables | {DATA: other}, "user", "list"))
     probe("set", "hsmbridge.tls.ca.data", other)
@@ -88,9 +86,7 @@ def test_failure_names_the_setting_to_correct(probe: Probe, variables: dict[str,
     assert "and HSMBRIDGE_TLS_KEY go together" in probe.refuses("default", kind=IO_EXCEPTION)
 
 
-def test_settings_of_the_program_take_precedence_over_variables(
-    new_probe: NewProbe, variables: dict[str, str], place: Place, short_home: Path, tmp_path: Path
-) -> None:
+def test_settings_of_the_program_take_precedence_over_variables(new_probe, variables, place, short_home, tmp_path):
     probe = new_probe(short_home, **variables, HSMBRIDGE_TLS_CA="/nonexistent/ca.crt")
     assert probe("default") == "CloudHSM true"
     probe("set", "hsmbridge.tls.ca", tmp_path / "own.crt")
@@ -105,14 +101,14 @@ def test_settings_of_the_program_take_precedence_over_variables(
     assert f"the socket {tmp_path}/engine.sock" in probe.refuses("default")
 
 
-def test_status_reports_when_java_uses_the_endpoint(variables: dict[str, str], tmp_path: Path) -> None:
+def test_status_reports_when_java_uses_the_endpoint(variables, tmp_path):
     assert java_uses(variables).startswith(f"the daemon at {variables['HSMBRIDGE_ENDPOINT']}, because HSMBRIDGE_END")
     (file := tmp_path / "own.cfg").write_text("{}")
     for change in ({DATA: ""}, {"HSMBRIDGE_CONFIG": str(file)}, {"HSMBRIDGE_ENDPOINT": "unix:/nonexistent"}):
         assert java_uses(variables | change) == java_uses({})
 
 
-def test_endpoint_without_a_ca_is_ignored(probe: Probe, tmp_path: Path) -> None:
+def test_endpoint_without_a_ca_is_ignored(probe, tmp_path):
     (tmp_path / "cloudhsm-jce.cfg").unlink()
     probe("set", "hsmbridge.tls.ca.data", "")
     assert "the socket " in probe.refuses("default")

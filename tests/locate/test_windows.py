@@ -1,7 +1,5 @@
 """The provider in a JVM that is as much like one on Windows as ``java/Windows.java`` can make it."""
 
-from __future__ import annotations
-
 import json
 import re
 import ssl
@@ -10,13 +8,12 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from aws.place import Place
 from cli.command import ALICE, clean_environment
 from jdk_choice import jdks
 from tools.conftest import STORE, Tools
 
 from bridge.jvm import jar_path
-from locate.conftest import IO_EXCEPTION, NewProbe, Probe
+from locate.conftest import IO_EXCEPTION, Probe
 
 FILE_SYSTEM = "-Djava.nio.file.spi.DefaultFileSystemProvider=io.hsmbridge.locate.Windows"
 PRIVATE = "[ALLOW OFFICE\\jo]"
@@ -47,7 +44,7 @@ def probe(jvm: Probe, tmp_path: Path) -> Iterator[Probe]:
     jvm("set", "hsmbridge.config", "")
 
 
-def test_powershell_files_are_read_and_a_new_log_is_private(probe: Probe, place: Place, tmp_path: Path) -> None:
+def test_powershell_files_are_read_and_a_new_log_is_private(probe, place, tmp_path):
     cluster = {"hsm_ca_file": "ca.crt", "servers": [{"hostname": place.host}]}
     logging = {"log_type": "file", "log_file": "jce.log", "log_interval": "never"}
     config = json.dumps({"clusters": [{"cluster": cluster}], "logging": logging}, indent=2)
@@ -59,13 +56,13 @@ def test_powershell_files_are_read_and_a_new_log_is_private(probe: Probe, place:
     assert (tmp_path / "acls").read_text() == f"jce.log 0 {PRIVATE}\n"
 
 
-def test_existing_log_becomes_private(probe: Probe, tmp_path: Path) -> None:
+def test_existing_log_becomes_private(probe, tmp_path):
     (tmp_path / "old.log").write_text("old\n")
     probe("log", tmp_path / "old.log", "never", "2026-11-24T10:00:00Z")
     assert (tmp_path / "acls").read_text() == f"old.log 4 {PRIVATE}\n"
 
 
-def test_token_file_is_private_and_replaces_an_open_one(probe: Probe, tmp_path: Path) -> None:
+def test_token_file_is_private_and_replaces_an_open_one(probe, tmp_path):
     file = tmp_path / "token.json"
     assert probe("approve", file, "the first, which is longer") == "the first, which is longer"
     assert re.fullmatch(rf"\.approval-\S+ 0 {re.escape(PRIVATE)}\n", (tmp_path / "acls").read_text())
@@ -74,7 +71,7 @@ def test_token_file_is_private_and_replaces_an_open_one(probe: Probe, tmp_path: 
     assert sorted(path.name for path in tmp_path.iterdir()) == ["acls", "token.json"]
 
 
-def test_unsupported_features_name_the_alternative(probe: Probe) -> None:
+def test_unsupported_features_name_the_alternative(probe):
     message = probe.refuses("default")
     assert message.startswith("Start hsmbridge's container, and set HSMBRIDGE_ENDPOINT and HSMBRIDGE_TLS_CA_DATA as ")
     assert message.endswith("its daemon does not run on Windows")
@@ -83,7 +80,7 @@ def test_unsupported_features_name_the_alternative(probe: Probe) -> None:
         assert "does not run on Windows; use HsmBridgeContainer" in message
 
 
-def test_path_with_quotes_or_single_backslashes_is_explained(probe: Probe, tmp_path: Path) -> None:
+def test_path_with_quotes_or_single_backslashes_is_explained(probe, tmp_path):
     probe("set", "hsmbridge.config", '"C:\\hsm\\jce.cfg"')
     assert probe.refuses("default", kind=IO_EXCEPTION).startswith(
         '-Dhsmbridge.config is not a path (Illegal char <">): leave quotes out of it'
@@ -94,7 +91,7 @@ def test_path_with_quotes_or_single_backslashes_is_explained(probe: Probe, tmp_p
         assert advice in probe.refuses("default", kind=IO_EXCEPTION)
 
 
-def test_files_without_owners_are_written_but_not_trusted(new_probe: NewProbe, short_home: Path) -> None:
+def test_files_without_owners_are_written_but_not_trusted(new_probe, short_home):
     """Another system than Windows, whose files have basic attributes only."""
     probe = new_probe(short_home, JAVA_TOOL_OPTIONS=f"{FILE_SYSTEM} -Dviews=basic", PATH="/nonexistent")
     assert probe("approve", short_home / "token.json", "token") == "token"
@@ -103,7 +100,7 @@ def test_files_without_owners_are_written_but_not_trusted(new_probe: NewProbe, s
 
 
 @pytest.mark.parametrize("jdk", jdks(), ids=lambda jdk: jdk.name)
-def test_keytool_and_jarsigner_sign_a_jar(jdk: Path, place: Place, probe_classes: Path, tmp_path: Path) -> None:
+def test_keytool_and_jarsigner_sign_a_jar(jdk, place, probe_classes, tmp_path):
     data = b64encode(ssl.PEM_cert_to_DER_cert(place.ca.read_text())).decode()
     variables = {"HSMBRIDGE_ENDPOINT": f"{place.host}:2223", "HSMBRIDGE_TLS_CA_DATA": data}
     tools = Tools(jdk, tmp_path, environment(tmp_path) | variables)

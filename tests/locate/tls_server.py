@@ -1,7 +1,5 @@
 """A daemon on TLS, and the configuration of its client."""
 
-from __future__ import annotations
-
 import socket
 from pathlib import Path
 

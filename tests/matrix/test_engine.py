@@ -6,12 +6,11 @@ import pytest
 from engine.keys import code_of, new_aes
 from engine.operations import valid_input
 
-from bridge.engine import Session
 from matrix.operations import make_key, perform_case, undo_change, use_of
 from matrix.table import ALL_USES, CHANGES, STATES, Kind, Operation, State, Who, cases, expected
 
 
-def test_matrix_is_complete() -> None:
+def test_matrix_is_complete():
     table = list(cases(STATES))
     assert len(table) == len(set(table)) == len(Who) * len(Operation) * len(Kind) * 2 ** len(State._fields)
     outcomes = [expected(case) for case in table]
@@ -20,7 +19,7 @@ def test_matrix_is_complete() -> None:
 
 
 @pytest.mark.parametrize("kind", Kind)
-def test_every_cell_has_the_documented_outcome(users: dict[Who, Session], kind: Kind) -> None:
+def test_every_cell_has_the_documented_outcome(users, kind):
     owner, wrong = users[Who.OWNER], []
     inputs = {operation: valid_input(owner, use_of(kind, operation)) for operation in ALL_USES}
     own = {who: new_aes(users[who]) for who in (Who.OWNER, Who.SHARED, Who.FOREIGN)}

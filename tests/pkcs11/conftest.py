@@ -1,7 +1,5 @@
 """The PKCS#11 module, and programs that load it."""
 
-from __future__ import annotations
-
 import functools
 import json
 import shlex

@@ -3,8 +3,6 @@
 A program has one login for all its sessions, so each Program loads its own copy of the module.
 """
 
-from __future__ import annotations
-
 import ctypes
 import itertools
 import shutil

@@ -1,7 +1,5 @@
 """OpenSSL with pkcs11-provider, which Debian has from its release 13 on, in a folder of its own."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from pathlib import Path

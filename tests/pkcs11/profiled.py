@@ -1,7 +1,5 @@
 """A daemon's prelude: for each answer, write the Python calls between select and send to ``calls.txt`` in the home."""
 
-from __future__ import annotations
-
 import os
 import threading
 from pathlib import Path

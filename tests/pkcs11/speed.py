@@ -1,7 +1,5 @@
 """Signatures of C programs: the module beside SoftHSM2, in turns; fails if a limit is missed."""
 
-from __future__ import annotations
-
 import subprocess
 import sys
 import tempfile

@@ -1,7 +1,5 @@
 """The additions that C programs use are recorded, and strict mode refuses them."""
 
-from __future__ import annotations
-
 import shutil
 import sys
 from collections.abc import Callable, Iterator
@@ -22,7 +20,7 @@ from bridge.engine.strictness import Strictness
 from bridge.pkcs11 import build, vendor_numbers
 from bridge.store.home import set_strictness
 from bridge.store.use_counts import clear_uses, read_uses
-from pkcs11.conftest import Module, Run, Start
+from pkcs11.conftest import Module, Run
 from pkcs11.cryptoki import Program
 
 R = ReturnCode
@@ -85,9 +83,7 @@ def refusals(run_c: Run, *variables: str) -> dict[str, ReturnCode]:
     ],
     ids=["default", "standard", "strict", "standard and strict"],
 )
-def test_additions_pass_or_have_awss_codes(
-    module: Module, run_c: Run, variables: list[str], expected: dict[str, tuple], noted: dict[str, tuple]
-) -> None:
+def test_additions_pass_or_have_awss_codes(module, run_c, variables, expected, noted):
     assert refusals(run_c, *variables) == {name: row[2] for name, row in expected.items()}
     assert recorded(module) == {row[:2] for row in noted.values()}
     assert not recorded(module, {"clear-keys"})
@@ -97,7 +93,7 @@ def test_additions_pass_or_have_awss_codes(
     ("mapping", "variables"),
     [("no-pad", {}), ("pkcs5-pad", {"HSMBRIDGE_PKCS11": "standard"}), ("zero-pad", {"HSMBRIDGE_AS_AWS": "true"})],
 )
-def test_a_mapping_chooses_the_key_wrap(module: Module, start: Start, mapping: str, variables: dict[str, str]) -> None:
+def test_a_mapping_chooses_the_key_wrap(module, start, mapping, variables):
     outer, inner = bytes(range(32)), bytes(range(16))
     expected = {
         "no-pad": aes_key_wrap(outer, inner),
@@ -111,7 +107,7 @@ def test_a_mapping_chooses_the_key_wrap(module: Module, start: Start, mapping: s
     assert recorded(module) == {("key-wrap-mapping", mapping)}
 
 
-def test_configure_writes_the_mapping_for_c_programs(module: Module, run_c: Run) -> None:
+def test_configure_writes_the_mapping_for_c_programs(module, run_c):
     home, option = module.daemon.home, "--aes-key-wrap-mapping"
     result = run(home, {}, "configure", option, "pad")
     assert result.exit_code == 2
@@ -127,7 +123,7 @@ def test_configure_writes_the_mapping_for_c_programs(module: Module, run_c: Run)
         file.unlink()
 
 
-def test_a_strict_home_overrides_the_variables(module: Module, run_c: Run) -> None:
+def test_a_strict_home_overrides_the_variables(module, run_c):
     set_strictness(module.daemon.home, Strictness.ON)
     try:
         assert refusals(run_c, STANDARD, "HSMBRIDGE_AS_AWS=false").keys() == ALL.keys()
@@ -135,17 +131,17 @@ def test_a_strict_home_overrides_the_variables(module: Module, run_c: Run) -> No
         set_strictness(module.daemon.home, Strictness.OFF)
 
 
-def test_the_log_names_the_addition(run_c: Run) -> None:
+def test_the_log_names_the_addition(run_c):
     output = run_c("additions", STANDARD, STRICT, "HSMBRIDGE_PKCS11_LOG=stderr")
     assert all(f"({name}, " in output for name, _, _ in ALL.values() if name != "secret-value")  # no call fails
 
 
-def test_a_misspelled_strict_mode_is_refused(run_c: Run) -> None:
+def test_a_misspelled_strict_mode_is_refused(run_c):
     variables = ("HSMBRIDGE_AS_AWS=ture", "HSMBRIDGE_PKCS11_LOG=stderr")
     assert "is true, limits or false" in run_c("additions", *variables, code=1)
 
 
-def test_standard_alone_is_not_an_addition(module: Module, start: Start) -> None:
+def test_standard_alone_is_not_an_addition(module, start):
     program = start(HSMBRIDGE_PKCS11="standard")
     key = program.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 16, Attribute.ENCRYPT: True})
     program.encrypt(key, MechanismType.AES_ECB, bytes(16272))
@@ -154,13 +150,13 @@ def test_standard_alone_is_not_an_addition(module: Module, start: Start) -> None
     assert recorded(module, set(ADDITIONS) - {"key-on-one-hsm"}) == {("no-configuration", "PKCS#11")}
 
 
-def test_ml_dsa_keys_cannot_be_imported_in_any_mode(start: Start) -> None:
+def test_ml_dsa_keys_cannot_be_imported_in_any_mode(start):
     key = {Attribute.CLASS: ObjectClass.PRIVATE_KEY, Attribute.KEY_TYPE: KeyType.ML_DSA, Attribute.VALUE: bytes(32)}
     with refused(ReturnCode.TEMPLATE_INCOMPLETE):
         start(HSMBRIDGE_PKCS11="standard").create({**key, Attribute.PARAMETER_SET: 1})
 
 
-def test_vendor_numbers_are_recorded_unless_the_home_has_a_header(module: Module, run_c: Run) -> None:
+def test_vendor_numbers_are_recorded_unless_the_home_has_a_header(module, run_c):
     header = Path(shutil.copy(build.HEADERS / vendor_numbers.FILE, module.daemon.home))
     run_c("vendor", STRICT)
     header.unlink()
@@ -169,14 +165,14 @@ def test_vendor_numbers_are_recorded_unless_the_home_has_a_header(module: Module
     assert recorded(module) == {("own-header", "CKA_CLOUDHSM_PARAMETER_SET")}
 
 
-def test_only_a_file_that_names_the_cluster_counts_as_configuration(module: Module, start: Start) -> None:
+def test_only_a_file_that_names_the_cluster_counts_as_configuration(module, start):
     start({"cluster_id": "cluster-abcdefghijk"})
     assert recorded(module, {"no-configuration"}) == set()
     start({})
     assert recorded(module, {"no-configuration"}) == {("no-configuration", "PKCS#11")}
 
 
-def test_strict_mode_needs_two_hsms_unless_the_check_is_off(start: Start) -> None:
+def test_strict_mode_needs_two_hsms_unless_the_check_is_off(start):
     lasting = {Attribute.VALUE_LEN: 16, Attribute.TOKEN: True}
     with refused(ReturnCode.FUNCTION_FAILED):
         start(HSMBRIDGE_AS_AWS="true").generate_key(MechanismType.AES_KEY_GEN, lasting)
@@ -184,13 +180,13 @@ def test_strict_mode_needs_two_hsms_unless_the_check_is_off(start: Start) -> Non
     unchecked.destroy(unchecked.generate_key(MechanismType.AES_KEY_GEN, lasting))
 
 
-def test_strict_mode_stores_certificates_only_with_the_setting(module: Module, start: Start) -> None:
+def test_strict_mode_stores_certificates_only_with_the_setting(module, start):
     with refused(ReturnCode.FUNCTION_FAILED):
         start(HSMBRIDGE_PKCS11="standard", HSMBRIDGE_AS_AWS="true").create(CERTIFICATE)
     assert recorded(module) == {("certificates", "")}
 
 
-def test_certificates_have_awss_rates_if_the_limits_are_asked_for(module: Module, start: Start) -> None:
+def test_certificates_have_awss_rates_if_the_limits_are_asked_for(module, start):
     """Each kind of call is repeated until the limit is passed, so a slow machine only needs more of them."""
     lax = start(HSMBRIDGE_PKCS11="certificates", HSMBRIDGE_AS_AWS="true")
     limited = start(HSMBRIDGE_AS_AWS="limits")
@@ -217,7 +213,7 @@ def test_certificates_have_awss_rates_if_the_limits_are_asked_for(module: Module
     lax.destroy(handle)
 
 
-def test_the_facts_hold_in_strict_mode(pristine_home: Path, tmp_path: Path) -> None:
+def test_the_facts_hold_in_strict_mode(pristine_home, tmp_path):
     with running(pristine_home) as daemon:
         module = Module(build.build(), daemon)
         answer(run(daemon.home, {}, "cluster", "add-hsm"))
@@ -227,7 +223,7 @@ def test_the_facts_hold_in_strict_mode(pristine_home: Path, tmp_path: Path) -> N
 
 
 @pytest.mark.parametrize("mode", ["standard", "off"])
-def test_a_throttled_call_is_repeated_unless_that_is_off(module: Module, start: Start, mode: str) -> None:
+def test_a_throttled_call_is_repeated_unless_that_is_off(module, start, mode):
     program = start({"options": {"default_retry_mode": mode}})
     create = partial(program.create, {Attribute.CLASS: 4, Attribute.KEY_TYPE: 0x1F, Attribute.VALUE: bytes(16)})
     fault = partial(run, module.daemon.home, {}, "fault")

@@ -1,7 +1,5 @@
 """C programs whose configuration file names HSMs on other machines."""
 
-from __future__ import annotations
-
 import os
 import resource
 import socket
@@ -16,7 +14,7 @@ from cli.command import answer, run
 from locate.tls_server import Server
 from server.daemon import short_home
 
-from pkcs11.conftest import PIN, Run, Start
+from pkcs11.conftest import PIN
 
 
 @pytest.fixture(scope="module")
@@ -38,7 +36,7 @@ def variables(home: Path) -> tuple[str, str]:
     return f"HSMBRIDGE_HOME={home}", "HSMBRIDGE_AUTOSTART=true"
 
 
-def test_a_relay_does_the_tls(run_c: Run, server: Server, home: Path) -> None:
+def test_a_relay_does_the_tls(run_c, server, home):
     file = home / "cloudhsm-pkcs11.cfg"
     server.configure(home, "--config", file, "-a", f"127.0.0.1:{server.port}")
     for topic in ("threads", "forks"):
@@ -54,7 +52,7 @@ def test_a_relay_does_the_tls(run_c: Run, server: Server, home: Path) -> None:
     file.unlink()
 
 
-def test_the_customers_authority_is_enough(run_c: Run) -> None:
+def test_the_customers_authority_is_enough(run_c):
     with served_cluster() as place:
         place.add_alice()
         home = place.home.parents[1] / "elsewhere"
@@ -63,9 +61,7 @@ def test_the_customers_authority_is_enough(run_c: Run) -> None:
         assert run_c("signing", *variables(home)) == ""
 
 
-def test_a_relay_is_restarted_without_leaking_descriptors(
-    start: Start, server: Server, home: Path, tmp_path: Path
-) -> None:
+def test_a_relay_is_restarted_without_leaking_descriptors(start, server, home, tmp_path):
     file = home / "cloudhsm-pkcs11.cfg"  # as before, so that the relay runs already
     server.configure(home, "--config", file, "-a", f"127.0.0.1:{server.port}")
     command, inherited = tmp_path / "hsmbridge", tmp_path / "inherited"
@@ -85,7 +81,7 @@ def test_a_relay_is_restarted_without_leaking_descriptors(
     assert {Path(line).name for line in inherited.read_text().splitlines()} <= before
 
 
-def test_clusters_are_slots(run_c: Run, server: Server, home: Path, pristine_home: Path, tmp_path: Path) -> None:
+def test_clusters_are_slots(run_c, server, home, pristine_home, tmp_path):
     with short_home(pristine_home) as second:
         other = Server(second, second.parent / "client")
         file = tmp_path / "named.cfg"
@@ -97,5 +93,5 @@ def test_clusters_are_slots(run_c: Run, server: Server, home: Path, pristine_hom
         other.stop()
 
 
-def test_a_named_configuration_file_must_exist(run_c: Run, home: Path) -> None:
+def test_a_named_configuration_file_must_exist(run_c, home):
     assert "said 0x5" in run_c("digests", *variables(home), f"CLOUDHSM_CONFIG_FILENAME={home}/absent", code=1)

@@ -1,25 +1,21 @@
 """``hsmbridge pkcs11``, and a module that starts its own daemon or finds no HSM."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
-import pytest
 from cli import command
 from server.daemon import short_home
 
 from bridge.pkcs11 import build
 from bridge.server import home_lock
-from pkcs11.conftest import Module, Run
 
 
-def test_the_command_prints_the_paths_of_module_and_headers(module: Module, home: Path) -> None:
+def test_the_command_prints_the_paths_of_module_and_headers(module, home):
     assert command.run(home, {}, "pkcs11").output == f"{module.path}\n"
     headers = Path(command.run(home, {}, "pkcs11", "--include").output.strip())
     assert (headers / "cloudhsm_pkcs11_vendor_defs.h").is_file()
 
 
-def test_a_missing_module_or_compiler_is_explained(home: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_missing_module_or_compiler_is_explained(home, tmp_path, monkeypatch):
     monkeypatch.setattr(build, "MODULE", tmp_path / "missing.so")
     result = command.run(home, {}, "pkcs11")
     assert result.exit_code == 1
@@ -28,9 +24,7 @@ def test_a_missing_module_or_compiler_is_explained(home: Path, tmp_path: Path, m
     assert "no C compiler" in command.run(home, {}, "pkcs11", "--build").output
 
 
-def test_the_command_warns_if_openssl_has_no_provider(
-    module: Module, home: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_the_command_warns_if_openssl_has_no_provider(module, home, tmp_path, monkeypatch):
     monkeypatch.setenv("OPENSSL_MODULES", str(tmp_path))
     shown = command.run(home, {}, "pkcs11", "--openssl", "provider")
     assert f"no pkcs11-provider in {tmp_path}" in shown.stderr
@@ -41,7 +35,7 @@ def test_the_command_warns_if_openssl_has_no_provider(
     assert command.run(home, {}, "pkcs11", "--openssl", "provider").stderr == ""
 
 
-def test_a_program_starts_the_daemon_only_if_allowed(run_c: Run, pristine_home: Path) -> None:
+def test_a_program_starts_the_daemon_only_if_allowed(run_c, pristine_home):
     with short_home(pristine_home) as home:
         assert run_c("digests", f"HSMBRIDGE_HOME={home}", "HSMBRIDGE_AUTOSTART=true") == ""
         assert home_lock.stop(home)

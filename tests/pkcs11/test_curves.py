@@ -1,7 +1,5 @@
 """The forms in which C programs pass EC points and signatures."""
 
-from __future__ import annotations
-
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.asymmetric.utils import Prehashed, decode_dss_signature
@@ -10,10 +8,9 @@ from engine.keys import P256, refused
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.pkcs11.key_components import parse_point
-from pkcs11.cryptoki import Program
 
 
-def test_numbers_of_an_ecdsa_signature_may_be_shorter(program: Program) -> None:
+def test_numbers_of_an_ecdsa_signature_may_be_shorter(program):
     """SunPKCS11 leaves out zero bytes that both numbers begin with: in one signature of four with P-521."""
     pair = ec.generate_private_key(ec.SECP521R1())
     point = pair.public_key().public_bytes(Encoding.X962, PublicFormat.UncompressedPoint)
@@ -30,7 +27,7 @@ def test_numbers_of_an_ecdsa_signature_may_be_shorter(program: Program) -> None:
             program.verify(key, MechanismType.ECDSA, digest, wrong)
 
 
-def test_a_point_may_look_like_an_octet_string() -> None:
+def test_a_point_may_look_like_an_octet_string():
     """In one point of 256, the second byte equals the length that an OCTET STRING would have."""
     keys = (ec.derive_private_key(number, ec.SECP256R1()).public_key() for number in range(1, 5000))
     points = ((key, key.public_bytes(Encoding.X962, PublicFormat.UncompressedPoint)) for key in keys)

@@ -1,18 +1,13 @@
 """Every function of PKCS#11 returns a code for invalid arguments, and never crashes."""
 
-from __future__ import annotations
-
 import ctypes
 import itertools
 import re
 from ctypes import c_size_t
-from pathlib import Path
 
 import pytest
 
 from bridge.pkcs11 import build
-from pkcs11.conftest import Module
-from pkcs11.cryptoki import Program
 
 HEADER = (build.HEADERS / "pkcs11.h").read_text().replace("\\\n", " ")
 # The types of each function's arguments.
@@ -38,7 +33,7 @@ def words(name: str, handle: int = 0) -> list[int]:
     return [handle if kind in ("CK_SESSION_HANDLE", "CK_SLOT_ID") else 0 for kind in FUNCTIONS[name]]
 
 
-def test_functions_refuse_before_initialization(module: Module, tmp_path: Path) -> None:
+def test_functions_refuse_before_initialization(module, tmp_path):
     assert len(FUNCTIONS) == 68
     copy = tmp_path / "module.so"
     copy.write_bytes(module.path.read_bytes())
@@ -51,14 +46,14 @@ def test_functions_refuse_before_initialization(module: Module, tmp_path: Path) 
 
 
 @pytest.mark.parametrize("number", [0, 999, 2**63])
-def test_an_unknown_session_or_slot_is_refused(program: Program, number: int) -> None:
+def test_an_unknown_session_or_slot_is_refused(program, number):
     for name, kinds in FUNCTIONS.items():
         if expected := {"CK_SESSION_HANDLE": HANDLE_INVALID, "CK_SLOT_ID": SLOT_INVALID}.get(kinds[0]):
             code = program.code(name, *words(name, number))
             assert code == (NOT_SUPPORTED if name in MISSING else expected), f"{name}: 0x{code:x}"
 
 
-def test_null_pointers_are_refused_with_any_length(program: Program) -> None:
+def test_null_pointers_are_refused_with_any_length(program):
     pointers = {kind for kinds in FUNCTIONS.values() for kind in kinds if kind.endswith("_PTR") or kind == "CK_NOTIFY"}
     ends = {"C_CloseSession", "C_CloseAllSessions", "C_Logout", *LIBRARY}
     for name, length in itertools.product([name for name in FUNCTIONS if name not in ends], (0, 3, 2**40)):

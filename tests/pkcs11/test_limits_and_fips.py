@@ -1,7 +1,5 @@
 """The door's limits on work and memory, and its return codes in FIPS mode; without the native module."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from contextlib import closing
@@ -36,23 +34,21 @@ def private_key(size: int) -> tuple[object, ...]:
     return ((CLASS, long_bytes(3)), (KEY_TYPE, long_bytes(0)), *numbers.items())
 
 
-def test_an_oversized_key_is_refused_quickly(calls: Application) -> None:
+def test_an_oversized_key_is_refused_quickly(calls):
     begun = time.process_time()
     with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID):
         calls.create_object(1, private_key(1100))
     assert time.process_time() - begun < 0.5
 
 
-def test_key_components_are_not_processed_before_login(
-    calls: Application, session: Session, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_key_components_are_not_processed_before_login(calls, session, monkeypatch):
     session.logout()
     monkeypatch.setattr("bridge.pkcs11.objects.import_template", lambda _: pytest.fail("it has begun"))
     with refused(ReturnCode.USER_NOT_LOGGED_IN):
         calls.create_object(1, private_key(256))
 
 
-def test_the_number_of_sessions_is_limited(calls: Application) -> None:
+def test_the_number_of_sessions_is_limited(calls):
     for number in range(1024):
         calls.begin(number, "digest", (SHA256, None), 0)
     with refused(ReturnCode.SESSION_COUNT):
@@ -61,14 +57,14 @@ def test_the_number_of_sessions_is_limited(calls: Application) -> None:
     calls.begin(1024, "digest", (SHA256, None), 0)
 
 
-def test_buffered_data_is_limited(calls: Application, session: Session) -> None:
+def test_buffered_data_is_limited(calls, session):
     calls.begin(1, "encrypt", (AES_GCM, (bytes(12), 96, b"", 128)), new_aes(session))
     assert calls.process_part(1, "encrypt", bytes(MAX_DATA_BYTES), 0) == b""
     with refused(ReturnCode.DATA_LEN_RANGE):
         calls.process_part(1, "encrypt", b"x", 0)
 
 
-def test_too_many_certificates_fail_with_awss_code(calls: Application) -> None:
+def test_too_many_certificates_fail_with_awss_code(calls):
     template = ((CLASS, long_bytes(1)), (0x80, long_bytes(0)), (0x101, b"subject"), (0x11, b"certificate"))
     for _ in range(60):
         calls.create_object(1, template)
@@ -84,7 +80,7 @@ def fips(tmp_path_factory: pytest.TempPathFactory, quick_passwords: None) -> Ite
         yield Application(RequestContext(log_in(hsm, "alice"), str(home)), {})
 
 
-def test_fips_mode_refuses_keys_with_awss_codes(fips: Application) -> None:
+def test_fips_mode_refuses_keys_with_awss_codes(fips):
     with refused(ReturnCode.FUNCTION_FAILED):
         fips.generate_key(1, (0x131, None), ())
     with refused(ReturnCode.FUNCTION_FAILED):
@@ -95,13 +91,13 @@ def test_fips_mode_refuses_keys_with_awss_codes(fips: Application) -> None:
         fips.generate_key(1, (0x1081, None), ((VALUE_LEN, long_bytes(16)),))
 
 
-def test_fips_mode_refuses_ecdsa_with_sha1_with_awss_code(fips: Application) -> None:
+def test_fips_mode_refuses_ecdsa_with_sha1_with_awss_code(fips):
     _, private = fips.generate_key_pair(1, (0x1040, None), ((EC_PARAMS, P256),), ((SIGN, b"\1"),))
     with refused(ReturnCode.FUNCTION_FAILED):
         fips.begin(1, "sign", (0x1042, None), private)
 
 
-def test_fips_mode_reports_pkcs1_ciphertext_as_invalid(fips: Application) -> None:
+def test_fips_mode_reports_pkcs1_ciphertext_as_invalid(fips):
     template = ((MODULUS_BITS, long_bytes(2048)), (PUBLIC_EXPONENT, b"\1\0\1"))
     _, private = fips.generate_key_pair(1, (0, None), template, ((DECRYPT, b"\1"),))
     fips.begin(1, "decrypt", (1, None), private)

@@ -1,7 +1,5 @@
 """Fuzz the native module with invalid answers and made-up attributes, under the sanitizers."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from pathlib import Path
@@ -16,7 +14,7 @@ _SANITIZED = ("-std=c11", "-D_DEFAULT_SOURCE", "-g", "-fsanitize=address,undefin
 @pytest.mark.parametrize(
     "inputs", [20_000, pytest.param(50_000_000, marks=[pytest.mark.soak, pytest.mark.timeout(3600)])]
 )
-def test_no_input_causes_a_memory_error(tmp_path: Path, inputs: int) -> None:
+def test_no_input_causes_a_memory_error(tmp_path, inputs):
     native = build.HEADERS.parent / "native"
     sources = [Path(__file__).parent / "programs/fuzz.c", *native.glob("*.c")]
     command = [

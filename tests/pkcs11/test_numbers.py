@@ -1,18 +1,14 @@
 """The numbers in our headers, and other vendor numbers from a header in the home."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess
 import sys
 from pathlib import Path
 
-import pytest
-
 from bridge.pkcs11 import build
 from bridge.pkcs11.vendor_numbers import FILE, numbers_in
-from pkcs11.conftest import PROGRAMS, Module
+from pkcs11.conftest import PROGRAMS
 
 # Numbers that AWS's header might have; those of ML-DSA are in another order.
 OTHERS = {
@@ -35,7 +31,7 @@ print(json.dumps({f"{kind}_{name.lstrip('_')}": number for kind in kinds for nam
 """
 
 
-def test_numbers_are_those_of_another_binding() -> None:
+def test_numbers_are_those_of_another_binding():
     text = "".join(header.read_text() for header in build.HEADERS.glob("pkcs11_*.h"))
     ours = {name: int(number, 16) for name, number in re.findall(r"#define (CK\w+) (0x\w+)UL", text)}
     theirs = json.loads(subprocess.run([sys.executable, "-c", PYTHON_PKCS11], capture_output=True, check=True).stdout)
@@ -57,13 +53,13 @@ def header(folder: Path) -> Path:
     return file
 
 
-def test_a_header_may_be_saved_by_windows(tmp_path: Path) -> None:
+def test_a_header_may_be_saved_by_windows(tmp_path):
     file = header(tmp_path)
     file.write_bytes(file.read_text().replace("\n", "\r\n").encode("utf-16"))
     assert numbers_in(tmp_path).sets == {7: 1, 6: 2, 5: 3}
 
 
-def test_a_header_in_the_home_sets_the_numbers(module: Module, tmp_path: Path, request: pytest.FixtureRequest) -> None:
+def test_a_header_in_the_home_sets_the_numbers(module, tmp_path, request):
     request.addfinalizer(header(module.daemon.home).unlink)
     home = module.daemon.home
     numbers = numbers_in(home)

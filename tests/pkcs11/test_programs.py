@@ -1,7 +1,5 @@
 """C programs that were written for AWS's library, one for each topic; and restarts of the daemon under them."""
 
-from __future__ import annotations
-
 import _ctypes
 import os
 import subprocess
@@ -16,7 +14,6 @@ from server.daemon import admin_session, changed_settings, sockets
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role
 from bridge.store import open_home
-from pkcs11.conftest import Compile, Module, Run, Start
 from pkcs11.cryptoki import Program
 
 TOPICS = (
@@ -26,16 +23,16 @@ TOPICS = (
 
 
 @pytest.mark.parametrize("topic", TOPICS)
-def test_a_c_program_passes(run_c: Run, topic: str) -> None:
+def test_a_c_program_passes(run_c, topic):
     assert run_c(topic) == ""
 
 
-def test_threads_work_while_each_operation_is_audited(module: Module, run_c: Run) -> None:
+def test_threads_work_while_each_operation_is_audited(module, run_c):
     with changed_settings(module.daemon, audit_crypto=True):
         assert run_c("threads") == ""
 
 
-def test_a_variable_or_the_configuration_enables_certificates(module: Module, run_c: Run) -> None:
+def test_a_variable_or_the_configuration_enables_certificates(module, run_c):
     assert run_c("certificates", "HSMBRIDGE_PKCS11=certificates") == ""
     file = Path(answer(run(module.daemon.home, {}, "configure", "--enable-certificate-storage"))["config-file"])
     try:
@@ -44,13 +41,13 @@ def test_a_variable_or_the_configuration_enables_certificates(module: Module, ru
         file.unlink()
 
 
-def test_reading_a_value_needs_clear_extraction(module: Module, run_c: Run) -> None:
+def test_reading_a_value_needs_clear_extraction(module, run_c):
     assert "said 0x11" in run_c("extraction", code=1)
     with changed_settings(module.daemon, clear_extraction=True):
         assert run_c("extraction") == ""
 
 
-def test_a_session_outlives_the_daemon(module: Module, compiled: Compile) -> None:
+def test_a_session_outlives_the_daemon(module, compiled):
     with closing(open_home(module.daemon.home)) as hsm:
         new_pair(log_in(hsm, "alice"), TOKEN=True, LABEL="lasting")
     command = module.arguments(compiled("restart"))
@@ -69,7 +66,7 @@ def test_a_session_outlives_the_daemon(module: Module, compiled: Compile) -> Non
     assert bad > 0
 
 
-def test_closing_does_not_start_a_daemon(module: Module, start: Start, tmp_path: Path) -> None:
+def test_closing_does_not_start_a_daemon(module, start, tmp_path):
     command, started = tmp_path / "hsmbridge", tmp_path / "started"
     command.write_text(f"#!/bin/sh\ntouch {started}\n")
     command.chmod(0o755)
@@ -81,7 +78,7 @@ def test_closing_does_not_start_a_daemon(module: Module, start: Start, tmp_path:
     assert not started.exists()
 
 
-def test_a_changed_password_is_not_retried_until_the_account_locks(module: Module, start: Start) -> None:
+def test_a_changed_password_is_not_retried_until_the_account_locks(module, start):
     with admin_session(module.daemon.home) as admin:
         admin.create_user(Role.CRYPTO_USER, "dora", b"first-password")
         program = start(pin="dora:first-password")
@@ -94,7 +91,7 @@ def test_a_changed_password_is_not_retried_until_the_account_locks(module: Modul
     program.login("dora:another-password")
 
 
-def test_unloading_closes_the_sockets(module: Module, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unloading_closes_the_sockets(module, tmp_path, monkeypatch):
     for name, value in module.environment.items():
         monkeypatch.setenv(name, value)
     before = sockets(os.getpid())

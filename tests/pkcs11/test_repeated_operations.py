@@ -1,7 +1,5 @@
 """A repeated operation takes a shorter path, and must have the same results as the first one."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Callable, Iterator
 from contextlib import closing
@@ -18,7 +16,7 @@ from server.daemon import Daemon, changed_settings, serving, short_home
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.engine.parameters import Gcm, Iv, Parameter
 from bridge.store.audit_reading import AuditReader
-from pkcs11.conftest import Module, Start
+from pkcs11.conftest import Module
 from pkcs11.cryptoki import Program
 
 A, M, R = Attribute, MechanismType, ReturnCode
@@ -160,7 +158,7 @@ def log(module: Module) -> Iterator[AuditReader]:
 
 
 @pytest.mark.parametrize("edge", EDGES)
-def test_a_repeated_operation_answers_as_the_first(program: Program, log: AuditReader, edge: str) -> None:
+def test_a_repeated_operation_answers_as_the_first(program, log, edge):
     calls, name, (make, expected) = Calls(program), edge.split()[0], EDGES[edge]
     data, result = USUAL[name]
     records = []
@@ -175,7 +173,7 @@ def test_a_repeated_operation_answers_as_the_first(program: Program, log: AuditR
     assert records[0] == records[1], "the key was not used as often"
 
 
-def test_a_destroyed_key_is_reported_as_an_invalid_key_handle(module: Module, program: Program) -> None:
+def test_a_destroyed_key_is_reported_as_an_invalid_key_handle(module, program):
     program.room, key = ROOM, aes(program, SECRET, token=True)
     for _ in range(3):
         program.sign(key, M.AES_CMAC, DATA)
@@ -185,7 +183,7 @@ def test_a_destroyed_key_is_reported_as_an_invalid_key_handle(module: Module, pr
         program.sign(key, M.AES_CMAC, DATA)
 
 
-def test_each_encryption_with_gcm_has_a_new_iv(program: Program) -> None:
+def test_each_encryption_with_gcm_has_a_new_iv(program):
     program.room, key, ivs = ROOM, aes(program, SECRET), set()
     iv = create_string_buffer(12)
     for _ in range(5):
@@ -203,7 +201,7 @@ def test_each_encryption_with_gcm_has_a_new_iv(program: Program) -> None:
     assert len(ivs) == 10
 
 
-def test_a_signature_takes_20_python_calls(start: Start, pristine_home: Path) -> None:
+def test_a_signature_takes_20_python_calls(start, pristine_home):
     with short_home(pristine_home) as home:
         daemon = Daemon(home)
         daemon.prelude = Path(__file__).with_name("profiled.py").read_text()

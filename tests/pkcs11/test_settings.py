@@ -1,7 +1,5 @@
 """Variables and configuration files of C programs, as people set and save them."""
 
-from __future__ import annotations
-
 import os
 import shutil
 from pathlib import Path
@@ -12,30 +10,29 @@ from engine.keys import refused
 
 from bridge.engine import Attribute, MechanismType, ReturnCode
 from bridge.locate.config_file import enabled_servers
-from pkcs11.conftest import Compile, Module, Run, Start
 
 
 @pytest.mark.parametrize("variables", [["HSMBRIDGE_HOME={}\r\n"], ["HSMBRIDGE_HOME=~/{0.name}", "HOME={0.parent}"]])
-def test_a_home_may_have_a_line_break_or_a_tilde(module: Module, run_c: Run, variables: list[str]) -> None:
+def test_a_home_may_have_a_line_break_or_a_tilde(module, run_c, variables):
     home = [variable.format(module.daemon.home) for variable in variables]
     assert run_c("digests", *home) == ""
 
 
 @pytest.mark.parametrize(("word", "code"), [("Standard\r", 0), ("yes", 1)])
-def test_an_unknown_behavior_is_refused(run_c: Run, word: str, code: int) -> None:
+def test_an_unknown_behavior_is_refused(run_c, word, code):
     variables = (f"HSMBRIDGE_PKCS11={word}", "HSMBRIDGE_PKCS11_LOG=stderr\n")
     output = run_c("digests", *variables, code=code)
     assert ("HSMBRIDGE_PKCS11 is `standard` or not set, not 'yes'." in output) == bool(code)
 
 
-def test_the_log_names_refusals_that_standard_would_allow(run_c: Run) -> None:
+def test_the_log_names_refusals_that_standard_would_allow(run_c):
     logged = run_c("sessions", "HSMBRIDGE_PKCS11_LOG=stderr").splitlines()
     allowed = {line.split()[3] for line in logged if line.endswith(" HSMBRIDGE_PKCS11=standard allows it.")}
     assert allowed == {"openSession:", "generateKey:"}
     assert any(" destroyObject: 0x000000b5 " in line for line in logged)  # which PKCS#11 refuses too
 
 
-def test_a_setgid_program_ignores_all_variables(module: Module, compiled: Compile, tmp_path: Path) -> None:
+def test_a_setgid_program_ignores_all_variables(module, compiled, tmp_path):
     """They name a program to run, and a file to write."""
     program = Path(shutil.copy(compiled("digests"), tmp_path))
     others = [1] if os.geteuid() == 0 else [group for group in os.getgroups() if group != os.getegid()]
@@ -46,7 +43,7 @@ def test_a_setgid_program_ignores_all_variables(module: Module, compiled: Compil
     assert "C_Initialize(&locking) said 0x5" in module.run(*module.arguments(program), code=1)
 
 
-def test_the_log_explains_a_missing_hsm_and_a_broken_file(run_c: Run, tmp_path: Path) -> None:
+def test_the_log_explains_a_missing_hsm_and_a_broken_file(run_c, tmp_path):
     variables = (f"HSMBRIDGE_HOME={tmp_path}", "HSMBRIDGE_PKCS11_LOG=~/log", f"HOME={tmp_path}")
     run_c("digests", *variables, code=1)
     log = tmp_path / "log"
@@ -57,7 +54,7 @@ def test_the_log_explains_a_missing_hsm_and_a_broken_file(run_c: Run, tmp_path: 
 
 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16"])
-def test_a_configuration_may_be_saved_by_windows(module: Module, encoding: str) -> None:
+def test_a_configuration_may_be_saved_by_windows(module, encoding):
     file = module.daemon.home / "saved.cfg"
     text = '{"Clusters": [{"cluster": {"options": {"Enable_Certificate_Storage": true}}}]}'
     file.write_bytes(text.encode(encoding))
@@ -66,7 +63,7 @@ def test_a_configuration_may_be_saved_by_windows(module: Module, encoding: str) 
     assert shown.stdout == f"{module.daemon.socket}\t\tcertificates\tno-address\n", shown.stderr
 
 
-def test_the_availability_check_needs_two_hsms(module: Module, start: Start, tmp_path: Path) -> None:
+def test_the_availability_check_needs_two_hsms(module, start, tmp_path):
     file, option = tmp_path / "checked.cfg", "--enable-key-availability-check"
     command.answer(command.run(module.daemon.home, {}, "configure", "--config", file, option))
     program = start(CLOUDHSM_CONFIG_FILENAME=str(file))
@@ -74,6 +71,6 @@ def test_the_availability_check_needs_two_hsms(module: Module, start: Start, tmp
         program.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 16, Attribute.TOKEN: True})
 
 
-def test_servers_that_are_all_switched_off_are_refused() -> None:
+def test_servers_that_are_all_switched_off_are_refused():
     with pytest.raises(ValueError, match='all have "enable": false'):
         enabled_servers({"servers": [{"hostname": "h", "enable": False}]})

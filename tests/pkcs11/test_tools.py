@@ -1,7 +1,5 @@
 """The module with other people's tools."""
 
-from __future__ import annotations
-
 import getpass
 import os
 import shlex
@@ -54,13 +52,13 @@ def is_request(file: Path) -> bool:
 
 
 @needs("pkcs11-tool")
-def test_pkcs11_tool_passes_its_self_test(module: Module) -> None:
+def test_pkcs11_tool_passes_its_self_test(module):
     output = module.run(*STANDARD, "pkcs11-tool", "--module", module.path, "--login", "--pin", PIN, "--test")
     assert output.endswith("No errors\n")
 
 
 @needs("p11tool")
-def test_p11tool_lists_keys(module: Module) -> None:
+def test_p11tool_lists_keys(module):
     output = module.run(
         "env", f"GNUTLS_PIN={PIN}", "p11tool", "--provider", module.path, "--login", "--list-all", "pkcs11:"
     )
@@ -68,7 +66,7 @@ def test_p11tool_lists_keys(module: Module) -> None:
 
 
 @needs("certutil", "modutil")
-def test_nss_creates_a_certificate(module: Module, tmp_path: Path) -> None:
+def test_nss_creates_a_certificate(module, tmp_path):
     (tmp_path / "pin").write_text(PIN)
     (tmp_path / "noise").write_bytes(os.urandom(32))
     at = ("-d", f"sql:{tmp_path}")
@@ -80,7 +78,7 @@ def test_nss_creates_a_certificate(module: Module, tmp_path: Path) -> None:
     assert "hsm1:nss" in module.run(*STANDARD, "certutil", "-L", *token)
 
 
-def test_keytool_signs_through_sun_pkcs11(module: Module, tmp_path: Path) -> None:
+def test_keytool_signs_through_sun_pkcs11(module, tmp_path):
     # The keystore loads no keys that share a label, as those of other tests do.
     with admin_session(module.daemon.home) as admin:
         admin.create_user(Role.CRYPTO_USER, "duke", PASSWORDS["alice"])
@@ -102,7 +100,7 @@ needs_engine = pytest.mark.skipif(ENGINE is None, reason="the engine of libp11 i
 
 
 @needs_engine
-def test_openssl_signs_through_the_engine(module: Module, tmp_path: Path) -> None:
+def test_openssl_signs_through_the_engine(module, tmp_path):
     variables = ("env", f"OPENSSL_CONF={configuration(module, tmp_path)}", f"CLOUDHSM_PIN={PIN}")
     request = ("req", "-engine", "pkcs11", "-keyform", "engine", "-key", KEY, "-new", "-subj", "/CN=engine")
     module.run(*variables, "openssl", *request, "-out", tmp_path / "csr")
@@ -110,7 +108,7 @@ def test_openssl_signs_through_the_engine(module: Module, tmp_path: Path) -> Non
 
 
 @pytest.mark.skipif(not Path("/usr/share/keyrings/debian-archive-keyring.gpg").exists(), reason="this is no Debian")
-def test_openssl_signs_through_the_provider_with_a_reference_file(module: Module, tmp_path: Path) -> None:
+def test_openssl_signs_through_the_provider_with_a_reference_file(module, tmp_path):
     openssl = debian13.install(tmp_path / "debian")
     user, _, password = PIN.partition(":")
     hsm = partial(command.run, module.daemon.home, {"HSM_USER": user, "HSM_PASSWORD": password}, "key")
@@ -133,7 +131,7 @@ def test_openssl_signs_through_the_provider_with_a_reference_file(module: Module
 
 
 @needs("ssh-agent")
-def test_ssh_agent_signs(module: Module, tmp_path: Path) -> None:
+def test_ssh_agent_signs(module, tmp_path):
     (tmp_path / "pin").write_text(f"#!/bin/sh\necho '{PIN}'\n")
     (tmp_path / "pin").chmod(0o700)
     (tmp_path / "data").write_text("data")
@@ -180,7 +178,7 @@ def nginx(module: Module, folder: Path, port: int, **variables: str) -> Iterator
 
 @needs_engine
 @needs("curl", "nginx")
-def test_nginx_serves_tls_with_a_key_in_the_hsm(module: Module, tmp_path: Path) -> None:
+def test_nginx_serves_tls_with_a_key_in_the_hsm(module, tmp_path):
     variables = {"OPENSSL_CONF": str(configuration(module, tmp_path)), "CLOUDHSM_PIN": PIN}
     request = ("req", "-engine", "pkcs11", "-keyform", "engine", "-key", KEY, "-x509", "-subj", "/CN=localhost")
     module.run(

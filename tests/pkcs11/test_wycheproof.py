@@ -3,8 +3,6 @@
 tests/wycheproof runs all vectors against the engine.
 """
 
-from __future__ import annotations
-
 import hmac
 import json
 from collections.abc import Callable, Iterator
@@ -110,7 +108,7 @@ def session(module: Module) -> Iterator[Session]:
 
 
 @pytest.mark.parametrize("name", FILES)
-def test_each_kind_of_vector_has_its_outcome(program: Program, session: Session, name: str) -> None:
+def test_each_kind_of_vector_has_its_outcome(program, session, name):
     groups = json.loads((VECTORS / f"{name}_test.json").read_text())["testGroups"]
     sample = {(test["result"], *test["flags"]): group | test for group in groups for test in group["tests"]}
     run, refusals = FILES[name]

@@ -4,7 +4,6 @@ import json
 import os
 import signal
 from collections import defaultdict
-from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 from typing import Any
@@ -66,7 +65,7 @@ def without_values(keys: list[Any]) -> tuple[list[str], list[list[str]]]:
     return sorted(json.dumps(each, sort_keys=True) for each in keys), sorted(map(sorted, together.values()))
 
 
-def test_a_twin_lists_as_its_original_but_for_the_values(tmp_path: Path) -> None:
+def test_a_twin_lists_as_its_original_but_for_the_values(tmp_path):
     original, twin, folder = tmp_path / "original", tmp_path / "twin", tmp_path / "lists"
     create(original, plan_of(), **QUICK)
     pair = "key generate-asymmetric-pair"
@@ -125,7 +124,7 @@ def test_a_twin_lists_as_its_original_but_for_the_values(tmp_path: Path) -> None
         cluster.open_session().login(Role.ADMIN, "carol", b"admin-password")
 
 
-def test_missing_attributes_get_defaults(tmp_path: Path) -> None:
+def test_missing_attributes_get_defaults(tmp_path):
     keys = [
         key("data", key_length_bytes=32.0, sign="true"),
         key("signer", EC, derive=True),
@@ -143,7 +142,7 @@ def test_missing_attributes_get_defaults(tmp_path: Path) -> None:
     assert without_values(found)[1] == [["ed", "ed"], ["signer", "signer:Public"]]
 
 
-def test_file_sets_type_mode_and_size_and_options_override_it(tmp_path: Path) -> None:
+def test_file_sets_type_mode_and_size_and_options_override_it(tmp_path):
     hsms = [{"State": "ACTIVE"}, {"State": "DEGRADED"}, {}, {"State": "DELETE_IN_PROGRESS"}]
     cluster = {"HsmType": "hsm2m.medium", "Mode": "FIPS", "Hsms": hsms, "Certificates": {}}
     files = save_files(tmp_path, {"Clusters": [{"State": "DELETED"}, cluster]})
@@ -154,7 +153,7 @@ def test_file_sets_type_mode_and_size_and_options_override_it(tmp_path: Path) ->
     assert (made["mode"], len(made["hsms"])) == ("fips", 3)
 
 
-def test_unavoidable_differences_are_reported(tmp_path: Path) -> None:
+def test_unavoidable_differences_are_reported(tmp_path):
     signs = [{"strategy": "token-sign", "status": "enabled"}]
     users = [
         {"username": "admin", "role": "unactivated-admin", "locked": "false"},
@@ -177,7 +176,7 @@ def test_unavoidable_differences_are_reported(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le"])
-def test_files_may_have_prompts_and_any_common_encoding(tmp_path: Path, encoding: str) -> None:
+def test_files_may_have_prompts_and_any_common_encoding(tmp_path, encoding):
     keys = json.dumps(page(key('schlüssel "{', owner="bob")), indent=2, ensure_ascii=False)
     text = (
         f'PS C:\\> cloudhsm-cli user list\n{{"users": [{{"username": "bob"}}]}}\n\naws-cloudhsm > key list\n{keys}\n$ '
@@ -188,7 +187,7 @@ def test_files_may_have_prompts_and_any_common_encoding(tmp_path: Path, encoding
     assert (plan.user, [each.key.label for each in plan.keys]) == ("bob", ['schlüssel "{'])
 
 
-def test_default_user_is_not_kmsuser(tmp_path: Path) -> None:
+def test_default_user_is_not_kmsuser(tmp_path):
     keys = page(key("", owner="kmsuser"), key("", owner="kmsuser"), key("a", owner="app"))
     assert plan_of(save_files(tmp_path, keys)).user == "app"
 
@@ -240,9 +239,7 @@ QUORUM = {"key-info": {"key-quorum-values": {"manage-key-quorum-value": 2, "use-
         ([{"Clusters": []}], "{", "0 clusters"),
     ],
 )
-def test_a_mistake_is_refused_with_its_place(
-    tmp_path: Path, contents: list[Any], text_at_place: str, message: str
-) -> None:
+def test_a_mistake_is_refused_with_its_place(tmp_path, contents, text_at_place, message):
     files = save_files(tmp_path, *contents)
     with pytest.raises(HsmError, match=message) as refused:
         plan_of(files)
@@ -257,7 +254,7 @@ def test_a_mistake_is_refused_with_its_place(
     assert "very-secret" not in refused.value.message
 
 
-def test_error_names_the_first_key_beyond_the_limit(tmp_path: Path) -> None:
+def test_error_names_the_first_key_beyond_the_limit(tmp_path):
     lines = ",\n".join(json.dumps(key(str(number), EC)) for number in range(1700))
     with pytest.raises(HsmError, match=r"line 1667, column 1: An hsm2m.medium holds 3,333 halves .* have 3,400"):
         plan_of(save_files(tmp_path, f'{{"matched_keys": [{lines}]}}'))
@@ -266,7 +263,7 @@ def test_error_names_the_first_key_beyond_the_limit(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("name", "message"), [("absent", "No such file"), ("folder", "it is empty"), ("0.json", "it is empty")]
 )
-def test_init_refuses_a_file_before_it_asks_for_passwords(tmp_path: Path, name: str, message: str) -> None:
+def test_init_refuses_a_file_before_it_asks_for_passwords(tmp_path, name, message):
     (tmp_path / "folder").mkdir()
     save_files(tmp_path, "\n")
     refused = run(tmp_path / "home", {}, "init", "--twin", tmp_path / name)
@@ -275,7 +272,7 @@ def test_init_refuses_a_file_before_it_asks_for_passwords(tmp_path: Path, name: 
     assert not (tmp_path / "home").exists()
 
 
-def test_unactivated_twin_cannot_have_users(tmp_path: Path) -> None:
+def test_unactivated_twin_cannot_have_users(tmp_path):
     refused = run(tmp_path / "home", {}, "init", "--unactivated", "--twin", *save_files(tmp_path, BOB))
     assert (refused.exit_code, "no users and keys" in refused.stderr) == (2, True)
 
@@ -293,16 +290,14 @@ def press_ctrl_c(_what: str, done: int, _total: int) -> None:
         ({"users": [{"username": f"user{number}"} for number in range(248)]}, None, HsmError),
     ],
 )
-def test_unfinished_twin_leaves_no_files(
-    tmp_path: Path, contents: Any, progress: Callable[[str, int, int], None] | None, error: type[BaseException]
-) -> None:
+def test_unfinished_twin_leaves_no_files(tmp_path, contents, progress, error):
     plan = plan_of(save_files(tmp_path, contents), hsm_type="hsm1.medium", hsms=2)
     with pytest.raises(error):
         create(tmp_path / "home", plan, progress=progress, **QUICK)
     assert os.listdir(tmp_path) == ["0.json"]
 
 
-def test_existing_cluster_is_filled_on_all_its_hsms(tmp_path: Path) -> None:
+def test_existing_cluster_is_filled_on_all_its_hsms(tmp_path):
     create(tmp_path / "home", plan_of(hsms=2), **QUICK)
     plan = plan_of(save_files(tmp_path, page(key("a", owner="bob"), key("b"))))
     with closing(Cluster(tmp_path / "home")) as cluster:

@@ -1,7 +1,6 @@
 """Homes of a given type, mode and number of HSMs."""
 
 from contextlib import closing
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -19,7 +18,7 @@ LOGIN: Any = {"admin_password": b"admin-password", "user": "alice", "password": 
 
 
 @pytest.mark.parametrize("beside", [False, True])
-def test_a_home_has_the_shape_of_its_plan(tmp_path: Path, beside: bool) -> None:
+def test_a_home_has_the_shape_of_its_plan(tmp_path, beside):
     home = tmp_path / "home"
     if beside:
         (home / "clusters").mkdir(parents=True)
@@ -31,7 +30,7 @@ def test_a_home_has_the_shape_of_its_plan(tmp_path: Path, beside: bool) -> None:
     assert list(tmp_path.iterdir()) == [home]
 
 
-def test_plan_has_defaults() -> None:
+def test_plan_has_defaults():
     plan = plan_of()
     assert (plan.hsm_type, plan.mode, plan.hsms, plan.user) == (HsmType.HSM2M_MEDIUM, Mode.NON_FIPS, None, None)
     assert plan_of(hsm_type="hsm1.medium").mode is Mode.FIPS
@@ -47,25 +46,25 @@ def test_plan_has_defaults() -> None:
         ({"hsm_type": "hsm1.medium", "mode": "NON_FIPS"}, "does not exist in the mode non-fips"),
     ],
 )
-def test_impossible_type_mode_or_size_is_refused(options: dict[str, Any], message: str) -> None:
+def test_impossible_type_mode_or_size_is_refused(options, message):
     with pytest.raises(HsmError, match=message):
         plan_of(**options)
 
 
-def test_a_new_hsm1_is_recorded(tmp_path: Path) -> None:
+def test_a_new_hsm1_is_recorded(tmp_path):
     assert run(tmp_path / "home", ADMIN | ALICE, "init", "--hsm-type", "hsm1.medium").exit_code == 0
     assert read_uses(tmp_path / "home") == {Use("hsm1-new"): 1}
     assert home_strictness(tmp_path / "home") is Strictness.OFF
 
 
 @pytest.mark.parametrize("command", ["init --as-aws", "--as-aws cluster create"])
-def test_strict_mode_refuses_a_new_hsm1_before_asking_for_passwords(tmp_path: Path, command: str) -> None:
+def test_strict_mode_refuses_a_new_hsm1_before_asking_for_passwords(tmp_path, command):
     refused = run(tmp_path / "home", {"HSMBRIDGE_AS_AWS": ""}, *command.split(), "--hsm-type", "hsm1.medium")
     assert (refused.exit_code, "Provided HsmType is not supported" in refused.output) == (1, True)
     assert list(tmp_path.iterdir()) == []
 
 
-def test_a_strict_twin_may_be_an_hsm1_and_has_two_hsms(tmp_path: Path) -> None:
+def test_a_strict_twin_may_be_an_hsm1_and_has_two_hsms(tmp_path):
     (tmp_path / "cluster.json").write_text('{"Clusters": [{"HsmType": "hsm1.medium"}]}')
     made = run(tmp_path / "home", {**ADMIN, **ALICE, "HSMBRIDGE_AS_AWS": ""}, "init", "--as-aws", "--twin", tmp_path)
     assert made.stdout.startswith("Created 2 HSMs in FIPS mode")

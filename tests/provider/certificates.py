@@ -1,7 +1,5 @@
 """Certificates for keys of the HSM, issued by a small CA that lives outside of it."""
 
-from __future__ import annotations
-
 import datetime
 from collections.abc import Sequence
 from functools import lru_cache

@@ -1,7 +1,5 @@
 """Names of transformations, and short forms of the calls of ``Cipher``."""
 
-from __future__ import annotations
-
 import itertools
 import random
 from collections.abc import Sequence

@@ -1,7 +1,5 @@
 """One JVM for all tests of a run that drive the provider from Python, and Java programs for the others."""
 
-from __future__ import annotations
-
 import itertools
 import os
 from collections.abc import Callable, Iterator, Mapping

@@ -1,7 +1,5 @@
 """Count the calls of the engine, in its sessions or by the daemon."""
 
-from __future__ import annotations
-
 import gc
 from collections import Counter
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Support for the drivers of the fuzzer and the storm: Python programs that start a JVM and count what it leaks."""
 
-from __future__ import annotations
-
 import json
 import os
 from pathlib import Path

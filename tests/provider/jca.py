@@ -1,7 +1,5 @@
 """Short forms of JCA calls; they need the JVM of the test run."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path

@@ -1,7 +1,5 @@
 """Attribute maps of the public API, and keys that are created or found with them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any

@@ -1,7 +1,5 @@
 """Providers with and without the strict mode, and the additions that the HSM records for them."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path

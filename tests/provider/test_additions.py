@@ -1,11 +1,8 @@
 """Features that AWS lacks are recorded, and the strict mode refuses them where AWS is known to."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import partial
-from pathlib import Path
 from typing import Any, NamedTuple
 
 import pytest
@@ -227,9 +224,7 @@ def providers(account: Account) -> Iterator[Callable[..., Any]]:
 
 @pytest.mark.parametrize("as_aws", ["false", "true"])
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case.name)
-def test_addition_is_recorded_and_refused_if_aws_refuses_it(
-    jvm: Jvm, providers: Callable[..., Any], case: Case, as_aws: str
-) -> None:
+def test_addition_is_recorded_and_refused_if_aws_refuses_it(jvm, providers, case, as_aws):
     provider = providers(as_aws)
     assert bool(case.exception) == Strictness.ON.refuses(case.name)
     with recording(jvm.home) as uses:
@@ -242,14 +237,14 @@ def test_addition_is_recorded_and_refused_if_aws_refuses_it(
     assert [use.name for use in uses] == [case.name]
 
 
-def test_bouncycastle_spec_is_recorded(jvm: Jvm, providers: Callable[..., Any], classes: Path) -> None:
+def test_bouncycastle_spec_is_recorded(jvm, providers, classes):
     material, provider = new_helper(classes, "KeyingMaterial"), providers("true")
     with recording(jvm.home) as uses:
         agreement("ECDHwithX963SHA256KDF", new_ec_pair(provider, DERIVE=True).getPrivate(), material, provider=provider)
     assert [use.name for use in uses] == ["ecdh-bouncycastle-spec"]
 
 
-def test_aws_spec_for_unwrapping_is_not_an_addition(jvm: Jvm, providers: Callable[..., Any]) -> None:
+def test_aws_spec_for_unwrapping_is_not_an_addition(jvm, providers):
     provider, name, parameters = providers("true"), "RSA/ECB/OAEPPadding", oaep("SHA-256")
     pair, spec = generate("RSA", provider), java(f"{PROVIDER}.spec.OAEPUnwrapKeySpec")
     wrapped = cipher(name, ENCRYPT, pair.getPublic(), parameters, "SunJCE").doFinal(bytes(32))
@@ -275,7 +270,7 @@ def test_approvals_are_recorded_and_refused(jvm: Jvm, providers: Callable[..., A
     assert [use.name for use in uses] == ["approvals-in-java"] * 2
 
 
-def test_open_operations_are_limited(jvm: Jvm, providers: Callable[..., Any]) -> None:
+def test_open_operations_are_limited(jvm, providers):
     def start_ciphers(provider: Any, count: int) -> Iterator[Any]:
         key = aes(provider)
         return (cipher("AES/ECB/NoPadding", ENCRYPT, key, None, provider) for _ in range(count))
@@ -293,7 +288,7 @@ def test_open_operations_are_limited(jvm: Jvm, providers: Callable[..., Any]) ->
     assert [use.name for use in uses] == ["open-operations"]
 
 
-def test_use_is_sent_once_and_a_refusal_each_time(jvm: Jvm, providers: Callable[..., Any]) -> None:
+def test_use_is_sent_once_and_a_refusal_each_time(jvm, providers):
     lax, strict = providers("false"), providers("true")
     with recording(jvm.home) as uses:
         for _ in range(3):
@@ -304,9 +299,7 @@ def test_use_is_sent_once_and_a_refusal_each_time(jvm: Jvm, providers: Callable[
 
 
 @pytest.mark.parametrize("position", [1, 99])
-def test_services_that_jca_only_tries_are_not_recorded(
-    jvm: Jvm, providers: Callable[..., Any], software_pairs: dict[str, Any], position: int
-) -> None:
+def test_services_that_jca_only_tries_are_not_recorded(jvm, providers, software_pairs, position):
     def program(provider: Any) -> None:
         sign(P1363, software_pairs["EC"].getPrivate())
         java(FACTORIES["MessageDigest"]).getInstance("SHA1").digest()
@@ -323,7 +316,7 @@ def test_services_that_jca_only_tries_are_not_recorded(
     assert [use.name for use in uses] == ["cloudhsm-first"] * (position == 1)
 
 
-def test_xml_signature_needs_no_p1363_if_the_provider_is_named(jvm: Jvm, providers: Callable[..., Any]) -> None:
+def test_xml_signature_needs_no_p1363_if_the_provider_is_named(jvm, providers):
     def sign_with(provider: Any) -> None:
         document = java("javax.xml.parsers.DocumentBuilderFactory").newDefaultNSInstance().newDocumentBuilder()
         order = document.parse(java("java.io.ByteArrayInputStream")(b"<order/>")).getDocumentElement()
@@ -346,7 +339,7 @@ def test_xml_signature_needs_no_p1363_if_the_provider_is_named(jvm: Jvm, provide
     assert uses == []
 
 
-def test_availability_check_is_on_unless_the_program_switches_it_off(providers: Callable[..., Any]) -> None:
+def test_availability_check_is_on_unless_the_program_switches_it_off(providers):
     generator = partial(instance, "KeyGenerator", "AES")(providers("true", checks=True))
     generator.init(attributes(SIZE=128, TOKEN=True))
     with refused(f"{EXCEPTIONS}.InternalException", "at least 2 HSMs"):
@@ -354,15 +347,13 @@ def test_availability_check_is_on_unless_the_program_switches_it_off(providers: 
     secret_key(providers("true"), bytes(16), TOKEN=True).destroy()
 
 
-def test_strict_mode_applies_to_a_provider_with_a_server(jvm: Jvm) -> None:
+def test_strict_mode_applies_to_a_provider_with_a_server(jvm):
     with refused(NO_ALGORITHM, "ecdsa-p1363"):
         signature(P1363, provider_in_mode(None, "true", at=jvm))
 
 
 @pytest.mark.in_process("a JVM without a host keeps the variables that it started with")
-def test_host_rereads_its_variable_and_the_configuration_file(
-    jvm: Jvm, providers: Callable[..., Any], monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_host_rereads_its_variable_and_the_configuration_file(jvm, providers, monkeypatch):
     monkeypatch.setenv("HSMBRIDGE_AS_AWS", "true")
     file = ConfigEditor(jvm.home / "cloudhsm-jce.cfg")
     file.cluster("one")["options"] = {"disable_key_availability_check": True}
@@ -376,13 +367,13 @@ def test_host_rereads_its_variable_and_the_configuration_file(
     secret_key(provider, bytes(16), TOKEN=True).destroy()
 
 
-def test_mistyped_strictness_is_refused(jvm: Jvm) -> None:
+def test_mistyped_strictness_is_refused(jvm):
     with refused(f"{EXCEPTIONS}.ProviderInitializationException", "true, limits or false"):
         provider_in_mode(None, "ture")
 
 
 @pytest.mark.in_process("the engine is patched to answer like an older daemon")
-def test_older_daemon_records_nothing(jvm: Jvm, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_older_daemon_records_nothing(jvm, monkeypatch):
     def unknown(*_: object) -> None:
         raise HsmError(ReturnCode.ARGUMENTS_BAD, "There is no method 'useAddition'.")
 

@@ -1,8 +1,5 @@
 """Key agreement: ECDH with and without the KDF of ANSI X9.63, and its refusals."""
 
-from __future__ import annotations
-
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -11,7 +8,6 @@ from cryptography.hazmat.primitives.kdf.x963kdf import X963KDF
 from engine.keys import private_info, public_info
 from wycheproof.own.signatures import HASHES
 
-from provider.conftest import Account, Jvm
 from provider.jca import (
     EXCEPTIONS,
     HSM,
@@ -77,7 +73,7 @@ def wrong_point() -> Any:
 
 
 @pytest.mark.parametrize("curve", ["P-256", "P-521"])
-def test_plain_ecdh_returns_the_shared_secret(jvm: Jvm, curve: str) -> None:
+def test_plain_ecdh_returns_the_shared_secret(jvm, curve):
     ours, theirs = ec.generate_private_key(CURVES[curve]), ec.generate_private_key(CURVES[curve])
     shared = ours.exchange(ec.ECDH(), theirs.public_key())
     one = agreement("ECDH", hsm_key(ours, EXTRACTABLE=False))
@@ -101,7 +97,7 @@ def test_plain_ecdh_returns_the_shared_secret(jvm: Jvm, curve: str) -> None:
         assert bytes(room) == bytes(2) + shared
 
 
-def test_plain_ecdh_derives_aes_keys_of_the_requested_size(jvm: Jvm) -> None:
+def test_plain_ecdh_derives_aes_keys_of_the_requested_size(jvm):
     ours, theirs = ec.generate_private_key(ec.SECP384R1()), ec.generate_private_key(ec.SECP384R1())
     shared = ours.exchange(ec.ECDH(), theirs.public_key())
     one = agreement("ECDH", hsm_key(ours), attributes(SIZE=128, LABEL="agreed", SIGN=False))
@@ -119,7 +115,7 @@ def test_plain_ecdh_derives_aes_keys_of_the_requested_size(jvm: Jvm) -> None:
         one.generateSecret("GenericSecret")
 
 
-def test_raw_secret_is_refused_with_a_remedy_and_leaves_no_key(account: Account) -> None:
+def test_raw_secret_is_refused_with_a_remedy_and_leaves_no_key(account):
     one = agreement("ECDH", hsm_key(OURS, account.provider), provider=account.provider)
     before = all_keys(account.provider)
     one.doPhase(peer_key(THEIRS), True)
@@ -134,7 +130,7 @@ def test_raw_secret_is_refused_with_a_remedy_and_leaves_no_key(account: Account)
     assert one.generateSecret("GenericSecret").getAlgorithm() == "GenericSecret"
 
 
-def test_raw_secret_needs_extractable(jvm: Jvm, account: Account) -> None:
+def test_raw_secret_needs_extractable(jvm, account):
     key = hsm_key(OURS, account.provider)
     before = all_keys(account.provider)
     for algorithm, switched_on in (("ECDH", ecdh_without_kdf), ("ECDHwithX963SHA256KDF", clear_extraction)):
@@ -145,7 +141,7 @@ def test_raw_secret_needs_extractable(jvm: Jvm, account: Account) -> None:
     assert all_keys(account.provider) == before
 
 
-def test_cms_finds_everything_by_object_identifier(jvm: Jvm, classes: Path) -> None:
+def test_cms_finds_everything_by_object_identifier(jvm, classes):
     """As BouncyCastle does: the factory of the sender's key, the agreement, the key that wraps, and its cipher."""
     shared = OURS.exchange(ec.ECDH(), THEIRS.public_key())
     x509 = java("java.security.spec.X509EncodedKeySpec")(jbytes(public_info(THEIRS.public_key())))
@@ -171,7 +167,7 @@ def test_cms_finds_everything_by_object_identifier(jvm: Jvm, classes: Path) -> N
             assert len(bytes(cipher.wrap(wrapping))) == size + 8
 
 
-def test_phases_must_come_in_order(jvm: Jvm) -> None:
+def test_phases_must_come_in_order(jvm):
     peer = peer_key(THEIRS)
     with refused(ILLEGAL_STATE):
         agreement("ECDH").doPhase(peer, True)
@@ -194,7 +190,7 @@ def test_phases_must_come_in_order(jvm: Jvm) -> None:
         one.generateSecret("GenericSecret")
 
 
-def test_peer_that_is_not_on_the_curve_is_refused(jvm: Jvm, pairs: dict[str, Any]) -> None:
+def test_peer_that_is_not_on_the_curve_is_refused(jvm, pairs):
     for algorithm in ("ECDH", "ECDHwithX963SHA256KDF"):
         one = agreement(algorithm, hsm_key(OURS), attributes(SIZE=128))
         for curve in ("P-224", "P-384", "secp256k1"):
@@ -209,7 +205,7 @@ def test_peer_that_is_not_on_the_curve_is_refused(jvm: Jvm, pairs: dict[str, Any
         assert one.generateSecret("AES").getAlgorithm() == "AES"
 
 
-def test_wrong_keys_parameters_and_algorithms_are_refused(jvm: Jvm, pairs: dict[str, Any]) -> None:
+def test_wrong_keys_parameters_and_algorithms_are_refused(jvm, pairs):
     for key in (pairs["RSA"].getPrivate(), pairs["EC"].getPublic(), null("java.security.Key")):
         with refused(INVALID_KEY, "needs a private EC key"):
             instance("KeyAgreement", "ECDH").init(key)
@@ -237,7 +233,7 @@ def test_wrong_keys_parameters_and_algorithms_are_refused(jvm: Jvm, pairs: dict[
         one.generateSecret("AES")
 
 
-def test_key_without_derive_is_refused(jvm: Jvm, pairs: dict[str, Any]) -> None:
+def test_key_without_derive_is_refused(jvm, pairs):
     one = agreement("ECDHwithX963SHA256KDF", pairs["EC"].getPrivate(), attributes(SIZE=256))
     one.doPhase(pairs["EC"].getPublic(), True)
     with refused(INVALID_KEY, "An attempt has been made", "DERIVE") as caught:
@@ -245,7 +241,7 @@ def test_key_without_derive_is_refused(jvm: Jvm, pairs: dict[str, Any]) -> None:
     assert caught.value.getCause().getClass().getName() == f"{EXCEPTIONS}.KeyUsageException"
 
 
-def test_desede_and_hmac_keys_get_their_natural_size(jvm: Jvm, pairs: dict[str, Any]) -> None:
+def test_desede_and_hmac_keys_get_their_natural_size(jvm, pairs):
     ours = hsm_key(OURS)
     for name, size in [("DESede", 24), ("HmacSHA1", 20), ("HmacSHA512", 64)]:
         one = agreement("ECDHwithX963SHA256KDF", ours)
@@ -256,7 +252,7 @@ def test_desede_and_hmac_keys_get_their_natural_size(jvm: Jvm, pairs: dict[str, 
             assert len(value_of(key)) == size
 
 
-def test_software_key_is_imported_while_in_use(account: Account) -> None:
+def test_software_key_is_imported_while_in_use(account):
     software = private_key("EC", private_info(OURS))
     one = agreement("ECDH", software, provider=account.provider)
     assert len(all_keys(account.provider)) == 1

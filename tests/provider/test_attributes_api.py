@@ -1,7 +1,5 @@
 """Attribute maps, their builders and enums: types, nulls, copies, and that no secret is ever shown."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import jpype
@@ -37,7 +35,7 @@ def array(*numbers: int) -> Any:
     return jpype.JByte[:](numbers)
 
 
-def test_value_of_another_type_is_refused_and_not_shown() -> None:
+def test_value_of_another_type_is_refused_and_not_shown():
     """``api.txt`` lists the types of each attribute."""
     with refused(ADD_ATTRIBUTE, "The attribute VALUE takes a value of type byte[], not String") as caught:
         attributes(VALUE="secret words")
@@ -50,7 +48,7 @@ def test_value_of_another_type_is_refused_and_not_shown() -> None:
         attributes().put(None, "value")
 
 
-def test_put_and_remove_return_the_previous_value() -> None:
+def test_put_and_remove_return_the_previous_value():
     made = attributes()
     assert made.put(attribute("LABEL"), "one") is None
     assert made.put(attribute("LABEL"), "two") == "one"
@@ -61,14 +59,14 @@ def test_put_and_remove_return_the_previous_value() -> None:
     assert made.get(attribute("LABEL")) is None
 
 
-def test_refused_put_changes_nothing() -> None:
+def test_refused_put_changes_nothing():
     made = attributes(SIZE=128)
     with refused(ADD_ATTRIBUTE, "SIZE"):
         made.put(attribute("SIZE"), "256")
     assert made.get(attribute("SIZE")) == 128
 
 
-def test_arrays_are_copied_on_the_way_in_and_out() -> None:
+def test_arrays_are_copied_on_the_way_in_and_out():
     given = array(1, 2, 3)
     made = attributes(VALUE=given)
     given[0] = 9
@@ -81,7 +79,7 @@ def test_arrays_are_copied_on_the_way_in_and_out() -> None:
 
 
 @pytest.mark.parametrize("name", sorted(CURVES))
-def test_curve_constants_match_the_jdk_and_are_not_copied(name: str) -> None:
+def test_curve_constants_match_the_jdk_and_are_not_copied(name):
     curve = getattr(java(f"{ATTRIBUTES}.EcParams"), name)
     parameters = java("java.security.AlgorithmParameters").getInstance("EC")
     parameters.init(java("java.security.spec.ECGenParameterSpec")(CURVES[name]))
@@ -93,14 +91,14 @@ def test_curve_constants_match_the_jdk_and_are_not_copied(name: str) -> None:
     assert java("java.util.Objects").equals(merged.get(attribute("EC_PARAMS")), curve)
 
 
-def test_put_all_overwrites_and_tolerates_null() -> None:
+def test_put_all_overwrites_and_tolerates_null():
     made = attributes(LABEL="old", SIZE=128)
     made.putAll(attributes(LABEL="new"))
     made.putAll(None)
     assert (made.get(attribute("LABEL")), made.get(attribute("SIZE"))) == ("new", 128)
 
 
-def test_builders_make_independent_maps() -> None:
+def test_builders_make_independent_maps():
     builder = java(f"{ATTRIBUTES}.KeyAttributesMapBuilder")()
     first = builder.put(attribute("LABEL"), "one").putAll(attributes(SIZE=256)).putAll(None).build()
     second = builder.put(attribute("LABEL"), "two").build()
@@ -110,7 +108,7 @@ def test_builders_make_independent_maps() -> None:
         builder.put(attribute("LABEL"), 1)
 
 
-def test_every_way_to_build_a_pair_gives_equal_maps() -> None:
+def test_every_way_to_build_a_pair_gives_equal_maps():
     pair_class = java(f"{ATTRIBUTES}.KeyPairAttributesMap")
     public, private = attributes(LABEL="public"), attributes(LABEL="private")
     builder = java(f"{ATTRIBUTES}.KeyPairAttributesMapBuilder")
@@ -130,7 +128,7 @@ def test_every_way_to_build_a_pair_gives_equal_maps() -> None:
     assert not pair_class(private, public).equals(one)
 
 
-def test_null_maps_count_as_empty() -> None:
+def test_null_maps_count_as_empty():
     pair_class = java(f"{ATTRIBUTES}.KeyPairAttributesMap")
     empty = pair_class()
     assert pair_class(None, None).equals(empty)
@@ -139,7 +137,7 @@ def test_null_maps_count_as_empty() -> None:
     assert java(f"{ATTRIBUTES}.KeyAttributesMap")(None).equals(attributes())
 
 
-def test_pair_sets_and_gets_single_attributes() -> None:
+def test_pair_sets_and_gets_single_attributes():
     pair, label = java(f"{ATTRIBUTES}.KeyPairAttributesMap")(), attribute("LABEL")
     pair.putPublic(label, "public")
     assert pair.getPrivate(label) is None
@@ -151,7 +149,7 @@ def test_pair_sets_and_gets_single_attributes() -> None:
             put(attribute("TOKEN"), "true")
 
 
-def test_pair_builder_accumulates_attributes() -> None:
+def test_pair_builder_accumulates_attributes():
     builder = java(f"{ATTRIBUTES}.KeyPairAttributesMapBuilder")()
     built = builder.withPublic(attributes(LABEL="a", SIGN=True)).withPublic(attributes(LABEL="b")).build()
     assert built.getPublic().equals(attributes(LABEL="b", SIGN=True))
@@ -159,7 +157,7 @@ def test_pair_builder_accumulates_attributes() -> None:
         builder.withPrivate(attribute("TOKEN"), "true")
 
 
-def test_maps_are_equal_by_the_content_of_their_arrays() -> None:
+def test_maps_are_equal_by_the_content_of_their_arrays():
     one, two = (attributes(VALUE=array(1, 2), LABEL="x") for _ in range(2))
     assert one.equals(two)
     assert one.hashCode() == two.hashCode()
@@ -167,7 +165,7 @@ def test_maps_are_equal_by_the_content_of_their_arrays() -> None:
         assert not one.equals(other)
 
 
-def test_to_string_hides_secret_parts() -> None:
+def test_to_string_hides_secret_parts():
     values: dict[str, Any] = {name: array(0x5A, 0x5B) for name in SECRETS}
     text = str(attributes(**values, LABEL="my key", MODULUS=array(1, 2), TOKEN=True))
     assert "5a" not in text
@@ -179,7 +177,7 @@ def test_to_string_hides_secret_parts() -> None:
     assert "TOKEN=true" in text
 
 
-def test_key_references_are_equal_by_number() -> None:
+def test_key_references_are_equal_by_number():
     make = java(f"{ATTRIBUTES}.KeyReferenceSpec").getInstance
     assert make(5).getKeyReference() == make(5).getHandle() == 5
     assert make(5).equals(make(5))
@@ -188,7 +186,7 @@ def test_key_references_are_equal_by_number() -> None:
     assert str(make(0x40000)) == "key reference 0x0000000000040000"
 
 
-def test_derivation_specs_copy_their_arguments() -> None:
+def test_derivation_specs_copy_their_arguments():
     spec = java("com.amazonaws.cloudhsm.jce.provider.spec.EcdhWithX963KdfParamSpec")
     info, given = array(1, 2), attributes(LABEL="derived")
     made = spec(info, given)
@@ -210,7 +208,7 @@ def test_derivation_specs_copy_their_arguments() -> None:
             parameters(None, *given)
 
 
-def test_hmac_kdf_spec_copies_its_arguments() -> None:
+def test_hmac_kdf_spec_copies_its_arguments():
     package = "com.amazonaws.cloudhsm.jce.provider.spec"
     label, context = array(1, 2), array(3)
     data = java(f"{package}.HmacKdfFixedInputData")(16, label, context, 64)
@@ -228,6 +226,6 @@ def test_hmac_kdf_spec_copies_its_arguments() -> None:
 
 
 @pytest.mark.parametrize("name", [*SECRETS, "MODULUS", "EC_POINT"])
-def test_parts_of_keys_are_refused_for_generation(name: str) -> None:
+def test_parts_of_keys_are_refused_for_generation(name):
     with refused(INVALID_PARAMETER, "Unsupported Attribute", f"{name} is computed"):
         new_secret(**{name: array(1, 2)})

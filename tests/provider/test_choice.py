@@ -1,10 +1,6 @@
 """If a program names no provider, JCA chooses CloudHSM for the HSM's keys and the JDK's providers for others."""
 
-from __future__ import annotations
-
 import base64
-from pathlib import Path
-from typing import Any
 
 import pytest
 from conftest import log_in
@@ -12,9 +8,7 @@ from engine.keys import private_info, software_rsa
 from jdk_choice import jdks
 from jvm.conftest import Runner, environment_of
 
-from bridge.engine import Hsm
 from bridge.jvm.jdk import release
-from provider.conftest import Account, Jvm
 from provider.jca import DATA, HSM, INVALID_KEY, generate, instance, java, key_algorithm, refused, sign, verifies
 
 USES = (
@@ -54,9 +48,7 @@ USES = (
 
 
 @pytest.mark.parametrize("jdk", jdks(), ids=lambda jdk: f"jdk{release(jdk)}")
-def test_key_decides_and_leaves_the_hsm_only_for_missing_algorithms(
-    jdk: Path, home: Path, hsm: Hsm, classes: Path
-) -> None:
+def test_key_decides_and_leaves_the_hsm_only_for_missing_algorithms(jdk, home, hsm, classes):
     log_in(hsm, "admin").configure(clear_extraction=True)
     rsa = base64.b64encode(private_info(software_rsa())).decode()
     ran = Runner(jdk, environment_of(home, jdk)).program("-cp", str(classes), "Choice", rsa, *(use[0] for use in USES))
@@ -73,7 +65,7 @@ def test_key_decides_and_leaves_the_hsm_only_for_missing_algorithms(
     assert lines[6:] == ["not listed: null", "RSA: HSM JDK true", "EC: HSM JDK true", "HMAC: HSM true"]
 
 
-def test_jdk_providers_cannot_use_our_private_keys(pairs: dict[str, Any]) -> None:
+def test_jdk_providers_cannot_use_our_private_keys(pairs):
     for algorithm, provider in [("SHA256withRSA", "SunRsaSign"), ("SHA256withECDSA", "SunEC")]:
         with pytest.raises(java("java.lang.Exception")):
             sign(algorithm, pairs[key_algorithm(algorithm)].getPrivate(), provider=provider)
@@ -85,7 +77,7 @@ def test_jdk_providers_cannot_use_our_private_keys(pairs: dict[str, Any]) -> Non
 
 
 @pytest.mark.parametrize("algorithm", ["SHA256withRSA", "SHA256withECDSA"])
-def test_refusal_by_all_providers_has_our_reason(account: Account, algorithm: str) -> None:
+def test_refusal_by_all_providers_has_our_reason(account, algorithm):
     key = generate(key_algorithm(algorithm), account.provider).getPrivate()
     with refused(INVALID_KEY, "stays in the HSM", "getInstance"):
         sign(algorithm, key)  # its provider is not registered
@@ -94,9 +86,7 @@ def test_refusal_by_all_providers_has_our_reason(account: Account, algorithm: st
         sign(algorithm, key)
 
 
-def test_software_keys_use_the_hsm_if_no_other_provider_has_the_algorithm(
-    jvm: Jvm, software_pairs: dict[str, Any]
-) -> None:
+def test_software_keys_use_the_hsm_if_no_other_provider_has_the_algorithm(jvm, software_pairs):
     pair, name = software_pairs["RSA"], "SHA256withRSA/PSS"
     assert verifies(name, pair.getPublic(), DATA, sign(name, pair.getPrivate()))
     aes = java("javax.crypto.spec.SecretKeySpec")(bytes(16), "AES")

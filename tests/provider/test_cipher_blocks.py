@@ -1,9 +1,5 @@
 """ECB, CBC and CTR, compared with SunJCE for any length and any division of the data."""
 
-from __future__ import annotations
-
-from collections.abc import Sequence
-
 import pytest
 from hypothesis import given
 
@@ -31,7 +27,6 @@ from provider.ciphers import (
     secret,
     valid_length,
 )
-from provider.counting import Counting
 from provider.jca import java, refused
 
 pytestmark = pytest.mark.usefixtures("jvm")
@@ -49,7 +44,7 @@ def key_of(transformation: str) -> tuple[bytes, str]:
 @pytest.mark.parametrize("transformation", BLOCKS)
 @given(length=LENGTHS, cuts=CUTS)
 @quick
-def test_each_update_matches_sunjce(transformation: str, length: int, cuts: Sequence[int]) -> None:
+def test_each_update_matches_sunjce(transformation, length, cuts):
     value, algorithm = key_of(transformation)
     data = noise(valid_length(transformation, length))
     start = noise(block(transformation), length)
@@ -65,7 +60,7 @@ def test_each_update_matches_sunjce(transformation: str, length: int, cuts: Sequ
 
 
 @ALL
-def test_long_data_is_sent_in_pieces(transformation: str) -> None:
+def test_long_data_is_sent_in_pieces(transformation):
     value, algorithm = key_of(transformation)
     data = noise(PIECE + 48 + (3 if valid_length(transformation, 3) == 3 else 0))
     start = noise(block(transformation), 5)
@@ -81,7 +76,7 @@ def test_long_data_is_sent_in_pieces(transformation: str) -> None:
     "first", [b"\xff" * 16, b"\xff" * 15 + b"\xfe", b"\x00" + b"\xff" * 15, b"\xff" * 12 + bytes(4)]
 )
 @pytest.mark.parametrize("step", [5, 48])
-def test_counter_carries_and_wraps_around(first: bytes, step: int) -> None:
+def test_counter_carries_and_wraps_around(first, step):
     value, data = noise(16), noise(200)
     expected = encrypt("AES/CTR/NoPadding", secret(value), data, iv(first), "SunJCE")
     pieces = [data[start : start + step] for start in range(0, len(data), step)]
@@ -89,7 +84,7 @@ def test_counter_carries_and_wraps_around(first: bytes, step: int) -> None:
 
 
 @ALL
-def test_do_final_restarts_with_the_same_iv(transformation: str) -> None:
+def test_do_final_restarts_with_the_same_iv(transformation):
     value, algorithm = key_of(transformation)
     one = cipher(transformation, ENCRYPT, secret(value, algorithm), iv_for(transformation))
     first = bytes(one.doFinal(noise(48)))
@@ -97,7 +92,7 @@ def test_do_final_restarts_with_the_same_iv(transformation: str) -> None:
 
 
 @ALL
-def test_empty_data_gives_only_padding(transformation: str) -> None:
+def test_empty_data_gives_only_padding(transformation):
     value, algorithm = key_of(transformation)
     key, spec = secret(value, algorithm), iv_for(transformation)
     encrypted = bytes(cipher(transformation, ENCRYPT, key, spec).doFinal())
@@ -114,14 +109,14 @@ def test_empty_data_gives_only_padding(transformation: str) -> None:
 
 
 @ALL
-def test_do_final_is_one_call_of_the_engine(transformation: str, counting: Counting) -> None:
+def test_do_final_is_one_call_of_the_engine(transformation, counting):
     value, algorithm = key_of(transformation)
     encrypt(transformation, secret(value, algorithm), noise(65_536), iv_for(transformation))
     assert counting["encrypt"] == 1
 
 
 @pytest.mark.parametrize("transformation", [name for name in SOME_BLOCKS if "NoPadding" in name and "CTR" not in name])
-def test_partial_block_is_refused_and_the_cipher_stays_usable(transformation: str) -> None:
+def test_partial_block_is_refused_and_the_cipher_stays_usable(transformation):
     value, algorithm = key_of(transformation)
     for mode in (ENCRYPT, DECRYPT):
         one = cipher(transformation, mode, secret(value, algorithm), iv_for(transformation))
@@ -133,7 +128,7 @@ def test_partial_block_is_refused_and_the_cipher_stays_usable(transformation: st
 
 
 @pytest.mark.parametrize("transformation", [name for name in SOME_BLOCKS if "PKCS5" in name])
-def test_wrong_padding_or_length_is_refused_and_the_cipher_stays_usable(transformation: str) -> None:
+def test_wrong_padding_or_length_is_refused_and_the_cipher_stays_usable(transformation):
     value, algorithm = key_of(transformation)
     key, spec = secret(value, algorithm), iv_for(transformation)
     plain = encrypt(transformation.replace("PKCS5", "No"), key, bytes(32), spec, "SunJCE")
@@ -150,7 +145,7 @@ def test_wrong_padding_or_length_is_refused_and_the_cipher_stays_usable(transfor
 
 
 @pytest.mark.parametrize("transformation", [name for name in SOME_BLOCKS if "ECB" not in name])
-def test_hsm_generates_the_iv_if_none_is_given(transformation: str) -> None:
+def test_hsm_generates_the_iv_if_none_is_given(transformation):
     value, algorithm = key_of(transformation)
     key = secret(value, algorithm)
     one, other = cipher(transformation, ENCRYPT, key), cipher(transformation, ENCRYPT, key)
@@ -166,7 +161,7 @@ def test_hsm_generates_the_iv_if_none_is_given(transformation: str) -> None:
 
 
 @pytest.mark.parametrize("transformation", [name for name in SOME_BLOCKS if "ECB" in name])
-def test_ecb_has_no_iv(transformation: str) -> None:
+def test_ecb_has_no_iv(transformation):
     value, algorithm = key_of(transformation)
     one = cipher(transformation, ENCRYPT, secret(value, algorithm))
     assert one.getIV() is None

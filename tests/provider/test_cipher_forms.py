@@ -1,7 +1,5 @@
 """Every form of input and output of a cipher: arrays, offsets, in place, buffers, streams."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import jpype
@@ -72,7 +70,7 @@ def content(made: Any, size: int) -> bytes:
 
 
 @ALL
-def test_arrays_may_have_offsets(transformation: str) -> None:
+def test_arrays_may_have_offsets(transformation):
     data = sample(transformation)
     one, encrypted = decrypter(transformation, data)
     source = jpype.JByte[:](b"??" + encrypted + b"!!!")
@@ -88,7 +86,7 @@ def test_arrays_may_have_offsets(transformation: str) -> None:
 
 
 @ALL
-def test_output_may_overwrite_the_input(transformation: str) -> None:
+def test_output_may_overwrite_the_input(transformation):
     data = sample(transformation)
     one, encrypted = decrypter(transformation, data)
     array = jpype.JByte[:](encrypted + bytes(block(transformation)))
@@ -107,7 +105,7 @@ def test_output_may_overwrite_the_input(transformation: str) -> None:
 
 
 @ALL
-def test_short_buffer_in_do_final_loses_nothing(transformation: str) -> None:
+def test_short_buffer_in_do_final_loses_nothing(transformation):
     data = sample(transformation)
     one, encrypted = decrypter(transformation, data)
     given = bytes(one.update(encrypted[:500]) or b"")
@@ -121,7 +119,7 @@ def test_short_buffer_in_do_final_loses_nothing(transformation: str) -> None:
 
 
 @pytest.mark.parametrize("transformation", SOME_BLOCKS)
-def test_short_buffer_in_update_loses_nothing(transformation: str) -> None:
+def test_short_buffer_in_update_loses_nothing(transformation):
     data = sample(transformation)
     encrypted, spec = encrypt_once(transformation, data)
     one = cipher(transformation, ENCRYPT, key_of(transformation), spec)
@@ -134,7 +132,7 @@ def test_short_buffer_in_update_loses_nothing(transformation: str) -> None:
 
 @ALL
 @pytest.mark.parametrize(("source_direct", "target_direct"), [(False, True), (True, False)])
-def test_byte_buffers_advance_only_on_success(transformation: str, source_direct: bool, target_direct: bool) -> None:
+def test_byte_buffers_advance_only_on_success(transformation, source_direct, target_direct):
     data = sample(transformation)
     for readonly in (False, True):
         one, encrypted = decrypter(transformation, data)
@@ -154,7 +152,7 @@ def test_byte_buffers_advance_only_on_success(transformation: str, source_direct
 
 
 @ALL
-def test_buffers_may_share_memory(transformation: str) -> None:
+def test_buffers_may_share_memory(transformation):
     data = sample(transformation)
     for shift in (0, 8, 40):
         one, encrypted = decrypter(transformation, data)
@@ -167,7 +165,7 @@ def test_buffers_may_share_memory(transformation: str) -> None:
 
 
 @ALL
-def test_cipher_streams_work(transformation: str) -> None:
+def test_cipher_streams_work(transformation):
     data = noise(16_000 if transformation == GCM else 1 << 18)
     one, encrypted = decrypter(transformation, data)
     source = java("java.io.ByteArrayInputStream")(encrypted)
@@ -185,7 +183,7 @@ def test_cipher_streams_work(transformation: str) -> None:
 
 @pytest.mark.parametrize("transformation", SOME_BLOCKS)
 @pytest.mark.parametrize("mode", [ENCRYPT, DECRYPT])
-def test_output_size_matches_sunjce(transformation: str, mode: int) -> None:
+def test_output_size_matches_sunjce(transformation, mode):
     key, spec = key_of(transformation), iv_for(transformation)
     assert cipher(transformation, mode, key, spec).getBlockSize() == block(transformation)
     for taken in (0, 1, 8, 16, 23, 24, 100):
@@ -196,7 +194,7 @@ def test_output_size_matches_sunjce(transformation: str, mode: int) -> None:
             assert one.getOutputSize(more) == other.getOutputSize(more)
 
 
-def test_output_size_of_gcm_covers_all_data() -> None:
+def test_output_size_of_gcm_covers_all_data():
     one = cipher(GCM, ENCRYPT, secret(bytes(16)))
     one.update(bytes(30))
     assert [one.getOutputSize(more) for more in (0, 5)] == [46, 51]
@@ -208,7 +206,7 @@ def test_output_size_of_gcm_covers_all_data() -> None:
 
 
 @ALL
-def test_init_discards_earlier_data(transformation: str) -> None:
+def test_init_discards_earlier_data(transformation):
     data, key = sample(transformation), key_of(transformation)
     one, _ = decrypter(transformation, data)
     one.update(noise(77))

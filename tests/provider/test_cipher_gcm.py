@@ -1,7 +1,5 @@
 """GCM in the provider: the HSM's IV, additional data, the tag."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest
@@ -24,7 +22,7 @@ def seal(key: Any, data: bytes, aad: bytes = b"", spec: Any = None) -> tuple[byt
 
 
 @pytest.mark.parametrize("spec", [None, b"", bytes(12)])
-def test_iv_and_parameters_appear_after_encryption(spec: bytes | None) -> None:
+def test_iv_and_parameters_appear_after_encryption(spec):
     one = cipher(GCM, ENCRYPT, secret(KEY), None if spec is None else gcm(spec))
     assert one.getIV() is None
     assert one.getParameters() is None
@@ -37,7 +35,7 @@ def test_iv_and_parameters_appear_after_encryption(spec: bytes | None) -> None:
     assert decrypt(GCM, secret(KEY), encrypted, parameters) == b"data"
 
 
-def test_cipher_decrypts_repeatedly_without_init() -> None:
+def test_cipher_decrypts_repeatedly_without_init():
     nonce, encrypted = seal(secret(KEY), b"data")
     one = cipher(GCM, DECRYPT, secret(KEY), gcm(nonce))
     assert bytes(one.getIV()) == nonce
@@ -49,14 +47,14 @@ def test_cipher_decrypts_repeatedly_without_init() -> None:
 
 
 @pytest.mark.parametrize("length", [0, 1, 15])
-def test_data_shorter_than_a_tag_is_a_bad_tag(length: int) -> None:
+def test_data_shorter_than_a_tag_is_a_bad_tag(length):
     one = cipher(GCM, DECRYPT, secret(KEY), gcm(bytes(12)))
     with refused(BAD_TAG, "16 bytes"):
         one.doFinal(bytes(length))
 
 
 @pytest.mark.in_process("the engine's limit is raised above the client's")
-def test_overflowing_data_is_never_encrypted_in_part(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_overflowing_data_is_never_encrypted_in_part(monkeypatch):
     monkeypatch.setattr("bridge.engine.parameters.Gcm.max_length", 1 << 24)
     one = cipher(GCM, ENCRYPT, secret(KEY))
     assert len(bytes(one.doFinal(bytes(1 << 19)))) == (1 << 19) + 16
@@ -68,7 +66,7 @@ def test_overflowing_data_is_never_encrypted_in_part(monkeypatch: pytest.MonkeyP
         one.doFinal()
 
 
-def test_additional_data_must_come_first() -> None:
+def test_additional_data_must_come_first():
     one = cipher(GCM, ENCRYPT, secret(KEY))
     one.updateAAD(b"?aa!", 1, 2)
     one.updateAAD(java("java.nio.ByteBuffer").wrap(b"d"))
@@ -80,7 +78,7 @@ def test_additional_data_must_come_first() -> None:
     one.updateAAD(b"in time")
 
 
-def test_init_and_errors_discard_additional_data() -> None:
+def test_init_and_errors_discard_additional_data():
     one = cipher(GCM, ENCRYPT, secret(KEY))
     one.updateAAD(b"aad")
     one.init(ENCRYPT, secret(KEY))
@@ -95,12 +93,12 @@ def test_init_and_errors_discard_additional_data() -> None:
 
 @pytest.mark.parametrize("bits", [96, 120])
 @pytest.mark.parametrize("mode", [ENCRYPT, DECRYPT])
-def test_tags_have_128_bits(bits: int, mode: int) -> None:
+def test_tags_have_128_bits(bits, mode):
     with refused(INVALID_PARAMETER, "128", str(bits)):
         cipher(GCM, mode, secret(KEY), gcm(bytes(12), bits))
 
 
-def test_decryption_needs_an_iv() -> None:
+def test_decryption_needs_an_iv():
     with refused(INVALID_KEY, "Parameters missing"):
         cipher(GCM, DECRYPT, secret(KEY))
     with refused(INVALID_PARAMETER, "empty"):
@@ -110,7 +108,7 @@ def test_decryption_needs_an_iv() -> None:
             cipher(GCM, mode, secret(KEY), iv(bytes(12)))
 
 
-def test_key_may_have_an_object_identifier_as_its_algorithm() -> None:
+def test_key_may_have_an_object_identifier_as_its_algorithm():
     nonce, number = bytes(12), "2.16.840.1.101.3.4.1.46"
     encrypted = AESGCM(KEY).encrypt(nonce, b"data", b"")
     key = java("javax.crypto.spec.SecretKeySpec")(KEY, number)

@@ -1,7 +1,5 @@
 """The keys and parameters that a cipher accepts, and the life of imported software keys."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from typing import Any
 
@@ -33,7 +31,7 @@ from provider.ciphers import (
     oaep,
     secret,
 )
-from provider.conftest import PASSWORD, Account, Jvm
+from provider.conftest import PASSWORD, Jvm
 from provider.jca import INVALID_KEY, INVALID_PARAMETER, api_exception, instance, java, pin, refused
 from provider.maps import all_keys, attributes
 
@@ -61,7 +59,7 @@ def spec_of(transformation: str) -> Any:
 
 
 @ALL
-def test_keys_of_another_algorithm_are_refused(transformation: str, pairs: dict[str, Any]) -> None:
+def test_keys_of_another_algorithm_are_refused(transformation, pairs):
     others = [
         secret(noise(16), "Blowfish"),
         secret(noise(16), "HmacSHA256"),
@@ -79,7 +77,7 @@ def test_keys_of_another_algorithm_are_refused(transformation: str, pairs: dict[
             instance("Cipher", transformation).init(mode, null @ None)
 
 
-def test_operations_fail_after_logout(account: Account) -> None:
+def test_operations_fail_after_logout(account):
     key = import_by_unwrap(noise(16), provider=account.provider)
     one = cipher(GCM, ENCRYPT, key, provider=account.provider)
     wrapping = cipher("AESWrap/ECB/NoPadding", WRAP, secret(noise(16)), provider=account.provider)
@@ -99,7 +97,7 @@ def test_operations_fail_after_logout(account: Account) -> None:
     account.provider.login(None, pin(f"{account.name}:{PASSWORD}"))
 
 
-def test_key_of_another_provider_instance_is_refused(account: Account) -> None:
+def test_key_of_another_provider_instance_is_refused(account):
     key = import_by_unwrap(noise(16), provider=account.provider)
     with refused(INVALID_KEY, "another provider instance"):
         cipher(GCM, ENCRYPT, key)
@@ -108,14 +106,14 @@ def test_key_of_another_provider_instance_is_refused(account: Account) -> None:
         one.wrap(key)
 
 
-def test_public_key_of_another_provider_instance_works(account: Account, pairs: dict[str, Any]) -> None:
+def test_public_key_of_another_provider_instance_works(account, pairs):
     encrypted = encrypt("RSA/ECB/OAEPPadding", pairs["RSA"].getPublic(), b"data", provider=account.provider)
     assert decrypt("RSA/ECB/OAEPPadding", pairs["RSA"].getPrivate(), encrypted) == b"data"
 
 
 @pytest.mark.parametrize("transformation", ["AES/CBC/PKCS5Padding", "DESede/ECB/NoPadding", GCM])
 @pytest.mark.parametrize(("mode", "flag"), [(ENCRYPT, "ENCRYPT"), (DECRYPT, "DECRYPT")])
-def test_key_without_the_flag_is_refused_on_use(transformation: str, mode: int, flag: str) -> None:
+def test_key_without_the_flag_is_refused_on_use(transformation, mode, flag):
     key = import_by_unwrap(
         noise(24), transformation.split("/")[0], spec=attributes(**{flag: False, "LABEL": "useless"})
     )
@@ -140,7 +138,7 @@ def without_implicit_import(jvm: Jvm) -> Iterator[None]:
 
 
 @pytest.mark.usefixtures("without_implicit_import")
-def test_software_keys_need_implicit_import(account: Account, software_pairs: dict[str, Any]) -> None:
+def test_software_keys_need_implicit_import(account, software_pairs):
     name, provider = "RSA/ECB/OAEPPadding", account.provider
     with refused(INVALID_KEY, "implicit import is switched off", "SecretKeyFactory"):
         cipher(GCM, ENCRYPT, secret(noise(16)), provider=provider)
@@ -152,7 +150,7 @@ def test_software_keys_need_implicit_import(account: Account, software_pairs: di
 
 @pytest.mark.parametrize("transformation", [name for name in SOME_BLOCKS if "ECB" not in name])
 @pytest.mark.parametrize("mode", [ENCRYPT, DECRYPT])
-def test_iv_must_have_the_block_size(transformation: str, mode: int) -> None:
+def test_iv_must_have_the_block_size(transformation, mode):
     algorithm, size = transformation.split("/")[0], block(transformation)
     for length in (0, size - 1, size + 1, 24):
         with refused(INVALID_PARAMETER, f"must be {size} bytes"):
@@ -162,7 +160,7 @@ def test_iv_must_have_the_block_size(transformation: str, mode: int) -> None:
 
 
 @pytest.mark.parametrize("transformation", [name for name in SOME_BLOCKS if "ECB" not in name])
-def test_decryption_needs_an_iv(transformation: str) -> None:
+def test_decryption_needs_an_iv(transformation):
     algorithm = transformation.split("/")[0]
     with refused(INVALID_KEY, "Parameters missing"):
         cipher(transformation, DECRYPT, secret(noise(24), algorithm))
@@ -172,7 +170,7 @@ def test_decryption_needs_an_iv(transformation: str) -> None:
 
 
 @pytest.mark.parametrize("transformation", [*[name for name in SOME_BLOCKS if "ECB" in name], *AES_WRAP])
-def test_ecb_and_key_wrap_take_no_parameters(transformation: str) -> None:
+def test_ecb_and_key_wrap_take_no_parameters(transformation):
     key = secret(noise(24), transformation.split("/")[0].removesuffix("Wrap"))
     for mode in modes_of(transformation):
         with refused(INVALID_PARAMETER, "no parameters"):
@@ -183,7 +181,7 @@ def test_ecb_and_key_wrap_take_no_parameters(transformation: str) -> None:
             cipher(transformation, mode, key, encoded)
 
 
-def test_encoded_parameters_of_another_kind_are_refused(pairs: dict[str, Any]) -> None:
+def test_encoded_parameters_of_another_kind_are_refused(pairs):
     encoded = java("java.security.AlgorithmParameters").getInstance("AES")
     encoded.init(iv(bytes(16)))
     with refused(INVALID_PARAMETER, "needs parameters for GCM"):
@@ -197,13 +195,13 @@ def test_encoded_parameters_of_another_kind_are_refused(pairs: dict[str, Any]) -
 
 
 @ALL
-def test_attributes_are_only_for_unwrapping(transformation: str, pairs: dict[str, Any]) -> None:
+def test_attributes_are_only_for_unwrapping(transformation, pairs):
     for mode in modes_of(transformation) - {UNWRAP}:
         with refused(INVALID_PARAMETER, "UNWRAP_MODE only"):
             cipher(transformation, mode, key_for(transformation, mode, pairs), attributes(LABEL="x"))
 
 
-def test_software_key_is_imported_while_in_use(account: Account) -> None:
+def test_software_key_is_imported_while_in_use(account):
     one = cipher(GCM, ENCRYPT, secret(noise(16)), provider=account.provider)
     one.doFinal(b"data")
     begin(one, ENCRYPT, secret(noise(24)))
@@ -213,6 +211,6 @@ def test_software_key_is_imported_while_in_use(account: Account) -> None:
     assert all_keys(account.provider) == []
 
 
-def test_missing_mode_is_refused_with_the_supported_ones() -> None:
+def test_missing_mode_is_refused_with_the_supported_ones():
     with refused(UNSUPPORTED, "AESWrap/ECB/NoPadding does not encrypt; it can wrap keys and unwrap keys."):
         cipher(AES_WRAP[0], ENCRYPT, secret(noise(16)))

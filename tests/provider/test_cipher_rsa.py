@@ -1,7 +1,5 @@
 """RSA ciphers: buffering, OAEP parameters and refusals. tests/wycheproof has the vectors."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest
@@ -33,7 +31,6 @@ from provider.ciphers import (
     quick,
     run,
 )
-from provider.conftest import Jvm
 from provider.jca import INVALID_KEY, INVALID_PARAMETER, java, refused, software_pair
 
 ALL = pytest.mark.parametrize("transformation", [*RSA[:2], OAEP[4]])
@@ -69,7 +66,7 @@ def max_data(transformation: str) -> int:
 @ALL
 @given(length=st.integers(1, 190), cuts=CUTS)
 @quick
-def test_output_comes_only_at_the_end(pairs: dict[str, Any], transformation: str, length: int, cuts: list[int]) -> None:
+def test_output_comes_only_at_the_end(pairs, transformation, length, cuts):
     data = noise(min(length, max_data(transformation)))
     keys = pairs["RSA"]
     results = run(cipher(transformation, ENCRYPT, keys.getPublic()), cut(data, cuts))
@@ -79,7 +76,7 @@ def test_output_comes_only_at_the_end(pairs: dict[str, Any], transformation: str
     assert results[-1].lstrip(b"\0") == data.lstrip(b"\0")
 
 
-def test_get_parameters_returns_those_in_effect(software: tuple[Any, Any]) -> None:
+def test_get_parameters_returns_those_in_effect(software):
     kind = java("javax.crypto.spec.OAEPParameterSpec").class_
     one = cipher("RSA/ECB/OAEPPadding", ENCRYPT, software[0], oaep("SHA256", "SHA-512", b"label"))
     actual = one.getParameters().getParameterSpec(kind)
@@ -93,7 +90,7 @@ def test_get_parameters_returns_those_in_effect(software: tuple[Any, Any]) -> No
 
 
 @pytest.mark.parametrize("mode", [ENCRYPT, WRAP, DECRYPT, UNWRAP])
-def test_parameters_of_another_kind_are_refused(software: tuple[Any, Any], mode: int) -> None:
+def test_parameters_of_another_kind_are_refused(software, mode):
     key = software[0 if mode in (ENCRYPT, WRAP) else 1]
     with refused(INVALID_PARAMETER, "SHA-256", "SHA-1"):
         cipher(OAEP[2], mode, key, oaep("SHA-1"))
@@ -112,7 +109,7 @@ def test_parameters_of_another_kind_are_refused(software: tuple[Any, Any], mode:
 
 
 @ALL
-def test_too_much_data_is_refused_with_the_limit(pairs: dict[str, Any], transformation: str) -> None:
+def test_too_much_data_is_refused_with_the_limit(pairs, transformation):
     limit = max_data(transformation)
     one = cipher(transformation, ENCRYPT, pairs["RSA"].getPublic())
     with refused(BLOCK_SIZE, str(limit)):
@@ -128,13 +125,13 @@ def test_too_much_data_is_refused_with_the_limit(pairs: dict[str, Any], transfor
     assert decrypt(transformation, pairs["RSA"].getPrivate(), encrypted).endswith(b"data")
 
 
-def test_number_above_the_modulus_is_refused(pairs: dict[str, Any]) -> None:
+def test_number_above_the_modulus_is_refused(pairs):
     for mode, key in ((ENCRYPT, pairs["RSA"].getPublic()), (DECRYPT, pairs["RSA"].getPrivate())):
         with refused(BAD_PADDING, "modulus"):
             cipher("RSA/ECB/NoPadding", mode, key).doFinal(b"\xff" * 256)
 
 
-def test_bad_ciphertext_is_refused_and_the_cipher_stays_usable(pairs: dict[str, Any]) -> None:
+def test_bad_ciphertext_is_refused_and_the_cipher_stays_usable(pairs):
     one = cipher(OAEP[2], DECRYPT, pairs["RSA"].getPrivate())
     good = encrypt(OAEP[2], pairs["RSA"].getPublic(), b"data")
     with refused(BAD_PADDING):
@@ -146,7 +143,7 @@ def test_bad_ciphertext_is_refused_and_the_cipher_stays_usable(pairs: dict[str, 
 
 
 @ALL
-def test_short_buffer_loses_nothing(pairs: dict[str, Any], transformation: str) -> None:
+def test_short_buffer_loses_nothing(pairs, transformation):
     buffers = java("java.nio.ByteBuffer")
     one = cipher(transformation, ENCRYPT, pairs["RSA"].getPublic())
     assert one.getOutputSize(5) == 256
@@ -165,7 +162,7 @@ def test_short_buffer_loses_nothing(pairs: dict[str, Any], transformation: str) 
 
 
 @ALL
-def test_wrong_key_of_the_pair_is_refused(software: tuple[Any, Any], transformation: str) -> None:
+def test_wrong_key_of_the_pair_is_refused(software, transformation):
     public, private = software
     with refused(INVALID_KEY, "needs a public RSA key to encrypt, not a private RSA key."):
         cipher(transformation, ENCRYPT, private)
@@ -173,7 +170,7 @@ def test_wrong_key_of_the_pair_is_refused(software: tuple[Any, Any], transformat
         cipher(transformation, DECRYPT, public)
 
 
-def test_key_too_short_for_the_hash_is_refused_at_init(jvm: Jvm) -> None:
+def test_key_too_short_for_the_hash_is_refused_at_init(jvm):
     _, short = pair(software_rsa(1024))
     assert cipher(OAEP[3], DECRYPT, short)
     with refused(INVALID_KEY, "needs one of 1040 bits"):

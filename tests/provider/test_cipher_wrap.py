@@ -1,7 +1,5 @@
 """Wrapping and unwrapping: key types, attributes and refusals. The storm compares each mechanism with the JDK."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import jpype
@@ -34,7 +32,6 @@ from provider.ciphers import (
     noise,
     secret,
 )
-from provider.conftest import Account
 from provider.jca import INVALID_KEY, INVALID_PARAMETER, NO_ALGORITHM, java, public_key, refused
 from provider.maps import attributes
 
@@ -53,12 +50,12 @@ def wrapping_pair(jvm: object) -> tuple[rsa.RSAPrivateKey, Any, Any]:
 @pytest.mark.parametrize(
     ("algorithm", "length"), [("AES", 16), ("DESede", 24), ("GenericSecret", 800), ("HmacSHA1", 20), ("HmacSHA512", 64)]
 )
-def test_secret_key_is_unwrapped_under_each_algorithm_name(algorithm: str, length: int) -> None:
+def test_secret_key_is_unwrapped_under_each_algorithm_name(algorithm, length):
     key = import_by_unwrap(noise(length), algorithm)
     assert (key.getAlgorithm(), export_by_wrap(key)) == (algorithm, noise(length))
 
 
-def test_private_key_is_unwrapped_under_each_algorithm_name() -> None:
+def test_private_key_is_unwrapped_under_each_algorithm_name():
     edwards, lattice = ed25519.Ed25519PrivateKey.generate(), mldsa.MLDSA87PrivateKey.generate()
     keys = {"RSA": software_rsa(), "EC": ec.generate_private_key(ec.SECP256K1()), "Ed25519": edwards, "EdDSA": edwards}
     for algorithm, key in (keys | {"ML-DSA": lattice, "ML-DSA-87": lattice}).items():
@@ -66,7 +63,7 @@ def test_private_key_is_unwrapped_under_each_algorithm_name() -> None:
         assert private_info(load_der_private_key(exported, None)) == private_info(key)
 
 
-def test_unwrapped_key_is_a_session_key_unless_attributes_are_given(account: Account) -> None:
+def test_unwrapped_key_is_a_session_key_unless_attributes_are_given(account):
     import_by_unwrap(noise(16), provider=account.provider)
     assert account.token_keys() == []
     given = attributes(LABEL="kept", TOKEN=True, EXTRACTABLE=False, SIGN=False)
@@ -80,7 +77,7 @@ def test_unwrapped_key_is_a_session_key_unless_attributes_are_given(account: Acc
     assert caught.value.getCause().getClass().getName() == USAGE
 
 
-def test_unwrap_spec_combines_attributes_and_iv(account: Account) -> None:
+def test_unwrap_spec_combines_attributes_and_iv(account):
     both = java("com.amazonaws.cloudhsm.jce.provider.spec.UnwrapParameterSpec")
     given = attributes(LABEL="from GCM", TOKEN=True)
     nonce, start = noise(12), noise(16)
@@ -100,7 +97,7 @@ def test_unwrap_spec_combines_attributes_and_iv(account: Account) -> None:
         cipher(GCM, WRAP, secret(KEK), both(gcm(b""), given))
 
 
-def test_attributes_that_contradict_the_call_are_refused() -> None:
+def test_attributes_that_contradict_the_call_are_refused():
     types = java("com.amazonaws.cloudhsm.jce.provider.attributes.KeyType")
     one = cipher("AESWrap/ECB/ZeroPadding", UNWRAP, secret(KEK), attributes(KEY_TYPE=types.AES))
     wrapped = keywrap.aes_key_wrap_with_padding(KEK, noise(16))
@@ -110,9 +107,7 @@ def test_attributes_that_contradict_the_call_are_refused() -> None:
 
 
 @pytest.mark.parametrize("transformation", [GCM, "RSAAESWrap/ECB/OAEPPadding"])
-def test_only_keys_of_the_hsm_are_wrapped(
-    transformation: str, wrapping_pair: tuple[rsa.RSAPrivateKey, Any, Any], pairs: dict[str, Any]
-) -> None:
+def test_only_keys_of_the_hsm_are_wrapped(transformation, wrapping_pair, pairs):
     one = cipher(transformation, WRAP, wrapping_pair[1] if transformation.startswith("RSA") else secret(KEK))
     text = "Non CloudHsm key is not supported for this cipher operation."
     for key in (secret(noise(16)), wrapping_pair[1], java("java.security.Key") @ None):
@@ -123,9 +118,7 @@ def test_only_keys_of_the_hsm_are_wrapped(
 
 
 @pytest.mark.parametrize("transformation", [AES_WRAP[1], GCM, "AES/CBC/NoPadding", OAEP[2], RSA_AES_WRAP[2]])
-def test_garbage_is_refused_as_an_invalid_key(
-    wrapping_pair: tuple[rsa.RSAPrivateKey, Any, Any], transformation: str
-) -> None:
+def test_garbage_is_refused_as_an_invalid_key(wrapping_pair, transformation):
     rsa_key = transformation.startswith("RSA")
     spec = gcm(bytes(12)) if transformation == GCM else iv(bytes(16)) if "CBC" in transformation else None
     one = cipher(transformation, UNWRAP, wrapping_pair[2] if rsa_key else secret(KEK), spec)
@@ -137,7 +130,7 @@ def test_garbage_is_refused_as_an_invalid_key(
                 one.unwrap(noise(length), "AES", SECRET_KEY)
 
 
-def test_algorithms_that_the_hsm_lacks_are_refused() -> None:
+def test_algorithms_that_the_hsm_lacks_are_refused():
     one = cipher("AESWrap/ECB/ZeroPadding", UNWRAP, secret(KEK))
     wrapped = keywrap.aes_key_wrap_with_padding(KEK, noise(16))
     for algorithm, kind in (("Blowfish", SECRET_KEY), ("RSA", SECRET_KEY), ("AES", PRIVATE_KEY), ("DSA", PRIVATE_KEY)):
@@ -155,13 +148,13 @@ def test_algorithms_that_the_hsm_lacks_are_refused() -> None:
 
 
 @pytest.mark.parametrize("transformation", [*AES_WRAP, GCM, "RSA/ECB/PKCS1Padding", OAEP[2], RSA_AES_WRAP[2]])
-def test_output_size_covers_the_wrapped_key(pairs: dict[str, Any], transformation: str) -> None:
+def test_output_size_covers_the_wrapped_key(pairs, transformation):
     one = cipher(transformation, WRAP, pairs["RSA"].getPublic() if transformation.startswith("RSA") else secret(KEK))
     for length in (1, 9, 16, 32) if transformation != AES_WRAP[0] else (16, 32):
         assert one.getOutputSize(length) >= len(one.wrap(import_by_unwrap(noise(length), "GenericSecret")))
 
 
-def test_key_of_a_length_that_the_mechanism_cannot_wrap_is_refused(pairs: dict[str, Any]) -> None:
+def test_key_of_a_length_that_the_mechanism_cannot_wrap_is_refused(pairs):
     payload = import_by_unwrap(noise(799), "GenericSecret")
     with refused(BLOCK_SIZE, "multiple of 8 bytes", "799"):
         cipher(AES_WRAP[0], WRAP, secret(KEK)).wrap(payload)

@@ -1,7 +1,5 @@
 """Keys in clear: only while the switch is on, and only where a key's attributes allow it (spec: "getEncoded")."""
 
-from __future__ import annotations
-
 from collections.abc import Iterator
 from typing import Any
 
@@ -33,14 +31,14 @@ def edwards(account: Account) -> Any:
 
 
 @pytest.mark.usefixtures("extraction")
-def test_secret_key_is_returned_raw(account: Account) -> None:
+def test_secret_key_is_returned_raw(account):
     key = new_secret("AES", account.provider)
     assert key.getFormat() == "RAW"
     assert bytes(key.getEncoded()) == export_by_wrap(key, account.provider)
 
 
 @pytest.mark.usefixtures("extraction")
-def test_ec_key_is_returned_as_pkcs8_and_scalar(account: Account) -> None:
+def test_ec_key_is_returned_as_pkcs8_and_scalar(account):
     pair = generate("EC", account.provider)
     assert pair.getPrivate().getFormat() == "PKCS#8"
     software = load_der_private_key(bytes(pair.getPrivate().getEncoded()), None)
@@ -50,7 +48,7 @@ def test_ec_key_is_returned_as_pkcs8_and_scalar(account: Account) -> None:
 
 
 @pytest.mark.usefixtures("extraction")
-def test_rsa_key_is_returned_as_pkcs8_and_numbers(account: Account) -> None:
+def test_rsa_key_is_returned_as_pkcs8_and_numbers(account):
     pair = generate("RSA", account.provider)
     key = pair.getPrivate()
     assert key.getFormat() == "PKCS#8"
@@ -63,7 +61,7 @@ def test_rsa_key_is_returned_as_pkcs8_and_numbers(account: Account) -> None:
 
 
 @pytest.mark.usefixtures("extraction")
-def test_ed25519_key_is_returned_as_pkcs8_and_bytes(account: Account) -> None:
+def test_ed25519_key_is_returned_as_pkcs8_and_bytes(account):
     pair = edwards(account)
     software = load_der_private_key(bytes(pair.getPrivate().getEncoded()), None)
     assert public_info(software.public_key()) == bytes(pair.getPublic().getEncoded())
@@ -72,7 +70,7 @@ def test_ed25519_key_is_returned_as_pkcs8_and_bytes(account: Account) -> None:
 
 @pytest.mark.usefixtures("extraction")
 @pytest.mark.parametrize("refusing", [{"EXTRACTABLE": False}, {"WRAP_WITH_TRUSTED": True}], ids=str)
-def test_attributes_keep_a_key_inside(account: Account, refusing: dict[str, bool]) -> None:
+def test_attributes_keep_a_key_inside(account, refusing):
     key = new_secret("AES", account.provider, **refusing)
     assert (key.getEncoded(), key.getFormat()) == (None, None)
     private = new_ec_pair(account.provider, **refusing).getPrivate()
@@ -80,7 +78,7 @@ def test_attributes_keep_a_key_inside(account: Account, refusing: dict[str, bool
     assert (private.getEncoded(), private.getFormat()) == (None, None)
 
 
-def test_switch_applies_to_each_call(jvm: Jvm, account: Account) -> None:
+def test_switch_applies_to_each_call(jvm, account):
     key = new_secret("AES", account.provider)
     for _ in range(2):
         assert key.getEncoded() is None
@@ -90,7 +88,7 @@ def test_switch_applies_to_each_call(jvm: Jvm, account: Account) -> None:
 
 
 @pytest.mark.usefixtures("extraction")
-def test_destroyed_key_has_no_encoding(account: Account) -> None:
+def test_destroyed_key_has_no_encoding(account):
     key = new_secret("AES", account.provider, LABEL="twin", TOKEN=True)
     twin = open_store(account.provider).getKey(attributes(LABEL="twin"))
     key.destroy()
@@ -99,7 +97,7 @@ def test_destroyed_key_has_no_encoding(account: Account) -> None:
 
 
 @pytest.mark.usefixtures("extraction")
-def test_extractable_key_is_still_used_under_its_attributes(jvm: Jvm) -> None:
+def test_extractable_key_is_still_used_under_its_attributes(jvm):
     """A program that names no provider gets the HSM, although others could use the bytes."""
     generator = instance("KeyGenerator", "AES", jvm.registered)
     generator.init(attributes(SIZE=256, ENCRYPT=False))
@@ -117,7 +115,7 @@ def test_extractable_key_is_still_used_under_its_attributes(jvm: Jvm) -> None:
 
 
 @pytest.mark.usefixtures("extraction")
-def test_key_has_no_encoding_after_logout(account: Account) -> None:
+def test_key_has_no_encoding_after_logout(account):
     key = new_secret("AES", account.provider, TOKEN=True)
     assert key.getEncoded() is not None
     account.provider.logout()
@@ -126,5 +124,5 @@ def test_key_has_no_encoding_after_logout(account: Account) -> None:
     assert key.getEncoded() is not None
 
 
-def test_ed25519_key_has_no_bytes_by_default(account: Account) -> None:
+def test_ed25519_key_has_no_bytes_by_default(account):
     assert edwards(account).getPrivate().getBytes().isEmpty()

@@ -1,7 +1,5 @@
 """A provider's cluster identifier selects a home."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -20,7 +18,7 @@ from bridge.cluster import Cluster, Clusters, clusters_from_environment
 from bridge.engine import HsmError
 from bridge.jvm import find_jdk, host, start
 from bridge.store import create_home
-from provider.conftest import Jvm, daemon_if_needed
+from provider.conftest import daemon_if_needed
 
 PROGRAM = """
 import jpype
@@ -89,7 +87,7 @@ def run(home: Path, identifiers: list[str], arguments: str = "", **changes: str)
     return ran.stdout.splitlines()
 
 
-def test_identifiers_name_homes_in_the_environment(home: Path, tmp_path: Path) -> None:
+def test_identifiers_name_homes_in_the_environment(home, tmp_path):
     """The second home is sealed with the passphrase of the environment."""
     passwords = {"admin_password": PASSWORDS["admin"], "user": "alice", "password": PASSWORDS["alice"]}
     create_home(tmp_path / "sealed", passphrase="open sesame", **passwords)
@@ -104,14 +102,14 @@ def test_identifiers_name_homes_in_the_environment(home: Path, tmp_path: Path) -
 
 
 @pytest.mark.in_process("the call that hosts a JVM names the clusters")
-def test_identifiers_name_homes_in_a_call_of_start(home: Path, other_home: Path) -> None:
+def test_identifiers_name_homes_in_a_call_of_start(home, other_home):
     arguments = f"clusters={{'mine': {str(other_home)!r}}}"
     mine, unknown = run(home, ["mine", "unknown"], arguments, HSMBRIDGE_CLUSTERS=f"unknown={home}")
     assert mine == "mine, key of mine"
     assert "no cluster 'unknown'; the known ones are mine" in unknown
 
 
-def test_home_is_opened_once_under_several_names(home: Path, other_home: Path) -> None:
+def test_home_is_opened_once_under_several_names(home, other_home):
     homes = {"a": other_home, "b": other_home / ".." / other_home.name, "default": home}
     with closing(Clusters(Cluster(home), homes)) as clusters, ThreadPoolExecutor(4) as threads:
         opened = list(threads.map(lambda name: clusters.find(name), ["a", "b"] * 8))
@@ -120,13 +118,13 @@ def test_home_is_opened_once_under_several_names(home: Path, other_home: Path) -
 
 
 @pytest.mark.parametrize("text", ["name", "=home", "name=", "a=1{sep}a=2"])
-def test_invalid_clusters_variable_is_refused(monkeypatch: pytest.MonkeyPatch, text: str) -> None:
+def test_invalid_clusters_variable_is_refused(monkeypatch, text):
     monkeypatch.setenv("HSMBRIDGE_CLUSTERS", text.format(sep=os.pathsep))
     with pytest.raises(HsmError, match=r"HSMBRIDGE_CLUSTERS: .* Write identifier=home"):
         clusters_from_environment()
 
 
 @pytest.mark.in_process("the call that hosts a JVM names the clusters")
-def test_process_serves_the_clusters_of_its_first_start(jvm: Jvm, tmp_path: Path) -> None:
+def test_process_serves_the_clusters_of_its_first_start(jvm, tmp_path):
     with pytest.raises(HsmError, match="name all of them in the first call"):
         start(host._started[0].home, clusters={"late": tmp_path})

@@ -1,10 +1,7 @@
 """The tables of ``docs/compatibility.md`` and the list ``api.txt`` match the provider, the jar and the engine."""
 
-from __future__ import annotations
-
 import re
 import zipfile
-from collections.abc import Callable
 from functools import lru_cache
 from pathlib import Path
 from typing import Any
@@ -91,13 +88,13 @@ def linked_additions(text: str) -> list[str]:
     return [anchor for _, anchor in links]
 
 
-def test_each_link_names_an_addition() -> None:
+def test_each_link_names_an_addition():
     names = linked_additions(DOCUMENT.read_text())
     assert len(names) > 10
     assert set(names) <= ADDITIONS.keys()
 
 
-def test_algorithm_is_an_addition_if_it_has_a_link(jvm: Jvm, new_user_name: Callable[[], str]) -> None:
+def test_algorithm_is_an_addition_if_it_has_a_link(jvm, new_user_name):
     lax, strict = provider_in_mode(None, "false"), provider_in_mode(new_user_name(), "true")
     for row in rows("Algorithms 2"):
         kind, links = word(row["type"]), linked_additions(row["algorithms"])
@@ -117,7 +114,7 @@ def test_algorithm_is_an_addition_if_it_has_a_link(jvm: Jvm, new_user_name: Call
     strict.logout()
 
 
-def test_page_lists_all_services(jvm: Jvm) -> None:
+def test_page_lists_all_services(jvm):
     documented = {"Cipher": [name for row in rows("Algorithms") for name in algorithms(row["cipher"])]}
     for row in rows("Algorithms 2"):
         documented.setdefault(word(row["type"]), []).extend(algorithms(row["algorithms"]))
@@ -127,7 +124,7 @@ def test_page_lists_all_services(jvm: Jvm) -> None:
     }
 
 
-def test_page_lists_the_modes_of_ciphers(jvm: Jvm) -> None:
+def test_page_lists_the_modes_of_ciphers(jvm):
     nobody = java("java.security.PublicKey")
     for row in rows("Algorithms"):
         for name in algorithms(row["cipher"]):
@@ -183,12 +180,12 @@ def parameters(member: Any) -> str:
     return ", ".join(str(kind.getSimpleName()) for kind in member.getParameterTypes())
 
 
-def test_notes_name_public_classes() -> None:
+def test_notes_name_public_classes():
     simple = {name.rpartition(".")[2] for name in public_classes()}
     assert {name for row in rows("Public classes") for name in words(row["class"])} <= simple
 
 
-def test_api_matches_its_list(jvm: Jvm) -> None:
+def test_api_matches_its_list(jvm):
     """If something is new, add it to the file. Nothing that a release had may go."""
     attribute = java(f"{PACKAGE}provider.attributes.KeyAttribute")
     types = attribute.class_.getDeclaredField("types")
@@ -203,7 +200,7 @@ def test_api_matches_its_list(jvm: Jvm) -> None:
     assert lines == API.read_text().splitlines()
 
 
-def test_page_lists_the_bans_of_fips_mode() -> None:
+def test_page_lists_the_bans_of_fips_mode():
     documented = {
         name: set(row["forbidden"].split(", ")) for row in rows("FIPS mode") for name in words(row["mechanisms"])
     }
@@ -216,7 +213,7 @@ def test_page_lists_the_bans_of_fips_mode() -> None:
     }
 
 
-def test_java_uses_the_names_of_the_table_of_additions() -> None:
+def test_java_uses_the_names_of_the_table_of_additions():
     """Each text with the form of a name counts, in the files that notice additions."""
     sources = [file.read_text(encoding="utf-8") for file in SOURCES.rglob("*.java")]
     texts = {name for source in sources if "ddition" in source for name in re.findall(r'"([a-z][a-z\d-]+)"', source)}

@@ -1,7 +1,5 @@
 """Refusals have the exceptions and causes that the table "Errors" of ``docs/compatibility.md`` lists."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 
@@ -74,7 +72,7 @@ EXPECTED = {situation: row for row in rows("Errors") for situation in row["situa
 
 @pytest.mark.usefixtures("fips")
 @pytest.mark.parametrize("situation", sorted(EXPECTED.keys() | SITUATIONS.keys()))
-def test_situation_raises_the_documented_exception(situation: str) -> None:
+def test_situation_raises_the_documented_exception(situation):
     row = EXPECTED[situation]
     for call in SITUATIONS[situation]:
         with pytest.raises(java("java.lang.Exception")) as caught:

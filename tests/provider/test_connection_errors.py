@@ -1,7 +1,5 @@
 """Errors of a connection with the HSM that breaks, is refused, or has too much to do."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest
@@ -37,7 +35,7 @@ def refusal(code: int) -> Any:
         (BUSY, "InternalException", QUEUE),
     ],
 )
-def test_messages_begin_with_the_text_of_aws(errors: Any, code: int, exception: str, text: str) -> None:
+def test_messages_begin_with_the_text_of_aws(errors, code, exception, text):
     converted = errors.unchecked(refusal(code))
     assert converted.getClass().getName() == f"{EXCEPTIONS}.{exception}"
     assert str(converted.getMessage()) == f"{text}What happened."
@@ -50,7 +48,7 @@ def test_messages_begin_with_the_text_of_aws(errors: Any, code: int, exception: 
 
 
 @pytest.mark.parametrize(("code", "cause"), [(INCORRECT, "INCORRECT_CREDENTIALS"), (LOCKED, "ACCOUNT_LOCKED")])
-def test_refused_second_login_fails_the_operation(errors: Any, code: int, cause: str) -> None:
+def test_refused_second_login_fails_the_operation(errors, code, cause):
     converted = errors.unchecked(refusal(code))
     assert converted.getClass().getName() == f"{EXCEPTIONS}.AuthenticationException"
     assert str(converted.getCloudHsmExceptionCause()) == cause
@@ -59,7 +57,7 @@ def test_refused_second_login_fails_the_operation(errors: Any, code: int, cause:
         errors.signature(refusal(code))
 
 
-def test_return_codes_match_the_engine(jvm: Jvm) -> None:
+def test_return_codes_match_the_engine(jvm):
     names = {"DEVICE_REMOVED": REMOVED, "SESSION_COUNT": COUNT, "SESSION_HANDLE_INVALID": 0xB3, "DEVICE_BUSY": BUSY}
     codes = java("io.hsmbridge.engine.ReturnCodes")
     assert {name: int(getattr(codes, name)) for name in names} == names

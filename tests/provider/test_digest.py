@@ -1,14 +1,10 @@
 """Digests, which the JDK computes."""
 
-from __future__ import annotations
-
 import hashlib
-from typing import Any
 
 import pytest
 
 from provider.ciphers import HASHES
-from provider.conftest import Jvm
 from provider.jca import DATA, instance, java
 
 
@@ -17,11 +13,11 @@ def expected(name: str, data: bytes) -> bytes:
 
 
 @pytest.mark.parametrize("name", HASHES)
-def test_digest_matches_python(jvm: Jvm, name: str) -> None:
+def test_digest_matches_python(jvm, name):
     assert bytes(instance("MessageDigest", name).digest(DATA)) == expected(name, DATA)
 
 
-def test_digest_works_if_the_provider_comes_first(first_provider: Any) -> None:
+def test_digest_works_if_the_provider_comes_first(first_provider):
     one = java("java.security.MessageDigest").getInstance("SHA-256")
     assert one.getProvider() == first_provider
     assert bytes(one.digest(DATA)) == expected("SHA-256", DATA)

@@ -1,7 +1,5 @@
 """Generating keys with attribute maps, and the algorithms that have no generator in an older JDK."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest
@@ -38,7 +36,7 @@ def attributes_of(account: Account, label: str) -> Any:
     return account.session.attributes(handle)
 
 
-def test_secret_key_gets_its_size_algorithm_and_attributes(jvm: Jvm, account: Account) -> None:
+def test_secret_key_gets_its_size_algorithm_and_attributes(jvm, account):
     for algorithm, size in [("AES", 128), ("AES", 192), ("AES", 256), ("GenericSecret", 8), ("HmacSHA1", 192)]:
         one = secrets(algorithm, account.provider)
         label = f"{algorithm} {size}"
@@ -53,7 +51,7 @@ def test_secret_key_gets_its_size_algorithm_and_attributes(jvm: Jvm, account: Ac
 @pytest.mark.parametrize(
     ("algorithm", "natural"), [*HMACS.items(), ("DESede", 192), ("GenericSecret", 256), ("AES", 256)]
 )
-def test_secret_key_has_its_natural_size_by_default(jvm: Jvm, algorithm: str, natural: int) -> None:
+def test_secret_key_has_its_natural_size_by_default(jvm, algorithm, natural):
     one = secrets(algorithm)
     assert bits_of(one.generateKey(), jvm) == natural
     one.init(java("java.security.SecureRandom")())
@@ -66,7 +64,7 @@ def test_secret_key_has_its_natural_size_by_default(jvm: Jvm, algorithm: str, na
         assert key.getAlgorithm() == algorithm
 
 
-def test_desede_size_is_192_or_168_bits(jvm: Jvm) -> None:
+def test_desede_size_is_192_or_168_bits(jvm):
     one = secrets("DESede")
     for size in (168, 192):
         one.init(size)
@@ -82,7 +80,7 @@ def test_desede_size_is_192_or_168_bits(jvm: Jvm) -> None:
         one.init(attributes(SIZE=128))
 
 
-def test_wrong_secret_key_attributes_are_refused(jvm: Jvm, account: Account) -> None:
+def test_wrong_secret_key_attributes_are_refused(jvm, account):
     one = secrets("AES", account.provider)
     for wrong, texts in [
         (attributes(SIZE=129), ["SIZE", "multiple of 8", "129"]),
@@ -105,7 +103,7 @@ def test_wrong_secret_key_attributes_are_refused(jvm: Jvm, account: Account) -> 
     assert all_keys(account.provider) == []
 
 
-def test_rsa_pair_is_generated_from_a_map(account: Account) -> None:
+def test_rsa_pair_is_generated_from_a_map(account):
     one = pairs_of("RSA", account.provider)
     public = attributes(MODULUS_BITS=2304, PUBLIC_EXPONENT=b"\0\1\0\1", LABEL="pair:Public", TOKEN=True)
     private = attributes(LABEL="pair:Private", TOKEN=True, EXTRACTABLE=False, DECRYPT=False)
@@ -119,12 +117,12 @@ def test_rsa_pair_is_generated_from_a_map(account: Account) -> None:
     assert 'label ""' in str(one.generateKeyPair().getPrivate())
 
 
-def test_ec_pair_is_generated_from_a_map(jvm: Jvm) -> None:
+def test_ec_pair_is_generated_from_a_map(jvm):
     pair = new_ec_pair(HSM, "a", LABEL="b")
     assert ('label "a"' in str(pair.getPublic()), 'label "b"' in str(pair.getPrivate())) == (True, True)
 
 
-def test_map_may_have_jdk_curve_parameters(jvm: Jvm, software_pairs: dict[str, Any]) -> None:
+def test_map_may_have_jdk_curve_parameters(jvm, software_pairs):
     given = software_pairs["EC"].getPublic().getParams()
     one = pairs_of("EC")
     one.initialize(pair_attributes(attributes(EC_PARAMS=given), attributes()))
@@ -132,7 +130,7 @@ def test_map_may_have_jdk_curve_parameters(jvm: Jvm, software_pairs: dict[str, A
 
 
 @pytest.mark.parametrize("algorithm", ["RSA", "EC", "ML-DSA"])
-def test_missing_attribute_is_named(jvm: Jvm, algorithm: str) -> None:
+def test_missing_attribute_is_named(jvm, algorithm):
     missing = {"RSA": "MODULUS_BITS", "EC": "EC_PARAMS", "ML-DSA": "MLDSA_ALGORITHM"}[algorithm]
     with refused(INVALID_PARAMETER, missing, "public attributes"):
         pairs_of(algorithm).initialize(pair_attributes(attributes(LABEL="x"), attributes(LABEL="y")))
@@ -141,7 +139,7 @@ def test_missing_attribute_is_named(jvm: Jvm, algorithm: str) -> None:
             pairs_of(algorithm).initialize(wrong)
 
 
-def test_wrong_pair_attributes_are_refused(account: Account) -> None:
+def test_wrong_pair_attributes_are_refused(account):
     one = pairs_of("RSA", account.provider)
     for public, private, text in [
         (attributes(MODULUS_BITS=2048, SIGN=True), attributes(), "SIGN"),
@@ -159,7 +157,7 @@ def test_wrong_pair_attributes_are_refused(account: Account) -> None:
     assert all_keys(account.provider) == []
 
 
-def test_ed25519_generator_accepts_every_form(jvm: Jvm) -> None:
+def test_ed25519_generator_accepts_every_form(jvm):
     one = pairs_of("Ed25519")
     generated = [one.generateKeyPair()]
     one.initialize(255)
@@ -186,7 +184,7 @@ def test_ed25519_generator_accepts_every_form(jvm: Jvm) -> None:
         one.initialize(java("java.security.spec.NamedParameterSpec").ED448)
 
 
-def test_ec_generator_creates_ed25519_pairs_from_a_map(jvm: Jvm) -> None:
+def test_ec_generator_creates_ed25519_pairs_from_a_map(jvm):
     one = pairs_of("EC")
     one.initialize(pair_attributes(attributes(EC_PARAMS=curve("EC_CURVE_ED25519")), attributes()))
     pair = one.generateKeyPair()
@@ -196,7 +194,7 @@ def test_ec_generator_creates_ed25519_pairs_from_a_map(jvm: Jvm) -> None:
 
 
 @pytest.mark.parametrize("name", MLDSA)
-def test_mldsa_generator_accepts_every_form(jvm: Jvm, name: str) -> None:
+def test_mldsa_generator_accepts_every_form(jvm, name):
     constant, size = MLDSA[name]
     algorithm = choice("MldsaAlgorithm", constant)
     kind = choice("KeyType", "MLDSA")
@@ -219,7 +217,7 @@ def test_mldsa_generator_accepts_every_form(jvm: Jvm, name: str) -> None:
         assert pair.getPublic().getAlgorithm() == pair.getPrivate().getAlgorithm() == "ML-DSA"
 
 
-def test_wrong_mldsa_parameters_are_refused(jvm: Jvm) -> None:
+def test_wrong_mldsa_parameters_are_refused(jvm):
     with refused(INVALID_SIZE, "parameter set"):
         pairs_of("ML-DSA").initialize(65)
     for wrong in (named_spec("ML-DSA-66"), named_spec("Ed25519"), null("java.security.spec.AlgorithmParameterSpec")):

@@ -1,13 +1,11 @@
 """Generating keys by size or by the JDK's parameters, and the refusals."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import jpype
 import pytest
 
-from provider.conftest import Account, Jvm
+from provider.conftest import Account
 from provider.jca import DATA, INVALID_PARAMETER, INVALID_SIZE, generate, instance, java, refused, sign, verifies
 from provider.maps import clear_extraction
 
@@ -28,7 +26,7 @@ def curve_spec(curve: str) -> Any:
     return java("java.security.spec.ECGenParameterSpec")(curve)
 
 
-def test_rsa_pair_has_2048_bits_by_default(account: Account) -> None:
+def test_rsa_pair_has_2048_bits_by_default(account):
     pair = generator("RSA", account).generateKeyPair()
     assert pair.getPublic().getModulus().bitLength() == 2048
     assert pair.getPublic().getPublicExponent().intValue() == 65537
@@ -36,7 +34,7 @@ def test_rsa_pair_has_2048_bits_by_default(account: Account) -> None:
 
 
 @pytest.mark.parametrize("form", ["size", "specification"])
-def test_rsa_pair_has_the_requested_size(account: Account, form: str) -> None:
+def test_rsa_pair_has_the_requested_size(account, form):
     one = generator("RSA", account)
     if form == "size":
         one.initialize(2304)
@@ -50,7 +48,7 @@ def test_rsa_pair_has_the_requested_size(account: Account, form: str) -> None:
     assert verifies("SHA256withRSA", pair.getPublic(), DATA, signed, "SunRsaSign")
 
 
-def test_unsupported_rsa_size_is_refused(account: Account) -> None:
+def test_unsupported_rsa_size_is_refused(account):
     one, bits = generator("RSA", account), 1024
     with refused(INVALID_SIZE, str(bits), "2048"):
         one.initialize(bits)
@@ -59,7 +57,7 @@ def test_unsupported_rsa_size_is_refused(account: Account) -> None:
 
 
 @pytest.mark.parametrize("curve", CURVES)
-def test_curve_is_found_by_all_its_names(account: Account, curve: str) -> None:
+def test_curve_is_found_by_all_its_names(account, curve):
     size, names = CURVES[curve]
     one = generator("EC", account)
     for name in names:
@@ -75,21 +73,21 @@ def test_curve_is_found_by_all_its_names(account: Account, curve: str) -> None:
 
 
 @pytest.mark.parametrize("bits", [224, 256, 384, 521])
-def test_size_selects_the_nist_curve(account: Account, bits: int) -> None:
+def test_size_selects_the_nist_curve(account, bits):
     assert f"secp{bits}r1" in str(generate("EC", account.provider, bits).getPublic().getParams())
 
 
-def test_ec_pair_is_on_p256_by_default(account: Account) -> None:
+def test_ec_pair_is_on_p256_by_default(account):
     assert "secp256r1" in str(generator("EC", account).generateKeyPair().getPublic().getParams())
 
 
-def test_domain_parameters_select_the_curve(account: Account) -> None:
+def test_domain_parameters_select_the_curve(account):
     one = generator("EC", account)
     one.initialize(generate("EC", "SunEC", 384).getPublic().getParams())
     assert "secp384r1" in str(one.generateKeyPair().getPublic().getParams())
 
 
-def test_unknown_curves_are_refused_with_the_list_of_known_ones(account: Account) -> None:
+def test_unknown_curves_are_refused_with_the_list_of_known_ones(account):
     one = generator("EC", account)
     for name in ("brainpoolP256r1", "secp192r1", "", "nonsense"):
         with refused(INVALID_PARAMETER, "no curve named", *CURVES):
@@ -99,7 +97,7 @@ def test_unknown_curves_are_refused_with_the_list_of_known_ones(account: Account
             one.initialize(bits)
 
 
-def test_parameters_of_another_algorithm_are_refused(account: Account) -> None:
+def test_parameters_of_another_algorithm_are_refused(account):
     with refused(INVALID_PARAMETER, "needs an RSAKeyGenParameterSpec"):
         generator("RSA", account).initialize(curve_spec("secp256r1"))
     exponent = java("java.math.BigInteger").valueOf(65537)
@@ -111,7 +109,7 @@ def test_parameters_of_another_algorithm_are_refused(account: Account) -> None:
             generator(algorithm, account).initialize(specification)
 
 
-def test_wrong_aes_sizes_and_parameters_are_refused(account: Account) -> None:
+def test_wrong_aes_sizes_and_parameters_are_refused(account):
     one = instance("KeyGenerator", "AES", account.provider)
     for bits in (0, -1, 129):
         with refused(INVALID_SIZE, str(bits), "multiple of 8"):
@@ -123,14 +121,14 @@ def test_wrong_aes_sizes_and_parameters_are_refused(account: Account) -> None:
         one.init(curve_spec("secp256r1"))
 
 
-def test_secret_key_has_the_requested_size(jvm: Jvm) -> None:
+def test_secret_key_has_the_requested_size(jvm):
     one = instance("KeyGenerator", "AES")
     one.init(192)
     with clear_extraction(jvm.hsm):
         assert len(one.generateKey().getEncoded()) == 24
 
 
-def test_rsa_exponent_of_the_spec_is_checked(account: Account) -> None:
+def test_rsa_exponent_of_the_spec_is_checked(account):
     spec = java("java.security.spec.RSAKeyGenParameterSpec")(2048, java("java.math.BigInteger").valueOf(65536))
     with refused(INVALID_PARAMETER, "PUBLIC_EXPONENT", "65537"):
         generator("RSA", account).initialize(spec)

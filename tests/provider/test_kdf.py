@@ -1,7 +1,5 @@
 """Keys derived through a ``SecretKeyFactory``: counter KDFs with AES-CMAC and HMAC, and HKDF, against cryptography."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from functools import partial
 from typing import Any
@@ -14,7 +12,7 @@ from cryptography.hazmat.primitives.kdf.hkdf import HKDF
 from cryptography.hazmat.primitives.kdf.kbkdf import KBKDFHMAC, CounterLocation, Mode
 from wycheproof.own.signatures import HASHES
 
-from provider.conftest import Account, Jvm
+from provider.conftest import Jvm
 from provider.jca import DATA, HSM, INVALID_SPEC, instance, java, refused
 from provider.maps import PROVIDER, all_keys, attributes, choice, clear_extraction, jbytes, secret_key
 
@@ -62,9 +60,7 @@ def base(jvm: Jvm) -> Any:
 @pytest.mark.parametrize(
     ("bits", "prefix", "suffix"), [(8, b"", DATA), (16, None, DATA), (24, DATA, None), (32, b"a", b"b")]
 )
-def test_counter_kdf_follows_the_standard(
-    jvm: Jvm, base: Any, bits: int, prefix: bytes | None, suffix: bytes | None
-) -> None:
+def test_counter_kdf_follows_the_standard(jvm, base, bits, prefix, suffix):
     for name, size in [("AES", 128), ("AES", 256), ("DESede", 192), ("GenericSecret", 800), ("HmacSHA1", 160)]:
         key = factory(name).generateSecret(counter(base, bits, prefix, suffix, SIZE=size))
         assert key.getAlgorithm() == name
@@ -76,7 +72,7 @@ def test_counter_kdf_follows_the_standard(
         assert value == expected
 
 
-def test_hashes_are_named_in_any_spelling(jvm: Jvm, base: Any) -> None:
+def test_hashes_are_named_in_any_spelling(jvm, base):
     for spelling in ("SHA-384", "SHA384", "sha-384"):
         key = factory("GenericSecret").generateSecret(hkdf(base, spelling, None, b"info", SIZE=256))
         with clear_extraction(jvm.hsm):
@@ -90,7 +86,7 @@ def generic(jvm: Jvm) -> Any:
 
 @pytest.mark.parametrize("name", HASHES)
 @pytest.mark.parametrize("widths", [(32, 32), (16, 64)])
-def test_hmac_kdf_matches_cryptography(jvm: Jvm, generic: Any, name: str, widths: tuple[int, int]) -> None:
+def test_hmac_kdf_matches_cryptography(jvm, generic, name, widths):
     sizes = (width // 8 for width in widths)
     first = CounterLocation.BeforeFixed
     kdf = KBKDFHMAC(HASHES[name], Mode.CounterMode, 100, *sizes, first, b"label", b"context", None)
@@ -100,7 +96,7 @@ def test_hmac_kdf_matches_cryptography(jvm: Jvm, generic: Any, name: str, widths
         assert bytes(key.getEncoded()) == kdf.derive(BASE)
 
 
-def test_invalid_hmac_kdf_parameters_are_refused(jvm: Jvm, generic: Any) -> None:
+def test_invalid_hmac_kdf_parameters_are_refused(jvm, generic):
     for wrong, texts in [
         (hmac_kdf(generic, "MD5", None, None, SIZE=128), ["no hash MD5"]),
         (hmac_kdf(generic, "SHA-256", None, None, (8, 32), SIZE=128), ["16 or 32 bits"]),
@@ -115,7 +111,7 @@ def test_invalid_hmac_kdf_parameters_are_refused(jvm: Jvm, generic: Any) -> None
             hmac_kdf(key, hash_, None, None)  # type: ignore[arg-type]
 
 
-def test_derived_key_gets_its_attributes_and_natural_size(jvm: Jvm, account: Account) -> None:
+def test_derived_key_gets_its_attributes_and_natural_size(jvm, account):
     base = secret_key(account.provider, BASE, DERIVE=True)
     makers: list[Callable[..., Any]] = [partial(counter, base, 8, b"", b"x"), partial(hkdf, base, "SHA-1", None, None)]
     for make in makers:
@@ -130,7 +126,7 @@ def test_derived_key_gets_its_attributes_and_natural_size(jvm: Jvm, account: Acc
                 assert len(bytes(key.getEncoded())) == size
 
 
-def test_invalid_kdf_parameters_are_refused(jvm: Jvm, base: Any) -> None:
+def test_invalid_kdf_parameters_are_refused(jvm, base):
     for wrong, texts in [
         (counter(base, 8, b"", b"x"), ["lack SIZE"]),
         (counter(base, 8, b"", b"x", SIZE=136), ["128, 192 or 256"]),
@@ -144,14 +140,14 @@ def test_invalid_kdf_parameters_are_refused(jvm: Jvm, base: Any) -> None:
             factory("AES").generateSecret(wrong)
 
 
-def test_nulls_are_refused_at_once(jvm: Jvm, base: Any) -> None:
+def test_nulls_are_refused_at_once(jvm, base):
     with refused("java.lang.NullPointerException", "baseKey is null"):
         hkdf(None, "SHA-1", None, None)
     with refused("java.lang.NullPointerException", "hash is null"):
         hkdf(base, None, None, None)  # type: ignore[arg-type]
 
 
-def test_software_base_key_is_imported_only_for_the_derivation(jvm: Jvm, account: Account) -> None:
+def test_software_base_key_is_imported_only_for_the_derivation(jvm, account):
     software = java("javax.crypto.spec.SecretKeySpec")(BASE, "AES")
     key = factory("AES", account.provider).generateSecret(counter(software, 8, b"", DATA, SIZE=256))
     with clear_extraction(jvm.hsm):

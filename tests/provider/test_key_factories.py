@@ -1,7 +1,5 @@
 """``KeyFactory``: import from every specification, export, translation, and refusals."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import jpype
@@ -12,7 +10,6 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from engine.keys import private_info, public_info, software_rsa
 from engine.odd_encodings import certificate, odd_keys
 
-from provider.conftest import Account, Jvm
 from provider.jca import DATA, HSM, INVALID_KEY, INVALID_SPEC, instance, java, public_key, refused, sign, verifies
 from provider.maps import all_keys, attributes, big_endian, choice, clear_extraction, curve, jbytes, null
 
@@ -71,7 +68,7 @@ def assert_pair(private: Any, public: Any, algorithm: str) -> None:
     assert verifies(algorithm, public, DATA, signed, HSM)
 
 
-def test_rsa_keys_are_imported_from_attributes(jvm: Jvm) -> None:
+def test_rsa_keys_are_imported_from_attributes(jvm):
     key = software_rsa()
     for encode in (big_endian, lambda number: number.to_bytes(number.bit_length() // 8 + 3, "big")):
         parts = {name: encode(number) for name, number in rsa_parts(key).items()}
@@ -89,19 +86,19 @@ def test_rsa_keys_are_imported_from_attributes(jvm: Jvm) -> None:
 
 
 @pytest.mark.parametrize("missing", RSA_PARTS)
-def test_rsa_key_with_a_missing_part_is_refused(jvm: Jvm, missing: str) -> None:
+def test_rsa_key_with_a_missing_part_is_refused(jvm, missing):
     parts = {name: big_endian(number) for name, number in rsa_parts(software_rsa()).items() if name != missing}
     text = "Attributes being specified are incomplete: Incomplete template"
     with refused(INVALID_SPEC, text, missing):
         factory("RSA").generatePrivate(attributes(**parts))
 
 
-def test_jdk_reason_is_shown_without_its_exception_name(jvm: Jvm) -> None:
+def test_jdk_reason_is_shown_without_its_exception_name(jvm):
     with refused(INVALID_SPEC, "These parts are not a valid key for RSA: RSA keys must be"):
         factory("RSA").generatePublic(spec("RSAPublicKeySpec", integer(3), integer(3)))
 
 
-def test_rsa_keys_are_imported_from_jdk_specs(jvm: Jvm) -> None:
+def test_rsa_keys_are_imported_from_jdk_specs(jvm):
     key = software_rsa()
     parts = {name: integer(number) for name, number in rsa_parts(key).items()}
     private = factory("RSA").generatePrivate(spec("RSAPrivateCrtKeySpec", *parts.values()))
@@ -116,7 +113,7 @@ def certificate_for(info: bytes) -> Any:
     return java("java.security.cert.CertificateFactory").getInstance("X.509").generateCertificate(stream)
 
 
-def test_unusual_encodings_of_other_programs_are_imported(jvm: Jvm) -> None:
+def test_unusual_encodings_of_other_programs_are_imported(jvm):
     """Each goes through the HSM's factory; those that the JDK reads sign as software keys too."""
     by_jdk, store = set(), java("java.security.KeyStore").getInstance("CloudHSM", HSM)
     store.load(None, None)
@@ -145,7 +142,7 @@ def test_unusual_encodings_of_other_programs_are_imported(jvm: Jvm) -> None:
 
 
 @pytest.mark.parametrize("name", CURVES)
-def test_ec_keys_are_imported_from_attributes(jvm: Jvm, name: str) -> None:
+def test_ec_keys_are_imported_from_attributes(jvm, name):
     kind, constant = CURVES[name]
     key = ec.generate_private_key(kind)
     scalar = key.private_numbers().private_value
@@ -161,7 +158,7 @@ def test_ec_keys_are_imported_from_attributes(jvm: Jvm, name: str) -> None:
 
 
 @pytest.mark.parametrize("name", CURVES)
-def test_ec_keys_are_imported_from_jdk_specs(jvm: Jvm, name: str) -> None:
+def test_ec_keys_are_imported_from_jdk_specs(jvm, name):
     key = ec.generate_private_key(CURVES[name][0])
     private = spec("ECPrivateKeySpec", integer(key.private_numbers().private_value), parameters(name))
     public = spec("ECPublicKeySpec", point(key.public_key()), parameters(name))
@@ -169,7 +166,7 @@ def test_ec_keys_are_imported_from_jdk_specs(jvm: Jvm, name: str) -> None:
 
 
 @pytest.mark.parametrize("name", CURVES)
-def test_scalars_and_points_out_of_range_are_refused_not_cut(jvm: Jvm, name: str) -> None:
+def test_scalars_and_points_out_of_range_are_refused_not_cut(jvm, name):
     kind, constant = CURVES[name]
     numbers = ec.generate_private_key(kind).private_numbers()
     order = int(str(parameters(name).getOrder()))
@@ -191,7 +188,7 @@ def test_scalars_and_points_out_of_range_are_refused_not_cut(jvm: Jvm, name: str
             factory("EC").generatePublic(given)
 
 
-def test_invalid_rsa_numbers_are_refused(jvm: Jvm) -> None:
+def test_invalid_rsa_numbers_are_refused(jvm):
     for modulus, exponent in [(0, 65537), (-5, 65537), (2**2048 - 1, 0), (2**2048 - 1, -3), (9, 3)]:
         with refused(INVALID_SPEC):
             factory("RSA").generatePublic(spec("RSAPublicKeySpec", integer(modulus), integer(exponent)))
@@ -200,7 +197,7 @@ def test_invalid_rsa_numbers_are_refused(jvm: Jvm) -> None:
             factory("RSA").generatePublic(attributes(MODULUS=empty, PUBLIC_EXPONENT=b"\1\0\1"))
 
 
-def test_ed25519_keys_are_imported_from_attributes_and_specs(jvm: Jvm) -> None:
+def test_ed25519_keys_are_imported_from_attributes_and_specs(jvm):
     key = ed25519.Ed25519PrivateKey.generate()
     pkcs8, spki = private_info(key), public_info(key.public_key())
     edwards = {"EC_PARAMS": curve("EC_CURVE_ED25519")}
@@ -220,7 +217,7 @@ def test_ed25519_keys_are_imported_from_attributes_and_specs(jvm: Jvm) -> None:
     assert sign("Ed25519", factory("Ed25519").generatePrivate(raw), provider=HSM) == key.sign(DATA)
 
 
-def test_mldsa_keys_are_imported_from_encodings(jvm: Jvm) -> None:
+def test_mldsa_keys_are_imported_from_encodings(jvm):
     name, key = "ML-DSA-44", mldsa.MLDSA44PrivateKey.generate()
     private, public = (
         spec("PKCS8EncodedKeySpec", private_info(key)),
@@ -238,7 +235,7 @@ def test_mldsa_keys_are_imported_from_encodings(jvm: Jvm) -> None:
 
 
 @pytest.mark.parametrize("algorithm", ["RSA", "EC", "Ed25519", "ML-DSA"])
-def test_garbage_is_refused(jvm: Jvm, algorithm: str, software_pairs: dict[str, Any]) -> None:
+def test_garbage_is_refused(jvm, algorithm, software_pairs):
     other = software_pairs["EC" if algorithm == "RSA" else "RSA"]
     for garbage in (b"", b"\x30\x00", b"garbage", bytes(100), bytes(other.getPublic().getEncoded())):
         with refused(INVALID_SPEC):
@@ -256,14 +253,14 @@ def test_garbage_is_refused(jvm: Jvm, algorithm: str, software_pairs: dict[str, 
         factory(algorithm).generatePublic(null(f"{SPECS}.KeySpec"))
 
 
-def test_imported_keys_are_session_keys_without_a_label(account: Account) -> None:
+def test_imported_keys_are_session_keys_without_a_label(account):
     key = factory("RSA", account.provider).generatePrivate(spec("PKCS8EncodedKeySpec", private_info(software_rsa())))
     assert account.token_keys() == []
     assert all_keys(account.provider) == [str(key)]
     assert 'label ""' in str(key)
 
 
-def test_get_key_spec_describes_public_keys(pairs: dict[str, Any]) -> None:
+def test_get_key_spec_describes_public_keys(pairs):
     for algorithm, names in {
         "RSA": ["X509EncodedKeySpec", "RSAPublicKeySpec"],
         "EC": ["X509EncodedKeySpec", "ECPublicKeySpec"],
@@ -277,7 +274,7 @@ def test_get_key_spec_describes_public_keys(pairs: dict[str, Any]) -> None:
             factory(algorithm).getKeySpec(key, java("javax.crypto.spec.SecretKeySpec"))
 
 
-def test_get_key_spec_of_a_private_key_needs_clear_extraction(jvm: Jvm) -> None:
+def test_get_key_spec_of_a_private_key_needs_clear_extraction(jvm):
     key = software_rsa()
     ours = factory("RSA").generatePrivate(spec("PKCS8EncodedKeySpec", private_info(key)))
     kinds = [java(f"{SPECS}.{name}") for name in ("PKCS8EncodedKeySpec", "RSAPrivateCrtKeySpec")]
@@ -290,7 +287,7 @@ def test_get_key_spec_of_a_private_key_needs_clear_extraction(jvm: Jvm) -> None:
     assert str(described[1].getPrivateExponent()) == str(key.private_numbers().d)
 
 
-def test_keys_are_translated(account: Account, software_pairs: dict[str, Any], pairs: dict[str, Any]) -> None:
+def test_keys_are_translated(account, software_pairs, pairs):
     for algorithm in ("RSA", "EC"):
         ours = factory(algorithm, account.provider)
         pair = software_pairs[algorithm]
@@ -310,7 +307,7 @@ def test_keys_are_translated(account: Account, software_pairs: dict[str, Any], p
             ours.translateKey(pairs[algorithm].getPrivate())
 
 
-def test_private_key_without_pkcs8_encoding_is_translated(jvm: Jvm, software_pairs: dict[str, Any]) -> None:
+def test_private_key_without_pkcs8_encoding_is_translated(jvm, software_pairs):
     pair = software_pairs["RSA"]
     whole = bytes(pair.getPrivate().getEncoded())
     getters = [f"get{''.join(word.capitalize() for word in part.split('_'))}" for part in RSA_PARTS]
@@ -329,7 +326,7 @@ def test_private_key_without_pkcs8_encoding_is_translated(jvm: Jvm, software_pai
         assert verifies("SHA256withRSA", pair.getPublic(), DATA, sign("SHA256withRSA", own, provider=HSM))
 
 
-def test_incomplete_or_unknown_ec_parts_are_refused(jvm: Jvm) -> None:
+def test_incomplete_or_unknown_ec_parts_are_refused(jvm):
     p256, valid = curve("EC_CURVE_PRIME256"), parameters("secp256r1").getGenerator()
     for wrong in (
         attributes(EC_PARAMS=p256),

@@ -1,15 +1,12 @@
 """``KeyStoreWithAttributes``: keys by their attributes and by key reference."""
 
-from __future__ import annotations
-
-from pathlib import Path
 from typing import Any
 
 import jpype
 import pytest
 from engine.keys import new_aes, new_pair
 
-from provider.conftest import Account, Jvm, new_provider
+from provider.conftest import Account, new_provider
 from provider.jca import EXCEPTIONS, HSM, INVALID_SPEC, KEYSTORE_ERROR, generate, instance, java, new_helper, refused
 from provider.maps import PROVIDER, attributes, choice, open_store
 
@@ -31,7 +28,7 @@ def labels(keys: Any) -> list[str]:
     return [str(key.toString()).split('"')[1] for key in keys]
 
 
-def test_get_instance_accepts_every_spelling(account: Account) -> None:
+def test_get_instance_accepts_every_spelling(account):
     for store in (
         java(STORE).getInstance("CloudHSM"),
         java(STORE).getInstance("CLOUDHSM"),
@@ -44,7 +41,7 @@ def test_get_instance_accepts_every_spelling(account: Account) -> None:
         assert store.size() >= 0
 
 
-def test_other_types_and_providers_are_refused(account: Account) -> None:
+def test_other_types_and_providers_are_refused(account):
     with refused(KEYSTORE_ERROR, "No registered provider", "PKCS12"):
         java(STORE).getInstance("PKCS12")
     with refused(KEYSTORE_ERROR, "SUN", "CloudHsmProvider"):
@@ -60,14 +57,14 @@ def test_other_types_and_providers_are_refused(account: Account) -> None:
             java(STORE).getInstance("CloudHSM", missing)
 
 
-def test_keystore_that_is_not_loaded_is_refused(account: Account) -> None:
+def test_keystore_that_is_not_loaded_is_refused(account):
     store = java(STORE).getInstance(HSM, account.provider)
     for search, argument in ((store.getKey, attributes()), (store.getKeys, attributes()), (store.getKeys, None)):
         with refused(KEYSTORE_ERROR):
             search(argument)
 
 
-def test_session_keys_and_token_keys_are_found(account: Account, store: Any) -> None:
+def test_session_keys_and_token_keys_are_found(account, store):
     key = instance("KeyGenerator", "AES", account.provider).generateKey()
     new_aes(account.session, LABEL="kept", TOKEN=True)
     # Public keys of other users are seen too.
@@ -79,14 +76,14 @@ def test_session_keys_and_token_keys_are_found(account: Account, store: Any) -> 
         assert everything.containsAll(store.getKeys(attributes(OBJECT_CLASS=secret)))
 
 
-def test_no_match_gives_null_or_an_empty_list(store: Any) -> None:
+def test_no_match_gives_null_or_an_empty_list(store):
     assert store.getKey(attributes(LABEL="none")) is None
     assert list(store.getKeys(attributes(LABEL="none"))) == []
     assert store.getKey(reference(1)) is None
     assert store.getKey(reference(-1)) is None
 
 
-def test_all_given_attributes_must_be_equal(account: Account, store: Any) -> None:
+def test_all_given_attributes_must_be_equal(account, store):
     pair = generate("EC", account.provider)
     for label in ("one", "two"):
         new_aes(account.session, LABEL=label, TOKEN=True)
@@ -102,13 +99,13 @@ def test_all_given_attributes_must_be_equal(account: Account, store: Any) -> Non
     assert len(store.getKeys(attributes(SIZE=256))) == 2
 
 
-def test_ids_may_be_bytes_or_text(account: Account, store: Any) -> None:
+def test_ids_may_be_bytes_or_text(account, store):
     new_aes(account.session, LABEL="named", TOKEN=True, ID=b"id")
     for spelling in ("id", b"id"):
         assert labels(store.getKeys(attributes(ID=spelling))) == ["named"]
 
 
-def test_public_numbers_find_both_keys_of_a_pair(account: Account, store: Any) -> None:
+def test_public_numbers_find_both_keys_of_a_pair(account, store):
     rsa, ec = generate("RSA", account.provider), generate("EC", account.provider)
     modulus = rsa.getPublic().getModulus().toByteArray()
     assert modulus[0] == 0
@@ -124,7 +121,7 @@ def test_public_numbers_find_both_keys_of_a_pair(account: Account, store: Any) -
         store.getKeys(attributes(EC_POINT=wide, EC_PARAMS=curve))
 
 
-def test_points_need_no_factory_of_another_provider(account: Account, store: Any, classes: Path) -> None:
+def test_points_need_no_factory_of_another_provider(account, store, classes):
     """Some take only their own curves, or write a curve's parameters instead of its name."""
     public = generate("EC", account.provider).getPublic()
     edwards = generate("Ed25519", account.provider, 255).getPublic()
@@ -145,12 +142,12 @@ def test_points_need_no_factory_of_another_provider(account: Account, store: Any
 
 
 @pytest.mark.parametrize("name", ["VALUE", "PRIVATE_EXPONENT", "PRIME_P", "CRT_COEFFICIENT"])
-def test_search_by_secret_parts_is_refused(store: Any, name: str) -> None:
+def test_search_by_secret_parts_is_refused(store, name):
     with refused(INVALID_SPEC, f"cannot be searched by {name}"):
         store.getKey(attributes(**{name: b"1"}))
 
 
-def test_specifications_of_another_kind_are_refused(store: Any) -> None:
+def test_specifications_of_another_kind_are_refused(store):
     with refused(INVALID_SPEC, "SecretKeySpec", "KeyReferenceSpec"):
         store.getKey(java("javax.crypto.spec.SecretKeySpec")(bytes(16), "AES"))
     with refused(INVALID_SPEC, "null"):
@@ -159,7 +156,7 @@ def test_specifications_of_another_kind_are_refused(store: Any) -> None:
         store.getKeys(attributes(SIZE=7))
 
 
-def test_get_key_refuses_several_matches(account: Account, store: Any) -> None:
+def test_get_key_refuses_several_matches(account, store):
     for _ in range(3):
         new_aes(account.session, LABEL="same", TOKEN=True)
     text = "KeyStore should return only one key for the provided attributes {LABEL=same}, but 3"
@@ -168,7 +165,7 @@ def test_get_key_refuses_several_matches(account: Account, store: Any) -> None:
     assert labels(store.getKeys(attributes(LABEL="same"))) == ["same"] * 3
 
 
-def test_key_reference_finds_session_and_token_keys(account: Account, store: Any) -> None:
+def test_key_reference_finds_session_and_token_keys(account, store):
     token = new_aes(account.session, LABEL="kept", TOKEN=True)
     assert labels([store.getKey(reference(token))]) == ["kept"]
     key = instance("KeyGenerator", "AES", account.provider).generateKey()
@@ -178,7 +175,7 @@ def test_key_reference_finds_session_and_token_keys(account: Account, store: Any
     assert store.getKey(reference(handle)) is None
 
 
-def test_each_search_returns_new_equal_objects(account: Account, store: Any) -> None:
+def test_each_search_returns_new_equal_objects(account, store):
     new_pair(account.session, LABEL="found twice", TOKEN=True)
     private = attributes(LABEL="found twice", OBJECT_CLASS=choice("ObjectClassType", "PRIVATE_KEY"))
     one, two = store.getKey(private), store.getKey(private)
@@ -188,7 +185,7 @@ def test_each_search_returns_new_equal_objects(account: Account, store: Any) -> 
     assert store.getKey(private) is None
 
 
-def test_search_needs_a_login(jvm: Jvm) -> None:
+def test_search_needs_a_login(jvm):
     store = open_store(new_provider())
     for search, argument in (
         (store.getKeys, attributes()),
@@ -199,6 +196,6 @@ def test_search_needs_a_login(jvm: Jvm) -> None:
             search(argument)
 
 
-def test_alias_and_search_find_the_same_key(account: Account, store: Any) -> None:
+def test_alias_and_search_find_the_same_key(account, store):
     new_aes(account.session, LABEL="secret", TOKEN=True)
     assert store.getKey("secret", None).equals(store.getKey(attributes(LABEL="secret")))

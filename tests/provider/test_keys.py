@@ -1,7 +1,5 @@
 """Key objects: their interfaces, and that they reveal no secrets."""
 
-from __future__ import annotations
-
 import re
 from typing import Any
 
@@ -10,7 +8,6 @@ from engine.keys import new_aes, private_info, software_rsa
 
 from bridge.engine.attributes import parse
 from provider.certificates import chain_for
-from provider.conftest import Account, Jvm
 from provider.jca import (
     DATA,
     INVALID_KEY,
@@ -49,7 +46,7 @@ def serialise(key: Any) -> bytes:
     return bytes(stream.toByteArray())
 
 
-def test_keys_implement_the_interfaces_of_their_kind(keys: dict[str, Any]) -> None:
+def test_keys_implement_the_interfaces_of_their_kind(keys):
     interfaces = "java.security.interfaces"
     expected = {
         "RSA private": ["java.security.PrivateKey", f"{interfaces}.RSAPrivateCrtKey", f"{interfaces}.RSAKey"],
@@ -64,14 +61,14 @@ def test_keys_implement_the_interfaces_of_their_kind(keys: dict[str, Any]) -> No
         assert keys[kind].getAlgorithm() == kind.split()[0]
 
 
-def test_private_and_secret_keys_have_no_encoding_and_no_secret_parts(keys: dict[str, Any]) -> None:
+def test_private_and_secret_keys_have_no_encoding_and_no_secret_parts(keys):
     assert keys["EC private"].getFormat() is keys["EC private"].getEncoded() is keys["EC private"].getS() is None
     key = keys["RSA private"]
     secrets = [key.getPrivateExponent(), key.getPrimeP(), key.getPrimeQ(), key.getPrimeExponentP()]
     assert [*secrets, key.getPrimeExponentQ(), key.getCrtCoefficient()] == [None] * 6
 
 
-def test_public_keys_are_equal_to_software_keys_of_the_same_value(keys: dict[str, Any]) -> None:
+def test_public_keys_are_equal_to_software_keys_of_the_same_value(keys):
     for algorithm in ("RSA", "EC"):
         ours = keys[f"{algorithm} public"]
         assert ours.getFormat() == "X.509"
@@ -82,13 +79,13 @@ def test_public_keys_are_equal_to_software_keys_of_the_same_value(keys: dict[str
     assert keys["EC public"].getW().equals(software.getW())
 
 
-def test_get_encoded_returns_a_copy(keys: dict[str, Any]) -> None:
+def test_get_encoded_returns_a_copy(keys):
     encoded = keys["EC public"].getEncoded()
     encoded[0] = 0
     assert keys["EC public"].getEncoded()[0] == 0x30
 
 
-def test_control_characters_in_labels_are_escaped(account: Account) -> None:
+def test_control_characters_in_labels_are_escaped(account):
     label = "a\nWARN forged\x1b[31m"
     new_aes(account.session, LABEL=label, TOKEN=True)
     key = account.store().getKey(label, None)
@@ -100,7 +97,7 @@ def test_control_characters_in_labels_are_escaped(account: Account) -> None:
     assert str(caught.value.getMessage()).isprintable()
 
 
-def test_objects_are_equal_if_they_are_the_same_key(account: Account) -> None:
+def test_objects_are_equal_if_they_are_the_same_key(account):
     for label in ("one", "two"):
         new_aes(account.session, LABEL=label, TOKEN=True)
     one, again, two = (account.store().getKey(label, None) for label in ("one", "one", "two"))
@@ -111,13 +108,13 @@ def test_objects_are_equal_if_they_are_the_same_key(account: Account) -> None:
     assert not one.equals("one")
 
 
-def test_private_and_secret_keys_are_never_serialised(jvm: Jvm, keys: dict[str, Any]) -> None:
+def test_private_and_secret_keys_are_never_serialised(jvm, keys):
     for kind in ("RSA private", "EC private", "AES"):
         with clear_extraction(jvm.hsm), refused("java.io.NotSerializableException", "stays in the HSM"):
             serialise(keys[kind])
 
 
-def test_public_keys_are_serialised_as_software_keys(keys: dict[str, Any]) -> None:
+def test_public_keys_are_serialised_as_software_keys(keys):
     for kind in ("RSA public", "EC public"):
         content = serialise(keys[kind])
         assert b"hsmbridge" not in content
@@ -125,14 +122,14 @@ def test_public_keys_are_serialised_as_software_keys(keys: dict[str, Any]) -> No
         assert stream.readObject().equals(keys[kind])
 
 
-def test_to_string_has_only_kind_label_and_handle(keys: dict[str, Any]) -> None:
+def test_to_string_has_only_kind_label_and_handle(keys):
     for key in keys.values():
         assert re.fullmatch(
             r'(private|public|secret) [\w-]+ key \(label "", handle 0x[0-9a-f]{16}\)', str(key.toString())
         )
 
 
-def test_key_object_holds_no_secret_numbers(account: Account) -> None:
+def test_key_object_holds_no_secret_numbers(account):
     known = software_rsa()
     template = {"PRIVATE_KEY_INFO": private_info(known), "LABEL": "known", "TOKEN": True}
     account.session.import_key(parse(template))
@@ -150,7 +147,7 @@ def test_key_object_holds_no_secret_numbers(account: Account) -> None:
     assert not secret & values
 
 
-def test_destroy_removes_only_that_key_from_the_hsm(account: Account) -> None:
+def test_destroy_removes_only_that_key_from_the_hsm(account):
     pair = new_ec_pair(account.provider, TOKEN=True)
     assert (len(account.token_keys()), pair.getPrivate().isDestroyed()) == (1, False)
     signed = sign("SHA256withECDSA", pair.getPrivate(), provider=account.provider)
@@ -159,7 +156,7 @@ def test_destroy_removes_only_that_key_from_the_hsm(account: Account) -> None:
     assert verifies("SHA256withECDSA", pair.getPublic(), DATA, signed, account.provider)
 
 
-def test_destroyed_key_is_refused_everywhere(account: Account) -> None:
+def test_destroyed_key_is_refused_everywhere(account):
     pair = generate("EC", account.provider)
     waiting = signature("SHA256withECDSA", account.provider)
     waiting.initSign(pair.getPrivate())
@@ -174,7 +171,7 @@ def test_destroyed_key_is_refused_everywhere(account: Account) -> None:
         account.store().setKeyEntry("gone", pair.getPrivate(), None, chain_for(pair.getPublic()))
 
 
-def test_key_destroyed_by_another_program_counts_as_destroyed(account: Account) -> None:
+def test_key_destroyed_by_another_program_counts_as_destroyed(account):
     handle = new_aes(account.session, LABEL="shared", TOKEN=True)
     key = account.store().getKey("shared", None)
     account.session.destroy(handle)
@@ -186,7 +183,7 @@ def test_key_destroyed_by_another_program_counts_as_destroyed(account: Account) 
 @pytest.mark.parametrize(
     ("algorithm", "name"), [("RSA", "None"), ("EC", "secp256r1"), ("Ed25519", "Ed25519"), ("ML-DSA", "ML-DSA-65")]
 )
-def test_keys_of_every_kind_have_get_params(jvm: Jvm, algorithm: str, name: str) -> None:
+def test_keys_of_every_kind_have_get_params(jvm, algorithm, name):
     pair = instance("KeyPairGenerator", algorithm).generateKeyPair()
     for found in (pair.getPublic().getParams(), pair.getPrivate().getParams()):
         assert str(found.getName() if hasattr(found, "getName") else found).split()[0] == name

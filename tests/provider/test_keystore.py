@@ -1,7 +1,5 @@
 """The CloudHSM KeyStore: keys by label from the HSM, certificates from the file."""
 
-from __future__ import annotations
-
 import time
 from typing import Any
 
@@ -11,7 +9,6 @@ from engine.keys import new_aes, new_pair
 from bridge.engine import Attribute, HsmError, ReturnCode, Session
 from provider.certificates import authority, chain_for, java_certificate
 from provider.conftest import PASSWORD, Account
-from provider.counting import Counting
 from provider.jca import EXCEPTIONS, KEYSTORE_ERROR, chars, generate, instance, java, pin, refused, sign
 
 
@@ -38,7 +35,7 @@ def aliases(store: Any) -> set[str]:
     return {str(alias) for alias in store.aliases()}
 
 
-def test_empty_keystore_shows_the_keys_of_the_hsm(account: Account) -> None:
+def test_empty_keystore_shows_the_keys_of_the_hsm(account):
     store = account.store()
     assert (aliases(store), store.size()) == (set(), 0)
     new_aes(account.session, LABEL="secret", TOKEN=True)
@@ -52,7 +49,7 @@ def test_empty_keystore_shows_the_keys_of_the_hsm(account: Account) -> None:
     assert store.entryInstanceOf("pair", entry_class("PrivateKeyEntry"))
 
 
-def test_key_without_certificate_is_not_an_entry(account: Account) -> None:
+def test_key_without_certificate_is_not_an_entry(account):
     new_pair(account.session, LABEL="bare", TOKEN=True)
     store = account.store()
     key = store.getKey("bare", None)
@@ -64,13 +61,13 @@ def test_key_without_certificate_is_not_an_entry(account: Account) -> None:
         store.getEntry("bare", None)
 
 
-def test_secret_key_is_an_entry(account: Account) -> None:
+def test_secret_key_is_an_entry(account):
     new_aes(account.session, LABEL="secret", TOKEN=True)
     entry = account.store().getEntry("secret", java("java.security.KeyStore$PasswordProtection")(chars("x")))
     assert entry.getSecretKey().getAlgorithm() == "AES"
 
 
-def test_missing_alias_gives_null(account: Account) -> None:
+def test_missing_alias_gives_null(account):
     store = account.store()
     answers = [store.getKey("none", None), store.getCertificate("none"), store.getCertificateChain("none")]
     assert [*answers, store.getCreationDate("none"), store.getEntry("none", None)] == [None] * 5
@@ -80,7 +77,7 @@ def test_missing_alias_gives_null(account: Account) -> None:
     assert store.getCertificateAlias(java_certificate(authority()[1])) is None
 
 
-def test_aliases_distinguish_case(account: Account) -> None:
+def test_aliases_distinguish_case(account):
     new_aes(account.session, LABEL="Key", TOKEN=True)
     new_aes(account.session, LABEL="key", TOKEN=True)
     store = account.store()
@@ -89,7 +86,7 @@ def test_aliases_distinguish_case(account: Account) -> None:
     assert store.getKey("KEY", None) is None
 
 
-def test_private_key_entry_has_key_chain_and_date(store: Any, pair: Any) -> None:
+def test_private_key_entry_has_key_chain_and_date(store, pair):
     chain = chain_for(pair.getPublic())
     entry = store.getEntry("signer", java("java.security.KeyStore$PasswordProtection")(chars("any")))
     assert entry.getPrivateKey().equals(pair.getPrivate())
@@ -102,7 +99,7 @@ def test_private_key_entry_has_key_chain_and_date(store: Any, pair: Any) -> None
     assert not store.isCertificateEntry("signer")
 
 
-def test_trusted_certificate_is_an_entry_of_the_file(store: Any) -> None:
+def test_trusted_certificate_is_an_entry_of_the_file(store):
     root = java_certificate(authority()[1])
     assert store.isCertificateEntry("root")
     assert not store.isKeyEntry("root")
@@ -115,7 +112,7 @@ def test_trusted_certificate_is_an_entry_of_the_file(store: Any) -> None:
     assert not store.entryInstanceOf("root", entry_class("PrivateKeyEntry"))
 
 
-def test_entries_may_be_set_as_objects(account: Account, pair: Any) -> None:
+def test_entries_may_be_set_as_objects(account, pair):
     store = account.store()
     chain = chain_for(pair.getPublic())
     store.setEntry("signer", java("java.security.KeyStore$PrivateKeyEntry")(pair.getPrivate(), chain), None)
@@ -125,7 +122,7 @@ def test_entries_may_be_set_as_objects(account: Account, pair: Any) -> None:
     assert aliases(store) == {"signer", "secret", "root"}
 
 
-def test_alias_in_use_is_refused_and_nothing_overwritten(account: Account, store: Any, pair: Any) -> None:
+def test_alias_in_use_is_refused_and_nothing_overwritten(account, store, pair):
     other = generate("EC", account.provider)
     chain, root = chain_for(other.getPublic()), java_certificate(authority()[1])
     with refused(KEYSTORE_ERROR, '"signer" is in use by a key'):
@@ -140,7 +137,7 @@ def test_alias_in_use_is_refused_and_nothing_overwritten(account: Account, store
     assert 'label ""' in str(other.getPrivate().toString())
 
 
-def test_suggested_commands_are_quoted_for_a_shell(account: Account, store: Any) -> None:
+def test_suggested_commands_are_quoted_for_a_shell(account, store):
     label = "x; touch pwned\n\x1b[31m"
     new_aes(account.session, LABEL=label, TOKEN=True)
     key = store.getKey(label, None)
@@ -151,7 +148,7 @@ def test_suggested_commands_are_quoted_for_a_shell(account: Account, store: Any)
         store.setKeyEntry("a b", key, None, None)
 
 
-def test_key_accepts_a_new_certificate_but_not_that_of_another_key(account: Account, store: Any, pair: Any) -> None:
+def test_key_accepts_a_new_certificate_but_not_that_of_another_key(account, store, pair):
     store.setKeyEntry("signer", pair.getPrivate(), None, chain_for(pair.getPublic(), "renewed"))
     assert str(store.getCertificate("signer").getSubjectX500Principal()) == "CN=renewed"
     foreign = chain_for(generate("EC", account.provider).getPublic())
@@ -159,7 +156,7 @@ def test_key_accepts_a_new_certificate_but_not_that_of_another_key(account: Acco
         store.setKeyEntry("signer", pair.getPrivate(), None, foreign)
 
 
-def test_incomplete_and_unsuitable_entries_are_refused(account: Account, store: Any, pair: Any) -> None:
+def test_incomplete_and_unsuitable_entries_are_refused(account, store, pair):
     with pytest.raises(java("java.lang.IllegalArgumentException")):
         store.setKeyEntry("none", pair.getPrivate(), None, None)
     with refused(KEYSTORE_ERROR, "private and secret keys"):
@@ -168,13 +165,13 @@ def test_incomplete_and_unsuitable_entries_are_refused(account: Account, store: 
         store.setKeyEntry("bytes", b"key", chain_for(pair.getPublic()))
 
 
-def test_key_of_another_provider_instance_is_refused(account: Account, pairs: dict[str, Any]) -> None:
+def test_key_of_another_provider_instance_is_refused(account, pairs):
     pair = pairs["EC"]
     with refused(KEYSTORE_ERROR, "another provider instance"):
         account.store().setKeyEntry("foreign", pair.getPrivate(), None, chain_for(pair.getPublic()))
 
 
-def test_duplicate_label_is_listed_once_and_get_key_refuses_it(account: Account) -> None:
+def test_duplicate_label_is_listed_once_and_get_key_refuses_it(account):
     new_aes(account.session, LABEL="twice", TOKEN=True)
     new_pair(account.session, LABEL="twice", TOKEN=True)
     store = account.store()
@@ -184,7 +181,7 @@ def test_duplicate_label_is_listed_once_and_get_key_refuses_it(account: Account)
         store.getKey("twice", None)
 
 
-def test_certificate_is_deleted_and_a_key_is_not(store: Any) -> None:
+def test_certificate_is_deleted_and_a_key_is_not(store):
     store.deleteEntry("root")
     assert aliases(store) == {"signer"}
     with refused(KEYSTORE_ERROR, "never destroys HSM keys", "hsmbridge key delete", "destroy()"):
@@ -192,7 +189,7 @@ def test_certificate_is_deleted_and_a_key_is_not(store: Any) -> None:
     assert store.getCertificate("signer") is not None
 
 
-def test_renamed_key_keeps_its_certificates(account: Account, store: Any, pair: Any) -> None:
+def test_renamed_key_keeps_its_certificates(account, store, pair):
     store.store(java("java.io.ByteArrayOutputStream")(), chars("changeit"))
     (handle,) = account.session.find({Attribute.LABEL: "signer"})
     account.session.set_attributes(handle, {Attribute.LABEL: "renamed"})
@@ -200,7 +197,7 @@ def test_renamed_key_keeps_its_certificates(account: Account, store: Any, pair: 
     assert len(store.getCertificateChain("renamed")) == 2
 
 
-def test_certificate_of_a_destroyed_key_is_not_given_to_its_successor(account: Account, store: Any) -> None:
+def test_certificate_of_a_destroyed_key_is_not_given_to_its_successor(account, store):
     store.setCertificateEntry("stale", java_certificate(authority()[1]))
     new_pair(account.session, LABEL="stale", TOKEN=True)
     assert store.getCertificate("stale") is None
@@ -209,13 +206,13 @@ def test_certificate_of_a_destroyed_key_is_not_given_to_its_successor(account: A
     assert store.isKeyEntry("stale")
 
 
-def test_load_forgets_keys_that_were_not_stored(account: Account, store: Any) -> None:
+def test_load_forgets_keys_that_were_not_stored(account, store):
     store.load(None, None)
     store.store(java("java.io.ByteArrayOutputStream")(), chars("changeit"))
     assert account.token_keys() == []
 
 
-def test_after_logout_the_keystore_asks_for_a_login(account: Account, store: Any) -> None:
+def test_after_logout_the_keystore_asks_for_a_login(account, store):
     account.provider.logout()
     with refused(f"{EXCEPTIONS}.AuthenticationException", "Log in first"):
         store.getKey("signer", None)
@@ -226,7 +223,7 @@ def test_after_logout_the_keystore_asks_for_a_login(account: Account, store: Any
     assert store.isCertificateEntry("signer")
 
 
-def test_cost_of_a_query_does_not_grow_with_the_keys(account: Account, counting: Counting) -> None:
+def test_cost_of_a_query_does_not_grow_with_the_keys(account, counting):
     store = account.store()
     costs = []
     for number in (2, 30):
@@ -254,13 +251,13 @@ def _unknown(*_: object) -> None:
 
 
 @pytest.mark.in_process("the engine is patched to answer like an older daemon")
-def test_older_daemon_is_asked_for_each_key(account: Account, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_older_daemon_is_asked_for_each_key(account, monkeypatch):
     for method in ("revision", "labels"):
         monkeypatch.setattr(Session, method, _unknown)
     test_changes_by_others_are_visible_at_once(account)
 
 
-def test_changes_by_others_are_visible_at_once(account: Account) -> None:
+def test_changes_by_others_are_visible_at_once(account):
     store = account.store()
     key = new_aes(account.session, LABEL="first", TOKEN=True)
     for _ in range(2):

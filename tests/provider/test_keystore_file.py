@@ -1,9 +1,5 @@
 """The keystore's file: its password, its content, and invalid files."""
 
-from __future__ import annotations
-
-from typing import Any
-
 import pytest
 from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, NoEncryption, pkcs12
 from engine.keys import private_info, public_info, software_rsa
@@ -37,7 +33,7 @@ def content(account: Account) -> bytes:
     return write(store)
 
 
-def test_loading_restores_the_certificates(account: Account, content: bytes) -> None:
+def test_loading_restores_the_certificates(account, content):
     store = account.store(content, STORE_PASSWORD)
     assert {str(alias) for alias in store.aliases()} == {UMLAUT, "root"}
     assert [str(c.getSubjectX500Principal()) for c in store.getCertificateChain(UMLAUT)] == ["CN=leaf", "CN=CA"]
@@ -47,14 +43,14 @@ def test_loading_restores_the_certificates(account: Account, content: bytes) -> 
     assert {str(alias) for alias in again.aliases()} == {UMLAUT, "root"}
 
 
-def test_wrong_password_is_refused_as_by_the_jdk(account: Account, content: bytes) -> None:
+def test_wrong_password_is_refused_as_by_the_jdk(account, content):
     with refused(IO_ERROR, "keystore password was incorrect", "not the HSM user's") as caught:
         account.store(content, "not-this-one")
     assert isinstance(caught.value.getCause(), java("java.security.UnrecoverableKeyException"))
     assert "not-this-one" not in str(caught.value.stacktrace())
 
 
-def test_every_truncated_file_is_refused(account: Account, content: bytes) -> None:
+def test_every_truncated_file_is_refused(account, content):
     for length in range(0, len(content), 97):
         with pytest.raises(java(IO_ERROR)):
             account.store(content[:length], STORE_PASSWORD)
@@ -80,13 +76,13 @@ def empty_file(kind: str) -> bytes:
     ],
     ids=lambda value: value if isinstance(value, str) else "",
 )
-def test_foreign_formats_are_named(account: Account, make: Any, name: str) -> None:
+def test_foreign_formats_are_named(account, make, name):
     with refused(IO_ERROR, "is a PKCS#12 file", f"this is {name}", "hsmbridge import"):
         account.store(make(), STORE_PASSWORD)
 
 
 @pytest.mark.parametrize("encrypted", [True, False])
-def test_pkcs12_file_with_a_private_key_is_refused(account: Account, encrypted: bool) -> None:
+def test_pkcs12_file_with_a_private_key_is_refused(account, encrypted):
     key, certificate = authority()
     encryption = BestAvailableEncryption(STORE_PASSWORD.encode()) if encrypted else NoEncryption()
     content = pkcs12.serialize_key_and_certificates(b"own", key, certificate, None, encryption)
@@ -98,7 +94,7 @@ def test_pkcs12_file_with_a_private_key_is_refused(account: Account, encrypted: 
 
 
 @pytest.mark.parametrize("alias", ["company", "2024.1"])
-def test_plain_trust_file_of_the_jdk_is_read(account: Account, alias: str) -> None:
+def test_plain_trust_file_of_the_jdk_is_read(account, alias):
     stock = java("java.security.KeyStore").getInstance("PKCS12")
     stock.load(None, None)
     stock.setCertificateEntry(alias, java_certificate(authority()[1]))
@@ -106,7 +102,7 @@ def test_plain_trust_file_of_the_jdk_is_read(account: Account, alias: str) -> No
     assert account.store(write(store), STORE_PASSWORD).isCertificateEntry(alias)
 
 
-def test_keystore_loaded_without_password_shows_keys_and_refuses_store(account: Account, content: bytes) -> None:
+def test_keystore_loaded_without_password_shows_keys_and_refuses_store(account, content):
     store = account.store(content, None)
     assert store.isKeyEntry(UMLAUT)
     assert store.getCertificate(UMLAUT) is None
@@ -114,20 +110,20 @@ def test_keystore_loaded_without_password_shows_keys_and_refuses_store(account: 
         write(store)
 
 
-def test_keystore_without_certificates_is_stored_and_loaded(account: Account) -> None:
+def test_keystore_without_certificates_is_stored_and_loaded(account):
     empty = write(account.store())
     assert list(account.store(empty, STORE_PASSWORD).aliases()) == []
     account.store().store(None, None)
 
 
-def test_certificates_need_a_file(account: Account) -> None:
+def test_certificates_need_a_file(account):
     store = account.store()
     store.setCertificateEntry("root", java_certificate(authority()[1]))
     with refused(IO_ERROR, "no file to store the certificates in"):
         store.store(None, None)
 
 
-def test_software_key_is_imported_with_one_warning(account: Account, capfd: pytest.CaptureFixture[str]) -> None:
+def test_software_key_is_imported_with_one_warning(account, capfd):
     key = software_rsa()
     public = public_key("RSA", public_info(key.public_key()))
     store = account.store()
@@ -150,7 +146,7 @@ def test_software_key_is_imported_with_one_warning(account: Account, capfd: pyte
     assert pkcs12.load_pkcs12(content, STORE_PASSWORD.encode()).key.private_numbers() != key.private_numbers()
 
 
-def test_software_key_with_the_certificate_of_another_is_refused(account: Account) -> None:
+def test_software_key_with_the_certificate_of_another_is_refused(account):
     store = account.store()
     one, other = generate("EC", "SunEC"), generate("EC", "SunEC")
     with refused(KEYSTORE_ERROR, "does not belong to the software key"):
@@ -158,7 +154,7 @@ def test_software_key_with_the_certificate_of_another_is_refused(account: Accoun
     assert list(store.aliases()) == []
 
 
-def test_software_keys_that_the_hsm_cannot_hold_are_refused(account: Account) -> None:
+def test_software_keys_that_the_hsm_cannot_hold_are_refused(account):
     store = account.store()
     specification = java("javax.crypto.spec.SecretKeySpec")
     store.setKeyEntry("aes", specification(bytes(32), "AES"), None, None)
@@ -171,7 +167,7 @@ def test_software_keys_that_the_hsm_cannot_hold_are_refused(account: Account) ->
     assert {str(alias) for alias in store.aliases()} == {"aes"}
 
 
-def test_changed_bytes_raise_only_io_exception(account: Account, content: bytes) -> None:
+def test_changed_bytes_raise_only_io_exception(account, content):
     refusals = 0
     for position in range(0, len(content), 61):
         changed = content[:position] + bytes([content[position] ^ 0x41]) + content[position + 1 :]

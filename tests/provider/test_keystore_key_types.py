@@ -1,7 +1,5 @@
 """The keystore with every type of key pair (user guide, "alternative-keystore")."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest
@@ -33,7 +31,7 @@ def protection() -> Any:
 
 
 @pytest.mark.parametrize("algorithm", sorted(KINDS))
-def test_pair_with_a_certificate_survives_storing(account: Account, algorithm: str) -> None:
+def test_pair_with_a_certificate_survives_storing(account, algorithm):
     alias = f"{algorithm}:Private"
     store = account.store()
     assert not store.containsAlias(alias)
@@ -49,7 +47,7 @@ def test_pair_with_a_certificate_survives_storing(account: Account, algorithm: s
 
 
 @pytest.mark.parametrize("algorithm", ["RSA", "EC", "Ed25519"])
-def test_pair_is_an_entry_that_the_jdk_accepts(account: Account, algorithm: str) -> None:
+def test_pair_is_an_entry_that_the_jdk_accepts(account, algorithm):
     alias = f"{algorithm}:Private"
     pair = labelled_pair(account, algorithm, algorithm)
     store = account.store()
@@ -60,7 +58,7 @@ def test_pair_is_an_entry_that_the_jdk_accepts(account: Account, algorithm: str)
     assert got.getCertificate().getPublicKey().getAlgorithm() == pair.getPrivate().getAlgorithm()
 
 
-def test_ml_dsa_pair_is_an_entry_if_the_jdk_knows_its_name(account: Account) -> None:
+def test_ml_dsa_pair_is_an_entry_if_the_jdk_knows_its_name(account):
     pair = labelled_pair(account, "ML-DSA", "ml")
     store, chain = account.store(), chain_for(pair.getPublic())
     store.setKeyEntry("ml:Private", pair.getPrivate(), None, chain)
@@ -71,7 +69,7 @@ def test_ml_dsa_pair_is_an_entry_if_the_jdk_knows_its_name(account: Account) -> 
             store.getEntry("ml:Private", protection())
 
 
-def test_certificate_may_have_the_label_of_a_public_key(account: Account) -> None:
+def test_certificate_may_have_the_label_of_a_public_key(account):
     labelled_pair(account, "EC", "both")
     store = account.store()
     store.setCertificateEntry("both:Public", java_certificate(authority()[1]))
@@ -80,7 +78,7 @@ def test_certificate_may_have_the_label_of_a_public_key(account: Account) -> Non
     assert store.isCertificateEntry("both:Public")
 
 
-def test_public_key_of_the_same_label_does_not_make_a_key_ambiguous(account: Account) -> None:
+def test_public_key_of_the_same_label_does_not_make_a_key_ambiguous(account):
     _, private = new_pair(account.session, LABEL="one label", TOKEN=True)
     key = account.store().getKey("one label", None)
     assert f"0x{private:016x}" in str(key.toString())
@@ -88,13 +86,13 @@ def test_public_key_of_the_same_label_does_not_make_a_key_ambiguous(account: Acc
 
 @pytest.mark.usefixtures("first_provider")
 @pytest.mark.parametrize("algorithm", sorted(KINDS))
-def test_reading_a_certificate_imports_nothing_if_the_provider_comes_first(account: Account, algorithm: str) -> None:
+def test_reading_a_certificate_imports_nothing_if_the_provider_comes_first(account, algorithm):
     chain = chain_for(labelled_pair(account, algorithm, "certified").getPublic())
     assert java("java.security.KeyFactory").getInstance("RSA").getProvider().getName() == "one"
     assert [str(one.getPublicKey().getClass().getName()).partition(".")[0] for one in chain] == ["sun", "sun"]
 
 
-def test_public_key_is_found_by_its_own_label(account: Account) -> None:
+def test_public_key_is_found_by_its_own_label(account):
     pair = labelled_pair(account, "EC", account.name)
     store = account.store()
     assert store.getKey(f"{account.name}:Public", None).equals(pair.getPublic())

@@ -1,7 +1,5 @@
 """The keystore's file as PKCS#12: other programs read and change it, also with BouncyCastle before the JDK."""
 
-from __future__ import annotations
-
 import os
 import subprocess
 from collections.abc import Callable, Iterator
@@ -53,7 +51,7 @@ def root() -> Any:
 
 
 @pytest.mark.parametrize("algorithm", ["RSA", "EC", "Ed25519"])
-def test_other_programs_find_a_stand_in_key(account: Account, algorithm: str) -> None:
+def test_other_programs_find_a_stand_in_key(account, algorithm):
     store = account.store()
     chain = add_key(account, store, "Schlüssel 𠮷", algorithm)
     store.setCertificateEntry("Root", root())
@@ -70,7 +68,7 @@ def test_other_programs_find_a_stand_in_key(account: Account, algorithm: str) ->
 
 
 @pytest.mark.parametrize("password", [STORE_PASSWORD, "changed since"])
-def test_entry_can_be_deleted_by_copying_the_others(account: Account, password: str) -> None:
+def test_entry_can_be_deleted_by_copying_the_others(account, password):
     store = account.store()
     wanted = {alias: add_key(account, store, alias) for alias in ("one", "two", "three")}
     file, rest = open_pkcs12(write(account.store(write(store), STORE_PASSWORD), password), password), open_pkcs12()
@@ -82,7 +80,7 @@ def test_entry_can_be_deleted_by_copying_the_others(account: Account, password: 
 
 
 @pytest.mark.parametrize("of_entries", [STORE_PASSWORD, "their own"])
-def test_key_entries_that_another_provider_wrote_are_read(account: Account, of_entries: str) -> None:
+def test_key_entries_that_another_provider_wrote_are_read(account, of_entries):
     chain = add_key(account, account.store(), "Signer")
     file = open_pkcs12()
     file.setKeyEntry(name("Signer"), generate("EC", "SunEC").getPrivate(), chars(of_entries), chain)
@@ -99,7 +97,7 @@ def test_key_entries_that_another_provider_wrote_are_read(account: Account, of_e
 @pytest.mark.parametrize(
     ("of_entries", "later"), [(STORE_PASSWORD, STORE_PASSWORD), (STORE_PASSWORD, "changed"), ("own", STORE_PASSWORD)]
 )
-def test_keys_of_other_programs_stay_in_the_file(account: Account, of_entries: str, later: str) -> None:
+def test_keys_of_other_programs_stay_in_the_file(account, of_entries, later):
     pair, file = generate("EC", "SunEC"), open_pkcs12()
     secret = java("javax.crypto.spec.SecretKeySpec")(bytes(16), "AES")
     file.setKeyEntry("4242", pair.getPrivate(), chars(of_entries), chain_for(pair.getPublic()))
@@ -113,14 +111,14 @@ def test_keys_of_other_programs_stay_in_the_file(account: Account, of_entries: s
 
 
 @pytest.mark.parametrize("alias", ["2025", "10", "cafe", "20250131"])
-def test_real_key_whose_name_only_looks_like_hexadecimal_is_refused(account: Account, alias: str) -> None:
+def test_real_key_whose_name_only_looks_like_hexadecimal_is_refused(account, alias):
     pair, file = generate("EC", "SunEC"), open_pkcs12()
     file.setKeyEntry(alias, pair.getPrivate(), chars(STORE_PASSWORD), chain_for(pair.getPublic()))
     with refused(IO_ERROR, "holds private keys", f"-alias {alias} "):
         account.store(write(file), STORE_PASSWORD)
 
 
-def test_chains_of_older_files_stay_beside_new_entries(account: Account) -> None:
+def test_chains_of_older_files_stay_beside_new_entries(account):
     old, file = add_key(account, account.store(), "Old"), open_pkcs12()
     file.setCertificateEntry(name("Old"), old[0])
     file.setCertificateEntry(f"{name('Old')}.1", old[1])
@@ -129,7 +127,7 @@ def test_chains_of_older_files_stay_beside_new_entries(account: Account) -> None
     assert chains(account.store(write(store), STORE_PASSWORD)) == {"Old": old, "new": new}
 
 
-def test_chains_that_the_jdk_would_change_are_preserved(account: Account) -> None:
+def test_chains_that_the_jdk_would_change_are_preserved(account):
     store, wanted = account.store(), {}
     for alias in ("without issuer", "other issuer of the same name", "first", "out of order", " blank"):
         pair = generate("EC", account.provider)
@@ -142,7 +140,7 @@ def test_chains_that_the_jdk_would_change_are_preserved(account: Account) -> Non
         assert chains(store) == wanted
 
 
-def test_deleting_entries_loses_no_other_certificate(account: Account) -> None:
+def test_deleting_entries_loses_no_other_certificate(account):
     """The JDK gives each key the trusted root as its issuer, and miscounts when such entries are deleted."""
     file = open_pkcs12()
     for alias in ("gone", "stays"):
@@ -179,9 +177,7 @@ def bouncycastle(request: pytest.FixtureRequest, jvm: Any) -> Inserter:
 
 @needs_maven
 @pytest.mark.parametrize(("bouncycastle", "position"), [("jdk15on", 1), ("jdk18on", 2)], indirect=["bouncycastle"])
-def test_files_work_with_and_without_bouncycastle_before_the_jdk(
-    account: Account, bouncycastle: Inserter, position: int
-) -> None:
+def test_files_work_with_and_without_bouncycastle_before_the_jdk(account, bouncycastle, position):
     store = account.store()
     wanted = {"without": add_key(account, store, "without", "RSA"), "root": [root()]}
     store.setCertificateEntry("root", root())
@@ -205,7 +201,7 @@ def test_files_work_with_and_without_bouncycastle_before_the_jdk(
 
 @needs_maven
 @pytest.mark.parametrize("bouncycastle", ["jdk15on", "jdk18on"], indirect=True)
-def test_file_damaged_by_the_jdk_behind_bouncycastle_is_repaired(account: Account, bouncycastle: Inserter) -> None:
+def test_file_damaged_by_the_jdk_behind_bouncycastle_is_repaired(account, bouncycastle):
     """As older versions wrote them."""
     with bouncycastle(2):
         file = open_pkcs12()

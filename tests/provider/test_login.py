@@ -1,7 +1,5 @@
 """Explicit login and logout, with the exceptions that the documentation names."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from typing import Any
 
@@ -9,7 +7,7 @@ import pytest
 
 from bridge.engine import Role
 from bridge.engine.users import new_user
-from provider.conftest import PASSWORD, Account, Jvm, load_store, new_provider
+from provider.conftest import PASSWORD, Jvm, load_store, new_provider
 from provider.jca import (
     DATA,
     EXCEPTIONS,
@@ -64,7 +62,7 @@ def assert_unauthenticated(action: Callable[[], Any]) -> None:
     assert caught.value.getCloudHsmExceptionCause() == causes.UNAUTHENTICATED
 
 
-def test_provider_has_the_name_and_version_of_aws(logged_out: Any) -> None:
+def test_provider_has_the_name_and_version_of_aws(logged_out):
     assert isinstance(logged_out, java("java.security.AuthProvider"))
     provider_class = java(f"{JCE}.provider.CloudHsmProvider")
     assert provider_class.PROVIDER_NAME == provider_class.CLOUDHSM_KEYSTORE_TYPE == logged_out.getName() == "CloudHSM"
@@ -72,19 +70,19 @@ def test_provider_has_the_name_and_version_of_aws(logged_out: Any) -> None:
     assert str(logged_out).startswith("CloudHSM ")
 
 
-def test_password_callback_takes_name_and_password(logged_out: Any, new_user_name: Callable[[], str]) -> None:
+def test_password_callback_takes_name_and_password(logged_out, new_user_name):
     logged_out.login(None, pin(f"{new_user_name()}:{PASSWORD}"))
     assert_works(logged_out)
     logged_out.logout()
 
 
-def test_strategy_callback_takes_a_strategy(logged_out: Any, new_user_name: Callable[[], str]) -> None:
+def test_strategy_callback_takes_a_strategy(logged_out, new_user_name):
     logged_out.login(None, strategy(new_user_name()))
     assert_works(logged_out)
     logged_out.logout()
 
 
-def test_default_handler_is_used_without_an_argument(logged_out: Any, new_user_name: Callable[[], str]) -> None:
+def test_default_handler_is_used_without_an_argument(logged_out, new_user_name):
     logged_out.setCallbackHandler(strategy(new_user_name()))
     logged_out.login(None, None)
     assert_works(logged_out)
@@ -94,9 +92,7 @@ def test_default_handler_is_used_without_an_argument(logged_out: Any, new_user_n
         logged_out.login(None, None)
 
 
-def test_wrong_password_and_an_unknown_user_get_the_same_answer(
-    logged_out: Any, new_user_name: Callable[[], str]
-) -> None:
+def test_wrong_password_and_an_unknown_user_get_the_same_answer(logged_out, new_user_name):
     name = new_user_name()
     for credentials in (f"{name}:not-the-password", "nobody:not-the-password", f"{name}:", f":{PASSWORD}"):
         with refused(f"{EXCEPTIONS}.FailedLoginException", INCORRECT) as caught:
@@ -105,7 +101,7 @@ def test_wrong_password_and_an_unknown_user_get_the_same_answer(
         assert "not-the-password" not in str(caught.value.stacktrace())
 
 
-def test_locked_account_raises_its_own_exception(logged_out: Any, new_user_name: Callable[[], str]) -> None:
+def test_locked_account_raises_its_own_exception(logged_out, new_user_name):
     name = new_user_name()
     for _ in range(5):
         with pytest.raises(java(LOGIN_EXCEPTION)):
@@ -114,7 +110,7 @@ def test_locked_account_raises_its_own_exception(logged_out: Any, new_user_name:
         logged_out.login(None, pin(f"{name}:{PASSWORD}"))
 
 
-def test_password_may_have_any_characters(logged_out: Any, jvm: Jvm) -> None:
+def test_password_may_have_any_characters(logged_out, jvm):
     name, password = "anybody", "p\xe4ssw\xf6rd \u20ac\U0001f511"
     with jvm.hsm.transaction() as transaction:
         transaction.put(new_user(Role.CRYPTO_USER, name, password.encode()))
@@ -126,7 +122,7 @@ def test_password_may_have_any_characters(logged_out: Any, jvm: Jvm) -> None:
     logged_out.logout()
 
 
-def test_second_login_is_refused(account: Account) -> None:
+def test_second_login_is_refused(account):
     with refused(f"{EXCEPTIONS}.AccountAlreadyLoggedInException", account.name, "log out first"):
         account.provider.login(None, pin(f"{account.name}:{PASSWORD}"))
     assert_works(account.provider)
@@ -141,9 +137,7 @@ def test_second_login_is_refused(account: Account) -> None:
     ],
     ids=["no colon", "no answer", "handler fails"],
 )
-def test_handler_without_credentials_is_refused_with_a_hint(
-    logged_out: Any, handler: Callable[[], Any], text: str
-) -> None:
+def test_handler_without_credentials_is_refused_with_a_hint(logged_out, handler, text):
     with refused(LOGIN_EXCEPTION, text, '"user:password"', "AuthenticationStrategyCallback"):
         logged_out.login(None, handler())
 
@@ -152,7 +146,7 @@ def _fail() -> None:
     raise java(IO_ERROR)("cannot ask")
 
 
-def test_without_login_keys_cannot_be_made_or_read(logged_out: Any) -> None:
+def test_without_login_keys_cannot_be_made_or_read(logged_out):
     assert_unauthenticated(lambda: generate("RSA", logged_out))
     assert_unauthenticated(lambda: generate("EC", logged_out))
     assert_unauthenticated(instance("KeyGenerator", "AES", logged_out).generateKey)
@@ -164,12 +158,12 @@ def test_without_login_keys_cannot_be_made_or_read(logged_out: Any) -> None:
         logged_out.logout()
 
 
-def test_software_keys_need_a_login_too(logged_out: Any, software_pairs: dict[str, Any]) -> None:
+def test_software_keys_need_a_login_too(logged_out, software_pairs):
     signer = java("java.security.Signature").getInstance("SHA256withRSA", logged_out)
     assert_unauthenticated(lambda: signer.initVerify(software_pairs["RSA"].getPublic()))
 
 
-def test_logout_destroys_the_session_keys(logged_out: Any, new_user_name: Callable[[], str]) -> None:
+def test_logout_destroys_the_session_keys(logged_out, new_user_name):
     name = new_user_name()
     logged_out.login(None, pin(f"{name}:{PASSWORD}"))
     pair = generate("EC", logged_out)
@@ -187,7 +181,7 @@ def test_logout_destroys_the_session_keys(logged_out: Any, new_user_name: Callab
 
 
 @pytest.mark.in_process("a host's registered provider shares its session with the first one that a program makes")
-def test_second_provider_shares_login_and_keys_with_the_hosts(jvm: Jvm) -> None:
+def test_second_provider_shares_login_and_keys_with_the_hosts(jvm):
     pair = generate("EC", jvm.second)
     signed = sign("SHA256withECDSA", pair.getPrivate(), provider=jvm.registered)
     assert verifies("SHA256withECDSA", pair.getPublic(), DATA, signed, jvm.second)

@@ -1,7 +1,5 @@
 """MACs in every JCA form, and their refusals."""
 
-from __future__ import annotations
-
 import hmac
 from typing import Any
 
@@ -12,7 +10,7 @@ from cryptography.hazmat.primitives.cmac import CMAC
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from provider.conftest import Account, Jvm
+from provider.conftest import Jvm
 from provider.jca import (
     DATA,
     EXCEPTIONS,
@@ -62,12 +60,12 @@ def keys(jvm: Jvm) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("algorithm", ["HmacSHA1", "HmacSHA384"])
-def test_hmac_accepts_hmac_generic_and_aes_keys(keys: dict[str, Any], algorithm: str) -> None:
+def test_hmac_accepts_hmac_generic_and_aes_keys(keys, algorithm):
     for name in (algorithm, "GenericSecret", "AES", "HmacSHA512"):
         assert bytes(mac(algorithm, keys[name]).doFinal(DATA)) == expected(algorithm, KEY, DATA)
 
 
-def test_endless_message_is_refused_before_it_fills_the_memory(keys: dict[str, Any]) -> None:
+def test_endless_message_is_refused_before_it_fills_the_memory(keys):
     one = mac("HmacSHA256", keys["AES"])
     with refused(f"{EXCEPTIONS}.ProviderException", "16288"):
         for _ in range(1000):
@@ -77,7 +75,7 @@ def test_endless_message_is_refused_before_it_fills_the_memory(keys: dict[str, A
 
 @settings(deadline=None, max_examples=15)
 @given(length=st.sampled_from([65_535, 65_536, 65_537, 131_073]) | st.integers(0, 70_000))
-def test_cmac_accepts_long_messages(keys: dict[str, Any], length: int) -> None:
+def test_cmac_accepts_long_messages(keys, length):
     data = DATA * (length // len(DATA)) + bytes(length % len(DATA))
     one = mac("AESCMAC", keys["AES"])
     for start in range(0, length, 50_000):
@@ -86,7 +84,7 @@ def test_cmac_accepts_long_messages(keys: dict[str, Any], length: int) -> None:
 
 
 @both_kinds
-def test_data_may_come_in_any_form(keys: dict[str, Any], algorithm: str) -> None:
+def test_data_may_come_in_any_form(keys, algorithm):
     one = mac(algorithm, keys["AES"])
     code = expected(algorithm, KEY, DATA)
     for byte in DATA:
@@ -100,13 +98,13 @@ def test_data_may_come_in_any_form(keys: dict[str, Any], algorithm: str) -> None
 
 
 @pytest.mark.parametrize("algorithm", LENGTHS)
-def test_mac_has_its_length_and_value(keys: dict[str, Any], algorithm: str) -> None:
+def test_mac_has_its_length_and_value(keys, algorithm):
     one = mac(algorithm, keys["AES"])
     assert (one.getMacLength(), bytes(one.doFinal(DATA))) == (LENGTHS[algorithm], expected(algorithm, KEY, DATA))
 
 
 @both_kinds
-def test_mac_object_can_be_reused(keys: dict[str, Any], algorithm: str) -> None:
+def test_mac_object_can_be_reused(keys, algorithm):
     one = mac(algorithm, keys["AES"])
     for data in (DATA, b"", DATA[::-1]):
         assert bytes(one.doFinal(data)) == expected(algorithm, KEY, data)
@@ -120,7 +118,7 @@ def test_mac_object_can_be_reused(keys: dict[str, Any], algorithm: str) -> None:
         one.clone()
 
 
-def test_refused_init_leaves_no_key(keys: dict[str, Any], pairs: dict[str, Any]) -> None:
+def test_refused_init_leaves_no_key(keys, pairs):
     one = mac("HmacSHA256", keys["AES"])
     with refused(INVALID_KEY):
         one.init(pairs["EC"].getPrivate())
@@ -130,7 +128,7 @@ def test_refused_init_leaves_no_key(keys: dict[str, Any], pairs: dict[str, Any])
     assert bytes(one.doFinal(DATA)) == expected("HmacSHA256", KEY, DATA)
 
 
-def test_wrong_keys_and_parameters_are_refused(keys: dict[str, Any], pairs: dict[str, Any]) -> None:
+def test_wrong_keys_and_parameters_are_refused(keys, pairs):
     desede = instance("KeyGenerator", "DESede").generateKey()
     for algorithm, key in [
         ("HmacSHA256", pairs["RSA"].getPrivate()),
@@ -149,7 +147,7 @@ def test_wrong_keys_and_parameters_are_refused(keys: dict[str, Any], pairs: dict
 
 
 @both_kinds
-def test_software_key_is_imported_while_in_use(account: Account, algorithm: str) -> None:
+def test_software_key_is_imported_while_in_use(account, algorithm):
     before = all_keys(account.provider)
     one = mac(algorithm, software(KEY, "AES"), account.provider)
     assert bytes(one.doFinal(DATA)) == expected(algorithm, KEY, DATA)

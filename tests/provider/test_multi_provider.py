@@ -1,7 +1,5 @@
 """Several providers at once, each with its own cluster and login (user guide, "java-lib-configs-multi")."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Callable, Iterator
 from typing import Any
@@ -50,7 +48,7 @@ def add_provider(jvm: Jvm) -> Iterator[Callable[[str | None], Any]]:
         security.removeProvider(provider.getName())
 
 
-def test_provider_has_the_name_of_its_cluster(add_provider: Callable[[str | None], Any]) -> None:
+def test_provider_has_the_name_of_its_cluster(add_provider):
     add_provider("payments")
     assert java("java.security.Security").getProvider("payments").getName() == "payments"
     assert str(java("java.security.Signature").getInstance("SHA256withRSA", "payments").getProvider()).startswith(
@@ -58,15 +56,13 @@ def test_provider_has_the_name_of_its_cluster(add_provider: Callable[[str | None
     )
 
 
-def test_provider_without_identifier_has_a_name_of_its_own(add_provider: Callable[[str | None], Any]) -> None:
+def test_provider_without_identifier_has_a_name_of_its_own(add_provider):
     names = {str(add_provider(None).getName()) for _ in range(2)}
     assert len(names) == 2
     assert all(re.fullmatch("CloudHSM-[0-9a-f-]{36}", name) for name in names)
 
 
-def test_each_provider_has_its_own_login_and_session(
-    add_provider: Callable[[str | None], Any], new_user_name: Callable[[], str]
-) -> None:
+def test_each_provider_has_its_own_login_and_session(add_provider, new_user_name):
     one, two = add_provider("one"), add_provider("two")
     names = {provider: new_user_name() for provider in (one, two)}
     with refused(f"{EXCEPTIONS}.AuthenticationException", "Log in first"):
@@ -83,7 +79,7 @@ def test_each_provider_has_its_own_login_and_session(
     one.logout()
 
 
-def test_default_providers_of_one_user_share_their_keys(jvm: Jvm, new_user_name: Callable[[], str]) -> None:
+def test_default_providers_of_one_user_share_their_keys(jvm, new_user_name):
     name, other_name = new_user_name(), new_user_name()
     one, two, other = new_provider(), new_provider(), new_provider()
     for provider, user in ((one, name), (two, name.upper()), (other, other_name)):
@@ -111,9 +107,7 @@ def test_default_providers_of_one_user_share_their_keys(jvm: Jvm, new_user_name:
             provider.logout()
 
 
-def test_without_a_name_jca_takes_the_provider_of_the_key(
-    add_provider: Callable[[str | None], Any], new_user_name: Callable[[], str]
-) -> None:
+def test_without_a_name_jca_takes_the_provider_of_the_key(add_provider, new_user_name):
     pairs = {}
     for name in ("one", "two"):
         add_provider(name).login(None, pin(f"{new_user_name()}:{PASSWORD}"))
@@ -124,9 +118,7 @@ def test_without_a_name_jca_takes_the_provider_of_the_key(
         assert one.getProvider().getName() == name
 
 
-def test_each_provider_has_its_own_keystore(
-    add_provider: Callable[[str | None], Any], new_user_name: Callable[[], str]
-) -> None:
+def test_each_provider_has_its_own_keystore(add_provider, new_user_name):
     provider = add_provider("with keys")
     provider.login(None, pin(f"{new_user_name()}:{PASSWORD}"))
     generator = instance("KeyGenerator", "AES", "with keys")
@@ -159,7 +151,7 @@ def test_each_provider_has_its_own_keystore(
         (lambda: builder("CloudHsmLoggingConfig").withLogInterval("yearly"), ["withLogInterval", "daily"]),
     ],
 )
-def test_builders_refuse_invalid_values(jvm: Jvm, action: Callable[[], Any], texts: list[str]) -> None:
+def test_builders_refuse_invalid_values(jvm, action, texts):
     with refused(ILLEGAL, *texts):
         action()
 
@@ -169,7 +161,7 @@ def with_option(value: Any) -> Any:
     return builder("CloudHsmCluster").withOptions(option, jpype.JObject(value, java("java.lang.Object")))
 
 
-def test_builders_keep_values_and_accept_null(jvm: Jvm) -> None:
+def test_builders_keep_values_and_accept_null(jvm):
     cluster = config(jvm, "c").getCluster()
     assert cluster.getClusterUniqueIdentifier() == "c"
     assert [(str(s.getHostIP()), s.getPort()) for s in cluster.getServers()] == [jvm.server]

@@ -1,13 +1,10 @@
 """``AlgorithmParameters`` of the provider, which BouncyCastle and ``SealedObject`` ask for."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest
 
 from provider.ciphers import ENCRYPT
-from provider.conftest import Jvm
 from provider.jca import DATA, HSM, IO_ERROR, instance, java, refused
 
 SPECS = "javax.crypto.spec"
@@ -41,7 +38,7 @@ def parameters(algorithm: str, provider: Any) -> Any:
 
 
 @pytest.mark.parametrize(("algorithm", "jdks"), JDKS.items())
-def test_encoding_matches_the_jdk(first_provider: Any, algorithm: str, jdks: str) -> None:
+def test_encoding_matches_the_jdk(first_provider, algorithm, jdks):
     jdk = parameters(algorithm, jdks)
     jdk.init(spec(algorithm))
     unnamed = java("java.security.AlgorithmParameters").getInstance(algorithm)
@@ -56,7 +53,7 @@ def test_encoding_matches_the_jdk(first_provider: Any, algorithm: str, jdks: str
     assert read.getParameterSpec(kind) is not None
 
 
-def test_invalid_encoding_or_spec_is_refused(jvm: Jvm) -> None:
+def test_invalid_encoding_or_spec_is_refused(jvm):
     with pytest.raises(java(IO_ERROR)):
         parameters("GCM", HSM).init(b"\x04\x00")
     with refused("java.security.spec.InvalidParameterSpecException"):
@@ -66,7 +63,7 @@ def test_invalid_encoding_or_spec_is_refused(jvm: Jvm) -> None:
 @pytest.mark.parametrize(
     "transformation", ["AES", "AES/CBC/PKCS5Padding", "AES/GCM/NoPadding", "DESede/CBC/PKCS5Padding"]
 )
-def test_sealed_object_opens_again(jvm: Jvm, transformation: str) -> None:
+def test_sealed_object_opens_again(jvm, transformation):
     key = java("javax.crypto.KeyGenerator").getInstance(transformation.partition("/")[0], HSM).generateKey()
     cipher = java("javax.crypto.Cipher").getInstance(transformation)
     cipher.init(ENCRYPT, key)
@@ -74,7 +71,7 @@ def test_sealed_object_opens_again(jvm: Jvm, transformation: str) -> None:
     assert sealed.getObject(key) == sealed.getObject(key, HSM) == "the content"
 
 
-def test_object_sealed_for_an_rsa_key_opens_again(pairs: dict[str, Any]) -> None:
+def test_object_sealed_for_an_rsa_key_opens_again(pairs):
     cipher = instance("Cipher", "RSA/ECB/OAEPPadding")
     cipher.init(ENCRYPT, pairs["RSA"].getPublic(), spec("OAEP"))
     sealed = java("javax.crypto.SealedObject")(java("java.lang.String")(DATA.decode()), cipher)

@@ -1,7 +1,5 @@
 """The public classes, as programs that were written for the real ones name them."""
 
-from __future__ import annotations
-
 from pathlib import Path
 from typing import Any
 
@@ -13,7 +11,7 @@ from short_lived import compile_java
 from transport import over_socket
 
 from bridge.jvm.jdk import release
-from provider.conftest import Jvm, listening
+from provider.conftest import listening
 from provider.jca import java
 from provider.test_compatibility import is_public, public_classes
 
@@ -47,13 +45,13 @@ def names(types: Any) -> tuple[str, ...]:
     return tuple(str(one.getName()) for one in types)
 
 
-def test_public_classes_have_the_supertypes_of_aws(jvm: Jvm) -> None:
+def test_public_classes_have_the_supertypes_of_aws(jvm):
     for owner, supertypes in SUPERTYPES.items():
         for name in supertypes:
             assert java(name).class_.isAssignableFrom(java(owner).class_), (owner, name)
 
 
-def test_public_methods_use_no_internal_types(jvm: Jvm) -> None:
+def test_public_methods_use_no_internal_types(jvm):
     for owner in public_classes().values():
         for method in owner.getDeclaredMethods():
             if is_public(method):
@@ -61,14 +59,14 @@ def test_public_methods_use_no_internal_types(jvm: Jvm) -> None:
                     assert "io.hsmbridge" not in used, method
 
 
-def test_program_that_uses_the_whole_api_compiles_for_java_8(tmp_path: Path) -> None:
+def test_program_that_uses_the_whole_api_compiles_for_java_8(tmp_path):
     source = Path(__file__).parent / "java" / "Caller.java"
     compile_java([source], tmp_path, "-source", "8", "-target", "8", "-Xlint:-options", "-proc:none")
     assert (tmp_path / "Caller.class").exists()
 
 
 @pytest.mark.parametrize("jdk", jdks(), ids=lambda jdk: f"jdk{release(jdk)}")
-def test_program_that_uses_the_whole_api_runs(jdk: Path, unserved_home: Path, classes: Path) -> None:
+def test_program_that_uses_the_whole_api_runs(jdk, unserved_home, classes):
     home = unserved_home
     environment = {k: v for k, v in environment_of(home, jdk).items() if k not in ("HSM_USER", "HSM_PASSWORD")}
     with listening(home, {"caller": home}) as (server, client):

@@ -1,7 +1,5 @@
 """Keys that need approvals, used through the provider with a handler."""
 
-from __future__ import annotations
-
 import base64
 import json
 import threading
@@ -97,7 +95,7 @@ def approval_by(request: Any, *names: str) -> Any:
     return approval
 
 
-def test_handler_supplies_the_approvals(quorum_key: QuorumKey) -> None:
+def test_handler_supplies_the_approvals(quorum_key):
     requests: list[Any] = []
 
     def approve(request: Any) -> Any:
@@ -119,7 +117,7 @@ def test_handler_supplies_the_approvals(quorum_key: QuorumKey) -> None:
     assert quorum_key.account.session.tokens() == []
 
 
-def test_signing_without_a_handler_is_refused_with_the_remedy(quorum_key: QuorumKey) -> None:
+def test_signing_without_a_handler_is_refused_with_the_remedy(quorum_key):
     texts = ("Quorum approval is required for this operation", "QuorumApprovals", "hsmbridge.approval.file")
     with refused(SIGNATURE_ERROR, *texts) as caught:
         quorum_key.sign()
@@ -145,7 +143,7 @@ FAILURES: dict[str, tuple[Handler, str]] = {
 
 
 @pytest.mark.parametrize("failure", FAILURES)
-def test_failed_approval_refuses_the_signature(quorum_key: QuorumKey, failure: str) -> None:
+def test_failed_approval_refuses_the_signature(quorum_key, failure):
     handler, text = FAILURES[failure]
     quorum_key.set_handler(handler)
     with refused(SIGNATURE_ERROR, text) as caught:
@@ -158,7 +156,7 @@ def test_failed_approval_refuses_the_signature(quorum_key: QuorumKey, failure: s
     quorum_key.check(quorum_key.sign())
 
 
-def test_handler_that_needs_approval_itself_is_refused(quorum_key: QuorumKey) -> None:
+def test_handler_that_needs_approval_itself_is_refused(quorum_key):
     depth = 0
 
     def approve(request: Any) -> Any:
@@ -173,7 +171,7 @@ def test_handler_that_needs_approval_itself_is_refused(quorum_key: QuorumKey) ->
     assert depth == 1
 
 
-def test_threads_wait_for_each_others_approvals(quorum_key: QuorumKey) -> None:
+def test_threads_wait_for_each_others_approvals(quorum_key):
     one_at_a_time = threading.Semaphore(1)
     signatures: list[bytes] = []
 
@@ -194,14 +192,14 @@ def test_threads_wait_for_each_others_approvals(quorum_key: QuorumKey) -> None:
         quorum_key.check(signature)
 
 
-def test_other_keys_do_not_call_the_handler(quorum_key: QuorumKey) -> None:
+def test_other_keys_do_not_call_the_handler(quorum_key):
     quorum_key.set_handler(failing_handler)
     pair = generate("EC", quorum_key.account.provider)
     signature = sign(ALGORITHM, pair.getPrivate(), provider=quorum_key.account.provider)
     assert verifies(ALGORITHM, pair.getPublic(), DATA, signature, quorum_key.account.provider)
 
 
-def test_macs_use_the_handler_too(quorum_key: QuorumKey) -> None:
+def test_macs_use_the_handler_too(quorum_key):
     account = quorum_key.account
     template: Attributes = {Attribute.VALUE_LEN: 32, Attribute.LABEL: "hmac", Attribute.TOKEN: True}
     handle = account.session.generate_key(MechanismType.GENERIC_SECRET_KEY_GEN, template, NAMES, TWO)
@@ -214,7 +212,7 @@ def test_macs_use_the_handler_too(quorum_key: QuorumKey) -> None:
     account.session.destroy(handle)
 
 
-def test_wrapping_is_refused_with_the_documented_text(quorum_key: QuorumKey) -> None:
+def test_wrapping_is_refused_with_the_documented_text(quorum_key):
     provider = quorum_key.account.provider
     generator = instance("KeyGenerator", "AES", provider)
     cipher = instance("Cipher", "AESWrap/ECB/ZeroPadding", provider)
@@ -224,7 +222,7 @@ def test_wrapping_is_refused_with_the_documented_text(quorum_key: QuorumKey) -> 
     assert isinstance(caught.value.getCause(), api_exception("KeyUsageException"))
 
 
-def test_token_file_has_the_format_of_the_command_line(quorum_key: QuorumKey) -> None:
+def test_token_file_has_the_format_of_the_command_line(quorum_key):
     approval = java(f"{QUORUM}.Approval")
 
     def approve(request: Any) -> Any:
@@ -264,9 +262,7 @@ def await_token(file: Path, last: str = "") -> dict[str, Any]:
     return token
 
 
-def test_approval_file_may_have_any_usual_encoding(
-    quorum_key: QuorumKey, tmp_path: Path, capfd: pytest.CaptureFixture[str]
-) -> None:
+def test_approval_file_may_have_any_usual_encoding(quorum_key, tmp_path, capfd):
     file = tmp_path / "approval.json"
     handler = java(f"{QUORUM}.TokenFileHandler")(java("java.nio.file.Path").of(str(file)))
     java(f"{QUORUM}.QuorumApprovals").setHandler(quorum_key.account.provider, handler)
@@ -309,12 +305,12 @@ def test_approval_file_may_have_any_usual_encoding(
         ('{"version": "2.0", "approval_data": "AA==", "signatures": [{"username": "bob"}]}', '"signature" is missing'),
     ],
 )
-def test_invalid_token_file_is_refused(jvm: Jvm, text: str, wrong: str) -> None:
+def test_invalid_token_file_is_refused(jvm, text, wrong):
     with refused(IO_ERROR, wrong):
         java(f"{QUORUM}.Approval").ofTokenFile(text)
 
 
-def test_other_providers_have_no_handler(jvm: Jvm) -> None:
+def test_other_providers_have_no_handler(jvm):
     provider = java("java.security.Security").getProvider("SunJCE")
     with refused("java.lang.IllegalArgumentException", "SunJCE", "CloudHsmProvider"):
         java(f"{QUORUM}.QuorumApprovals").setHandler(provider, None)

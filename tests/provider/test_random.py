@@ -1,13 +1,11 @@
 """Random bytes of the HSM."""
 
-from __future__ import annotations
-
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pytest
 
-from provider.conftest import Jvm, new_provider
+from provider.conftest import new_provider
 from provider.jca import EXCEPTIONS, HSM, java, refused
 from provider.maps import jbytes
 
@@ -17,7 +15,7 @@ def random(provider: Any = HSM) -> Any:
 
 
 @pytest.mark.parametrize("count", [0, 1, 16, 1000, 65_536, 65_537, 1_200_000])
-def test_next_bytes_fills_the_whole_array(jvm: Jvm, count: int) -> None:
+def test_next_bytes_fills_the_whole_array(jvm, count):
     room = jbytes(bytes(count))
     random().nextBytes(room)
     content = bytes(room)
@@ -27,7 +25,7 @@ def test_next_bytes_fills_the_whole_array(jvm: Jvm, count: int) -> None:
         assert len(set(content)) > 200
 
 
-def test_seed_changes_nothing(jvm: Jvm) -> None:
+def test_seed_changes_nothing(jvm):
     drawn = set()
     for _ in range(3):
         one = random()
@@ -38,7 +36,7 @@ def test_seed_changes_nothing(jvm: Jvm) -> None:
     assert len(drawn) == 3
 
 
-def test_generator_is_thread_safe(jvm: Jvm) -> None:
+def test_generator_is_thread_safe(jvm):
     assert jvm.registered.getService("SecureRandom", "AES-CTR-DRBG").getAttribute("ThreadSafe") == "true"
     one = random()
 
@@ -49,18 +47,18 @@ def test_generator_is_thread_safe(jvm: Jvm) -> None:
         assert len(set(pool.map(draw, range(200)))) == 200
 
 
-def test_generator_is_not_serialised(jvm: Jvm) -> None:
+def test_generator_is_not_serialised(jvm):
     stream = java("java.io.ObjectOutputStream")(java("java.io.ByteArrayOutputStream")())
     with refused("java.io.NotSerializableException", "stays in the HSM"):
         stream.writeObject(random())
 
 
-def test_random_bytes_need_a_login(jvm: Jvm) -> None:
+def test_random_bytes_need_a_login(jvm):
     with refused(f"{EXCEPTIONS}.AuthenticationException", "Log in first"):
         random(new_provider()).nextInt()
 
 
-def test_default_secure_random_needs_no_login(first_provider: Any) -> None:
+def test_default_secure_random_needs_no_login(first_provider):
     source = java("java.security.SecureRandom")()
     assert source.getProvider().equals(first_provider)
     assert len({source.nextLong() for _ in range(8)}) == 8

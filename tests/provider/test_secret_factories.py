@@ -1,12 +1,9 @@
 """``SecretKeyFactory``: import from every specification, export, translation, and refusals."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest
 
-from provider.conftest import Account, Jvm
 from provider.jca import HSM, INVALID_KEY, INVALID_SPEC, instance, java, refused
 from provider.maps import all_keys, attributes, choice, clear_extraction, null
 
@@ -18,7 +15,7 @@ def secrets(algorithm: str, provider: Any = HSM) -> Any:
 
 
 @pytest.mark.parametrize("algorithm", SECRETS)
-def test_secret_keys_are_imported_from_attributes_and_specs(jvm: Jvm, algorithm: str) -> None:
+def test_secret_keys_are_imported_from_attributes_and_specs(jvm, algorithm):
     size = SECRETS[algorithm]
     value = bytes((2 * index + 1) % 256 for index in range(size))
     given = attributes(VALUE=value, LABEL="imported")
@@ -42,7 +39,7 @@ def test_secret_keys_are_imported_from_attributes_and_specs(jvm: Jvm, algorithm:
         assert secrets(algorithm).translateKey(key).equals(key)
 
 
-def test_secret_keys_of_another_kind_or_size_are_refused(jvm: Jvm, pairs: dict[str, Any]) -> None:
+def test_secret_keys_of_another_kind_or_size_are_refused(jvm, pairs):
     software = java("javax.crypto.spec.SecretKeySpec")
     for algorithm, wrong in [
         ("AES", software(bytes(24), "DESede")),
@@ -69,14 +66,14 @@ def test_secret_keys_of_another_kind_or_size_are_refused(jvm: Jvm, pairs: dict[s
         secrets("AES").getKeySpec(null("javax.crypto.SecretKey"), java("javax.crypto.spec.SecretKeySpec"))
 
 
-def test_unknown_algorithm_names_are_accepted(jvm: Jvm) -> None:
+def test_unknown_algorithm_names_are_accepted(jvm):
     key = secrets("AES").generateSecret(java("javax.crypto.spec.SecretKeySpec")(bytes(16), "RAW"))
     assert key.getAlgorithm() == "AES"
     key = secrets("GenericSecret").generateSecret(java("javax.crypto.spec.SecretKeySpec")(bytes(16), "AES"))
     assert key.getAlgorithm() == "GenericSecret"
 
 
-def test_key_may_get_another_algorithm_name_but_no_other_type(account: Account) -> None:
+def test_key_may_get_another_algorithm_name_but_no_other_type(account):
     generic = secrets("GenericSecret", account.provider).generateSecret(attributes(VALUE=bytes(20), LABEL="one"))
     named = secrets("HmacSHA1", account.provider).translateKey(generic)
     assert named.getAlgorithm() == "HmacSHA1"
@@ -88,7 +85,7 @@ def test_key_may_get_another_algorithm_name_but_no_other_type(account: Account) 
             secrets(algorithm, account.provider).translateKey(key)
 
 
-def test_refusal_does_not_show_the_value(jvm: Jvm) -> None:
+def test_refusal_does_not_show_the_value(jvm):
     value = b"a secret that must not show!!!!!!"
     with pytest.raises(java(INVALID_SPEC)) as caught:
         secrets("AES").generateSecret(attributes(VALUE=value))

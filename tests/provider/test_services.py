@@ -1,18 +1,15 @@
 """Services are found by each of their names. test_compatibility.py checks which services exist."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest
 
-from provider.conftest import Jvm
 from provider.jca import FACTORIES, HSM, java
 from provider.test_compatibility import services
 
 
 @pytest.mark.parametrize("kind", FACTORIES)
-def test_service_is_found_by_all_its_names_in_any_case(jvm: Jvm, kind: str) -> None:
+def test_service_is_found_by_all_its_names_in_any_case(jvm, kind):
     factory = java(FACTORIES[kind])
     for name, aliases in services(jvm)[kind].items():
         for spelling in (name, name.upper(), name.lower()):
@@ -26,13 +23,13 @@ def test_service_is_found_by_all_its_names_in_any_case(jvm: Jvm, kind: str) -> N
                 assert factory.getInstance(spelling, HSM).getProvider() == jvm.registered
 
 
-def test_provider_is_found_by_the_service_loader(jvm: Jvm) -> None:
+def test_provider_is_found_by_the_service_loader(jvm):
     loaders = java("java.util.ServiceLoader")
     found = [str(entry.type().getName()) for entry in loaders.load(java("java.security.Provider")).stream().toList()]
     assert "com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider" in found
 
 
-def test_registered_provider_is_the_last(jvm: Jvm) -> None:
+def test_registered_provider_is_the_last(jvm):
     providers: Any = java("java.security.Security").getProviders()
     assert providers[len(providers) - 1] == jvm.registered
     for kind in ("RSA", "EC"):

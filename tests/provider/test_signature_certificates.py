@@ -1,7 +1,5 @@
 """Certificates whose signature algorithm is known by its object identifier are verified with the provider."""
 
-from __future__ import annotations
-
 import datetime
 from typing import Any
 
@@ -12,7 +10,6 @@ from cryptography.hazmat.primitives.asymmetric import ec, ed25519, mldsa, paddin
 from cryptography.hazmat.primitives.serialization import Encoding
 from engine.keys import public_info, software_rsa
 
-from provider.conftest import Jvm
 from provider.jca import HSM, INVALID_KEY, SIGNATURE_ERROR, instance, java, refused
 
 DAY = datetime.datetime(2030, 1, 1, tzinfo=datetime.UTC)
@@ -29,7 +26,7 @@ SIGNERS: dict[str, tuple[Any, Any, Any]] = {
 
 
 @pytest.mark.parametrize("algorithm", SIGNERS)
-def test_certificate_is_verified(jvm: Jvm, pairs: dict[str, Any], algorithm: str) -> None:
+def test_certificate_is_verified(jvm, pairs, algorithm):
     make, digest, scheme = SIGNERS[algorithm]
     key = make()
     name = x509.Name([x509.NameAttribute(x509.NameOID.COMMON_NAME, algorithm)])

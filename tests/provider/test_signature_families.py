@@ -1,8 +1,5 @@
 """ECDSA in the format of IEEE P1363, EdDSA and ML-DSA. tests/wycheproof has the vectors."""
 
-from __future__ import annotations
-
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -71,7 +68,7 @@ def mldsa_pairs(jvm: Jvm) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("curve", CURVES)
-def test_p1363_signatures_have_the_length_of_the_curve(jvm: Jvm, curve: str) -> None:
+def test_p1363_signatures_have_the_length_of_the_curve(jvm, curve):
     kind, width = CURVES[curve]
     key = ec.generate_private_key(kind)
     private, public = import_pair("EC", key)
@@ -86,7 +83,7 @@ def test_p1363_signatures_have_the_length_of_the_curve(jvm: Jvm, curve: str) -> 
     assert not verifies("SHA256withECDSAinP1363Format", public, DATA, signed + b"\0", HSM)
 
 
-def test_ecdsa_accepts_parameters_only_for_the_keys_curve(pairs: dict[str, Any]) -> None:
+def test_ecdsa_accepts_parameters_only_for_the_keys_curve(pairs):
     one = signature("SHA256withECDSA", HSM)
     one.initVerify(pairs["EC"].getPublic())
     one.setParameter(pairs["EC"].getPublic().getParams())
@@ -96,7 +93,7 @@ def test_ecdsa_accepts_parameters_only_for_the_keys_curve(pairs: dict[str, Any])
         one.setParameter(java("javax.crypto.spec.IvParameterSpec")(bytes(8)))
 
 
-def test_ed25519ph_matches_pycryptodomex(jvm: Jvm) -> None:
+def test_ed25519ph_matches_pycryptodomex(jvm):
     key = ed25519.Ed25519PrivateKey.generate()
     private, public = import_pair("Ed25519", key)
     prehashed = sign("Ed25519ph", private, provider=HSM)
@@ -106,7 +103,7 @@ def test_ed25519ph_matches_pycryptodomex(jvm: Jvm) -> None:
     assert not verifies("Ed25519ph", public, DATA, key.sign(DATA), HSM)
 
 
-def test_ed448_and_other_keys_are_refused(jvm: Jvm, pairs: dict[str, Any]) -> None:
+def test_ed448_and_other_keys_are_refused(jvm, pairs):
     other = instance("KeyPairGenerator", "Ed448", "SunEC").generateKeyPair()
     for algorithm in ("Ed25519", "Ed25519ph"):
         one = signature(algorithm, HSM)
@@ -117,7 +114,7 @@ def test_ed448_and_other_keys_are_refused(jvm: Jvm, pairs: dict[str, Any]) -> No
                 one.initVerify(pair.getPublic())
 
 
-def test_eddsa_accepts_parameters_only_if_they_match_the_name(jvm: Jvm) -> None:
+def test_eddsa_accepts_parameters_only_if_they_match_the_name(jvm):
     pair = new_pair("Ed25519")
     specification = java("java.security.spec.EdDSAParameterSpec")
     for algorithm, prehash in [("Ed25519", False), ("Ed25519ph", True)]:
@@ -131,7 +128,7 @@ def test_eddsa_accepts_parameters_only_if_they_match_the_name(jvm: Jvm) -> None:
             one.setParameter(java("javax.crypto.spec.IvParameterSpec")(bytes(8)))
 
 
-def test_external_mu_has_64_bytes(mldsa_pairs: dict[str, Any]) -> None:
+def test_external_mu_has_64_bytes(mldsa_pairs):
     pair = mldsa_pairs["ML-DSA-44"]
     signed = sign("ML-DSA", pair.getPrivate(), provider=HSM)
     for length in (0, 63, 65):
@@ -141,7 +138,7 @@ def test_external_mu_has_64_bytes(mldsa_pairs: dict[str, Any]) -> None:
             verifies("ML-DSA-EXTERNAL-MU", pair.getPublic(), bytes(length), signed, HSM)
 
 
-def test_named_set_accepts_only_its_own_keys(mldsa_pairs: dict[str, Any], pairs: dict[str, Any]) -> None:
+def test_named_set_accepts_only_its_own_keys(mldsa_pairs, pairs):
     for name in MLDSA:
         one = signature(name, HSM)
         for other, pair in mldsa_pairs.items():
@@ -156,7 +153,7 @@ def test_named_set_accepts_only_its_own_keys(mldsa_pairs: dict[str, Any], pairs:
 
 
 @pytest.mark.parametrize("algorithm", ["SHA256withRSA", "SHA256withECDSA"])
-def test_algorithm_without_parameters_refuses_them_after_update(pairs: dict[str, Any], algorithm: str) -> None:
+def test_algorithm_without_parameters_refuses_them_after_update(pairs, algorithm):
     one = signature(algorithm, HSM)
     one.initSign(pairs[key_algorithm(algorithm)].getPrivate())
     one.update(DATA)
@@ -165,7 +162,7 @@ def test_algorithm_without_parameters_refuses_them_after_update(pairs: dict[str,
 
 
 @pytest.mark.parametrize("jdk", [jdk for jdk in jdks() if release(jdk) >= 24], ids=lambda jdk: f"jdk{release(jdk)}")
-def test_ml_dsa_works_with_the_jdks(home: Path, classes: Path, jdk: Path) -> None:
+def test_ml_dsa_works_with_the_jdks(home, classes, jdk):
     """JDK 24 is the first that has ML-DSA. The program also reads the parameters through ``AsymmetricKey``."""
     ran = Runner(jdk, environment_of(home, jdk)).program("-cp", str(classes), "MlDsaBothWays")
     assert (ran.returncode, ran.stderr) == (0, "")

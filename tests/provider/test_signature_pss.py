@@ -1,7 +1,5 @@
 """RSA PSS under its three names, verified by the JDK. tests/wycheproof has the vectors."""
 
-from __future__ import annotations
-
 from typing import Any
 
 import pytest
@@ -9,7 +7,6 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from wycheproof.own.signatures import HASHES
 
-from provider.conftest import Jvm
 from provider.jca import DATA, HSM, INVALID_KEY, INVALID_PARAMETER, SIGNATURE_ERROR, java, refused, signature
 from provider.maps import jbytes, null
 
@@ -42,7 +39,7 @@ def verifies(
 
 
 @pytest.mark.parametrize("algorithm", NAMED)
-def test_named_algorithms_need_no_parameters(pairs: dict[str, Any], algorithm: str) -> None:
+def test_named_algorithms_need_no_parameters(pairs, algorithm):
     pair, hash_ = pairs["RSA"], NAMED[algorithm]
     size = HASHES[hash_].digest_size
     for spelling in (algorithm, algorithm.upper()):
@@ -68,16 +65,14 @@ def test_named_algorithms_need_no_parameters(pairs: dict[str, Any], algorithm: s
     hash_=st.sampled_from(["SHA-256", "SHA-1"]),
     mgf=st.sampled_from(["SHA-1", "SHA-384"]),
 )
-def test_jdk_accepts_any_length_of_data_and_salt(
-    pairs: dict[str, Any], length: int, salt: int, hash_: str, mgf: str
-) -> None:
+def test_jdk_accepts_any_length_of_data_and_salt(pairs, length, salt, hash_, mgf):
     data = (DATA * (length // len(DATA) + 1))[:length]
     pair, parameters = pairs["RSA"], pss(hash_, salt, mgf)
     signed = sign(pair.getPrivate(), data, parameters)
     assert verifies(pair.getPublic(), data, signed, parameters, "SunRsaSign")
 
 
-def test_parameters_may_change_between_signatures(pairs: dict[str, Any]) -> None:
+def test_parameters_may_change_between_signatures(pairs):
     pair = pairs["RSA"]
     one = signature("1.2.840.113549.1.1.10", HSM)
     assert one.getParameters() is None
@@ -103,14 +98,14 @@ def test_parameters_may_change_between_signatures(pairs: dict[str, Any]) -> None
     assert specification.getSaltLength() == 10
 
 
-def test_byte_buffer_without_parameters_is_refused(pairs: dict[str, Any]) -> None:
+def test_byte_buffer_without_parameters_is_refused(pairs):
     one = signature("RSASSA-PSS", HSM)
     one.initSign(pairs["RSA"].getPrivate())
     with refused("java.security.ProviderException", "Parameters required"):
         one.update(java("java.nio.ByteBuffer").wrap(jbytes(DATA)))
 
 
-def test_invalid_parameters_are_refused(jvm: Jvm) -> None:
+def test_invalid_parameters_are_refused(jvm):
     one = signature("RSASSA-PSS", HSM)
     mask = java("java.security.spec.MGF1ParameterSpec").SHA256
     specification = java("java.security.spec.PSSParameterSpec")
@@ -129,7 +124,7 @@ def test_invalid_parameters_are_refused(jvm: Jvm) -> None:
     assert one.getParameters() is None
 
 
-def test_salt_too_long_for_the_key_is_refused(pairs: dict[str, Any]) -> None:
+def test_salt_too_long_for_the_key_is_refused(pairs):
     one = signature("RSASSA-PSS", HSM)
     one.setParameter(pss("SHA-256", 223))
     for initialise, half in ((one.initSign, pairs["RSA"].getPrivate()), (one.initVerify, pairs["RSA"].getPublic())):

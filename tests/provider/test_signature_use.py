@@ -1,14 +1,10 @@
 """The states of a ``Signature``, and its refusals."""
 
-from __future__ import annotations
-
-from collections.abc import Callable
 from typing import Any
 
 import jpype
 import pytest
 
-from provider.conftest import Account
 from provider.jca import (
     DATA,
     HSM,
@@ -51,7 +47,7 @@ def update_from_direct_buffer(object_: Any) -> None:
 
 @raw_and_hashed
 @pytest.mark.parametrize("update", [update_by_byte, update_from_array_parts, update_from_direct_buffer])
-def test_data_may_come_in_any_form(pairs: dict[str, Any], algorithm: str, update: Callable[[Any], None]) -> None:
+def test_data_may_come_in_any_form(pairs, algorithm, update):
     pair = pairs[key_algorithm(algorithm)]
     one = signature(algorithm, HSM)
     one.initSign(pair.getPrivate())
@@ -64,7 +60,7 @@ def test_data_may_come_in_any_form(pairs: dict[str, Any], algorithm: str, update
 
 
 @pytest.mark.parametrize("algorithm", ["SHA512withRSA", "SHA512withECDSA"])
-def test_hashed_data_may_be_of_any_size(pairs: dict[str, Any], algorithm: str) -> None:
+def test_hashed_data_may_be_of_any_size(pairs, algorithm):
     pair = pairs[key_algorithm(algorithm)]
     for data in (b"", bytes(3_000_000)):
         signed = sign(algorithm, pair.getPrivate(), data, HSM)
@@ -75,7 +71,7 @@ def test_hashed_data_may_be_of_any_size(pairs: dict[str, Any], algorithm: str) -
 
 
 @raw_and_hashed
-def test_signature_object_can_be_reused(pairs: dict[str, Any], algorithm: str) -> None:
+def test_signature_object_can_be_reused(pairs, algorithm):
     pair = pairs[key_algorithm(algorithm)]
     one = signature(algorithm, HSM)
     one.initSign(pair.getPrivate())
@@ -94,7 +90,7 @@ def test_signature_object_can_be_reused(pairs: dict[str, Any], algorithm: str) -
 
 
 @both_keys
-def test_wrong_signature_is_false_and_malformed_one_raises(pairs: dict[str, Any], algorithm: str) -> None:
+def test_wrong_signature_is_false_and_malformed_one_raises(pairs, algorithm):
     pair = pairs[key_algorithm(algorithm)]
     signed = sign(algorithm, pair.getPrivate(), provider=HSM)
     flipped = signed[:-1] + bytes([signed[-1] ^ 1])
@@ -106,7 +102,7 @@ def test_wrong_signature_is_false_and_malformed_one_raises(pairs: dict[str, Any]
 
 
 @both_keys
-def test_init_recovers_after_a_failure(pairs: dict[str, Any], algorithm: str) -> None:
+def test_init_recovers_after_a_failure(pairs, algorithm):
     pair = pairs[key_algorithm(algorithm)]
     one = signature(algorithm, HSM)
     with refused(SIGNATURE_ERROR):
@@ -123,9 +119,7 @@ def test_init_recovers_after_a_failure(pairs: dict[str, Any], algorithm: str) ->
 
 
 @both_keys
-def test_software_key_is_imported_while_in_use(
-    account: Account, software_pairs: dict[str, Any], algorithm: str
-) -> None:
+def test_software_key_is_imported_while_in_use(account, software_pairs, algorithm):
     pair = software_pairs[key_algorithm(algorithm)]
     one = signature(algorithm, account.provider)
     one.initSign(pair.getPrivate())
@@ -143,7 +137,7 @@ def test_software_key_is_imported_while_in_use(
 
 
 @raw_and_hashed
-def test_keys_of_another_kind_are_refused(pairs: dict[str, Any], algorithm: str) -> None:
+def test_keys_of_another_kind_are_refused(pairs, algorithm):
     other = pairs["EC" if key_algorithm(algorithm) == "RSA" else "RSA"]
     one = signature(algorithm, HSM)
     with refused(INVALID_KEY, f"needs a key for {key_algorithm(algorithm)}"):
@@ -155,7 +149,7 @@ def test_keys_of_another_kind_are_refused(pairs: dict[str, Any], algorithm: str)
         one.initVerify(null)
 
 
-def test_raw_ecdsa_accepts_at_most_64_bytes(pairs: dict[str, Any]) -> None:
+def test_raw_ecdsa_accepts_at_most_64_bytes(pairs):
     one = signature("NONEwithECDSA", HSM)
     one.initSign(pairs["EC"].getPrivate())
     one.update(bytes(65))

@@ -1,8 +1,5 @@
 """Login with system credentials, in Java programs that have a JVM of their own."""
 
-from __future__ import annotations
-
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -33,9 +30,7 @@ def labels_of(hsm: Hsm, name: str) -> list[object]:
     return [session.attributes(handle)[Attribute.LABEL] for handle in session.find({})]
 
 
-def test_environment_logs_in_and_explicit_login_is_unavailable(
-    home: Path, classes: Path, open_hsm: Callable[[], Hsm]
-) -> None:
+def test_environment_logs_in_and_explicit_login_is_unavailable(home, classes, open_hsm):
     """A user without a password in the system properties does not count."""
     runner = Runner(find_jdk(), environment_of(home, find_jdk()))
     lines = run(runner, classes, "-DHSM_USER=bob", "Login", "login", "logout", "new", "new", "keep=by alice")
@@ -52,7 +47,7 @@ def test_environment_logs_in_and_explicit_login_is_unavailable(
     assert labels_of(open_hsm(), "bob") == []
 
 
-def test_system_properties_override_the_environment(home: Path, classes: Path, open_hsm: Callable[[], Hsm]) -> None:
+def test_system_properties_override_the_environment(home, classes, open_hsm):
     runner = Runner(find_jdk(), environment_of(home, find_jdk()))
     properties = ["-DHSM_USER=bob", f"-DHSM_PASSWORD={PASSWORDS['bob'].decode()}"]
     assert run(runner, classes, *properties, "Login", "keep=by bob", "login") == [
@@ -63,7 +58,7 @@ def test_system_properties_override_the_environment(home: Path, classes: Path, o
     assert labels_of(open_hsm(), "bob") == ["by bob"]
 
 
-def test_wrong_properties_fail_in_the_constructor(home: Path, classes: Path) -> None:
+def test_wrong_properties_fail_in_the_constructor(home, classes):
     environment = environment_of(home, find_jdk())
     del environment["HSM_USER"], environment["HSM_PASSWORD"]
     steps = ["keep=early", "user=alice", "password=wrong-password", "new"]
@@ -75,9 +70,7 @@ def test_wrong_properties_fail_in_the_constructor(home: Path, classes: Path) -> 
 
 
 @pytest.mark.in_process("a host's registered provider shares its session with the first one that a program makes")
-def test_credentials_set_by_a_program_also_log_in_the_registered_provider(
-    home: Path, classes: Path, open_hsm: Callable[[], Hsm]
-) -> None:
+def test_credentials_set_by_a_program_also_log_in_the_registered_provider(home, classes, open_hsm):
     environment = environment_of(home, find_jdk())
     password = environment.pop("HSM_PASSWORD")
     runner = Runner(find_jdk(), {**environment, "SECRET": password})

@@ -1,7 +1,5 @@
 """TLS 1.2 and 1.3 with RSA and EC keys in the HSM: between Java sockets and with openssl, both sides certified."""
 
-from __future__ import annotations
-
 import re
 import select
 import subprocess
@@ -93,19 +91,19 @@ def openssl(program: Program, *arguments: str) -> subprocess.Popen[str]:
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 @pytest.mark.parametrize(("server", "client"), [("RSA", "RSA"), ("RSA", "EC"), ("EC", "RSA"), ("EC", "EC")])
-def test_java_talks_to_java(program: Program, protocol: str, server: str, client: str) -> None:
+def test_java_talks_to_java(program, protocol, server, client):
     output = program.ask("talk", protocol, f"{server}-server", f"{client}-client")
     assert output == f"hello {protocol} CN={server}-server | {protocol} CN={client}-client"
 
 
-def test_server_may_have_an_ed25519_key(program: Program) -> None:
+def test_server_may_have_an_ed25519_key(program):
     output = program.ask("talk", "TLSv1.3", "Ed25519-server", "EC-client")
     assert output == "hello TLSv1.3 CN=Ed25519-server | TLSv1.3 CN=EC-client"
 
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 @pytest.mark.parametrize("server", ["RSA", "EC"])
-def test_openssl_talks_to_java(program: Program, protocol: str, server: str) -> None:
+def test_openssl_talks_to_java(program, protocol, server):
     program.send("serve", protocol, f"{server}-server")
     client = openssl(
         program, "s_client", "-connect", f"127.0.0.1:{program.line()}", "-verify_ip", "127.0.0.1",
@@ -121,7 +119,7 @@ def test_openssl_talks_to_java(program: Program, protocol: str, server: str) -> 
 
 @pytest.mark.parametrize("protocol", PROTOCOLS)
 @pytest.mark.parametrize("client", ["RSA", "EC"])
-def test_java_talks_to_openssl(program: Program, protocol: str, client: str) -> None:
+def test_java_talks_to_openssl(program, protocol, client):
     server = openssl(
         program, "s_server", "-accept", "127.0.0.1:0", "-cert", "RSA-peer.pem", "-key", "RSA-peer.pem",
         "-Verify", "1", PROTOCOLS[protocol], "-rev", "-naccept", "1",
@@ -134,7 +132,7 @@ def test_java_talks_to_openssl(program: Program, protocol: str, client: str) -> 
     assert f"depth=0 CN={client}-client" in output
 
 
-def test_client_without_a_certificate_is_refused(program: Program) -> None:
+def test_client_without_a_certificate_is_refused(program):
     program.send("serve", "TLSv1.2", "EC-server")
     client = openssl(program, "s_client", "-connect", f"127.0.0.1:{program.line()}", "-tls1_2")
     output, _ = client.communicate("hello\n", timeout=30)
@@ -142,7 +140,7 @@ def test_client_without_a_certificate_is_refused(program: Program) -> None:
     assert HANDSHAKE.fullmatch(program.line())
 
 
-def test_certificate_of_another_key_is_refused_before_any_handshake(program: Program) -> None:
+def test_certificate_of_another_key_is_refused_before_any_handshake(program):
     own = (program.folder / "EC-server.der").read_bytes()
     (program.folder / "EC-server.der").write_bytes((program.folder / "EC-client.der").read_bytes())
     try:
@@ -153,9 +151,7 @@ def test_certificate_of_another_key_is_refused_before_any_handshake(program: Pro
 
 
 @pytest.mark.parametrize("jdk", jdks(), ids=lambda jdk: f"jdk{release(jdk)}")
-def test_tls_leaves_no_other_keys_in_the_hsm_if_the_provider_comes_first(
-    jdk: Path, pristine_home: Path, classes: Path, tmp_path: Path
-) -> None:
+def test_tls_leaves_no_other_keys_in_the_hsm_if_the_provider_comes_first(jdk, pristine_home, classes, tmp_path):
     """Temporary keys, the peer's keys, software keys and the keys of tickets: none of them is left in the HSM."""
     groups = [["-groups", group] for group in ("P-256", "P-384", "P-521", "X25519", "X448", "ffdhe2048")]
     suites = [["-cipher", suite] for suite in ("AES128-GCM-SHA256", "ECDHE-RSA-AES256-SHA384")]

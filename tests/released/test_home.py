@@ -6,7 +6,6 @@ import sqlite3
 from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
-from typing import Any
 
 import pytest
 from cli.command import ALICE, answer, run
@@ -22,7 +21,6 @@ from bridge.cluster import Cluster, members
 from bridge.engine import Attribute, Hsm, MechanismType, ReturnCode, Role, Session
 from bridge.engine.quorum import Approval, Service, Signature
 from bridge.store import open_home, read_audit, verify_audit
-from released.conftest import Package
 
 DIGEST = hashlib.sha256(b"hsmbridge").digest()
 
@@ -44,7 +42,7 @@ def find_by_label(session: Session, label: str, **more: object) -> int:
     return handle
 
 
-def test_keys_are_unchanged(session: Session, facts: Any) -> None:
+def test_keys_are_unchanged(session, facts):
     found = {
         str(handle): {
             "owner": info.owner,
@@ -59,14 +57,14 @@ def test_keys_are_unchanged(session: Session, facts: Any) -> None:
     assert found == facts["keys"]
 
 
-def test_keys_give_the_same_results(session: Session, facts: Any) -> None:
+def test_keys_give_the_same_results(session, facts):
     public, private = (find_by_label(session, "ec", CLASS=number) for number in (2, 3))
     for signature in (bytes.fromhex(facts["ecdsa"]), session.sign(private, MechanismType.ECDSA, DIGEST)):
         session.verify(public, MechanismType.ECDSA, DIGEST, signature)
     assert session.encrypt(find_by_label(session, "aes"), MechanismType.AES_ECB, bytes(16)).hex() == facts["ecb"]
 
 
-def test_users_settings_and_serial_number_are_unchanged(hsm: Hsm, admin: Session, facts: Any) -> None:
+def test_users_settings_and_serial_number_are_unchanged(hsm, admin, facts):
     users = [[value if isinstance(value, int) else str(value) for value in user] for user in hsm.open_session().users()]
     # The admin has logged in since then, and nobody else.
     assert users == facts["users"]
@@ -81,7 +79,7 @@ def test_users_settings_and_serial_number_are_unchanged(hsm: Hsm, admin: Session
     assert admin.lineage.hex() == facts["lineage"]
 
 
-def test_approvals_and_second_factor_still_work(hsm: Hsm, admin: Session, released: Path) -> None:
+def test_approvals_and_second_factor_still_work(hsm, admin, released):
     key = load_pem_private_key((released / "approver.pem").read_bytes(), None)
     assert isinstance(key, RSAPrivateKey)
 
@@ -101,7 +99,7 @@ def test_approvals_and_second_factor_still_work(hsm: Hsm, admin: Session, releas
     admin.create_user(Role.CRYPTO_USER, "dave", b"dave-password", Approval(data, tuple(approvals)))
 
 
-def test_masked_objects_open(hsm: Hsm, session: Session, released: Path) -> None:
+def test_masked_objects_open(hsm, session, released):
     masked = (released / "aes.masked").read_bytes()
     with refused(ReturnCode.ACTION_PROHIBITED):
         session.insert_masked(masked)
@@ -113,7 +111,7 @@ def test_masked_objects_open(hsm: Hsm, session: Session, released: Path) -> None
     assert hsm.masker.unmask((released / "bob.masked").read_bytes()).name == "bob"
 
 
-def test_separately_migrated_copies_stay_clones(released: Path) -> None:
+def test_separately_migrated_copies_stay_clones(released):
     shutil.copytree(released / "home", released / "copy")
     clones = [open_home(released / name) for name in ("home", "copy")]
     here, there = (log_in(clone, "alice") for clone in clones)
@@ -124,7 +122,7 @@ def test_separately_migrated_copies_stay_clones(released: Path) -> None:
         clone.close()
 
 
-def test_audit_log_continues(released: Path, facts: Any) -> None:
+def test_audit_log_continues(released, facts):
     home = released / "home"
     before = list(read_audit(home))
     assert len(before) == facts["audit"]
@@ -135,7 +133,7 @@ def test_audit_log_continues(released: Path, facts: Any) -> None:
     assert list(read_audit(home))[: len(before)] == before
 
 
-def test_files_of_the_released_commands_are_read(released: Path) -> None:
+def test_files_of_the_released_commands_are_read(released):
     home = released / "home"
     clients = answer(run(home, {}, "certs", "list"))["clients"]
     assert {client["name"]: client["revoked"] is None for client in clients} == {"app": True, "gone": False}
@@ -148,7 +146,7 @@ def test_files_of_the_released_commands_are_read(released: Path) -> None:
 
 
 @pytest.mark.parametrize("table", ["settings", "tokens", "users", "objects"])
-def test_lowered_schema_version_does_not_hide_removed_records(released: Path, table: str) -> None:
+def test_lowered_schema_version_does_not_hide_removed_records(released, table):
     """Otherwise a removed table would bring the defaults back."""
     with closing(sqlite3.connect(released / "home" / "hsm.db")) as connection, connection:
         connection.execute("UPDATE schema_version SET version = 1")
@@ -157,7 +155,7 @@ def test_lowered_schema_version_does_not_hide_removed_records(released: Path, ta
         open_home(released / "home")
 
 
-def test_home_is_not_migrated_while_the_released_version_has_it_open(released: Path, package: Package) -> None:
+def test_home_is_not_migrated_while_the_released_version_has_it_open(released, package):
     home = released / "home"
     program = (
         "import sys; from pathlib import Path; from bridge.engine import Role; from bridge.store import open_home\n"
@@ -173,7 +171,7 @@ def test_home_is_not_migrated_while_the_released_version_has_it_open(released: P
     open_home(home).close()
 
 
-def test_read_only_home_opens_without_migration(released: Path, facts: Any, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_read_only_home_opens_without_migration(released, facts, monkeypatch):
     home = released / "home"
     before = (home / "hsm.db").read_bytes()
     monkeypatch.setattr("bridge.store.sqlite.is_read_only", lambda path: True)
@@ -185,13 +183,13 @@ def test_read_only_home_opens_without_migration(released: Path, facts: Any, monk
     assert (home / "hsm.db").read_bytes() == before
 
 
-def test_serial_number_is_listed_without_a_login(released: Path, facts: Any) -> None:
+def test_serial_number_is_listed_without_a_login(released, facts):
     with closing(Cluster(released / "home")) as cluster:
         (member,) = members.members(cluster)
     assert member.serial.hex().upper() == facts["serial"]
 
 
-def test_home_can_become_a_cluster(released: Path) -> None:
+def test_home_can_become_a_cluster(released):
     with closing(Cluster(released / "home")) as cluster:
         members.add(cluster)
         one, two = cluster.reachable_hsms()

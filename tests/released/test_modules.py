@@ -31,12 +31,12 @@ def module(
 
 
 @pytest.mark.parametrize("topic", ["digests", "threads"])
-def test_c_program_works(module: Module, tmp_path: Path, topic: str) -> None:
+def test_c_program_works(module, tmp_path, topic):
     subprocess.run([*CC, PROGRAMS / f"{topic}.c", "-o", tmp_path / topic, "-ldl"], check=True)
     assert module.run(*module.arguments(tmp_path / topic)) == ""
 
 
-def test_token_info_equals_the_current_modules(module: Module, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_token_info_equals_the_current_modules(module, tmp_path, monkeypatch):
     for name, value in module.environment.items():
         monkeypatch.setenv(name, value)
     infos = []

@@ -13,7 +13,6 @@ from server.daemon import PATIENCE, Daemon, serving
 from store.tampering import execute
 
 from bridge.store.schema import VERSION
-from released.conftest import Package
 
 COMMAND = "import sys; from bridge.cli import main; sys.argv[0] = 'hsmbridge'; sys.exit(main())"
 CLIENT = """
@@ -49,7 +48,7 @@ def daemon(released: Path) -> Iterator[Daemon]:
         yield daemon
 
 
-def test_the_jar_of_the_released_version_works(daemon: Daemon, package: Package, tmp_path: Path) -> None:
+def test_the_jar_of_the_released_version_works(daemon, package, tmp_path):
     facts = ("EcdsaSignatureIsDer", "GcmIgnoresTheIv", "HmacOfTooMuch", "TwoKeysWithOneLabel")
     options = ("--yes", "--out", tmp_path / "facts.md", "--only", *facts)
     command = (sys.executable, RUN, "--jar", package.jar, *options)
@@ -57,7 +56,7 @@ def test_the_jar_of_the_released_version_works(daemon: Daemon, package: Package,
     assert ran.returncode == 0, ran.stdout
 
 
-def test_the_client_in_python_of_the_released_version_works(daemon: Daemon, package: Package) -> None:
+def test_the_client_in_python_of_the_released_version_works(daemon, package):
     with package.start(CLIENT, package.folder, daemon.socket) as process:
         assert process.communicate()[0].splitlines() == [
             "alice y 7",
@@ -66,7 +65,7 @@ def test_the_client_in_python_of_the_released_version_works(daemon: Daemon, pack
         ]
 
 
-def test_current_daemon_replaces_a_released_one_that_started_on_demand(released: Path, package: Package) -> None:
+def test_current_daemon_replaces_a_released_one_that_started_on_demand(released, package):
     home = released / "home"
     with package.start(COMMAND, "serve", "--on-demand", HSMBRIDGE_HOME=str(home)) as old:
         assert old.wait(PATIENCE) == 0
@@ -80,7 +79,7 @@ def test_current_daemon_replaces_a_released_one_that_started_on_demand(released:
         assert process(home, {}, "serve", "--stop").returncode == 0
 
 
-def test_commands_work_with_a_daemon_of_the_released_version(released: Path, package: Package) -> None:
+def test_commands_work_with_a_daemon_of_the_released_version(released, package):
     """It lacks the methods for the coverage of keys and trust anchors, and shares no key while it unwraps."""
     home = released / "home"
     there = {**ADMIN, **ALICE, "HSMBRIDGE_ENDPOINT": f"unix:{home}/engine.sock"}

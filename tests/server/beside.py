@@ -3,8 +3,6 @@
 `python tests/server/beside.py [HSMBRIDGE …]` measures this checkout, in turns with the commands of other ones.
 """
 
-from __future__ import annotations
-
 import multiprocessing
 import secrets
 import subprocess

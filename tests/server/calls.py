@@ -1,7 +1,5 @@
 """The argument types of every method of the protocol, and one valid call of each."""
 
-from __future__ import annotations
-
 import struct
 from collections.abc import Mapping
 

@@ -1,7 +1,5 @@
 """Daemons as real processes, and probes for processes."""
 
-from __future__ import annotations
-
 import json
 import os
 import re

@@ -1,7 +1,5 @@
 """A daemon that listens on TLS, and valid and invalid certificates for its clients."""
 
-from __future__ import annotations
-
 import datetime
 import ssl
 from collections.abc import Iterator

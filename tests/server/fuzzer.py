@@ -1,7 +1,5 @@
 """Sends a daemon unexpected frames, as fast as it reads them."""
 
-from __future__ import annotations
-
 import random
 import struct
 from collections import Counter

@@ -1,7 +1,5 @@
 """The Java client in a JVM of its own, driven over pipes, and a fake daemon for it."""
 
-from __future__ import annotations
-
 import itertools
 import os
 import socket

@@ -1,7 +1,5 @@
 """A bystander that signs over one connection, and must not be disturbed by the test."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor

@@ -1,10 +1,7 @@
 """A server in the background reports why it could not start."""
 
-from __future__ import annotations
-
 import errno
 import os
-from pathlib import Path
 
 import pytest
 
@@ -21,7 +18,7 @@ from bridge.server.background import run_in_background
     ],
     ids=["disk", "refusal", "defect"],
 )
-def test_the_caller_gets_the_reason_of_a_failed_start(tmp_path: Path, error: Exception, message: str) -> None:
+def test_the_caller_gets_the_reason_of_a_failed_start(tmp_path, error, message):
     """Through a pipe, because the log may not be writable."""
 
     def run(*_: object) -> None:

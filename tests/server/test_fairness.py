@@ -1,14 +1,11 @@
 """One client's load, silence or sudden end does not hold up the others."""
 
-from __future__ import annotations
-
 import select
 import socket
 import sqlite3
 import struct
 import time
 from contextlib import ExitStack, closing, suppress
-from pathlib import Path
 
 import pytest
 
@@ -28,7 +25,7 @@ def slow_key(shared: Daemon) -> int:
         return int(key)
 
 
-def test_a_long_pipeline_does_not_starve_others(shared: Daemon, slow_key: int) -> None:
+def test_a_long_pipeline_does_not_starve_others(shared, slow_key):
     with shared.alice() as greedy, shared.alice() as other:
         many = 150
         began = time.perf_counter()
@@ -42,7 +39,7 @@ def test_a_long_pipeline_does_not_starve_others(shared: Daemon, slow_key: int) -
         assert in_time < (time.perf_counter() - began) / 2
 
 
-def test_a_client_that_does_not_read_is_not_read_from(daemon: Daemon) -> None:
+def test_a_client_that_does_not_read_is_not_read_from(daemon):
     with daemon.alice() as deaf, undisturbed_signer(daemon):
         before = memory(daemon.server())
         deaf.socket.settimeout(1)
@@ -52,7 +49,7 @@ def test_a_client_that_does_not_read_is_not_read_from(daemon: Daemon) -> None:
         assert memory(daemon.server()) - before < 32 << 20
 
 
-def test_key_generation_does_not_block_others(shared: Daemon) -> None:
+def test_key_generation_does_not_block_others(shared):
     with ExitStack() as stack:
         makers = [stack.enter_context(shared.alice()) for _ in range(6)]
         for maker in makers:
@@ -65,7 +62,7 @@ def test_key_generation_does_not_block_others(shared: Daemon) -> None:
         assert in_time < (time.perf_counter() - began) / 2
 
 
-def test_a_refusal_that_cannot_be_recorded_does_not_block_others(shared: Daemon) -> None:
+def test_a_refusal_that_cannot_be_recorded_does_not_block_others(shared):
     """The refusal is recorded before it is answered, and that waits for the database's lock."""
     with shared.alice() as signer, shared.peer() as stranger, shared.alice() as refused:
         _, key = signer.call("generateKeyPair", M.EC_KEY_PAIR_GEN, PAIR, {})
@@ -82,7 +79,7 @@ def test_a_refusal_that_cannot_be_recorded_does_not_block_others(shared: Daemon)
         assert refused.receive()[1] == ReturnCode.OBJECT_HANDLE_INVALID
 
 
-def test_a_burst_of_connections_is_served(shared: Daemon, slow_key: int) -> None:
+def test_a_burst_of_connections_is_served(shared, slow_key):
     with ExitStack() as stack:
         busy = stack.enter_context(shared.alice())
         busy.socket.sendall(frame(1, "sign", slow_key, M.RSA_PKCS, None, bytes(32)) * 100)
@@ -91,7 +88,7 @@ def test_a_burst_of_connections_is_served(shared: Daemon, slow_key: int) -> None
             assert peer.hello()["protocol"] == 1
 
 
-def test_peers_that_vanish_or_ignore_a_refusal_do_not_block_others(daemon: Daemon) -> None:
+def test_peers_that_vanish_or_ignore_a_refusal_do_not_block_others(daemon):
     with ExitStack() as stack:
         for number in range(300):
             with Peer.unix(daemon.socket) as peer:
@@ -103,7 +100,7 @@ def test_peers_that_vanish_or_ignore_a_refusal_do_not_block_others(daemon: Daemo
         assert stack.enter_context(daemon.alice()).call("random", 1)
 
 
-def test_half_open_connections_time_out(pristine_home: Path) -> None:
+def test_half_open_connections_time_out(pristine_home):
     """Also if the peer sends, or reads, a few bytes now and then."""
     hello = frame(1, "hello", [1], {})
     with running(pristine_home, "--timeout", "3") as daemon, ExitStack() as stack:

@@ -1,7 +1,5 @@
 """Injected faults in a running daemon."""
 
-from __future__ import annotations
-
 from contextlib import closing
 
 from conftest import PASSWORDS
@@ -21,7 +19,7 @@ def inject(daemon: Daemon, **faults: object) -> None:
         order(cluster, **Order(**faults))
 
 
-def test_the_daemon_retries_for_c_programs_only(shared: Daemon) -> None:
+def test_the_daemon_retries_for_c_programs_only(shared):
     """The provider retries throttled operations itself."""
     with shared.alice() as java, shared.peer(interface="pkcs11") as program:
         program.call("login", 1, CKU_USER, b"alice:" + PASSWORDS["alice"])
@@ -35,7 +33,7 @@ def test_the_daemon_retries_for_c_programs_only(shared: Daemon) -> None:
         inject(shared)
 
 
-def test_beginning_an_operation_does_not_use_up_a_fault(shared: Daemon) -> None:
+def test_beginning_an_operation_does_not_use_up_a_fault(shared):
     with shared.alice() as java, shared.peer(interface="pkcs11") as program:
         key = java.call("generateKey", MechanismType.AES_KEY_GEN, {"VALUE_LEN": 16, "TOKEN": True})
         program.call("login", 1, CKU_USER, b"alice:" + PASSWORDS["alice"])
@@ -46,7 +44,7 @@ def test_beginning_an_operation_does_not_use_up_a_fault(shared: Daemon) -> None:
         inject(shared)
 
 
-def test_long_requests_are_refused_like_short_ones(shared: Daemon) -> None:
+def test_long_requests_are_refused_like_short_ones(shared):
     """They need a login, which the daemon checks without asking the HSM."""
     with shared.alice() as peer:
         inject(shared, unreachable=True)

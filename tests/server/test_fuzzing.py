@@ -1,7 +1,5 @@
 """Thousands of random, truncated and oversized frames: the daemon neither dies nor grows, and others do not notice."""
 
-from __future__ import annotations
-
 import os
 import time
 
@@ -32,7 +30,7 @@ def fuzz(daemon: Daemon, count: int, seed: int) -> Fuzzer:
     return fuzzer
 
 
-def test_fuzzed_frames_do_no_harm(daemon: Daemon) -> None:
+def test_fuzzed_frames_do_no_harm(daemon):
     """The suite repeats the same frames; the soak test seeks new ones."""
     fuzzer = fuzz(daemon, 2_000, int(os.environ.get("HSMBRIDGE_SEED", "1")))
     # The frames reach deep: many are right, many are refused for many reasons, many end the connection.
@@ -41,7 +39,7 @@ def test_fuzzed_frames_do_no_harm(daemon: Daemon) -> None:
     assert fuzzer.answers[7] > 140
 
 
-def test_valid_requests_leak_no_memory(daemon: Daemon) -> None:
+def test_valid_requests_leak_no_memory(daemon):
     with daemon.alice() as peer:
         server = daemon.server()
         _, private = peer.call("generateKeyPair", M.EC_KEY_PAIR_GEN, PAIR, {})
@@ -62,5 +60,5 @@ def test_valid_requests_leak_no_memory(daemon: Daemon) -> None:
 
 @pytest.mark.soak
 @pytest.mark.timeout(1800)
-def test_a_million_fuzzed_frames_do_no_harm(daemon: Daemon) -> None:
+def test_a_million_fuzzed_frames_do_no_harm(daemon):
     fuzz(daemon, 1_000_000, SEED)

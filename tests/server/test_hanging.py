@@ -1,7 +1,5 @@
 """A daemon's processes may hang: suspended, in a debugger, or on a machine that swaps."""
 
-from __future__ import annotations
-
 import os
 import signal
 import subprocess
@@ -17,10 +15,10 @@ from engine.keys import refused
 from bridge.engine import ReturnCode
 from bridge.server.client import connect
 from bridge.server.supervisor import Health
-from server.daemon import Daemon, is_alive, until, with_constants
+from server.daemon import is_alive, until, with_constants
 
 
-def test_a_suspended_serving_process_is_replaced(pristine_home: Path) -> None:
+def test_a_suspended_serving_process_is_replaced(pristine_home):
     constants = "supervisor._CHECK_SECONDS, server._CHECK_SECONDS = 0.4, 0.05"
     with with_constants(pristine_home, constants=constants) as daemon, closing(connect(f"unix:{daemon.socket}")) as old:
         os.kill(daemon.server(), signal.SIGSTOP)
@@ -32,7 +30,7 @@ def test_a_suspended_serving_process_is_replaced(pristine_home: Path) -> None:
         assert "hangs and is killed" in daemon.errors.read_text()
 
 
-def test_a_suspended_daemon_can_be_stopped(daemon: Daemon) -> None:
+def test_a_suspended_daemon_can_be_stopped(daemon):
     pids = daemon.pids()
     daemon.process.send_signal(signal.SIGSTOP)
     assert process(daemon.home, ALICE, "serve", "--stop").returncode == 0
@@ -41,7 +39,7 @@ def test_a_suspended_daemon_can_be_stopped(daemon: Daemon) -> None:
     until(lambda: not any(map(is_alive, pids)), "the serving process ends")
 
 
-def test_a_busy_process_does_not_count_as_hanging() -> None:
+def test_a_busy_process_does_not_count_as_hanging():
     with subprocess.Popen([sys.executable, "-S", "-c", "while True: pass"]) as spinning:
         try:
             health = Health(spinning.pid)
@@ -56,7 +54,7 @@ def test_a_busy_process_does_not_count_as_hanging() -> None:
 
 
 @pytest.mark.skipif(sys.platform != "linux", reason="only Linux shows waiting for the disk")
-def test_a_process_that_waits_for_the_disk_does_not_count_as_hanging() -> None:
+def test_a_process_that_waits_for_the_disk_does_not_count_as_hanging():
     # The parent of a vfork(2) waits in the same way.
     waits = "import ctypes, os, time; ctypes.CDLL(None).vfork() or time.sleep(3) or os._exit(0)"
     with subprocess.Popen([sys.executable, "-S", "-c", waits]) as waiting:

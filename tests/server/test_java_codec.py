@@ -1,7 +1,5 @@
 """The jar's MessagePack against Python's, in both directions, and against invalid bytes."""
 
-from __future__ import annotations
-
 import re
 import struct
 
@@ -34,13 +32,13 @@ def assert_refused(client: Shell, kind: str, message: bytes, text: str = "") -> 
 
 @QUICK
 @given(template=TEMPLATES, number=NUMBERS, numbers=st.lists(NUMBERS, max_size=70))
-def test_values_survive_a_round_trip(client: Shell, template: object, number: int, numbers: list[int]) -> None:
+def test_values_survive_a_round_trip(client, template, number, numbers):
     for kind, value in {"template": template, "number": number, "numbers": numbers}.items():
         assert_round_trip(client, kind, value)
 
 
 @pytest.mark.parametrize("edge", [0, 2**7, 2**8, 2**15, 2**16, 2**31, 2**32, 2**63, -32, -(2**7), -(2**15), -(2**31)])
-def test_numbers_at_the_edges_of_their_forms_are_read(client: Shell, edge: int) -> None:
+def test_numbers_at_the_edges_of_their_forms_are_read(client, edge):
     for number in (edge - 1, edge, edge + 1):
         if number < 2**63:
             assert_round_trip(client, "number", number)
@@ -49,7 +47,7 @@ def test_numbers_at_the_edges_of_their_forms_are_read(client: Shell, edge: int) 
 
 
 @pytest.mark.parametrize("size", [0, 1, 15, 16, 31, 32, 255, 256, 65_535, 65_536, 1_044_480])
-def test_every_size_has_its_header(client: Shell, size: int) -> None:
+def test_every_size_has_its_header(client, size):
     assert_round_trip(client, "bytes", bytes(size))
     assert_round_trip(client, "text", "ü" * (size // 2))
     if size <= 65_536:
@@ -78,18 +76,18 @@ def test_every_size_has_its_header(client: Shell, size: int) -> None:
         ("bytes", b"\xa1a", "0xa1"),
     ],
 )
-def test_an_invalid_message_is_refused(client: Shell, kind: str, message: bytes, text: str) -> None:
+def test_an_invalid_message_is_refused(client, kind, message, text):
     assert_refused(client, kind, message, text)
 
 
 @QUICK
 @given(kind=st.sampled_from(["template", "bytes", "text", "number", "numbers", "nil"]), message=st.binary(max_size=80))
-def test_random_bytes_are_read_or_refused(client: Shell, kind: str, message: bytes) -> None:
+def test_random_bytes_are_read_or_refused(client, kind, message):
     assert client.outcome("decode", kind, message).startswith(("fine", PROTOCOL))
 
 
 @QUICK
 @given(template=TEMPLATES, cut=st.integers(1, 1000))
-def test_truncated_templates_are_refused(client: Shell, template: dict[str, object], cut: int) -> None:
+def test_truncated_templates_are_refused(client, template, cut):
     message = msgpack.packb(template)
     assert_refused(client, "template", message[: max(0, len(message) - cut)])

@@ -1,15 +1,11 @@
 """The Java client's retries, time-outs, pool and interrupts, against a fake daemon."""
 
-from __future__ import annotations
-
 import socket
 import time
 from collections import Counter
 from collections.abc import Callable
 from contextlib import closing
 from itertools import groupby
-from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -24,14 +20,14 @@ NEW_KEY = ("generateKey", 1, {})
 
 
 @pytest.mark.parametrize(("command", "failure"), [(SIGN, BREAK), (SIGN, R.DEVICE_BUSY), (NEW_KEY, R.DEVICE_BUSY)])
-def test_a_safe_retry_succeeds(client: Shell, fake: Fake, connect: Connect, command: Any, failure: Any) -> None:
+def test_a_safe_retry_succeeds(client, fake, connect, command, failure):
     connect(scripted(failure, failure, failure))
     assert client.call(*command) in (SIGNATURE, 7)
     assert (len(fake.requests), fake.connections) == (4, 4 if failure == BREAK else 1)
 
 
 @pytest.mark.parametrize(("code", "tries"), [(R.DEVICE_BUSY, 4), (R.KEY_HANDLE_INVALID, 1)])
-def test_a_lasting_refusal_is_reported(client: Shell, fake: Fake, connect: Connect, code: int, tries: int) -> None:
+def test_a_lasting_refusal_is_reported(client, fake, connect, code, tries):
     connect(scripted(*[code] * tries))
     assert client.refused(code, *SIGN) == "not now"
     assert client.call(*SIGN) == SIGNATURE
@@ -39,7 +35,7 @@ def test_a_lasting_refusal_is_reported(client: Shell, fake: Fake, connect: Conne
 
 
 @pytest.mark.parametrize(("retry", "tries"), [(True, 6), (False, 1)])
-def test_retries_are_limited(client: Shell, fake: Fake, connect: Connect, retry: bool, tries: int) -> None:
+def test_retries_are_limited(client, fake, connect, retry, tries):
     connect(scripted(*[BREAK] * tries), retry=retry)
     message = client.refused(R.DEVICE_REMOVED, *SIGN)
     assert str(fake.path) in message
@@ -53,13 +49,13 @@ CHANGES += [("setAttributes", 1, {}), ("unwrap", 1, 2, b"", b"", {}), ("derive",
 
 
 @pytest.mark.parametrize("command", CHANGES, ids=lambda command: command[0])
-def test_a_change_is_sent_only_once(client: Shell, fake: Fake, connect: Connect, command: Any) -> None:
+def test_a_change_is_sent_only_once(client, fake, connect, command):
     connect(scripted(BREAK))
     assert "may have been carried out" in client.refused(R.DEVICE_REMOVED, *command)
     assert len(fake.requests) == 1
 
 
-def test_an_older_daemon_derives_a_value_as_a_key(client: Shell, fake: Fake, connect: Connect) -> None:
+def test_an_older_daemon_derives_a_value_as_a_key(client, fake, connect):
     answers = {"derive": (0, 7), "export": (0, b"secret"), "destroy": (0, None)}
     answers["deriveValue"] = R.ARGUMENTS_BAD, "There is no method 'deriveValue'."
     connect(lambda request: frame(request[0], *answers[request[1]]))
@@ -68,14 +64,14 @@ def test_an_older_daemon_derives_a_value_as_a_key(client: Shell, fake: Fake, con
     assert [request[1:] for request in fake.requests[1:]] == expected
 
 
-def test_a_connection_that_ended_while_idle_is_replaced(client: Shell, fake: Fake, connect: Connect) -> None:
+def test_a_connection_that_ended_while_idle_is_replaced(client, fake, connect):
     connect(lambda request: scripted()(request) + frame(0, 5, "so long"), retry=False)
     assert client.call(*SIGN) == SIGNATURE
     assert client.call(*NEW_KEY) == 7
     assert fake.count("generateKey") == 1
 
 
-def test_a_request_times_out(client: Shell, connect: Connect) -> None:
+def test_a_request_times_out(client, connect):
     connect(silent, request=300)
     start = time.monotonic()
     assert "in time" in client.refused(R.DEVICE_REMOVED, *SIGN)
@@ -83,13 +79,13 @@ def test_a_request_times_out(client: Shell, connect: Connect) -> None:
     assert 0.2 < time.monotonic() - start < 2
 
 
-def test_hello_times_out(client: Shell, fake: Fake) -> None:
+def test_hello_times_out(client, fake):
     fake.hook, start = silent, time.monotonic()
     assert "in time" in client.refused(R.DEVICE_REMOVED, "open", {"socket": str(fake.path)}, {"connect": 300})
     assert time.monotonic() - start < 2
 
 
-def test_connecting_waits_while_the_backlog_is_full(client: Shell, short: Path) -> None:
+def test_connecting_waits_while_the_backlog_is_full(client, short):
     began = time.monotonic()
     with closing(Fake(short / "late.sock", silent, late=0.5)) as late, socket.socket(socket.AF_UNIX) as first:
         first.connect(str(late.path))
@@ -98,12 +94,12 @@ def test_connecting_waits_while_the_backlog_is_full(client: Shell, short: Path) 
         client.call("close")
 
 
-def test_a_missing_socket_is_named(client: Shell, short: Path) -> None:
+def test_a_missing_socket_is_named(client, short):
     path = str(short / "none.sock")
     assert path in client.refused(R.DEVICE_REMOVED, "open", {"socket": path}, {})
 
 
-def test_close_waits_at_most_a_second(client: Shell, fake: Fake, connect: Connect) -> None:
+def test_close_waits_at_most_a_second(client, fake, connect):
     connect()
     fake.hook, start = silent, time.monotonic()
     client.call("close")
@@ -118,7 +114,7 @@ def refusal_of(client: Shell, number: int) -> Refused:
     return caught.value
 
 
-def test_close_ends_running_operations(client: Shell, fake: Fake, connect: Connect) -> None:
+def test_close_ends_running_operations(client, fake, connect):
     connect(silent, request=20_000)
     waiting = client.begin(*SIGN)
     until(lambda: fake.count("sign") == 1, "the request")
@@ -126,7 +122,7 @@ def test_close_ends_running_operations(client: Shell, fake: Fake, connect: Conne
     assert refusal_of(client, waiting).code == R.SESSION_CLOSED
 
 
-def test_waiting_for_a_connection_times_out(client: Shell, connect: Connect) -> None:
+def test_waiting_for_a_connection_times_out(client, connect):
     connect(silent, request=1000, retry=False, connections=1)
     start = time.monotonic()
     refusals = [refusal_of(client, number) for number in [client.begin(*SIGN) for _ in range(100)]]
@@ -136,7 +132,7 @@ def test_waiting_for_a_connection_times_out(client: Shell, connect: Connect) -> 
     assert messages[R.SESSION_COUNT].startswith("Reached max number of sessions in session pool: 1.")
 
 
-def test_threads_take_turns_on_a_limited_pool(client: Shell, fake: Fake, connect: Connect) -> None:
+def test_threads_take_turns_on_a_limited_pool(client, fake, connect):
     connect(scripted(delay=0.001), connections=1)
     client.call("crowd", 3, 200)
     threads = [request[5] for request in fake.requests]
@@ -145,7 +141,7 @@ def test_threads_take_turns_on_a_limited_pool(client: Shell, fake: Fake, connect
     assert fake.connections == 1
 
 
-def test_the_refusal_of_a_full_daemon_is_reported(client: Shell, short: Path) -> None:
+def test_the_refusal_of_a_full_daemon_is_reported(client, short):
     """The daemon closes the connection, usually before the client has sent anything."""
     with socket.create_server(str(short / "full.sock"), family=socket.AF_UNIX) as listener:
         for _ in range(20):
@@ -155,20 +151,20 @@ def test_the_refusal_of_a_full_daemon_is_reported(client: Shell, short: Path) ->
             assert refusal_of(client, opening).args == ("0xb1 The daemon is full.",)
 
 
-def test_existing_connections_suffice_if_the_daemon_is_full(client: Shell, fake: Fake, connect: Connect) -> None:
+def test_existing_connections_suffice_if_the_daemon_is_full(client, fake, connect):
     connect(retry=False)
     fake.hook = lambda request: frame(0, R.SESSION_COUNT, "full") if request[1] == "hello" else fake.honest(request)
     client.call("crowd", 8, 50)
     assert fake.count("sign") == 400
 
 
-def test_a_break_during_hello_is_retried(client: Shell, fake: Fake, connect: Connect) -> None:
+def test_a_break_during_hello_is_retried(client, fake, connect):
     fake.hook = lambda request: BREAK if fake.connections == 1 else fake.honest(request)
     connect()
     assert client.call(*SIGN) == SIGNATURE
 
 
-def test_an_interrupt_does_not_stop_retries(client: Shell, fake: Fake, connect: Connect) -> None:
+def test_an_interrupt_does_not_stop_retries(client, fake, connect):
     connect(scripted(None), request=2000)
     number = client.begin("reportInterrupt", *SIGN)
     until(lambda: fake.count("sign") > 0, "the request")
@@ -177,14 +173,14 @@ def test_an_interrupt_does_not_stop_retries(client: Shell, fake: Fake, connect: 
     assert fake.count("sign") == 2
 
 
-def test_an_earlier_interrupt_has_no_effect(client: Shell, fake: Fake, connect: Connect) -> None:
+def test_an_earlier_interrupt_has_no_effect(client, fake, connect):
     connect()
     assert client.call("interrupted", *SIGN) is True
     assert (fake.count("sign"), fake.connections) == (1, 1)
 
 
 @pytest.mark.parametrize("command", [NEW_KEY, ("login", "alice", b"password")], ids=["key", "login"])
-def test_an_interrupt_does_not_abort_a_change(client: Shell, fake: Fake, connect: Connect, command: Any) -> None:
+def test_an_interrupt_does_not_abort_a_change(client, fake, connect, command):
     connect()
     fake.hook = lambda request: fake.requests.append(request)
     number = client.begin("reportInterrupt", *command)
@@ -195,7 +191,7 @@ def test_an_interrupt_does_not_abort_a_change(client: Shell, fake: Fake, connect
     assert client.end(number) is True, "the flag is set again"
 
 
-def test_all_idle_connections_are_replaced_if_one_stays_silent(client: Shell, fake: Fake, connect: Connect) -> None:
+def test_all_idle_connections_are_replaced_if_one_stays_silent(client, fake, connect):
     """As happens when a router has forgotten them."""
     connect(scripted(delay=0.1), request=2000, connections=2)
     for waiting in [client.begin(*SIGN) for _ in range(2)]:
@@ -206,7 +202,7 @@ def test_all_idle_connections_are_replaced_if_one_stays_silent(client: Shell, fa
     assert 0.4 < time.monotonic() - start < 1.9
 
 
-def test_an_open_engine_has_no_threads(client: Shell, connect: Connect) -> None:
+def test_an_open_engine_has_no_threads(client, connect):
     counts = set()
     for _ in range(2):
         connect()

@@ -1,13 +1,10 @@
 """The Java client's care with passwords, and its checks of a daemon's answers."""
 
-from __future__ import annotations
-
 import os
 import struct
 import time
 from collections.abc import Callable, Sequence
 from contextlib import closing
-from pathlib import Path
 from typing import Any
 
 import msgpack
@@ -41,7 +38,7 @@ def lose_session(client: Shell, fake: Fake, refusals: dict[bytes, int]) -> list[
     return passwords
 
 
-def test_a_refused_password_is_read_again_from_its_source(client: Shell, fake: Fake, connect: Connect) -> None:
+def test_a_refused_password_is_read_again_from_its_source(client, fake, connect):
     connect()
     client.call("readLogin", "alice", b"password")
     passwords = lose_session(client, fake, {b"password": R.PIN_INCORRECT})
@@ -53,7 +50,7 @@ def test_a_refused_password_is_read_again_from_its_source(client: Shell, fake: F
     assert passwords == [b"password", b"new password"]
 
 
-def test_a_locked_account_is_tried_again_after_a_pause(client: Shell, fake: Fake, connect: Connect) -> None:
+def test_a_locked_account_is_tried_again_after_a_pause(client, fake, connect):
     connect()
     client.call("readLogin", "alice", b"password")
     passwords = lose_session(client, fake, refusals := {b"password": R.PIN_LOCKED})
@@ -64,7 +61,7 @@ def test_a_locked_account_is_tried_again_after_a_pause(client: Shell, fake: Fake
     until(lambda: client.outcome(*SIGN) == "fine", "the next login", 5)
 
 
-def test_a_refused_password_without_a_source_is_forgotten(client: Shell, fake: Fake, connect: Connect) -> None:
+def test_a_refused_password_without_a_source_is_forgotten(client, fake, connect):
     connect(scripted(R.USER_NOT_LOGGED_IN))
     passwords = lose_session(client, fake, {b"password": R.PIN_INCORRECT})
     assert client.refused(R.PIN_INCORRECT, *SIGN) == "Refused."
@@ -76,7 +73,7 @@ def test_a_refused_password_without_a_source_is_forgotten(client: Shell, fake: F
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root creates sockets of other users")
 @pytest.mark.parametrize("subject", ["the daemon", "it", "its folder"])
-def test_no_password_is_sent_to_another_user(client: Shell, short: Path, subject: str) -> None:
+def test_no_password_is_sent_to_another_user(client, short, subject):
     short.chmod(0o777)
     os.seteuid(65534 if subject == "the daemon" else 0)
     try:
@@ -91,7 +88,7 @@ def test_no_password_is_sent_to_another_user(client: Shell, short: Path, subject
     assert fake.requests == []
 
 
-def test_a_session_is_abandoned_if_its_login_broke(client: Shell, fake: Fake, connect: Connect) -> None:
+def test_a_session_is_abandoned_if_its_login_broke(client, fake, connect):
     connect()
     fake.hook = lambda _: BREAK
     assert "may have been carried out" in client.refused(R.DEVICE_REMOVED, "login", "alice", b"password")
@@ -101,7 +98,7 @@ def test_a_session_is_abandoned_if_its_login_broke(client: Shell, fake: Fake, co
     assert ["session" in request[3] for request in requests if request[1] == "hello"] == [False]
 
 
-def test_many_threads_renew_a_lost_session_only_once(client: Shell, fake: Fake, connect: Connect) -> None:
+def test_many_threads_renew_a_lost_session_only_once(client, fake, connect):
     connect(scripted(delay=0.02))
     client.call("login", "alice", b"password")
     tokens = [bytes(32)]
@@ -121,12 +118,12 @@ def test_many_threads_renew_a_lost_session_only_once(client: Shell, fake: Fake, 
     assert (len(tokens), fake.count("login")) == (2, 2)
 
 
-def test_buffers_are_wiped(client: Shell) -> None:
+def test_buffers_are_wiped(client):
     assert client.call("wiped", b"plaintext" * 5) is True
     assert client.call("wiped", b"plaintext" * 20_000) is True
 
 
-def test_a_request_that_is_too_long_is_not_sent(client: Shell, fake: Fake, connect: Connect) -> None:
+def test_a_request_that_is_too_long_is_not_sent(client, fake, connect):
     connect()
     assert "1044480" in client.refused(R.DATA_LEN_RANGE, "sign", 1, 2, b"", bytes(1_044_481))
     assert "1048576" in client.refused(R.DATA_LEN_RANGE, "sign", 1, 2, bytes(9000), bytes(1_044_480))
@@ -161,14 +158,14 @@ INVALID_ANSWERS: dict[str, Callable[[int], bytes]] = {
 
 
 @pytest.mark.parametrize("kind", INVALID_ANSWERS)
-def test_an_invalid_answer_ends_only_its_connection(client: Shell, fake: Fake, connect: Connect, kind: str) -> None:
+def test_an_invalid_answer_ends_only_its_connection(client, fake, connect, kind):
     connect(lambda request: INVALID_ANSWERS[kind](request[0]), retry=False, request=500)
     client.refused(R.DEVICE_REMOVED, *SIGN)
     fake.handler = scripted()
     assert client.call(*SIGN) == SIGNATURE
 
 
-def test_an_answer_may_arrive_in_pieces(client: Shell, fake: Fake, connect: Connect) -> None:
+def test_an_answer_may_arrive_in_pieces(client, fake, connect):
     connect(silent)
     number = client.begin(*SIGN)
     until(lambda: fake.count("sign") == 1, "the request")
@@ -178,13 +175,13 @@ def test_an_answer_may_arrive_in_pieces(client: Shell, fake: Fake, connect: Conn
     assert client.end(number) == SIGNATURE
 
 
-def test_the_largest_answer_is_read_with_little_memory(client: Shell, connect: Connect) -> None:
+def test_the_largest_answer_is_read_with_little_memory(client, connect):
     connect(lambda request: frame(request[0], 0, bytes(1_044_480)))
     for _ in range(20):
         assert client.call(*SIGN) == bytes(1_044_480)
 
 
 @pytest.mark.parametrize("answer", [{}, {"protocol": 2, "session": bytes(32)}, {"protocol": 1, "session": b"short"}])
-def test_an_invalid_answer_to_hello_is_refused(client: Shell, fake: Fake, answer: dict[str, object]) -> None:
+def test_an_invalid_answer_to_hello_is_refused(client, fake, answer):
     fake.hook = lambda request: frame(request[0], 0, answer)
     client.refused(R.DEVICE_REMOVED, "open", {"socket": str(fake.path)}, {})

@@ -1,7 +1,5 @@
 """The Java client with real daemons: restarts, and TLS."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal
@@ -26,7 +24,7 @@ from jdk_choice import jdks
 from bridge.engine import ReturnCode
 from bridge.jvm.jdk import release
 from server.calls import AES, IV, SIGNATURES, M, right_calls
-from server.daemon import Daemon, changed_settings, sockets, until
+from server.daemon import changed_settings, sockets, until
 from server.door import Door
 from server.shell import Shell, shell
 from server.signer import Signer
@@ -37,7 +35,7 @@ def log_in(client: Shell, where: Path | dict[str, object], **options: object) ->
     client.call("login", "alice", PASSWORDS["alice"])
 
 
-def test_every_method_reaches_the_daemon(client: Shell, shared: Daemon) -> None:
+def test_every_method_reaches_the_daemon(client, shared):
     with changed_settings(shared, clear_extraction=True):
         log_in(client, shared.socket)
         calls = right_calls(client)
@@ -47,7 +45,7 @@ def test_every_method_reaches_the_daemon(client: Shell, shared: Daemon) -> None:
     assert "closed" in client.refused(ReturnCode.SESSION_CLOSED, "info")
 
 
-def test_close_ends_all_connections(client: Shell, daemon: Daemon) -> None:
+def test_close_ends_all_connections(client, daemon):
     before = sockets(daemon.server())
     log_in(client, daemon.socket)
     signer = Signer(client)
@@ -57,7 +55,7 @@ def test_close_ends_all_connections(client: Shell, daemon: Daemon) -> None:
     until(lambda: sockets(daemon.server()) <= before, "the client's connections are gone")
 
 
-def test_session_keys_outlive_a_silent_connection(client: Shell, daemon: Daemon) -> None:
+def test_session_keys_outlive_a_silent_connection(client, daemon):
     """A session's only connection is not closed before another one has joined."""
     log_in(client, daemon.socket, request=4000)
     signer = Signer(client)
@@ -69,7 +67,7 @@ def test_session_keys_outlive_a_silent_connection(client: Shell, daemon: Daemon)
     client.call("close")
 
 
-def test_virtual_threads_survive_a_killed_daemon(classes: Path, daemon: Daemon) -> None:
+def test_virtual_threads_survive_a_killed_daemon(classes, daemon):
     assert release(jdks()[-1]) >= 21
     with shell(jdks()[-1] / "bin" / "java", classes, "-Dvirtual=true") as client, ThreadPoolExecutor(8) as pool:
         log_in(client, daemon.socket)
@@ -109,7 +107,7 @@ def endpoint(files: Path, host: str, port: int) -> dict[str, object]:
     return {"host": host, "port": port, "store": str(files / "client.p12"), "trust": str(files / "trust.p12")}
 
 
-def test_tls_carries_parallel_and_large_requests(client: Shell, door: Door, files: Path) -> None:
+def test_tls_carries_parallel_and_large_requests(client, door, files):
     log_in(client, endpoint(files, *door.address))
     signer = Signer(client)
     for number in [client.begin(*signer.request) for _ in range(4)]:
@@ -121,7 +119,7 @@ def test_tls_carries_parallel_and_large_requests(client: Shell, door: Door, file
 
 
 @pytest.mark.parametrize("jdk", jdks(), ids=lambda jdk: jdk.name)
-def test_tls_works_with_this_provider_first(jdk: Path, classes: Path, door: Door, files: Path) -> None:
+def test_tls_works_with_this_provider_first(jdk, classes, door, files):
     names = {"hsm_ca_file": "ca.crt", "client_cert_path": "client.crt", "client_key_path": "client.key"}
     cluster = {setting: str(files / name) for setting, name in names.items()}
     cluster["servers"] = [{"hostname": door.address[0], "port": door.address[1], "enable": True}]
@@ -140,7 +138,7 @@ def test_tls_works_with_this_provider_first(jdk: Path, classes: Path, door: Door
 @pytest.mark.parametrize(
     ("host", "version", "reason"), [("127.0.0.2", "TLSv1_3", "127.0.0.2"), ("127.0.0.1", "TLSv1_2", "protocol_version")]
 )
-def test_tls_refuses_a_bad_server(client: Shell, door: Door, files: Path, host: str, version: str, reason: str) -> None:
+def test_tls_refuses_a_bad_server(client, door, files, host, version, reason):
     """Its certificate is for another host, or its protocol is too old."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.maximum_version = ssl.TLSVersion[version]

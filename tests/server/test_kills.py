@@ -4,8 +4,6 @@ Every request gets a correct result or a documented exception, and afterwards al
 before.
 """
 
-from __future__ import annotations
-
 import os
 import signal
 import sys
@@ -45,7 +43,7 @@ def memory_of_all(daemon: Daemon, load: Load) -> list[int]:
     return [memory(pid) for pid in (*daemon.pids(), load.process.pid)]
 
 
-def test_load_recovers_from_kills_and_restarts(daemon: Daemon, classes: Path) -> None:
+def test_load_recovers_from_kills_and_restarts(daemon, classes):
     again = f"HSMBRIDGE_SEED={SEED}"
     with loading(daemon.home, jdks()[0], classes, THREADS, SEED, **QUICK) as load:
         for disturb in DISTURBANCES:
@@ -67,7 +65,7 @@ def test_load_recovers_from_kills_and_restarts(daemon: Daemon, classes: Path) ->
     assert_only_kept_keys(load, daemon)
 
 
-def test_the_client_starts_and_restarts_a_daemon(pristine_home: Path, classes: Path) -> None:
+def test_the_client_starts_and_restarts_a_daemon(pristine_home, classes):
     bridge = str(Path(sys.executable).parent / "hsmbridge")
     environment = {"HSMBRIDGE_AUTOSTART": "true", "HSMBRIDGE_COMMAND": bridge}
     with short_home(pristine_home) as home:
@@ -92,7 +90,7 @@ def test_the_client_starts_and_restarts_a_daemon(pristine_home: Path, classes: P
             until(lambda: not any(map(is_alive, family)), "the daemon ends")
 
 
-def test_a_killed_client_leaves_no_session_or_session_key(daemon: Daemon, classes: Path) -> None:
+def test_a_killed_client_leaves_no_session_or_session_key(daemon, classes):
     with loading(daemon.home, jdks()[-1], classes, THREADS, SEED, **QUICK) as load:
         load.work(20)
         assert sessions(daemon) == 1

@@ -1,14 +1,11 @@
 """The Python client with daemons that are absent, send invalid answers, or go away."""
 
-from __future__ import annotations
-
 import os
 import socket
 import struct
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
-from pathlib import Path
 
 import msgpack
 import pytest
@@ -19,7 +16,6 @@ from bridge.engine import Attribute, MechanismType, ReturnCode, Role
 from bridge.server import endpoint
 from bridge.server.client import RemoteSession, connect
 from bridge.server.link import Link
-from server.daemon import Daemon
 from server.peer import frame, with_length
 
 MIB = 1 << 20
@@ -62,7 +58,7 @@ INVALID_ANSWERS = {
 
 
 @pytest.mark.parametrize("name", INVALID_ANSWERS)
-def test_an_invalid_answer_ends_the_connection(name: str) -> None:
+def test_an_invalid_answer_ends_the_connection(name):
     with scripted_link(INVALID_ANSWERS[name], ends=False) as link:
         with refused(ReturnCode.DEVICE_ERROR, "info", "nowhere"):
             link.call("info")
@@ -71,7 +67,7 @@ def test_an_invalid_answer_ends_the_connection(name: str) -> None:
 
 
 @pytest.mark.parametrize("answer", [b"", b"\0", struct.pack(">I", 10), struct.pack(">I", 10) + b"\x93\1\0"])
-def test_a_truncated_answer_reports_an_unknown_outcome(answer: bytes) -> None:
+def test_a_truncated_answer_reports_an_unknown_outcome(answer):
     with scripted_link(answer) as link:
         with refused(ReturnCode.DEVICE_REMOVED, "createUser", "not known", "Connect again"):
             link.call("createUser")
@@ -79,7 +75,7 @@ def test_a_truncated_answer_reports_an_unknown_outcome(answer: bytes) -> None:
             link.call("info")
 
 
-def test_a_request_times_out() -> None:
+def test_a_request_times_out():
     with scripted_link(b"\0\0", ends=False, timeout=0.1) as link, refused(ReturnCode.DEVICE_REMOVED, "too long"):
         link.call("info")
 
@@ -93,7 +89,7 @@ def test_a_request_times_out() -> None:
         ("host:2223", True, "over TLS it accepts only client certificates"),
     ],
 )
-def test_a_failed_hello_mentions_tls_only_if_that_may_be_the_cause(where: str, ends: bool, why: str) -> None:
+def test_a_failed_hello_mentions_tls_only_if_that_may_be_the_cause(where, ends, why):
     with (
         scripted_link(b"", ends=ends, timeout=10 if ends else 0.1, where=where) as link,
         refused(ReturnCode.DEVICE_REMOVED, where, why),
@@ -101,7 +97,7 @@ def test_a_failed_hello_mentions_tls_only_if_that_may_be_the_cause(where: str, e
         link.call("hello")
 
 
-def test_the_daemons_final_message_is_raised() -> None:
+def test_the_daemons_final_message_is_raised():
     with scripted_link(frame(0, ReturnCode.SESSION_COUNT, "The daemon is full.")) as link:
         with refused(ReturnCode.SESSION_COUNT, "The daemon is full."):
             link.call("hello")
@@ -109,7 +105,7 @@ def test_the_daemons_final_message_is_raised() -> None:
             link.call("info")
 
 
-def test_an_unknown_code_becomes_a_general_error() -> None:
+def test_an_unknown_code_becomes_a_general_error():
     with scripted_link(frame(1, 0x7FFF_0000, "It is new.")) as link, refused(ReturnCode.GENERAL_ERROR, "new"):
         link.call("info")
 
@@ -131,18 +127,18 @@ WRONG_RESULTS: list[tuple[Callable[[RemoteSession], object], object]] = [
 
 
 @pytest.mark.parametrize(("call", "result"), WRONG_RESULTS, ids=range(len(WRONG_RESULTS)))
-def test_a_result_of_the_wrong_type_is_refused(call: Callable[[RemoteSession], object], result: object) -> None:
+def test_a_result_of_the_wrong_type_is_refused(call, result):
     with scripted_link(frame(1, 0, result)) as link, refused(ReturnCode.DEVICE_ERROR, "same release"):
         call(RemoteSession(link))
 
 
-def test_unknown_fields_are_ignored() -> None:
+def test_unknown_fields_are_ignored():
     user = {"role": "admin", "name": "a", "number": 1, "locked": False, "failures": 0, "mfa": False, "quorum": False}
     with scripted_link(frame(1, 0, [{**user, "new": [1]}])) as link:
         assert [each._asdict() for each in RemoteSession(link).users()] == [user]
 
 
-def test_an_unsendable_request_is_refused_and_the_session_continues(shared: Daemon) -> None:
+def test_an_unsendable_request_is_refused_and_the_session_continues(shared):
     session = connect(f"unix:{shared.socket}")
     with refused(ReturnCode.DATA_LEN_RANGE, "before login"):
         session.sign(1, MechanismType.ECDSA, bytes(20_000))
@@ -157,7 +153,7 @@ def test_an_unsendable_request_is_refused_and_the_session_continues(shared: Daem
     session.close()
 
 
-def test_threads_can_share_a_session(shared: Daemon) -> None:
+def test_threads_can_share_a_session(shared):
     session = connect(f"unix:{shared.socket}")
     session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
     lengths = [*range(1, 9)] * 50
@@ -166,7 +162,7 @@ def test_threads_can_share_a_session(shared: Daemon) -> None:
     session.close()
 
 
-def test_a_stopped_daemon_ends_the_session(daemon: Daemon) -> None:
+def test_a_stopped_daemon_ends_the_session(daemon):
     session = connect(f"unix:{daemon.socket}")
     session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
     daemon.stop()
@@ -191,27 +187,27 @@ def test_a_stopped_daemon_ends_the_session(daemon: Daemon) -> None:
         (f"unix:/tmp/{'long' * 50}", ReturnCode.DEVICE_REMOVED),
     ],
 )
-def test_an_unusable_endpoint_is_refused(where: str, code: ReturnCode, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_an_unusable_endpoint_is_refused(where, code, monkeypatch):
     for variable in ("CA", "CERT", "KEY"):
         monkeypatch.delenv(f"HSMBRIDGE_TLS_{variable}", raising=False)
     with refused(code):
         connect(where)
 
 
-def test_no_password_is_sent_to_another_users_daemon(shared: Daemon, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_no_password_is_sent_to_another_users_daemon(shared, monkeypatch):
     monkeypatch.setattr(endpoint, "uid_of", lambda _: 12345)
     with refused(ReturnCode.DEVICE_REMOVED, "12345", "no password"):
         connect(f"unix:{shared.socket}")
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root creates folders of other users")
-def test_no_password_is_sent_into_another_users_folder(short: Path) -> None:
+def test_no_password_is_sent_into_another_users_folder(short):
     os.chown(short, 12345, -1)
     with refused(ReturnCode.DEVICE_REMOVED, "12345", "no password"):
         connect(f"unix:{short}/engine.sock")
 
 
-def test_unusable_tls_files_are_named(tmp_path: Path) -> None:
+def test_unusable_tls_files_are_named(tmp_path):
     files = {name: tmp_path / name for name in ("ca", "certificate", "key")}
     for missing in files.values():
         for path in files.values():

@@ -1,7 +1,5 @@
 """Other users of the machine cannot reach a daemon or its files."""
 
-from __future__ import annotations
-
 import os
 import pwd
 import stat
@@ -13,7 +11,7 @@ import msgpack
 import pytest
 from cli.command import process
 
-from server.daemon import Daemon, open_files, short_home
+from server.daemon import open_files, short_home
 from server.peer import frame
 
 BECOME_NOBODY = """
@@ -41,7 +39,7 @@ def hello_as_nobody(socket: Path, **options: object) -> subprocess.CompletedProc
     return subprocess.run(command, capture_output=True, timeout=30)
 
 
-def test_all_files_are_private(shared: Daemon) -> None:
+def test_all_files_are_private(shared):
     with shared.alice() as peer:
         peer.call("random", 1)
         paths = {path.name: path for path in shared.home.rglob("*")}
@@ -53,7 +51,7 @@ def test_all_files_are_private(shared: Daemon) -> None:
 
 
 @root_only
-def test_another_user_is_refused_even_with_open_modes_and_a_token(daemon: Daemon) -> None:
+def test_another_user_is_refused_even_with_open_modes_and_a_token(daemon):
     assert b"PermissionError" in hello_as_nobody(daemon.socket).stderr
     daemon.home.chmod(0o755)
     daemon.home.parent.chmod(0o755)
@@ -65,7 +63,7 @@ def test_another_user_is_refused_even_with_open_modes_and_a_token(daemon: Daemon
             assert not ran.stdout or msgpack.unpackb(ran.stdout[4:])[1] != 0
 
 
-def test_there_is_no_other_port_or_abstract_socket(shared: Daemon) -> None:
+def test_there_is_no_other_port_or_abstract_socket(shared):
     inodes = {name[8:-1] for pid in shared.pids() for name in open_files(pid) if name.startswith("socket:")}
     for table in ("tcp", "tcp6", "udp", "udp6"):
         rows = [line.split() for line in Path(f"/proc/net/{table}").read_text().splitlines()[1:]]
@@ -77,7 +75,7 @@ def test_there_is_no_other_port_or_abstract_socket(shared: Daemon) -> None:
 
 
 @root_only
-def test_root_is_refused_in_the_home_of_another_user(pristine_home: Path) -> None:
+def test_root_is_refused_in_the_home_of_another_user(pristine_home):
     """The owner could not open files that root left there."""
     with short_home(pristine_home) as home:
         for path in (home, *home.rglob("*")):

@@ -1,7 +1,5 @@
 """A login in the daemon protects its user from changes by other processes, for as long as its session lasts."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 import pytest
@@ -9,7 +7,7 @@ from conftest import PASSWORDS
 from engine.keys import expect_code
 
 from bridge.engine import HsmError, ReturnCode, Role
-from server.daemon import Daemon, admin_session, open_files, running, short_home, until
+from server.daemon import admin_session, open_files, running, short_home, until
 
 
 def is_logged_in(home: Path) -> bool:
@@ -24,7 +22,7 @@ def is_logged_in(home: Path) -> bool:
 
 
 @pytest.mark.parametrize("end", ["logout", "close", "disconnect", "kill"])
-def test_the_last_login_of_a_user_ends(daemon: Daemon, end: str) -> None:
+def test_the_last_login_of_a_user_ends(daemon, end):
     with daemon.alice() as first, daemon.alice() as last:
         locks = [[name for name in open_files(pid) if name.endswith("crypto-user.alice")] for pid in daemon.pids()]
         assert list(map(len, locks)) == [0, 1], "the serving process has one lock for all logins of a user"
@@ -34,7 +32,7 @@ def test_the_last_login_of_a_user_ends(daemon: Daemon, end: str) -> None:
         until(lambda: not is_logged_in(daemon.home), "the login ends")
 
 
-def test_each_cluster_has_its_own_logins(pristine_home: Path) -> None:
+def test_each_cluster_has_its_own_logins(pristine_home):
     with (
         short_home(pristine_home) as other,
         running(pristine_home, HSMBRIDGE_CLUSTERS=f"cluster-2={other}") as daemon,

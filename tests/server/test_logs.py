@@ -1,7 +1,5 @@
 """The log: JSON lines, from several processes into one file."""
 
-from __future__ import annotations
-
 import json
 import logging
 import os
@@ -39,7 +37,7 @@ def lines(*paths: Path) -> list[dict[str, Any]]:
     return [json.loads(line) for path in paths for line in path.read_bytes().splitlines()]
 
 
-def test_a_line_has_time_level_message_and_extras(log: logging.Logger, path: Path) -> None:
+def test_a_line_has_time_level_message_and_extras(log, path):
     before = datetime.now(UTC)
     log.warning("worker %d ended", 3, extra={"slot": 0, "where": Path("/x"), "level": "mine"})
 
@@ -52,7 +50,7 @@ def test_a_line_has_time_level_message_and_extras(log: logging.Logger, path: Pat
     assert list(line.items())[1:] == [*expected.items(), ("level_", "mine")]
 
 
-def test_any_message_stays_on_one_line(log: logging.Logger, path: Path) -> None:
+def test_any_message_stays_on_one_line(log, path):
     log.info('a\nb\r\n"level": "x"\u2028\x00\x1b[31m ü \x9b31m \ud800')
     log.error("failed", exc_info=ValueError("broken\nin two"))
     first, second = lines(path)
@@ -61,7 +59,7 @@ def test_any_message_stays_on_one_line(log: logging.Logger, path: Path) -> None:
     assert second["exception"].endswith("ValueError: broken\nin two")
 
 
-def test_a_full_file_is_rotated(log: logging.Logger, path: Path) -> None:
+def test_a_full_file_is_rotated(log, path):
     vars(log.handlers[0]).update(max_bytes=1000, backups=2)
     for number in range(100):
         log.info("message", extra={"number": number})
@@ -75,14 +73,14 @@ def test_a_full_file_is_rotated(log: logging.Logger, path: Path) -> None:
     assert numbers == list(range(100 - len(numbers), 100))
 
 
-def test_an_oversized_line_is_still_written(log: logging.Logger, path: Path) -> None:
+def test_an_oversized_line_is_still_written(log, path):
     vars(log.handlers[0]).update(max_bytes=100, backups=2)
     log.info("x" * 500)
     log.info("y" * 500)
     assert [line["message"][0] for line in lines(path.with_name("serve.log.1"), path)] == ["x", "y"]
 
 
-def test_a_removed_file_is_recreated(log: logging.Logger, path: Path) -> None:
+def test_a_removed_file_is_recreated(log, path):
     path.unlink()
     log.info("here")
     assert [line["message"] for line in lines(path)] == ["here"]
@@ -101,7 +99,7 @@ for number in range(1000):
 """
 
 
-def test_parallel_processes_neither_lose_nor_mix_lines(path: Path) -> None:
+def test_parallel_processes_neither_lose_nor_mix_lines(path):
     writers = [forking.start(["-c", _WRITER, str(path), name], os.environ) for name in "abcd"]
     for writer in writers:
         assert writer.wait(60) == 0
@@ -110,7 +108,7 @@ def test_parallel_processes_neither_lose_nor_mix_lines(path: Path) -> None:
     assert seen == [(name, number) for name in "abcd" for number in range(1000)]
 
 
-def test_a_process_logs_to_standard_error_or_to_a_file(path: Path) -> None:
+def test_a_process_logs_to_standard_error_or_to_a_file(path):
     code = (
         "import logging, sys, warnings; from pathlib import Path; from bridge.server.logs import start_log\n"
         "start_log(Path(sys.argv[1]) if len(sys.argv) > 1 else None, logging.WARNING)\n"
@@ -126,7 +124,7 @@ def test_a_process_logs_to_standard_error_or_to_a_file(path: Path) -> None:
         assert "UserWarning: odd" in second["message"]
 
 
-def test_repeated_warnings_are_rate_limited(log: logging.Logger, path: Path) -> None:
+def test_repeated_warnings_are_rate_limited(log, path):
     log.handlers[0].addFilter(RateLimit(max_count=3, seconds=0.2))
     for number in range(10):
         log.warning("refused", extra={"number": number})
@@ -141,7 +139,7 @@ def test_repeated_warnings_are_rate_limited(log: logging.Logger, path: Path) -> 
     assert sum(line["message"] == "another" for line in written) == 1
 
 
-def test_a_partly_written_line_is_removed(path: Path) -> None:
+def test_a_partly_written_line_is_removed(path):
     program = """
 import pathlib, resource, sys
 from bridge.server.logs import SharedFile

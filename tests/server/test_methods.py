@@ -1,7 +1,5 @@
 """Every method of the protocol, with valid and invalid arguments."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Iterator
 from pathlib import Path
@@ -46,7 +44,7 @@ def assert_bad_arguments(peer: Peer, *request: object) -> None:
         peer.call(*request)
 
 
-def test_docs_java_daemon_and_tests_list_the_same_methods() -> None:
+def test_docs_java_daemon_and_tests_list_the_same_methods():
     page = (ROOT / "docs" / "protocol.md").read_text()
     of_java, others = page.split("## Methods")[1].split("Words are strings")[0].split("All other methods")
     rows = re.findall(r"^\| (`.*?) \|", of_java, re.MULTILINE) + re.findall(r"\| (`.*`) \|$", others, re.MULTILINE)
@@ -56,12 +54,12 @@ def test_docs_java_daemon_and_tests_list_the_same_methods() -> None:
     assert {*re.findall(r'^  [A-Z_]+\("(\w+)"', java, re.MULTILINE)} - {"hello"} == set(SIGNATURES)
 
 
-def test_info_returns_version_home_and_mode(shared: Daemon) -> None:
+def test_info_returns_version_home_and_mode(shared):
     with shared.peer() as peer:
         assert peer.call("info") == {"VERSION": __version__, "HOME": str(shared.home), "MODE": "non-fips"}
 
 
-def test_only_public_methods_work_without_login(shared: Daemon, valid: Valid) -> None:
+def test_only_public_methods_work_without_login(shared, valid):
     with shared.peer() as peer:
         for method in ALL.keys() - FREE - PUBLIC:
             with refused(ReturnCode.USER_NOT_LOGGED_IN):
@@ -71,7 +69,7 @@ def test_only_public_methods_work_without_login(shared: Daemon, valid: Valid) ->
             assert peer.call(method, *arguments) == valid[0].call(method, *arguments)
 
 
-def test_management_methods_accept_valid_arguments(daemon: Daemon) -> None:
+def test_management_methods_accept_valid_arguments(daemon):
     """In the table's order, one call creates what the next one needs."""
     with daemon.alice() as alice, daemon.peer() as admin:
         admin.call("loginAs", "admin", "admin", PASSWORDS["admin"], None)
@@ -96,7 +94,7 @@ EXTENDED: dict[str, tuple[tuple[str, ...], tuple[object, ...]]] = {
 
 
 @pytest.mark.parametrize("method", EXTENDED)
-def test_optional_arguments_are_accepted_and_type_checked(valid: Valid, method: str) -> None:
+def test_optional_arguments_are_accepted_and_type_checked(valid, method):
     alice, calls = valid
     kinds, more = EXTENDED[method]
     right = calls[method]
@@ -119,7 +117,7 @@ WRONG_APPROVALS: list[dict[str, object]] = [
 ]
 
 
-def test_a_malformed_approval_is_refused(valid: Valid) -> None:
+def test_a_malformed_approval_is_refused(valid):
     alice, calls = valid
     sign = calls["sign"]
     for approval in WRONG_APPROVALS:
@@ -127,7 +125,7 @@ def test_a_malformed_approval_is_refused(valid: Valid) -> None:
         assert_bad_arguments(alice, "createUser", "crypto-user", "carol", b"carols-password", approval)
 
 
-def test_unknown_words_and_wrong_elements_are_refused(valid: Valid) -> None:
+def test_unknown_words_and_wrong_elements_are_refused(valid):
     alice, _ = valid
     for method, arguments in {
         "loginAs": ("boss", "alice", b"alice-password", None),
@@ -140,7 +138,7 @@ def test_unknown_words_and_wrong_elements_are_refused(valid: Valid) -> None:
         assert_bad_arguments(alice, method, *arguments)
 
 
-def test_a_wrong_number_of_arguments_is_refused(valid: Valid) -> None:
+def test_a_wrong_number_of_arguments_is_refused(valid):
     alice, calls = valid
     for method, right in calls.items():
         for wrong in (right[:-1], (*right, None), (*right, *right, 1)):
@@ -162,7 +160,7 @@ WRONG: dict[str, list[object]] = {
 }
 
 
-def test_an_argument_of_the_wrong_type_is_refused(valid: Valid) -> None:
+def test_an_argument_of_the_wrong_type_is_refused(valid):
     peer, calls = valid
     for method, right in calls.items():
         for position, kind in enumerate(ALL[method]):
@@ -171,6 +169,6 @@ def test_an_argument_of_the_wrong_type_is_refused(valid: Valid) -> None:
 
 
 @pytest.mark.parametrize("method", ["", "Info", "hello", "__init__", "open_session", "keys", "info ", "x" * 1000])
-def test_an_unknown_method_is_refused(valid: Valid, method: str) -> None:
+def test_an_unknown_method_is_refused(valid, method):
     assert_bad_arguments(valid[0], method)
     assert valid[0].call("info")

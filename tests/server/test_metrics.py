@@ -1,7 +1,5 @@
 """A daemon's counters, which other processes read."""
 
-from __future__ import annotations
-
 import os
 import timeit
 from bisect import bisect_right
@@ -30,7 +28,7 @@ def counters(path: Path) -> Counters:
 
 
 @pytest.mark.usefixtures("counters")
-def test_a_new_file_is_private_and_all_zeros(path: Path) -> None:
+def test_a_new_file_is_private_and_all_zeros(path):
     snapshot = read(path)
     assert path.stat().st_mode & 0o777 == 0o600
     assert list(snapshot.requests) == METHODS
@@ -40,7 +38,7 @@ def test_a_new_file_is_private_and_all_zeros(path: Path) -> None:
     assert os.listdir(path.parent) == [path.name]
 
 
-def test_threads_and_a_successor_process_all_count(path: Path, counters: Counters) -> None:
+def test_threads_and_a_successor_process_all_count(path, counters):
 
     def work() -> None:
         for number in range(5000):
@@ -63,7 +61,7 @@ def test_threads_and_a_successor_process_all_count(path: Path, counters: Counter
     assert snapshot.scalars[Scalar.CONNECTIONS] == 3
 
 
-def test_each_duration_lands_in_its_bucket(path: Path, counters: Counters) -> None:
+def test_each_duration_lands_in_its_bucket(path, counters):
     durations = [0, 1, 4095, 5000, 100_000, 1_000_000, 17_000_000_000, 18_000_000_000, 2**63]
     for nanoseconds in durations:
         counters.count("find", False, nanoseconds, 1, 1)
@@ -72,7 +70,7 @@ def test_each_duration_lands_in_its_bucket(path: Path, counters: Counters) -> No
     assert (expected[0], expected[BUCKETS - 1]) == (3, 2)
 
 
-def test_a_quantile_is_exact_to_a_factor_of_two(path: Path, counters: Counters) -> None:
+def test_a_quantile_is_exact_to_a_factor_of_two(path, counters):
     for number in range(1000):
         counters.count("info", False, 10_000_000 if number < 20 else 50_000, 1, 1)
     requests = read(path).requests["info"]
@@ -82,14 +80,14 @@ def test_a_quantile_is_exact_to_a_factor_of_two(path: Path, counters: Counters) 
     assert read(path).requests["sign"].quantile(0.5) == float("inf")
 
 
-def test_replacing_the_file_does_not_disturb_its_old_user(path: Path, counters: Counters) -> None:
+def test_replacing_the_file_does_not_disturb_its_old_user(path, counters):
     Counters(path, ["other"])
     counters.count("info", False, 1, 1, 1)
     assert read(path).requests["other"].succeeded == 0
 
 
 @pytest.mark.usefixtures("counters")
-def test_a_damaged_or_foreign_file_is_refused(path: Path) -> None:
+def test_a_damaged_or_foreign_file_is_refused(path):
     good = path.read_bytes()
     changes = (b"metrics 1", b"metrics 2"), (b'"slots": 1', b'"slots": 2'), (b'"slots"', b'"spots"')
     cut = b"", good[:-1], good[:-8], good[:4096]
@@ -99,13 +97,13 @@ def test_a_damaged_or_foreign_file_is_refused(path: Path) -> None:
             read(path)
 
 
-def test_too_many_method_names_are_refused(tmp_path: Path) -> None:
+def test_too_many_method_names_are_refused(tmp_path):
     with pytest.raises(ValueError, match="do not fit"):
         Counters(tmp_path / "m", ["m" * 100] * 50)
     assert list(tmp_path.iterdir()) == []
 
 
-def test_counting_costs_far_less_than_a_request(counters: Counters) -> None:
+def test_counting_costs_far_less_than_a_request(counters):
     # Take the best of many short runs, because other programs disturb some.
     seconds = min(timeit.repeat(lambda: counters.count("sign", True, 200_000, 1, 1), number=500, repeat=200)) / 500
     # 0.4 µs on a quiet machine; a request takes at least 20.

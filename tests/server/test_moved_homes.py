@@ -1,10 +1,7 @@
 """A daemon whose home is gone exits by itself, because it can no longer be reached or stopped."""
 
-from __future__ import annotations
-
 import logging
 import shutil
-from collections.abc import Callable
 from pathlib import Path
 
 import pytest
@@ -29,7 +26,7 @@ def replace_the_database(home: Path) -> None:
 
 
 @pytest.mark.parametrize("trouble", [shutil.rmtree, move, replace_by_a_copy, replace_the_database])
-def test_the_daemon_exits(pristine_home: Path, trouble: Callable[[Path], None]) -> None:
+def test_the_daemon_exits(pristine_home, trouble):
     constants = "supervisor._CHECK_SECONDS, supervisor._MAX_IDLE_CHECKS = 0.1, 60"
     with with_constants(pristine_home, constants=constants) as daemon:
         pids = daemon.pids()
@@ -50,7 +47,7 @@ def test_the_daemon_exits(pristine_home: Path, trouble: Callable[[Path], None]) 
             assert (ran.returncode, "There is no HSM in" in ran.stderr) == (1, True)
 
 
-def test_the_log_stays_with_a_moved_home(tmp_path: Path) -> None:
+def test_the_log_stays_with_a_moved_home(tmp_path):
     home = tmp_path / "home"
     home.mkdir()
     log = SharedFile(home / "serve.log")

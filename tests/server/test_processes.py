@@ -1,7 +1,5 @@
 """Starting, stopping, killing and replacing a daemon's processes."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal
@@ -25,14 +23,14 @@ from server.daemon import Daemon, descendants, is_alive, running, short_home, un
 from server.peer import Peer, frame
 
 
-def test_there_are_two_processes_whatever_workers_is(pristine_home: Path) -> None:
+def test_there_are_two_processes_whatever_workers_is(pristine_home):
     with running(pristine_home, "--workers", "3") as daemon:
         assert daemon.pids() == [daemon.facts()["pid"], daemon.server()]
         assert daemon.facts()["socket"] == str(daemon.socket)
 
 
 @pytest.mark.parametrize("victim", ["server", "supervisor"])
-def test_a_kill_ends_sessions_and_keeps_token_keys(daemon: Daemon, victim: str) -> None:
+def test_a_kill_ends_sessions_and_keeps_token_keys(daemon, victim):
     with daemon.alice() as peer:
         token_key = peer.call("generateKey", M.AES_KEY_GEN, {**AES, "TOKEN": True})
         peer.call("generateKey", M.AES_KEY_GEN, AES)
@@ -52,7 +50,7 @@ def test_a_kill_ends_sessions_and_keeps_token_keys(daemon: Daemon, victim: str) 
         assert later.call("find", {}) == [token_key]
 
 
-def test_repeated_kills_are_logged_and_leave_no_half_pair(daemon: Daemon) -> None:
+def test_repeated_kills_are_logged_and_leave_no_half_pair(daemon):
     victims = []
     for number in range(6):
         with daemon.alice() as doomed:
@@ -69,7 +67,7 @@ def test_repeated_kills_are_logged_and_leave_no_half_pair(daemon: Daemon) -> Non
         assert all(later.call("sign", key, M.ECDSA, None, bytes(32)) for key in later.call("find", {"CLASS": 3}))
 
 
-def test_pending_requests_are_answered_before_a_stop(daemon: Daemon) -> None:
+def test_pending_requests_are_answered_before_a_stop(daemon):
     with daemon.alice() as idle, daemon.alice() as working:
         sent = working.send("generateKeyPair", M.RSA_PKCS_KEY_PAIR_GEN, {"MODULUS_BITS": 3072}, {})
         time.sleep(0.05)
@@ -81,7 +79,7 @@ def test_pending_requests_are_answered_before_a_stop(daemon: Daemon) -> None:
     assert not (daemon.home / "serve.json").exists() or not daemon.facts()["workers"]
 
 
-def test_stopping_does_not_wait_for_stalled_peers(pristine_home: Path) -> None:
+def test_stopping_does_not_wait_for_stalled_peers(pristine_home):
     with with_constants(pristine_home, constants="server._DRAIN_SECONDS = 0.3") as daemon:
         with daemon.alice() as deaf, daemon.alice() as half:
             deaf.socket.sendall(frame(1, "random", 1_000_000) * 4)
@@ -95,21 +93,21 @@ def assert_refused(ran: CompletedProcess[str], path: Path) -> None:
     assert (ran.returncode, str(path) in ran.stderr, "Traceback" in ran.stderr) == (1, True, False), ran.stderr
 
 
-def test_one_home_has_one_daemon(daemon: Daemon) -> None:
+def test_one_home_has_one_daemon(daemon):
     second = process(daemon.home, {}, "serve", "--foreground")
     assert_refused(second, daemon.home)
     daemon.assert_serves()
 
 
 @pytest.mark.parametrize("name", [LOCK, LOG])
-def test_a_symbolic_link_for_lock_or_log_is_refused(pristine_home: Path, tmp_path: Path, name: str) -> None:
+def test_a_symbolic_link_for_lock_or_log_is_refused(pristine_home, tmp_path, name):
     with short_home(pristine_home) as home:
         (home / name).symlink_to(tmp_path / "elsewhere")
         assert_refused(process(home, {}, "serve"), home / name)
         assert not (tmp_path / "elsewhere").exists()
 
 
-def test_parallel_starts_on_demand_share_one_daemon(pristine_home: Path) -> None:
+def test_parallel_starts_on_demand_share_one_daemon(pristine_home):
     with short_home(pristine_home) as home:
         with ThreadPoolExecutor(5) as pool:
             ran = list(pool.map(lambda _: process(home, {}, "serve", "--on-demand"), range(5)))
@@ -123,7 +121,7 @@ def test_parallel_starts_on_demand_share_one_daemon(pristine_home: Path) -> None
         assert process(home, {}, "serve", "--stop").returncode == 0, "nothing to stop is not an error"
 
 
-def test_a_start_waits_for_a_stopping_daemon(daemon: Daemon) -> None:
+def test_a_start_waits_for_a_stopping_daemon(daemon):
     with ExitStack() as stack:
         for peer in [stack.enter_context(daemon.alice()) for _ in range(3)]:  # these delay the old daemon's exit
             peer.send("generateKeyPair", M.RSA_PKCS_KEY_PAIR_GEN, {"MODULUS_BITS": 3072}, {})
@@ -136,7 +134,7 @@ def test_a_start_waits_for_a_stopping_daemon(daemon: Daemon) -> None:
     assert process(daemon.home, {}, "serve", "--stop").returncode == 0
 
 
-def test_a_users_daemon_replaces_one_started_on_demand(pristine_home: Path) -> None:
+def test_a_users_daemon_replaces_one_started_on_demand(pristine_home):
     with short_home(pristine_home) as home:
         assert process(home, {}, "certs", "create").returncode == 0
         assert process(home, {}, "serve", "--on-demand").returncode == 0
@@ -154,7 +152,7 @@ def test_a_users_daemon_replaces_one_started_on_demand(pristine_home: Path) -> N
         assert process(home, {}, "serve", "--stop").returncode == 0
 
 
-def test_only_one_of_two_starts_replaces_a_daemon_on_demand(pristine_home: Path) -> None:
+def test_only_one_of_two_starts_replaces_a_daemon_on_demand(pristine_home):
     with short_home(pristine_home) as home:
         for _ in range(2):
             assert process(home, {}, "serve", "--on-demand").returncode == 0
@@ -169,9 +167,7 @@ def test_only_one_of_two_starts_replaces_a_daemon_on_demand(pristine_home: Path)
 @pytest.mark.parametrize(
     ("options", "seconds"), [(["--on-demand"], 300), (["--on-demand", "--idle-exit", "9"], 9), ([], None)]
 )
-def test_only_a_daemon_on_demand_has_a_default_idle_exit(
-    home: Path, monkeypatch: pytest.MonkeyPatch, options: list[str], seconds: float | None
-) -> None:
+def test_only_a_daemon_on_demand_has_a_default_idle_exit(home, monkeypatch, options, seconds):
     served: list[Service] = []
     monkeypatch.setattr("bridge.server.daemon.serve", lambda home, service, passphrase: served.append(service))
     monkeypatch.setenv("HSMBRIDGE_HOME", str(home))
@@ -180,13 +176,13 @@ def test_only_a_daemon_on_demand_has_a_default_idle_exit(
 
 
 @pytest.mark.parametrize("address", ["abc", "host:", "1:2:x", "70000"])
-def test_an_invalid_address_is_a_usage_error(home: Path, address: str) -> None:
+def test_an_invalid_address_is_a_usage_error(home, address):
     ran = process(home, {}, "serve", "--listen", address)
     assert ran.returncode == 2
     assert f"{address!r} is not an address" in ran.stderr
 
 
-def test_an_idle_daemon_exits(pristine_home: Path) -> None:
+def test_an_idle_daemon_exits(pristine_home):
     with with_constants(pristine_home, "--idle-exit", "1", constants="server._CHECK_SECONDS = 0.05") as daemon:
         with daemon.alice():
             time.sleep(1.2)

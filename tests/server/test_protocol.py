@@ -1,13 +1,10 @@
 """The protocol's frames, hello, pipelining and limits."""
 
-from __future__ import annotations
-
 import resource
 import shutil
 import struct
 import time
 from contextlib import ExitStack, suppress
-from pathlib import Path
 
 import msgpack
 import pytest
@@ -36,7 +33,7 @@ def final_message(peer: Peer) -> str:
 
 
 @pytest.mark.parametrize("versions", [[1], [2, 1], [1, 7, 4_000_000_000], list(range(200))])
-def test_hello_returns_a_token_the_common_version_and_limits(shared: Daemon, versions: list[int]) -> None:
+def test_hello_returns_a_token_the_common_version_and_limits(shared, versions):
     with Peer.unix(shared.socket) as peer:
         answer = peer.call("hello", versions, {"client": "tests", "unknown option": [1, {"a": "b"}]})
     assert len(answer.pop("session").hex()) == 64
@@ -44,7 +41,7 @@ def test_hello_returns_a_token_the_common_version_and_limits(shared: Daemon, ver
 
 
 @pytest.mark.parametrize("versions", [[], [0], [2], [2, 3, 4]])
-def test_hello_without_a_common_version_is_refused(shared: Daemon, versions: list[int]) -> None:
+def test_hello_without_a_common_version_is_refused(shared, versions):
     with Peer.unix(shared.socket) as peer:
         with refused(ReturnCode.FUNCTION_FAILED, "1"):
             peer.call("hello", versions, {})
@@ -59,7 +56,7 @@ WRONG_HELLO_CODES = {ReturnCode.ARGUMENTS_BAD, ReturnCode.FUNCTION_FAILED, Retur
 
 
 @pytest.mark.parametrize("arguments", WRONG_HELLOS, ids=repr)
-def test_a_wrong_hello_is_refused(shared: Daemon, arguments: tuple[object, ...]) -> None:
+def test_a_wrong_hello_is_refused(shared, arguments):
     with Peer.unix(shared.socket) as peer:
         peer.send("hello", *arguments)
         code = peer.receive()[1]
@@ -68,7 +65,7 @@ def test_a_wrong_hello_is_refused(shared: Daemon, arguments: tuple[object, ...])
 
 
 @pytest.mark.parametrize("method", ["info", "login", "random", "close", "nothing"])
-def test_hello_comes_first(shared: Daemon, method: str) -> None:
+def test_hello_comes_first(shared, method):
     with Peer.unix(shared.socket) as peer:
         peer.send(method)
         with pytest.raises((HsmError, Ended)):
@@ -77,7 +74,7 @@ def test_hello_comes_first(shared: Daemon, method: str) -> None:
 
 
 @pytest.mark.parametrize("anew", [False, True])
-def test_a_session_of_a_removed_cluster_cannot_be_joined(pristine_home: Path, anew: bool) -> None:
+def test_a_session_of_a_removed_cluster_cannot_be_joined(pristine_home, anew):
     with running(pristine_home) as daemon:
         cluster = daemon.home / "clusters" / "blue"
         shutil.copytree(pristine_home, cluster)
@@ -90,7 +87,7 @@ def test_a_session_of_a_removed_cluster_cannot_be_joined(pristine_home: Path, an
                     pass
 
 
-def test_the_option_cluster_chooses_the_hsm(pristine_home: Path) -> None:
+def test_the_option_cluster_chooses_the_hsm(pristine_home):
     with (
         short_home(pristine_home) as other,
         running(pristine_home, HSMBRIDGE_CLUSTERS=f"cluster-2={other}") as daemon,
@@ -108,7 +105,7 @@ def test_the_option_cluster_chooses_the_hsm(pristine_home: Path) -> None:
             assert peer.is_ended()
 
 
-def test_requests_run_in_order(shared: Daemon) -> None:
+def test_requests_run_in_order(shared):
     """A slow request among quick ones, all sent at once."""
     with shared.alice() as peer:
         sent = [peer.send("generateKeyPair", M.EC_KEY_PAIR_GEN, PAIR, {"LABEL": str(n)}) for n in range(10)]
@@ -119,14 +116,14 @@ def test_requests_run_in_order(shared: Daemon) -> None:
 
 
 @pytest.mark.parametrize("count", [65, 2000])
-def test_many_requests_may_share_one_write(shared: Daemon, count: int) -> None:
+def test_many_requests_may_share_one_write(shared, count):
     with shared.alice() as peer:
         peer.socket.sendall(b"".join(frame(number, "random", number % 50) for number in range(1000, 1000 + count)))
         for number in range(1000, 1000 + count):
             assert len(peer.result(number)) == number % 50
 
 
-def test_a_refusal_in_a_pipeline_stops_nothing(shared: Daemon) -> None:
+def test_a_refusal_in_a_pipeline_stops_nothing(shared):
     with shared.alice() as peer:
         sent = [peer.send("random", 1), peer.send("random", -1), peer.send("nothing"), peer.send("random", 2)]
         assert len(peer.result(sent[0])) == 1
@@ -136,7 +133,7 @@ def test_a_refusal_in_a_pipeline_stops_nothing(shared: Daemon) -> None:
         assert len(peer.result(sent[3])) == 2
 
 
-def test_a_frame_may_arrive_in_pieces(shared: Daemon) -> None:
+def test_a_frame_may_arrive_in_pieces(shared):
     with shared.peer() as peer:
         for byte in frame(4_294_967_295, "info"):
             peer.socket.sendall(bytes([byte]))
@@ -144,7 +141,7 @@ def test_a_frame_may_arrive_in_pieces(shared: Daemon) -> None:
         assert peer.result(4_294_967_295)["MODE"] == "non-fips"
 
 
-def test_the_largest_data_fits_into_a_frame(shared: Daemon) -> None:
+def test_the_largest_data_fits_into_a_frame(shared):
     with shared.alice() as peer:
         key = peer.call("generateKey", M.AES_KEY_GEN, AES)
         data = bytes(MAX_DATA)
@@ -157,7 +154,7 @@ def test_the_largest_data_fits_into_a_frame(shared: Daemon) -> None:
 
 
 @pytest.mark.parametrize("state", ["before login", "logged in", "logged out"])
-def test_the_frame_limit_depends_on_the_login(shared: Daemon, state: str) -> None:
+def test_the_frame_limit_depends_on_the_login(shared, state):
     limit = MIB if state == "logged in" else BEFORE_LOGIN
     with shared.peer() if state == "before login" else shared.alice() as peer:
         if state == "logged out":
@@ -213,7 +210,7 @@ REFUSED = {ReturnCode.ARGUMENTS_BAD, ReturnCode.ATTRIBUTE_TYPE_INVALID, ReturnCo
 
 
 @pytest.mark.parametrize("name", ODD)
-def test_unsupported_values_are_refused(shared: Daemon, name: str) -> None:
+def test_unsupported_values_are_refused(shared, name):
     with shared.alice() as peer:
         peer.send_frame(ODD[name])
         with suppress(Ended):
@@ -224,14 +221,14 @@ def test_unsupported_values_are_refused(shared: Daemon, name: str) -> None:
 
 
 @pytest.mark.parametrize("name", BROKEN)
-def test_a_malformed_frame_ends_the_connection(shared: Daemon, name: str) -> None:
+def test_a_malformed_frame_ends_the_connection(shared, name):
     for connect in (shared.alice, shared.peer, lambda: Peer.unix(shared.socket)):
         with connect() as peer:
             peer.send_frame(BROKEN[name])
             assert final_message(peer).endswith(".")
 
 
-def test_requests_before_a_malformed_frame_are_answered(shared: Daemon) -> None:
+def test_requests_before_a_malformed_frame_are_answered(shared):
     with shared.peer() as peer:
         sent = [peer.send("info") for _ in range(3)]
         peer.send_frame(b"\xc1")
@@ -239,7 +236,7 @@ def test_requests_before_a_malformed_frame_are_answered(shared: Daemon) -> None:
         final_message(peer)
 
 
-def test_one_clients_connections_cannot_lock_others_out(daemon: Daemon) -> None:
+def test_one_clients_connections_cannot_lock_others_out(daemon):
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
     with ExitStack() as stack:
@@ -259,7 +256,7 @@ def test_one_clients_connections_cannot_lock_others_out(daemon: Daemon) -> None:
     until(lambda: has_room(daemon), "all places are free")
 
 
-def test_a_long_refusal_is_truncated(shared: Daemon) -> None:
+def test_a_long_refusal_is_truncated(shared):
     with shared.alice() as peer, pytest.raises(HsmError) as refusal:
         peer.call("find", {"X" * 500_000: True})
     assert len(refusal.value.message) <= 4096

@@ -1,7 +1,5 @@
 """The engine's records survive the way through MessagePack."""
 
-from __future__ import annotations
-
 import dataclasses
 
 import msgpack
@@ -50,14 +48,14 @@ VALUES = [
 
 
 @pytest.mark.parametrize("value", VALUES, ids=lambda value: type(value).__name__)
-def test_every_record_survives_a_round_trip(value: object) -> None:
+def test_every_record_survives_a_round_trip(value):
     crossed = msgpack.unpackb(msgpack.packb(to_wire(value), strict_types=False), use_list=False)
     read = from_wire(type(value), crossed)
     assert read == value
     assert type(read) is type(value)
 
 
-def test_only_fields_with_defaults_may_be_missing() -> None:
+def test_only_fields_with_defaults_may_be_missing():
     assert from_wire(Settings, {}) == Settings()
     assert from_wire(KeyQuorum, {"use": 2}) == KeyQuorum(0, 2)
     for field in dataclasses.fields(Settings):
@@ -71,12 +69,12 @@ def test_only_fields_with_defaults_may_be_missing() -> None:
             from_wire(UserInfo, {**whole, name: None})
 
 
-def test_an_unknown_attribute_is_refused() -> None:
+def test_an_unknown_attribute_is_refused():
     whole = to_wire(VALUES[-1])
     with refused(ReturnCode.ATTRIBUTE_TYPE_INVALID):
         from_wire(KeyInfo, {**whole, "shared_with": (), "attributes": {"NOTHING": 1}})
 
 
-def test_a_boolean_is_not_accepted_as_a_number() -> None:
+def test_a_boolean_is_not_accepted_as_a_number():
     with pytest.raises(InvalidValue):
         from_wire(KeyQuorum, {"use": True})

@@ -1,7 +1,5 @@
 """A session in a daemon behaves like one in this process."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import closing
@@ -39,7 +37,7 @@ def public_members(kind: type) -> dict[str, Any]:
     return {name: member for name, member in members if not name.startswith("_") and name not in NOT_FOR_CLIENTS}
 
 
-def test_a_remote_session_has_every_method() -> None:
+def test_a_remote_session_has_every_method():
     for name in public_members(Session):
         local, remote = (getattr(kind, name, None) for kind in (Session, RemoteSession))
         if isinstance(local, property):
@@ -144,9 +142,7 @@ def outcome(session: AnySession, call: Callable[[AnySession], object]) -> object
 
 
 @pytest.mark.parametrize("user", [None, "alice", "admin"])
-def test_every_call_has_the_same_outcome_locally_and_remotely(
-    here: Hsm, remote: RemoteSession, user: str | None
-) -> None:
+def test_every_call_has_the_same_outcome_locally_and_remotely(here, remote, user):
     assert WRONG_CALLS.keys() | ELSEWHERE == public_members(Session).keys()
     local = here.open_session()
     role = Role.ADMIN if user == "admin" else Role.CRYPTO_USER
@@ -160,7 +156,7 @@ def test_every_call_has_the_same_outcome_locally_and_remotely(
     assert outcome(remote, lambda session: session.find({})) == outcome(local, lambda session: session.find({}))
 
 
-def test_a_key_is_the_same_locally_and_remotely(here: Hsm, remote: RemoteSession) -> None:
+def test_a_key_is_the_same_locally_and_remotely(here, remote):
     local = log_in(here, "alice")
     remote.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
     template: Attributes = {**AES, A.TOKEN: True, A.LABEL: "both", A.WRAP_TEMPLATE: ((A.TOKEN, True),)}
@@ -174,7 +170,7 @@ def test_a_key_is_the_same_locally_and_remotely(here: Hsm, remote: RemoteSession
     assert local.find({A.LABEL: "both"}) == []
 
 
-def test_an_unwrapped_key_gets_its_users_and_quorum_values(remote: RemoteSession) -> None:
+def test_an_unwrapped_key_gets_its_users_and_quorum_values(remote):
     remote.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
     key = remote.generate_key(M.AES_KEY_GEN, {**AES, A.WRAP: True, A.UNWRAP: True, A.EXTRACTABLE: True})
     way, token = M.CLOUDHSM_AES_KEY_WRAP_NO_PAD, {**UNWRAPPED, A.TOKEN: True}

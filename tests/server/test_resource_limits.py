@@ -1,7 +1,5 @@
 """A daemon within the limits of its machine: open files, threads and memory."""
 
-from __future__ import annotations
-
 import os
 import resource
 import subprocess
@@ -48,7 +46,7 @@ def daemon(pristine_home: Path, request: pytest.FixtureRequest) -> Iterator[Daem
 
 
 @pytest.mark.parametrize("daemon", [256], indirect=True)
-def test_a_low_file_limit_is_shared_fairly_and_named(daemon: Daemon) -> None:
+def test_a_low_file_limit_is_shared_fairly_and_named(daemon):
     joined, files = [], 256
     with ExitStack() as stack:
         first = stack.enter_context(daemon.peer())
@@ -62,7 +60,7 @@ def test_a_low_file_limit_is_shared_fairly_and_named(daemon: Daemon) -> None:
         assert len(joined) > files - 70
 
 
-def test_idle_clients_need_little_memory_and_no_threads(daemon: Daemon) -> None:
+def test_idle_clients_need_little_memory_and_no_threads(daemon):
     server = daemon.server()
     with ExitStack() as stack:
         idle = [stack.enter_context(daemon.alice()) for _ in range(1000)]
@@ -86,7 +84,7 @@ def test_idle_clients_need_little_memory_and_no_threads(daemon: Daemon) -> None:
 
 
 @pytest.mark.parametrize("size", [96_000, 960_000])
-def test_memory_is_returned_after_large_requests(daemon: Daemon, size: int) -> None:
+def test_memory_is_returned_after_large_requests(daemon, size):
     def work(_: int) -> None:
         with daemon.alice() as peer:
             key = peer.call("generateKey", M.AES_KEY_GEN, {"VALUE_LEN": 32})
@@ -100,7 +98,7 @@ def test_memory_is_returned_after_large_requests(daemon: Daemon, size: int) -> N
     until(lambda: memory(server) < before + 10 * MB, "the memory is given back")
 
 
-def test_a_memory_shortage_is_named_and_temporary(daemon: Daemon) -> None:
+def test_a_memory_shortage_is_named_and_temporary(daemon):
     server = daemon.server()
     with daemon.peer() as peer:
         before = resource.prlimit(server, resource.RLIMIT_AS)
@@ -112,7 +110,7 @@ def test_a_memory_shortage_is_named_and_temporary(daemon: Daemon) -> None:
     daemon.assert_serves()
 
 
-def test_clients_that_do_not_read_cannot_take_the_last_threads(daemon: Daemon) -> None:
+def test_clients_that_do_not_read_cannot_take_the_last_threads(daemon):
     server = daemon.server()
     with ExitStack() as stack:
         light, *deaf = (stack.enter_context(daemon.alice()) for _ in range(21))

@@ -1,7 +1,5 @@
 """Sessions that several connections share, and how they end."""
 
-from __future__ import annotations
-
 import hashlib
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
@@ -29,7 +27,7 @@ def has_ended(daemon: Daemon, token: bytes) -> bool:
         return peer.receive()[1] == ReturnCode.SESSION_HANDLE_INVALID
 
 
-def test_connections_share_their_sessions_keys(shared: Daemon) -> None:
+def test_connections_share_their_sessions_keys(shared):
     with shared.alice() as first, join(shared, first, 2) as (second, third):
         assert first.token == second.token == third.token
         # One connection creates a token key while another one creates a session key.
@@ -44,7 +42,7 @@ def test_connections_share_their_sessions_keys(shared: Daemon) -> None:
             first.call("attributes", key)
 
 
-def test_connections_share_their_sessions_login(shared: Daemon) -> None:
+def test_connections_share_their_sessions_login(shared):
     with shared.peer() as first, join(shared, first, 4) as others:
         others[0].call("login", "alice", PASSWORDS["alice"])
         key = first.call("generateKey", M.AES_KEY_GEN, AES)
@@ -61,7 +59,7 @@ def test_connections_share_their_sessions_login(shared: Daemon) -> None:
                 peer.call("attributes", key)
 
 
-def test_a_session_ends_with_its_last_connection(shared: Daemon) -> None:
+def test_a_session_ends_with_its_last_connection(shared):
     first = shared.alice()
     with join(shared, first) as (second,):
         key = first.call("generateKey", M.AES_KEY_GEN, AES)
@@ -74,7 +72,7 @@ def test_a_session_ends_with_its_last_connection(shared: Daemon) -> None:
         later.call("attributes", key)
 
 
-def test_close_ends_the_session_on_all_its_connections(shared: Daemon) -> None:
+def test_close_ends_the_session_on_all_its_connections(shared):
     with shared.alice() as first, join(shared, first, 4) as others:
         others[0].call("close")
         for peer in (first, *others[1:]):
@@ -85,7 +83,7 @@ def test_close_ends_the_session_on_all_its_connections(shared: Daemon) -> None:
     until(lambda: has_ended(shared, first.token), "a closed session has ended")
 
 
-def test_a_wrong_token_is_refused_and_hello_may_follow(shared: Daemon) -> None:
+def test_a_wrong_token_is_refused_and_hello_may_follow(shared):
     with shared.alice() as first, Peer.unix(shared.socket) as peer:
         for token in (bytes(32), first.token[:-1] + bytes([first.token[-1] ^ 1]), first.token[::-1]):
             with refused(ReturnCode.SESSION_HANDLE_INVALID) as refusal:
@@ -96,7 +94,7 @@ def test_a_wrong_token_is_refused_and_hello_may_follow(shared: Daemon) -> None:
             peer.call("random", 1)
 
 
-def test_a_session_can_give_up_clear_extraction(shared: Daemon) -> None:
+def test_a_session_can_give_up_clear_extraction(shared):
     with changed_settings(shared, clear_extraction=True), shared.alice() as other:
         assert other.call("export", other.call("importKey", CLEAR)) == bytes(32)
         with shared.alice(clear_extraction=False) as careful, join(shared, careful) as (second,):
@@ -106,12 +104,12 @@ def test_a_session_can_give_up_clear_extraction(shared: Daemon) -> None:
                     peer.call("export", key)
 
 
-def test_min_hsms_reaches_the_session(shared: Daemon) -> None:
+def test_min_hsms_reaches_the_session(shared):
     with shared.alice(min_hsms=2) as peer, pytest.raises(HsmError):
         peer.call("generateKey", M.AES_KEY_GEN, {**AES, "TOKEN": True})
 
 
-def test_connections_share_their_sessions_mfa_and_quorum_tokens(daemon: Daemon) -> None:
+def test_connections_share_their_sessions_mfa_and_quorum_tokens(daemon):
     key, user = key_of("alice"), ("crypto-user", "alice", PASSWORDS["alice"])
     with daemon.alice() as first, join(daemon, first) as (second,), daemon.alice() as stranger:
         data = first.call("generateToken", "registration", None)

@@ -1,7 +1,5 @@
 """The units of examples/systemd, and the daemon as they run it."""
 
-from __future__ import annotations
-
 import os
 import re
 import shlex
@@ -31,7 +29,7 @@ def value(unit: Path, name: str) -> str:
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=["system", "user"])
-def test_the_units_pass_systemds_checks(tmp_path: Path, short: Path, kind: str) -> None:
+def test_the_units_pass_systemds_checks(tmp_path, short, kind):
     # systemd-analyze also checks that the program exists.
     for unit in (UNITS / kind).glob("hsmbridge.*"):
         text = unit.read_text()
@@ -55,7 +53,7 @@ def test_the_units_pass_systemds_checks(tmp_path: Path, short: Path, kind: str) 
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=["system", "user"])
-def test_the_units_match_the_command_and_its_socket(kind: str) -> None:
+def test_the_units_match_the_command_and_its_socket(kind):
     service, listener = (UNITS / kind / f"hsmbridge.{suffix}" for suffix in ("service", "socket"))
     program, verb, *options = shlex.split(value(service, "ExecStart"))
     assert Path(program).name == "hsmbridge"
@@ -74,7 +72,7 @@ def activate(home: Path, listener: socket.socket) -> forking.Process:
         return forking.start(["-c", code, "serve", "--foreground"], clean_environment(home, {}), **streams)
 
 
-def test_systemds_socket_is_served_and_not_removed(pristine_home: Path) -> None:
+def test_systemds_socket_is_served_and_not_removed(pristine_home):
     with short_home(pristine_home) as home, socket.create_server(f"{home}/engine.sock", family=socket.AF_UNIX) as one:
         inode = (home / "engine.sock").stat().st_ino
         for _ in range(2):
@@ -88,13 +86,13 @@ def test_systemds_socket_is_served_and_not_removed(pristine_home: Path) -> None:
             assert (home / "engine.sock").stat().st_ino == inode
 
 
-def test_an_abstract_socket_is_refused(pristine_home: Path) -> None:
+def test_an_abstract_socket_is_refused(pristine_home):
     with short_home(pristine_home) as home, socket.create_server(f"\0{home}", family=socket.AF_UNIX) as listener:
         assert activate(home, listener).wait(PATIENCE) == 1
         assert (home / "stderr.txt").read_text().endswith("name a file in ListenStream=.\n")
 
 
-def test_systemd_is_notified_of_start_and_stop(pristine_home: Path, short: Path) -> None:
+def test_systemd_is_notified_of_start_and_stop(pristine_home, short):
     with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
         manager.bind(str(short / "notify"))
         manager.settimeout(PATIENCE)

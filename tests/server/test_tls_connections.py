@@ -1,7 +1,5 @@
 """A real daemon over TLS: valid clients, trust anchors, enforcement, and peers that send garbage or nothing."""
 
-from __future__ import annotations
-
 import json
 import random
 import shutil
@@ -38,7 +36,7 @@ def known(door: Door) -> Path:
     return door.client("known")
 
 
-def test_a_certificate_admits_a_client_but_is_not_a_login(door: Door, known: Path) -> None:
+def test_a_certificate_admits_a_client_but_is_not_a_login(door, known):
     with door.connect(context_in(known)) as peer:
         assert peer.socket.version() == "TLSv1.3"
         with refused(ReturnCode.USER_NOT_LOGGED_IN):
@@ -47,7 +45,7 @@ def test_a_certificate_admits_a_client_but_is_not_a_login(door: Door, known: Pat
         assert len(peer.call("random", 1_000_000)) == 1_000_000
 
 
-def test_openssl_connects_with_a_clients_files(door: Door, known: Path) -> None:
+def test_openssl_connects_with_a_clients_files(door, known):
     command = ["openssl", "s_client", "-connect", "{}:{}".format(*door.address), "-CAfile", known / "ca.crt", "-quiet"]
     command += ["-verify_return_error", "-verify_ip", "127.0.0.1"]
     request, own = frame(1, "hello", [2], {}), ["-cert", known / "client.crt", "-key", known / "client.key"]
@@ -55,7 +53,7 @@ def test_openssl_connects_with_a_clients_files(door: Door, known: Path) -> None:
     assert b"certificate required" in subprocess.run(command, input=request, capture_output=True).stderr
 
 
-def test_trust_anchors_apply_from_the_next_handshake(door: Door, known: Path, tmp_path: Path) -> None:
+def test_trust_anchors_apply_from_the_next_handshake(door, known, tmp_path):
     authority = make_certificate(tmp_path / "authority")
     certificate, key = make_certificate(tmp_path / "client", authority)
     shutil.copy(known / "ca.crt", certificate.parent)
@@ -69,7 +67,7 @@ def test_trust_anchors_apply_from_the_next_handshake(door: Door, known: Path, tm
         door.session(certificate.parent)
 
 
-def test_enforcement_shuts_out_clients_without_a_certificate(door: Door, known: Path) -> None:
+def test_enforcement_shuts_out_clients_without_a_certificate(door, known):
     alice, unix = (Role.CRYPTO_USER, "alice", PASSWORDS["alice"]), f"unix:{door.daemon.socket}"
     sessions = admin, over_tls, before, user = door.session(known), door.session(known), connect(unix), connect(unix)
     for session in (admin, before):
@@ -94,7 +92,7 @@ def test_enforcement_shuts_out_clients_without_a_certificate(door: Door, known: 
         session.close()
 
 
-def test_a_clients_files_may_be_saved_by_windows(door: Door) -> None:
+def test_a_clients_files_may_be_saved_by_windows(door):
     """Certificate and key together in UTF-16, as PowerShell joins them, and a CA with a byte-order mark."""
     folder = door.client("windows")
     ca, certificate, key = (folder / name for name in ("ca.crt", "client.crt", "client.key"))
@@ -108,7 +106,7 @@ def test_a_clients_files_may_be_saved_by_windows(door: Door) -> None:
         door.session(folder)
 
 
-def test_silent_connections_keep_nobody_out(door: Door, known: Path) -> None:
+def test_silent_connections_keep_nobody_out(door, known):
     with ExitStack() as stack:
         silent = [stack.enter_context(socket.create_connection(door.address)) for _ in range(150)]
         for _ in range(5):
@@ -118,7 +116,7 @@ def test_silent_connections_keep_nobody_out(door: Door, known: Path) -> None:
         assert silent[0].recv(1) == b""
 
 
-def test_handshakes_succeed_while_token_keys_are_created(door: Door, known: Path) -> None:
+def test_handshakes_succeed_while_token_keys_are_created(door, known):
     """The trust anchors are a setting of the HSM, whose state changes with each token key."""
     request = frame(1, "generateKeyPair", M.EC_KEY_PAIR_GEN, {**PAIR, "TOKEN": True}, {"TOKEN": True})
     with door.daemon.alice() as first, door.daemon.alice() as second:
@@ -129,7 +127,7 @@ def test_handshakes_succeed_while_token_keys_are_created(door: Door, known: Path
         assert all(peer.result(1) for peer in [first, second] * 40)
 
 
-def test_a_session_belongs_to_the_certificate(door: Door, known: Path) -> None:
+def test_a_session_belongs_to_the_certificate(door, known):
     other = context_in(door.client("other"))
     with door.connect(context_in(known)) as peer, door.daemon.alice() as here:
         with Peer.tls(door.address, context_in(known)) as own:
@@ -141,7 +139,7 @@ def test_a_session_belongs_to_the_certificate(door: Door, known: Path) -> None:
             local.hello(session=peer.token)
 
 
-def test_half_open_handshakes_time_out(door: Door, known: Path) -> None:
+def test_half_open_handshakes_time_out(door, known):
     with ExitStack() as stack:
         others, client = [], context_in(known)
         with undisturbed_signer(door.daemon):
@@ -162,7 +160,7 @@ def test_half_open_handshakes_time_out(door: Door, known: Path) -> None:
                 assert peer.is_ended()
 
 
-def test_garbage_instead_of_tls_does_no_harm(door: Door, known: Path) -> None:
+def test_garbage_instead_of_tls_does_no_harm(door, known):
     """Random bytes, and right records with random content, by the hundred."""
     chance = random.Random(1)
     server = door.daemon.server()
@@ -185,7 +183,7 @@ def test_garbage_instead_of_tls_does_no_harm(door: Door, known: Path) -> None:
     door.connect(context_in(known)).close()
 
 
-def test_the_log_has_refused_logins_but_no_secret(door: Door, known: Path) -> None:
+def test_the_log_has_refused_logins_but_no_secret(door, known):
     with door.connect(context_in(known)) as peer:
         with refused(ReturnCode.PIN_INCORRECT):
             peer.call("login", "a password as the name", b"not the password")

@@ -1,13 +1,10 @@
 """The certificates that the daemon's TLS accepts, in real handshakes over a socket pair."""
 
-from __future__ import annotations
-
 import socket
 import ssl
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path
-from typing import Any
 
 import pytest
 from cryptography.x509.oid import ExtendedKeyUsageOID
@@ -79,11 +76,11 @@ def any_site(site: Site, request: pytest.FixtureRequest) -> Site:
 
 
 @pytest.mark.parametrize("host", ["localhost", "127.0.0.1"])
-def test_a_client_is_identified_by_its_certificates_hash(site: Site, host: str) -> None:
+def test_a_client_is_identified_by_its_certificates_hash(site, host):
     assert site.connect(site.alice, host) == f"certificate sha256 {site.issued.fingerprint}"
 
 
-def test_only_valid_client_certificates_of_a_trusted_ca_are_accepted(any_site: Site, tmp_path: Path) -> None:
+def test_only_valid_client_certificates_of_a_trusted_ca_are_accepted(any_site, tmp_path):
     issuer = any_site.foreign_ca if any_site.anchors else any_site.ca
     valid = make_certificate(tmp_path / "valid", issuer)
     assert any_site.accepts(valid)
@@ -103,7 +100,7 @@ def test_only_valid_client_certificates_of_a_trusted_ca_are_accepted(any_site: S
 
 @pytest.mark.filterwarnings("ignore:ssl.TLSVersion.TLSv1")
 @pytest.mark.parametrize("version", ["TLSv1_2", "TLSv1_1", "TLSv1"])
-def test_older_versions_are_refused(site: Site, version: str) -> None:
+def test_older_versions_are_refused(site, version):
     site.alice.set_ciphers("ALL:@SECLEVEL=0")
     site.alice.minimum_version = ssl.TLSVersion.MINIMUM_SUPPORTED
     site.alice.maximum_version = ssl.TLSVersion[version]
@@ -111,7 +108,7 @@ def test_older_versions_are_refused(site: Site, version: str) -> None:
 
 
 @pytest.mark.parametrize("host", ["localhost", "127.0.0.1"])
-def test_revocation_applies_from_the_next_handshake(any_site: Site, host: str) -> None:
+def test_revocation_applies_from_the_next_handshake(any_site, host):
     bob = context_in(any_site.authority.issue("bob", None, NOW)[1])
     assert any_site.accepts(any_site.alice, host)
     any_site.authority.revoke("alice", NOW)
@@ -119,13 +116,13 @@ def test_revocation_applies_from_the_next_handshake(any_site: Site, host: str) -
     assert any_site.accepts(bob, host)
 
 
-def test_a_renewed_server_certificate_applies_without_a_restart(site: Site) -> None:
+def test_a_renewed_server_certificate_applies_without_a_restart(site):
     assert "ALERT_BAD_CERTIFICATE" in site.connect(site.alice, "hsm.example.org")
     site.authority.renew(["hsm.example.org"], NOW)
     assert site.accepts(site.alice, "hsm.example.org")
 
 
-def test_an_invalid_revocation_list_keeps_everybody_out(any_site: Site, tmp_path: Path, caplog: Any) -> None:
+def test_an_invalid_revocation_list_keeps_everybody_out(any_site, tmp_path, caplog):
     Authority(tmp_path / "other").create([], NOW)
     path = any_site.folder / "crl.pem"
     good, foreign = path.read_bytes(), (tmp_path / "other/crl.pem").read_bytes()
@@ -140,7 +137,7 @@ def test_an_invalid_revocation_list_keeps_everybody_out(any_site: Site, tmp_path
 
 
 @pytest.mark.parametrize("name", ["ca.crt", "server.crt", "server.key", "crl.pem"])
-def test_a_damaged_or_missing_file_is_refused_at_the_start(site: Site, name: str) -> None:
+def test_a_damaged_or_missing_file_is_refused_at_the_start(site, name):
     (site.folder / name).write_bytes(b"-----BEGIN NONSENSE-----\n")
     with refused(ReturnCode.TOKEN_NOT_PRESENT, "cannot be used"):
         server_context(site.folder)
@@ -149,13 +146,13 @@ def test_a_damaged_or_missing_file_is_refused_at_the_start(site: Site, name: str
         server_context(site.folder)
 
 
-def test_a_readable_key_is_made_private(site: Site) -> None:
+def test_a_readable_key_is_made_private(site):
     (site.folder / "server.key").chmod(0o604)
     server_context(site.folder)
     assert (site.folder / "server.key").stat().st_mode & 0o777 == 0o600
 
 
-def test_handshakes_succeed_while_other_certificates_are_revoked(site: Site) -> None:
+def test_handshakes_succeed_while_other_certificates_are_revoked(site):
     for name in "abcde":
         site.authority.issue(name, None, NOW)
     with ThreadPoolExecutor(4) as pool:
@@ -165,6 +162,6 @@ def test_handshakes_succeed_while_other_certificates_are_revoked(site: Site) -> 
         assert all(results)
 
 
-def test_unchanged_files_are_not_read_again(site: Site) -> None:
+def test_unchanged_files_are_not_read_again(site):
     assert site.accepts(site.alice)
     assert site.server.files.current() is site.server

@@ -1,7 +1,5 @@
 """Encoding answers in several threads."""
 
-from __future__ import annotations
-
 import threading
 from typing import Any
 
@@ -24,7 +22,7 @@ class Interrupted(dict[str, str]):
         return super().items()
 
 
-def test_answers_of_two_threads_do_not_mix() -> None:
+def test_answers_of_two_threads_do_not_mix():
     result = Interrupted(owner="alice")
     answer = encode_success(1, result)
     assert msgpack.unpackb(answer[LENGTH_BYTES:]) == [1, 0, {"owner": "alice"}]

@@ -1,7 +1,5 @@
 """Containers with a network of their own, on a machine without a registry, a Docker engine, or published ports."""
 
-from __future__ import annotations
-
 import os
 import shutil
 import subprocess

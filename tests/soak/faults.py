@@ -3,8 +3,6 @@
 One reaches the daemon over its socket and one over TLS; the third is hosted, with the engine in its own process.
 """
 
-from __future__ import annotations
-
 import os
 import random
 import resource

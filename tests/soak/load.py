@@ -1,7 +1,5 @@
 """A plain JVM that puts mixed load on a daemon, and what it reports; see java/Load.java."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import sys

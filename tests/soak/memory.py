@@ -1,7 +1,5 @@
 """Check that memory stays flat: samples of processes over time, and the straight line through them."""
 
-from __future__ import annotations
-
 import math
 import statistics
 import threading

@@ -1,7 +1,5 @@
 """The image: access from another machine, any user id, shutdown, persistence and size."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Iterator
@@ -50,9 +48,7 @@ def login() -> str:
 
 
 @pytest.mark.parametrize("user", ["1000:1000", "4711:4711"])
-def test_a_java_program_elsewhere_signs_and_nothing_is_lost(
-    cable: Network, image: str, user: str, tmp_path: Path
-) -> None:
+def test_a_java_program_elsewhere_signs_and_nothing_is_lost(cable, image, user, tmp_path):
     ready = start(cable, image, f"--user={user}")
     jar = Path(__file__).parents[2] / "bridge/jvm/hsmbridge.jar"
     given = {"JAR": str(jar), "KEYS": str(tmp_path / "keys.p12"), "HSMBRIDGE_HOME": str(tmp_path), "LOGIN": login()}
@@ -71,7 +67,7 @@ def test_a_java_program_elsewhere_signs_and_nothing_is_lost(
     assert stopped < 10
 
 
-def test_the_container_is_ready_in_four_seconds(cable: Network, image: str) -> None:
+def test_the_container_is_ready_in_four_seconds(cable, image):
     times = []
     for _ in range(5):
         times.append(start(cable, image))
@@ -81,7 +77,7 @@ def test_the_container_is_ready_in_four_seconds(cable: Network, image: str) -> N
     assert min(times) < 4  # the others may have waited for a processor
 
 
-def test_the_image_is_small_and_has_no_secret(image: str) -> None:
+def test_the_image_is_small_and_has_no_secret(image):
     size, base = (int(podman("inspect", "--format={{.Size}}", each)) for each in (image, BASE))
     print(f"{size / 1e6:.0f} MB, {(size - base) / 1e6:.0f} MB above the base image")
     assert size <= 363e6

@@ -1,7 +1,5 @@
 """The published packages, installed on an empty machine."""
 
-from __future__ import annotations
-
 import os
 import re
 import subprocess
@@ -42,19 +40,19 @@ def dist() -> Path:
     return ROOT / "dist"
 
 
-def test_there_is_a_wheel_for_each_platform(dist: Path) -> None:
+def test_there_is_a_wheel_for_each_platform(dist):
     wheels = {re.sub(".*-none-(.*).whl", r"\1", file.name) for file in dist.glob(f"hsmbridge-{__version__}-*.whl")}
     linux = {f"{kind}_{machine}" for kind in ("manylinux_2_17", "musllinux_1_2") for machine in ("x86_64", "aarch64")}
     assert wheels == linux | {"macosx_11_0_x86_64", "macosx_11_0_arm64"}
 
 
-def test_the_wheel_needs_neither_a_compiler_nor_a_jdk(dist: Path, image: str) -> None:
+def test_the_wheel_needs_neither_a_compiler_nor_a_jdk(dist, image):
     volume = f"--volume={dist}:/dist:ro"
     output = podman("run", "--rm", "--pull=never", "--network=host", volume, BASE, "sh", "-euc", INSTALL)
     assert output.endswith("loaded 0\n"), output
 
 
-def test_the_maven_artifacts_are_complete(dist: Path) -> None:
+def test_the_maven_artifacts_are_complete(dist):
     for name in ("hsmbridge", "hsmbridge-testcontainers"):
         stem = f"{dist}/maven/io/hsmbridge/{name}/{__version__}/{name}-{__version__}"
         assert all(Path(f"{stem}{end}.sha1").exists() for end in (".pom", ".jar", "-sources.jar", "-javadoc.jar"))

@@ -1,7 +1,5 @@
 """Mixed load for minutes, while daemons die and restart: correct results, flat memory, known latencies."""
 
-from __future__ import annotations
-
 import os
 import statistics
 import time
@@ -60,9 +58,7 @@ def latencies(chapters: list[dict[str, Any]]) -> list[str]:
 
 @pytest.mark.soak
 @pytest.mark.timeout(3600)
-def test_memory_stays_flat_for_twenty_minutes(
-    pristine_home: Path, classes: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_memory_stays_flat_for_twenty_minutes(pristine_home, classes, capsys):
     """Something happens to the daemon six times, at even intervals, and nothing in the second half."""
     jdk = jdks()[-1]
     with running(pristine_home) as daemon:
@@ -96,9 +92,7 @@ def test_memory_stays_flat_for_twenty_minutes(
 
 @pytest.mark.soak
 @pytest.mark.timeout(FAULTS_SECONDS + 600)
-def test_load_recovers_from_random_faults(
-    pristine_home: Path, classes: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_load_recovers_from_random_faults(pristine_home, classes, capsys):
     """Whatever happens, all is well again ten seconds later, and nothing that returned is lost."""
     happened: Counter[str] = Counter()
     with listening(pristine_home) as door:

@@ -1,7 +1,5 @@
 """First use with only the image: in a terminal, and on an empty CI runner."""
 
-from __future__ import annotations
-
 import json
 import re
 import shutil
@@ -53,7 +51,7 @@ def run_script(command: list[str], text: str, machine: dict[str, str], folder: P
 
 
 @pytest.mark.parametrize("shell", ["bash --norc -i", "zsh -f -i"])
-def test_the_first_block_of_the_readme_signs_a_jar(machine: dict[str, str], tmp_path: Path, shell: str) -> None:
+def test_the_first_block_of_the_readme_signs_a_jar(machine, tmp_path, shell):
     if shutil.which(shell.split()[0]) is None:
         pytest.skip(f"{shell} is not installed")
     block = re.sub(r"\bhsm\b", NAME, CONTAINER)
@@ -70,9 +68,7 @@ def test_the_first_block_of_the_readme_signs_a_jar(machine: dict[str, str], tmp_
 
 @needs_maven
 @pytest.mark.parametrize(("example", "ci", "tests"), [("testcontainers", "gitlab", 3), ("spring-boot", "github", 1)])
-def test_a_project_builds_on_an_empty_runner(
-    machine: dict[str, str], tmp_path: Path, example: str, ci: str, tests: int
-) -> None:
+def test_a_project_builds_on_an_empty_runner(machine, tmp_path, example, ci, tests):
     (step,) = re.findall(r"mvn .*", (EXAMPLES / f"testcontainers/ci/{ci}.yml").read_text())
     # The service of GitLab has a name of its own; localhost has nothing there.
     address = "127.0.0.2" if ci == "gitlab" else "127.0.0.1"

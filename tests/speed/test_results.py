@@ -1,12 +1,9 @@
 """``hsmbridge speed`` with fixed rates: its options, its arithmetic, and its tables, JSON and plots."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Sequence
 from contextlib import nullcontext
 from dataclasses import dataclass, field
-from pathlib import Path
 from typing import Any
 from unittest.mock import ANY, Mock
 
@@ -60,7 +57,7 @@ def stub(monkeypatch: pytest.MonkeyPatch, module: object, name: str, result: obj
     return mock
 
 
-def test_contenders_warm_up_and_then_take_turns() -> None:
+def test_contenders_warm_up_and_then_take_turns():
     log, progress = list[str](), Mock()
     contenders = [Fake("a", 1e6, log), Fake("b", 20, log), Fake("c", 1, log, able=False)]
     assert measure([CASE], contenders, Effort(2, 0.1), progress) == [
@@ -71,14 +68,14 @@ def test_contenders_warm_up_and_then_take_turns() -> None:
     assert measure([CASE], contenders[2:], Effort(), progress) == [Result(CASE, {}, ("c",))]
 
 
-def test_a_case_that_fails_is_found_before_anything_is_measured() -> None:
+def test_a_case_that_fails_is_found_before_anything_is_measured():
     contender = Fake("a", 1)
     with pytest.raises(HsmError, match="too long"):
         measure([CASE, Case("p256-sign", 33)], [contender], Effort(), Mock())
     assert contender.log == ["a"]
 
 
-def test_options_select_the_cases_and_json_has_every_round(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_options_select_the_cases_and_json_has_every_round(monkeypatch):
     compare = stub(monkeypatch, comparison, "compare", [RESULT])
     options = "--threads 1,2 --size 3,20 --workers 3 --rounds 6 --against jdk,openssl --json"
     (found,) = json.loads(run(f"p256-sign find-label {options}"))
@@ -89,7 +86,7 @@ def test_options_select_the_cases_and_json_has_every_round(monkeypatch: pytest.M
     assert found["time_ratios"] == {"in-process": {"softhsm2": 0.25}}
 
 
-def test_the_table_shows_medians_spreads_and_ratios() -> None:
+def test_the_table_shows_medians_spreads_and_ratios():
     stream = Result(Case("aes256-ctr", 64 * MIB, 2), {"in-process": [10.0] * 5})
     lines = [" ".join(line.split()) for line in measurement.table([RESULT, stream]).splitlines()]
     assert lines[:5] == [
@@ -102,7 +99,7 @@ def test_the_table_shows_medians_spreads_and_ratios() -> None:
     assert (lines[6].partition(":")[0], "640 MiB" in lines[8]) == ("aes256-ctr, 64 MiB, 2 threads", True)
 
 
-def test_a_profile_shows_the_time_that_each_layer_adds(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_profile_shows_the_time_that_each_layer_adds(monkeypatch):
     times = {"OpenSSL": [27, 54, 27], "engine": [31, 58, 90], "socket engine": [80, 107, 80], "socket": [85, 112, 9]}
     profile = stub(
         monkeypatch, comparison, "profile", [profiling.Profile("socket", profiling._layer_times(times, "socket"))]
@@ -113,7 +110,7 @@ def test_a_profile_shows_the_time_that_each_layer_adds(monkeypatch: pytest.Monke
     assert shown == ["Java 5.0", "border 49.0", "engine 4.0", "OpenSSL 27.0", "in all 85.0"]
 
 
-def test_every_limit_is_measured_with_its_contenders(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_every_limit_is_measured_with_its_contenders(monkeypatch):
     def running_contenders(_hsm: object, transports: Sequence[str], peers: Sequence[str], workers: int) -> Any:
         assert workers == 3
         return nullcontext({name: Fake(name, RATES[name]) for name in (*transports, *peers)})
@@ -140,9 +137,7 @@ def test_every_limit_is_measured_with_its_contenders(monkeypatch: pytest.MonkeyP
 @pytest.mark.parametrize(
     ("value", "at_most", "met"), [(1.0, True, True), (1.01, True, False), (1.0, False, True), (0.99, False, False)]
 )
-def test_a_missed_limit_fails_only_with_check(
-    value: float, at_most: bool, met: bool, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_a_missed_limit_fails_only_with_check(value, at_most, met, monkeypatch):
     row = speed_limits.Row("a", "", value, 0.4, 1.0, at_most, "9 MiB")
     measure_limits = stub(monkeypatch, speed_limits, "measure_limits", [row])
     expected = f"a {value:.2f} s ±20% at {'most' if at_most else 'least'} 1.00 {'met' if met else 'missed'} (9 MiB)"
@@ -152,13 +147,13 @@ def test_a_missed_limit_fails_only_with_check(
 
 
 @pytest.mark.parametrize(("name", "magic"), [("speed.svg", b"<svg"), ("speed.png", b"\x89PNG")])
-def test_a_plot_is_a_picture(tmp_path: Path, name: str, magic: bytes, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_a_plot_is_a_picture(tmp_path, name, magic, monkeypatch):
     stub(monkeypatch, comparison, "compare", [RESULT])
     run(f"--plot {tmp_path / name}")
     assert magic in (tmp_path / name).read_bytes()
 
 
-def test_missing_tools_and_folders_are_reported_before_measuring(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_missing_tools_and_folders_are_reported_before_measuring(monkeypatch):
     measured = stub(monkeypatch, comparison, "measure", [])
     assert "not speed.pdf" in run("--plot speed.pdf", 1)
     assert "missing/speed.svg cannot be written" in run("--plot missing/speed.svg", 1)
@@ -182,7 +177,7 @@ def test_missing_tools_and_folders_are_reported_before_measuring(monkeypatch: py
         ("+F2:2:2048\n", 0, None),
     ],
 )
-def test_the_output_of_openssl_speed_is_parsed(output: str, column: int, rate: float | None) -> None:
+def test_the_output_of_openssl_speed_is_parsed(output, column, rate):
     assert parse_rate(output, column) == rate
 
 
@@ -203,5 +198,5 @@ def test_the_output_of_openssl_speed_is_parsed(output: str, column: int, rate: f
         ("--threads 0", "0 is not in the range"),
     ],
 )
-def test_wrong_usage_is_refused(arguments: str, message: str) -> None:
+def test_wrong_usage_is_refused(arguments, message):
     assert message in run(arguments, 2)

@@ -1,7 +1,5 @@
 """``hsmbridge speed`` with real contenders, each measured for a moment."""
 
-from __future__ import annotations
-
 import json
 import os
 import signal
@@ -53,7 +51,7 @@ def environment() -> Iterator[dict[str, str]]:
         assert list(Path(folder).rglob("hsmbridge-s*")) == []
 
 
-def test_the_command_prints_five_rounds(environment: dict[str, str]) -> None:
+def test_the_command_prints_five_rounds(environment):
     options = ["--size", "3", "--transport", "in-process", "--against", "cryptography", "--seconds", "0.05", "--json"]
     run = forking.run([*SPEED, "find-label", *options], environment)
     assert (run.returncode, run.stderr) == (0, "")
@@ -61,7 +59,7 @@ def test_the_command_prints_five_rounds(environment: dict[str, str]) -> None:
     assert (len(found["contenders"]["in-process"]["rates"]), found["size"], found["unable"]) == (5, 3, ["cryptography"])
 
 
-def test_every_operation_runs(contenders: dict[str, Contender]) -> None:
+def test_every_operation_runs(contenders):
     for name, row in OPERATIONS.items():
         case = Case(name, 3 if name == "find-label" else 1008)
         assert contenders["in-process"].rate(case, 0) > 0
@@ -69,7 +67,7 @@ def test_every_operation_runs(contenders: dict[str, Contender]) -> None:
     assert list(buffer_sizes(2 * BUFFER + 32)) == [BUFFER, BUFFER, 32]
 
 
-def test_both_transports_and_their_peers_are_compared(contenders: dict[str, Contender]) -> None:
+def test_both_transports_and_their_peers_are_compared(contenders):
     (result,) = measure([Case("p256-sign", 32, 2)], list(contenders.values()), ONCE, Mock())
     assert (list(result.rates), result.unable) == (["in-process", "socket", "jdk", "openssl"], ("cryptography",))
     cases = Case("p256-sign", 1000), Case("aes256-gcm", 1000), Case("find-label", 100)
@@ -77,7 +75,7 @@ def test_both_transports_and_their_peers_are_compared(contenders: dict[str, Cont
     assert not contenders["jdk"].supports(cases[2])
 
 
-def test_the_verify_benchmark_really_verifies(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_verify_benchmark_really_verifies(monkeypatch):
     forger = Mock(public_key=ec.generate_private_key(ec.SECP256R1()).public_key, sign=lambda *_: bytes(64))
     monkeypatch.setattr(ec, "generate_private_key", lambda _: forger)
     with pytest.raises(InvalidSignature):
@@ -85,7 +83,7 @@ def test_the_verify_benchmark_really_verifies(monkeypatch: pytest.MonkeyPatch) -
 
 
 @pytest.mark.parametrize("operation", [name for name, row in OPERATIONS.items() if row.profiled])
-def test_a_profile_has_all_layers(small_hsm: MeasuredHsm, contenders: dict[str, Contender], operation: str) -> None:
+def test_a_profile_has_all_layers(small_hsm, contenders, operation):
     case = Case(operation, 64)
     with logged_in(small_hsm) as session:
         profiles = profiling.profile_layers(case, session, [contenders[name] for name in TRANSPORTS], ONCE, Mock())
@@ -94,17 +92,17 @@ def test_a_profile_has_all_layers(small_hsm: MeasuredHsm, contenders: dict[str, 
         assert (list(layers), any(layers.values())) == (["OpenSSL", "engine", "border", "Java"], True)
 
 
-def test_a_profile_starts_its_own_contenders() -> None:
+def test_a_profile_starts_its_own_contenders():
     (profile,) = comparison.profile(Case("aes256-gcm", 64), ["in-process"], 1, ONCE, Mock())
     assert (profile.transport, len(profile.microseconds)) == ("in-process", 4)
 
 
-def test_a_jvm_that_runs_out_of_memory_reports_it(contenders: dict[str, Contender]) -> None:
+def test_a_jvm_that_runs_out_of_memory_reports_it(contenders):
     with pytest.raises(HsmError, match=r"socket cannot do hmac-sha256: java\.lang\.OutOfMemoryError"):
         contenders["socket"].rate(Case("hmac-sha256", 1 << 29), 0)
 
 
-def test_a_daemon_that_does_not_start_reports_why(environment: dict[str, str]) -> None:
+def test_a_daemon_that_does_not_start_reports_why(environment):
     (deep := Path(environment["TMPDIR"], "d" * 100)).mkdir()
     run = forking.run([*SPEED, "--profile", "p256-sign", "--transport", "socket"], environment | {"TMPDIR": str(deep)})
     assert (run.returncode, "engine.sock" in run.stderr, "serve.log" in run.stderr) == (1, True, False)
@@ -119,7 +117,7 @@ def contents(pattern: str) -> bytes:
     return found
 
 
-def test_sigterm_stops_the_jvm_and_the_daemon_at_once(environment: dict[str, str]) -> None:
+def test_sigterm_stops_the_jvm_and_the_daemon_at_once(environment):
     process = forking.start([*SPEED, "p256-sign", "--transport", "socket", "--seconds", "60"], environment)
     # The JVM starts a pool thread for its first batch.
     until(lambda: any(b"pool-" in contents(f"{pid}/task/*/comm") for pid in descendants(process.pid)), "it measures")
@@ -146,7 +144,7 @@ def interrupt(contender: Contender) -> None:
         signal.signal(signal.SIGUSR1, before)
 
 
-def test_an_interrupt_kills_the_contenders_processes() -> None:
+def test_an_interrupt_kills_the_contenders_processes():
     interrupt(OpenSsl(2))
     until(lambda: b"-seconds\x0061\x00" not in contents("[0-9]*/cmdline"), "openssl has ended")
     with closing(Jvm("deaf", ["sleep", "61"], {"PATH": "/usr/bin:/bin"})) as jvm:
@@ -154,7 +152,7 @@ def test_an_interrupt_kills_the_contenders_processes() -> None:
         assert jvm._process.wait(5) == -signal.SIGKILL
 
 
-def test_opening_a_home_reports_keys_and_the_memory_of_the_child() -> None:
+def test_opening_a_home_reports_keys_and_the_memory_of_the_child():
     ballast = bytearray(b"m") * (150 * MIB)
     with measured_hsm(keys=3) as hsm:
         (opened,) = time_opening(hsm, 1)
@@ -163,7 +161,7 @@ def test_opening_a_home_reports_keys_and_the_memory_of_the_child() -> None:
             time_opening(hsm._replace(environment={**hsm.environment, "HSM_USER": "nobody"}), 1)
 
 
-def test_jars_are_signed_by_both_jarsigners(small_hsm: MeasuredHsm) -> None:
+def test_jars_are_signed_by_both_jarsigners(small_hsm):
     with measured_hsm() as hsm:
         quick = {**hsm.environment, "JAVA_TOOL_OPTIONS": small_hsm.environment["JAVA_TOOL_OPTIONS"]}
         ours, stock = time_jarsigner(hsm._replace(environment=quick), [2], 1, Mock())

@@ -34,7 +34,7 @@ def disk_is_full(disk: Path):
     return refused(ReturnCode.DEVICE_MEMORY, "full", str(disk))
 
 
-def test_change_that_does_not_fit_is_refused_and_the_rest_stays(disk: Path) -> None:
+def test_change_that_does_not_fit_is_refused_and_the_rest_stays(disk):
     session, labels = log_in(open_home(new_home(disk / "home")), "alice"), {}
     for _ in range(4):
         with disk_is_full(disk):
@@ -48,7 +48,7 @@ def test_change_that_does_not_fit_is_refused_and_the_rest_stays(disk: Path) -> N
         assert {handle: each.attributes(handle)[Attribute.LABEL] for handle in each.find({})} == labels
 
 
-def test_operation_that_cannot_be_audited_is_refused(disk: Path) -> None:
+def test_operation_that_cannot_be_audited_is_refused(disk):
     home = new_home(disk / "home")
     first, hsm, sessions = log_in(open_home(home), "alice"), open_home(home), []
     handle = new_aes(first, TOKEN=True)
@@ -73,7 +73,7 @@ def test_operation_that_cannot_be_audited_is_refused(disk: Path) -> None:
 
 
 @pytest.mark.parametrize("disk", ["4k", "100k"], indirect=True)
-def test_home_that_does_not_fit_is_not_created(disk: Path, home: Path) -> None:
+def test_home_that_does_not_fit_is_not_created(disk, home):
     taken = backup.take(Cluster(home))
     for create in (new_home, lambda folder: backup.restore(taken, folder, None, lambda *_: None)):
         with disk_is_full(disk):
@@ -81,7 +81,7 @@ def test_home_that_does_not_fit_is_not_created(disk: Path, home: Path) -> None:
         assert list(disk.iterdir()) == []
 
 
-def test_wrong_passwords_are_counted_in_memory_while_the_disk_is_full(disk: Path) -> None:
+def test_wrong_passwords_are_counted_in_memory_while_the_disk_is_full(disk):
     hsm = open_home(new_home(disk / "home"))
     fill(disk)
     for _ in range(40):
@@ -91,7 +91,7 @@ def test_wrong_passwords_are_counted_in_memory_while_the_disk_is_full(disk: Path
         log_in(hsm, "alice")
 
 
-def test_home_is_created_on_a_mount_point(disk: Path) -> None:
+def test_home_is_created_on_a_mount_point(disk):
     """Containers mount a volume at the home's own path."""
     handle = new_aes(log_in(open_home(new_home(disk)), "alice"), TOKEN=True)
     assert log_in(open_home(disk), "alice").find({}) == [handle]

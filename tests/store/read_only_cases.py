@@ -11,7 +11,7 @@ from conftest import PASSWORDS, log_in
 from engine.keys import new_aes, refused
 
 from bridge.cluster import Cluster, backup, members
-from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
+from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
 from bridge.server.daemon import Service, serve_in_background
 from bridge.server.home_lock import is_served
 from bridge.store import open_home, read_audit, read_only, verify_audit
@@ -41,7 +41,7 @@ def verify(home: Path) -> int:
     return verify_audit(home, lambda: None)
 
 
-def test_reading_works_and_changes_are_refused(home: Path, key: int) -> None:
+def test_reading_works_and_changes_are_refused(home, key):
     (home / "serve.lock").touch()
     home = mount_read_only(home)
     assert verify(home) == len(list(read_audit(home))) > 3
@@ -61,7 +61,7 @@ def test_reading_works_and_changes_are_refused(home: Path, key: int) -> None:
         serve_in_background(home, Service(1), lambda: None)
 
 
-def test_cluster_can_be_used_and_backed_up(home: Path, key: int, tmp_path: Path) -> None:
+def test_cluster_can_be_used_and_backed_up(home, key, tmp_path):
     with closing(Cluster(home)) as cluster:
         members.add(cluster)
     cluster = Cluster(mount_read_only(home))
@@ -75,7 +75,7 @@ def test_cluster_can_be_used_and_backed_up(home: Path, key: int, tmp_path: Path)
     assert encrypt(log_in(Cluster(tmp_path / "clone"), "alice"), key)
 
 
-def test_half_copied_key_does_not_count(home: Path, key: int) -> None:
+def test_half_copied_key_does_not_count(home, key):
     with closing(Cluster(home)) as cluster:
         members.add(cluster)
         local = cluster.open_session(SessionRules(local=True))
@@ -84,7 +84,7 @@ def test_half_copied_key_does_not_count(home: Path, key: int) -> None:
     assert log_in(Cluster(mount_read_only(home)), "alice").find({}) == [key]
 
 
-def test_use_is_refused_if_it_must_be_audited(home: Path, key: int, hsm: Hsm) -> None:
+def test_use_is_refused_if_it_must_be_audited(home, key, hsm):
     hsm.configure(audit_crypto=True)
     hsm.close()
     session = log_in(open_home(mount_read_only(home)), "alice")
@@ -92,7 +92,7 @@ def test_use_is_refused_if_it_must_be_audited(home: Path, key: int, hsm: Hsm) ->
         encrypt(session, key)
 
 
-def test_wrong_passwords_are_counted_in_memory(home: Path) -> None:
+def test_wrong_passwords_are_counted_in_memory(home):
     hsm = open_home(mount_read_only(home))
     for wrong in (4, 4, 5):
         log_in(hsm, "alice").close()
@@ -101,7 +101,7 @@ def test_wrong_passwords_are_counted_in_memory(home: Path) -> None:
         log_in(hsm, "alice")
 
 
-def test_changes_through_a_writable_mount_are_seen(home: Path, key: int) -> None:
+def test_changes_through_a_writable_mount_are_seen(home, key):
     length = verify(inside := mount_read_only(home))
     assert next(read_audit(inside, length, pause=lambda: log_in(open_home(home), "alice"))).sequence == length
     reader = log_in(open_home(inside), "alice")
@@ -116,7 +116,7 @@ def test_changes_through_a_writable_mount_are_seen(home: Path, key: int) -> None
     assert verify(inside)
 
 
-def test_write_in_the_same_clock_tick_is_seen(home: Path, key: int, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_write_in_the_same_clock_tick_is_seen(home, key, monkeypatch):
     stamp = ((1, 1, time.time_ns() + 10**11),)
     monkeypatch.setattr(read_only, "_stamp", lambda _files: stamp)
     reader = log_in(open_home(mount_read_only(home)), "alice")
@@ -125,7 +125,7 @@ def test_write_in_the_same_clock_tick_is_seen(home: Path, key: int, monkeypatch:
     assert reader.find({}) == []
 
 
-def test_log_of_a_killed_process_is_read_only_with_its_index(home: Path, session: Session, tmp_path: Path) -> None:
+def test_log_of_a_killed_process_is_read_only_with_its_index(home, session, tmp_path):
     key = new_aes(session, TOKEN=True)
     with_index = mount_read_only(shutil.copytree(home, tmp_path / "with/home"))
     assert log_in(open_home(with_index), "alice").find({}) == [key]
@@ -136,7 +136,7 @@ def test_log_of_a_killed_process_is_read_only_with_its_index(home: Path, session
             read(without)
 
 
-def test_group_may_read_the_master_key_but_others_may_not(home: Path, caplog: pytest.LogCaptureFixture) -> None:
+def test_group_may_read_the_master_key_but_others_may_not(home, caplog):
     mount_with_fs_group(home)
     open_home(inside := mount_read_only(home)).close()
     assert caplog.messages == []

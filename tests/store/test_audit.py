@@ -12,7 +12,7 @@ import pytest
 from conftest import log_in
 from engine.keys import new_aes, refused
 
-from bridge.engine import Hsm, ReturnCode, Session
+from bridge.engine import ReturnCode, Session
 from bridge.engine.audit import Opcode
 from bridge.store import read_audit, verify_audit
 from store.processes import processes
@@ -49,7 +49,7 @@ def logged(home: Path) -> Path:
 
 @pytest.mark.parametrize("sequence", [0, 5, 9])
 @pytest.mark.parametrize("column", ["content", "link"])
-def test_changed_record_is_detected(logged: Path, sequence: int, column: str) -> None:
+def test_changed_record_is_detected(logged, sequence, column):
     ((original,),) = execute(logged, f"SELECT {column} FROM audit WHERE sequence = {sequence}")
     for value in (*WRONG_VALUES, b"", *(flip_bit(original, at) for at in range(0, len(original), 7))):
         execute(logged, f"UPDATE audit SET {column} = ? WHERE sequence = {sequence}", [value])
@@ -69,13 +69,13 @@ def test_changed_record_is_detected(logged: Path, sequence: int, column: str) ->
         ("UPDATE audit SET content = (SELECT content FROM audit WHERE sequence = 6) WHERE sequence = 7", 7),
     ],
 )
-def test_removed_moved_and_repeated_records_are_detected(logged: Path, statement: str, first: int) -> None:
+def test_removed_moved_and_repeated_records_are_detected(logged, statement, first):
     execute(logged, statement)
     assert_first_wrong_record(logged, first)
 
 
 @pytest.mark.parametrize("column", ["length", "reboots", "generation", "sealed"])
-def test_changed_head_is_detected(logged: Path, column: str) -> None:
+def test_changed_head_is_detected(logged, column):
     ((value,),) = execute(logged, f"SELECT {column} FROM audit_head")
     for other in {0, 3, "text", b"", -1, 2**62, flip_bit(value, 5) if column == "sealed" else value + 1} - {value}:
         with tampered(logged, f"UPDATE audit_head SET {column} = ?", [other]):
@@ -91,7 +91,7 @@ def test_changed_head_is_detected(logged: Path, column: str) -> None:
         "DROP TABLE audit; DROP TABLE audit_head; UPDATE schema_version SET version = 2",
     ],
 )
-def test_log_cannot_be_restarted(logged: Path, statements: str) -> None:
+def test_log_cannot_be_restarted(logged, statements):
     for statement in statements.split(";"):
         execute(logged, statement)
     for _ in range(2):
@@ -107,7 +107,7 @@ def roll_log_back(home: Path, act: Callable[[Session], object]) -> None:
     execute(home, "DELETE FROM audit WHERE sequence >= ?", head[:1])
 
 
-def test_rollback_of_the_log_is_detected_only_if_the_state_changed(logged: Path) -> None:
+def test_rollback_of_the_log_is_detected_only_if_the_state_changed(logged):
     """docs/security.md names this limit."""
     roll_log_back(logged, Session.logout)
     assert verify(logged) == 10
@@ -115,7 +115,7 @@ def test_rollback_of_the_log_is_detected_only_if_the_state_changed(logged: Path)
     assert_log_and_home_are_refused(logged, "older")
 
 
-def test_changed_head_stops_an_open_hsm(hsm: Hsm, home: Path) -> None:
+def test_changed_head_stops_an_open_hsm(hsm, home):
     execute(home, "UPDATE audit_head SET length = length - 1")
     for _ in range(2):
         with refused(ReturnCode.DEVICE_ERROR, "audit log"):
@@ -124,7 +124,7 @@ def test_changed_head_stops_an_open_hsm(hsm: Hsm, home: Path) -> None:
             hsm.configure(clear_extraction=True)
 
 
-def test_reading_starts_at_any_record_and_stops_at_an_unreadable_one(logged: Path) -> None:
+def test_reading_starts_at_any_record_and_stops_at_an_unreadable_one(logged):
     for since in (0, 7, 10):
         assert [record.sequence for record in read_audit(logged, since)] == list(range(since, 10))
     execute(logged, "UPDATE audit SET content = '{}' WHERE sequence = 8")
@@ -132,12 +132,12 @@ def test_reading_starts_at_any_record_and_stops_at_an_unreadable_one(logged: Pat
         list(read_audit(logged))
 
 
-def test_reading_waits_for_new_records(home: Path, hsm: Hsm) -> None:
+def test_reading_waits_for_new_records(home, hsm):
     records = islice(read_audit(home, 5, pause=lambda: log_in(hsm, "alice")), 3)
     assert [record.event.opcode for record in records] == [Opcode.LOGIN] * 3
 
 
-def test_records_of_processes_threads_and_forks_form_one_chain(home: Path) -> None:
+def test_records_of_processes_threads_and_forks_form_one_chain(home):
     with processes(home, 3) as several:
         for number, process in enumerate(several):
             process.begin("together", *(["aes", f"{number}-{n}", n % 2 == 0] for n in range(8)), *[["destroy", 1]] * 4)
@@ -152,7 +152,7 @@ def test_records_of_processes_threads_and_forks_form_one_chain(home: Path) -> No
     assert len({record.reboots for record in records}) == 1
 
 
-def test_writer_waits_for_a_locked_database(home: Path, session: Session) -> None:
+def test_writer_waits_for_a_locked_database(home, session):
     with closing(sqlite3.connect(home / "hsm.db", isolation_level=None, check_same_thread=False)) as holder:
         holder.execute("BEGIN IMMEDIATE")
         (timer := threading.Timer(0.1, holder.commit)).start()
@@ -161,7 +161,7 @@ def test_writer_waits_for_a_locked_database(home: Path, session: Session) -> Non
     assert verify(home) == 7
 
 
-def test_audit_record_alone_does_not_change_the_generation(home: Path, hsm: Hsm) -> None:
+def test_audit_record_alone_does_not_change_the_generation(home, hsm):
     before = execute(home, "SELECT * FROM hsm")
     log_in(hsm, "alice").logout()
     assert (execute(home, "SELECT * FROM hsm"), verify(home)) == (before, 7)

@@ -2,7 +2,6 @@
 
 import threading
 from contextlib import closing
-from pathlib import Path
 from unittest.mock import patch
 
 import forking
@@ -10,13 +9,13 @@ import pytest
 from conftest import log_in
 from engine.keys import in_threads, new_aes, refused
 
-from bridge.engine import Attribute, HsmError, ReturnCode, Session
+from bridge.engine import Attribute, HsmError, ReturnCode
 from bridge.store.change_counter import ChangeCounter
 from bridge.store.database import Database
 from store.tampering import execute, opened
 
 
-def test_a_link_is_not_followed(home: Path, tmp_path: Path) -> None:
+def test_a_link_is_not_followed(home, tmp_path):
     target = tmp_path / "target"
     target.write_bytes(b"precious")
     (home / "generation").unlink()
@@ -27,7 +26,7 @@ def test_a_link_is_not_followed(home: Path, tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("damage", [-3, -1, 1, 5, 1000, b"", b"\x01" * 7, b"\x01" * 9])
-def test_wrong_counter_after_a_crash_does_no_harm(home: Path, damage: int | bytes) -> None:
+def test_wrong_counter_after_a_crash_does_no_harm(home, damage):
     """It is behind after a power loss, ahead after a writer's death, or the file has another length."""
     with opened(home) as hsm:
         for _ in range(4):
@@ -44,14 +43,14 @@ def test_wrong_counter_after_a_crash_does_no_harm(home: Path, damage: int | byte
                 reader.attributes(handle)
 
 
-def test_using_a_key_does_not_read_the_database(session: Session) -> None:
+def test_using_a_key_does_not_read_the_database(session):
     handle = new_aes(session, TOKEN=True)
     session.attributes(handle)
     with patch.object(Database, "_transaction", side_effect=AssertionError):
         assert session.attributes(handle)[Attribute.VALUE_LEN] == 32
 
 
-def test_counter_equals_the_committed_generation(session: Session, home: Path) -> None:
+def test_counter_equals_the_committed_generation(session, home):
     with closing(ChangeCounter(home / "generation")) as counter:
         for _ in range(3):
             handle = new_aes(session, TOKEN=True)
@@ -60,7 +59,7 @@ def test_counter_equals_the_committed_generation(session: Session, home: Path) -
             assert execute(home, "SELECT generation FROM hsm") == [(counter.get(),)]
 
 
-def test_change_after_removal_of_the_counter_does_not_deadlock(home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_change_after_removal_of_the_counter_does_not_deadlock(home, monkeypatch):
     monkeypatch.setattr("bridge.store.sqlite._WAIT_SECONDS", 0.5)
     with opened(home) as hsm, opened(home) as other:
         session, reader = log_in(hsm, "alice"), log_in(other, "alice")
@@ -72,7 +71,7 @@ def test_change_after_removal_of_the_counter_does_not_deadlock(home: Path, monke
 
 
 @pytest.mark.usefixtures("fast_thread_switches")
-def test_threads_survive_removal_of_the_counter(session: Session, home: Path) -> None:
+def test_threads_survive_removal_of_the_counter(session, home):
     """Closing a descriptor twice could close another file."""
     handle, done = new_aes(session, TOKEN=True), threading.Event()
 
@@ -89,7 +88,7 @@ def test_threads_survive_removal_of_the_counter(session: Session, home: Path) ->
     assert not any(in_threads(remove, *[use] * 6))
 
 
-def test_database_is_durable_and_overwrites_deleted_data(home: Path) -> None:
+def test_database_is_durable_and_overwrites_deleted_data(home):
     """It runs in another process, because the tests' own does not wait for the disk."""
     program = (
         "import sys; from pathlib import Path; from bridge.store.sqlite import connect\n"

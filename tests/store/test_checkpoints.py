@@ -25,7 +25,7 @@ def path(tmp_path: Path) -> Path:
     return tmp_path / "numbers.db"
 
 
-def test_log_stays_short_and_checkpoints_hold_the_write_lock(path: Path) -> None:
+def test_log_stays_short_and_checkpoints_hold_the_write_lock(path):
     """SQLite before 3.51.3 can lose commits otherwise."""
     outcomes: list[str] = []
 
@@ -55,7 +55,7 @@ def test_log_stays_short_and_checkpoints_hold_the_write_lock(path: Path) -> None
 
 
 @pytest.mark.parametrize("kills", [12, pytest.param(1000, marks=pytest.mark.soak)])
-def test_killed_writers_lose_no_commit(path: Path, kills: int) -> None:
+def test_killed_writers_lose_no_commit(path, kills):
     seed = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))
     rng = random.Random(seed)
     names = itertools.count(seed * 10_000)

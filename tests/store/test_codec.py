@@ -45,7 +45,7 @@ TOKENS = st.builds(
 
 
 @given(OBJECTS)
-def test_key_round_trips_and_is_searchable_without_parsing(obj: HsmObject) -> None:
+def test_key_round_trips_and_is_searchable_without_parsing(obj):
     name, readable, secret = codec.encode(obj)
     again = codec.decode(name, readable, secret)
     assert again == obj
@@ -58,14 +58,14 @@ def test_key_round_trips_and_is_searchable_without_parsing(obj: HsmObject) -> No
 
 @pytest.mark.parametrize("records", [SETTINGS, TOKENS, USERS.filter(lambda user: " " not in user.name)])
 @given(data=st.data())
-def test_record_round_trips_with_its_types(records: st.SearchStrategy, data: st.DataObject) -> None:
+def test_record_round_trips_with_its_types(records, data):
     record = data.draw(records)
     assert repr(again := codec.decode(*codec.encode(record))) == repr(record)
     assert again == record
 
 
 @pytest.mark.parametrize("text", ['"LABEL":"other"', '","version":7}', "\\", '"CLASS":2,', "\u2028"])
-def test_text_is_not_mistaken_for_a_field(text: str) -> None:
+def test_text_is_not_mistaken_for_a_field(text):
     inner = ((Attribute.CLASS, ObjectClass.SECRET_KEY), (Attribute.LABEL, text))
     attributes = {Attribute.CLASS: ObjectClass.PRIVATE_KEY, Attribute.ID: b"", Attribute.LABEL: text + "own"}
     for template in ((), inner, inner[1:]):
@@ -74,7 +74,7 @@ def test_text_is_not_mistaken_for_a_field(text: str) -> None:
         assert version_of(encode_object(obj)) == 0
 
 
-def test_old_settings_get_the_defaults() -> None:
+def test_old_settings_get_the_defaults():
     old = b'{"clear_extraction":true,"implicit_import":false,"mode":"fips"}'
     assert codec.decode_settings(old) == Settings(
         Mode.FIPS, clear_extraction=True, implicit_import=False, hsm_type=HsmType.HSM2M_MEDIUM
@@ -82,12 +82,12 @@ def test_old_settings_get_the_defaults() -> None:
 
 
 @pytest.mark.parametrize("secret", sorted(SECRET_VALUES))
-def test_a_key_never_has_its_value_among_its_attributes(secret: Attribute) -> None:
+def test_a_key_never_has_its_value_among_its_attributes(secret):
     with pytest.raises(AssertionError):
         HsmObject(1, "alice", {Attribute.LABEL: "", secret: b"value"}, b"value")
 
 
-def test_stored_format_is_stable() -> None:
+def test_stored_format_is_stable():
     """Existing homes have it: a change needs a migration."""
     attributes = {Attribute.LABEL: "ä", Attribute.ID: b"\x01\xff", Attribute.SIGN: True, Attribute.CLASS: 3}
     obj = HsmObject(7, "alice", attributes, b"value", frozenset({"carol", "bob"}))

@@ -65,7 +65,7 @@ def database(path: Path, connections: Connections) -> Iterator[Database]:
     assert connections.still_open() == []
 
 
-def test_reader_sees_one_snapshot(database: Database) -> None:
+def test_reader_sees_one_snapshot(database):
     with database.read_transaction() as reader:
         assert count(reader) == 0
         with database.write_transaction() as writer:
@@ -76,9 +76,7 @@ def test_reader_sees_one_snapshot(database: Database) -> None:
 
 
 @pytest.mark.parametrize("error", [RuntimeError, KeyboardInterrupt, sqlite3.OperationalError])
-def test_error_rolls_back_and_keeps_the_connection(
-    database: Database, connections: Connections, error: type[BaseException]
-) -> None:
+def test_error_rolls_back_and_keeps_the_connection(database, connections, error):
     for _ in range(3):
         with suppress(error), database.write_transaction() as connection:
             connection.execute(INSERT, (1,))
@@ -88,7 +86,7 @@ def test_error_rolls_back_and_keeps_the_connection(
     assert len(connections.opened) == 1
 
 
-def test_failed_connect_leaves_the_pool_usable(tmp_path: Path) -> None:
+def test_failed_connect_leaves_the_pool_usable(tmp_path):
     database = Database(tmp_path / "numbers.db")
     (tmp_path / "numbers.db").write_bytes(b"text" * 1000)
     for _ in range(3):
@@ -100,7 +98,7 @@ def test_failed_connect_leaves_the_pool_usable(tmp_path: Path) -> None:
     database.close()
 
 
-def test_threads_have_a_connection_each_and_few_are_kept(database: Database, connections: Connections) -> None:
+def test_threads_have_a_connection_each_and_few_are_kept(database, connections):
     barrier = threading.Barrier(20, timeout=60)
 
     def read() -> None:
@@ -112,7 +110,7 @@ def test_threads_have_a_connection_each_and_few_are_kept(database: Database, con
     assert 1 <= len(connections.still_open()) <= 5
 
 
-def test_close_lets_running_transactions_finish(database: Database, connections: Connections) -> None:
+def test_close_lets_running_transactions_finish(database, connections):
     with database.read_transaction() as reader, database.write_transaction() as writer:
         database.disconnect()
         database.close()
@@ -125,9 +123,7 @@ def test_close_lets_running_transactions_finish(database: Database, connections:
     assert connections.still_open() == []
 
 
-def test_relative_path_survives_a_change_of_directory(
-    path: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_relative_path_survives_a_change_of_directory(path, tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
     database = Database(Path(path.name))
     (tmp_path / "elsewhere").mkdir()
@@ -198,16 +194,14 @@ with database.read_transaction() as connection:
 """
 
 
-def test_fork_neither_uses_nor_closes_its_parents_connections(path: Path) -> None:
+def test_fork_neither_uses_nor_closes_its_parents_connections(path):
     command = [sys.executable, "-W", "ignore::DeprecationWarning", "-c", _FORKER, str(path)]
     tests = Path(__file__).parent.parent
     done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=60, cwd=tests)
     assert (done.stdout, done.stderr) == ("0 0 3\n", "")
 
 
-def test_garbage_collector_may_close_a_database_while_a_transaction_ends(
-    database: Database, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_garbage_collector_may_close_a_database_while_a_transaction_ends(database, monkeypatch):
     """An HSM that its cluster dropped may be collected at any moment, even between two steps of a dictionary."""
 
     class Interrupted(Counter[int]):
@@ -222,7 +216,7 @@ def test_garbage_collector_may_close_a_database_while_a_transaction_ends(
             assert count(connection) == 0
 
 
-def test_removed_log_loses_no_later_change(database: Database, path: Path) -> None:
+def test_removed_log_loses_no_later_change(database, path):
     for number in (1, 2):
         with database.write_transaction() as connection:
             connection.execute(INSERT, (number,))
@@ -234,7 +228,7 @@ def test_removed_log_loses_no_later_change(database: Database, path: Path) -> No
         assert count(other) == 2
 
 
-def test_garbage_collector_may_close_a_database_during_a_fork() -> None:
+def test_garbage_collector_may_close_a_database_during_a_fork():
     gate = _ForkGate()
     gate.close()
     gate.enter()

@@ -40,7 +40,7 @@ def open_to_others(folder: Path) -> list[Path]:
     return [path for path in (folder, *folder.rglob("*")) if not path.is_symlink() and mode(path) & 0o2077]
 
 
-def test_whole_home_becomes_private_with_one_warning(home: Path, caplog: pytest.LogCaptureFixture) -> None:
+def test_whole_home_becomes_private_with_one_warning(home, caplog):
     for name in ("env.sh", "certs/clients/web/client.key", "xks/credentials/A.json"):
         write_secret(home / name)
     mount_with_fs_group(home)
@@ -54,9 +54,7 @@ def test_whole_home_becomes_private_with_one_warning(home: Path, caplog: pytest.
 
 
 @pytest.mark.parametrize("first", ["aws", "cluster"])
-def test_aws_folder_and_its_clusters_are_fixed_together(
-    home: Path, tmp_path: Path, caplog: pytest.LogCaptureFixture, first: str
-) -> None:
+def test_aws_folder_and_its_clusters_are_fixed_together(home, tmp_path, caplog, first):
     top = tmp_path / "top"
     Records(aws_folder(top) / DATABASE).close()
     write_secret(aws_folder(top) / CREDENTIALS)
@@ -68,7 +66,7 @@ def test_aws_folder_and_its_clusters_are_fixed_together(
     assert len(caplog.messages) == 1
 
 
-def test_foreign_files_and_link_targets_keep_their_modes(tmp_path: Path) -> None:
+def test_foreign_files_and_link_targets_keep_their_modes(tmp_path):
     top = tmp_path / "top"
     Records(aws_folder(top) / DATABASE).close()
     beside, outside = write_secret(top / "notes.txt"), write_secret(tmp_path / "outside/file", 0o644)
@@ -80,7 +78,7 @@ def test_foreign_files_and_link_targets_keep_their_modes(tmp_path: Path) -> None
     assert mode(outside) == 0o644
 
 
-def test_home_with_a_linked_master_key_is_fixed(home: Path, tmp_path: Path) -> None:
+def test_home_with_a_linked_master_key_is_fixed(home, tmp_path):
     (home / "master.key").symlink_to((home / "master.key").rename(tmp_path / "key"))
     mount_with_fs_group(home)
     open_home(home).close()
@@ -88,7 +86,7 @@ def test_home_with_a_linked_master_key_is_fixed(home: Path, tmp_path: Path) -> N
 
 
 @pytest.mark.parametrize("before", [0o440, 0o640, 0o604, 0o660, 0o620, 0o610, 0o666, 0o777], ids=oct)
-def test_file_outside_a_home_is_fixed_alone(tmp_path: Path, caplog: pytest.LogCaptureFixture, before: int) -> None:
+def test_file_outside_a_home_is_fixed_alone(tmp_path, caplog, before):
     key, beside = write_secret(tmp_path / "aws/client.key", before), write_secret(tmp_path / "aws/client.crt", 0o644)
     (tmp_path / "link").symlink_to(key)
     for _ in range(2):
@@ -98,13 +96,13 @@ def test_file_outside_a_home_is_fixed_alone(tmp_path: Path, caplog: pytest.LogCa
     assert f"had mode {before:04o}" in message
 
 
-def test_other_file_in_a_home_is_fixed_alone(home: Path) -> None:
+def test_other_file_in_a_home_is_fixed_alone(home):
     key, notes = (write_secret(home / name, 0o644) for name in ("backup.key", "notes"))
     require_private(key)
     assert (mode(key), mode(notes)) == (0o600, 0o644)
 
 
-def test_only_regular_files_are_fixed(tmp_path: Path) -> None:
+def test_only_regular_files_are_fixed(tmp_path):
     os.mkfifo(pipe := tmp_path / "pipe")
     pipe.chmod(0o666)
     with refused(ReturnCode.TOKEN_NOT_PRESENT, "mode 0666"):
@@ -119,23 +117,21 @@ def _as_another_user(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.mark.usefixtures("_as_another_user")
 @pytest.mark.parametrize("file_mode", [0o440, 0o640], ids=oct)
-def test_another_users_file_may_be_read_by_its_group(
-    tmp_path: Path, caplog: pytest.LogCaptureFixture, file_mode: int
-) -> None:
+def test_another_users_file_may_be_read_by_its_group(tmp_path, caplog, file_mode):
     require_private(key := write_secret(tmp_path / "client.key", file_mode))
     assert (mode(key), caplog.messages) == (file_mode, [])
 
 
 @pytest.mark.usefixtures("_as_another_user")
 @pytest.mark.parametrize("file_mode", [0o444, 0o644, 0o660, 0o602], ids=oct)
-def test_another_users_file_is_refused_if_it_is_more_open(tmp_path: Path, file_mode: int) -> None:
+def test_another_users_file_is_refused_if_it_is_more_open(tmp_path, file_mode):
     key = write_secret(tmp_path / "client.key", file_mode)
     with refused(ReturnCode.TOKEN_NOT_PRESENT, f"mode {file_mode:04o}", "as its owner", "defaultMode 0440"):
         require_private(key)
     assert mode(key) == file_mode
 
 
-def test_daemon_started_on_demand_logs_the_warning(pristine_home: Path) -> None:
+def test_daemon_started_on_demand_logs_the_warning(pristine_home):
     with short_copy(pristine_home) as home:
         mount_with_fs_group(home)
         command = [sys.executable, "-m", "bridge.cli", "serve", "--on-demand"]

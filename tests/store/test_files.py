@@ -28,23 +28,21 @@ def mode(path: Path) -> int:
 
 
 @pytest.mark.parametrize(("private", "expected"), [(True, 0o600), (False, 0o664)])
-def test_a_file_keeps_its_mode_unless_it_is_private(path: Path, private: bool, expected: int) -> None:
+def test_a_file_keeps_its_mode_unless_it_is_private(path, private, expected):
     replace_file(path, NEW, private=private)
     assert (path.read_bytes(), mode(path)) == (NEW, expected)
     assert [each.name for each in path.parent.iterdir()] == ["file"]
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root gives files away")
-def test_a_file_keeps_its_owner(path: Path) -> None:
+def test_a_file_keeps_its_owner(path):
     os.chown(path, 1234, 2345)
     replace_file(path, NEW)
     assert (path.stat().st_uid, path.stat().st_gid) == (1234, 2345)
 
 
 @pytest.mark.parametrize("content", [NEW, b""])
-def test_file_that_cannot_be_replaced_is_overwritten_in_place(
-    path: Path, content: bytes, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_file_that_cannot_be_replaced_is_overwritten_in_place(path, content, monkeypatch):
     monkeypatch.setattr(files, "write_new", Mock(side_effect=OSError(errno.EROFS, "the folder is read-only")))
     before = path.stat().st_ino
     replace_file(path, content)
@@ -53,7 +51,7 @@ def test_file_that_cannot_be_replaced_is_overwritten_in_place(
         replace_file(path.with_name("new"), content)
 
 
-def test_failed_write_keeps_the_old_file(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_failed_write_keeps_the_old_file(path, monkeypatch):
     monkeypatch.setattr(os, "fsync", Mock(side_effect=OSError(errno.ENOSPC, "full")))
     with pytest.raises(OSError, match="full"):
         replace_file(path, NEW)
@@ -61,7 +59,7 @@ def test_failed_write_keeps_the_old_file(path: Path, monkeypatch: pytest.MonkeyP
     assert [each.name for each in path.parent.iterdir()] == ["file"]
 
 
-def test_only_drafts_of_killed_processes_are_removed(tmp_path: Path) -> None:
+def test_only_drafts_of_killed_processes_are_removed(tmp_path):
     others = [tmp_path / name for name in (".hsmbridge-20261221", ".hsmbridge-unfinished-business", ".home")]
     left = tmp_path / f".hsmbridge-unfinished-{'0f' * 8}"
     for folder in (*others, left):
@@ -76,7 +74,7 @@ def test_only_drafts_of_killed_processes_are_removed(tmp_path: Path) -> None:
     assert (tmp_path / "two").is_dir()
 
 
-def test_draft_is_removed_after_an_error(tmp_path: Path) -> None:
+def test_draft_is_removed_after_an_error(tmp_path):
     with suppress(ZeroDivisionError), draft_folder(tmp_path / "one") as one:
         (one / "file").touch()
         raise ZeroDivisionError

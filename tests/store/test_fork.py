@@ -47,7 +47,7 @@ def labels(home: Path) -> set[str]:
         return {key.label for key in hsm.all()}
 
 
-def test_writes_of_a_fork_survive_when_another_process_closes_the_home(home: Path) -> None:
+def test_writes_of_a_fork_survive_when_another_process_closes_the_home(home):
     """The last process to close a database copies its log into it and removes the log."""
     program = Process("-c", _LOGGED_IN + _FORKER, str(home))
     assert (program.output.readline(), program.process.wait(60)) == (b"ready\n", 0)
@@ -97,7 +97,7 @@ print(*outcomes)
 """
 
 
-def test_fork_works_while_threads_of_its_parent_change_keys(home: Path) -> None:
+def test_fork_works_while_threads_of_its_parent_change_keys(home):
     """No fork waits for a lock, of Python or SQLite, that only its parent can release; two threads fork."""
     done = forking.run(["-c", _LOGGED_IN + _BUSY_FORKER, str(home)], {})
     assert done.stdout.split() == ["0"] * 20, done

@@ -38,7 +38,7 @@ def keys_in_the_log(home: Path) -> set[int]:
 @pytest.mark.parametrize(
     ("rounds", "operations"), [(5, 100), pytest.param(120, 3000, marks=[pytest.mark.soak, pytest.mark.timeout(3600)])]
 )
-def test_keys_and_log_have_all_that_returned_and_nothing_half_done(home: Path, rounds: int, operations: int) -> None:
+def test_keys_and_log_have_all_that_returned_and_nothing_half_done(home, rounds, operations):
     rng, keys, seed = random.Random(rounds), dict[int, str](), 0
     while seed < rounds or operations > 0:
         # An operation that began and did not return may have happened or not.
@@ -69,7 +69,7 @@ def test_keys_and_log_have_all_that_returned_and_nothing_half_done(home: Path, r
 
 
 @pytest.mark.parametrize("rounds", [6, pytest.param(300, marks=pytest.mark.soak)])
-def test_killed_init_leaves_a_whole_home_or_none(tmp_path: Path, rounds: int) -> None:
+def test_killed_init_leaves_a_whole_home_or_none(tmp_path, rounds):
     program = (
         "import sys; from pathlib import Path; from bridge.store import create_home; print('on', flush=True)\n"
         "create_home(Path(sys.argv[1]), admin_password=b'admin-password', user='alice', password=b'alice-password')"

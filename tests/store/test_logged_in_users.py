@@ -2,7 +2,7 @@
 
 import os
 import signal
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path
@@ -12,7 +12,7 @@ from conftest import PASSWORDS, log_in
 from engine.keys import code_of, refused
 from server.daemon import is_alive, until
 
-from bridge.engine import Hsm, ReturnCode, Role, Session
+from bridge.engine import ReturnCode, Role, Session
 from bridge.store.logged_in_users import LOGINS
 from store.processes import Process, processes
 
@@ -68,7 +68,7 @@ def open_locks(home: Path) -> list[str]:
 
 
 @pytest.mark.parametrize("end", [lambda process: process("logout"), Process.kill], ids=["logout", "kill"])
-def test_login_of_another_process_counts_until_it_ends(home: Path, admin: Session, end: Callable) -> None:
+def test_login_of_another_process_counts_until_it_ends(home, admin, end):
     with processes(home, 2) as both:
         for process in both:
             assert is_logged_in(admin)
@@ -76,7 +76,7 @@ def test_login_of_another_process_counts_until_it_ends(home: Path, admin: Sessio
         assert not is_logged_in(admin)
 
 
-def test_check_keeps_the_login_although_it_drops_the_lock_briefly(home: Path, session: Session) -> None:
+def test_check_keeps_the_login_although_it_drops_the_lock_briefly(home, session):
     with processes(home, 1) as (other,):
         for _ in range(3):
             assert code_of(lambda: session.change_password(*ALICE)) is code_of(lambda: other(*CHANGE)) is BUSY
@@ -89,7 +89,7 @@ def test_check_keeps_the_login_although_it_drops_the_lock_briefly(home: Path, se
         other(*CHANGE)
 
 
-def test_process_holds_one_lock_per_user_and_only_while_logged_in(hsm: Hsm, home: Path) -> None:
+def test_process_holds_one_lock_per_user_and_only_while_logged_in(hsm, home):
     sessions = [log_in(hsm, "alice") for _ in range(20)] + [log_in(hsm, "bob")]
     assert open_locks(home) == ["crypto-user.alice", "crypto-user.bob"]
     for session in sessions[1:] * 2:
@@ -99,7 +99,7 @@ def test_process_holds_one_lock_per_user_and_only_while_logged_in(hsm: Hsm, home
     assert open_locks(home) == []
 
 
-def test_concurrent_logins_and_logouts_lose_no_login(hsm: Hsm, admin: Session, session: Session) -> None:
+def test_concurrent_logins_and_logouts_lose_no_login(hsm, admin, session):
     with ThreadPoolExecutor(4) as pool:
         for future in [pool.submit(lambda: log_in(hsm, "alice").close()) for _ in range(40)]:
             assert is_logged_in(admin)
@@ -109,7 +109,7 @@ def test_concurrent_logins_and_logouts_lose_no_login(hsm: Hsm, admin: Session, s
 
 
 @pytest.mark.parametrize("put", [Path.touch, lambda folder: folder.symlink_to("/nowhere")], ids=["file", "link"])
-def test_login_is_refused_if_its_lock_cannot_be_created(hsm: Hsm, home: Path, put: Callable[[Path], None]) -> None:
+def test_login_is_refused_if_its_lock_cannot_be_created(hsm, home, put):
     put(home / LOGINS)
     session = hsm.open_session()
     with refused(ReturnCode.TOKEN_NOT_PRESENT, str(home)):
@@ -119,7 +119,7 @@ def test_login_is_refused_if_its_lock_cannot_be_created(hsm: Hsm, home: Path, pu
 
 
 @pytest.mark.parametrize("exits", [False, True])
-def test_fork_stays_logged_in_when_its_parent_logs_out_or_exits(forked: Process, admin: Session, exits: bool) -> None:
+def test_fork_stays_logged_in_when_its_parent_logs_out_or_exits(forked, admin, exits):
     child = forked("child", "pid")
     if exits:
         forked.begin("parent", "exit")
@@ -133,7 +133,7 @@ def test_fork_stays_logged_in_when_its_parent_logs_out_or_exits(forked: Process,
 
 
 @pytest.mark.parametrize("end", ["logout", "close", "exit"])
-def test_fork_does_not_end_the_login_of_its_parent(forked: Process, admin: Session, end: str) -> None:
+def test_fork_does_not_end_the_login_of_its_parent(forked, admin, end):
     child = forked("child", "pid")
     forked.begin("child", end)
     until(lambda: not is_alive(child), "the fork ends") if end == "exit" else forked.end()
@@ -143,7 +143,7 @@ def test_fork_does_not_end_the_login_of_its_parent(forked: Process, admin: Sessi
     assert not is_logged_in(admin)
 
 
-def test_new_login_in_a_fork_is_separate(forked: Process, admin: Session) -> None:
+def test_new_login_in_a_fork_is_separate(forked, admin):
     forked("child", "logout")
     forked("child", "login")
     assert code_of(lambda: forked("parent", "change")) is code_of(lambda: forked("child", "change")) is BUSY

@@ -1,7 +1,6 @@
 """The format of masked objects; tests/engine/test_masking.py has the rules for using them."""
 
 from contextlib import closing
-from pathlib import Path
 
 import pytest
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
@@ -33,14 +32,14 @@ USER = User(Role.CRYPTO_USER, "carol", PasswordHash(b"salt" * 4, 8, 1, b"\xa5" *
 
 
 @given(OBJECTS | USERS)
-def test_masked_object_round_trips(item: HsmObject | User) -> None:
+def test_masked_object_round_trips(item):
     blob = HERE.mask(item)
     assert HERE.unmask(blob) == item
     assert HERE.mask(item) != blob
 
 
 @pytest.mark.parametrize("item", [KEY, USER], ids=["key", "user"])
-def test_every_byte_is_protected(item: HsmObject | User) -> None:
+def test_every_byte_is_protected(item):
     blob = HERE.mask(item)
     for at, byte in enumerate(blob):
         # The header's bytes are checked one by one, so try every value there.
@@ -53,14 +52,14 @@ def test_every_byte_is_protected(item: HsmObject | User) -> None:
                 assert caught.value.code is code, at
 
 
-def test_truncated_or_extended_object_is_refused() -> None:
+def test_truncated_or_extended_object_is_refused():
     blob = HERE.mask(KEY)
     for each in [*(blob[:length] for length in range(len(blob))), blob + b"\0", b"\0" + blob]:
         with refused(ReturnCode.ENCRYPTED_DATA_INVALID, "no masked object"):
             HERE.unmask(each)
 
 
-def test_another_master_key_gives_another_lineage() -> None:
+def test_another_master_key_gives_another_lineage():
     assert HERE.lineage != OTHER.lineage
     with refused(ReturnCode.ACTION_PROHIBITED, "no clone of this one", "backup"):
         OTHER.unmask(HERE.mask(KEY))
@@ -70,7 +69,7 @@ def test_another_master_key_gives_another_lineage() -> None:
         OTHER.unmask(bytes(forged))
 
 
-def test_content_of_a_newer_version_is_refused() -> None:
+def test_content_of_a_newer_version_is_refused():
     header = HERE.mask(KEY)[:22]
     unknown = b'{"attributes":{"NO_SUCH_ATTRIBUTE":true},"owner":"alice","shared_with":[]}'
     for content in (b"", b"\0" * 12, bytes(8) + len(unknown).to_bytes(4, "big") + unknown + b"value"):
@@ -78,7 +77,7 @@ def test_content_of_a_newer_version_is_refused() -> None:
             HERE.unmask(header + bytes(12) + AESGCM(HERE.key).encrypt(bytes(12), content, header))
 
 
-def test_format_is_stable() -> None:
+def test_format_is_stable():
     """Users keep masked objects in files: a change needs a new version."""
     key = HKDFExpand(SHA256(), 32, b"hsmbridge masking key").derive(MASTER)
     lineage = HKDFExpand(SHA256(), 32, b"hsmbridge lineage").derive(MASTER)[:16]
@@ -91,7 +90,7 @@ def test_format_is_stable() -> None:
     assert HERE.unmask(header + bytes(12) + AESGCM(key).encrypt(bytes(12), content, header)) == KEY
 
 
-def test_masking_key_does_not_depend_on_the_passphrase(home: Path, clone_home: Path) -> None:
+def test_masking_key_does_not_depend_on_the_passphrase(home, clone_home):
     file = home / "master.key"
     key, identity = master_key.read(file, None), bytes.fromhex(master_key.home_of(file))
     file.unlink()

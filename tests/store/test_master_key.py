@@ -28,7 +28,7 @@ def sealed(tmp_path: Path) -> Path:
     return new_home(tmp_path / "sealed", passphrase="correct horse")
 
 
-def test_home_and_its_files_are_private(home: Path, sealed: Path) -> None:
+def test_home_and_its_files_are_private(home, sealed):
     for one in (home, sealed):
         with closing(open_home(one, lambda: "correct horse")) as hsm:
             new_aes(log_in(hsm, "alice"), TOKEN=True)
@@ -40,9 +40,7 @@ def test_home_and_its_files_are_private(home: Path, sealed: Path) -> None:
 
 
 @pytest.mark.parametrize(("first", "later"), [("", ""), ("", "\r\n"), ("\n", "")])
-def test_passphrase_opens_the_home_with_or_without_a_line_break(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, first: str, later: str
-) -> None:
+def test_passphrase_opens_the_home_with_or_without_a_line_break(tmp_path, monkeypatch, first, later):
     new_home(tmp_path, passphrase=f"correct horse{first}")
     with refused(ReturnCode.PIN_INCORRECT, "HSMBRIDGE_PASSPHRASE"):
         open_home(tmp_path)
@@ -50,7 +48,7 @@ def test_passphrase_opens_the_home_with_or_without_a_line_break(
     open_home(tmp_path).close()
 
 
-def test_passphrase_is_asked_for_once_and_only_if_needed(home: Path, sealed: Path) -> None:
+def test_passphrase_is_asked_for_once_and_only_if_needed(home, sealed):
     ask = Mock(return_value="correct horse")
     for one in (home, sealed):
         open_home(one, ask).close()
@@ -60,14 +58,14 @@ def test_passphrase_is_asked_for_once_and_only_if_needed(home: Path, sealed: Pat
 @pytest.mark.parametrize(
     "wrong", ["", "Correct horse", "correct horse ", "x" * 10_000, "\x00", "korrektes Roß", "\udcff"], ids=len
 )
-def test_wrong_passphrase_is_refused(sealed: Path, wrong: str) -> None:
+def test_wrong_passphrase_is_refused(sealed, wrong):
     with refused(ReturnCode.PIN_INCORRECT, "passphrase", str(sealed)) as refusal:
         open_home(sealed, lambda: wrong)
     assert not wrong or wrong not in refusal.message
 
 
 @pytest.mark.parametrize("passphrase", ["", "\udcff"], ids=["empty", "no unicode"])
-def test_empty_or_invalid_passphrase_cannot_be_set(tmp_path: Path, passphrase: str) -> None:
+def test_empty_or_invalid_passphrase_cannot_be_set(tmp_path, passphrase):
     """Bytes that are not UTF-8 arrive as lone surrogates."""
     with refused(ReturnCode.PIN_INVALID):
         new_home(tmp_path / "home", passphrase=passphrase)
@@ -100,7 +98,7 @@ def assert_refused_or_intact(home: Path) -> None:
 
 
 @pytest.mark.parametrize("which", ["home", "sealed"])
-def test_damaged_file_is_refused_unless_the_key_is_intact(request: pytest.FixtureRequest, which: str) -> None:
+def test_damaged_file_is_refused_unless_the_key_is_intact(request, which):
     home: Path = request.getfixturevalue(which)
     path = home / "master.key"
     original = path.read_bytes()
@@ -116,19 +114,19 @@ def test_damaged_file_is_refused_unless_the_key_is_intact(request: pytest.Fixtur
     open_home(home, lambda: "correct horse").close()
 
 
-def test_key_of_another_home_is_reported(home: Path, tmp_path: Path) -> None:
+def test_key_of_another_home_is_reported(home, tmp_path):
     shutil.copy(new_home(tmp_path / "other") / "master.key", home / "master.key")
     assert_home_is_refused(home, "master.key belongs to another home")
 
 
-def test_a_missing_key_is_not_replaced(home: Path) -> None:
+def test_a_missing_key_is_not_replaced(home):
     (home / "master.key").unlink()
     with refused(ReturnCode.TOKEN_NOT_PRESENT, str(home)):
         open_home(home)
     assert not (home / "master.key").exists()
 
 
-def test_sealed_file_does_not_hold_the_key(sealed: Path) -> None:
+def test_sealed_file_does_not_hold_the_key(sealed):
     content = (sealed / "master.key").read_bytes()
     key = master_key.read(sealed / "master.key", "correct horse")
     assert len(key) == 32

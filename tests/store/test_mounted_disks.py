@@ -9,7 +9,7 @@ from mounting import mount_namespace
 
 
 @pytest.mark.parametrize("file", ["full_disk_cases.py", "read_only_cases.py"])
-def test_cases_pass_in_a_mount_namespace(tmp_path: Path, file: str) -> None:
+def test_cases_pass_in_a_mount_namespace(tmp_path, file):
     options = ("-p", "no:cacheprovider", "--basetemp", tmp_path, Path(__file__).with_name(file))
     done = subprocess.run(
         [*mount_namespace(), sys.executable, "-m", "pytest", *options], capture_output=True, text=True

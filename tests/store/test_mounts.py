@@ -41,9 +41,7 @@ def mount(monkeypatch: pytest.MonkeyPatch, folder: Path, kind: str, source: str 
         ("macfuse", "alice@server:/home/alice", MACOS, "sshfs"),
     ],
 )
-def test_new_home_on_a_network_file_system_is_refused(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, kind: str, source: str, form: str, named: str
-) -> None:
+def test_new_home_on_a_network_file_system_is_refused(tmp_path, monkeypatch, kind, source, form, named):
     folder = tmp_path / "far away"
     mount(monkeypatch, folder, kind, source, form)
     home = folder / "deep" / "home"
@@ -55,15 +53,13 @@ def test_new_home_on_a_network_file_system_is_refused(
 @pytest.mark.parametrize(
     "kind", ["ext4", "overlay", "tmpfs", "btrfs", "zfs", "fuseblk", "fuse.fuse-overlayfs", "fuse.gocryptfs"]
 )
-def test_local_file_system_gives_no_warning(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture, kind: str
-) -> None:
+def test_local_file_system_gives_no_warning(tmp_path, monkeypatch, caplog, kind):
     mount(monkeypatch, tmp_path, kind)
     new_home(tmp_path / "home")
     assert caplog.records == []
 
 
-def test_the_innermost_mount_counts_and_a_link_is_followed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_innermost_mount_counts_and_a_link_is_followed(tmp_path, monkeypatch):
     mount(monkeypatch, tmp_path / "far", "nfs4")
     (tmp_path / "far" / "inside").mkdir(parents=True)
     (tmp_path / "link").symlink_to(tmp_path / "far")
@@ -74,9 +70,7 @@ def test_the_innermost_mount_counts_and_a_link_is_followed(tmp_path: Path, monke
 
 
 @pytest.mark.parametrize("kind", ["nfs4", "virtiofs", "fuse.grpcfuse", "fakeowner"])
-def test_existing_home_opens_with_a_warning(
-    home: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture, kind: str
-) -> None:
+def test_existing_home_opens_with_a_warning(home, monkeypatch, caplog, kind):
     mount(monkeypatch, home.parent, kind)
     open_home(home).close()
     (record,) = caplog.records
@@ -85,13 +79,13 @@ def test_existing_home_opens_with_a_warning(
         assert part in record.getMessage()
 
 
-def test_unreadable_table_refuses_nothing(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_unreadable_table_refuses_nothing(tmp_path, monkeypatch):
     for table in ("", "what\nnobody - knows"):
         monkeypatch.setattr(mounts, "mount_table", lambda table=table: table)
         new_home(tmp_path / f"home {len(table)}")
 
 
-def test_command_warns_once_on_standard_error(home: Path) -> None:
+def test_command_warns_once_on_standard_error(home):
     table = LINUX.format(folder=home.parent, kind="nfs4", source="server:/export")
     program = (
         "import sys; from bridge.store import mounts; from bridge.cli import main;"

@@ -1,20 +1,18 @@
 """Several processes with one home."""
 
 from collections import Counter
-from collections.abc import Callable
-from pathlib import Path
 
 import pytest
 from conftest import log_in
 from engine.keys import code_of, new_pair, refused
 
-from bridge.engine import Attribute, Hsm, MechanismType, ReturnCode, Role
+from bridge.engine import Attribute, MechanismType, ReturnCode, Role
 from bridge.store import verify_audit
 from store.processes import processes
 from store.tampering import DIGEST
 
 
-def test_change_is_visible_to_the_next_operation_of_another_process(home: Path) -> None:
+def test_change_is_visible_to_the_next_operation_of_another_process(home):
     with processes(home, 2) as two:
         for number, (writer, reader) in enumerate([two, two[::-1]] * 3):
             public, private = writer("pair", label := f"key {number}")
@@ -27,7 +25,7 @@ def test_change_is_visible_to_the_next_operation_of_another_process(home: Path) 
                 reader("sign", private)
 
 
-def test_concurrent_guesses_of_all_processes_count_together(home: Path) -> None:
+def test_concurrent_guesses_of_all_processes_count_together(home):
     with processes(home, 4, "admin") as several:
         for process in several:
             process.begin("together", *[["login", "alice", "wrong-password"]] * 4)
@@ -38,7 +36,7 @@ def test_concurrent_guesses_of_all_processes_count_together(home: Path) -> None:
         several[1]("login", "alice", "a-new-password")
 
 
-def test_concurrent_processes_lose_no_key(home: Path, hsm: Hsm) -> None:
+def test_concurrent_processes_lose_no_key(home, hsm):
     with processes(home, 4) as several:
         for label in range(100):
             several[label % 4].begin("aes", str(label))
@@ -48,7 +46,7 @@ def test_concurrent_processes_lose_no_key(home: Path, hsm: Hsm) -> None:
     assert len(labels) == 100
 
 
-def test_only_one_of_two_concurrent_destroys_succeeds(home: Path) -> None:
+def test_only_one_of_two_concurrent_destroys_succeeds(home):
     with processes(home, 2) as two:
         for _ in range(10):
             handle = two[0]("aes", "contested")
@@ -59,9 +57,7 @@ def test_only_one_of_two_concurrent_destroys_succeeds(home: Path) -> None:
 
 @pytest.mark.parametrize("committed", [False, True])
 @pytest.mark.parametrize("command", ["pair", "destroy", "relabel", "login", "configure"])
-def test_killed_writer_changes_state_and_log_exactly_if_it_committed(
-    home: Path, open_hsm: Callable[[], Hsm], committed: bool, command: str
-) -> None:
+def test_killed_writer_changes_state_and_log_exactly_if_it_committed(home, open_hsm, committed, command):
     hsms = [open_hsm(), open_hsm()]
     first, second = (log_in(hsm, "alice") for hsm in hsms)
     _, key = new_pair(first, TOKEN=True)
@@ -91,7 +87,7 @@ def test_killed_writer_changes_state_and_log_exactly_if_it_committed(
         first.sign(later, MechanismType.ECDSA, DIGEST)
 
 
-def test_fork_does_not_reuse_its_parents_handles(home: Path, hsm: Hsm) -> None:
+def test_fork_does_not_reuse_its_parents_handles(home, hsm):
     with processes(home, 1) as (process,):
         before = process("aes", "before")
         child, parent = (reply["ok"] for reply in process("forked", ["aes", "child"], ["aes", "parent"]))

@@ -3,17 +3,14 @@
 from collections.abc import Callable
 from typing import Any
 
-import pytest
 from conftest import log_in
 from engine.keys import new_aes
 
-from bridge.engine import Hsm, Role, Session
+from bridge.engine import Role
 from bridge.store.seal import Sealer
 
 
-def test_cost_of_a_change_does_not_depend_on_the_number_of_records(
-    hsm: Hsm, admin: Session, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_cost_of_a_change_does_not_depend_on_the_number_of_records(hsm, admin, monkeypatch):
     done = []
 
     def counted(original: Callable[..., Any]) -> Callable[..., Any]:

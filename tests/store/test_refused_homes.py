@@ -21,14 +21,14 @@ from store.tampering import assert_home_is_refused, execute, new_home, opened
 FILES = "master.key", "hsm.db", "generation"
 
 
-def test_missing_or_empty_folder_is_not_a_home(tmp_path: Path) -> None:
+def test_missing_or_empty_folder_is_not_a_home(tmp_path):
     for folder in (tmp_path / "none", tmp_path):
         with refused(ReturnCode.TOKEN_NOT_PRESENT, "hsmbridge init", "HSMBRIDGE_HOME", str(folder)):
             open_home(folder)
     assert list(tmp_path.iterdir()) == []
 
 
-def test_file_in_place_of_the_folder_is_refused_and_kept(tmp_path: Path) -> None:
+def test_file_in_place_of_the_folder_is_refused_and_kept(tmp_path):
     path = tmp_path / "file"
     path.write_text("content")
     with refused(ReturnCode.TOKEN_NOT_PRESENT):
@@ -38,7 +38,7 @@ def test_file_in_place_of_the_folder_is_refused_and_kept(tmp_path: Path) -> None
     assert path.read_text() == "content"
 
 
-def test_home_is_created_in_a_new_empty_or_linked_folder(tmp_path: Path) -> None:
+def test_home_is_created_in_a_new_empty_or_linked_folder(tmp_path):
     (tmp_path / "empty").mkdir()
     (tmp_path / "real").mkdir()
     (tmp_path / "link").symlink_to("real")
@@ -48,7 +48,7 @@ def test_home_is_created_in_a_new_empty_or_linked_folder(tmp_path: Path) -> None
     assert {path.name for path in tmp_path.iterdir()} == {"empty", "new", "deep", "real", "link"}
 
 
-def test_existing_home_is_not_overwritten(home: Path) -> None:
+def test_existing_home_is_not_overwritten(home):
     before = {path.name: path.read_bytes() for path in home.iterdir()}
     with refused(ReturnCode.ACTION_PROHIBITED, str(home), "--home"):
         new_home(home)
@@ -56,14 +56,14 @@ def test_existing_home_is_not_overwritten(home: Path) -> None:
 
 
 @pytest.mark.parametrize("wrong", [{"password": b"short"}, {"admin_password": b"short"}, {"user": "a b"}])
-def test_invalid_user_leaves_no_files(tmp_path: Path, wrong: dict) -> None:
+def test_invalid_user_leaves_no_files(tmp_path, wrong):
     with pytest.raises(HsmError) as caught:
         create_home(tmp_path / "home", **{"admin_password": b"x" * 8, "user": "alice", "password": b"x" * 8} | wrong)
     assert b"short" not in caught.value.message.encode()
     assert list(tmp_path.iterdir()) == []
 
 
-def test_home_is_created_beside_a_configuration_file(tmp_path: Path) -> None:
+def test_home_is_created_beside_a_configuration_file(tmp_path):
     (tmp_path / "cloudhsm-jce.cfg").write_text("{}")
     new_home(tmp_path)
     open_home(tmp_path).close()
@@ -74,7 +74,7 @@ def test_home_is_created_beside_a_configuration_file(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("configured", [False, True])
-def test_only_one_of_several_concurrent_creations_succeeds(tmp_path: Path, configured: bool) -> None:
+def test_only_one_of_several_concurrent_creations_succeeds(tmp_path, configured):
     program = (
         "import sys; from pathlib import Path\n"
         "from bridge.engine import HsmError; from bridge.store import create_home\n"
@@ -98,7 +98,7 @@ def test_only_one_of_several_concurrent_creations_succeeds(tmp_path: Path, confi
 
 
 @pytest.mark.parametrize("version", [VERSION + 1, VERSION + 7, 10**9])
-def test_newer_schema_is_refused(home: Path, version: int) -> None:
+def test_newer_schema_is_refused(home, version):
     execute(home, "UPDATE schema_version SET version = ?", [version])
     before = execute(home, "SELECT * FROM hsm")
     with refused(ReturnCode.TOKEN_NOT_PRESENT, f"schema version {version}", f"versions up to {VERSION}"):
@@ -106,7 +106,7 @@ def test_newer_schema_is_refused(home: Path, version: int) -> None:
     assert execute(home, "SELECT * FROM hsm") == before
 
 
-def test_foreign_database_is_refused_and_kept(home: Path) -> None:
+def test_foreign_database_is_refused_and_kept(home):
     (home / "hsm.db").unlink()
     with closing(sqlite3.connect(home / "hsm.db")) as connection, connection:
         connection.execute("CREATE TABLE recipes (name TEXT)")
@@ -117,13 +117,13 @@ def test_foreign_database_is_refused_and_kept(home: Path) -> None:
 
 
 @pytest.mark.parametrize("content", [b"", b"text", b"x" * 100_000, b"SQLite format 3\x00" + bytes(1000)], ids=len)
-def test_file_that_is_not_a_database_is_refused(home: Path, content: bytes) -> None:
+def test_file_that_is_not_a_database_is_refused(home, content):
     """An empty file does not count as a new HSM: its keys would be lost silently."""
     (home / "hsm.db").write_bytes(content)
     assert_home_is_refused(home)
 
 
-def test_database_that_stays_locked_times_out(home: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_database_that_stays_locked_times_out(home, monkeypatch):
     monkeypatch.setattr("bridge.store.sqlite._WAIT_SECONDS", 0.2)
     with closing(sqlite3.connect(home / "hsm.db")) as connection:
         connection.execute("BEGIN IMMEDIATE")
@@ -163,7 +163,7 @@ except HsmError as error:
         ({".": 0o555}, "new", "TOKEN_(NOT_PRESENT|WRITE_PROTECTED) .*Permission denied"),
     ],
 )
-def test_missing_permission_is_reported(home: Path, modes: dict[str, int], name: str, output: str) -> None:
+def test_missing_permission_is_reported(home, modes, name, output):
     with tempfile.TemporaryDirectory() as text:  # another user cannot reach pytest's folders
         folder = shutil.copytree(home, Path(text) / "home").parent
         for path in (folder, *folder.rglob("*")) if os.geteuid() == 0 else ():
@@ -175,7 +175,7 @@ def test_missing_permission_is_reported(home: Path, modes: dict[str, int], name:
     assert done.stderr == ""
 
 
-def test_variable_names_the_default_home_unless_it_is_empty(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_variable_names_the_default_home_unless_it_is_empty(tmp_path, monkeypatch):
     monkeypatch.setenv("HSMBRIDGE_HOME", str(tmp_path))
     assert default_home() == tmp_path
     monkeypatch.setenv("HSMBRIDGE_HOME", "")

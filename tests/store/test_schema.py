@@ -40,13 +40,13 @@ def old_home(tmp_path: Path) -> Path:
     return home
 
 
-def test_schema_is_stable(home: Path) -> None:
+def test_schema_is_stable(home):
     assert [sql for _, sql in execute(home, CATALOG)] == [f"CREATE TABLE {table}" for table in TABLES]
     assert execute(home, "SELECT * FROM schema_version") == [(schema.VERSION,)] == [(6,)]
     assert execute(home, "PRAGMA page_size") + execute(home, "PRAGMA encoding") == [(4096,), ("UTF-8",)]
 
 
-def test_migration_keeps_the_keys_and_gives_default_settings(old_home: Path) -> None:
+def test_migration_keeps_the_keys_and_gives_default_settings(old_home):
     with opened(old_home) as hsm:
         assert hsm.settings == Settings()
         session = log_in(hsm, "alice")
@@ -57,7 +57,7 @@ def test_migration_keeps_the_keys_and_gives_default_settings(old_home: Path) -> 
     assert {name for name, _ in execute(old_home, CATALOG)} == {table.split()[0] for table in TABLES}
 
 
-def test_migrated_home_gets_protected_settings_and_audit_log(old_home: Path) -> None:
+def test_migrated_home_gets_protected_settings_and_audit_log(old_home):
     assert (list(read_audit(old_home)), verify_audit(old_home, lambda: None)) == ([], 0)
     with opened(old_home) as hsm:
         hsm.configure(clear_extraction=True)
@@ -72,14 +72,14 @@ def test_migrated_home_gets_protected_settings_and_audit_log(old_home: Path) -> 
             assert_home_is_refused(old_home, "a record was removed")
 
 
-def test_migrated_home_refuses_the_settings_of_another(old_home: Path, home: Path) -> None:
+def test_migrated_home_refuses_the_settings_of_another(old_home, home):
     open_home(old_home).close()
     execute(old_home, "INSERT INTO records VALUES (?, ?, ?, ?)", execute(home, f"SELECT * {SETTINGS}")[0])
     assert_home_is_refused(old_home, "settings")
 
 
 @pytest.mark.parametrize("statement", ["UPDATE objects SET handle = 'text' WHERE handle = 262144", "DROP TABLE users"])
-def test_tampered_home_is_not_migrated(old_home: Path, statement: str) -> None:
+def test_tampered_home_is_not_migrated(old_home, statement):
     execute(old_home, statement)
     assert_home_is_refused(old_home)
     assert execute(old_home, "SELECT version FROM schema_version") == [(1,)]

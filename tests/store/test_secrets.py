@@ -4,14 +4,13 @@ import base64
 from collections.abc import Iterator
 from functools import partial
 from itertools import product
-from pathlib import Path
 
 import pytest
 from conftest import PASSWORDS, log_in
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from engine.keys import private_info, public_info, refused, software_rsa
 
-from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Role, Session
+from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session
 from bridge.engine.attributes import Value, parse
 from store.tampering import opened
 
@@ -66,7 +65,7 @@ def import_all(session: Session, **given: Value) -> list[int]:
     return session.import_keys([each | parse(given) for each in (*private, {Attribute.VALUE: AES_KEY})])
 
 
-def test_search_detects_secrets() -> None:
+def test_search_detects_secrets():
     for content in (
         private_info(RSA_KEY),
         private_info(EC_KEY).hex().encode(),
@@ -79,7 +78,7 @@ def test_search_detects_secrets() -> None:
             assert_free_of_secrets(content)
 
 
-def test_no_file_holds_a_secret_at_any_time(home: Path) -> None:
+def test_no_file_holds_a_secret_at_any_time(home):
     def search() -> None:
         assert_free_of_secrets(b"".join(path.read_bytes() for path in home.rglob("*") if path.is_file()))
 
@@ -103,7 +102,7 @@ def test_no_file_holds_a_secret_at_any_time(home: Path) -> None:
     search()
 
 
-def test_destroyed_key_leaves_no_record_in_free_pages(home: Path) -> None:
+def test_destroyed_key_leaves_no_record_in_free_pages(home):
     with opened(home) as hsm:
         session = log_in(hsm, "alice")
         handles = import_all(session, TOKEN=True, LABEL="unmistakable-label")
@@ -112,7 +111,7 @@ def test_destroyed_key_leaves_no_record_in_free_pages(home: Path) -> None:
     assert b"unmistakable-label" not in (home / "hsm.db").read_bytes()
 
 
-def test_attributes_and_representations_hold_no_secret(hsm: Hsm, session: Session) -> None:
+def test_attributes_and_representations_hold_no_secret(hsm, session):
     for handle in (*import_all(session), *import_all(session, TOKEN=True)):
         attributes = session.attributes(handle)
         assert not {Attribute.VALUE, Attribute.PRIVATE_KEY_INFO} & attributes.keys()
@@ -120,7 +119,7 @@ def test_attributes_and_representations_hold_no_secret(hsm: Hsm, session: Sessio
         assert_free_of_secrets(f"{attributes} {hsm.get(handle)} {hsm.get(handle)!r} {session!r} {hsm!r}".encode())
 
 
-def test_error_messages_hold_no_secret(session: Session) -> None:
+def test_error_messages_hold_no_secret(session):
     rsa_info, ec_info = private_info(RSA_KEY), private_info(EC_KEY)
     handle = import_all(session)[0]
     secrets = (rsa_info, ec_info, AES_KEY, AES_KEY[:-1], rsa_info[:-1], ec_info[:-1])

@@ -1,12 +1,9 @@
 """The stored settings of an HSM."""
 
 import json
-from collections.abc import Callable
-from pathlib import Path
 
 import pytest
 
-from bridge.engine import Hsm
 from bridge.engine.settings import Mode, Settings, TrustAnchor
 from bridge.store import codec
 from bridge.store.codec import encode_settings
@@ -15,18 +12,18 @@ from store.tampering import execute, new_home, opened
 SELECT = "SELECT readable, generation, sealed FROM records WHERE name = CAST('settings' AS BLOB)"
 
 
-def test_mode_cannot_be_configured(hsm: Hsm) -> None:
+def test_mode_cannot_be_configured(hsm):
     with pytest.raises(TypeError, match="mode"):
         hsm.configure(mode=Mode.FIPS)
 
 
-def test_unchanged_settings_are_not_written(hsm: Hsm, home: Path) -> None:
+def test_unchanged_settings_are_not_written(hsm, home):
     before = execute(home, SELECT)
     hsm.configure(clear_extraction=False, implicit_import=True)
     assert execute(home, SELECT) == before
 
 
-def test_other_processes_see_a_change_at_once_and_keep_it(open_hsm: Callable[[], Hsm]) -> None:
+def test_other_processes_see_a_change_at_once_and_keep_it(open_hsm):
     first, second = open_hsm(), open_hsm()
     for value in (True, False, True):
         first.configure(clear_extraction=value)
@@ -35,7 +32,7 @@ def test_other_processes_see_a_change_at_once_and_keep_it(open_hsm: Callable[[],
         assert first.settings == second.settings == Settings(clear_extraction=value, implicit_import=not value)
 
 
-def test_stored_format_and_defaults_are_stable(home: Path) -> None:
+def test_stored_format_and_defaults_are_stable(home):
     """An older hsmbridge refuses unknown names in the readable part."""
     assert json.loads(execute(home, SELECT)[0][0]) == {
         "audit_crypto": False,
@@ -51,9 +48,7 @@ def test_stored_format_and_defaults_are_stable(home: Path) -> None:
 
 
 @pytest.mark.parametrize("mode", Mode)
-def test_ecdh_without_kdf_follows_the_old_rule_if_an_older_version_wrote_the_settings(
-    tmp_path: Path, mode: Mode
-) -> None:
+def test_ecdh_without_kdf_follows_the_old_rule_if_an_older_version_wrote_the_settings(tmp_path, mode):
     with opened(new_home(tmp_path, mode=mode)) as hsm:
         assert hsm.settings == Settings(mode)
         with pytest.MonkeyPatch.context() as older:
@@ -66,7 +61,7 @@ def test_ecdh_without_kdf_follows_the_old_rule_if_an_older_version_wrote_the_set
         assert hsm.settings == Settings(mode, clear_extraction=True, ecdh_without_kdf=mode is Mode.FIPS)
 
 
-def test_private_key_in_an_old_trust_anchor_is_removed_from_disk(home: Path) -> None:
+def test_private_key_in_an_old_trust_anchor_is_removed_from_disk(home):
     """Older versions stored the whole file of a CA."""
     certificate, key = (
         f"-----BEGIN {kind}-----\n{'QUJD' * 16}\n{text}\n-----END {kind}-----\n"

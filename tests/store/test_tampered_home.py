@@ -11,7 +11,6 @@ from bridge.engine import HsmError, MechanismType, ReturnCode
 from store.tampering import (
     DIGEST,
     WRONG_VALUES,
-    Stock,
     assert_every_byte_is_protected,
     assert_home_is_refused,
     execute,
@@ -40,12 +39,12 @@ ALICE, BOB, SETTINGS = (
         ("hsm", "ledger", ""),
     ],
 )
-def test_every_byte_is_protected(home: Path, value: tuple[str, ...]) -> None:
+def test_every_byte_is_protected(home, value):
     assert_every_byte_is_protected(home, *value)
 
 
 @pytest.mark.parametrize("column", ["name", "generation", "readable", "sealed"])
-def test_user_with_a_value_of_another_type_is_refused(home: Path, column: str) -> None:
+def test_user_with_a_value_of_another_type_is_refused(home, column):
     # The readable part of a user is empty.
     for value in (*WRONG_VALUES, None if column == "readable" else b""):
         with tampered(home, f"UPDATE records SET {column} = ? {ALICE}", [value]):
@@ -68,12 +67,12 @@ def test_user_with_a_value_of_another_type_is_refused(home: Path, column: str) -
         "ALTER TABLE records RENAME COLUMN readable TO other",
     ],
 )
-def test_changed_rows_and_tables_are_refused(home: Path, statement: str) -> None:
+def test_changed_rows_and_tables_are_refused(home, statement):
     execute(home, statement)
     assert_home_is_refused(home)
 
 
-def test_older_record_does_not_unlock_an_account(stocked: Stock) -> None:
+def test_older_record_does_not_unlock_an_account(stocked):
     (old,) = execute(stocked.home, f"SELECT generation, sealed FROM records {ALICE}")
     with opened(stocked.home) as hsm:
         guess_password(hsm, 5)
@@ -83,7 +82,7 @@ def test_older_record_does_not_unlock_an_account(stocked: Stock) -> None:
     assert_home_is_refused(stocked.home, "older")
 
 
-def test_logins_and_lockout_work_while_a_key_is_broken(stocked: Stock) -> None:
+def test_logins_and_lockout_work_while_a_key_is_broken(stocked):
     """Otherwise one flipped byte would allow any number of guesses."""
     stocked.break_record(stocked.public)
     with opened(stocked.home) as hsm:
@@ -95,7 +94,7 @@ def test_logins_and_lockout_work_while_a_key_is_broken(stocked: Stock) -> None:
 
 
 @pytest.mark.parametrize("column", ["home_id", "generation", "next_handle", "ledger"])
-def test_changed_row_of_the_hsm_is_refused(stocked: Stock, column: str) -> None:
+def test_changed_row_of_the_hsm_is_refused(stocked, column):
     """An earlier next handle, for example, would let a new key replace an old one."""
     ((original,),) = execute(stocked.home, f"SELECT {column} FROM hsm")
     similar = [flip_bit(original, at) for at in range(16)] if isinstance(original, bytes) else [original - 1, 2**18]
@@ -105,7 +104,7 @@ def test_changed_row_of_the_hsm_is_refused(stocked: Stock, column: str) -> None:
 
 
 @pytest.mark.parametrize("text", [b"CREATE TABLE records", b"BLOB PRIMARY KEY", b"records_generation"])
-def test_schema_with_invalid_utf_8_is_refused(home: Path, text: bytes) -> None:
+def test_schema_with_invalid_utf_8_is_refused(home, text):
     """Python cannot decode SQLite's error message then."""
     content = (home / "hsm.db").read_bytes()
     (home / "hsm.db").write_bytes(content.replace(text, text.replace(b"A", b"\xcc", 1).replace(b"a", b"\xcc", 1), 1))
@@ -118,7 +117,7 @@ def all_keys(home: Path) -> list[object]:
 
 
 @pytest.mark.parametrize("times", [70, pytest.param(10_000, marks=pytest.mark.soak)])
-def test_randomly_damaged_file_gives_the_same_keys_or_an_error(stocked: Stock, times: int) -> None:
+def test_randomly_damaged_file_gives_the_same_keys_or_an_error(stocked, times):
     expected, original = all_keys(stocked.home), (stocked.home / "hsm.db").read_bytes()
     rng, refusals = random.Random(times), 0
     for _ in range(times):

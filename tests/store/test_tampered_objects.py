@@ -1,7 +1,5 @@
 """A key's record that was changed behind the HSM's back."""
 
-from pathlib import Path
-
 import pytest
 from conftest import log_in
 from engine.keys import code_of, new_pair, refused
@@ -44,7 +42,7 @@ def assert_detected(stocked: Stock, handle: int | None = None) -> None:
 
 
 @pytest.mark.parametrize("column", COLUMNS)
-def test_every_byte_of_a_key_is_protected(stocked: Stock, column: str, pytestconfig: pytest.Config) -> None:
+def test_every_byte_of_a_key_is_protected(stocked, column, pytestconfig):
     """To save time, each of many keys has another byte changed."""
     step = 1 if pytestconfig.getoption("--every-jdk") else 7
     positions = range(0, len(stocked.row(stocked.victim)[COLUMNS[column]]), step)
@@ -67,7 +65,7 @@ def test_every_byte_of_a_key_is_protected(stocked: Stock, column: str, pytestcon
 
 
 @pytest.mark.parametrize("column", COLUMNS)
-def test_truncated_or_extended_record_is_refused(stocked: Stock, column: str) -> None:
+def test_truncated_or_extended_record_is_refused(stocked, column):
     original = stocked.row(stocked.victim)[COLUMNS[column]]
     for changed in (b"", original[:11], original[:12], original[:28], original[:-1], original + b"\x00", original * 2):
         statement = f"UPDATE records SET {column} = ? WHERE name = ?"
@@ -75,7 +73,7 @@ def test_truncated_or_extended_record_is_refused(stocked: Stock, column: str) ->
             assert_key_is_named(stocked, stocked.victim)
 
 
-def test_handle_and_generation_are_protected(stocked: Stock) -> None:
+def test_handle_and_generation_are_protected(stocked):
     name, generation, *rest = stocked.row(stocked.victim)
     # The two lowest bits of the handle lead to other keys' handles, which the primary key refuses.
     for bit in range(2, 63, 7):
@@ -87,33 +85,33 @@ def test_handle_and_generation_are_protected(stocked: Stock) -> None:
 
 
 @pytest.mark.parametrize("column", ["name", "generation", *COLUMNS])
-def test_value_of_another_type_is_refused(stocked: Stock, column: str) -> None:
+def test_value_of_another_type_is_refused(stocked, column):
     statement = f"UPDATE records SET {column} = ? WHERE name = ?"
     for value in (*tampering.WRONG_VALUES, b""):
         with tampered(stocked.home, statement, [value, object_name(stocked.victim)]):
             assert_detected(stocked)
 
 
-def test_parts_of_another_record_are_refused(stocked: Stock) -> None:
+def test_parts_of_another_record_are_refused(stocked):
     one, two = stocked.row(stocked.victim), stocked.row(stocked.bystander)
     for columns in ((1, 2, 3), (2, 3), (3,), (2,)):
         with tampered(stocked.home, REPLACE, [(two if n in columns else one)[n] for n in range(4)]):
             assert_detected(stocked, stocked.victim)
 
 
-def test_copy_under_another_handle_is_refused(stocked: Stock) -> None:
+def test_copy_under_another_handle_is_refused(stocked):
     execute(stocked.home, REPLACE, [object_name(stocked.victim + 500), *stocked.row(stocked.victim)[1:]])
     assert_detected(stocked, stocked.victim + 500)
 
 
-def test_record_of_another_home_is_refused(stocked: Stock, tmp_path: Path) -> None:
+def test_record_of_another_home_is_refused(stocked, tmp_path):
     execute(stocked.home, REPLACE, tampering.stock(tampering.new_home(tmp_path / "other")).row(stocked.victim))
     assert_detected(stocked)
 
 
 @pytest.mark.parametrize("destroys", [False, True])
 @pytest.mark.parametrize("decoy", ["readable = x'00'", "generation = generation + 1", "sealed = x''"])
-def test_rollback_is_refused_even_beside_another_broken_record(stocked: Stock, destroys: bool, decoy: str) -> None:
+def test_rollback_is_refused_even_beside_another_broken_record(stocked, destroys, decoy):
     old = stocked.row(stocked.victim)
     with opened(stocked.home) as hsm:
         session = log_in(hsm, "alice")
@@ -127,12 +125,12 @@ def test_rollback_is_refused_even_beside_another_broken_record(stocked: Stock, d
 @pytest.mark.parametrize(
     "statement", ["DELETE FROM records", "UPDATE records SET readable = NULL, sealed = NULL, generation = 99"]
 )
-def test_removed_record_is_detected(stocked: Stock, statement: str) -> None:
+def test_removed_record_is_detected(stocked, statement):
     execute(stocked.home, f"{statement} WHERE name = ?", [object_name(stocked.victim)])
     assert_home_is_refused(stocked.home, "removed")
 
 
-def test_forged_tombstone_blocks_changes_and_destroys_no_key(stocked: Stock) -> None:
+def test_forged_tombstone_blocks_changes_and_destroys_no_key(stocked):
     row = stocked.row(stocked.victim)
     with opened(stocked.home) as hsm:
         session = log_in(hsm, "alice")
@@ -145,7 +143,7 @@ def test_forged_tombstone_blocks_changes_and_destroys_no_key(stocked: Stock) -> 
         assert log_in(hsm, "alice").sign(stocked.victim, MechanismType.ECDSA, DIGEST)
 
 
-def test_process_with_the_key_in_memory_detects_a_removed_tombstone(stocked: Stock) -> None:
+def test_process_with_the_key_in_memory_detects_a_removed_tombstone(stocked):
     with opened(stocked.home) as hsm, opened(stocked.home) as other:
         session = log_in(hsm, "alice")
         log_in(other, "alice").destroy(stocked.victim)

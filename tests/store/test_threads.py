@@ -10,14 +10,14 @@ import pytest
 from conftest import log_in
 from engine.keys import in_threads, new_aes, new_pair
 
-from bridge.engine import Attribute, Hsm, MechanismType, Session
+from bridge.engine import Attribute, MechanismType, Session
 from store.tampering import DIGEST
 
 ECDSA = MechanismType.ECDSA
 
 
 @pytest.mark.parametrize("seconds", [0.4, pytest.param(120, marks=[pytest.mark.soak, pytest.mark.timeout(600)])])
-def test_key_stays_usable_while_it_changes(hsm: Hsm, fast_thread_switches: None, seconds: float) -> None:
+def test_key_stays_usable_while_it_changes(hsm, fast_thread_switches, seconds):
     session = log_in(hsm, "alice")
     _, private = new_pair(session, TOKEN=True, LABEL="0")
     end = time.monotonic() + seconds
@@ -34,7 +34,7 @@ def test_key_stays_usable_while_it_changes(hsm: Hsm, fast_thread_switches: None,
     assert not any(in_threads(change, use, use, use))
 
 
-def test_key_is_available_at_every_line_of_an_update(hsm: Hsm) -> None:
+def test_key_is_available_at_every_line_of_an_update(hsm):
     """A thread that just found its state current reads the key next, whatever other threads do in between."""
     session = log_in(hsm, "alice")
     _, private = new_pair(session, TOKEN=True, LABEL="before")
@@ -58,7 +58,7 @@ def test_key_is_available_at_every_line_of_an_update(hsm: Hsm) -> None:
     assert all(reader.result() for reader in readers)
 
 
-def test_concurrent_threads_make_a_session_key_persistent_once(session: Session) -> None:
+def test_concurrent_threads_make_a_session_key_persistent_once(session):
     for _ in range(5):
         handle = new_aes(session)
         assert not any(in_threads(*[partial(session.set_attributes, handle, {Attribute.TOKEN: True})] * 4))
@@ -66,7 +66,7 @@ def test_concurrent_threads_make_a_session_key_persistent_once(session: Session)
         assert session.attributes(handle)[Attribute.TOKEN] is True
 
 
-def test_closing_a_session_in_use_gives_only_hsm_errors(hsm: Hsm) -> None:
+def test_closing_a_session_in_use_gives_only_hsm_errors(hsm):
     for _ in range(10):
         session = log_in(hsm, "alice")
         _, private = new_pair(session)

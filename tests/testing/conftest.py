@@ -1,7 +1,5 @@
 """A machine without an HSM, on which tests must leave nothing behind."""
 
-from __future__ import annotations
-
 import os
 import sys
 import tempfile

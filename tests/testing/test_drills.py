@@ -1,7 +1,5 @@
 """Drills distinguish a robust program from a fragile one."""
 
-from __future__ import annotations
-
 from collections.abc import Callable, Iterator
 from contextlib import closing, suppress
 
@@ -44,7 +42,7 @@ def addresses(hsm: TemporaryHsm) -> set[str]:
 
 
 @pytest.mark.parametrize("name", LOSSES)
-def test_a_program_with_one_hsm_fails_until_it_is_back(one: TemporaryHsm, name: str) -> None:
+def test_a_program_with_one_hsm_fails_until_it_is_back(one, name):
     before = addresses(one)
     outcome = one.drill(name, signer(one))
     assert (outcome.calls, outcome.succeeded, outcome.recovered, outcome.survived) == (3, 0, True, False)
@@ -56,7 +54,7 @@ def test_a_program_with_one_hsm_fails_until_it_is_back(one: TemporaryHsm, name: 
 
 
 @pytest.mark.parametrize("name", LOSSES)
-def test_a_program_with_two_hsms_survives(two: TemporaryHsm, name: str) -> None:
+def test_a_program_with_two_hsms_survives(two, name):
     before = addresses(two)
     outcome = two.drill(name, signer(two))
     assert (outcome.calls, outcome.succeeded, outcome.recovered, outcome.survived) == (6, 6, True, True)
@@ -64,14 +62,14 @@ def test_a_program_with_two_hsms_survives(two: TemporaryHsm, name: str) -> None:
     assert (len(addresses(two)), addresses(two) & before) == (2, before if name == "lose-hsm" else set())
 
 
-def test_a_session_key_is_lost_with_its_hsm(two: TemporaryHsm) -> None:
+def test_a_session_key_is_lost_with_its_hsm(two):
     outcome = two.drill("lose-hsm", signer(two, token=False))
     assert (outcome.survived, outcome.recovered) == (False, False)
     assert {error.code for error in outcome.errors} == {ReturnCode.OBJECT_HANDLE_INVALID}
     assert "afterwards the program did not work again" in str(outcome)
 
 
-def test_only_a_program_that_retries_survives_throttling(two: TemporaryHsm) -> None:
+def test_only_a_program_that_retries_survives_throttling(two):
     sign = signer(two)
 
     def patient() -> bytes:
@@ -86,9 +84,7 @@ def test_only_a_program_that_retries_survives_throttling(two: TemporaryHsm) -> N
 
 
 @pytest.mark.parametrize(("attempts", "remembers"), [(1, False), (4, False), (1, True)])
-def test_logins_are_counted_and_a_cached_refusal_prevents_recovery(
-    two: TemporaryHsm, attempts: int, remembers: bool
-) -> None:
+def test_logins_are_counted_and_a_cached_refusal_prevents_recovery(two, attempts, remembers):
     two.session.logout()
     refusals: list[HsmError] = []
 
@@ -106,20 +102,20 @@ def test_logins_are_counted_and_a_cached_refusal_prevents_recovery(
 
 
 @pytest.mark.parametrize("name", DRILLS)
-def test_a_drill_that_the_program_never_met_fails(one: TemporaryHsm, name: str) -> None:
+def test_a_drill_that_the_program_never_met_fails(one, name):
     with pytest.raises(AssertionError, match=f"The program never met the drill {name}: it did not"):
         one.drill(name, signer(one) if name == "refuse-login" else list)
     assert addresses(one)
 
 
-def test_a_program_that_caches_its_result_never_meets_the_fault(two: TemporaryHsm) -> None:
+def test_a_program_that_caches_its_result_never_meets_the_fault(two):
     sign, kept = signer(two), []
     with pytest.raises(AssertionError, match="never met"):
         two.drill("lose-hsm", lambda: kept or kept.append(sign()))
 
 
 @pytest.mark.parametrize(("good_calls", "error"), [(0, KeyError), (1, AssertionError), (2, KeyboardInterrupt)])
-def test_an_aborted_drill_leaves_no_fault(one: TemporaryHsm, good_calls: int, error: type) -> None:
+def test_an_aborted_drill_leaves_no_fault(one, good_calls, error):
     calls = iter(range(good_calls))
 
     def program() -> None:
@@ -131,7 +127,7 @@ def test_an_aborted_drill_leaves_no_fault(one: TemporaryHsm, good_calls: int, er
     assert len(addresses(one)) == 1
 
 
-def test_the_fault_ends_for_a_program_that_retries_forever(one: TemporaryHsm) -> None:
+def test_the_fault_ends_for_a_program_that_retries_forever(one):
     sign = signer(one)
 
     def stubborn() -> bytes:
@@ -142,6 +138,6 @@ def test_the_fault_ends_for_a_program_that_retries_forever(one: TemporaryHsm) ->
     assert one.drill("lose-hsm", stubborn, patience=0.01).survived
 
 
-def test_an_unknown_drill_is_refused(one: TemporaryHsm) -> None:
+def test_an_unknown_drill_is_refused(one):
     with refused(ReturnCode.ARGUMENTS_BAD, "'fire'", "lose-hsm, replace-hsm, throttle, refuse-login"):
         one.drill("fire", list)

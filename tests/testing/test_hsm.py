@@ -1,7 +1,5 @@
 """Temporary HSMs, from Python and through ``hsmbridge temporary``."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess
@@ -15,11 +13,10 @@ from bridge.cluster.identifiers import devices
 from bridge.engine import MechanismType, ReturnCode, Role
 from bridge.engine.users import new_user
 from bridge.store.home import home_strictness
-from bridge.testing.hsm import Shape, TemporaryHsm
-from testing.conftest import Machine
+from bridge.testing.hsm import TemporaryHsm
 
 
-def test_only_a_random_password_is_hashed_quickly(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_only_a_random_password_is_hashed_quickly(monkeypatch):
     monkeypatch.setattr("bridge.engine.users._MEMORY_KIB", 32)
     chosen = new_user(Role.CRYPTO_USER, "alice", b"chosen-password")
     random = new_user(Role.CRYPTO_USER, "alice", b"random-password", random=True)
@@ -27,7 +24,7 @@ def test_only_a_random_password_is_hashed_quickly(monkeypatch: pytest.MonkeyPatc
     assert random.password.matches(b"random-password")
 
 
-def test_faults_apply_to_the_session() -> None:
+def test_faults_apply_to_the_session():
     with TemporaryHsm() as hsm:
         assert hsm.session.random(1)
         hsm.fault(busy=True)
@@ -46,12 +43,12 @@ def test_faults_apply_to_the_session() -> None:
         ({"as_aws": "limits", "hsms": "1"}, 1, "limits"),
     ],
 )
-def test_a_strict_cluster_has_two_hsms_by_default(shape: Shape, hsms: int, strictness: str) -> None:
+def test_a_strict_cluster_has_two_hsms_by_default(shape, hsms, strictness):
     with TemporaryHsm(**shape) as hsm:
         assert (len(hsm.session.hsms()), hsm.session.strictness) == (hsms, strictness)
 
 
-def test_it_is_removed_while_a_neighbour_looks_for_clones(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_it_is_removed_while_a_neighbour_looks_for_clones(tmp_path, monkeypatch):
     """The neighbour has opened the database, and SQLite makes its two files at the worst moments."""
     late, rmdir = ["hsm.db-shm", "hsm.db-wal"], os.rmdir
 
@@ -65,13 +62,13 @@ def test_it_is_removed_while_a_neighbour_looks_for_clones(tmp_path: Path, monkey
     assert (late, [*tmp_path.iterdir()]) == ([], [])
 
 
-def test_the_variable_overrides_as_aws_false(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_the_variable_overrides_as_aws_false(monkeypatch):
     monkeypatch.setenv("HSMBRIDGE_AS_AWS", "true")
     with TemporaryHsm(as_aws=False) as hsm:
         assert (len(hsm.session.hsms()), hsm.session.strictness) == (2, "true")
 
 
-def test_the_report_leaves_out_the_creation_of_the_hsm() -> None:
+def test_the_report_leaves_out_the_creation_of_the_hsm():
     with TemporaryHsm(hsms=2) as hsm:
         assert hsm.report()["verdict"] == "empty"
         hsm.session.generate_key(MechanismType.DES3_KEY_GEN, {})
@@ -91,13 +88,13 @@ def test_the_report_leaves_out_the_creation_of_the_hsm() -> None:
         ({"twin": "nowhere.json"}, "nowhere.json"),
     ],
 )
-def test_a_wrong_shape_is_refused_and_leaves_nothing(tmp_path: Path, shape: Shape, text: str) -> None:
+def test_a_wrong_shape_is_refused_and_leaves_nothing(tmp_path, shape, text):
     with refused(ReturnCode.ARGUMENTS_BAD, text):
         TemporaryHsm(tmp_path, **shape)
     assert list(tmp_path.iterdir()) == []
 
 
-def test_the_command_accepts_options_as_arguments_and_in_requests(machine: Machine) -> None:
+def test_the_command_accepts_options_as_arguments_and_in_requests(machine):
     requests = ["", "--hsms 3 --aws-limits", "--hsms", "--help", "--twin 'a b", "--mode=x\r", "nobody report"]
     command = ["hsmbridge", "temporary", "--as-aws"]
     with subprocess.Popen(command, env=machine.environment, stdin=-1, stdout=-1, text=True, bufsize=1) as process:
@@ -111,7 +108,7 @@ def test_the_command_accepts_options_as_arguments_and_in_requests(machine: Machi
     assert (ran.returncode > 0, "1 to 28 HSMs" in ran.stderr) == (True, True)
 
 
-def test_a_new_hsm_removes_only_the_folders_of_killed_programs(tmp_path: Path) -> None:
+def test_a_new_hsm_removes_only_the_folders_of_killed_programs(tmp_path):
     program = "import pathlib, sys; from bridge.testing.hsm import TemporaryHsm\n"
     program += "print(TemporaryHsm(pathlib.Path(sys.argv[1])).home, flush=True); sys.stdin.read()"
     with subprocess.Popen([sys.executable, "-c", program, tmp_path], stdin=-1, stdout=-1, text=True) as process:

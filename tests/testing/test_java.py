@@ -1,7 +1,5 @@
 """``io.hsmbridge.testing`` in plain JVMs, with JUnit 4 and with TestNG. The Maven example covers JUnit 5."""
 
-from __future__ import annotations
-
 import json
 import os
 import re
@@ -77,7 +75,7 @@ def content(path: Path) -> bytes:
         return b""
 
 
-def test_the_password_is_in_no_file_and_no_command_line(machine: Machine, holder: Holder) -> None:
+def test_the_password_is_in_no_file_and_no_command_line(machine, holder):
     files = [path for path in machine.temporary.rglob("*") if path.is_file()]
     assert holder.home / "hsm.db" in files
     command_lines = list(Path("/proc").glob("[0-9]*/cmdline"))
@@ -85,35 +83,35 @@ def test_the_password_is_in_no_file_and_no_command_line(machine: Machine, holder
     assert not [path for path in (*files, *command_lines) if holder.password.encode() in content(path)]
 
 
-def test_a_killed_jvm_leaves_nothing_behind(holder: Holder) -> None:
+def test_a_killed_jvm_leaves_nothing_behind(holder):
     daemon = int((holder.home / "serve.lock").read_text())
     assert is_alive(daemon)
     holder.process.kill()
     until(lambda: not is_alive(daemon), "the daemon has ended")
 
 
-def test_a_closed_hsm_leaves_no_connection(holder: Holder) -> None:
+def test_a_closed_hsm_leaves_no_connection(holder):
     assert sockets(holder.process.pid) > 1
     holder.process.stdin.write("\n")
     assert holder.process.stdout.readline() == "gone\n"
     assert sockets(holder.process.pid) == 1  # the JDK's own, which it needs to close others
 
 
-def test_closing_restores_providers_and_properties(machine: Machine, classes: Path) -> None:
+def test_closing_restores_providers_and_properties(machine, classes):
     ran = java(machine, f"{jar_path()}:{classes}", "Restore")
     assert_only_reports(ran)
     refused = "This JVM has a TemporaryHsm that is not closed: close it after each test, and run tests that have one in"
     assert ran.stdout == f"{refused} turn, or in several JVMs.\n" * 2
 
 
-def test_a_jvm_hosted_by_python_is_refused(machine: Machine, classes: Path, home: Path) -> None:
+def test_a_jvm_hosted_by_python_is_refused(machine, classes, home):
     environment = {**machine.environment, "HSMBRIDGE_HOME": str(home), **ALICE}
     ran = forking.run(["-m", "bridge.cli", "java", "-cp", str(classes), "Hold"], environment)
     assert ran.returncode == 1
     assert "Python hosts this JVM, and its programs use the HSM of the host" in ran.stderr
 
 
-def test_a_missing_command_is_named(machine: Machine, classes: Path) -> None:
+def test_a_missing_command_is_named(machine, classes):
     ran = java(machine, f"{jar_path()}:{classes}", "-Dhsmbridge.command=/nowhere/hsmbridge", "Hold")
     expected = "Cannot create an HSM: there is no program /nowhere/hsmbridge; -Dhsmbridge.command names it"
     assert expected in ran.stderr
@@ -121,7 +119,7 @@ def test_a_missing_command_is_named(machine: Machine, classes: Path) -> None:
     assert "Cannot create an HSM: `hsmbridge temporary` ended" in ran.stderr
 
 
-def test_drills_and_faults_reach_the_program(machine: Machine, classes: Path) -> None:
+def test_drills_and_faults_reach_the_program(machine, classes):
     ran = java(machine, f"{jar_path()}:{classes}", "Drills")
     assert_only_reports(ran)
     expected = [
@@ -143,7 +141,7 @@ def test_drills_and_faults_reach_the_program(machine: Machine, classes: Path) ->
         assert line.startswith(beginning)
 
 
-def test_options_and_the_property_shape_the_hsm(machine: Machine, classes: Path, tmp_path: Path) -> None:
+def test_options_and_the_property_shape_the_hsm(machine, classes, tmp_path):
     path = f"{jar_path()}:{classes}"
     (twin := tmp_path / "the bank's \\ #Schlüssel.json").write_text(TWIN)
     ran = java(machine, path, "Shapes", "--twin", str(twin))
@@ -157,7 +155,7 @@ def test_options_and_the_property_shape_the_hsm(machine: Machine, classes: Path,
     assert ran.stderr == ""
 
 
-def test_an_aws_endpoint_creates_an_active_cluster(machine: Machine, classes: Path) -> None:
+def test_an_aws_endpoint_creates_an_active_cluster(machine, classes):
     machine.environment.pop("HSMBRIDGE_CONFIG")
     ran = java(machine, f"{jar_path()}:{classes}", "Aws")
     assert ran.stdout == "EC\nfalse\ntrue\nfalse\n"
@@ -174,13 +172,13 @@ def classpath(tmp_path_factory: pytest.TempPathFactory) -> str:
 
 
 @needs_maven
-def test_testng_gets_an_hsm_per_test(machine: Machine, classpath: str, tmp_path: Path) -> None:
+def test_testng_gets_an_hsm_per_test(machine, classpath, tmp_path):
     ran = java(machine, classpath, "org.testng.TestNG", "-d", str(tmp_path / "report"), "-testclass", "EachTest")
     assert re.search("Total tests run: 3, Passes: 2, Failures: 1, Skips: 0", ran.stdout), ran
 
 
 @needs_maven
-def test_the_report_names_the_one_addition_of_three_tests(machine: Machine, classpath: str, tmp_path: Path) -> None:
+def test_the_report_names_the_one_addition_of_three_tests(machine, classpath, tmp_path):
     file = tmp_path / "report.json"
     machine.environment.update(HSMBRIDGE_REPORT=str(file), HSMBRIDGE_RATE="4000")
 

@@ -1,7 +1,5 @@
 """The plugin's fixtures, in a separate pytest process, as a user runs them."""
 
-from __future__ import annotations
-
 import json
 import shutil
 import subprocess
@@ -164,7 +162,7 @@ def run(machine: Machine, folder: Path, tests: str, *options: str) -> str:
     return ran.stdout
 
 
-def test_each_test_has_an_hsm_of_its_own_also_in_several_processes(machine: Machine, tmp_path: Path) -> None:
+def test_each_test_has_an_hsm_of_its_own_also_in_several_processes(machine, tmp_path):
     shutil.copy(EXAMPLE, tmp_path)
     report = tmp_path / "report.json"
     output = run(machine, tmp_path, TESTS, "-n", "2", f"--cloudhsm-report={report}")
@@ -175,14 +173,14 @@ def test_each_test_has_an_hsm_of_its_own_also_in_several_processes(machine: Mach
     assert {"test_it.py::test_session[0]", "test_it.py::test_session[1]"} <= set(need["places"])
 
 
-def test_each_test_has_an_empty_aws(machine: Machine, tmp_path: Path) -> None:
+def test_each_test_has_an_empty_aws(machine, tmp_path):
     output = run(machine, tmp_path, AWS)
     assert " 5 passed in " in output, output
     assert "    at test_it.py::test_a_cluster_is_there_in_one_call\n" in output
     assert "test-login" not in output
 
 
-def test_the_plugin_loads_nothing_unless_it_is_used(machine: Machine, tmp_path: Path) -> None:
+def test_the_plugin_loads_nothing_unless_it_is_used(machine, tmp_path):
     machine.environment["HSMBRIDGE_REPORT"] = str(tmp_path / "report.json")
     output = run(machine, tmp_path, UNUSED, "--cloudhsm-mode=fips")
     assert " 1 passed in " in output
@@ -190,7 +188,7 @@ def test_the_plugin_loads_nothing_unless_it_is_used(machine: Machine, tmp_path: 
     assert not (tmp_path / "report.json").exists()
 
 
-def test_markers_override_options_which_override_the_ini_file(machine: Machine, tmp_path: Path) -> None:
+def test_markers_override_options_which_override_the_ini_file(machine, tmp_path):
     (tmp_path / "pytest.ini").write_text("[pytest]\ncloudhsm_mode = fips\ncloudhsm_hsms = 4\ncloudhsm_rate = 9")
     (tmp_path / "Schlüssel der Bank.json").write_text(TWIN)
     output = run(machine, tmp_path, SHAPES, "--strict-markers", "--cloudhsm-hsms", "3", "--tb=short")

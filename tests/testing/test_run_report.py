@@ -1,10 +1,7 @@
 """The report file, and mistakes in its settings."""
 
-from __future__ import annotations
-
 import json
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
 import pytest
 
@@ -13,12 +10,12 @@ from bridge.testing.run_report import publish, with_test_name
 SIGNED = [("sign", "EC secp256r1", "", 2)]
 
 
-def test_only_additions_without_a_place_get_the_name_of_the_test() -> None:
+def test_only_additions_without_a_place_get_the_name_of_the_test():
     rows = [*SIGNED, ("hkdf", "", "", 1), ("hkdf", "", "Keys.java:7", 1)]
     assert [place for _, _, place, _ in with_test_name("test_keys", rows)] == ["", "test_keys", "Keys.java:7"]
 
 
-def test_processes_add_to_the_file_and_a_whole_run_replaces_it(tmp_path: Path) -> None:
+def test_processes_add_to_the_file_and_a_whole_run_replaces_it(tmp_path):
     file = tmp_path / "new folder" / "report.json"
     with ThreadPoolExecutor(8) as pool:
         list(pool.map(lambda n: publish([*SIGNED, ("hkdf", "", f"{n}", 1)], str(file), "4000", append=True), range(8)))
@@ -30,14 +27,14 @@ def test_processes_add_to_the_file_and_a_whole_run_replaces_it(tmp_path: Path) -
 
 
 @pytest.mark.parametrize("content", ["<project/>", "[]", "{}", '{"uses": [1]}'])
-def test_another_file_is_left_as_it_is(tmp_path: Path, content: str) -> None:
+def test_another_file_is_left_as_it_is(tmp_path, content):
     (file := tmp_path / "other").write_text(content)
     assert f"The report is not added to {file}" in publish(SIGNED, str(file), append=True)
     assert file.read_text() == content
 
 
 @pytest.mark.parametrize("rate", ["fast", "0", "-1"])
-def test_a_wrong_rate_and_a_wrong_file_still_print_the_report(tmp_path: Path, rate: str) -> None:
+def test_a_wrong_rate_and_a_wrong_file_still_print_the_report(tmp_path, rate):
     text = publish(SIGNED, str(tmp_path), rate)
     assert "EC secp256r1" in text
     assert f"The rate {rate!r} is left out" in text

@@ -1,7 +1,5 @@
 """A certificate authority for code signing keys, and keystores that trust it and nothing else."""
 
-from __future__ import annotations
-
 import datetime
 from dataclasses import dataclass
 from pathlib import Path

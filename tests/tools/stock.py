@@ -1,7 +1,5 @@
 """The JDK's own keytool and jarsigner with the provider's jar and a daemon, as in AWS's guide."""
 
-from __future__ import annotations
-
 import shutil
 import tempfile
 from collections.abc import Iterator

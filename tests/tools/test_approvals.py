@@ -1,7 +1,5 @@
 """jarsigner with a key that needs approvals: it waits while approvers sign the token file in other terminals."""
 
-from __future__ import annotations
-
 import json
 import subprocess
 import time
@@ -95,7 +93,7 @@ def jarsigner(desk: Stock, *options: str, code: int = 0) -> str:
     return output
 
 
-def test_jar_is_signed_after_enough_approvals(desk: Stock, authority: Authority) -> None:
+def test_jar_is_signed_after_enough_approvals(desk, authority):
     with approving(desk, *NAMES):
         output = jarsigner(desk, FILE_OPTION)
     (line,) = [line for line in output.splitlines() if line.startswith("hsmbridge: ")]
@@ -114,13 +112,13 @@ def test_jar_is_signed_after_enough_approvals(desk: Stock, authority: Authority)
         assert "jar signed." in desk.tools.changed(**remote, HSMBRIDGE_APPROVAL_FILE=FILE).jarsigner(*SIGN_JAR)
 
 
-def test_without_a_token_file_the_error_names_the_option(desk: Stock) -> None:
+def test_without_a_token_file_the_error_names_the_option(desk):
     output = jarsigner(desk, code=1)
     assert "Quorum approval is required for this operation" in output
     assert "-J-Dhsmbridge.approval.file=FILE, or HSMBRIDGE_APPROVAL_FILE" in output
 
 
-def test_too_few_approvals_fail_when_the_token_expires(desk: Stock) -> None:
+def test_too_few_approvals_fail_when_the_token_expires(desk):
     hsm = open_home(desk.home)
     admin = log_in(hsm, "admin")
     admin.set_timeouts(generated=4)
@@ -153,7 +151,7 @@ for file in sys.argv[1:]:
 """
 
 
-def test_file_that_is_not_a_token_is_not_overwritten(desk: Stock) -> None:
+def test_file_that_is_not_a_token_is_not_overwritten(desk):
     contents = {"text": "precious", "json": '{"version": "1.0"}'}
     for name, content in contents.items():
         (desk.folder / name).write_text(content)

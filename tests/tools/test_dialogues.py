@@ -1,7 +1,5 @@
 """Prompts, output and exit codes match those of the stock keytool with a PKCS12 keystore."""
 
-from __future__ import annotations
-
 import re
 from collections.abc import Sequence
 
@@ -27,7 +25,7 @@ def normalize(output: str) -> str:
     return FINGERPRINT.sub(r"\1: …", output).replace("hsm.p12", "keys.p12").replace("stock.p12", "keys.p12")
 
 
-def test_generation_prompts_for_password_and_name(tools: Tools) -> None:
+def test_generation_prompts_for_password_and_name(tools):
     password, name = [STOREPASS, STOREPASS], ["Ann", "Unit", "Organisation", "City", "State", "CC", "yes"]
     arguments = ("-genkeypair", "-alias", "ann", "-keyalg", "EC", "-groupname", "secp256r1")
     hosted, stock = run_both(tools, arguments, [*password, *name])
@@ -40,14 +38,14 @@ def test_generation_prompts_for_password_and_name(tools: Tools) -> None:
     assert "ann, " in hosted
 
 
-def test_passwords_that_differ_create_no_keystore(tools: Tools) -> None:
+def test_passwords_that_differ_create_no_keystore(tools):
     hosted, stock = run_both(tools, EC_PAIR, [STOREPASS, "another-password"] * 3)
     assert hosted == stock
     assert "They don't match. Try again" in hosted
     assert not list(tools.folder.glob("*.p12"))
 
 
-def test_missing_certificate_gets_the_stock_error_and_a_remedy(tools: Tools) -> None:
+def test_missing_certificate_gets_the_stock_error_and_a_remedy(tools):
     hosted, stock = run_both(tools, ["-exportcert", "-alias", "nobody", "-storepass", STOREPASS], [], 1)
     assert hosted.startswith(stock)
     assert "hsmbridge certificate self-signed" in hosted.removeprefix(stock)

@@ -1,7 +1,5 @@
 """keytool, jarsigner and java with the daemon that HSMBRIDGE_ENDPOINT names."""
 
-from __future__ import annotations
-
 import os
 from collections.abc import Iterator
 from contextlib import closing
@@ -55,7 +53,7 @@ def keys_of(door: Door, label: str) -> list[Attributes]:
         return [key for key in found if key[Attribute.CLASS] != ObjectClass.PUBLIC_KEY]
 
 
-def test_keytool_and_jarsigner_work_over_tls(laptop: Tools, door: Door) -> None:
+def test_keytool_and_jarsigner_work_over_tls(laptop, door):
     files = door.client("laptop")
     tools = laptop.changed(
         HSMBRIDGE_ENDPOINT="{}:{}".format(*door.address),
@@ -70,19 +68,19 @@ def test_keytool_and_jarsigner_work_over_tls(laptop: Tools, door: Door) -> None:
     assert not Path(tools.environment["HSMBRIDGE_HOME"]).exists()
 
 
-def test_endpoint_overrides_the_home_variable_but_not_the_option(over_socket: Tools, door: Door, home: Path) -> None:
+def test_endpoint_overrides_the_home_variable_but_not_the_option(over_socket, door, home):
     tools = over_socket.changed(HSMBRIDGE_HOME=str(home))
     tools.keytool("-J-Dhsmbridge.keytool.extractable=true", *SECRET, "AES", "-alias", "there", *STORE)
     assert [key[Attribute.EXTRACTABLE] for key in keys_of(door, "there")] == [True]
     assert "0 entries" in tools.hosted(f"--home={home}", "keytool", "-list", *STORE, quick=False)
 
 
-def test_software_key_is_refused(over_socket: Tools, door: Door) -> None:
+def test_software_key_is_refused(over_socket, door):
     assert "made in software" in over_socket.keytool(*SECRET, "HmacMD5", "-alias", "soft", *STORE, code=1)
     assert keys_of(door, "soft") == []
 
 
-def test_daemon_applies_the_rule_of_unique_labels(door: Door) -> None:
+def test_daemon_applies_the_rule_of_unique_labels(door):
     aes = 0x1080, {Attribute.LABEL: "once", Attribute.VALUE_LEN: 16}
     with closing(connect(f"unix:{door.daemon.socket}", rules={"unique_labels": True})) as session:
         session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
@@ -91,7 +89,7 @@ def test_daemon_applies_the_rule_of_unique_labels(door: Door) -> None:
             session.set_attributes(session.generate_key(*aes), {Attribute.TOKEN: True})
 
 
-def test_daemon_that_ignores_the_rules_is_refused(door: Door, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_daemon_that_ignores_the_rules_is_refused(door, monkeypatch):
     call = Link.call
     monkeypatch.setattr(Link, "call", lambda link, method, versions, _options: call(link, method, versions, {}))
     with pytest.raises(HsmError, match=r"older release.*\(imports\): update it") as refusal:
@@ -99,7 +97,7 @@ def test_daemon_that_ignores_the_rules_is_refused(door: Door, monkeypatch: pytes
     assert refusal.value.code is ReturnCode.FUNCTION_NOT_SUPPORTED
 
 
-def test_program_survives_a_restart_of_the_daemon(laptop: Tools, pristine_home: Path, classes: Path) -> None:
+def test_program_survives_a_restart_of_the_daemon(laptop, pristine_home, classes):
     with running(pristine_home) as daemon:
         (reader, writer), (output, sink) = os.pipe(), os.pipe()
         environment = laptop.changed(HSMBRIDGE_ENDPOINT=f"unix:{daemon.socket}").environment
@@ -114,25 +112,25 @@ def test_program_survives_a_restart_of_the_daemon(laptop: Tools, pristine_home: 
             assert (lines.read(), program.wait(60)) == ("0\n", 0)
 
 
-def test_unreachable_endpoint_is_named(laptop: Tools) -> None:
+def test_unreachable_endpoint_is_named(laptop):
     output = laptop.changed(HSMBRIDGE_ENDPOINT="unix:none").keytool("-list", *STORE, code=1)
     assert output.startswith("hsmbridge: No daemon answers at unix:none ")
     assert output.endswith("This command has the address from HSMBRIDGE_ENDPOINT.\n")
 
 
-def test_missing_certificates_are_named_as_variables(laptop: Tools, door: Door) -> None:
+def test_missing_certificates_are_named_as_variables(laptop, door):
     output = laptop.changed(HSMBRIDGE_ENDPOINT="{}:{}".format(*door.address)).keytool("-list", *STORE, code=1)
     assert "HSMBRIDGE_TLS_CA, HSMBRIDGE_TLS_CERT and HSMBRIDGE_TLS_KEY" in output
 
 
 @pytest.mark.parametrize("verb", ["status", "audit show", "fault", "certs list"])
-def test_commands_that_need_a_folder_do_not_suggest_init(tmp_path: Path, verb: str) -> None:
+def test_commands_that_need_a_folder_do_not_suggest_init(tmp_path, verb):
     output = command.run(tmp_path / "nothing", {"HSMBRIDGE_ENDPOINT": "unix:none"}, *verb.split()).output
     assert "HSMBRIDGE_ENDPOINT names the daemon at unix:none" in output
     assert "hsmbridge init" not in output
 
 
-def test_import_of_more_keys_than_fit_into_one_request(door: Door, tmp_path: Path) -> None:
+def test_import_of_more_keys_than_fit_into_one_request(door, tmp_path):
     entries = [jks.PrivateKeyEntry.new(f"many{number}", [], new_key()) for number in range(257)]
     jks.KeyStore.new("jks", entries).save(str(tmp_path / "many.jks"), "password")
     there = ("--endpoint", f"unix:{door.daemon.socket}")

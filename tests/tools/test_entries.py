@@ -1,7 +1,5 @@
 """keytool's commands for the entries of a CloudHSM keystore."""
 
-from __future__ import annotations
-
 import re
 
 import pytest
@@ -11,14 +9,14 @@ from cryptography.hazmat.primitives.serialization import BestAvailableEncryption
 from cryptography.x509.oid import SignatureAlgorithmOID
 
 from bridge.engine import Attribute, KeyType
-from tools.authority import Authority, write_trust
-from tools.conftest import STORE, STOREPASS, Tools
+from tools.authority import write_trust
+from tools.conftest import STORE, STOREPASS
 
 IMPORTED = 'Warning: the key "moved" was generated in software and imported into the HSM'
 REMEDY = "Generate keys inside with `hsmbridge keytool`, or with `-providerName CloudHSM`."
 
 
-def test_entries_are_created_renamed_and_listed(tools: Tools, authority: Authority) -> None:
+def test_entries_are_created_renamed_and_listed(tools, authority):
     trusted = x509.load_pem_x509_certificate(authority.certificate.read_bytes())
     write_trust(tools.folder / "keys.p12", STOREPASS, **{b"root".hex(): trusted})
     p384 = ("-keyalg", "EC", "-groupname", "secp384r1", "-sigalg", "SHA512withECDSA", "-dname", "CN=pair")
@@ -46,7 +44,7 @@ def test_entries_are_created_renamed_and_listed(tools: Tools, authority: Authori
     own.verify_directly_issued_by(own)
 
 
-def test_storepasswd_changes_the_password_of_the_file(tools: Tools, authority: Authority) -> None:
+def test_storepasswd_changes_the_password_of_the_file(tools, authority):
     certificate = x509.load_pem_x509_certificate(authority.certificate.read_bytes())
     write_trust(tools.folder / "keys.p12", STOREPASS, **{b"root".hex(): certificate})
     tools.keytool("-storepasswd", "-new", "another-password", *STORE)
@@ -57,7 +55,7 @@ def test_storepasswd_changes_the_password_of_the_file(tools: Tools, authority: A
     assert [certificate.friendly_name for certificate in loaded.additional_certs] == [b"root".hex().encode()]
 
 
-def test_importkeystore_imports_a_key_with_one_warning(tools: Tools, authority: Authority) -> None:
+def test_importkeystore_imports_a_key_with_one_warning(tools, authority):
     certificate = x509.load_pem_x509_certificate(authority.certificate.read_bytes())
     password = BestAvailableEncryption(STOREPASS.encode())
     old = pkcs12.serialize_key_and_certificates(b"moved", authority.key, certificate, None, password)

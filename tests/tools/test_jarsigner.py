@@ -1,10 +1,9 @@
 """``hsmbridge jarsigner``."""
 
-from tools.authority import Authority
-from tools.conftest import STORE, STOREPASS, Tools
+from tools.conftest import STORE, STOREPASS
 
 
-def test_jar_is_signed_and_verified_without_changing_the_keystore(tools: Tools, authority: Authority) -> None:
+def test_jar_is_signed_and_verified_without_changing_the_keystore(tools, authority):
     tools.make_signer(authority)
     before = (tools.folder / "keys.p12").read_bytes(), tools.keys()
     output = tools.jarsigner(*STORE[:4], tools.make_jar(), "signer", answers=f"{STOREPASS}\n")
@@ -14,7 +13,7 @@ def test_jar_is_signed_and_verified_without_changing_the_keystore(tools: Tools, 
     assert ((tools.folder / "keys.p12").read_bytes(), tools.keys()) == before
 
 
-def test_missing_store_type_gets_a_remedy(tools: Tools, authority: Authority) -> None:
+def test_missing_store_type_gets_a_remedy(tools, authority):
     tools.make_signer(authority)
     output = tools.jarsigner("-keystore", "keys.p12", "-storepass", STOREPASS, tools.make_jar(), "signer", code=1)
     assert "Certificate chain not found for: signer" in output

@@ -1,7 +1,5 @@
 """``hsmbridge keytool`` generates every kind of key in the HSM, or refuses and leaves nothing behind."""
 
-from __future__ import annotations
-
 import subprocess
 
 import pytest
@@ -12,13 +10,12 @@ from jdk_choice import jdks
 from bridge.engine import Attribute, KeyType
 from bridge.engine.curves import curve_named
 from bridge.jvm.jdk import release
-from tools.authority import Authority
 from tools.conftest import EC_PAIR, STORE, STOREPASS, Tools
 
 EXTRACTABLE = "-J-Dhsmbridge.keytool.extractable=true"
 
 
-def test_hmac_key_is_generated_in_the_hsm(tools: Tools) -> None:
+def test_hmac_key_is_generated_in_the_hsm(tools):
     tools.keytool("-genseckey", "-alias", "new", "-keyalg", "HmacSHA256", "-keysize", "256", *STORE)
     key = tools.keys()["new"]
     assert (key[Attribute.KEY_TYPE], key[Attribute.VALUE_LEN]) == (KeyType.GENERIC_SECRET, 32)
@@ -32,7 +29,7 @@ def certificate_in(tools: Tools) -> x509.Certificate:
     return only
 
 
-def test_ed25519_pair_is_generated_in_the_hsm(tools: Tools) -> None:
+def test_ed25519_pair_is_generated_in_the_hsm(tools):
     tools.keytool("-genkeypair", "-alias", "new", "-dname", "CN=new", "-keyalg", "Ed25519", *STORE)
     key = tools.keys()["new"]
     assert (key[Attribute.KEY_TYPE], key[Attribute.LOCAL], key[Attribute.TOKEN]) == (KeyType.EC_EDWARDS, True, True)
@@ -41,7 +38,7 @@ def test_ed25519_pair_is_generated_in_the_hsm(tools: Tools) -> None:
     certificate.verify_directly_issued_by(certificate)
 
 
-def test_secp256k1_pair_is_generated_in_the_hsm(any_tools: Tools) -> None:
+def test_secp256k1_pair_is_generated_in_the_hsm(any_tools):
     """The JDK has not verified signatures on this curve since version 16."""
     any_tools.keytool(*EC_PAIR, "-groupname", "secp256k1", "-sigalg", "SHA256withECDSA", EXTRACTABLE, *STORE)
     key, certificate = any_tools.keys()["new"], certificate_in(any_tools)
@@ -54,7 +51,7 @@ def test_secp256k1_pair_is_generated_in_the_hsm(any_tools: Tools) -> None:
 @pytest.mark.parametrize(
     "any_tools", [jdk for jdk in jdks() if release(jdk) >= 24], ids=lambda jdk: jdk.name, indirect=True
 )
-def test_ml_dsa_pair_is_generated_in_the_hsm(any_tools: Tools) -> None:
+def test_ml_dsa_pair_is_generated_in_the_hsm(any_tools):
     """JDK 24 is the first that has ML-DSA."""
     tools = any_tools
     tools.keytool("-genkeypair", "-alias", "new", "-dname", "CN=new", "-keyalg", "ML-DSA-44", *STORE)
@@ -71,14 +68,14 @@ def test_ml_dsa_pair_is_generated_in_the_hsm(any_tools: Tools) -> None:
         ("-genseckey -keyalg HmacMD5 -keysize 256", "was not imported"),
     ],
 )
-def test_unsupported_key_is_not_generated_in_software(tools: Tools, command: str, expected: str) -> None:
+def test_unsupported_key_is_not_generated_in_software(tools, command, expected):
     output = tools.keytool(*command.split(), "-alias", "new", "-keypass", STOREPASS, *STORE, code=1)
     assert expected in output.partition("keytool error: ")[2]
     assert "imported into the HSM" not in output
     assert (tools.keys(), list(tools.folder.iterdir())) == ({}, [])
 
 
-def test_alias_in_use_is_refused_even_if_the_file_is_lost(tools: Tools, authority: Authority) -> None:
+def test_alias_in_use_is_refused_even_if_the_file_is_lost(tools, authority):
     tools.make_signer(authority, "new")
     before = tools.keys()
     (tools.folder / "keys.p12").unlink()
@@ -87,7 +84,7 @@ def test_alias_in_use_is_refused_even_if_the_file_is_lost(tools: Tools, authorit
     assert not (tools.folder / "keys.p12").exists()
 
 
-def test_missing_login_names_the_variables(tools: Tools) -> None:
+def test_missing_login_names_the_variables(tools):
     output = tools.changed(HSM_USER=None, HSM_PASSWORD=None).keytool(*EC_PAIR, *STORE, code=1)
     assert "Log in first: set HSM_USER and HSM_PASSWORD" in output
     assert (tools.keys(), list(tools.folder.iterdir())) == ({}, [])

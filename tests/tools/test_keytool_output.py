@@ -1,7 +1,5 @@
 """Files that keytool writes: each is replaced as a whole, or stays as it was."""
 
-from __future__ import annotations
-
 import sys
 from pathlib import Path
 
@@ -11,7 +9,7 @@ from cryptography.hazmat.primitives.serialization.pkcs12 import load_pkcs12
 from mounting import mount_namespace
 
 from tools.authority import Authority, write_trust
-from tools.conftest import EC_PAIR, QUICK, STORE, STOREPASS, Tools
+from tools.conftest import EC_PAIR, QUICK, STORE, STOREPASS
 
 PASSWORDS = ("-deststorepass", STOREPASS, "-srcstorepass", STOREPASS)
 
@@ -38,7 +36,7 @@ exit $code
 
 
 @pytest.mark.parametrize(("how", "room"), [("configured", "16K"), ("mounted", "16K"), ("mounted", "64K")])
-def test_full_disk_leaves_the_keystore_unchanged(tools: Tools, authority: Authority, how: str, room: str) -> None:
+def test_full_disk_leaves_the_keystore_unchanged(tools, authority, how, room):
     """A keystore that is itself a mount point can only be overwritten in place."""
     before = make_store(tools.folder / "keys.p12", authority, 3)
     make_store(tools.folder / "more.p12", authority, 60)
@@ -55,7 +53,7 @@ def test_full_disk_leaves_the_keystore_unchanged(tools: Tools, authority: Author
     assert ((tools.folder / "after.p12").read_bytes() == before) is not fits
 
 
-def test_keystore_keeps_its_link_mode_and_name(any_tools: Tools, authority: Authority) -> None:
+def test_keystore_keeps_its_link_mode_and_name(any_tools, authority):
     real = any_tools.folder / "real.p12"
     make_store(real, authority, 1)
     real.chmod(0o640)
@@ -69,7 +67,7 @@ def test_keystore_keeps_its_link_mode_and_name(any_tools: Tools, authority: Auth
     assert sorted(path.name for path in any_tools.folder.iterdir()) == ["keys.p12", "real.p12"]
 
 
-def test_device_and_default_keystore_are_written(tools: Tools, authority: Authority) -> None:
+def test_device_and_default_keystore_are_written(tools, authority):
     tools.make_signer(authority)
     files = sorted(path.name for path in tools.folder.iterdir())
     tools.keytool("-exportcert", "-alias", "signer", *STORE, "-file", "/dev/null")
@@ -79,7 +77,7 @@ def test_device_and_default_keystore_are_written(tools: Tools, authority: Author
     assert sorted(path.name for path in tools.folder.iterdir()) == [".keystore", *files]
 
 
-def test_keytool_reports_wrong_arguments_itself(tools: Tools) -> None:
+def test_keytool_reports_wrong_arguments_itself(tools):
     (tools.folder / "loop").symlink_to("loop")
     for arguments, words in {
         ("-delete", "-storepass", STOREPASS, "-alias"): "-alias needs an argument",

@@ -1,9 +1,5 @@
 """The stock tools where the HSM is on another host: over TLS, with the files of ``hsmbridge certs client``."""
 
-from __future__ import annotations
-
-from pathlib import Path
-
 import pytest
 from cli.command import answer, run
 from jdk_choice import jdks
@@ -18,7 +14,7 @@ from tools.conftest import EC_PAIR, STORE, tools_in
 
 
 @pytest.mark.parametrize("jdk", jdks(), ids=lambda home: f"jdk{release(home)}")
-def test_client_works_until_its_certificate_is_revoked(pristine_home: Path, jdk: Path, tmp_path: Path) -> None:
+def test_client_works_until_its_certificate_is_revoked(pristine_home, jdk, tmp_path):
     with short_copy(pristine_home) as home:
         server, tools = Server(home, tmp_path / "files"), tools_in(jdk, tmp_path / "nothing", tmp_path)
         server.configure(tmp_path, "-a", server.address)

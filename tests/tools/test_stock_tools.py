@@ -1,7 +1,5 @@
 """Every keytool and jarsigner command that AWS documents, with the stock binaries and plain JVMs."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from collections.abc import Iterator
@@ -14,7 +12,6 @@ from jdk_choice import jdks
 
 from bridge.engine import Attribute
 from bridge.jvm.jdk import release
-from tools.authority import Authority
 from tools.conftest import EC_PAIR, NO_FILE, STORE
 from tools.conftest import STOREPASS as PASSWORD
 from tools.stock import Stock, stock_tools
@@ -45,7 +42,7 @@ def openssl(stock: Stock, *arguments: str) -> str:
     return subprocess.check_output(["openssl", *arguments], cwd=stock.folder, text=True)
 
 
-def test_documented_way_to_a_signed_jar_works_in_strict_mode(desk: Stock, authority: Authority) -> None:
+def test_documented_way_to_a_signed_jar_works_in_strict_mode(desk, authority):
     answer(run(desk.home, {}, "configure", "--disable-key-availability-check"))
     desk = replace(desk, tools=desk.tools.changed(HSMBRIDGE_AS_AWS="true"))
     output = desk.keytool("-genkeypair", "-alias", "my_key", *RSA, "-dname", "CN=my_key")
@@ -71,7 +68,7 @@ def test_documented_way_to_a_signed_jar_works_in_strict_mode(desk: Stock, author
     assert "jar verified." in output.splitlines()
 
 
-def test_certificates_are_exported_and_deleted_but_keys_are_not(desk: Stock, authority: Authority) -> None:
+def test_certificates_are_exported_and_deleted_but_keys_are_not(desk, authority):
     desk.tools.make_signer(authority, "kept")
     store = (desk.folder / "keys.p12").rename(desk.folder / "my_keystore.store")
     desk.keytool("-exportcert", "-alias", "kept", "-file", "out.pem", "-rfc", answers=f"{PASSWORD}\n")
@@ -83,14 +80,14 @@ def test_certificates_are_exported_and_deleted_but_keys_are_not(desk: Stock, aut
     assert 'The keystore never destroys HSM keys. Remove "kept" with `hsmbridge key delete' in output
 
 
-def test_variant_for_tomcat_issues_a_certificate(desk: Stock, authority: Authority) -> None:
+def test_variant_for_tomcat_issues_a_certificate(desk, authority):
     desk.tools.make_signer(authority, "server")
     options = ("-infile", "csr", "-outfile", "new.crt", "-alias", "server", "-sigalg", "SHA512withECDSA")
     desk.tools.stock("keytool", "-gencert", *options, *STORE, *desk.forms()["as for Tomcat"])
     assert "ecdsa-with-SHA512" in openssl(desk, "x509", "-in", "new.crt", "-inform", "DER", "-noout", "-text")
 
 
-def test_keytool_finds_the_provider_in_every_way(desk: Stock, pytestconfig: pytest.Config) -> None:
+def test_keytool_finds_the_provider_in_every_way(desk, pytestconfig):
     sample = ("class and path", "module path and java.security")  # other tests use most of the others
     for number, form in enumerate(desk.forms() if pytestconfig.getoption("--every-jdk") else sample):
         alias = f"key-{number}"
@@ -99,7 +96,7 @@ def test_keytool_finds_the_provider_in_every_way(desk: Stock, pytestconfig: pyte
         assert desk.tools.keys()[alias][Attribute.TOKEN] is True, form
 
 
-def test_jarsigner_finds_the_provider_in_every_way(desk: Stock, authority: Authority) -> None:
+def test_jarsigner_finds_the_provider_in_every_way(desk, authority):
     desk.tools.make_signer(authority)
     has_paths = release(desk.tools.jdk) >= 25
     for form in ("module path and name", "class and path" if has_paths else "class path and class"):
@@ -108,7 +105,7 @@ def test_jarsigner_finds_the_provider_in_every_way(desk: Stock, authority: Autho
         assert "jar signed." in desk.tools.stock("jarsigner", *STORE, *options, desk.tools.make_jar(), "signer"), form
 
 
-def test_provider_name_generates_pairs_but_not_secret_keys_in_the_hsm(desk: Stock) -> None:
+def test_provider_name_generates_pairs_but_not_secret_keys_in_the_hsm(desk):
     assert "Warning: the key" not in desk.keytool(*EC_PAIR, "-alias", "inside", "-providerName", "CloudHSM")
     key = desk.tools.keys()["inside"]
     assert (key[Attribute.LOCAL], key[Attribute.TOKEN], key[Attribute.ALWAYS_SENSITIVE]) == (True, True, True)
@@ -120,7 +117,7 @@ def test_provider_name_generates_pairs_but_not_secret_keys_in_the_hsm(desk: Stoc
     assert desk.tools.keys()["outside"][Attribute.LOCAL] is False
 
 
-def test_reason_for_a_missing_provider_is_printed_once(desk: Stock) -> None:
+def test_reason_for_a_missing_provider_is_printed_once(desk):
     nowhere = desk.tools.changed(HSMBRIDGE_HOME=str(desk.folder / "nowhere"))
     for form in ("java.security and class path", "class and path"):
         output = nowhere.stock("keytool", "-list", *NO_FILE, *desk.forms()[form], code=1)

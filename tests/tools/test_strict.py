@@ -1,7 +1,5 @@
 """keytool and jarsigner in the strict mode: what AWS documents works, and EC keys do not."""
 
-from __future__ import annotations
-
 from pathlib import Path
 
 from cli import command
@@ -9,8 +7,7 @@ from cli import command
 from bridge.engine.additions import ADDITIONS, Effect
 from bridge.jvm import find_jdk
 from bridge.store.use_counts import read_uses
-from tools.authority import Authority
-from tools.conftest import STORE, Tools
+from tools.conftest import STORE
 from tools.stock import stock_tools
 
 RSA = ("-genkeypair", "-alias", "signer", "-keyalg", "RSA", "-keysize", "2048", "-dname", "CN=signer")
@@ -27,7 +24,7 @@ def switch_check_off(home: Path) -> None:
     command.answer(command.run(home, {}, "configure", "--disable-key-availability-check"))
 
 
-def test_rsa_key_is_generated_and_signs_once_the_availability_check_is_off(tools: Tools, home: Path) -> None:
+def test_rsa_key_is_generated_and_signs_once_the_availability_check_is_off(tools, home):
     strict = tools.changed(HSMBRIDGE_AS_AWS="true")
     assert "--disable-key-availability-check" in strict.keytool(*RSA, *STORE, code=1)
     switch_check_off(home)
@@ -36,7 +33,7 @@ def test_rsa_key_is_generated_and_signs_once_the_availability_check_is_off(tools
     assert used_additions(home) == {"keytool-inside"}
 
 
-def test_throttled_operation_is_retried_unless_retries_are_off(tools: Tools, home: Path) -> None:
+def test_throttled_operation_is_retried_unless_retries_are_off(tools, home):
     once = ("fault", "--fail", "sign", "--code", "DEVICE_BUSY", "--times", "1")
     assert command.run(home, {}, *once).exit_code == 0
     tools.keytool(*EC, *STORE)
@@ -45,7 +42,7 @@ def test_throttled_operation_is_retried_unless_retries_are_off(tools: Tools, hom
     assert "could not queue the request" in tools.keytool(*EC, "-alias", "other", *STORE, code=1)
 
 
-def test_ec_keys_are_refused(tools: Tools, home: Path, authority: Authority) -> None:
+def test_ec_keys_are_refused(tools, home, authority):
     strict = tools.changed(HSMBRIDGE_AS_AWS="true")
     switch_check_off(home)
     assert "KeyStoreException: Like AWS" in strict.keytool(*EC, *STORE, code=1)
@@ -54,7 +51,7 @@ def test_ec_keys_are_refused(tools: Tools, home: Path, authority: Authority) -> 
     assert "keytool-ec" in strict.jarsigner(*STORE, tools.make_jar(), "curve", code=1)
 
 
-def test_stock_keytool_is_strict_too(pristine_home: Path) -> None:
+def test_stock_keytool_is_strict_too(pristine_home):
     with stock_tools(find_jdk(), pristine_home) as stock:
         switch_check_off(stock.home)
         strict = "-J-Dhsmbridge.as.aws=true"

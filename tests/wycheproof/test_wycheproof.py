@@ -60,7 +60,7 @@ def run(folder: Path) -> Run:
     return Run(done.returncode, done.stdout.splitlines(), done.stderr)
 
 
-def test_all_vectors_pass(tmp_path: Path) -> None:
+def test_all_vectors_pass(tmp_path):
     copied = sorted(VECTORS.glob("*.json"))
     assert [path.name for path in copied] == sorted(COPIED)
     for path in copied:
@@ -123,7 +123,7 @@ FLIPPED = {
 }
 
 
-def test_a_wrong_vector_fails(tmp_path: Path) -> None:
+def test_a_wrong_vector_fails(tmp_path):
     for name, field in FLIPPED.items():
         (tmp_path / f"flipped_{name}").write_text(json.dumps(corrupt(name, flip(field))))
         (tmp_path / f"swapped_{name}").write_text(json.dumps(corrupt(name, swap_results)))
@@ -154,7 +154,7 @@ def test_a_wrong_vector_fails(tmp_path: Path) -> None:
         ("MacTest", "acceptable", [], Expected.EITHER),
     ],
 )
-def test_expected_result_follows_type_and_flags(type_: str, result: str, flags: list[str], wanted: Expected) -> None:
+def test_expected_result_follows_type_and_flags(type_, result, flags, wanted):
     assert expected(type_, Test("a test", {}, 1, "", frozenset(flags), result)) is wanted
 
 
@@ -172,14 +172,14 @@ def test_expected_result_follows_type_and_flags(type_: str, result: str, flags: 
         ),
     ],
 )
-def test_a_file_that_cannot_be_read_is_malformed(tmp_path: Path, content: bytes, message: str) -> None:
+def test_a_file_that_cannot_be_read_is_malformed(tmp_path, content, message):
     path = tmp_path / "broken_test.json"
     path.write_bytes(content)
     with pytest.raises(Malformed, match=re.escape(message)):
         read(path)
 
 
-def test_malformed_file_is_reported_and_the_others_still_run(tmp_path: Path) -> None:
+def test_malformed_file_is_reported_and_the_others_still_run(tmp_path):
     name = "hmac_sha256_test.json"
     (tmp_path / name).write_bytes((VECTORS / name).read_bytes())
     (tmp_path / "a_test.json").write_text("{")
@@ -195,7 +195,7 @@ def test_malformed_file_is_reported_and_the_others_still_run(tmp_path: Path) -> 
 
 
 @pytest.mark.parametrize("exists", [True, False])
-def test_a_folder_without_files_is_an_error(tmp_path: Path, exists: bool) -> None:
+def test_a_folder_without_files_is_an_error(tmp_path, exists):
     done = run(tmp_path if exists else tmp_path / "absent")
     assert "there is no such folder, or no file named *.json in it" in done.errors
     assert done.code == 2

@@ -1,7 +1,5 @@
 """A cluster of two HSMs, and a fixture that runs scripts with ``cloudhsm_mgmt_util``."""
 
-from __future__ import annotations
-
 import shutil
 from collections.abc import Callable
 from pathlib import Path

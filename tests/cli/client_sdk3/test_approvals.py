@@ -1,17 +1,13 @@
 """Quorum and second factor with ``cloudhsm_mgmt_util``, as in AWS's guide."""
 
-from __future__ import annotations
-
 import json
 import re
 import subprocess
-from pathlib import Path
 
 from conftest import PASSWORDS
 from cryptography.hazmat.primitives.serialization import BestAvailableEncryption, Encoding, PrivateFormat, PublicFormat
 
 from cli.approving import key_of, sign_digest, write_keys
-from cli.client_sdk3.conftest import Tool
 from cli.terminal import converse
 
 LOGIN = f"loginHSM CO admin {PASSWORDS['admin'].decode()}"
@@ -29,7 +25,7 @@ Approval File = officer1.sig;
 """
 
 
-def test_a_user_is_created_with_two_approvals(pair: Path, tmp_path: Path, manage: Tool) -> None:
+def test_a_user_is_created_with_two_approvals(pair, tmp_path, manage):
     """All HSMs accept the same signatures."""
     for name in ("admin", "officer1"):
         pem = key_of(name).private_bytes(Encoding.PEM, PrivateFormat.PKCS8, BestAvailableEncryption(b"phrase"))
@@ -73,7 +69,7 @@ def test_a_user_is_created_with_two_approvals(pair: Path, tmp_path: Path, manage
     assert re.findall(r"Num of tokens = (\d)", shown) == ["1", "1", "0", "0"]
 
 
-def test_a_second_factor_is_set_and_asked_for(pair: Path, tmp_path: Path, manage: Tool) -> None:
+def test_a_second_factor_is_set_and_asked_for(pair, tmp_path, manage):
     file, key = tmp_path / "authdata", key_of("admin")
 
     def sign() -> None:

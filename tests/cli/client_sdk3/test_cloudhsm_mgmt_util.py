@@ -1,10 +1,7 @@
 """``cloudhsm_mgmt_util``: typical scripts, and the output of AWS's tool."""
 
-from __future__ import annotations
-
 import json
 import re
-from collections.abc import Callable
 from functools import partial
 from pathlib import Path
 
@@ -20,7 +17,6 @@ from bridge.cluster.members import start, stop
 from bridge.engine import Attribute, KeyInfo, MechanismType, Role, SessionRules
 from bridge.store import create_home
 from bridge.store.creating import create_unactivated_home
-from cli.client_sdk3.conftest import Tool
 from cli.command import answer, run
 from cli.terminal import converse
 
@@ -55,7 +51,7 @@ def users(output: str) -> list[list[str]]:
     return [re.findall(r"^ +\d+ +[A-Z]+ +(\w+)", each, re.MULTILINE) for each in lists]
 
 
-def test_a_script_creates_a_user_on_each_hsm(manage: Tool) -> None:
+def test_a_script_creates_a_user_on_each_hsm(manage):
     output = manage("enable_e2e", ADMIN, "createUser CU carol carols-password", "y", "listUsers", "quit")
     rows = """\
          1              PCO             admin                                    NO               0               NO
@@ -79,7 +75,7 @@ def test_a_script_creates_a_user_on_each_hsm(manage: Tool) -> None:
     )
 
 
-def test_preco_activates_the_hsm_by_changing_its_password(tmp_path: Path, manage: Tool) -> None:
+def test_preco_activates_the_hsm_by_changing_its_password(tmp_path, manage):
     create_unactivated_home(tmp_path / "new")
     activate = "loginHSM PRECO admin password", "changePswd PRECO admin first-password", "y"
     create = "createUser CU gateway gateways-password", "y"
@@ -91,7 +87,7 @@ def test_preco_activates_the_hsm_by_changing_its_password(tmp_path: Path, manage
     assert "loginHSM failed: HSM Error: This HSM has been activated" in manage("loginHSM PRECO admin password")
 
 
-def test_saved_login_gets_the_new_password(pair: Path, manage: Tool) -> None:
+def test_saved_login_gets_the_new_password(pair, manage):
     file = pair / "env.sh"
     file.write_text("export HSM_USER=Alice\nexport HSM_PASSWORD='the old one'\n")
     for password, *commands in (
@@ -102,7 +98,7 @@ def test_saved_login_gets_the_new_password(pair: Path, manage: Tool) -> None:
         assert file.read_text() == f"export HSM_USER=Alice\nexport HSM_PASSWORD={password}\n"
 
 
-def test_a_hidden_password_is_typed_twice_and_not_shown(pair: Path, manage: Tool) -> None:
+def test_a_hidden_password_is_typed_twice_and_not_shown(pair, manage):
     answers = [
         ("aws-cloudhsm>", "loginHSM CO admin -hpswd"),
         ("Enter password: ", PASSWORDS["admin"].decode()),
@@ -120,7 +116,7 @@ def test_a_hidden_password_is_typed_twice_and_not_shown(pair: Path, manage: Tool
     assert "loginHSM success on server 1" in manage("loginHSM CO admin another-password")
 
 
-def test_server_mode_copies_missing_users_and_keys(pair: Path, manage: Tool) -> None:
+def test_server_mode_copies_missing_users_and_keys(pair, manage):
     output = manage("server 1", ADMIN, "createUser CU carol carols-password", "y", "exit", "listU")
     assert output.startswith("\nServer is in 'E2' mode...\n\nserver1>loginHSM success on server 1(127.0.1.2)\nserver1>")
     assert "Creating User carol(CU) on 1 nodes" in output
@@ -140,7 +136,7 @@ def test_server_mode_copies_missing_users_and_keys(pair: Path, manage: Tool) -> 
     assert len(set(hashes)) == 1
 
 
-def test_sync_user_copies_a_changed_password(manage: Tool) -> None:
+def test_sync_user_copies_a_changed_password(manage):
     new = "loginHSM CU alice another-password"
     output = manage(ADMIN, "server 0", "changePswd CU alice another-password", "y", "exit", "logoutHSM", new)
     assert "loginHSM success on server 0(127.0.1.1)\nloginHSM failed: HSM Error: Wrong password" in output
@@ -150,11 +146,11 @@ def test_sync_user_copies_a_changed_password(manage: Tool) -> None:
 
 
 @pytest.mark.parametrize("command", ["syncKey 7 1", "syncUser 3 1", "getCert /tmp/none 4"])
-def test_server_mode_commands_are_refused_in_global_mode(manage: Tool, command: str) -> None:
+def test_server_mode_commands_are_refused_in_global_mode(manage, command):
     assert f"{command.split()[0]} works in server mode only" in manage(ADMIN, command)
 
 
-def test_a_clone_gets_keys_and_users_under_its_own_numbers(pair: Path, clone_home: Path, manage: Tool) -> None:
+def test_a_clone_gets_keys_and_users_under_its_own_numbers(pair, clone_home, manage):
     config = pair / "sync.cfg"
     servers = [{"hostname": "127.0.1.1", "port": 2225}, {"hostname": "127.0.1.1", "home": str(clone_home)}]
     config.write_text(json.dumps({"servers": servers}), encoding="utf-8")
@@ -168,7 +164,7 @@ def test_a_clone_gets_keys_and_users_under_its_own_numbers(pair: Path, clone_hom
     assert re.findall(r"0::(\d)\n", output) == ["1", "2"]
 
 
-def test_clones_are_found_by_address(pair: Path, tmp_path: Path, manage: Tool) -> None:
+def test_clones_are_found_by_address(pair, tmp_path, manage):
     """Every HSM has a unique address, even one that is added later."""
     first, second = (answer(run(pair, {}, "cluster", "clone", tmp_path / name))["home"] for name in ("one", "two"))
     added = answer(run(pair, {}, "cluster", "add-hsm"))["hsm"]["address"]
@@ -187,7 +183,7 @@ def test_clones_are_found_by_address(pair: Path, tmp_path: Path, manage: Tool) -
     assert "carol" in manage("listUsers", config=config, home=Path(first))
 
 
-def test_sync_to_an_unrelated_cluster_is_refused(pair: Path, tmp_path: Path, manage: Tool) -> None:
+def test_sync_to_an_unrelated_cluster_is_refused(pair, tmp_path, manage):
     stranger, config = tmp_path / "stranger", tmp_path / "sync.cfg"
     create_home(stranger, admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"])
     config.write_text(json.dumps({"servers": [{"hostname": "127.0.1.2"}, {"home": str(stranger)}]}), encoding="utf-8")
@@ -195,7 +191,7 @@ def test_sync_to_an_unrelated_cluster_is_refused(pair: Path, tmp_path: Path, man
     assert output.count("failed: HSM Error: ") == 2
 
 
-def test_failure_on_one_hsm_can_be_ignored(manage: Tool) -> None:
+def test_failure_on_one_hsm_can_be_ignored(manage):
     create = "createUser CU carol carols-password"
     output = manage(ADMIN, "server 0", create, "y", "exit", create, "y", "x", "I", "listUsers")
     assert "creating user on server 0(127.0.1.1) failed\n\nRetry/Ignore/Abort?(R/I/A):Invalid option" in output
@@ -203,19 +199,19 @@ def test_failure_on_one_hsm_can_be_ignored(manage: Tool) -> None:
     assert [("carol" in each) for each in users(output)] == [True, True]
 
 
-def test_a_deletion_that_one_hsm_refuses_is_rolled_back(manage: Tool) -> None:
+def test_a_deletion_that_one_hsm_refuses_is_rolled_back(manage):
     output = manage(ADMIN, "server 1", "deleteUser CU bob", "exit", "deleteUser CU bob", "B", "listUsers")
     assert "deleteUser failed on server 1(127.0.1.2)\n\nRetry/rollBack/Ignore?(R/B/I):" in output
     assert [("bob" in each) for each in users(output)] == [True, False]
 
 
-def test_wrong_passwords_count_on_each_hsm(manage: Tool) -> None:
+def test_wrong_passwords_count_on_each_hsm(manage):
     output = manage("server 1", "loginHSM CU alice wrong-password", "exit", "listUsers")
     assert "loginHSM failed: HSM Error: Wrong password" in output
     assert re.findall(r"alice +NO +(\d)", output) == ["0", "1"]
 
 
-def test_keys_are_shared_and_changed_on_each_hsm(pair: Path, manage: Tool, tmp_path: Path) -> None:
+def test_keys_are_shared_and_changed_on_each_hsm(pair, manage, tmp_path):
     handle = make_key(pair)
     output = manage(
         *(ALICE, f"shareKey {handle} 4 1", "y", f"getKeyInfo -k {handle}", f"setAttribute {handle} 261 0", "y"),
@@ -229,7 +225,7 @@ def test_keys_are_shared_and_changed_on_each_hsm(pair: Path, manage: Tool, tmp_p
     assert everything.count("OBJ_ATTR_LABEL\nk\nOBJ_ATTR_ID\n\nOBJ_ATTR_VALUE_LEN\n0x00000020\n") == 2
 
 
-def test_label_and_id_are_escaped() -> None:
+def test_label_and_id_are_escaped():
     """Another user who shares the key chose them."""
     attributes = {Attribute.LABEL: "a\x1b]0;b\x07", Attribute.ID: b"c\nOBJ_ATTR_TRUSTED\n0x00000001"}
     key = KeyInfo(1, "bob", frozenset(), attributes, 0)
@@ -238,7 +234,7 @@ def test_label_and_id_are_escaped() -> None:
 
 
 @pytest.mark.parametrize("fails", [partial(stop, identifier="0"), partial(order, hsm="0", unreachable=True)])
-def test_an_hsm_that_cannot_be_reached_is_left_out(pair: Path, fails: Callable[[Cluster], object]) -> None:
+def test_an_hsm_that_cannot_be_reached_is_left_out(pair, fails):
     cluster = Cluster(pair)
     fails(cluster)
     cluster.close()
@@ -247,7 +243,7 @@ def test_an_hsm_that_cannot_be_reached_is_left_out(pair: Path, fails: Callable[[
     assert "loginHSM success on server 0(127.0.1.2)\naws-cloudhsm>Getting HSM Info on 1 nodes\n" in result.stdout
 
 
-def test_restarted_hsm_receives_missed_shares(pair: Path, manage: Tool) -> None:
+def test_restarted_hsm_receives_missed_shares(pair, manage):
     handle, cluster = make_key(pair), Cluster(pair)
     stop(cluster, "1")
     assert "shareKey success on server 0" in manage(ALICE, f"shareKey {handle} 4 1", "y")
@@ -256,7 +252,7 @@ def test_restarted_hsm_receives_missed_shares(pair: Path, manage: Tool) -> None:
     assert manage(ALICE, f"getKeyInfo {handle}").count("shared to following 1 user(s)") == 2
 
 
-def test_get_cert_saves_the_ca_of_the_home(pair: Path, manage: Tool, tmp_path: Path) -> None:
+def test_get_cert_saves_the_ca_of_the_home(pair, manage, tmp_path):
     root = tmp_path / "root.crt"
     assert "`hsmbridge certs create`" in manage("server 0", f"getCert {root} 4")
     assert run(pair, {}, "certs", "create").exit_code == 0
@@ -266,7 +262,7 @@ def test_get_cert_saves_the_ca_of_the_home(pair: Path, manage: Tool, tmp_path: P
     assert root.read_bytes() == (pair / "certs/ca.crt").read_bytes()
 
 
-def test_unsupported_command_names_its_replacement(manage: Tool) -> None:
+def test_unsupported_command_names_its_replacement(manage):
     output = manage(
         "registerQuorumPubKey CO admin a b c", "createUser CO x password1 -2fa file", "help registerQuorumPubKey"
     )
@@ -274,7 +270,7 @@ def test_unsupported_command_names_its_replacement(manage: Tool) -> None:
     assert "-2fa is not supported: set the second factor with changePswd" in output
 
 
-def test_syntax_errors_are_explained(manage: Tool) -> None:
+def test_syntax_errors_are_explained(manage):
     mistakes = "nonsense", "s 0", "loginHSM CO", "loginHSM ADMIN a b", "server 5", "findAllKeys x 1"
     output = manage(*mistakes, "help server", "help quit")
     assert "End the tool." in output
@@ -293,7 +289,7 @@ def test_syntax_errors_are_explained(manage: Tool) -> None:
         (None, "leave it out to connect to all HSMs"),
     ],
 )
-def test_invalid_configuration_file_is_refused(pair: Path, tmp_path: Path, content: str | None, reason: str) -> None:
+def test_invalid_configuration_file_is_refused(pair, tmp_path, content, reason):
     config = tmp_path / "cmu.cfg"
     if content is not None:
         config.write_text(content, encoding="utf-8")
@@ -301,11 +297,11 @@ def test_invalid_configuration_file_is_refused(pair: Path, tmp_path: Path, conte
     assert (result.exit_code, reason in result.stderr) == (1, True)
 
 
-def test_default_configuration_file_need_not_exist(manage: Tool) -> None:
+def test_default_configuration_file_need_not_exist(manage):
     assert "success on server 1" in manage("enable_e2e", ADMIN, config=DEFAULT_CONFIG)
 
 
-def test_daemon_endpoint_is_refused(pair: Path) -> None:
+def test_daemon_endpoint_is_refused(pair):
     environment = {"HSMBRIDGE_ENDPOINT": "unix:/run/hsm"}
     result = run(pair, environment, "cloudhsm_mgmt_util")
     assert (result.exit_code, "in a folder on this machine" in result.stderr) == (2, True)

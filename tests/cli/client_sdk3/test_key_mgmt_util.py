@@ -1,7 +1,5 @@
 """``key_mgmt_util``: typical scripts, and the output of AWS's tool."""
 
-from __future__ import annotations
-
 import re
 import subprocess
 from pathlib import Path
@@ -63,7 +61,7 @@ def attributes(script: Script, handle: int, path: Path) -> dict[str, str]:
     return {name: value.strip() for name, value in found}
 
 
-def test_a_key_is_generated_shared_and_deleted(script: Script) -> None:
+def test_a_key_is_generated_shared_and_deleted(script):
     nodes = (
         f"\n\tCluster Status:\n\tNode id 0 status: 0x000000{SUCCESS[2:]}\n\tNode id 1 status: 0x000000{SUCCESS[2:]}\n"
     )
@@ -82,7 +80,7 @@ def test_a_key_is_generated_shared_and_deleted(script: Script) -> None:
     assert "0xa8 : HSM Error: Invalid object handle is passed to this operation" in script(f"deleteKey -k {handle}")
 
 
-def test_a_shell_script_finds_handles_by_label(script: Script) -> None:
+def test_a_shell_script_finds_handles_by_label(script):
     handle = script.key('genECCKeyPair -i 2 -l "my key" -id k1 -nex')
     pipe = (
         r"tee found | tr -d '\n' | grep -o 'Handles of matching keys:\s*\([0-9]*\)' | cut -f 2 &&"
@@ -97,7 +95,7 @@ def singlecmd(home: Path, *words: str) -> Result:
     return run(home, {}, "key_mgmt_util", "singlecmd", *LOGIN.split(), *words)
 
 
-def test_singlecmd_stops_at_a_refusal_with_exit_code_one(pair: Path) -> None:
+def test_singlecmd_stops_at_a_refusal_with_exit_code_one(pair):
     assert singlecmd(pair, "findKey", "-l", "sign").exit_code == 0
     assert "Show which HSMs have a key." in singlecmd(pair, "help", "findSingleKey").stdout
     refused = singlecmd(pair, "deleteKey", "-k", "5", "findKey")
@@ -107,7 +105,7 @@ def test_singlecmd_stops_at_a_refusal_with_exit_code_one(pair: Path) -> None:
     assert run(pair, {}, "key_mgmt_util", "findKey").exit_code == 2
 
 
-def test_find_key_filters_by_each_option(script: Script, tmp_path: Path) -> None:
+def test_find_key_filters_by_each_option(script, tmp_path):
     rsa_key = script.key("genRSAKeyPair -m 2048 -e 65537 -l a -id one")
     ec_key = script.key("genECCKeyPair -i 16 -l b")
     shared = script.key("genSymKey -t 16 -s 64 -l c -u 4")
@@ -129,7 +127,7 @@ def test_find_key_filters_by_each_option(script: Script, tmp_path: Path) -> None
     assert found == [sorted(handles) for handles in wanted.values()]
 
 
-def test_a_wrapped_key_keeps_its_attributes(script: Script, tmp_path: Path) -> None:
+def test_a_wrapped_key_keeps_its_attributes(script, tmp_path):
     wrapper = script.key("genSymKey -t 31 -s 32 -l wrapper -nex")
     key = script.key("genECCKeyPair -i 2 -l signer -id IT-02")
     before = attributes(script, key, tmp_path / "before")
@@ -143,7 +141,7 @@ def test_a_wrapped_key_keeps_its_attributes(script: Script, tmp_path: Path) -> N
     assert "or a damaged one; for keys of other programs, use -noheader" in script(f"unWrapKey -f {damaged} -w 1")
 
 
-def test_rsa_mechanisms_wrap_and_unwrap(script: Script, tmp_path: Path) -> None:
+def test_rsa_mechanisms_wrap_and_unwrap(script, tmp_path):
     public, private = re.findall(r"handle: (\d+)", script("genRSAKeyPair -m 2048 -e 65537 -l wrapper"))
     key, file = script.key("genSymKey -t 31 -s 32 -l data"), tmp_path / "data.key"
     for options in ("-m 7 -t 5", "-m 8", "-m 12"):
@@ -151,7 +149,7 @@ def test_rsa_mechanisms_wrap_and_unwrap(script: Script, tmp_path: Path) -> None:
         assert script.key(f"unWrapKey -f {file} -w {private} {options} -sess -nex")
 
 
-def test_key_without_header_gets_its_attributes_from_options(script: Script, tmp_path: Path) -> None:
+def test_key_without_header_gets_its_attributes_from_options(script, tmp_path):
     wrapper = script.key("genSymKey -t 31 -s 32 -l wrapper")
     key = script.key("genSymKey -t 31 -s 16 -l data")
     file, iv = tmp_path / "data.key", tmp_path / "iv"
@@ -167,7 +165,7 @@ def test_key_without_header_gets_its_attributes_from_options(script: Script, tmp
     assert other["LABEL"] == "copy"
 
 
-def test_a_masked_object_reaches_a_clone(script: Script, clone_home: Path, tmp_path: Path) -> None:
+def test_a_masked_object_reaches_a_clone(script, clone_home, tmp_path):
     key = script.key("genSymKey -t 31 -s 32 -l hidden -nex")
     file = tmp_path / "masked"
     assert f'Object was masked and written to file "{file}"' in script(f"extractMaskedObject -o {key} -out {file}")
@@ -178,7 +176,7 @@ def test_a_masked_object_reaches_a_clone(script: Script, clone_home: Path, tmp_p
 
 
 @pytest.mark.parametrize(("generate", "mechanism"), [("genRSAKeyPair -m 2048 -e 65537", 1), ("genECCKeyPair -i 2", 17)])
-def test_a_signature_is_verified(script: Script, tmp_path: Path, generate: str, mechanism: int) -> None:
+def test_a_signature_is_verified(script, tmp_path, generate, mechanism):
     public, private = re.findall(r"handle: (\d+)", script(f"{generate} -l signer"))
     (tmp_path / "message").write_bytes(b"hello")
     files = f"-f {tmp_path / 'message'} -m {mechanism}"
@@ -189,7 +187,7 @@ def test_a_signature_is_verified(script: Script, tmp_path: Path, generate: str, 
     assert "Cfm3Verify returned: 0x1b : CSP Error: ERR_BAD_PKCS_DATA" in script(verify)
 
 
-def test_keys_are_imported_and_exported(script: Script, tmp_path: Path) -> None:
+def test_keys_are_imported_and_exported(script, tmp_path):
     made = software_rsa()
     pem, out = tmp_path / "key.pem", tmp_path / "out.pem"
     pem.write_bytes(made.private_bytes(Encoding.PEM, PrivateFormat.TraditionalOpenSSL, NoEncryption()))
@@ -209,7 +207,7 @@ def test_keys_are_imported_and_exported(script: Script, tmp_path: Path) -> None:
     assert script.key(f"importPrivateKey -f {pem} -l web -w 6")
 
 
-def test_unusual_key_files_are_imported(script: Script, tmp_path: Path) -> None:
+def test_unusual_key_files_are_imported(script, tmp_path):
     file, short = tmp_path / "key.pem", in_pem("PRIVATE KEY", SHORT_EC)
     other = in_pem("RSA PRIVATE KEY", pkcs1(software_rsa(), **NO_PRIMES))
     for saved in (short, other):
@@ -224,7 +222,7 @@ def test_unusual_key_files_are_imported(script: Script, tmp_path: Path) -> None:
     assert "more than one public key" in script(f"importPubKey -f {file} -l web")
 
 
-def test_import_prints_each_step(script: Script, tmp_path: Path) -> None:
+def test_import_prints_each_step(script, tmp_path):
     data, pem = tmp_path / "aes", tmp_path / "key.pem"
     data.write_bytes(bytes(range(32)))
     key = ec.generate_private_key(ec.SECP256R1())
@@ -246,7 +244,7 @@ def test_import_prints_each_step(script: Script, tmp_path: Path) -> None:
     assert "PASS" not in refused
 
 
-def test_only_one_hsm_answers_for_a_session_key(script: Script) -> None:
+def test_only_one_hsm_answers_for_a_session_key(script):
     nodes = [
         len(re.findall("Node id", output))
         for output in script(
@@ -257,7 +255,7 @@ def test_only_one_hsm_answers_for_a_session_key(script: Script) -> None:
     assert nodes == [1, 1, 2, 2, 0]
 
 
-def test_a_session_key_is_on_the_hsm_that_made_it(pair: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_session_key_is_on_the_hsm_that_made_it(pair, capsys):
     cluster = Cluster(pair)
     tool = KeyTool(cluster, Terminal())
     answers = []
@@ -273,7 +271,7 @@ def test_a_session_key_is_on_the_hsm_that_made_it(pair: Path, capsys: pytest.Cap
     assert re.findall(r"Node id (\d)", answers[3]) == [node]
 
 
-def test_information_commands_describe_the_hsm(script: Script, tmp_path: Path) -> None:
+def test_information_commands_describe_the_hsm(script, tmp_path):
     assert run(script.home, {}, "certs", "create").exit_code == 0
     root = tmp_path / "root.crt"
     output = script(
@@ -292,7 +290,7 @@ def test_information_commands_describe_the_hsm(script: Script, tmp_path: Path) -
         assert text in output
 
 
-def test_unsupported_command_names_its_replacement(script: Script) -> None:
+def test_unsupported_command_names_its_replacement(script):
     output = script("createPublicKey -l x", "listTokens", "genDSAKeyPair -m 2048", "wrapKey -k 1 -w 2 -out x -i A6A6")
     for text in (
         "use importPubKey",
@@ -303,7 +301,7 @@ def test_unsupported_command_names_its_replacement(script: Script) -> None:
         assert text in output
 
 
-def test_extractable_keys_are_written_in_clear(script: Script, tmp_path: Path) -> None:
+def test_extractable_keys_are_written_in_clear(script, tmp_path):
     data, file = tmp_path / "aes", tmp_path / "out"
     data.write_bytes(bytes(range(32)))
     secret = script.key(f"imSymKey -f {data} -l data -t 31 -w 6")
@@ -325,7 +323,7 @@ def test_extractable_keys_are_written_in_clear(script: Script, tmp_path: Path) -
     assert "present: 4" in output
 
 
-def test_a_session_key_becomes_persistent(pair: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_a_session_key_becomes_persistent(pair, capsys):
     class Answers(Terminal):
         def ask(self, prompt: str) -> str:
             return next(answers)
@@ -344,7 +342,7 @@ def test_a_session_key_becomes_persistent(pair: Path, capsys: pytest.CaptureFixt
     cluster.close()
 
 
-def test_only_crypto_users_log_in(script: Script) -> None:
+def test_only_crypto_users_log_in(script):
     stdin = b"loginHSM -u CO -s admin -hpswd\nadmin-password\nfindKey\nError2String -r 0xdb\n"
     output = run(script.home, {}, "key_mgmt_util", stdin=stdin).stdout
     assert "Cfm3LoginHSM returned: 0xdb : HSM Error: Invalid User Type." in output
@@ -352,7 +350,7 @@ def test_only_crypto_users_log_in(script: Script) -> None:
     assert "Error Code db maps to HSM Error: Invalid User Type." in output
 
 
-def test_command_with_extra_words_does_nothing(script: Script) -> None:
+def test_command_with_extra_words_does_nothing(script):
     output = script("genSymKey -t 31 -s 32 -l my key", "genSymKey -t 31", "findKey")
     assert "Too many arguments. Usage: genSymKey -t <key-type>" in output
     assert "-s is missing." in output
@@ -360,6 +358,6 @@ def test_command_with_extra_words_does_nothing(script: Script) -> None:
 
 
 @pytest.mark.parametrize(("size", "made"), [(0, False), (801, True), (3583, True), (3584, False)])
-def test_generic_secrets_are_longer_than_those_of_sdk_5(script: Script, size: int, made: bool) -> None:
+def test_generic_secrets_are_longer_than_those_of_sdk_5(script, size, made):
     output = script(f"genSymKey -t 16 -s {size} -l generic")
     assert ("Symmetric Key Created" if made else "1 to 3583 bytes") in output

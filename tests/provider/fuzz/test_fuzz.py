@@ -1,7 +1,5 @@
 """Mutations of every parameter of bytes are refused quickly, with documented exceptions only, and leak nothing."""
 
-from __future__ import annotations
-
 import os
 import time
 from pathlib import Path
@@ -22,12 +20,12 @@ def fuzz(home: Path, jdk: Path, classes: Path, cases: int, seed: int) -> None:
     assert report["left"] == {"keys": 0, "sessions": 0}, f"HSMBRIDGE_SEED={seed}"
 
 
-def test_fixed_mutations_are_refused_cleanly(home: Path, classes: Path) -> None:
+def test_fixed_mutations_are_refused_cleanly(home, classes):
     fuzz(home, jdks()[0], classes, cases=600, seed=1)
 
 
 @pytest.mark.soak
 @pytest.mark.timeout(3600)
 @pytest.mark.parametrize("jdk", jdks(), ids=lambda jdk: f"jdk{release(jdk)}")
-def test_many_new_mutations_are_refused_cleanly(home: Path, classes: Path, jdk: Path) -> None:
+def test_many_new_mutations_are_refused_cleanly(home, classes, jdk):
     fuzz(home, jdk, classes, cases=100_000, seed=time.time_ns() % 1_000_000)

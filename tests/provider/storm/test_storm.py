@@ -1,7 +1,5 @@
 """Sixteen threads use every service of the provider at once: no wrong result, no deadlock, no leak."""
 
-from __future__ import annotations
-
 import os
 import time
 from pathlib import Path
@@ -25,11 +23,11 @@ def storm(home: Path, jdk: Path, classes: Path, seconds: int) -> None:
     assert (report["keys"], report["leaks"]) == ([0, 0], {}), f"HSMBRIDGE_SEED={SEED}"
 
 
-def test_threads_get_correct_results_and_leak_nothing(home: Path, classes: Path) -> None:
+def test_threads_get_correct_results_and_leak_nothing(home, classes):
     storm(home, jdks()[0], classes, seconds=1)
 
 
 @pytest.mark.soak
 @pytest.mark.parametrize("jdk", jdks(), ids=lambda jdk: f"jdk{release(jdk)}")
-def test_threads_get_correct_results_for_a_minute(home: Path, classes: Path, jdk: Path) -> None:
+def test_threads_get_correct_results_for_a_minute(home, classes, jdk):
     storm(home, jdk, classes, seconds=60)
