@@ -23,3 +23,10 @@ def test_links_lead_somewhere(page):
             anchors = {re.sub(r"[^\w\- ]", "", title.lower()).replace(" ", "-") for title in titles}
             anchors |= set(re.findall(r'<a id="([^"]+)">', linked.read_text()))
             assert anchor in anchors, target
+
+
+@pytest.mark.parametrize("page", ["docs/architecture.md", "CONTRIBUTING.md"])
+def test_named_source_files_exist(page):
+    paths = re.findall(r"`((?:bridge|tests)/[\w/.]+)`", (ROOT / page).read_text())
+    assert len(paths) > 5
+    assert [path for path in paths if not (ROOT / path).exists()] == []
