@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- What Maven Central gets: `make packages` runs this. The provider's jar in the Python package comes from build_jar.py. -->
+<!-- Builds for Maven Central: `make packages` runs this. The jar in the Python package comes from build_jar.py. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 https://maven.apache.org/xsd/maven-4.0.0.xsd"

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs what make needs, if you are root on Debian or Ubuntu; else says in one line what is missing.
+# Installs the build's prerequisites if you are root on Debian or Ubuntu; otherwise lists the missing ones.
 # Usage: sh java/prerequisites.sh PYTHON [compiler]
 set -eu
 python=$1

@@ -179,9 +179,9 @@ def program_rules(options: Mapping[str, object]) -> Mapping[str, object]:
 
 def active_error(name: str) -> HsmError:
     """Return the refusal of a second operation of the same name."""
-    return HsmError(ReturnCode.OPERATION_ACTIVE, f"The session has begun to {name} already: finish that first.")
+    return HsmError(ReturnCode.OPERATION_ACTIVE, f"The session has an active {name} operation: finish it first.")
 
 
 def inactive_error(name: str) -> HsmError:
     """Return the refusal to continue an operation that was not begun."""
-    return HsmError(ReturnCode.OPERATION_NOT_INITIALIZED, f"The session has not begun to {name}.")
+    return HsmError(ReturnCode.OPERATION_NOT_INITIALIZED, f"The session has no active {name} operation.")

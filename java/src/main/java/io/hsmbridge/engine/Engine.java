@@ -244,8 +244,8 @@ public abstract class Engine {
   }
 
   /** Records that the program uses a feature that AWS lacks; the strict mode may refuse it. Needs no login. */
-  public void useAddition(String name, String detail, String output) {
-    call(Method.USE_ADDITION, MessageReader::nil, name, detail, output);
+  public void useAddition(String name, String detail, String callSite) {
+    call(Method.USE_ADDITION, MessageReader::nil, name, detail, callSite);
   }
 
   private static Long orNull(long key) {

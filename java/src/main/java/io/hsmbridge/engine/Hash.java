@@ -40,7 +40,7 @@ public enum Hash {
   }
 
   /** Finds a hash by its name in parameters, with or without the hyphen, in any case; throws if the HSM lacks it. */
-  public static Hash required(String name) throws InvalidAlgorithmParameterException {
+  public static Hash require(String name) throws InvalidAlgorithmParameterException {
     for (Hash hash : values()) {
       if (hash.standardName.equalsIgnoreCase(name) || hash.name().equalsIgnoreCase(name)) {
         return hash;

@@ -11,20 +11,20 @@ public final class Values {
   private Values() {}
 
   public static long number(Map<String, Object> attributes, String name) {
-    return required(attributes, name, Long.class);
+    return require(attributes, name, Long.class);
   }
 
   public static boolean flag(Map<String, Object> attributes, String name) {
-    return required(attributes, name, Boolean.class);
+    return require(attributes, name, Boolean.class);
   }
 
   /** Reads a text, which is empty if the map has none. */
   public static String text(Map<String, Object> attributes, String name) {
-    return attributes.get(name) == null ? "" : required(attributes, name, String.class);
+    return attributes.get(name) == null ? "" : require(attributes, name, String.class);
   }
 
   public static byte[] bytes(Map<String, Object> attributes, String name) {
-    return required(attributes, name, byte[].class);
+    return require(attributes, name, byte[].class);
   }
 
   /** Reads an unsigned big-endian integer. */
@@ -32,7 +32,7 @@ public final class Values {
     return new BigInteger(1, bytes(attributes, name));
   }
 
-  private static <T> T required(Map<String, Object> attributes, String name, Class<T> type) {
+  private static <T> T require(Map<String, Object> attributes, String name, Class<T> type) {
     Object value = attributes.get(name);
     if (!type.isInstance(value)) {
       throw new InternalException(

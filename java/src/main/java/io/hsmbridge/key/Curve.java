@@ -80,7 +80,7 @@ public enum Curve {
     try {
       return jdkParameters().getEncoded();
     } catch (IOException e) {
-      throw missing(e);
+      throw missingInJdk(e);
     }
   }
 
@@ -88,7 +88,7 @@ public enum Curve {
     try {
       return jdkParameters().getParameterSpec(ECParameterSpec.class);
     } catch (GeneralSecurityException e) {
-      throw missing(e);
+      throw missingInJdk(e);
     }
   }
 
@@ -130,13 +130,13 @@ public enum Curve {
         named.init(new ECGenParameterSpec(standardName));
         parameters = named;
       } catch (GeneralSecurityException e) {
-        throw missing(e);
+        throw missingInJdk(e);
       }
     }
     return parameters;
   }
 
-  private InternalException missing(Exception cause) {
+  private InternalException missingInJdk(Exception cause) {
     return new InternalException("This JDK does not know the curve " + standardName + ".", cause);
   }
 

@@ -61,7 +61,7 @@ public final class Software {
         isCipher && parts.length == 3
             ? List.of(algorithm, parts[0] + "/" + parts[1], parts[0] + "//" + parts[2], parts[0])
             : List.of(algorithm);
-    return others()
+    return otherProviders()
         .flatMap(provider -> names.stream().map(name -> provider.getService(type, name)))
         .filter(found -> found != null && (!isCipher || hasCipher(found.getProvider(), algorithm)))
         .findFirst();
@@ -86,7 +86,7 @@ public final class Software {
 
     private static SecureRandom source() {
       Provider.Service service =
-          others()
+          otherProviders()
               .flatMap(provider -> provider.getServices().stream())
               .filter(one -> one.getType().equals("SecureRandom"))
               .findFirst()
@@ -104,7 +104,7 @@ public final class Software {
     return service(type, algorithm).orElseThrow(() -> new NoSuchAlgorithmException(missing)).getProvider();
   }
 
-  private static Stream<Provider> others() {
+  private static Stream<Provider> otherProviders() {
     return Stream.of(Security.getProviders()).filter(one -> !(one instanceof OwnProvider));
   }
 }

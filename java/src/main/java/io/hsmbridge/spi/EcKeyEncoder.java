@@ -49,7 +49,7 @@ final class EcKeyEncoder extends KeyEncoder {
   @Override
   byte[] publicKey(KeySpec spec) throws InvalidKeySpecException {
     return spec instanceof ECPublicKeySpec key
-        ? known(Curve.ofParameters(key.getParams())).publicKey(key.getW())
+        ? require(Curve.ofParameters(key.getParams())).publicKey(key.getW())
         : super.publicKey(spec);
   }
 
@@ -57,7 +57,7 @@ final class EcKeyEncoder extends KeyEncoder {
   @Override
   byte[] privateKey(KeySpec spec) throws InvalidKeySpecException {
     if (spec instanceof ECPrivateKeySpec key) {
-      BigInteger order = known(Curve.ofParameters(key.getParams())).parameters().getOrder();
+      BigInteger order = require(Curve.ofParameters(key.getParams())).parameters().getOrder();
       if (key.getS().signum() <= 0 || key.getS().compareTo(order) >= 0) {
         throw new InvalidKeySpecException("The scalar of an EC key is from 1 to the order of its curve less 1.");
       }
@@ -67,10 +67,10 @@ final class EcKeyEncoder extends KeyEncoder {
 
   private static Curve curve(KeyAttributesMap map) throws InvalidKeySpecException {
     Object given = part(map, KeyAttribute.EC_PARAMS);
-    return known(given instanceof byte[] der ? Curve.ofEncoding(der) : Curve.ofParameters((ECParameterSpec) given));
+    return require(given instanceof byte[] der ? Curve.ofEncoding(der) : Curve.ofParameters((ECParameterSpec) given));
   }
 
-  private static Curve known(Optional<Curve> curve) throws InvalidKeySpecException {
+  private static Curve require(Optional<Curve> curve) throws InvalidKeySpecException {
     return curve.orElseThrow(() -> new InvalidKeySpecException(Curve.unknown("with these parameters")));
   }
 }

@@ -54,7 +54,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
     file.read(stream == null ? null : stream.readAllBytes(), password);
   }
 
-  /** Creates the keys persistent that were added since the keystore was loaded, then writes the file. */
+  /** Persists the keys that were added since the keystore was loaded, then writes the file. */
   @Override
   public void engineStore(OutputStream stream, char[] password) throws IOException {
     byte[] content = file.write(password);

@@ -74,7 +74,7 @@ final class KeyEntrySetter {
     toPersist.clear();
   }
 
-  /** Creates the added keys persistent, except those that were destroyed meanwhile. */
+  /** Makes the added keys persistent, except those that were destroyed meanwhile. */
   synchronized void persist() {
     for (Long handle : List.copyOf(toPersist)) {
       try {

@@ -21,7 +21,7 @@ record Oaep(Hash hash, Hash mgfHash, PSource.PSpecified label) {
       throw new InvalidAlgorithmParameterException(
           "Wrong parameter type: OAEP takes an OAEPParameterSpec, not " + Quoting.type(spec) + ".");
     }
-    Hash requested = Hash.required(other.getDigestAlgorithm());
+    Hash requested = Hash.require(other.getDigestAlgorithm());
     if (!anyHash && requested != hash) {
       throw new InvalidAlgorithmParameterException(
           "The transformation is for " + hash.standardName + " and the parameters are for " + requested.standardName
@@ -36,7 +36,7 @@ record Oaep(Hash hash, Hash mgfHash, PSource.PSpecified label) {
     if (!(other.getPSource() instanceof PSource.PSpecified ofCaller)) {
       throw new InvalidAlgorithmParameterException("The source of OAEP's label is a PSource.PSpecified.");
     }
-    Hash mask = Hash.required(mgf.getDigestAlgorithm());
+    Hash mask = Hash.require(mgf.getDigestAlgorithm());
     return new Oaep(requested, mask, ofCaller);
   }
 

@@ -69,7 +69,7 @@ final class PssSignature extends HsmSignature {
       throw new InvalidAlgorithmParameterException(
           "RSA PSS takes a PSSParameterSpec, not " + Quoting.type(parameters) + ".");
     }
-    Hash requested = Hash.required(pss.getDigestAlgorithm());
+    Hash requested = Hash.require(pss.getDigestAlgorithm());
     if (fixed != null && requested != fixed) {
       throw new InvalidAlgorithmParameterException(
           "This signature algorithm hashes with " + fixed.standardName + ", not with " + pss.getDigestAlgorithm()
@@ -88,7 +88,7 @@ final class PssSignature extends HsmSignature {
       throw new InvalidAlgorithmParameterException(
           "The salt is too long: " + describeMinimumSize(requested, pss.getSaltLength()));
     }
-    use(requested, Hash.required(mgf.getDigestAlgorithm()), pss.getSaltLength());
+    use(requested, Hash.require(mgf.getDigestAlgorithm()), pss.getSaltLength());
   }
 
   @Override

@@ -194,7 +194,7 @@ final class Templates {
   private static Object value(KeyAttribute attribute, Object value) throws InvalidAlgorithmParameterException {
     return switch (attribute) {
       case SIZE -> bytesOfBits(((Number) value).longValue());
-      case MODULUS_BITS -> positive(attribute, ((Number) value).longValue());
+      case MODULUS_BITS -> checkBits(attribute, ((Number) value).longValue());
       case KEY_TYPE -> TYPES.get(value);
       case OBJECT_CLASS -> CLASSES.get(value);
       // The constants of both enums have the same names, such as MlDsa44.
@@ -210,10 +210,10 @@ final class Templates {
     if (bits % Byte.SIZE != 0) {
       throw new InvalidAlgorithmParameterException("SIZE is a number of bits and a multiple of 8, not " + bits + ".");
     }
-    return positive(KeyAttribute.SIZE, bits) / Byte.SIZE;
+    return checkBits(KeyAttribute.SIZE, bits) / Byte.SIZE;
   }
 
-  private static long positive(KeyAttribute attribute, long bits) throws InvalidAlgorithmParameterException {
+  private static long checkBits(KeyAttribute attribute, long bits) throws InvalidAlgorithmParameterException {
     if (bits <= 0) {
       throw new InvalidAlgorithmParameterException(attribute + " is a positive number of bits, not " + bits + ".");
     }

@@ -49,6 +49,6 @@ public class HkdfParameterSpec extends DerivationSpec {
 
   @Override
   protected byte[] parameter() throws InvalidAlgorithmParameterException {
-    return Parameters.hkdf(Hash.required(hash).mechanism, salt, info);
+    return Parameters.hkdf(Hash.require(hash).mechanism, salt, info);
   }
 }

@@ -45,7 +45,7 @@ public class HmacKdfParameterSpec extends DerivationSpec {
   @Override
   protected byte[] parameter() throws InvalidAlgorithmParameterException {
     return Parameters.labelledKdf(
-        Hash.required(hash).hmac,
+        Hash.require(hash).hmac,
         fixedInputData.getCounterWidth(),
         fixedInputData.getLengthWidth(),
         fixedInputData.getLabel(),
