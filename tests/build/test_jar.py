@@ -58,7 +58,7 @@ def test_the_jar_has_manifest_classes_and_resources(tree):
     assert class_file_version == 61  # Java 17
 
 
-@pytest.mark.parametrize("changed", [SOURCE, RESOURCE, "bridge/__init__.py"])
+@pytest.mark.parametrize("changed", [SOURCE, RESOURCE, "bridge/__init__.py", build_jar.RULES])
 def test_the_jar_is_rebuilt_only_after_a_change(tree, changed, monkeypatch):
     monkeypatch.setattr(build_jar, "compile_sources", lambda *_, **__: None)
     before = build_jar.build(tree).stat()

@@ -2,10 +2,12 @@
 
 import os
 import pwd
+import shutil
 from pathlib import Path
 
 import pytest
 
+from bridge.jvm import jar_path
 from bridge.store import default_home
 from locate.conftest import IO_EXCEPTION
 
@@ -31,6 +33,12 @@ def test_python_and_java_find_the_same_home(new_probe, monkeypatch, variables, h
         probe("set", "hsmbridge.home", value)
         monkeypatch.setenv("HSMBRIDGE_HOME", value)
         assert probe("home") == str(default_home()) == str(Path(value).absolute())
+
+
+def test_rules_are_read_from_a_jar_whose_resources_have_no_valid_url(new_probe, tmp_path):
+    (folder := tmp_path / "new!").mkdir()
+    probe = new_probe(Path(), shutil.copy(jar_path(), folder), HSMBRIDGE_HOME="", XDG_DATA_HOME="/data")
+    assert probe("home") == "/data/hsmbridge"
 
 
 def test_home_that_the_locale_cannot_encode_is_refused(new_probe):

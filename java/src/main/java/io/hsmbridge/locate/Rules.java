@@ -1,26 +1,45 @@
 package io.hsmbridge.locate;
 
+import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.UncheckedIOException;
+import java.security.PrivilegedActionException;
+import java.security.PrivilegedExceptionAction;
 import java.util.List;
-import java.util.Objects;
 import java.util.Properties;
+import java.util.zip.ZipFile;
 
 /** The table {@code bridge/locate/which_hsm.properties}, which the build packs into the jar. */
 final class Rules {
 
+  private static final String PATH = "io/hsmbridge/locate/which_hsm.properties";
   private static final Properties TABLE = new Properties();
 
   static {
-    try (InputStream in = Rules.class.getResourceAsStream("which_hsm.properties")) {
-      TABLE.load(Objects.requireNonNull(in, "The jar has no io/hsmbridge/locate/which_hsm.properties."));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+    try (InputStream in = Rules.class.getResourceAsStream("/" + PATH)) {
+      if (in != null) {
+        TABLE.load(in);
+      } else {
+        loadFromJar();
+      }
+    } catch (IOException | PrivilegedActionException | RuntimeException e) {
+      throw new IllegalStateException("Cannot read the resource " + PATH + " of hsmbridge's jar.", e);
     }
   }
 
   private Rules() {}
+
+  /** Resources are not found below a folder whose name ends with "!", or if a security manager restricts the caller. */
+  @SuppressWarnings("removal")
+  private static void loadFromJar() throws PrivilegedActionException {
+    java.security.AccessController.doPrivileged((PrivilegedExceptionAction<Void>) () -> {
+      File file = new File(Rules.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+      try (ZipFile jar = new ZipFile(file)) {
+        TABLE.load(jar.getInputStream(jar.getEntry(PATH)));
+      }
+      return null;
+    });
+  }
 
   static String get(String name) {
     return TABLE.getProperty(name);
