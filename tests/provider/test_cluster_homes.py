@@ -127,4 +127,4 @@ def test_invalid_clusters_variable_is_refused(monkeypatch, text):
 @pytest.mark.in_process("the call that hosts a JVM names the clusters")
 def test_process_serves_the_clusters_of_its_first_start(jvm, tmp_path):
     with pytest.raises(HsmError, match="name all of them in the first call"):
-        start(host._started[0].home, clusters={"late": tmp_path})
+        start(host._running[0].home, clusters={"late": tmp_path})
