@@ -105,11 +105,11 @@ class CloudWatch(Service):
                 f"You have requested up to {ceil((end - start) / period)} datapoints, which exceeds the limit of "
                 f"{_MAX_STATISTICS_POINTS}. Ask for a longer period or a shorter time.",
             )
-        points = []
+        points, functions = [], {name: _statistic(name) for name in (*names, *extended)}
         for timestamp, values in self._points(call.place, params, period, start, end):
-            point = {"Timestamp": timestamp, "Unit": _UNIT, **{name: _statistic(name)(values) for name in names}}
+            point = {"Timestamp": timestamp, "Unit": _UNIT, **{name: functions[name](values) for name in names}}
             if extended:
-                point["ExtendedStatistics"] = {name: _statistic(name)(values) for name in extended}
+                point["ExtendedStatistics"] = {name: functions[name](values) for name in extended}
             points.append(point)
         return {"Label": params["MetricName"], "Datapoints": points}
 

@@ -133,7 +133,7 @@ def test_daemon_counts_sessions_their_keys_and_requests(pristine_home):
     [
         ({"Period": 61}, "InvalidParameterValue"),
         ({"Statistics": []}, "MissingParameter"),
-        ({"Statistics": [], "ExtendedStatistics": ["q5"]}, "InvalidParameterValue"),
+        ({"Namespace": "empty", "ExtendedStatistics": ["q5"]}, "InvalidParameterValue"),
         ({"StartTime": datetime(2020, 1, 1, tzinfo=UTC)}, "InvalidParameterCombination"),
         ({"StartTime": datetime(2100, 1, 1, tzinfo=UTC)}, "ValidationError"),
     ],
