@@ -23,18 +23,25 @@ class _OutputError(OSError):
     """An output error. It has no errno, because click would turn EPIPE into exit code 1."""
 
 
-class _Output(io.FileIO):
-    """Standard output or error that raises :class:`_OutputError`."""
+class _Output(io.BufferedWriter):
+    """Standard output or error that raises :class:`_OutputError`.
+
+    No Python code may run below the buffer: after a Ctrl-C there, the buffer would write its bytes a second time.
+    """
 
     @override
     def write(self, data: Any) -> int:
         try:
-            written = super().write(data)
-            if not written:  # None for a full, non-blocking pipe
-                raise BlockingIOError(errno.EAGAIN, os.strerror(errno.EAGAIN))
-            return written
+            return super().write(data)
         except OSError as error:
-            raise _OutputError(None, error.strerror) from error
+            raise _OutputError(None, os.strerror(error.errno or errno.EIO)) from error
+
+    @override
+    def flush(self) -> None:
+        try:
+            super().flush()
+        except OSError as error:
+            raise _OutputError(None, os.strerror(error.errno or errno.EIO)) from error
 
 
 def _wrap_stream(stream: TextIO | None) -> TextIO | None:
@@ -42,7 +49,7 @@ def _wrap_stream(stream: TextIO | None) -> TextIO | None:
         return None
     # Escape characters that the terminal lacks, as Python does on standard error.
     errors = "backslashreplace" if stream.errors == "strict" else stream.errors
-    buffer = io.BufferedWriter(_Output(stream.fileno(), "w", closefd=False))
+    buffer = _Output(io.FileIO(stream.fileno(), "w", closefd=False))
     return io.TextIOWrapper(buffer, stream.encoding, errors, line_buffering=bool(stream.line_buffering))
 
 
