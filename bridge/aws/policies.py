@@ -63,7 +63,7 @@ KEY_POLICY = Kind((), "Policy contains a statement with one or more invalid prin
 
 
 class LegacyPolicy(dict[str, Any]):
-    """A policy stored before format 3. Its ARNs are compared as plain text, not part by part."""
+    """A policy stored before format 3. Its ARNs are compared as plain text, not part by part. A copy loses this."""
 
 
 def upgrade_policy(policy: Mapping[str, Any], stored_format: int) -> Mapping[str, Any]:

@@ -277,8 +277,8 @@ def test_a_key_whose_policy_names_no_resource_stays_usable(region, kms):
     assert "_policy_form" in region.records.get("kms-key", place, key)
 
 
-@pytest.mark.parametrize("holder", ["user", "kms-key", "role"])
-def test_an_old_deny_whose_wildcard_spans_colons_still_denies(customer, holder):
+@pytest.mark.parametrize(("holder", "shared"), [("user", []), ("kms-key", []), ("kms-key", [OTHERS]), ("role", [])])
+def test_an_old_deny_whose_wildcard_spans_colons_still_denies(customer, holder, shared):
     """Before policy format 3, ARNs were compared as plain strings."""
     deny = {"Effect": "Deny", "Action": "*", "Condition": {"ArnLike": {"aws:PrincipalArn": "arn:aws:iam:*user/bob"}}}
     own = policy({"Action": "*"}, *[deny] * (holder == "user"))
@@ -296,7 +296,7 @@ def test_an_old_deny_whose_wildcard_spans_colons_still_denies(customer, holder):
     call()
     records, member = (customer.records, "_policy_form") if holder == "kms-key" else (customer.users, "form")
     for place, name, record in list(records.scan(holder)):
-        records.put(holder, place, name, {**record, member: 2})
+        records.put(holder, place, name, {**record, member: 2, "_shared_with": shared})
     with refused("AccessDenied" if holder == "role" else "AccessDeniedException"):
         call()
 

@@ -21,6 +21,7 @@ from bridge.aws.kms.multi_region import MultiRegion
 from bridge.aws.kms.quotas import count_request
 from bridge.aws.kms.rotation import Rotation
 from bridge.aws.kms.signing import Signing
+from bridge.aws.policies import upgrade_policy
 from bridge.aws.records import Place, Record
 from bridge.aws.service_interface import Call, Resource, Service
 from bridge.engine import HsmError
@@ -112,9 +113,10 @@ class Kms(
                 yield "cloudhsm:DescribeClusters", Resource()
 
     def _key_resource(self, call: Call, key: Record, context: Mapping[str, str] | None = None) -> Resource:
-        policy = parse_key_policy(key["_policy"], key.get("_policy_form", 1))
+        stored_format = key.get("_policy_form", 1)
+        policy = parse_key_policy(key["_policy"], stored_format)
         if key.get("_shared_with"):
-            policy = {**policy, "Statement": policy["Statement"] + share_statements(key)}
+            policy = upgrade_policy({**policy, "Statement": policy["Statement"] + share_statements(key)}, stored_format)
         return Resource(
             key["Arn"],
             key["_tags"],
