@@ -11,7 +11,7 @@ from bridge.aws.kms.errors import invalid_input, limit_exceeded, unsupported
 from bridge.aws.kms.key_lookup import KmsBase
 from bridge.aws.kms.key_records import CONNECTED, EXTERNAL, KEY, STORE
 from bridge.aws.kms.key_specs import ENCAPSULATE, SPECS, SYMMETRIC
-from bridge.aws.kms.quotas import MAX_KEY_STORES, MIN_STORE_HSMS, check_store_ready, count_use
+from bridge.aws.kms.quotas import MAX_KEY_STORES, MIN_STORE_HSMS, check_store_ready
 from bridge.aws.kms.xks_client import ExternalKey, ProxyError
 from bridge.aws.pagination import kms_page
 from bridge.aws.records import Place, Record, public_fields
@@ -227,23 +227,6 @@ class KeyStores(KmsBase):
                 raise AwsError("CustomKeyStoreHasCMKsException", message)
             self.records.delete(STORE, call.place, identifier)
         return store_event(store)
-
-    def generate_random(self, call: Call) -> Record:
-        params = call.params
-        if params.get("Recipient"):
-            raise unsupported("hsmbridge does not support enclaves.")
-        if "NumberOfBytes" not in params:
-            raise invalid_input("NumberOfBytes is required.")
-        if "CustomKeyStoreId" not in params:
-            return {"Plaintext": self.hsms.region_hsm(call.place.region).session.random(params["NumberOfBytes"])}
-        store = self.find_store(call)
-        if is_external(store):
-            raise unsupported("External key stores do not generate random bytes.")
-        require_store_state(store, CONNECTED)
-        count_use(call, store)
-        name, count = store["CustomKeyStoreId"], params["NumberOfBytes"]
-        random = self.run_in_store(name, lambda: self.hsms.store_hsm(store).session.random(count))
-        return {"Plaintext": random, **store_event(store)}
 
     def store_fields_for_key(self, call: Call, spec: str) -> Record:
         """Return the fields that tie a new key to its store, if any. Reject a key that the store cannot hold."""

@@ -19,6 +19,7 @@ from bridge.aws.kms.key_store_connections import KeyStoreConnections
 from bridge.aws.kms.keys import requested_tags
 from bridge.aws.kms.multi_region import MultiRegion
 from bridge.aws.kms.quotas import count_request
+from bridge.aws.kms.random_bytes import RandomBytes
 from bridge.aws.kms.rotation import Rotation
 from bridge.aws.kms.signing import Signing
 from bridge.aws.policies import upgrade_policy
@@ -38,7 +39,17 @@ _EMPTY_POLICY: Mapping[str, Any] = {"Statement": []}
 
 
 class Kms(
-    Encryption, Signing, Aliases, KeyPolicies, Grants, MultiRegion, Rotation, KeyImport, KeyStoreConnections, Service
+    Encryption,
+    Signing,
+    Aliases,
+    KeyPolicies,
+    Grants,
+    MultiRegion,
+    Rotation,
+    KeyImport,
+    KeyStoreConnections,
+    RandomBytes,
+    Service,
 ):
     """The service ``kms``."""
 
