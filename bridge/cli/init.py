@@ -13,6 +13,7 @@ from bridge.cli.help import environment
 from bridge.cli.hsm_in_use import warn_if_hsm_changes
 from bridge.cli.jdk_tools import FIRST_KEY
 from bridge.cli.new_home import NEW_HOME, make_home, new_home_options
+from bridge.engine.limits import MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH
 from bridge.engine.settings import Mode
 from bridge.quoting import for_shell, printable
 from bridge.store import default_home
@@ -21,28 +22,30 @@ _KEYSTORE_PASSWORD = "HSMBRIDGE_KEYSTORE_PASSWORD"  # noqa: S105 - the name of a
 _PASSWORD_OPTIONS = f" \\\n    -storepass:env {_KEYSTORE_PASSWORD} -keypass:env {_KEYSTORE_PASSWORD}"
 """Appended to :data:`FIRST_KEY` if that variable is set; otherwise keytool prompts."""
 
+_HELP = f"""Create an HSM with an admin, named admin, and a first crypto user.
 
-@click.command(epilog=environment(*NEW_HOME))
+Its folder must be empty or new. User names consist of letters, digits and underscores; passwords have
+{MIN_PASSWORD_LENGTH} to {MAX_PASSWORD_LENGTH} characters. The HSM's master key is stored in a file that only you can
+read. With --passphrase, or if HSMBRIDGE_PASSPHRASE is set, it is also encrypted. With --as-aws there are two HSMs by
+default, and strict mode applies to all programs until you delete the file as-aws in the folder.
+
+Example:
+  hsmbridge init
+  hsmbridge init --mode fips --hsms 2
+  hsmbridge init --twin users.json --twin keys.json --twin cluster.json
+  hsmbridge init --hsm-type hsm1.medium
+  hsmbridge init --unactivated
+and without a prompt:
+  HSMBRIDGE_ADMIN_PASSWORD=... HSM_USER=alice HSM_PASSWORD=... hsmbridge init --keep-login
+"""
+
+
+@click.command(help=_HELP, epilog=environment(*NEW_HOME))
 @home_option
 @new_home_options
 @strict_options
 def init(**options: Any) -> None:
-    """Create an HSM with an admin, named admin, and a first crypto user.
-
-    Its folder must be empty or new. User names consist of letters, digits and underscores; passwords have 8 to 32
-    characters. The HSM's master key is stored in a file that only you can read. With --passphrase, or if
-    HSMBRIDGE_PASSPHRASE is set, it is also encrypted. With --as-aws there are two HSMs by default, and strict mode
-    applies to all programs until you delete the file as-aws in the folder.
-
-    Example:
-      hsmbridge init
-      hsmbridge init --mode fips --hsms 2
-      hsmbridge init --twin users.json --twin keys.json --twin cluster.json
-      hsmbridge init --hsm-type hsm1.medium
-      hsmbridge init --unactivated
-    and without a prompt:
-      HSMBRIDGE_ADMIN_PASSWORD=... HSM_USER=alice HSM_PASSWORD=... hsmbridge init --keep-login
-    """
+    """Create an HSM, and print the next steps."""
     with warn_if_hsm_changes():
         created = make_home(default_home(), 1, **options)
     home, sealed = created.home, created.passphrase is not None

@@ -18,9 +18,8 @@ from bridge.cli.options import file_option, options
 from bridge.cli.progress import exit_on_signals, progress_line
 from bridge.cli.prompts import ask, ask_secret, encode_password, password_rule
 from bridge.cluster import Cluster
-from bridge.cluster.members import MAX_HSMS
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.limits import MIN_KEY_COPIES
+from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
 from bridge.engine.settings import HsmType, Mode
 from bridge.engine.strictness import NO_TALLY, Strictness, strictness_from_env, use_addition
 from bridge.engine.users import FIRST_ADMIN, require_name

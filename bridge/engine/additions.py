@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from enum import StrEnum
 from typing import NamedTuple
 
+from bridge.engine import limits
 from bridge.engine.errors import ReturnCode
 
 
@@ -129,7 +130,8 @@ DOORS: Mapping[str, tuple[Addition, ...]] = {
     Addition("open-operations", LIMIT, DOCUMENTED, "ki-jce-sdk", "leaves more than 1,000 operations unfinished",
         "InternalException", "Finish each operation", "There are too many operations happening at the same time: "
         "Reached max number of sessions in session pool: 1000", ReturnCode.FUNCTION_FAILED),
-    Addition("large-cipher", TELL, UNKNOWN, "", "passes a cipher more than 16,272 bytes in one call",
+    Addition("large-cipher", TELL, UNKNOWN, "",
+        f"passes a cipher more than {limits.MAX_AES_BYTES_PKCS11:,} bytes in one call",
         "PKCS#11 refuses that; the JCE may", "Try it with a cluster, or split the data"),
     Addition("other-jdk", NEED, DOCUMENTED, "latest-releases", "runs on a JDK other than 17, 21 or 25",
         "not supported", "Run it with JDK 17, 21 or 25"),
@@ -148,8 +150,8 @@ DOORS: Mapping[str, tuple[Addition, ...]] = {
     Addition("key-wrap-mapping", NEED, INFERRED, "", "uses `CKM_AES_KEY_WRAP` with a mapping", "MECHANISM_INVALID",
         "Run `configure-pkcs11 --aes-key-wrap-mapping`"),
     Addition("certificate-rate", LIMIT, DOCUMENTED, "pkcs11-certificate-storage-limits",
-        "reads more than 10 certificates a second on an HSM, or writes more than one", "FUNCTION_FAILED",
-        "Read each once, and cache it", code=ReturnCode.FUNCTION_FAILED),
+        f"reads more than {limits.CERTIFICATE_RATES['read']} certificates a second on an HSM, or writes more than one",
+        "FUNCTION_FAILED", "Read each once, and cache it", code=ReturnCode.FUNCTION_FAILED),
     Addition("standard-usage", REFUSE, SEEN, "tests/facts/pkcs11/key_without_sign.c",
         "leaves out `CKA_SIGN` or similar, or has a template that AWS refuses", "the key is unusable or refused",
         "Set each usage, and test without `standard`", code=ReturnCode.ATTRIBUTE_VALUE_INVALID),
@@ -215,12 +217,13 @@ DOORS: Mapping[str, tuple[Addition, ...]] = {
         "signs with ECDSA and a hash that is shorter than the key", "refused in FIPS mode",
         f"{_NON_FIPS}, or use a longer hash"),
     Addition("fips-short-secret", NEED, SEEN, "tests/facts/pkcs11/generic_secret_of_1_byte.c",
-        "generates secrets below 112 bits", "refused in FIPS mode", f"{_NON_FIPS}, or use longer ones"),
-    Addition("fips-small-rsa", NEED, SEEN, "tests/facts/java/ImportOfRsa1024.java", "uses RSA keys below 2048 bits",
-        "refused in FIPS mode", f"{_NON_FIPS}, or use longer ones"),
+        f"generates secrets below {8 * limits.MIN_GENERIC_SECRET_BYTES_FIPS} bits", "refused in FIPS mode",
+        f"{_NON_FIPS}, or use longer ones"),
+    Addition("fips-small-rsa", NEED, SEEN, "tests/facts/java/ImportOfRsa1024.java",
+        f"uses RSA keys below {limits.MIN_RSA_BITS} bits", "refused in FIPS mode", f"{_NON_FIPS}, or use longer ones"),
     Addition("hsm2m-only", NEED, DOCUMENTED, "cluster-hsm-types",
-        "uses ML-DSA, certificates, `cluster mtls`, more than 3,300 keys or 250 users", "not on an hsm1.medium",
-        "Run HSMs of the type hsm2m.medium"),
+        f"uses ML-DSA, certificates, `cluster mtls`, more than {limits.MAX_KEYS_HSM1:,} keys or "
+        f"{limits.MAX_USERS_HSM1} users", "not on an hsm1.medium", "Run HSMs of the type hsm2m.medium"),
 ),
 "cluster": (
     Addition("hsm1", TELL, DOCUMENTED, "compliance-dep-notif", "uses an hsm1.medium", "support has ended",
@@ -234,8 +237,8 @@ DOORS: Mapping[str, tuple[Addition, ...]] = {
         "The HSM could not queue the request for processing", ReturnCode.DEVICE_BUSY),
     Addition("latency", TELL, SEEN, "", "expects a signature within 1 ms", "about 2 ms; a command takes 0.5 s",
         "Test with `hsmbridge fault --slow 2`"),
-    Addition("clients", LIMIT, DOCUMENTED, "limits", "has more than 900 clients at once", "no connection",
-        "Share providers", code=ReturnCode.SESSION_COUNT),
+    Addition("clients", LIMIT, DOCUMENTED, "limits", f"has more than {limits.MAX_CLIENTS} clients at once",
+        "no connection", "Share providers", code=ReturnCode.SESSION_COUNT),
     Addition("hsm-at-once", LIMIT, SEEN, "", "uses a new HSM immediately", "it takes 5 to 6 minutes",
         "Wait until it is ACTIVE"),
     Addition("users-while-hsm-starts", TELL, SEEN, "", "creates a user while an HSM is being added",

@@ -1,5 +1,8 @@
 """Every limit of the HSM. Names in quotes are pages of the AWS CloudHSM user guide."""
 
+# HSMs in a cluster ("limits"). Their signatures per second are in cluster/fault_injection.py.
+MAX_HSMS = 28
+
 # Users ("limits", "manage-hsm-users", "cloudhsm_cli-user-create"). Admins count too. Lengths are in characters.
 MAX_USERS = 1_024
 MAX_USERS_HSM1 = 250
@@ -65,4 +68,5 @@ MAX_TRUST_ANCHOR_BYTES = 6980  # in PEM
 
 # Certificate storage ("pkcs11-certificate-storage").
 MAX_CERTIFICATES = 60
+CERTIFICATE_RATES = {"read": 10, "write": 1}  # per second and HSM ("pkcs11-certificate-storage-limits")
 MAX_CERTIFICATE_FIELD_BYTES = {"value": 32 * 1024, "public_key_info": 16 * 1024, "id": 128}

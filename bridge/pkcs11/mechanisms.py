@@ -200,7 +200,8 @@ def _invalid_parameter(what: str) -> HsmError:
     return HsmError(ReturnCode.MECHANISM_PARAM_INVALID, f"The mechanism's parameter is invalid: {what}.")
 
 
-_BYTES, _EC, _ML_DSA, _NONE = (16, 32), (224, 521), (1312, 2592), (0, 0)
+_EC, _ML_DSA, _NONE = (224, 521), (1312, 2592), (0, 0)
+_BYTES, _DES3 = (min(limits.AES_KEY_BITS) // 8, max(limits.AES_KEY_BITS) // 8), 2 * (limits.DES3_KEY_BYTES,)
 _RSA, _HMAC = (limits.MIN_RSA_BITS, limits.MAX_RSA_BITS), (1, limits.MAX_GENERIC_SECRET_BYTES)
 _CIPHER = ("encrypt", "decrypt")
 _WRAP = ("wrap", "unwrap")
@@ -226,10 +227,10 @@ def _rows() -> dict[int, Row]:
         0x1086: Row(M.AES_CTR, _BYTES, _CIPHER, parse=_counter, max_bytes=limits.MAX_AES_BYTES_PKCS11),
         0x1087: Row(M.AES_GCM, _BYTES, (*_CIPHER, *_WRAP), parse=_gcm, max_bytes=limits.MAX_GCM_BYTES_PKCS11),
         0x108A: Row(M.AES_CMAC, _BYTES, (*_SIGN, "derive")),
-        0x0131: Row(M.DES3_KEY_GEN, (24, 24), ("generate",)),
-        0x0132: Row(M.DES3_ECB, (24, 24), _CIPHER, max_bytes=limits.MAX_DES3_BYTES_PKCS11),
-        0x0133: Row(M.DES3_CBC, (24, 24), _CIPHER, parse=_iv(8), max_bytes=limits.MAX_DES3_BYTES_PKCS11),
-        0x0136: Row(M.DES3_CBC_PAD, (24, 24), _CIPHER, parse=_iv(8), max_bytes=limits.MAX_DES3_BYTES_PKCS11),
+        0x0131: Row(M.DES3_KEY_GEN, _DES3, ("generate",)),
+        0x0132: Row(M.DES3_ECB, _DES3, _CIPHER, max_bytes=limits.MAX_DES3_BYTES_PKCS11),
+        0x0133: Row(M.DES3_CBC, _DES3, _CIPHER, parse=_iv(8), max_bytes=limits.MAX_DES3_BYTES_PKCS11),
+        0x0136: Row(M.DES3_CBC_PAD, _DES3, _CIPHER, parse=_iv(8), max_bytes=limits.MAX_DES3_BYTES_PKCS11),
         0x0350: Row(M.GENERIC_SECRET_KEY_GEN, _HMAC, ("generate",)),
         0x8000_0001: Row(M.CLOUDHSM_SP800_108_COUNTER_KDF, _HMAC, ("derive",), parse=_counter_kdf),
         0x8000_001C: Row(M.ML_DSA_KEY_PAIR_GEN, _ML_DSA, ("generate pair",)),

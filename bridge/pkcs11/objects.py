@@ -9,6 +9,7 @@ from contextlib import suppress
 from bridge.cluster.fault_injection import try_add_load
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
 from bridge.engine.attributes import Attributes, number
+from bridge.engine.limits import CERTIFICATE_RATES
 from bridge.engine.objects import Certificate
 from bridge.engine.operation_marks import operation
 from bridge.pkcs11 import certificates
@@ -17,7 +18,6 @@ from bridge.pkcs11.key_components import import_template
 from bridge.pkcs11.keys import NEW_KEY_CODES, KeyCalls
 from bridge.pkcs11.state import active_error, inactive_error, map_codes
 
-_CERTIFICATE_RATES = {"read": 10, "write": 1}  # per second and HSM (user guide, "pkcs11-certificate-storage-limits")
 _IMPORT_CODES = {ReturnCode.KEY_TYPE_INCONSISTENT: ReturnCode.ATTRIBUTE_VALUE_INVALID, **NEW_KEY_CODES}
 _PRIVATE_KEY_CODES = {ReturnCode.KEY_SIZE_RANGE: ReturnCode.FUNCTION_FAILED}
 
@@ -58,7 +58,7 @@ class ObjectCalls(KeyCalls):
     def _use_certificates(self, use: str, code: ReturnCode = ReturnCode.FUNCTION_FAILED) -> None:
         """Record a read or a write of certificates, and whether it exceeds the rate of real HSMs."""
         self._session.use_addition("certificates")
-        rate = _CERTIFICATE_RATES[use] * len(self._session.hsms())
+        rate = CERTIFICATE_RATES[use] * len(self._session.hsms())
         if not try_add_load(self._home / f"rate-certificates-{use}", time.time(), rate):
             self._use_addition("certificate-rate", use, code)
 

@@ -10,10 +10,9 @@ from pathlib import Path
 from typing import Any
 
 from bridge.cluster.fault_injection import RATES
-from bridge.cluster.members import MAX_HSMS
 from bridge.engine import KeyType
 from bridge.engine.additions import ADDITIONS, DEPRECATED, FORBIDDEN, Effect, Evidence
-from bridge.engine.limits import MIN_KEY_COPIES
+from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
 from bridge.engine.settings import HsmType
 from bridge.quoting import printable
 from bridge.store.errors import translate_errors

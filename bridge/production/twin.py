@@ -14,6 +14,7 @@ from bridge.cluster import Cluster, members
 from bridge.engine import HsmError, ReturnCode, Role, policy
 from bridge.engine.attributes import PUBLIC
 from bridge.engine.audit import Event, Opcode
+from bridge.engine.limits import MAX_HSMS
 from bridge.engine.settings import PROFILES, HsmType, Mode
 from bridge.engine.users import Actor, PasswordHasher, new_user, require_name
 from bridge.production.twin_files import Node, read_outputs
@@ -68,8 +69,8 @@ def plan_of(
     with cluster.locate_errors() if cluster else nullcontext():
         kind = _one_of(HsmType, hsm_type or from_file[0] or HsmType.HSM2M_MEDIUM)
         chosen_mode = policy.mode_of(kind, _one_of(Mode, mode or from_file[1]) if mode or from_file[1] else None)
-        if hsms is not None and not 1 <= hsms <= members.MAX_HSMS:
-            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A cluster has 1 to {members.MAX_HSMS} HSMs, not {hsms}.")
+        if hsms is not None and not 1 <= hsms <= MAX_HSMS:
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A cluster has 1 to {MAX_HSMS} HSMs, not {hsms}.")
     keys = planned_keys([output for output in found if "matched_keys" in output], chosen_mode, PROFILES[kind], note)
     users = _users([user for output in found for user in output.field("users", list)], keys, note)
     _require_labels(keys, "")

@@ -32,7 +32,7 @@ from bridge.aws.records import Place, Record, public_fields
 from bridge.aws.service_interface import HEADERS, Call
 from bridge.aws.subnets import block_of
 from bridge.cluster.identifiers import new_identifier
-from bridge.cluster.members import MAX_HSMS
+from bridge.engine.limits import MAX_HSMS
 from bridge.engine.settings import HsmType
 from bridge.store.certificate_files import CUSTOMER_CA
 

@@ -19,6 +19,7 @@ from bridge.cli.prompts import ask_path
 from bridge.cli.sessions import local_home, new_password, session_with_login, session_without_login
 from bridge.cli.token_files import read_mfa, read_registration, write_mfa
 from bridge.engine import Role
+from bridge.engine.limits import APPROVER_KEY_BITS
 from bridge.engine.quorum import Approval
 
 _switch = partial(click.option, type=bool, is_flag=False, flag_value=True, default=False, metavar="[true|false]")
@@ -122,7 +123,7 @@ def change_mfa(
 
 
 @approver_key.command("register")
-@file_option("--public-key", required=True, text="PEM file with your RSA-2048 public key.")
+@file_option("--public-key", required=True, text=f"PEM file with your RSA-{APPROVER_KEY_BITS} public key.")
 @file_option("--signed-token", required=True, text="Token for the registration, signed with that key.")
 def register(public_key: Path, signed_token: Path) -> dict[str, object]:
     """Register the key that you approve with.
