@@ -117,7 +117,7 @@ class Clusters:
                 known = self._open[folder] = _OpenCluster(Cluster(home, self._passphrase))
             return known.cluster
 
-    def require_there(self, cluster: Cluster) -> None:
+    def require_present(self, cluster: Cluster) -> None:
         """Refuse a cluster whose home was removed or replaced: ``SESSION_HANDLE_INVALID``."""
         self.close_removed()
         if all(known.cluster is not cluster for known in list(self._open.values())):

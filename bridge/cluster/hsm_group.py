@@ -157,7 +157,7 @@ class HsmGroup(Locking):
             yield
 
     def refresh(self) -> None:
-        """Read the changes of other processes; raises as :meth:`first`."""
+        """Read the changes of other processes; raises if a reachable HSM cannot be read."""
         for hsm in self.reachable_hsms():
             hsm.refresh()
 

@@ -88,7 +88,7 @@ def _tokens(hsms: Sequence[Hsm]) -> list[Token]:
 
 
 @contextmanager
-def using_up_tokens(hsms: Iterable[Hsm]) -> Iterator[None]:
+def sync_used_tokens(hsms: Iterable[Hsm]) -> Iterator[None]:
     """Delete the quorum tokens that any HSM uses in the block from all: else they would count again on the rest."""
     before, used = dict[Hsm, Sequence[Token]](), list[Token]()
     for hsm in hsms:

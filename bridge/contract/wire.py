@@ -60,7 +60,7 @@ def decode_request(frame: bytes | bytearray | memoryview) -> Request:
 
 
 def unpack(frame: bytes | bytearray | memoryview) -> Any:
-    """Return the value in a frame without its length, arrays as tuples; raises Malformed."""
+    """Return the value in a frame without its length, arrays as tuples; raises MalformedFrame."""
     try:
         return msgpack.unpackb(frame, use_list=False, ext_hook=_refuse_extension)
     except _UNPACK_ERRORS:

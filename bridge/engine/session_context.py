@@ -85,7 +85,7 @@ class Context:
         self._tally = NO_TALLY if rules.internal else hsm.tally
 
     def use_addition(self, name: str, detail: str = "", place: str = "") -> None:
-        """See :func:`bridge.engine.strictness.use_addition`; a stranger's uses are recorded at the login."""
+        """See :func:`bridge.engine.strictness.use_addition`; a remote client's uses are recorded at its login."""
         if name == self.rules.exempt_from:
             return
         is_known = self.session.user is not None or self.rules.door.is_owner

@@ -84,7 +84,7 @@ class Masker(Protocol):
 
     @property
     def lineage(self) -> bytes:
-        """16 bytes that are equal exactly where the masking keys are."""
+        """16 public bytes that identify the masking key."""
 
     @property
     def key(self) -> bytes:

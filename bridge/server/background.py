@@ -44,7 +44,7 @@ def run_in_background(folder: Path, run: Callable[[Callable[[], None], BinaryIO]
                 status = os.EX_OK
             except BaseException as error:
                 _log.exception("the daemon failed")
-                # The log may be message cannot be written.
+                # Tell the caller too: the error may be that the log cannot be written.
                 _report_once(to_caller, error.message.encode() if isinstance(error, HsmError) else b"")
             finally:
                 os._exit(status)

@@ -28,7 +28,8 @@ class RemoteSession(ForwardingSession):
     """A session in a daemon, with the methods of :class:`bridge.engine.Session`; safe for use by many threads.
 
     Each raises HsmError as there; ``DEVICE_REMOVED`` once the connection is lost, and with it the session, its login
-    and its session keys. No request is sent twice.
+    and its session keys. No request is sent twice. Methods that only the doors call, such as ``admit``, raise
+    AttributeError.
     """
 
     def __init__(self, link: Link) -> None:

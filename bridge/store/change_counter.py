@@ -40,7 +40,7 @@ class ChangeCounter:
         return status.st_nlink == 0 or status.st_size < _BYTES
 
     def is_newest(self, generation: int) -> bool:
-        """Return whether no later generation was counter; False if that is unknown.
+        """Return whether no later generation was announced; False if that is unknown.
 
         Removal is checked only at intervals, so a process that creates a new file waits one interval before it commits.
         """

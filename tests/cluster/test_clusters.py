@@ -49,10 +49,10 @@ def test_deleted_cluster_invalidates_its_sessions(clusters, home, pristine_home)
     for _ in range(3):
         shutil.copytree(pristine_home, home / "clusters" / "blue")
         blue = clusters.find("blue")
-        clusters.require_there(blue)
+        clusters.require_present(blue)
         shutil.rmtree(home / "clusters" / "blue")
         with refused(ReturnCode.SESSION_HANDLE_INVALID, "open a new session"):
-            clusters.require_there(blue)
+            clusters.require_present(blue)
 
 
 @pytest.mark.parametrize("identifier", ["..", ".", "", "../clusters/blue", "blue/", "a\0b", "x" * 300])

@@ -101,7 +101,7 @@ class Mechanism:
     check: Callable[[Attributes], object] | None = None
     generate: Callable[[Attributes], bytes] | None = None
     generate_pair: Callable[[Attributes], PrivateKey] | None = None
-    # Any spares every function a second check of what was checked before the call.
+    # Key and parameter have the type Any, so that the functions need not check their types again.
     sign: Callable[[Any, Any, bytes], bytes] | None = None
     verify: Callable[[Any, Any, bytes, bytes], None] | None = None
     encrypt: Callable[[Any, Any, Any], Any] | None = None

@@ -37,7 +37,7 @@ def _size_and_exponent(template: Attributes) -> tuple[int, int]:
 
 def _generate_pair(template: Attributes) -> RSAPrivateKey:
     bits, exponent = _size_and_exponent(template)
-    # More at a time would be no quicker, and would keep light work from the processors.
+    # More threads than processors would be no faster, and would delay quick operations.
     with semaphore(f"RSA keys of {bits} bits", processor_count()):
         return _generate(bits, exponent)
 

@@ -11,7 +11,7 @@ import click
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import Server
 from bridge.cli.client_sdk3.syntax import CommandError, Terminal
 from bridge.cli.file_io import write
-from bridge.cluster.key_sync import using_up_tokens
+from bridge.cluster.key_sync import sync_used_tokens
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.quorum import Approval, Service
 from bridge.engine.users import PasswordHasher
@@ -79,7 +79,7 @@ class ManagementTool:
             question, answers = "Retry/rollBack/Ignore?(R/B/I):", "RBI"
         done: list[Server] = []
         waiting = list(self.targets())
-        with closing(self._hasher), using_up_tokens([server.hsm for server in waiting]):
+        with closing(self._hasher), sync_used_tokens([server.hsm for server in waiting]):
             while waiting:
                 server = waiting[0]
                 try:
