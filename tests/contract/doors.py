@@ -1,6 +1,5 @@
 """One cluster with a program at each door, and an owner who changes it from another process."""
 
-import subprocess
 import sys
 import time
 from collections.abc import Iterator
@@ -13,13 +12,13 @@ from cli.command import clean_environment
 from conftest import PASSWORDS
 from pkcs11.cryptoki import Program
 from server.door import listening
-from short_lived import QUICK_START
+from server.shell import Refused, Shell, shell
 
 from bridge.cluster import Cluster, members
 from bridge.engine import HsmError, ReturnCode, Role, Session
-from bridge.engine.parameters import Iv, encode
+from bridge.engine.parameters import encode
 from bridge.engine.quorum import Approval, Service
-from bridge.jvm import find_jdk, jar_path
+from bridge.jvm import find_jdk
 from bridge.pkcs11 import build
 
 C_DOORS = ("C, buffer at once", "C, length first")
@@ -32,36 +31,37 @@ _COMMAND = (
 
 
 class Java:
-    """A proxy for java/Uses.java, with the methods of a session."""
+    """The Java client, with the methods of a session."""
 
-    def __init__(self, process: subprocess.Popen[str]) -> None:
-        self._process = process
+    def __init__(self, client: Shell) -> None:
+        self._client = client
 
-    def _call(self, *words: object) -> bytes:
-        assert self._process.stdin is not None
-        assert self._process.stdout is not None
-        plain = [encode(word) if isinstance(word, Iv) else word for word in words]
-        line = ",".join(word.hex() if isinstance(word, bytes) else str(word) for word in plain)
-        print(line, file=self._process.stdin, flush=True)
-        code, result = self._process.stdout.readline().split(",")
-        if int(code):
-            raise HsmError(ReturnCode(int(code)), "Java got a refusal.")
-        return bytes.fromhex(result)
+    def _call(self, *command: object) -> Any:
+        try:
+            return self._client.call(*command)
+        except Refused as refusal:
+            raise HsmError(ReturnCode(refusal.code), refusal.message) from None
 
     def __getattr__(self, method: str) -> Any:
-        return lambda *arguments: self._call(method, *arguments)
+        return lambda key, mechanism, data, iv: self._call(method, key, mechanism, encode(iv), data)
 
     def login(self, _role: Role, name: str, password: bytes) -> None:
         self._call("login", name, password)
 
+    def logout(self) -> None:
+        self._call("logout")
+
     def generate_token(self, service: Service, key: int) -> bytes:
-        return self._call("token", service.value, key)
+        return self._call("generateToken", service.value, key)
+
+    def verify(self, key: int, mechanism: int, data: bytes, signature: bytes) -> None:
+        self._call("verify", key, mechanism, None, data, signature)
 
     def sign(self, key: int, mechanism: int, data: bytes, approval: Approval | None = None) -> bytes:
         if approval is None:
-            return self._call("sign", key, mechanism, data)
-        signatures = [word for each in approval.signatures for word in (each.username, each.signature)]
-        return self._call("signApproved", key, mechanism, data, approval.approval_data, *signatures)
+            return self._call("sign", key, mechanism, None, data)
+        signatures = [(each.username, "", each.signature) for each in approval.signatures]
+        return self._call("signApproved", key, mechanism, None, data, approval.approval_data, signatures)
 
 
 class Doors:
@@ -111,20 +111,18 @@ def open_doors(pristine: Path, classes: Path) -> Iterator[Doors]:
         home, client = tls.daemon.home, tls.client("tests")
         environment = clean_environment(home, {"HSMBRIDGE_AUTOSTART": "false"})
 
-        def java(*command: str | Path) -> Java:
-            pipe = subprocess.PIPE
-            return Java(
-                stack.enter_context(subprocess.Popen(command, stdin=pipe, stdout=pipe, env=environment, text=True))
-            )
+        def java(where: Path | dict[str, object], *command: object) -> Java:
+            client = stack.enter_context(shell(command, classes, environment=environment))
+            client.open(where)
+            return Java(client)
 
         def close_later(opened: Any) -> Any:
             return stack.enter_context(closing(opened))
 
-        arguments = (*QUICK_START, "-cp", f"{jar_path()}:{classes}", "io.hsmbridge.socket.Uses")
         programs = {
             "in process": close_later(Cluster(home)).open_session(),
-            "hosted Java": java(sys.executable, "-c", _COMMAND, "java", *arguments),
-            "Java": java(find_jdk() / "bin" / "java", *arguments, tls.daemon.socket),
+            "hosted Java": java({}, sys.executable, "-c", _COMMAND, "java"),
+            "Java": java(tls.daemon.socket, find_jdk() / "bin" / "java"),
             "TLS": close_later(tls.session(client)),
         }
         with pytest.MonkeyPatch.context() as patch:

@@ -4,13 +4,13 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
-from pathlib import Path
 from typing import Any, NamedTuple
 
 import pytest
 from conftest import PASSWORDS
 from engine.approvers import approval, register
 from engine.keys import P256, new_aes, new_pair, refused
+from server.shell import SOURCES
 from short_lived import compile_java_once
 
 from bridge.cli.fault import fault, parse_fault_options
@@ -39,7 +39,7 @@ def doors(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFacto
     with closing(Cluster(home)) as cluster:
         for _ in range(request.param - 1):
             members.add(cluster)
-    with open_doors(home, compile_java_once(Path(__file__).parent / "java", tmp_path_factory)) as doors:
+    with open_doors(home, compile_java_once(SOURCES, tmp_path_factory)) as doors:
         doors.admin.create_user(*BOB, PASSWORD)
         doors.admin.create_user(Role.CRYPTO_USER, "carol", ANOTHER)
         assert not doors.log_in()

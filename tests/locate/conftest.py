@@ -1,10 +1,8 @@
 """Plain JVMs that run ``java/Probe.java``."""
 
 import base64
-import shutil
 import subprocess
 import sys
-import tempfile
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
@@ -14,6 +12,7 @@ import pytest
 from aws.place import Place, served_cluster
 from cli.command import ALICE, clean_environment, run
 from jdk_choice import jdks
+from server import daemon
 from short_lived import QUICK_START, compile_java_once
 
 from bridge.jvm import jar_path
@@ -80,13 +79,11 @@ def probe_classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
 @contextmanager
 def short_copy(home: Path) -> Iterator[Path]:
     """Copy a home to a path that is short enough for a socket; at the end, stop its daemon and remove it."""
-    folder = Path(tempfile.mkdtemp(prefix="hb", dir="/tmp"))
-    shutil.copytree(home, folder / "h")
-    try:
-        yield folder / "h"
-    finally:
-        run(folder / "h", {}, "serve", "--stop")
-        shutil.rmtree(folder)
+    with daemon.short_home(home) as copy:
+        try:
+            yield copy
+        finally:
+            run(copy, {}, "serve", "--stop")
 
 
 @pytest.fixture

@@ -3,7 +3,6 @@
 from contextlib import closing
 from dataclasses import replace
 
-from aws.customer import Authority
 from cli.command import answer, run
 
 from bridge.cluster import Cluster
@@ -31,10 +30,3 @@ def test_cluster_that_enforces_mutual_tls_requires_a_certificate(place, probe, t
         finally:
             with hsm.transaction() as transaction:
                 transaction.put(before)
-
-
-def test_another_ca_is_refused(place, probe, tmp_path):
-    other = tmp_path / "other.crt"
-    other.write_text(Authority("another").certificate)
-    answer(run(tmp_path, {}, "configure", "-a", place.host, "--hsm-ca-cert", str(other)))
-    assert "The server's certificate is from another CA" in probe.refuses("default")

@@ -39,16 +39,7 @@ def test_file_from_the_aws_user_guide_is_read(probe, tmp_path):
 
 
 def test_file_that_configure_writes_is_read(probe, tmp_path):
-    options = [
-        "-a",
-        "h1:5",
-        "::1",
-        "--enable-key-availability-check",
-        "--default-retry-mode",
-        "off",
-        "--cluster-id",
-        "c-1",
-    ]
+    options = ["-a", "h1:5", "::1", "--enable-key-availability-check", "--default-retry-mode=off", "--cluster-id=c-1"]
     for option in ("hsm-ca-cert", "server-client-cert-file", "server-client-key-file", *HSM_TLS):
         (tmp_path / option).touch()
         options += [f"--{option}", tmp_path / option]

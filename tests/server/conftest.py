@@ -35,7 +35,7 @@ def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
 @pytest.fixture(scope="package")
 def client(classes: Path) -> Iterator[Shell]:
     """A JVM with little memory for all tests; each opens an engine of its own in it."""
-    with shell(find_jdk() / "bin" / "java", classes, "-Xmx48m", "-XX:MaxDirectMemorySize=48m") as one:
+    with shell([find_jdk() / "bin" / "java"], classes, "-Xmx48m", "-XX:MaxDirectMemorySize=48m") as one:
         yield one
 
 

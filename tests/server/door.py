@@ -85,13 +85,7 @@ def make_certificate(
     by = x509.load_pem_x509_certificate(issuer[0].read_bytes()).subject if issuer else name
     by_key = load_pem_private_key(issuer[1].read_bytes(), None) if issuer else key
     builder = (
-        x509.CertificateBuilder()
-        .subject_name(name)
-        .issuer_name(by)
-        .public_key(key.public_key())
-        .serial_number(x509.random_serial_number())
-        .not_valid_before(NOW + days[0] * DAY)
-        .not_valid_after(NOW + days[1] * DAY)
+        x509.CertificateBuilder(by, name, key.public_key(), x509.random_serial_number(), *(NOW + n * DAY for n in days))
         .add_extension(x509.BasicConstraints(ca=issuer is None, path_length=None), critical=True)
         .add_extension(x509.ExtendedKeyUsage([usage]), critical=False)
         .add_extension(x509.SubjectKeyIdentifier.from_public_key(key.public_key()), critical=False)

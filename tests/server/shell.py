@@ -85,7 +85,7 @@ class Shell:
         return caught.value.message
 
     def open(self, where: Path | Mapping[str, object], **options: object) -> None:
-        """Open the engine of this JVM."""
+        """Open the engine of this JVM; an empty ``where`` means the Python process that hosts it."""
         self.call("open", {"socket": str(where)} if isinstance(where, Path) else where, options)
 
     def _read(self) -> None:
@@ -98,10 +98,12 @@ class Shell:
 
 
 @contextmanager
-def shell(java: Path, classes: Path, *options: str, environment: Mapping[str, str] | None = None) -> Iterator[Shell]:
-    """Start a JVM, which must exit cleanly afterwards."""
+def shell(
+    java: Sequence[object], classes: Path, *options: str, environment: Mapping[str, str] | None = None
+) -> Iterator[Shell]:
+    """Start a JVM with the command ``java``; it must exit cleanly afterwards."""
     paths = os.pathsep.join([str(jar_path()), str(classes)])
-    command = [str(java), *QUICK_START, *options, "-cp", paths, "io.hsmbridge.socket.Shell"]
+    command = [*map(str, java), *QUICK_START, *options, "-cp", paths, "io.hsmbridge.socket.Shell"]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, env=environment) as process:
         try:
             yield Shell(process)

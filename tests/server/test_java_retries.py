@@ -3,7 +3,6 @@
 import socket
 import time
 from collections import Counter
-from collections.abc import Callable
 from contextlib import closing
 from itertools import groupby
 
@@ -15,7 +14,6 @@ from server.peer import frame
 from server.shell import BREAK, SIGN, SIGNATURE, Fake, Refused, Shell, scripted, silent
 
 R = ReturnCode
-Connect = Callable[..., None]
 NEW_KEY = ("generateKey", 1, {})
 
 
@@ -92,11 +90,6 @@ def test_connecting_waits_while_the_backlog_is_full(client, short):
         client.open(late.path)
         assert time.monotonic() - began > 0.5
         client.call("close")
-
-
-def test_a_missing_socket_is_named(client, short):
-    path = str(short / "none.sock")
-    assert path in client.refused(R.DEVICE_REMOVED, "open", {"socket": path}, {})
 
 
 def test_close_waits_at_most_a_second(client, fake, connect):

@@ -16,7 +16,6 @@ from server.peer import frame, with_length
 from server.shell import BREAK, SIGN, SIGNATURE, Fake, Shell, scripted, silent
 
 R = ReturnCode
-Connect = Callable[..., None]
 
 
 def lose_session(client: Shell, fake: Fake, refusals: dict[bytes, int]) -> list[bytes]:

@@ -69,7 +69,7 @@ def test_session_keys_outlive_a_silent_connection(client, daemon):
 
 def test_virtual_threads_survive_a_killed_daemon(classes, daemon):
     assert release(jdks()[-1]) >= 21
-    with shell(jdks()[-1] / "bin" / "java", classes, "-Dvirtual=true") as client, ThreadPoolExecutor(8) as pool:
+    with shell([jdks()[-1] / "bin" / "java"], classes, "-Dvirtual=true") as client, ThreadPoolExecutor(8) as pool:
         log_in(client, daemon.socket)
         token_key, session_key = Signer(client, TOKEN=True), Signer(client)
         outcomes, done = [], threading.Event()
@@ -125,7 +125,7 @@ def test_tls_works_with_this_provider_first(jdk, classes, door, files):
     cluster["servers"] = [{"hostname": door.address[0], "port": door.address[1], "enable": True}]
     (config := files / "config.json").write_text(json.dumps({"clusters": [{"type": "hsm1", "cluster": cluster}]}))
     environment = clean_environment(files, {**ALICE, "HSMBRIDGE_CONFIG": str(config)})
-    with shell(jdk / "bin" / "java", classes, environment=environment) as client:
+    with shell([jdk / "bin" / "java"], classes, environment=environment) as client:
         assert client.call("insert") == 1
         assert len(client.call("hosted", 16)) == 16
         door.daemon.kill_server()

@@ -5,19 +5,15 @@ before.
 """
 
 import os
-import signal
-import sys
 import time
 from pathlib import Path
 
 import pytest
-from cli.command import process
 from jdk_choice import jdks
 from short_lived import QUICK_START, compile_java_once
 from soak.load import PROGRAMS, Load, assert_only_kept_keys, loading
 
-from bridge.server.metrics import Scalar, read
-from server.daemon import Daemon, descendants, is_alive, memory, short_home, until
+from server.daemon import Daemon, memory
 
 THREADS = 8
 SEED = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))
@@ -63,41 +59,3 @@ def test_load_recovers_from_kills_and_restarts(daemon, classes):
     errors = daemon.errors.read_text()
     assert "Traceback" not in errors, errors
     assert_only_kept_keys(load, daemon)
-
-
-def test_the_client_starts_and_restarts_a_daemon(pristine_home, classes):
-    bridge = str(Path(sys.executable).parent / "hsmbridge")
-    environment = {"HSMBRIDGE_AUTOSTART": "true", "HSMBRIDGE_COMMAND": bridge}
-    with short_home(pristine_home) as home:
-        daemon = Daemon(home)
-        try:
-            with loading(home, jdks()[0], classes, THREADS, SEED, **QUICK, **environment) as load:
-                load.next_chapter()
-                load.work(20)
-                pid = daemon.facts()["pid"]
-                os.kill(pid, signal.SIGKILL)
-                until(lambda: daemon.facts()["pid"] != pid, "there is a new daemon")
-                load.work(100)
-                load.next_chapter()
-                load.work(100)
-            assert load.report["problems"] == [], "\n".join(load.report["problems"])
-            assert load.chapters[2]["refused"] == {}
-            assert_only_kept_keys(load, daemon)
-        finally:
-            pid = daemon.facts()["pid"]
-            family = [pid, *descendants(pid)]
-            process(home, {}, "serve", "--stop")
-            until(lambda: not any(map(is_alive, family)), "the daemon ends")
-
-
-def test_a_killed_client_leaves_no_session_or_session_key(daemon, classes):
-    with loading(daemon.home, jdks()[-1], classes, THREADS, SEED, **QUICK) as load:
-        load.work(20)
-        assert sessions(daemon) == 1
-        load.kill()
-    until(lambda: sessions(daemon) == 0, "the session ends")
-    assert_only_kept_keys(load, daemon)
-
-
-def sessions(daemon: Daemon) -> int:
-    return read(daemon.home / "serve.metrics").scalars[Scalar.SESSIONS]

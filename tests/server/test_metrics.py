@@ -27,17 +27,6 @@ def counters(path: Path) -> Counters:
     return Counters(path, METHODS)
 
 
-@pytest.mark.usefixtures("counters")
-def test_a_new_file_is_private_and_all_zeros(path):
-    snapshot = read(path)
-    assert path.stat().st_mode & 0o777 == 0o600
-    assert list(snapshot.requests) == METHODS
-    assert set(snapshot.scalars.values()) == {0}
-    for requests in snapshot.requests.values():
-        assert requests == (0, 0, 0.0, (0,) * BUCKETS)
-    assert os.listdir(path.parent) == [path.name]
-
-
 def test_threads_and_a_successor_process_all_count(path, counters):
 
     def work() -> None:

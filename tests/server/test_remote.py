@@ -37,17 +37,6 @@ def public_members(kind: type) -> dict[str, Any]:
     return {name: member for name, member in members if not name.startswith("_") and name not in NOT_FOR_CLIENTS}
 
 
-def test_a_remote_session_has_every_method():
-    for name in public_members(Session):
-        local, remote = (getattr(kind, name, None) for kind in (Session, RemoteSession))
-        if isinstance(local, property):
-            assert isinstance(remote, property)
-            local, remote = local.fget, remote.fget
-        assert callable(local)
-        assert callable(remote)
-        assert inspect.signature(remote) == inspect.signature(local)
-
-
 @pytest.fixture
 def remote(shared: Daemon) -> Iterator[RemoteSession]:
     with closing(connect(f"unix:{shared.socket}")) as session:

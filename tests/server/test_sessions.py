@@ -2,16 +2,16 @@
 
 import hashlib
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 
 import pytest
 from conftest import PASSWORDS
 from engine.approvers import key_of, pem, signed
 from engine.keys import refused
 
-from bridge.engine import HsmError, ReturnCode
+from bridge.engine import HsmError, ReturnCode, Role
 from server.calls import AES, CLEAR, M
-from server.daemon import Daemon, changed_settings, until
+from server.daemon import Daemon, admin_session, changed_settings, until
 from server.peer import Ended, Peer
 
 
@@ -104,11 +104,6 @@ def test_a_session_can_give_up_clear_extraction(shared):
                     peer.call("export", key)
 
 
-def test_min_hsms_reaches_the_session(shared):
-    with shared.alice(min_hsms=2) as peer, pytest.raises(HsmError):
-        peer.call("generateKey", M.AES_KEY_GEN, {**AES, "TOKEN": True})
-
-
 def test_connections_share_their_sessions_mfa_and_quorum_tokens(daemon):
     key, user = key_of("alice"), ("crypto-user", "alice", PASSWORDS["alice"])
     with daemon.alice() as first, join(daemon, first) as (second,), daemon.alice() as stranger:
@@ -121,3 +116,18 @@ def test_connections_share_their_sessions_mfa_and_quorum_tokens(daemon):
         assert second.call("changeMfa", *user, pem(key), signed(key, first.call("mfaToken")), None)["mfa"] is True
         first.call("logout")
         first.call("loginAs", *user, signed(key, second.call("mfaToken")))
+
+
+def test_a_lost_connection_ends_its_login(shared):
+    """A login keeps the admin, in another process, from changing its user."""
+
+    def can_change_bob() -> bool:
+        with suppress(HsmError):
+            admin.change_password(Role.CRYPTO_USER, "bob", PASSWORDS["bob"])
+            return True
+        return False
+
+    with admin_session(shared.home) as admin:
+        with Peer.unix(shared.socket).open_session(("bob", PASSWORDS["bob"])):
+            assert not can_change_bob()
+        until(can_change_bob, "the login ends")

@@ -6,6 +6,7 @@ import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.MessageReader;
 import io.hsmbridge.engine.MessageWriter;
 import io.hsmbridge.engine.Method;
+import io.hsmbridge.hosted.InProcess;
 import io.hsmbridge.quorum.Approval;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -99,7 +100,9 @@ public final class Shell {
   private Object run(String method, MessageReader in) throws Exception {
     switch (method) {
       case "open":
-        engine = SocketEngine.open(endpoint(in.template()), options(in.template()));
+        Map<String, Object> where = in.template();
+        engine = where.isEmpty()
+            ? InProcess.find().open(null, Map.of()) : SocketEngine.open(endpoint(where), options(in.template()));
         return null;
       case "interrupted":
         Thread.currentThread().interrupt();
