@@ -14,10 +14,6 @@ def run_program(runner: Runner, classes: Path, *arguments: str) -> str:
     return run.stdout
 
 
-def test_program_can_put_its_provider_first(runner, classes):
-    assert run_program(runner, classes, "OwnProvider", "insert") == "1\nCloudHSM\n"
-
-
 def test_java_security_file_can_name_the_provider(runner, classes, tmp_path):
     line = "security.provider.13=com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider\n"
     (tmp_path / "extra").write_text(line)

@@ -58,16 +58,10 @@ def _certificate(
     is_authority: bool,
     addresses: Sequence[str] = (),
 ) -> x509.Certificate:
-    builder = (
-        x509.CertificateBuilder()
-        .subject_name(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)]))
-        .issuer_name(x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, "CA")]))
-        .public_key(key)
-        .serial_number(x509.random_serial_number())
-        .not_valid_before(_NOW - datetime.timedelta(days=1))
-        .not_valid_after(_NOW + datetime.timedelta(days=365))
-        .add_extension(x509.BasicConstraints(ca=is_authority, path_length=None), critical=True)
-    )
+    names = (x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, each)]) for each in ("CA", name))
+    validity = (_NOW + datetime.timedelta(days) for days in (-1, 365))
+    builder = x509.CertificateBuilder(*names, key, x509.random_serial_number(), *validity)
+    builder = builder.add_extension(x509.BasicConstraints(ca=is_authority, path_length=None), critical=True)
     if addresses:
         names = [x509.IPAddress(ip_address(address)) for address in addresses]
         builder = builder.add_extension(x509.SubjectAlternativeName(names), critical=False)

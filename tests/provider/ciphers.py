@@ -27,7 +27,6 @@ RSA_AES_WRAP = [f"RSAAESWrap/ECB/OAEPWith{name}ANDMGF1Padding" for name in HASHE
 RSA = ["RSA/ECB/NoPadding", "RSA/ECB/PKCS1Padding", "RSA/ECB/OAEPPadding", *OAEP]
 AES_WRAP = [f"AESWrap/ECB/{padding}" for padding in ("NoPadding", "PKCS5Padding", "ZeroPadding")]
 GCM = "AES/GCM/NoPadding"
-TRANSFORMATIONS = [*BLOCKS, GCM, *AES_WRAP, *RSA, "RSAAESWrap/ECB/OAEPPadding", *RSA_AES_WRAP]
 BLOCK_SIZE = "javax.crypto.IllegalBlockSizeException"
 BAD_PADDING = "javax.crypto.BadPaddingException"
 BAD_TAG = "javax.crypto.AEADBadTagException"

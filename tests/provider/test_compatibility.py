@@ -163,12 +163,12 @@ def members(loaded: Any) -> set[str]:
     found = {str(field.getName()) for field in loaded.getDeclaredFields() if is_public(field)}
     for constructor in loaded.getDeclaredConstructors():
         if is_public(constructor):
-            found.add(f"{simple}({parameters(constructor)})")
+            found.add(f"{simple}{describe(constructor)}")
     # Programs have no engine to call the last one with.
     hidden = {"equals", "hashCode", "toString", "derivation", *(("values", "valueOf") if loaded.isEnum() else ())}
     for method in loaded.getMethods():
         if is_ours(method.getDeclaringClass()) and not method.isSynthetic() and str(method.getName()) not in hidden:
-            found.add(f"{method.getName()}({parameters(method)})")
+            found.add(f"{method.getName()}{describe(method)}")
     return found
 
 
@@ -176,8 +176,11 @@ def is_ours(loaded: Any) -> bool:
     return str(loaded.getName()).startswith(("com.amazonaws.", "io.hsmbridge."))
 
 
-def parameters(member: Any) -> str:
-    return ", ".join(str(kind.getSimpleName()) for kind in member.getParameterTypes())
+def describe(member: Any) -> str:
+    """Return the parameters and the exceptions, which programs must catch."""
+    given, thrown = member.getParameterTypes(), member.getExceptionTypes()
+    parameters, exceptions = (", ".join(str(kind.getSimpleName()) for kind in kinds) for kinds in (given, thrown))
+    return f"({parameters}) throws {exceptions}".removesuffix(" throws ")
 
 
 def test_notes_name_public_classes():

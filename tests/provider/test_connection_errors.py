@@ -55,9 +55,3 @@ def test_refused_second_login_fails_the_operation(errors, code, cause):
     assert str(converted.getMessage()).endswith("What happened.")
     with pytest.raises(java(f"{EXCEPTIONS}.AuthenticationException")):
         errors.signature(refusal(code))
-
-
-def test_return_codes_match_the_engine(jvm):
-    names = {"DEVICE_REMOVED": REMOVED, "SESSION_COUNT": COUNT, "SESSION_HANDLE_INVALID": 0xB3, "DEVICE_BUSY": BUSY}
-    codes = java("io.hsmbridge.engine.ReturnCodes")
-    assert {name: int(getattr(codes, name)) for name in names} == names

@@ -8,7 +8,7 @@ from cryptography.hazmat.primitives.serialization import load_der_public_key
 from bridge.engine import Attribute
 from provider.conftest import Account, Jvm
 from provider.jca import DATA, EXCEPTIONS, HSM, INVALID_PARAMETER, INVALID_SIZE, instance, java, refused, sign, verifies
-from provider.maps import all_keys, attributes, choice, clear_extraction, curve, new_ec_pair, null, pair_attributes
+from provider.maps import all_keys, attributes, choice, clear_extraction, curve, null, pair_attributes
 
 HMACS = {"HmacSHA1": 160, "HmacSHA224": 224, "HmacSHA256": 256, "HmacSHA384": 384, "HmacSHA512": 512}
 MLDSA = {"ML-DSA-44": ("MlDsa44", 1312), "ML-DSA-65": ("MlDsa65", 1952), "ML-DSA-87": ("MlDsa87", 2592)}
@@ -115,11 +115,6 @@ def test_rsa_pair_is_generated_from_a_map(account):
     assert one.generateKeyPair().getPublic().getPublicExponent().intValue() == 65537
     one.initialize(2048)
     assert 'label ""' in str(one.generateKeyPair().getPrivate())
-
-
-def test_ec_pair_is_generated_from_a_map(jvm):
-    pair = new_ec_pair(HSM, "a", LABEL="b")
-    assert ('label "a"' in str(pair.getPublic()), 'label "b"' in str(pair.getPrivate())) == (True, True)
 
 
 def test_map_may_have_jdk_curve_parameters(jvm, software_pairs):

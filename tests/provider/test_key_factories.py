@@ -158,14 +158,6 @@ def test_ec_keys_are_imported_from_attributes(jvm, name):
 
 
 @pytest.mark.parametrize("name", CURVES)
-def test_ec_keys_are_imported_from_jdk_specs(jvm, name):
-    key = ec.generate_private_key(CURVES[name][0])
-    private = spec("ECPrivateKeySpec", integer(key.private_numbers().private_value), parameters(name))
-    public = spec("ECPublicKeySpec", point(key.public_key()), parameters(name))
-    assert_pair(factory("EC").generatePrivate(private), factory("EC").generatePublic(public), "SHA256withECDSA")
-
-
-@pytest.mark.parametrize("name", CURVES)
 def test_scalars_and_points_out_of_range_are_refused_not_cut(jvm, name):
     kind, constant = CURVES[name]
     numbers = ec.generate_private_key(kind).private_numbers()

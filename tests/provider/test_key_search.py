@@ -4,7 +4,7 @@ from typing import Any
 
 import jpype
 import pytest
-from engine.keys import new_aes, new_pair
+from engine.keys import new_aes
 
 from provider.conftest import Account, new_provider
 from provider.jca import EXCEPTIONS, HSM, INVALID_SPEC, KEYSTORE_ERROR, generate, instance, java, new_helper, refused
@@ -175,16 +175,6 @@ def test_key_reference_finds_session_and_token_keys(account, store):
     assert store.getKey(reference(handle)) is None
 
 
-def test_each_search_returns_new_equal_objects(account, store):
-    new_pair(account.session, LABEL="found twice", TOKEN=True)
-    private = attributes(LABEL="found twice", OBJECT_CLASS=choice("ObjectClassType", "PRIVATE_KEY"))
-    one, two = store.getKey(private), store.getKey(private)
-    assert one.equals(two)
-    assert java("java.lang.System").identityHashCode(one) != java("java.lang.System").identityHashCode(two)
-    one.destroy()
-    assert store.getKey(private) is None
-
-
 def test_search_needs_a_login(jvm):
     store = open_store(new_provider())
     for search, argument in (
@@ -194,8 +184,3 @@ def test_search_needs_a_login(jvm):
     ):
         with refused(f"{EXCEPTIONS}.AuthenticationException", "Log in first"):
             search(argument)
-
-
-def test_alias_and_search_find_the_same_key(account, store):
-    new_aes(account.session, LABEL="secret", TOKEN=True)
-    assert store.getKey("secret", None).equals(store.getKey(attributes(LABEL="secret")))

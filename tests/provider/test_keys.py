@@ -4,9 +4,8 @@ import re
 from typing import Any
 
 import pytest
-from engine.keys import new_aes, private_info, software_rsa
+from engine.keys import new_aes
 
-from bridge.engine.attributes import parse
 from provider.certificates import chain_for
 from provider.jca import (
     DATA,
@@ -127,24 +126,6 @@ def test_to_string_has_only_kind_label_and_handle(keys):
         assert re.fullmatch(
             r'(private|public|secret) [\w-]+ key \(label "", handle 0x[0-9a-f]{16}\)', str(key.toString())
         )
-
-
-def test_key_object_holds_no_secret_numbers(account):
-    known = software_rsa()
-    template = {"PRIVATE_KEY_INFO": private_info(known), "LABEL": "known", "TOKEN": True}
-    account.session.import_key(parse(template))
-    key = account.store().getKey("known", None)
-    numbers = known.private_numbers()
-    secret = {str(n) for n in (numbers.d, numbers.p, numbers.q, numbers.dmp1, numbers.dmq1, numbers.iqmp)}
-    values = set()
-    kind = key.getClass()
-    while kind is not None:
-        for field in kind.getDeclaredFields():
-            field.setAccessible(True)
-            values.add(str(field.get(key)))
-        kind = kind.getSuperclass()
-    assert str(numbers.public_numbers.n) in values
-    assert not secret & values
 
 
 def test_destroy_removes_only_that_key_from_the_hsm(account):

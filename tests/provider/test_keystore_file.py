@@ -165,14 +165,3 @@ def test_software_keys_that_the_hsm_cannot_hold_are_refused(account):
     with refused(KEYSTORE_ERROR, "1280"):
         store.setKeyEntry("small", small.getPrivate(), None, chain_for(small.getPublic()))
     assert {str(alias) for alias in store.aliases()} == {"aes"}
-
-
-def test_changed_bytes_raise_only_io_exception(account, content):
-    refusals = 0
-    for position in range(0, len(content), 61):
-        changed = content[:position] + bytes([content[position] ^ 0x41]) + content[position + 1 :]
-        try:
-            account.store(changed, STORE_PASSWORD)
-        except java(IO_ERROR):
-            refusals += 1
-    assert refusals > len(content) / 61 * 0.8

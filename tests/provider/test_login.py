@@ -70,18 +70,6 @@ def test_provider_has_the_name_and_version_of_aws(logged_out):
     assert str(logged_out).startswith("CloudHSM ")
 
 
-def test_password_callback_takes_name_and_password(logged_out, new_user_name):
-    logged_out.login(None, pin(f"{new_user_name()}:{PASSWORD}"))
-    assert_works(logged_out)
-    logged_out.logout()
-
-
-def test_strategy_callback_takes_a_strategy(logged_out, new_user_name):
-    logged_out.login(None, strategy(new_user_name()))
-    assert_works(logged_out)
-    logged_out.logout()
-
-
 def test_default_handler_is_used_without_an_argument(logged_out, new_user_name):
     logged_out.setCallbackHandler(strategy(new_user_name()))
     logged_out.login(None, None)

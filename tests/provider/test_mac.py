@@ -53,16 +53,7 @@ def expected(algorithm: str, key: bytes, data: bytes) -> bytes:
 @pytest.fixture(scope="module")
 def keys(jvm: Jvm) -> dict[str, Any]:
     """Keys of the HSM with the value KEY, by the name of their algorithm."""
-    return {
-        name: secret_key(HSM, KEY, name)
-        for name in ("AES", "GenericSecret", *(name for name in LENGTHS if "Hmac" in name))
-    }
-
-
-@pytest.mark.parametrize("algorithm", ["HmacSHA1", "HmacSHA384"])
-def test_hmac_accepts_hmac_generic_and_aes_keys(keys, algorithm):
-    for name in (algorithm, "GenericSecret", "AES", "HmacSHA512"):
-        assert bytes(mac(algorithm, keys[name]).doFinal(DATA)) == expected(algorithm, KEY, DATA)
+    return {name: secret_key(HSM, KEY, name) for name in ("AES", "GenericSecret", "HmacSHA1")}
 
 
 def test_endless_message_is_refused_before_it_fills_the_memory(keys):
@@ -99,7 +90,7 @@ def test_data_may_come_in_any_form(keys, algorithm):
 
 @pytest.mark.parametrize("algorithm", LENGTHS)
 def test_mac_has_its_length_and_value(keys, algorithm):
-    one = mac(algorithm, keys["AES"])
+    one = mac(algorithm, keys["HmacSHA1" if "Hmac" in algorithm else "AES"])
     assert (one.getMacLength(), bytes(one.doFinal(DATA))) == (LENGTHS[algorithm], expected(algorithm, KEY, DATA))
 
 

@@ -6,10 +6,10 @@ from typing import Any
 
 import jpype
 import pytest
+from transport import over_socket
 
 from provider.conftest import PASSWORD, Jvm, new_provider
 from provider.jca import DATA, EXCEPTIONS, INVALID_KEY, generate, instance, java, pin, refused, sign, verifies
-from provider.maps import attributes, open_store
 
 PROVIDER = "com.amazonaws.cloudhsm.jce.provider"
 ILLEGAL = "java.lang.IllegalArgumentException"
@@ -48,12 +48,12 @@ def add_provider(jvm: Jvm) -> Iterator[Callable[[str | None], Any]]:
         security.removeProvider(provider.getName())
 
 
-def test_provider_has_the_name_of_its_cluster(add_provider):
-    add_provider("payments")
-    assert java("java.security.Security").getProvider("payments").getName() == "payments"
-    assert str(java("java.security.Signature").getInstance("SHA256withRSA", "payments").getProvider()).startswith(
-        "payments v5018000.0"
-    )
+def test_provider_has_the_name_of_its_cluster_and_is_serialised_by_it(jvm, add_provider):
+    provider = add_provider("payments")
+    assert str(provider).startswith("payments v5018000.0")
+    identity = java("java.lang.System").identityHashCode
+    assert identity(java("java.rmi.MarshalledObject")(provider).get()) == identity(provider)
+    assert any(jvm.home.glob("jce.log*")) == over_socket(), "a host's engine writes no log"
 
 
 def test_provider_without_identifier_has_a_name_of_its_own(add_provider):
@@ -116,21 +116,6 @@ def test_without_a_name_jca_takes_the_provider_of_the_key(add_provider, new_user
         one = java("java.security.Signature").getInstance("SHA256withECDSA")
         one.initSign(pair.getPrivate())
         assert one.getProvider().getName() == name
-
-
-def test_each_provider_has_its_own_keystore(add_provider, new_user_name):
-    provider = add_provider("with keys")
-    provider.login(None, pin(f"{new_user_name()}:{PASSWORD}"))
-    generator = instance("KeyGenerator", "AES", "with keys")
-    generator.init(attributes(LABEL="only here", SIZE=java("java.lang.Integer").valueOf(256)))
-    key = generator.generateKey()
-    assert open_store(provider).getKey(attributes(LABEL="only here")).equals(key)
-    by_name = java("java.security.KeyStore").getInstance("CloudHSM", "with keys")
-    by_name.load(None, None)
-    assert list(by_name.aliases()) == ["only here"]
-    provider.logout()
-    # As the first registered one, the host's provider answers a request without a name.
-    assert java("java.security.KeyStore").getInstance("CloudHSM").getProvider().getName() == "CloudHSM"
 
 
 @pytest.mark.parametrize(

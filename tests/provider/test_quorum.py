@@ -2,10 +2,12 @@
 
 import base64
 import json
+import subprocess
 import threading
 import time
 from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import closing
 from dataclasses import dataclass
 from hashlib import sha256
 from pathlib import Path
@@ -13,6 +15,8 @@ from typing import Any
 
 import jpype
 import pytest
+from cli.approving import write_keys
+from conftest import log_in
 from engine.approvers import approvers, key_of, signed
 from engine.keys import P256
 
@@ -60,6 +64,11 @@ class QuorumKey:
         """Set the handler of the account's provider."""
         proxy = None if handler is None else jpype.JProxy(f"{QUORUM}.ApprovalHandler", dict={"approve": handler})
         java(f"{QUORUM}.QuorumApprovals").setHandler(self.account.provider, proxy)
+
+    def use_file(self, file: Path) -> None:
+        """Wait for approvals in a token file."""
+        handler = java(f"{QUORUM}.TokenFileHandler")(java("java.nio.file.Path").of(str(file)))
+        java(f"{QUORUM}.QuorumApprovals").setHandler(self.account.provider, handler)
 
     def sign(self) -> bytes:
         """Sign DATA."""
@@ -118,7 +127,7 @@ def test_handler_supplies_the_approvals(quorum_key):
 
 
 def test_signing_without_a_handler_is_refused_with_the_remedy(quorum_key):
-    texts = ("Quorum approval is required for this operation", "QuorumApprovals", "hsmbridge.approval.file")
+    texts = ("Quorum approval is required for this operation", "QuorumApprovals", "-J-Dhsmbridge.approval.file=")
     with refused(SIGNATURE_ERROR, *texts) as caught:
         quorum_key.sign()
     assert isinstance(caught.value.getCause(), api_exception("KeyUsageException"))
@@ -262,10 +271,18 @@ def await_token(file: Path, last: str = "") -> dict[str, Any]:
     return token
 
 
+def await_output(capfd: pytest.CaptureFixture[str], end: str, signing: Future[bytes]) -> str:
+    """Return the standard error of a waiting signature, once it has a text."""
+    printed = ""
+    while end not in (printed := printed + capfd.readouterr().err):
+        assert not signing.done()
+        time.sleep(0.05)
+    return printed
+
+
 def test_approval_file_may_have_any_usual_encoding(quorum_key, tmp_path, capfd):
     file = tmp_path / "approval.json"
-    handler = java(f"{QUORUM}.TokenFileHandler")(java("java.nio.file.Path").of(str(file)))
-    java(f"{QUORUM}.QuorumApprovals").setHandler(quorum_key.account.provider, handler)
+    quorum_key.use_file(file)
     token: dict[str, Any] = {"token": ""}
     with ThreadPoolExecutor(1) as pool:
         for form in ("utf-8-sig", "utf-16", "wrapped Base64"):
@@ -281,15 +298,45 @@ def test_approval_file_may_have_any_usual_encoding(quorum_key, tmp_path, capfd):
         signing = pool.submit(quorum_key.sign)
         unsigned = await_token(file, token["token"])
         file.write_bytes(encode_token({**unsigned, "signatures": [{"username": NAMES[0], "signature": "?"}]}, "utf-8"))
-        printed = ""
-        while "still waiting" not in printed:
-            assert not signing.done()
-            printed += capfd.readouterr().err
-            time.sleep(0.05)
-        assert f'{file}, line 10: "signature" is not Base64.' in printed
+        assert f'{file}, line 10: "signature" is not Base64.' in await_output(capfd, "is not Base64.", signing)
         file.write_bytes(encode_token({**unsigned, "approval_data": "AAAA"}, "utf-8"))
         with refused(SIGNATURE_ERROR, "holds another token now"):
             signing.result(30)
+
+
+def test_printed_command_signs_and_too_few_approvals_fail_when_the_token_expires(jvm, quorum_key, tmp_path, capfd):
+    quorum_key.use_file(file := tmp_path / "approval.json")
+    write_keys(tmp_path, NAMES[0])
+    with closing(log_in(jvm.hsm, "admin")) as admin, ThreadPoolExecutor(1) as pool:
+        admin.set_timeouts(generated=3)
+        signing = pool.submit(quorum_key.sign)
+        token = await_token(file)
+        admin.set_timeouts(generated=600)
+        line = await_output(capfd, "base64 -A\n", signing)
+        assert f'"{LABEL}" ({token["key_reference"]}) needs 2 approvals within ' in line
+        assert (str(file) in line, file.stat().st_mode & 0o777) == (True, 0o600)
+        command = line.partition("what this prints: ")[2].replace("NAME", NAMES[0])
+        signature = subprocess.check_output(["sh", "-c", command], cwd=tmp_path, text=True)
+        assert base64.b64decode(signature) == signed(key_of(NAMES[0]), base64.b64decode(token["token"]))
+        file.write_text(json.dumps({**token, "signatures": [{"username": NAMES[0], "signature": signature}]}))
+        with refused(SIGNATURE_ERROR, "Too few signatures came within the ", "1 have signed, and 2 are needed"):
+            signing.result(30)
+
+
+def test_file_that_is_not_a_token_is_not_overwritten(quorum_key, tmp_path):
+    contents = {"text": "precious", "json": '{"version": "1.0"}'}
+    for name, content in contents.items():
+        (tmp_path / name).write_text(content)
+    (tmp_path / "link").symlink_to("text")
+    for name in (*contents, "link"):
+        quorum_key.use_file(tmp_path / name)
+        with refused(SIGNATURE_ERROR, f"The file {tmp_path / name} already exists and is not a token file"):
+            quorum_key.sign()
+    assert {path.name: path.read_text() for path in tmp_path.iterdir()} == {**contents, "link": "precious"}
+    assert (tmp_path / "link").is_symlink()
+    quorum_key.use_file(tmp_path / "nowhere/token")
+    with refused(SIGNATURE_ERROR, f"The token cannot be written to the folder {tmp_path}/nowhere"):
+        quorum_key.sign()
 
 
 @pytest.mark.parametrize(

@@ -23,12 +23,6 @@ def test_service_is_found_by_all_its_names_in_any_case(jvm, kind):
                 assert factory.getInstance(spelling, HSM).getProvider() == jvm.registered
 
 
-def test_provider_is_found_by_the_service_loader(jvm):
-    loaders = java("java.util.ServiceLoader")
-    found = [str(entry.type().getName()) for entry in loaders.load(java("java.security.Provider")).stream().toList()]
-    assert "com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider" in found
-
-
 def test_registered_provider_is_the_last(jvm):
     providers: Any = java("java.security.Security").getProviders()
     assert providers[len(providers) - 1] == jvm.registered

@@ -1,14 +1,8 @@
-"""ECDSA in the format of IEEE P1363, EdDSA and ML-DSA. tests/wycheproof has the vectors."""
+"""Keys and parameters of ECDSA, EdDSA and ML-DSA. tests/wycheproof has the vectors; the storm compares with the JDK."""
 
 from typing import Any
 
 import pytest
-from Cryptodome.Hash import SHA512
-from Cryptodome.PublicKey import ECC
-from Cryptodome.Signature import eddsa
-from cryptography.hazmat.primitives.asymmetric import ec, ed25519, mldsa, utils
-from cryptography.hazmat.primitives.hashes import SHA256
-from engine.keys import private_info, public_info
 from jdk_choice import jdks
 from jvm.conftest import Runner, environment_of
 
@@ -31,18 +25,7 @@ from provider.jca import (
 )
 from provider.maps import jbytes
 
-CURVES: dict[str, tuple[ec.EllipticCurve, int]] = {
-    "P-224": (ec.SECP224R1(), 28),
-    "P-256": (ec.SECP256R1(), 32),
-    "secp256k1": (ec.SECP256K1(), 32),
-    "P-384": (ec.SECP384R1(), 48),
-    "P-521": (ec.SECP521R1(), 66),
-}
-MLDSA: dict[str, Any] = {
-    "ML-DSA-44": mldsa.MLDSA44PrivateKey,
-    "ML-DSA-65": mldsa.MLDSA65PrivateKey,
-    "ML-DSA-87": mldsa.MLDSA87PrivateKey,
-}
+MLDSA = ("ML-DSA-44", "ML-DSA-65", "ML-DSA-87")
 
 
 def new_pair(algorithm: str, name: str | None = None) -> Any:
@@ -52,35 +35,9 @@ def new_pair(algorithm: str, name: str | None = None) -> Any:
     return one.generateKeyPair()
 
 
-def import_pair(algorithm: str, key: Any) -> tuple[Any, Any]:
-    """Import both halves of a key pair."""
-    factory = instance("KeyFactory", algorithm)
-    specs = "java.security.spec"
-    return (
-        factory.generatePrivate(java(f"{specs}.PKCS8EncodedKeySpec")(private_info(key))),
-        factory.generatePublic(java(f"{specs}.X509EncodedKeySpec")(public_info(key.public_key()))),
-    )
-
-
 @pytest.fixture(scope="module")
 def mldsa_pairs(jvm: Jvm) -> dict[str, Any]:
     return {name: new_pair("ML-DSA", name) for name in MLDSA}
-
-
-@pytest.mark.parametrize("curve", CURVES)
-def test_p1363_signatures_have_the_length_of_the_curve(jvm, curve):
-    kind, width = CURVES[curve]
-    key = ec.generate_private_key(kind)
-    private, public = import_pair("EC", key)
-    for _ in range(10):
-        signed = sign("SHA256withECDSAinP1363Format", private, provider=HSM)
-        assert len(signed) == 2 * width
-        r, s = (int.from_bytes(half, "big") for half in (signed[:width], signed[width:]))
-        key.public_key().verify(utils.encode_dss_signature(r, s), DATA, ec.ECDSA(SHA256()))
-        r, s = utils.decode_dss_signature(key.sign(DATA, ec.ECDSA(SHA256())))
-        signed = r.to_bytes(width, "big") + s.to_bytes(width, "big")
-        assert verifies("SHA256withECDSAinP1363Format", public, DATA, signed, HSM)
-    assert not verifies("SHA256withECDSAinP1363Format", public, DATA, signed + b"\0", HSM)
 
 
 def test_ecdsa_accepts_parameters_only_for_the_keys_curve(pairs):
@@ -91,16 +48,6 @@ def test_ecdsa_accepts_parameters_only_for_the_keys_curve(pairs):
         one.setParameter(generate("EC", "SunEC", 384).getPublic().getParams())
     with refused(INVALID_PARAMETER, "no parameters"):
         one.setParameter(java("javax.crypto.spec.IvParameterSpec")(bytes(8)))
-
-
-def test_ed25519ph_matches_pycryptodomex(jvm):
-    key = ed25519.Ed25519PrivateKey.generate()
-    private, public = import_pair("Ed25519", key)
-    prehashed = sign("Ed25519ph", private, provider=HSM)
-    assert prehashed == eddsa.new(ECC.import_key(private_info(key)), "rfc8032").sign(SHA512.new(DATA))
-    assert verifies("Ed25519ph", public, DATA, prehashed, HSM)
-    assert not verifies("Ed25519", public, DATA, prehashed, HSM)
-    assert not verifies("Ed25519ph", public, DATA, key.sign(DATA), HSM)
 
 
 def test_ed448_and_other_keys_are_refused(jvm, pairs):

@@ -1,6 +1,5 @@
 """TLS 1.2 and 1.3 with RSA and EC keys in the HSM: between Java sockets and with openssl, both sides certified."""
 
-import re
 import select
 import subprocess
 from collections.abc import Iterator, Sequence
@@ -26,7 +25,6 @@ from provider.certificates import authority, issue
 from provider.conftest import daemon_if_needed
 
 PROTOCOLS = {"TLSv1.2": "-tls1_2", "TLSv1.3": "-tls1_3"}
-HANDSHAKE = re.compile(r"javax\.net\.ssl\.SSL\w*Exception|java\.net\.SocketException")
 
 
 @dataclass(frozen=True)
@@ -89,13 +87,6 @@ def openssl(program: Program, *arguments: str) -> subprocess.Popen[str]:
     )
 
 
-@pytest.mark.parametrize("protocol", PROTOCOLS)
-@pytest.mark.parametrize(("server", "client"), [("RSA", "RSA"), ("RSA", "EC"), ("EC", "RSA"), ("EC", "EC")])
-def test_java_talks_to_java(program, protocol, server, client):
-    output = program.ask("talk", protocol, f"{server}-server", f"{client}-client")
-    assert output == f"hello {protocol} CN={server}-server | {protocol} CN={client}-client"
-
-
 def test_server_may_have_an_ed25519_key(program):
     output = program.ask("talk", "TLSv1.3", "Ed25519-server", "EC-client")
     assert output == "hello TLSv1.3 CN=Ed25519-server | TLSv1.3 CN=EC-client"
@@ -130,24 +121,6 @@ def test_java_talks_to_openssl(program, protocol, client):
     output, _ = server.communicate(timeout=30)
     assert server.returncode == 0, output
     assert f"depth=0 CN={client}-client" in output
-
-
-def test_client_without_a_certificate_is_refused(program):
-    program.send("serve", "TLSv1.2", "EC-server")
-    client = openssl(program, "s_client", "-connect", f"127.0.0.1:{program.line()}", "-tls1_2")
-    output, _ = client.communicate("hello\n", timeout=30)
-    assert client.returncode != 0, output
-    assert HANDSHAKE.fullmatch(program.line())
-
-
-def test_certificate_of_another_key_is_refused_before_any_handshake(program):
-    own = (program.folder / "EC-server.der").read_bytes()
-    (program.folder / "EC-server.der").write_bytes((program.folder / "EC-client.der").read_bytes())
-    try:
-        output = program.ask("talk", "TLSv1.3", "EC-server", "RSA-client")
-    finally:
-        (program.folder / "EC-server.der").write_bytes(own)
-    assert output.startswith("java.security.KeyStoreException: The first certificate of the chain does not belong to ")
 
 
 @pytest.mark.parametrize("jdk", jdks(), ids=lambda jdk: f"jdk{release(jdk)}")

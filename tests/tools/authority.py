@@ -28,13 +28,9 @@ class Authority:
         """Certify a request for signing code."""
         wanted = x509.load_pem_x509_csr(request.read_bytes())
         assert wanted.is_signature_valid
-        reply.write_bytes(self.certify(wanted.subject, wanted.public_key()))
-
-    def certify(self, subject: x509.Name, public: CertificatePublicKeyTypes) -> bytes:
-        """Return the certificate of a key for signing code, as PEM."""
-        builder = _builder(subject, public).add_extension(_SIGNING_ONLY, critical=True)
+        builder = _builder(wanted.subject, wanted.public_key()).add_extension(_SIGNING_ONLY, critical=True)
         builder = builder.add_extension(x509.ExtendedKeyUsage([ExtendedKeyUsageOID.CODE_SIGNING]), critical=False)
-        return builder.sign(self.key, hashes.SHA256()).public_bytes(Encoding.PEM)
+        reply.write_bytes(builder.sign(self.key, hashes.SHA256()).public_bytes(Encoding.PEM))
 
 
 def new_authority(folder: Path, password: str) -> Authority:

@@ -1,7 +1,6 @@
 """keytool, jarsigner and java with the daemon that HSMBRIDGE_ENDPOINT names."""
 
 import os
-from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
 
@@ -13,8 +12,9 @@ from conftest import PASSWORDS
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from jvm.conftest import classes as classes
+from server.conftest import door as door
 from server.daemon import running
-from server.door import Door, listening
+from server.door import Door
 from short_lived import QUICK_START
 
 from bridge.engine import Attribute, HsmError, ObjectClass, ReturnCode, Role
@@ -26,12 +26,6 @@ from tools.conftest import STORE, STOREPASS, Tools, tools_in
 
 PAIR = ("-genkeypair", "-dname", "CN=a", "-keypass", STOREPASS, "-keyalg", "EC", "-groupname", "secp256r1")
 SECRET = ("-genseckey", "-keypass", STOREPASS, "-keysize", "256", "-keyalg")
-
-
-@pytest.fixture(scope="module")
-def door(pristine_home: Path) -> Iterator[Door]:
-    with listening(pristine_home) as one:
-        yield one
 
 
 @pytest.fixture

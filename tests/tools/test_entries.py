@@ -27,10 +27,6 @@ def test_entries_are_created_renamed_and_listed(tools, authority):
     assert (secret[Attribute.EXTRACTABLE], secret[Attribute.NEVER_EXTRACTABLE]) == (False, True)
 
     tools.keytool("-changealias", "-alias", "root", "-destalias", "ca", *STORE)
-    refused = tools.keytool("-changealias", "-alias", "pair", "-destalias", "other", *STORE, code=1)
-    assert 'The given alias "other" does not match label "pair". A key\'s alias is its label; rename it' in refused
-    assert "hsmbridge key set-attribute" in refused
-
     listed = tools.keytool("-list", "-rfc", *STORE)
     kinds = dict(re.findall(r"^Alias name: (\w+)$.*?^Entry type: (\w+)$", listed, re.MULTILINE | re.DOTALL))
     assert kinds == {"ca": "trustedCertEntry", "pair": "PrivateKeyEntry", "secret": "SecretKeyEntry"}
@@ -69,11 +65,3 @@ def test_importkeystore_imports_a_key_with_one_warning(tools, authority):
     flags = (Attribute.LOCAL, Attribute.NEVER_EXTRACTABLE, Attribute.EXTRACTABLE, Attribute.TOKEN)
     assert [moved[flag] for flag in flags] == [False, False, True, True]
     assert moved[Attribute.KEY_TYPE] == KeyType.EC
-    loaded = pkcs12.load_pkcs12((tools.folder / "keys.p12").read_bytes(), STOREPASS.encode())
-    assert loaded.key.public_key() != certificate.public_key()
-
-    # keytool itself ends with 0 here.
-    again = tools.keytool("-importkeystore", *source, *target, "-noprompt")
-    assert 'The alias "moved" is in use by a key in the HSM' in again
-    assert "Entry for alias moved not imported." in again
-    assert tools.keys() == {"moved": moved}

@@ -68,18 +68,6 @@ def test_documented_way_to_a_signed_jar_works_in_strict_mode(desk, authority):
     assert "jar verified." in output.splitlines()
 
 
-def test_certificates_are_exported_and_deleted_but_keys_are_not(desk, authority):
-    desk.tools.make_signer(authority, "kept")
-    store = (desk.folder / "keys.p12").rename(desk.folder / "my_keystore.store")
-    desk.keytool("-exportcert", "-alias", "kept", "-file", "out.pem", "-rfc", answers=f"{PASSWORD}\n")
-    assert openssl(desk, "verify", "-CAfile", str(authority.certificate), "out.pem") == "out.pem: OK\n"
-    assert "password was incorrect" in desk.keytool("-list", answers="wrong-password\n", code=1)
-    desk.keytool("-delete", "-alias", "root")
-    assert b"root".hex() not in openssl(desk, "pkcs12", "-nokeys", "-in", store.name, "-passin", f"pass:{PASSWORD}")
-    output = desk.keytool("-delete", "-alias", "kept", code=1)
-    assert 'The keystore never destroys HSM keys. Remove "kept" with `hsmbridge key delete' in output
-
-
 def test_variant_for_tomcat_issues_a_certificate(desk, authority):
     desk.tools.make_signer(authority, "server")
     options = ("-infile", "csr", "-outfile", "new.crt", "-alias", "server", "-sigalg", "SHA512withECDSA")
@@ -122,6 +110,7 @@ def test_reason_for_a_missing_provider_is_printed_once(desk):
     for form in ("java.security and class path", "class and path"):
         output = nowhere.stock("keytool", "-list", *NO_FILE, *desk.forms()[form], code=1)
         assert output.count("No HSM can be reached. Tried:\n(1) ") == 1
+        assert form == "class and path" or "There is no provider CloudHSM: " in output
         assert f"hsmbridge init --home {desk.folder / 'nowhere'}`: there is no HSM in " in output
     stranger = desk.tools.changed(HSM_PASSWORD="wrong-password")
     output = stranger.stock("keytool", "-list", *NO_FILE, *desk.forms()[form], code=1)

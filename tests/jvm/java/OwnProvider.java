@@ -1,5 +1,4 @@
 import com.amazonaws.cloudhsm.jce.provider.CloudHsmProvider;
-import java.security.KeyPairGenerator;
 import java.security.KeyStore;
 import java.security.Provider;
 import java.security.Security;
@@ -13,10 +12,6 @@ public class OwnProvider {
   public static void main(String[] args) throws Exception {
     Provider hosted = Security.getProvider("CloudHSM");
     switch (args[0]) {
-      case "insert":
-        System.out.println(Security.insertProviderAt(new CloudHsmProvider(), 1));
-        System.out.println(KeyPairGenerator.getInstance("RSA").getProvider().getName());
-        break;
       case "wrong-password":
         System.setProperty("HSM_USER", args[1]);
         System.setProperty("HSM_PASSWORD", "wrong-password");

@@ -10,7 +10,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
-import java.security.KeyStoreException;
 import java.security.Security;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateFactory;
@@ -57,7 +56,9 @@ public final class Tls {
     Tls tls = new Tls(Path.of(args[0]));
     if (args.length > 1) {
       Security.setProperty("jdk.tls.disabledAlgorithms", "SSLv3");
-      Security.insertProviderAt(new CloudHsmProvider(), 1);
+      if (Security.insertProviderAt(new CloudHsmProvider(), 1) != 1) {
+        throw new IllegalStateException("The provider is not the first.");
+      }
     }
     BufferedReader commands = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     for (String line = commands.readLine(); line != null; line = commands.readLine()) {
@@ -66,21 +67,17 @@ public final class Tls {
   }
 
   private String run(String[] words) throws Exception {
-    try {
-      switch (words[0]) {
-        case "talk":
-          return talk(words[1], words[2], words[3]);
-        case "serve":
-          return serve(words[1], words[2]);
-        case "keys":
-          KeyStoreWithAttributes store = KeyStoreWithAttributes.getInstance("CloudHSM");
-          store.load(null, null);
-          return String.valueOf(store.getKeys(null).size());
-        default:
-          return connect(words[1], words[2], Integer.parseInt(words[3]));
-      }
-    } catch (KeyStoreException e) {
-      return e.toString();
+    switch (words[0]) {
+      case "talk":
+        return talk(words[1], words[2], words[3]);
+      case "serve":
+        return serve(words[1], words[2]);
+      case "keys":
+        KeyStoreWithAttributes store = KeyStoreWithAttributes.getInstance("CloudHSM");
+        store.load(null, null);
+        return String.valueOf(store.getKeys(null).size());
+      default:
+        return connect(words[1], words[2], Integer.parseInt(words[3]));
     }
   }
 
