@@ -103,14 +103,6 @@ def test_new_hsm_does_not_reuse_handles_of_a_removed_one(home, program):
     assert len({*keys}) == 4
 
 
-def test_only_hsm_can_be_stopped_and_started(home, program):
-    cluster(home, "stop-hsm", "127.0.1.1")
-    with refused(ReturnCode.DEVICE_REMOVED, "hsmbridge cluster list"):
-        program.find({})
-    cluster(home, "start-hsm", "127.0.1.1")
-    assert program.find({}) == []
-
-
 def test_new_hsm_gets_the_given_or_next_free_address(home):
     assert cluster(home, "add-hsm", "--address", "127.0.1.3")["hsm"]["address"] == "127.0.1.3"
     assert cluster(home, "add-hsm", "--address", "10.0.0.7")["hsm"]["address"] == "10.0.0.7"

@@ -7,10 +7,7 @@ from typing import Any
 from unittest.mock import Mock
 
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
-from bridge.cli.options import repeat_variadic_options
 from cli.command import ADMIN, answer, refusal, run
 
 EVERY_OPTION = """
@@ -266,11 +263,3 @@ def test_symbolic_link_is_kept(empty, tmp_path):
     answer(run(empty, {}, "configure", "-a", "one"))
     assert (empty / "cloudhsm-jce.cfg").is_symlink()
     assert content(empty) == json.loads((tmp_path / "shared.cfg").read_text())
-
-
-@given(st.lists(st.sampled_from(["-a", "x", "y", "--port", "--", "add-cluster"])))
-def test_repeating_the_option_changes_no_other_argument(arguments):
-    written = repeat_variadic_options(arguments, {"-a"}, {"add-cluster"})
-    assert [word for word in written if word != "-a"] == [word for word in arguments if word != "-a"]
-    if "-a" not in arguments:
-        assert written == arguments

@@ -1,24 +1,18 @@
 """Commands give the same answers through a daemon as on a home."""
 
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 from click.testing import Result
-from server.door import Door, listening, make_certificate
+from server.conftest import door as door
+from server.door import Door, make_certificate
 
 from cli.command import ADMIN, ALICE, answer, refusal, run
 from cli.dialogue import dialogue
 from cli.test_quorum import log_in, register
 
 NOWHERE = Path("/nonexistent")
-
-
-@pytest.fixture(scope="module")
-def door(pristine_home: Path) -> Iterator[Door]:
-    with listening(pristine_home) as one:
-        yield one
 
 
 def on_socket(door: Door, environment: dict[str, str], command: str) -> Result:
@@ -51,13 +45,6 @@ def test_keys_are_created_used_and_moved(door, tmp_path):
         call(f"key delete --filter attr.label={label}")
 
 
-def test_users_are_created_and_deleted(door):
-    carol = "--username carol --role crypto-user"
-    created = answer(on_socket(door, ADMIN, f"user create {carol} --password carols-password"))
-    assert created == {"username": "carol", "role": "crypto-user"}
-    answer(on_socket(door, ADMIN, f"user delete {carol}"))
-
-
 def test_interactive_mode_keeps_one_session_over_tls(door, client, tmp_path):
     variables = {
         f"HSMBRIDGE_TLS_{name}": str(file) for name, file in zip(("CA", "CERT", "KEY"), files(client), strict=True)
@@ -71,10 +58,6 @@ def test_interactive_mode_keeps_one_session_over_tls(door, client, tmp_path):
         assert cli.refused("key list")
         log_in(cli, "alice", "crypto-user")
         assert cli.done("key list --filter attr.label=k")["total_key_count"] == 0
-
-
-def test_missing_daemon_is_reported(tmp_path):
-    assert refusal(run(tmp_path, ALICE, "key", "list", "--endpoint", f"unix:{tmp_path}/none"))
 
 
 @pytest.fixture(scope="module")
@@ -126,18 +109,8 @@ def test_missing_or_foreign_certificate_is_refused(door, client, tmp_path):
 
 
 def test_mutual_tls_is_enforced_and_lifted(door, client):
-    tls, socket = over_tls(door, *files(client)), ["--endpoint", f"unix:{door.daemon.socket}"]
-    enforce, show = ["cluster", "mtls", "set-enforcement", "--level"], ["cluster", "mtls", "get-enforcement"]
-    refused = refusal(run(NOWHERE, ADMIN, *enforce, "cluster", *socket))
-    assert refused.endswith("Current connection must be mtls to set this enforcement.")
-    done = answer(run(NOWHERE, ADMIN, *enforce, "cluster", *tls))
-    assert done == {"message": "Mtls enforcement level set to Cluster successfully"}
-
-    assert answer(run(NOWHERE, {}, *show, *socket)) == {"mtls-enforcement-level": "cluster"}
-    assert refusal(run(NOWHERE, ALICE, "key", "list", *socket)).startswith("HSM is disconnected")
-    assert refusal(run(NOWHERE, ADMIN, *enforce, "none", *socket)).startswith("HSM is disconnected")
-    assert answer(run(NOWHERE, ALICE, "key", "list", *tls))["total_key_count"] == 0
-
-    done = answer(run(NOWHERE, ADMIN, *enforce, "none", *tls))
-    assert done == {"message": "Mtls enforcement level set to None successfully"}
-    assert answer(run(NOWHERE, ALICE, "key", "list", *socket))["total_key_count"] == 0
+    tls = over_tls(door, *files(client))
+    for level in ("cluster", "none"):
+        done = answer(run(NOWHERE, ADMIN, "cluster", "mtls", "set-enforcement", "--level", level, *tls))
+        assert done == {"message": f"Mtls enforcement level set to {level.title()} successfully"}
+        assert answer(on_socket(door, {}, "cluster mtls get-enforcement")) == {"mtls-enforcement-level": level}

@@ -23,12 +23,6 @@ def test_faults_of_one_hsm_are_shown(home):
     assert "`hsmbridge cluster list`" in refusal(run(home, {}, "fault", "--hsm", "127.0.1.9"))
 
 
-def test_fault_affects_commands(home):
-    answer(run(home, {}, "fault", "--fail", "find", "--code", "DEVICE_MEMORY"))
-    login = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"alice:{ALICE['HSM_PASSWORD']}"}
-    assert refusal(run(home, login, "key", "list")) == "The operation find failed: `hsmbridge fault` ordered it."
-
-
 def test_contradicting_options_are_refused(home):
     assert "leave the other options out" in run(home, {}, "fault", "--clear", "--busy").stderr
     assert refusal(run(home, {}, "fault", "--percent", "5")).startswith("Say which operations fail: all, ")

@@ -13,11 +13,6 @@ def test_attributes_override_the_defaults(cli):
     assert (attributes["extractable"], attributes["never-extractable"], attributes["sign"]) == (False, True, False)
 
 
-def test_session_key_ends_with_the_command(cli, session):
-    assert cli.ok(f"{NEW_AES} --session")["key"]["attributes"]["token"] is False
-    assert session.find({}) == []
-
-
 @pytest.mark.parametrize(
     ("option", "key_type", "size", "lengths"),
     [

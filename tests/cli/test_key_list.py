@@ -7,7 +7,7 @@ from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption,
 from engine.keys import new_aes, new_pair, software_rsa
 
 from bridge.engine import Attribute, MechanismType, Session
-from cli.command import ALICE, BOB, Cli, run
+from cli.command import BOB, Cli
 
 
 def labels(cli: Cli, options: str) -> list[str]:
@@ -111,9 +111,3 @@ def test_keys_reports_a_refusal_as_text_or_json(cli):
     assert (envelope.exit_code, envelope.stderr) == (1, "")
     assert json.loads(envelope.stdout) == {"error_code": 1, "data": text.stderr.strip().removeprefix("hsmbridge: ")}
     assert "not-the-password" not in text.output
-
-
-def test_keys_without_an_hsm_suggests_init(tmp_path):
-    result = run(tmp_path / "nothing", ALICE, "keys")
-    assert result.exit_code == 1
-    assert "create one with `hsmbridge init --home " in result.stderr

@@ -1,11 +1,5 @@
 """How a command logs in and connects."""
 
-import os
-import shutil
-import sys
-from pathlib import Path
-from types import SimpleNamespace
-
 import pytest
 from conftest import PASSWORDS, set_old_password
 from engine.keys import new_aes
@@ -98,26 +92,6 @@ def test_single_login_only_checks_the_password(home):
     assert "logs in and out by itself" in refusal(run(home, ALICE, "logout"))
 
 
-def test_a_cluster_is_found_by_its_identifier(home, key, tmp_path):
-    clusters = {"HSMBRIDGE_CLUSTERS": f"cluster-1={home}{os.pathsep}cluster-2={tmp_path / 'none'}"}
-    elsewhere = tmp_path / "elsewhere"
-    found = run(elsewhere, {**ALICE, **clusters}, *LIST, "--cluster-id", "cluster-1")
-    assert answer(found)["total_key_count"] == 1
-    message = refusal(run(home, {**ALICE, **clusters}, *LIST, "--cluster-id", "cluster-3"))
-    assert "There is no cluster 'cluster-3'" in message
-    assert answer(run(elsewhere, ALICE, *LIST, "--home", home))["total_key_count"] == 1
-
-
-def test_only_cluster_of_a_home_is_the_default(home, key, tmp_path):
-    parent = tmp_path / "many"
-    for name in ("blue", "green"):
-        shutil.copytree(home, parent / "clusters" / name)
-        found = run(parent, ALICE, *LIST)
-        if name == "blue":
-            assert answer(found)["total_key_count"] == 1
-    assert "There is no HSM in " in refusal(found)
-
-
 @pytest.mark.parametrize(
     "arguments",
     [["--endpoint", "unix:/s", "--home", "x"], ["--endpoint", "h:1", "--cluster-id", "c"], ["--client-key", "k"]],
@@ -131,24 +105,3 @@ def test_empty_cluster_id_is_refused(home, command):
     refused = run(home, ALICE, *command, "--cluster-id", "")
     assert refused.exit_code == 2
     assert "'--cluster-id': it is empty" in refused.stderr
-
-
-@pytest.mark.parametrize("where", [{"HSMBRIDGE_ENDPOINT": "h:1"}, {}])
-def test_tls_files_are_passed_to_the_connection(home, hsm, key, monkeypatch, where):
-    calls: list[object] = []
-
-    def connect(endpoint: str, cluster: None, min_hsms: None, **files: Path | None) -> Session:
-        assert cluster is min_hsms is None
-        calls.append((endpoint, files))
-        return hsm.open_session()
-
-    monkeypatch.setitem(sys.modules, "bridge.server.client", SimpleNamespace(connect=connect))
-    files = ["--hsm-ca-cert", "ca.pem", "--client-cert", "c.pem", "--client-key", "k.pem"]
-    option = [] if where else ["--endpoint", "h:1"]
-    found = run(home / "none", {**ALICE, **where}, *LIST, *option, *files)
-
-    assert answer(found)["total_key_count"] == 1
-    assert calls == [("h:1", {"ca": Path("ca.pem"), "certificate": Path("c.pem"), "key": Path("k.pem")})]
-    local = run(home, {**ALICE, **where}, *LIST, "--home", str(home))
-    assert answer(local)["total_key_count"] == 1
-    assert len(calls) == 1

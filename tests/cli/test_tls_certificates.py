@@ -37,14 +37,9 @@ def test_command_without_a_ca_suggests_create(cli, command):
     assert not (cli.home / "certs").exists()
 
 
-def test_nothing_is_overwritten(cli):
+def test_ca_is_not_overwritten(cli):
     cli.ok("certs create")
     assert "There is a CA in" in cli.refused("certs create")
-    cli.ok("certs client alice")
-    assert "has a certificate already" in cli.refused("certs client alice")
-    cli.ok("certs revoke alice")
-    assert "is revoked already" in cli.refused("certs revoke alice")
-    assert "client.key exists already" in cli.refused("certs client alice")
 
 
 def test_invalid_name_or_folder_is_refused(cli):

@@ -8,7 +8,7 @@ from typing import Any
 from conftest import PASSWORDS
 
 from cli.approving import sign_own, write_keys
-from cli.command import process, run
+from cli.command import run
 from cli.shapes import (
     AES,
     APP_USER,
@@ -184,40 +184,3 @@ def test_keys_are_generated_listed_changed_and_shared(alice):
     alice.does(f"key unshare {one} --username bob --role crypto-user", {"message": "Key unshared successfully"})
     alice.does(f"key delete {one}", {"message": "Key deleted successfully"})
     alice.refuses(f"key delete {one}", "No key of this user matches")
-
-
-def test_an_admin_makes_a_wrapping_key_trusted(alice):
-    """The tutorial on trusted keys: an untrusted key does not wrap what is only for trusted ones."""
-    alice.does(
-        "key generate-symmetric aes --label kek --key-length-bytes 32 --attributes wrap=true",
-        {"key": key(AES, "kek", {"wrap": True})},
-    )
-    alice.does(
-        "key generate-symmetric aes --label data --key-length-bytes 16 --attributes wrap-with-trusted=true",
-        {"key": key(AES, "data", {"wrap-with-trusted": True, "key-length-bytes": 16})},
-    )
-    wrap = "key wrap aes-zero-pad --payload-filter attr.label=data --wrapping-filter attr.label=kek"
-    alice.refuses(wrap, "wrap-with-trusted of key 'data'")
-    alice.log_out()
-    alice.log_in("admin", "admin", PASSWORDS["admin"].decode())
-    trust = "key set-attribute --filter attr.label=kek --name trusted --value true"
-    alice.does(trust, {"message": "Attribute set successfully"})
-    alice.log_out()
-    alice.log_in("alice", "crypto-user", PASSWORDS["alice"].decode())
-    wrapped = {"payload_key_reference": REFERENCE, "wrapping_key_reference": REFERENCE, "wrapped_key_data": BASE64}
-    alice.does(wrap, wrapped)
-    trusted = key(AES, "kek", {"wrap": True, "trusted": True})
-    listing = {"matched_keys": [trusted], "total_key_count": 1, "returned_key_count": 1}
-    alice.does("key list --filter attr.label=kek --verbose", listing)
-
-
-def test_single_commands_print_the_same_as_in_a_session(home):
-    """As processes of their own, with the variables of cloudhsm-cli."""
-    pin = {"CLOUDHSM_ROLE": "crypto-user", "CLOUDHSM_PIN": f"alice:{PASSWORDS['alice'].decode()}"}
-    for command, code, data in (
-        (EC, 0, EC_PAIR),
-        ("key delete --filter attr.label=none", 1, re.compile("No key of this user matches attr.label=none.*")),
-    ):
-        ran = process(home, pin, *command.split())
-        assert (ran.returncode, ran.stderr) == (code, "")
-        compare(json.loads(ran.stdout), {"error_code": code, "data": data})

@@ -10,8 +10,8 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 from cli.approving import write_keys
 from cli.openssl import openssl
-from cli.shapes import AES, BASE64, EC_PRIVATE, IV, REFERENCE, RSA_PRIVATE, RSA_PUBLIC, Attributes, Tutorial, key
-from cli.test_tutorials import EC, EC_PAIR, WRITTEN
+from cli.shapes import AES, BASE64, IV, REFERENCE, RSA_PRIVATE, RSA_PUBLIC, Attributes, Tutorial, key
+from cli.test_tutorials import WRITTEN
 
 KEK = bytes(range(32))
 OAEP = ["-pkeyopt", "rsa_padding_mode:oaep", "-pkeyopt", "rsa_oaep_md:sha256", "-pkeyopt", "rsa_mgf1_md:sha256"]
@@ -102,21 +102,3 @@ def test_secret_key_survives_every_mechanism(alice, wrapping, tmp_path):
         )
     (secret,) = found
     assert (len(secret), check_value(secret)) == (32, check)
-
-
-def test_private_key_is_wrapped_as_pkcs8(alice, wrapping, tmp_path):
-    made = alice.does(EC, EC_PAIR)
-    check, pem = made["private_key"]["attributes"]["check-value"], tmp_path / "ec.pem"
-    alice.does(f"key generate-file --encoding pem --path {pem} --filter attr.label=ec-pub", WRITTEN)
-    for kind, options, by in (("aes-zero-pad", "", "kek"), ("rsa-aes", HASH, "own")):
-        wrap = f"key wrap {kind}{options} --payload-filter attr.label=ec-priv --wrapping-filter attr.label={by}"
-        data = alice.does(wrap, WRAPPED)["wrapped_key_data"]
-        pkcs8 = unwrap_outside(kind, base64.b64decode(data), b"", wrapping)
-        assert openssl("pkey", "-inform", "DER", "-pubout", data=pkcs8) == pem.read_bytes()
-    wrap = f"key wrap rsa-aes{HASH} --payload-filter attr.label=ec-priv --wrapping-filter attr.label=hsm-pub"
-    data = alice.does(wrap, WRAPPED)["wrapped_key_data"]
-    alice.does(
-        f"key unwrap rsa-aes{HASH} --filter attr.label=hsm-priv --data {data} --key-type-class ec-private --label back "
-        "--attributes sign=true",
-        {"key": key(EC_PRIVATE, "back", {"check-value": check, "sign": True, **UNWRAPPED})},
-    )

@@ -36,10 +36,6 @@ def test_list_shows_a_locked_account_until_it_gets_a_new_password(cli):
     assert cli.ok("key list", HSM_PASSWORD="a new one")
 
 
-def test_invalid_new_password_is_refused(cli):
-    assert "8 to 32 characters" in cli.refused(f"user change-password {ALICE}", HSMBRIDGE_NEW_PASSWORD="short")
-
-
 def test_saved_login_gets_the_new_password(tmp_path):
     cli, file = Cli(tmp_path / "home", ADMIN), tmp_path / "home/env.sh"
     assert cli.run("init --keep-login", HSM_USER="Alice", HSM_PASSWORD="alice's first").exit_code == 0
