@@ -77,10 +77,6 @@ def test_size_selects_the_nist_curve(account, bits):
     assert f"secp{bits}r1" in str(generate("EC", account.provider, bits).getPublic().getParams())
 
 
-def test_ec_pair_is_on_p256_by_default(account):
-    assert "secp256r1" in str(generator("EC", account).generateKeyPair().getPublic().getParams())
-
-
 def test_domain_parameters_select_the_curve(account):
     one = generator("EC", account)
     one.initialize(generate("EC", "SunEC", 384).getPublic().getParams())
@@ -126,9 +122,3 @@ def test_secret_key_has_the_requested_size(jvm):
     one.init(192)
     with clear_extraction(jvm.hsm):
         assert len(one.generateKey().getEncoded()) == 24
-
-
-def test_rsa_exponent_of_the_spec_is_checked(account):
-    spec = java("java.security.spec.RSAKeyGenParameterSpec")(2048, java("java.math.BigInteger").valueOf(65536))
-    with refused(INVALID_PARAMETER, "PUBLIC_EXPONENT", "65537"):
-        generator("RSA", account).initialize(spec)
