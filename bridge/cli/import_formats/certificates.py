@@ -101,9 +101,7 @@ def chain_from(leaf: Certificate, issuers: Mapping[str, Sequence[Certificate]]) 
     return tuple(chain)
 
 
-def _name(der: bytes | int) -> str:
-    if isinstance(der, int):
-        raise TypeError  # the certificate is damaged
+def _name(der: bytes) -> str:
     from bridge.jvm import keystores  # JPype is slow to load
 
     return keystores.canonical_name(der)
