@@ -18,6 +18,7 @@ from engine.odd_encodings import NULL, P256, PSS, RSA, SHORT_EC, certificate, de
 
 from bridge import pem
 from bridge.ca.certificates import Issuer
+from bridge.der import items, octets
 
 CONTENT = b"\xff" + bytes(range(100))
 BLOCK = pem.Block("PRIVATE KEY", "", base64.b64encode(CONTENT).decode()).text
@@ -144,3 +145,11 @@ def test_a_damaged_public_key_is_refused_with_a_reason():
             for at in range(len(whole)):
                 with suppress(ValueError, UnsupportedAlgorithm):
                     pem.public_key(whole[:at] + chance.randbytes(chance.randrange(3)) + whole[at + 1 :])
+
+
+@pytest.mark.parametrize(("read", "value"), [(octets, b"\x04\x02ab"), (items, b"\x30\x02\x05\x00")])
+def test_der_that_is_cut_off_or_has_trailing_bytes_is_refused(read, value):
+    assert read(value)
+    for wrong in (value[:-1], value + b"\0"):
+        with pytest.raises(ValueError, match="cut off"):
+            read(wrong)

@@ -1,6 +1,7 @@
 """Encryption and data keys, beyond what the facts show."""
 
 import base64
+from functools import partial
 
 import pytest
 from cryptography.hazmat.primitives import hashes
@@ -132,3 +133,9 @@ def test_rsa_keys_decrypt_their_own_and_foreign_ciphertexts(kms, algorithm, dige
 
 def test_random_bytes_differ(kms):
     assert len({kms.generate_random(NumberOfBytes=32)["Plaintext"] for _ in range(3)}) == 3
+
+
+def test_enclaves_are_refused(kms):
+    for call in (kms.generate_random, partial(kms.generate_data_key, KeyId=new_key(kms))):
+        with refused("UnsupportedOperationException", "enclaves"):
+            call(NumberOfBytes=16, Recipient={"AttestationDocument": b"x"})

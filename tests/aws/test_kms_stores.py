@@ -91,6 +91,8 @@ def test_other_specs_rotation_and_data_key_pairs_are_refused(store):
             rotate(KeyId=key)
     with refused("UnsupportedOperationException"):
         client.generate_data_key_pair(KeyId=key, KeyPairSpec="ECC_NIST_P256")
+    with refused("UnsupportedOperationException", "multi-Region"):
+        store.new_key(MultiRegion=True)
     with refused("ValidationException"):
         client.create_key(Origin="AWS_CLOUDHSM")
 
@@ -251,6 +253,8 @@ def test_a_store_needs_a_cluster_of_its_own(store):
             client.create_custom_key_store(**wrong)
     with refused("CustomKeyStoreNotFoundException"):
         client.describe_custom_key_stores(CustomKeyStoreName="other")
+    with refused("CustomKeyStoreNotFoundException"):
+        client.connect_custom_key_store(CustomKeyStoreId="cks-" + "0" * 17)
     with refused("CustomKeyStoreInvalidStateException"):
         client.delete_custom_key_store(CustomKeyStoreId=store.identifier)
     key = store.new_key()

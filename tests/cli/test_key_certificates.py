@@ -160,5 +160,6 @@ def test_keystore_file_gains_the_certificate_and_keeps_others(home, session, tmp
     assert code == 1
     assert output.endswith("Nothing was changed.\n")
     assert content() == before
-    assert fill("first", "--replace")[0] == 0
+    assert fill("first", "--replace", "--out", str(tmp_path / "crt"))[0] == 0
+    assert x509.load_pem_x509_certificate((tmp_path / "crt").read_bytes()).serial_number in content().values()
     assert {name for name, serial in content().items() if before[name] != serial} == {b"first".hex().encode()}

@@ -166,6 +166,7 @@ def test_real_limit_is_that_of_the_hsm_type(tmp_path):
     assert "".join(map(outcome, [sign] * 252)) == "." * 250 + "BB"
     # AWS publishes no rate for other operations.
     assert program.outcomes(2) == ".."
+    assert outcome(program.generate) == "."
     program.cluster.close()
 
 

@@ -163,6 +163,8 @@ def test_malformed_keys_are_refused(session):
     for value in (b"", b"\x30", b"text", bytes(1000), encrypted, private_info(EC_KEY)):
         with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "SubjectPublicKeyInfo"):
             session.import_key({PUBLIC: value})
+    with refused(ReturnCode.ATTRIBUTE_VALUE_INVALID, "in PKCS#1", "-RSAPublicKey_in"):
+        session.import_key({PUBLIC: software_rsa().public_key().public_bytes(Encoding.DER, PublicFormat.PKCS1)})
 
 
 def test_rsa_key_with_a_wrong_prime_is_refused_without_showing_it(session):

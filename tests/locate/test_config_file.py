@@ -164,7 +164,8 @@ def test_python_and_java_refuse_the_same_files_with_the_same_words(probe, tmp_pa
     path = tmp_path / "cloudhsm-jce.cfg"
     differences = []
     refused = 0
-    for content in (EVERYTHING, *variations(EVERYTHING)):
+    twice = [{"clusters": [{"cluster": cluster}] * 2} for cluster in (CLUSTER, {})]
+    for content in (EVERYTHING, *twice, *variations(EVERYTHING)):
         path.write_text(json.dumps(content))
         in_java = in_python = ""
         try:

@@ -6,8 +6,13 @@ import re
 from ctypes import c_size_t
 
 import pytest
+from cryptography.hazmat.primitives import hashes
+from cryptography.hazmat.primitives.asymmetric.padding import PKCS1v15
+from engine.keys import refused, software_rsa
 
+from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
 from bridge.pkcs11 import build
+from bridge.pkcs11.mechanisms import MECHANISMS
 
 HEADER = (build.HEADERS / "pkcs11.h").read_text().replace("\\\n", " ")
 # The types of each function's arguments.
@@ -66,3 +71,26 @@ def test_null_pointers_are_refused_with_any_length(program):
 
 # These succeed: a search for everything, its end, and zero random bytes.
 HARMLESS = {("C_FindObjectsInit", 0), ("C_FindObjectsFinal", 0), ("C_GenerateRandom", 0)}
+
+
+@pytest.mark.parametrize(
+    ("mechanism", "sent"),
+    [
+        (0x1086, bytes(24)),  # AES-CTR with a counter of no bits
+        (0x0009, (MechanismType.SHA256, 99, 1, b"")),  # OAEP with an unknown MGF
+        (0x8000_1057, (0, b"context")),  # EdDSA
+        (0x8000_0001, (MechanismType.AES_CMAC, [])),  # the KDF without a counter
+        (0x8000_0001, (MechanismType.AES_CMAC, [(8, b"data"), (5, b"label")])),  # the KDF with both forms of its input
+    ],
+)
+def test_invalid_parameter_of_a_mechanism_is_refused(mechanism, sent):
+    with refused(ReturnCode.MECHANISM_PARAM_INVALID):
+        MECHANISMS[mechanism].parameter(sent, {Attribute.VALUE_LEN: 32})
+
+
+def test_rsa_public_key_is_created_from_its_numbers(program):
+    pair = software_rsa()
+    public = {Attribute.CLASS: ObjectClass.PUBLIC_KEY, Attribute.KEY_TYPE: KeyType.RSA, Attribute.VERIFY: True}
+    modulus = pair.public_key().public_numbers().n.to_bytes(256)
+    key = program.create(public | {Attribute.MODULUS: modulus, Attribute.PUBLIC_EXPONENT: b"\1\0\1"})
+    program.verify(key, 0x40, b"data", pair.sign(b"data", PKCS1v15(), hashes.SHA256()))  # CKM_SHA256_RSA_PKCS

@@ -12,7 +12,7 @@ import pytest
 from engine.keys import refused
 
 from bridge.engine.errors import ReturnCode
-from bridge.server.metrics import BOUNDS, BUCKETS, Counters, Scalar, read
+from bridge.server.metrics import BOUNDS, BUCKETS, Counters, Scalar, read, write_tallies
 
 METHODS = ["info", "sign", "find"]
 
@@ -97,3 +97,8 @@ def test_counting_costs_far_less_than_a_request(counters):
     seconds = min(timeit.repeat(lambda: counters.count("sign", True, 200_000, 1, 1), number=500, repeat=200)) / 500
     # 0.4 µs on a quiet machine; a request takes at least 20.
     assert seconds < 2e-6
+
+
+def test_failure_to_write_the_tallies_is_only_logged(tmp_path, caplog):
+    write_tallies(tmp_path / "removed", {})
+    assert "the number of sessions cannot be written" in caplog.text

@@ -288,6 +288,7 @@ def test_information_commands_describe_the_hsm(script, tmp_path):
         "NID_secp384r1 ",
     ):
         assert text in output
+    assert re.search(r"Number Of Users found \d+\n.* CU +alice +NO +0 +NO\n", script("listUsers"), re.DOTALL)
 
 
 def test_unsupported_command_names_its_replacement(script):
@@ -354,6 +355,7 @@ def test_command_with_extra_words_does_nothing(script):
     output = script("genSymKey -t 31 -s 32 -l my key", "genSymKey -t 31", "findKey")
     assert "Too many arguments. Usage: genSymKey -t <key-type>" in output
     assert "-s is missing." in output
+    assert "-l needs a value." in script("genSymKey -t 31 -s 32 -l")
     assert "present: 0" in output
 
 
