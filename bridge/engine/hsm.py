@@ -76,7 +76,7 @@ class Hsm(State):
     def records(self) -> list[Record]:
         """Return all users, settings, tokens, certificates and token keys, as of now."""
         self.catch_up()
-        with self._lock:
+        with self.lock:
             keys = [stored.key for stored in self._keys.intact_keys().values()]
             tables = (self._users, self._tokens, self._certificates)
             return [self._settings, *(record for records in tables for record in records.values()), *keys]
@@ -88,13 +88,13 @@ class Hsm(State):
     def versions(self) -> dict[int, int]:
         """Return the version of each token key and certificate by handle, as of now."""
         self.catch_up()
-        with self._lock:
+        with self.lock:
             keys = {handle: stored.version for handle, stored in self._keys.intact_keys().items()}
             return dict.fromkeys(self._certificates, 0) | keys
 
     def summary(self) -> object:
         """Return a value that is equal at HSMs with the same token keys and certificates, as of the last refresh."""
-        with self._lock:
+        with self.lock:
             return self._keys.summary(), self._certificates.keys()
 
     def version(self, handle: int) -> int:
@@ -104,7 +104,7 @@ class Hsm(State):
     @property
     def key_count(self) -> int:
         """The number of intact token keys, as of the last refresh."""
-        with self._lock:
+        with self.lock:
             return self._keys.summary()[0]
 
     def destroyed_handles(self) -> set[int]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import threading
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, nullcontext, suppress
+from contextlib import contextmanager, suppress
 from dataclasses import replace
 from typing import TypeVar
 
@@ -22,7 +22,7 @@ from bridge.engine.settings import PROFILES, HsmType, MtlsEnforcement, Profile, 
 from bridge.engine.storage import Changes, Storage, Transaction
 from bridge.engine.strictness import NO_TALLY
 from bridge.engine.token_keys import TokenKeys
-from bridge.engine.users import Actor, Role, User, same_login
+from bridge.engine.users import Actor, Role, User
 from bridge.overriding import override
 
 _Name = TypeVar("_Name")
@@ -42,6 +42,7 @@ class State(Locking):
             is unreachable.
         peers: the rest of the cluster; None if the HSM is used alone.
         tally: counts what programs use.
+        uncounted_failures: wrong passwords that could not be written to the storage.
         notify: called under this state's lock when the membership changes.
     """
 
@@ -70,7 +71,7 @@ class State(Locking):
         self.peers: Peers | None = None
         self.tally = NO_TALLY
         self.notify: Callable[[], None] = lambda: None
-        self._uncounted: dict[tuple[Role, str], int] = defaultdict(int)
+        self.uncounted_failures: dict[tuple[Role, str], int] = defaultdict(int)
         stored = storage.changes_since(0)
         self._apply(stored)
         if self._settings != stored.settings:
@@ -80,7 +81,7 @@ class State(Locking):
 
     @override
     def renew_locks(self) -> None:
-        self._lock = threading.RLock()
+        self.lock = threading.RLock()
         # A forked process must not give out its parent's handles.
         self._free_handles: Iterator[int] = iter(())
 
@@ -89,34 +90,9 @@ class State(Locking):
         self._presence.close()
         self._storage.close()
 
-    def count_password(self, role: Role, name: str, known: User | None) -> tuple[User | None, bool]:
-        """Count a login attempt on disk, or in memory while writing fails; a success only resets earlier failures.
-
-        ``known`` is the user whose password matched, or None. Returns the user as before this attempt, and whether the
-        password is still right.
-        """
-        self.refresh()
-        key = role, name
-        user = self._users.get(key)
-        right = same_login(user, known)
-        if user is None or (right and not user.failures and not self._uncounted[key]):
-            return user, right
-        # Each HSM counts for itself: the holder of this lock must not wait for the cluster's.
-        with self._lock:
-            uncounted = self._uncounted[key]
-            self._uncounted[key] += known is None
-            with nullcontext() if self._storage.read_only else self.transaction(local=True) as transaction:
-                user = self._users.get(key)
-                right = same_login(user, known)
-                if user is not None:
-                    user = replace(user, failures=user.failures + uncounted)
-                    if transaction is not None:
-                        transaction.put(
-                            user if user.locked else replace(user, failures=0 if right else user.failures + 1)
-                        )
-            if transaction is not None or (right and user is not None and not user.locked):
-                self._uncounted[key] = 0
-            return user, right
+    def cached_user(self, role: Role, name: str) -> User | None:
+        """Return a user, as of the last refresh, or None."""
+        return self._users.get((role, name))
 
     def find_user(self, role: Role, name: str) -> User | None:
         """Return a user, as of now, or None if there is none of that role and name."""
@@ -177,7 +153,7 @@ class State(Locking):
 
     def next_handle(self) -> int:
         """Return a handle that no key of this HSM has or had."""
-        with self._lock:
+        with self.lock:
             handle = next(self._free_handles, None)
             if handle is None:
                 self._free_handles = iter(self._storage.allocate_handles())
@@ -199,7 +175,7 @@ class State(Locking):
         """Return the number of token keys, or of asymmetric ones, with damaged ones; the limit for the fault "full"."""
         if self.membership.faults.full:
             return self.profile.asymmetric_keys if asymmetric else self.profile.keys
-        with self._lock:
+        with self.lock:
             return self._keys.count(asymmetric)
 
     @property
@@ -227,7 +203,7 @@ class State(Locking):
 
     def catch_up(self) -> None:
         """Load the changes of other processes, even if the HSM is unreachable."""
-        with self._lock:
+        with self.lock:
             self._apply(self._storage.changes_since(self.generation))
 
     def _require_reachable(self) -> None:
@@ -269,7 +245,7 @@ class State(Locking):
 
     @contextmanager
     def _local_transaction(self, entry: Entry | None) -> Iterator[Transaction]:
-        with self._lock:
+        with self.lock:
             with self._storage.transaction() as transaction:
                 self._apply(self._storage.changes_since(self.generation))
                 if entry is not None:
@@ -291,16 +267,16 @@ class State(Locking):
 
     def all(self) -> Sequence[HsmObject]:
         """Return all token keys as of the last refresh; raises ``DEVICE_ERROR`` if any was tampered with."""
-        with self._lock:
+        with self.lock:
             return self._keys.all()
 
     def keys_with_label(self, label: str) -> Sequence[HsmObject]:
         """Return the token keys of a label as of the last refresh; raises as :meth:`all`."""
-        with self._lock:
+        with self.lock:
             return self._keys.keys_with_label(label)
 
     def _apply(self, changes: Changes) -> None:
-        with self._lock:
+        with self.lock:
             self._keys.apply(changes)
             self._users = _merge(self._users, changes.users, complete=changes.complete)
             self._tokens = _merge(self._tokens, changes.tokens, complete=changes.complete)

@@ -3,17 +3,16 @@
 from __future__ import annotations
 
 import secrets
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from functools import partial
 
 from bridge.engine.audit import Opcode
-from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.limits import MAX_FAILED_LOGINS
+from bridge.engine.lockout import authenticate, wrong_login
 from bridge.engine.operation_marks import operation
 from bridge.engine.quorum import is_signed
-from bridge.engine.session_context import Context, Part
+from bridge.engine.session_context import Part
 from bridge.engine.session_state import already_logged_in
-from bridge.engine.users import Actor, Role, User, password_is_right, same_login
+from bridge.engine.users import Actor, Role, User, same_login
 from bridge.text import strip_bom_and_newline
 
 
@@ -76,7 +75,7 @@ class Login(Part):
                 # A later change of the user sees this login. An earlier change is seen here, because the
                 # record was written after both.
                 if not same_login(self._hsm.find_user(known.role, known.name), known):
-                    raise _wrong_login(known.role, known.name)
+                    raise wrong_login(known.role, known.name)
             except BaseException:
                 session.log_out()
                 raise
@@ -98,41 +97,6 @@ class Login(Part):
         """Record that the session ended without :meth:`close`, for example with its last connection."""
         with self._context.audit(Opcode.CLOSE_SESSION):
             pass
-
-
-def authenticate(
-    context: Context, role: Role, name: str, password: bytes, second_factor: Callable[[User], bool]
-) -> User:
-    """Check a password and any second factor, and count failures; raises ``PIN_LOCKED`` or ``PIN_INCORRECT``.
-
-    The count rises after the check, or else many concurrent right logins would lock the account. Concurrent guesses
-    gain nothing, because each is counted on disk before it is answered.
-    """
-    known = context.hsm.find_user(role, name)
-    # The timing must not reveal a locked account's password.
-    candidate = None if known is None or known.locked else known
-    right = password_is_right(candidate, password, context.rules.hasher)
-    right = right and candidate is not None and (not candidate.mfa or second_factor(candidate))
-    # The check takes a while: the account may have been locked, or its password changed, meanwhile.
-    user, right = context.hsm.count_password(role, name, known if right else None)
-    if user is not None and user.locked:
-        raise HsmError(
-            ReturnCode.PIN_LOCKED,
-            f"The account of {role.value} {name!r} is locked after {MAX_FAILED_LOGINS} wrong passwords; "
-            f"{'another' if role is Role.ADMIN else 'an'} admin unlocks it with a new password: "
-            f"`hsmbridge user change-password --username {name} --role {role.value}`.",
-        )
-    if not right or user is None:
-        raise _wrong_login(role, name)
-    return user
-
-
-def _wrong_login(role: Role, name: str) -> HsmError:
-    return HsmError(
-        ReturnCode.PIN_INCORRECT,
-        f"Wrong password, or no {role.value} {name!r}; {MAX_FAILED_LOGINS} wrong passwords lock an account. "
-        "Users with a second factor give it with the password.",
-    )
 
 
 def _has_signed(digest: bytes | None, signature: bytes | None, user: User) -> bool:
