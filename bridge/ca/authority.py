@@ -26,7 +26,8 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding
 from cryptography.x509.oid import NameOID
 
-from bridge.ca.certificates import Issuer, new_key, private_pem, subject_names
+from bridge.ca.alternative_names import subject_names
+from bridge.ca.certificates import Issuer, new_key, private_pem
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.private_key_parsing import load_key_file

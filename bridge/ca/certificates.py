@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-import re
 import secrets
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable
 from dataclasses import dataclass
 from datetime import datetime, timedelta
-from ipaddress import ip_address
 
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec
@@ -16,14 +14,9 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
-from bridge.engine.errors import HsmError, ReturnCode
-
 _CA_LIFE = timedelta(days=3652)
 _LEAF_LIFE = timedelta(days=825)
 _SKEW = timedelta(minutes=5)  # for hosts whose clock is behind
-
-_LOCAL = ("localhost", "127.0.0.1", "::1")
-_HOST = re.compile(r"(?=.{1,253}\Z)[A-Za-z0-9_]([A-Za-z0-9_-]{0,62})(\.[A-Za-z0-9_][A-Za-z0-9_-]{0,62})*")
 
 
 @dataclass(frozen=True)
@@ -92,23 +85,6 @@ def new_key() -> ec.EllipticCurvePrivateKey:
 def private_pem(key: PrivateKeyTypes) -> bytes:
     """Return a private key in PKCS#8, PEM."""
     return key.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
-
-
-def subject_names(hosts: Sequence[str]) -> x509.SubjectAlternativeName:
-    """Return the names of a server: localhost, 127.0.0.1, ::1 and the hosts; raises as :func:`subject_name`."""
-    return x509.SubjectAlternativeName([subject_name(host) for host in dict.fromkeys((*_LOCAL, *hosts))])
-
-
-def subject_name(host: str) -> x509.GeneralName:
-    """Return a host as a name for a certificate; raises ``ARGUMENTS_BAD`` unless it is a name or an address."""
-    try:
-        return x509.IPAddress(ip_address(host))
-    except ValueError:
-        if _HOST.fullmatch(host):
-            return x509.DNSName(host.lower())
-        raise HsmError(
-            ReturnCode.ARGUMENTS_BAD, f"{host!r} is neither the name nor the address of a host: give it without a port."
-        ) from None
 
 
 def _certificate(

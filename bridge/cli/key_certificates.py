@@ -16,7 +16,7 @@ from cryptography.hazmat.primitives.hashes import SHA256, SHA384, SHA512
 from cryptography.hazmat.primitives.serialization import Encoding, load_der_public_key
 from cryptography.x509.oid import NameOID
 
-from bridge.ca.certificates import subject_name
+from bridge.ca.alternative_names import subject_name
 from bridge.cli.connection import connection_options
 from bridge.cli.file_io import write
 from bridge.cli.help import environment
