@@ -7,6 +7,7 @@ from datetime import datetime
 from typing import Any
 
 from bridge.aws.kms.key_specs import DATA_KEY_OPERATIONS, SYMMETRIC
+from bridge.aws.kms.quotas import DEFAULT_DELETION_DAYS
 from bridge.aws.records import Record
 from bridge.aws.service_interface import Call
 
@@ -31,7 +32,7 @@ _DEFAULTS = (
     ({"CreateGrant", "ListGrants", "RevokeGrant"}, "GrantIsForAWSResource", "false"),
     ({"GetKeyPolicy", "PutKeyPolicy"}, "PolicyName", "default"),
     ({"EnableKeyRotation"}, "RotationPeriodInDays", "365"),
-    ({"ScheduleKeyDeletion"}, "ScheduleKeyDeletionPendingWindowInDays", "30"),
+    ({"ScheduleKeyDeletion"}, "ScheduleKeyDeletionPendingWindowInDays", str(DEFAULT_DELETION_DAYS)),
 )
 
 

@@ -30,7 +30,7 @@ from bridge.aws.kms.key_records import (
 )
 from bridge.aws.kms.key_specs import ALGORITHM_FIELDS, parse_key_type, validate_spec
 from bridge.aws.kms.key_states import PENDING_DELETION, check_replica_ready, require_material
-from bridge.aws.kms.quotas import DELETION_DAYS, MAX_TAGS
+from bridge.aws.kms.quotas import DEFAULT_DELETION_DAYS, DELETION_DAYS, MAX_TAGS
 from bridge.aws.pagination import kms_marker, kms_page, kms_page_bounds
 from bridge.aws.policies import POLICY_FORMAT
 from bridge.aws.records import Place, Record
@@ -38,7 +38,6 @@ from bridge.aws.service_interface import EVENT, Call
 from bridge.aws.service_models import service_model
 from bridge.engine import HsmError
 
-_DEFAULT_DELETION_DAYS = 30
 _OWN, _SHARED = "SELF", "OTHER_ACCOUNTS_VIA_RAM"
 
 
@@ -168,7 +167,7 @@ class KmsKeys(KeyStores):
     disable_key = partialmethod(_set_state, "Disabled")
 
     def schedule_key_deletion(self, call: Call) -> Record:
-        days = call.params.get("PendingWindowInDays") or _DEFAULT_DELETION_DAYS
+        days = call.params.get("PendingWindowInDays") or DEFAULT_DELETION_DAYS
         if days not in DELETION_DAYS:
             raise invalid_input(f"PendingWindowInDays must be between {DELETION_DAYS[0]} and {DELETION_DAYS[-1]}")
         schedule: Record = {"KeyState": "PendingDeletion", "DeletionDate": call.now + days * DAY}

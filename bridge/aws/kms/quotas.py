@@ -15,6 +15,7 @@ MAX_POLICY_SIZE = 32 * 1024  # characters
 MAX_ROTATIONS_ON_DEMAND = 25
 MAX_IMPORT_DAYS = 365  # until imported material expires
 DELETION_DAYS = range(7, 31)  # the waiting period
+DEFAULT_DELETION_DAYS = 30
 MAX_KEY_STORES = 10
 MIN_STORE_HSMS = 2  # in different zones, to create a store or a key in it
 MAX_HSM_KEYS = 200_000  # An account can have 100,000 keys in a region, and a pair is two keys in the HSM.
