@@ -35,6 +35,10 @@ def error_of(operation: Callable[..., object], **params: Any) -> dict[str, Any]:
     return caught.value.response["Error"] | {"Status": caught.value.response["ResponseMetadata"]["HTTPStatusCode"]}
 
 
+def code_of(operation: Callable[..., object], **params: Any) -> str:
+    return str(error_of(operation, **params)["Code"])
+
+
 class Clock:
     """A clock that stands still until it is moved."""
 

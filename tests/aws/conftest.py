@@ -1,16 +1,20 @@
 """Fixtures for the tests of AWS's API: shared servers, and accounts inside the test process."""
 
+import shutil
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 from unittest.mock import patch
 
 import pytest
+from cli.command import run
 from engine.keys import software_rsa
 
 from aws.account import Account
 from aws.container import Container
 from aws.customer import Customer
+from aws.kms import encrypt, new_key
+from aws.proxy import Running
 from aws.served import Served
 from aws.visitor import Visitor, logged_in
 from bridge.ca.certificates import private_pem
@@ -59,6 +63,33 @@ def region(tmp_path_factory: pytest.TempPathFactory) -> Customer:
 def kms(region: Customer) -> Any:
     """Its administrator's client."""
     return region.client("kms")
+
+
+@pytest.fixture(scope="module")
+def account(region: Customer, kms: Any) -> Customer:
+    """The shared account with a resource of each kind. Tables of calls use its ``names`` as placeholders."""
+    tags, ec2, names = [{"Key": "team", "Value": "blue"}], region.client("ec2"), region.names
+    names |= {"CLUSTER": region.active_cluster(), "EMPTY": region.new_cluster(TagList=tags)}
+    (backup,), (hsm,) = region.backups(), region.described(names["CLUSTER"])["Hsms"]
+    names |= {"BACKUP": backup["BackupId"], "ARN": backup["BackupArn"], "HSM": hsm["HsmId"]}
+    vpc = ec2.create_vpc(CidrBlock="10.0.0.0/16", TagSpecifications=[{"ResourceType": "vpc", "Tags": tags}])
+    names["VPC"] = vpc["Vpc"]["VpcId"]
+    names["SUBNET"] = ec2.create_subnet(VpcId=names["VPC"], CidrBlock="10.0.1.0/24")["Subnet"]["SubnetId"]
+    names["KEY"] = new_key(kms, Tags=[{"TagKey": "team", "TagValue": "blue"}])
+    names["PAIR"] = new_key(kms, "ECC_NIST_P256", "SIGN_VERIFY")
+    names["KEM"] = new_key(kms, "ML_KEM_768", "ENCAPSULATE_DECAPSULATE")
+    names["BLOB"] = encrypt(kms, names["KEY"])
+    kms.create_alias(AliasName="alias/key", TargetKeyId=names["KEY"])
+    return region
+
+
+@pytest.fixture(scope="module")
+def proxy(pristine_home: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Running]:
+    """An external key store proxy with the key ``orders``, in a new home."""
+    running = Running(shutil.copytree(pristine_home, tmp_path_factory.mktemp("xks") / "home"))
+    running.add_key("orders")
+    yield running
+    run(running.home, {}, "xks", "--stop")
 
 
 @pytest.fixture(scope="module")

@@ -25,15 +25,9 @@ class Container(Served):
     """The server that a container runs, but without the container."""
 
     def __init__(self, home: Path, *options: str, **variables: str) -> None:
-        self.home, self.port, self.environment_variables = home, free_ports(), variables
-        self.options = ("--ready", "--listen", "127.0.0.1:0", "--hsm-ports", str(self.port), *options)
-        self.begin()
-
-    def begin(self) -> None:
-        ran = process(self.home, self.environment_variables, "aws", *self.options)
-        assert ran.returncode == 0, ran.stderr
-        self.variables = dict(line.split(" ", 1)[1].split("=", 1) for line in ran.stdout.splitlines() if "=" in line)
-        self.url = self.variables["AWS_ENDPOINT_URL_STS"]
+        self.port, self.environment_variables = free_ports(), variables
+        ready = ("--ready", "--listen", "127.0.0.1:0", "--hsm-ports", str(self.port))
+        super().__init__(home, *ready, *options, **variables)
 
     def run_here(self, *arguments: str) -> str:
         """Run a command in the container."""

@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from contextlib import closing
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import closing, contextmanager
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
+from unittest.mock import Mock
 
+from conftest import PASSWORDS, log_in
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.hashes import SHA256
@@ -16,6 +18,7 @@ from cryptography.x509.oid import NameOID
 
 from aws.account import REGION, Account, Clock
 from bridge.aws.cloudhsm import CloudHsm, Homes
+from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.cloudwatch import CloudWatch
 from bridge.aws.cloudwatch_logs import Logs
 from bridge.aws.cloudwatch_metrics import Samples
@@ -23,14 +26,16 @@ from bridge.aws.ec2 import Ec2
 from bridge.aws.identities import FIRST_ACCOUNT
 from bridge.aws.kms import Kms
 from bridge.aws.records import Place, Records
+from bridge.aws.server import Options, create_services
 from bridge.aws.server_files import DATABASE, aws_folder
 from bridge.cluster import Cluster
+from bridge.engine import Role, Session
 from bridge.engine.settings import HsmType
 from bridge.store import Passphrase
 
 _BEGIN, _END = datetime(2020, 1, 1, tzinfo=UTC), datetime(2060, 1, 1, tzinfo=UTC)
 CA = (x509.BasicConstraints(ca=True, path_length=None),)
-ADMIN_PASSWORD = b"admin-password"
+ADMIN_PASSWORD = PASSWORDS["admin"]
 NEW = {"HsmType": "hsm2m.medium", "SubnetIds": ["subnet-11111111"], "Mode": "NON_FIPS"}
 
 
@@ -70,23 +75,32 @@ class Authority:
         return builder.sign(self._key, SHA256()).public_bytes(Encoding.PEM).decode()
 
 
+@contextmanager
+def session_in(home: Path, name: str) -> Iterator[Session]:
+    """Log in to a cluster as one of the users of PASSWORDS."""
+    with closing(Cluster(home)) as cluster, closing(log_in(cluster, name)) as session:
+        yield session
+
+
+def add_alice(home: Path) -> None:
+    with session_in(home, "admin") as admin:
+        admin.create_user(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
+
+
 def activate(home: Path) -> None:
     """Give the admin of a new cluster its password."""
     with closing(Cluster(home)) as cluster:
         cluster.open_session().activate(ADMIN_PASSWORD)
 
 
-class Trail:
-    """A call log that collects the events of KMS itself."""
-
-    def __init__(self, events: list[tuple[str, Mapping[str, Any]]]) -> None:
-        self._events = events
-
-    def record_service_event(self, _source: str, _place: Place, name: str, facts: Mapping[str, Any]) -> None:
-        self._events.append((name, facts))
-
-    def events(self, _text: str) -> Sequence[Mapping[str, Any]]:
-        return ()
+@contextmanager
+def services_of_server(home: Path, **options: Any) -> Iterator[Mapping[str, Any]]:
+    """Create the services as a server with these options does."""
+    with closing(Records(aws_folder(home) / DATABASE)) as records, closing(TrailFile(home / "trail")) as trail:
+        services = create_services(home, records, trail, Options(**options))
+        yield services
+        for service in services.values():
+            service.close()
 
 
 class Customer(Account):
@@ -95,10 +109,9 @@ class Customer(Account):
     def __init__(self, folder: Path, passphrase: Passphrase = lambda: None, **options: Any) -> None:
         records = Records(aws_folder(folder) / DATABASE)
         self.hsm = CloudHsm(records, Homes(folder, passphrase), Place(FIRST_ACCOUNT, REGION), **options)
-        self.events: list[tuple[str, Mapping[str, Any]]] = []
-        self.service = Kms(records, self.hsm, Trail(self.events))
-        homes = Homes(folder, lambda: None)
-        metrics = CloudWatch(records, homes, Samples(folder / "metrics.db"))
+        self.service = Kms(records, self.hsm, Mock(TrailFile, events=lambda _: ()))
+        homes, self.samples = Homes(folder, lambda: None), Samples(folder / "metrics.db")
+        metrics = CloudWatch(records, homes, self.samples)
         services = {
             "kms": self.service,
             "cloudhsmv2": self.hsm,
@@ -109,7 +122,17 @@ class Customer(Account):
         super().__init__(folder, services, records, Clock())
         self.authority = Authority()
         self.cloudhsm = self.client("cloudhsmv2")
-        self.names: dict[str, str] = {}
+        self.names: dict[str, Any] = {}
+
+    def with_ids(self, params: Any) -> Any:
+        """Replace the placeholders of ``names`` in a call's parameters."""
+        if isinstance(params, dict):
+            return {name: self.with_ids(value) for name, value in params.items()}
+        return list(map(self.with_ids, params)) if isinstance(params, list) else self.names.get(params, params)
+
+    def service_events(self) -> list[tuple[str, Mapping[str, Any]]]:
+        """Return the events that KMS itself has logged, each with its name."""
+        return [call.args[2:] for call in self.service.trail.record_service_event.call_args_list]
 
     def home(self, cluster: str) -> Path:
         """Return the home of a cluster."""

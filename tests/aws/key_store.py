@@ -1,11 +1,10 @@
 """A custom key store: a cluster with two HSMs, and ``kmsuser`` in it."""
 
-from contextlib import closing
 from pathlib import Path
 from typing import Any
 
-from aws.customer import ADMIN_PASSWORD, Customer
-from bridge.cluster import Cluster
+from aws.customer import Customer, session_in
+from aws.kms import connect_store, describe_store
 from bridge.engine import Role
 
 PASSWORD = "kmsPswd-of-the-customer"
@@ -13,9 +12,7 @@ PASSWORD = "kmsPswd-of-the-customer"
 
 def set_password(home: Path, password: str = PASSWORD) -> None:
     """Set the password of ``kmsuser`` as the cluster's admin, creating the user if needed."""
-    with closing(Cluster(home)) as cluster:
-        admin = cluster.open_session()
-        admin.login(Role.ADMIN, "admin", ADMIN_PASSWORD)
+    with session_in(home, "admin") as admin:
         exists = any(user.name == "kmsuser" for user in admin.users())
         (admin.change_password if exists else admin.create_user)(Role.CRYPTO_USER, "kmsuser", password.encode())
 
@@ -42,14 +39,10 @@ class KeyStore:
         return self.customer.home(self.cluster)
 
     def shown(self) -> dict[str, Any]:
-        (found,) = self.client.describe_custom_key_stores(CustomKeyStoreId=self.identifier)["CustomKeyStores"]
-        return dict(found)
+        return describe_store(self.client, self.identifier)
 
     def connect(self) -> str:
-        """Connect the store, and return its error code or else its state."""
-        self.client.connect_custom_key_store(CustomKeyStoreId=self.identifier)
-        found = self.shown()
-        return str(found.get("ConnectionErrorCode", found["ConnectionState"]))
+        return connect_store(self.client, self.identifier)
 
     def disconnect(self) -> None:
         self.client.disconnect_custom_key_store(CustomKeyStoreId=self.identifier)
@@ -57,6 +50,13 @@ class KeyStore:
 
     def update(self, **given: str) -> None:
         self.client.update_custom_key_store(CustomKeyStoreId=self.identifier, **given)
+
+    def reset_password(self) -> None:
+        """Disconnect the store, and give it and ``kmsuser`` the known password."""
+        if self.shown()["ConnectionState"] != "DISCONNECTED":
+            self.disconnect()
+        set_password(self.home)
+        self.update(KeyStorePassword=PASSWORD)
 
     def new_key(self, **given: Any) -> str:
         made = self.client.create_key(Origin="AWS_CLOUDHSM", CustomKeyStoreId=self.identifier, **given)

@@ -1,5 +1,6 @@
 """Helpers for tests with a KMS client."""
 
+import json
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
@@ -23,6 +24,24 @@ def refused(code: str, message: str | None = "") -> Iterator[None]:
 
 def new_key(client: Any, spec: str = "SYMMETRIC_DEFAULT", usage: str = "ENCRYPT_DECRYPT", **given: Any) -> str:
     return str(client.create_key(KeySpec=spec, KeyUsage=usage, **given)["KeyMetadata"]["KeyId"])
+
+
+def new_arn(client: Any, *statements: dict[str, Any], **given: Any) -> str:
+    """Create a key and return its ARN. Any statements become its policy."""
+    own = {"Policy": json.dumps(policy(*statements))} if statements else {}
+    return str(client.create_key(**own, **given)["KeyMetadata"]["Arn"])
+
+
+def describe_store(client: Any, store: str) -> dict[str, Any]:
+    (found,) = client.describe_custom_key_stores(CustomKeyStoreId=store)["CustomKeyStores"]
+    return dict(found)
+
+
+def connect_store(client: Any, store: str) -> str:
+    """Connect a key store, and return its error code or else its state."""
+    client.connect_custom_key_store(CustomKeyStoreId=store)
+    found = describe_store(client, store)
+    return str(found.get("ConnectionErrorCode", found["ConnectionState"]))
 
 
 def metadata(client: Any, key: str) -> dict[str, Any]:

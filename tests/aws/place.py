@@ -6,12 +6,9 @@ from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
 
-from conftest import PASSWORDS
 from server.daemon import Daemon, serving
 
-from aws.customer import ADMIN_PASSWORD, Customer
-from bridge.cluster import Cluster
-from bridge.engine import Role
+from aws.customer import Customer, add_alice
 from bridge.server.client import RemoteSession, connect
 
 
@@ -27,11 +24,7 @@ class Place:
         self.host: str = customer.described(cluster)["Hsms"][0]["EniIp"]
 
     def add_alice(self) -> None:
-        """Add the crypto user that other tests' programs log in as."""
-        with closing(Cluster(self.home)) as cluster:
-            admin = cluster.open_session()
-            admin.login(Role.ADMIN, "admin", ADMIN_PASSWORD)
-            admin.create_user(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
+        add_alice(self.home)
 
     def connect(self, host: str = "") -> RemoteSession:
         """Open a session without a certificate."""

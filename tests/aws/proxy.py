@@ -2,15 +2,12 @@
 
 import json
 import shlex
-import shutil
 import ssl
 from base64 import b64encode
-from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-import pytest
 from botocore.auth import SigV4Auth
 from botocore.awsrequest import AWSRequest
 from botocore.credentials import Credentials
@@ -97,14 +94,3 @@ def to_decrypt(answer: Mapping[str, Any]) -> dict[str, Any]:
     """Return the request that decrypts the response to ENCRYPT."""
     request = {"requestMetadata": METADATA, "additionalAuthenticatedData": AAD, "encryptionAlgorithm": "AES_GCM"}
     return {**request, **answer}
-
-
-@contextmanager
-def new_proxy(pristine_home: Path, factory: pytest.TempPathFactory) -> Iterator[Running]:
-    """Run a proxy with the key ``orders`` in a new home."""
-    proxy = Running(shutil.copytree(pristine_home, factory.mktemp("xks") / "home"))
-    try:
-        proxy.add_key("orders")
-        yield proxy
-    finally:
-        proxy.run("--stop")

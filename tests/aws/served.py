@@ -23,9 +23,9 @@ _LOADER = botocore.loaders.create_loader()  # shared, because loading a model ta
 class Served:
     """A server in its own home, with the ``variables`` that its start printed. A ``with`` block stops it."""
 
-    def __init__(self, home: Path, *options: str) -> None:
+    def __init__(self, home: Path, *options: str, **environment: str) -> None:
         self.home = home
-        self.variables = self.start(*options)
+        self.variables = self.start(*options, **environment)
         self.url = self.variables["AWS_ENDPOINT_URL_STS"]
 
     def __enter__(self) -> Served:
@@ -34,9 +34,9 @@ class Served:
     def __exit__(self, *_: object) -> None:
         self.run("--stop")
 
-    def start(self, *options: str) -> dict[str, str]:
+    def start(self, *options: str, **environment: str) -> dict[str, str]:
         """Start the server, if it does not run, and return the variables that a shell would have."""
-        ran = process(self.home, {}, "aws", *options)
+        ran = process(self.home, environment, "aws", *options)
         assert ran.returncode == 0, ran.stderr
         words = shlex.split(ran.stdout)
         return dict(word.split("=", 1) for word in words if "=" in word)

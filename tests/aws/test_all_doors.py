@@ -10,7 +10,7 @@ from engine.keys import refused
 from server.daemon import until
 from server.door import make_certificate
 
-from aws.customer import ADMIN_PASSWORD, Authority
+from aws.customer import ADMIN_PASSWORD, Authority, session_in
 from aws.place import Place, served_cluster
 from aws.visitor import logged_in, text
 from bridge.cluster import Cluster, members
@@ -51,9 +51,7 @@ class Doors:
         authority = make_certificate(folder / "authority")
         self.certificate, self.key = make_certificate(folder / "client", authority)
         self.key.chmod(0o600)
-        with closing(Cluster(place.home)) as cluster:
-            admin = cluster.open_session()
-            admin.login(Role.ADMIN, "admin", ADMIN_PASSWORD)
+        with session_in(place.home, "admin") as admin:
             admin.register_trust_anchor(authority[0].read_bytes())
 
     def with_certificate(self) -> Any:

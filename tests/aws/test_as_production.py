@@ -15,13 +15,12 @@ from facts import doors
 from facts.fact import Door, facts_of
 
 from aws.container import Container
+from aws.customer import services_of_server
 from aws.remote import TEST_KEY, login_variables, sign
 from aws.served import Served
-from bridge.aws.cloudhsm import AT_ONCE, REALISTIC, CloudHsm, Homes
+from bridge.aws.cloudhsm import AT_ONCE, REALISTIC, Homes
 from bridge.aws.cloudhsm.ready_cluster import Users, begin_cluster, finish_cluster
-from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.records import Records
-from bridge.aws.server import Options, create_services
 from bridge.aws.server_files import DATABASE, aws_folder
 from bridge.cli.aws_variables import FIRST_CLUSTER
 from bridge.cli.first_cluster import make_ready
@@ -103,16 +102,12 @@ def test_clusters_are_as_strict_as_the_last_start(strict):
 
 @pytest.mark.parametrize(("as_aws", "delays"), [(Strictness.ON, AT_ONCE), (Strictness.LIMITS, REALISTIC)])
 def test_limits_add_delays_except_for_the_first_cluster(tmp_path, as_aws, delays):
-    with closing(Records(aws_folder(tmp_path) / DATABASE)) as records, closing(TrailFile(tmp_path / "trail")) as trail:
-        services = create_services(tmp_path, records, trail, Options(as_aws=as_aws))
+    with services_of_server(tmp_path, as_aws=as_aws) as services:
         clusters = services["cloudhsmv2"]
-        assert isinstance(clusters, CloudHsm)
         clusters.daemons, plan = None, plan_of(hsms=2)
         cluster = begin_cluster(clusters, 1, plan)
         finish_cluster(clusters, 1, cluster, Users(b"admin-password", "alice", b"alice-password"), plan)
         assert (clusters.delays, len(clusters.homes.devices(cluster))) == (delays, 2)
-        for each in services.values():
-            each.close()
 
 
 def test_first_cluster_can_have_the_retired_type_and_exceed_the_hsm_quota(tmp_path):
@@ -128,7 +123,7 @@ def test_first_cluster_can_have_the_retired_type_and_exceed_the_hsm_quota(tmp_pa
         ({}, ("--mode", "fipps"), "'fipps'"),
         ({"HSMBRIDGE_HSM_TYPE": "hsm1.medium"}, ("--mode", "NON_FIPS"), "hsm1.medium"),
         ({"HSMBRIDGE_HSMS": "29"}, (), "not 29"),
-        ({"HSMBRIDGE_AS_AWS": "ture"}, (), "not 'ture'"),
+        ({"HSMBRIDGE_AS_AWS": "ture"}, (), "HSMBRIDGE_AS_AWS is true, limits or false, not 'ture'"),
         ({"HSM_PASSWORD": "short"}, (), "A password has"),
         ({}, ("--twin", "cut.json"), "cut.json, line 1"),
         ({}, ("--twin", "absent.json"), "absent.json cannot be read"),

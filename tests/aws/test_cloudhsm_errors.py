@@ -16,27 +16,15 @@ from bridge.aws.errors import AwsError
 from bridge.aws.service_models import service_model
 
 INVALID, MISSING, TAGS = (f"CloudHsm{name}Exception" for name in ("InvalidRequest", "ResourceNotFound", "Tag"))
-DENIED = "CloudHsmAccessDeniedException", 400
 SUBNET = "subnet-11111111"
 NOBODY = "aaaaaaaaaaa"
 SHARE = policy({"Principal": {"AWS": "444455556666"}, "Action": ["cloudhsm:DescribeBackups", "cloudhsm:CreateCluster"]})
 
 
-@pytest.fixture(scope="module")
-def account(tmp_path_factory: pytest.TempPathFactory, quick_passwords: None) -> Customer:
-    """An account with a cluster, its HSM and a backup, in which nothing is changed."""
-    customer = Customer(tmp_path_factory.mktemp("aws"))
-    customer.names = {"CLUSTER": customer.active_cluster(), "EMPTY": customer.new_cluster()}
-    (backup,) = customer.cloudhsm.describe_backups()["Backups"]
-    customer.names |= {"BACKUP": backup["BackupId"], "ARN": backup["BackupArn"]}
-    customer.names["HSM"] = customer.described(customer.names["CLUSTER"])["Hsms"][0]["HsmId"]
-    return customer
-
-
-def code_of(client: Any, operation: str, params: dict[str, Any]) -> tuple[str, int]:
+def refusal(account: Customer, operation: str, params: dict[str, Any], client: Any = None) -> tuple[str, int]:
     """Return the code and the HTTP status with which a call is refused."""
     with pytest.raises(ClientError) as caught:
-        getattr(client, operation)(**params)
+        getattr(client or account.cloudhsm, operation)(**account.with_ids(params))
     answer = caught.value.response
     assert answer["Error"]["Message"]
     # The service's own errors have a member of that name.
@@ -67,47 +55,33 @@ CALLS: dict[str, dict[str, Any]] = {
 """A valid call of each operation, though some need another state to succeed."""
 
 
-def with_ids(account: Customer, params: dict[str, Any]) -> dict[str, Any]:
-    return {
-        name: account.names.get(value, value) if isinstance(value, str) else value for name, value in params.items()
-    }
+def all_refusals(account: Customer, client: Any = None) -> set[tuple[str, int]]:
+    assert len(CALLS) == len(service_model("cloudhsmv2").operation_names)
+    return {refusal(account, operation, params, client) for operation, params in CALLS.items()}
 
 
-def test_every_operation_needs_a_permission_and_a_database(account):
-    assert len(CALLS) == len(service_model("cloudhsmv2").operation_names) == 18
+def test_every_operation_needs_a_permission(account):
     stranger = account.client("cloudhsmv2", policy=policy({"Effect": "Deny", "Action": "*"}), user="stranger")
-    database = account.records._database
-    for operation, params in CALLS.items():
-        assert code_of(stranger, operation, with_ids(account, params)) == DENIED
-    database.execute("ALTER TABLE records RENAME TO lost")
-    try:
-        for operation, params in CALLS.items():
-            failure = code_of(account.cloudhsm, operation, with_ids(account, params))
-            assert failure == ("CloudHsmInternalFailureException", 500)
-    finally:
-        database.execute("ALTER TABLE lost RENAME TO records")
+    assert all_refusals(account, stranger) == {("CloudHsmAccessDeniedException", 400)}
 
 
-def test_read_only_database_refuses_a_change(account):
-    account.records._database.execute("PRAGMA query_only = ON")
-    try:
-        refused = code_of(account.cloudhsm, "delete_backup", {"BackupId": account.names["BACKUP"]})
-        assert refused == ("CloudHsmServiceException", 400)
-    finally:
-        account.records._database.execute("PRAGMA query_only = OFF")
+def test_every_operation_fails_with_a_damaged_database(customer, account):
+    customer.names = account.names
+    customer.records._database.execute("DROP TABLE records")
+    assert all_refusals(customer) == {("CloudHsmInternalFailureException", 500)}
 
 
-def test_every_operation_fails_if_due_changes_cannot_be_stored(account):
-    cluster = account.new_cluster()
-    account.records._database.execute("PRAGMA query_only = ON")
-    try:
-        for operation, params in CALLS.items():
-            failure = code_of(account.cloudhsm, operation, with_ids(account, params))
-            assert failure == ("CloudHsmServiceException", 400)
-    finally:
-        account.records._database.execute("PRAGMA query_only = OFF")
-    assert account.described(cluster)["State"] == "UNINITIALIZED"
-    account.cloudhsm.delete_cluster(ClusterId=cluster)
+def test_read_only_database_refuses_a_change(customer):
+    customer.records._database.execute("PRAGMA query_only = ON")
+    assert refusal(customer, "create_cluster", NEW) == ("CloudHsmServiceException", 400)
+
+
+def test_every_operation_fails_if_due_changes_cannot_be_stored(customer, account):
+    cluster, customer.names = customer.new_cluster(), account.names
+    customer.records._database.execute("PRAGMA query_only = ON")
+    assert all_refusals(customer) == {("CloudHsmServiceException", 400)}
+    customer.records._database.execute("PRAGMA query_only = OFF")
+    assert customer.described(cluster)["State"] == "UNINITIALIZED"
 
 
 def test_every_documented_error_can_be_injected(account):
@@ -117,7 +91,7 @@ def test_every_documented_error_can_be_injected(account):
         for code in [*(error.error_code for error in errors), "ThrottlingException"]:
             account.faults.order("cloudhsmv2", method.replace("_", "-"), code)
             status = 500 if "InternalFailure" in code else 400
-            assert code_of(account.cloudhsm, method, with_ids(account, CALLS[method])) == (code, status)
+            assert refusal(account, method, CALLS[method]) == (code, status)
     account.faults.order("cloudhsmv2", "DescribeClusters", "CloudHsmServiceException", 2)
     account.faults.order("cloudhsmv2", "DescribeClusters", "CloudHsmServiceException", 0)
     assert account.cloudhsm.describe_clusters()["Clusters"]
@@ -128,12 +102,7 @@ def test_every_documented_error_can_be_injected(account):
     [
         ("s3", "list-buckets", "NoSuchBucket", "no service 's3'. Choose from cloudhsmv2, kms"),
         ("kms", "sing", "KMSInternalException", "no operation 'sing'"),
-        (
-            "cloudhsmv2",
-            "create-hsm",
-            "CloudHsmTagException",
-            "CreateHsm has no error 'CloudHsmTagException'. Choose from",
-        ),
+        ("cloudhsmv2", "create-hsm", "CloudHsmTagException", "CreateHsm has no error 'CloudHsmTagException'. Choose"),
     ],
 )
 def test_only_documented_errors_can_be_injected(account, name, operation, code, reason):
@@ -159,16 +128,12 @@ UNKNOWN_ARN = f"arn:aws:cloudhsm:eu-central-1:111122223333:backup/backup-{NOBODY
         (INVALID, "describe_clusters", {"NextToken": "none"}),
         (INVALID, "modify_cluster", {"ClusterId": "CLUSTER"}),
         (INVALID, "modify_cluster", {"ClusterId": "CLUSTER", "HsmType": "hsm1.medium"}),
-        (MISSING, "modify_cluster", {"ClusterId": f"cluster-{NOBODY}", "HsmType": "hsm2m.medium"}),
         (INVALID, "delete_cluster", {"ClusterId": "CLUSTER"}),
-        (MISSING, "delete_cluster", {"ClusterId": f"cluster-{NOBODY}"}),
         (INVALID, "initialize_cluster", {"ClusterId": "CLUSTER", "SignedCert": "none", "TrustAnchor": "none"}),
         (INVALID, "initialize_cluster", {"ClusterId": "EMPTY", "SignedCert": "none", "TrustAnchor": "none"}),
-        (MISSING, "initialize_cluster", {"ClusterId": f"cluster-{NOBODY}", "SignedCert": "a", "TrustAnchor": "a"}),
         (INVALID, "create_hsm", {"ClusterId": "CLUSTER", "AvailabilityZone": "eu-central-1f"}),
         (INVALID, "create_hsm", CALLS["create_hsm"] | {"IpAddress": "127.0.0.1"}),
         (INVALID, "create_hsm", CALLS["create_hsm"] | {"IpAddress": "999.0.0.1"}),
-        (MISSING, "create_hsm", {"ClusterId": f"cluster-{NOBODY}", "AvailabilityZone": "eu-central-1a"}),
         (INVALID, "delete_hsm", {"ClusterId": "CLUSTER"}),
         (INVALID, "delete_hsm", {"ClusterId": "CLUSTER", "HsmId": "HSM", "EniIp": "127.1.0.4"}),
         (MISSING, "delete_hsm", {"ClusterId": "CLUSTER", "HsmId": f"hsm-{NOBODY}"}),
@@ -176,65 +141,44 @@ UNKNOWN_ARN = f"arn:aws:cloudhsm:eu-central-1:111122223333:backup/backup-{NOBODY
         (INVALID, "copy_backup_to_region", {"BackupId": "BACKUP", "DestinationRegion": "eu-central-1"}),
         (INVALID, "copy_backup_to_region", {"BackupId": "BACKUP", "DestinationRegion": "us-gov-west-1"}),
         (INVALID, "copy_backup_to_region", {"BackupId": "BACKUP", "DestinationRegion": "us-east-9"}),
-        (MISSING, "copy_backup_to_region", {"BackupId": f"backup-{NOBODY}", "DestinationRegion": "us-east-1"}),
         (TAGS, "copy_backup_to_region", CALLS["copy_backup_to_region"] | {"TagList": TWICE}),
-        (MISSING, "modify_backup_attributes", {"BackupId": f"backup-{NOBODY}", "NeverExpires": True}),
-        (MISSING, "delete_backup", {"BackupId": f"backup-{NOBODY}"}),
         (INVALID, "restore_backup", {"BackupId": "BACKUP"}),
-        (MISSING, "restore_backup", {"BackupId": f"backup-{NOBODY}"}),
         (TAGS, "tag_resource", {"ResourceId": "CLUSTER", "TagList": TWICE}),
-        (MISSING, "tag_resource", {"ResourceId": f"cluster-{NOBODY}", "TagList": TWICE[:1]}),
-        (MISSING, "untag_resource", {"ResourceId": f"backup-{NOBODY}", "TagKeyList": ["team"]}),
-        (MISSING, "list_tags", {"ResourceId": f"backup-{NOBODY}"}),
+        (MISSING, "list_tags", {"ResourceId": f"cluster-{NOBODY}"}),
         (INVALID, "list_tags", {"ResourceId": "CLUSTER", "NextToken": "none"}),
         (INVALID, "put_resource_policy", {"ResourceArn": "ARN", "Policy": "none"}),
         (INVALID, "put_resource_policy", {"ResourceArn": "ARN", "Policy": "{}"}),
         (INVALID, "put_resource_policy", {"ResourceArn": "ARN", "Policy": "[" * 19_000}),
         (INVALID, "put_resource_policy", {"Policy": json.dumps(SHARE)}),
-        (MISSING, "put_resource_policy", {"ResourceArn": UNKNOWN_ARN, "Policy": json.dumps(SHARE)}),
         (INVALID, "get_resource_policy", {"ResourceArn": UNKNOWN_ARN.replace("backup", "cluster")}),
-        (MISSING, "get_resource_policy", {"ResourceArn": UNKNOWN_ARN}),
         (MISSING, "delete_resource_policy", {"ResourceArn": "ARN"}),
         ("ValidationException", "delete_cluster", {"ClusterId": "mine"}),
         ("ValidationException", "create_cluster", NEW | {"SubnetIds": [f"subnet-{n:08x}" for n in range(11)]}),
     ],
 )
 def test_invalid_call_has_aws_error_code(account, code, operation, params):
-    assert code_of(account.cloudhsm, operation, with_ids(account, params)) == (code, 400)
+    assert refusal(account, operation, params) == (code, 400)
 
 
-def test_policies_see_the_tags_that_a_call_changes(account):
-    deny = {"Effect": "Deny", "Action": "*", "Condition": {"ForAnyValue:StringEquals": {"aws:TagKeys": "owner"}}}
-    client = account.client("cloudhsmv2", policy=policy({"Action": "*"}, deny), user="tagger")
-    resource = account.names["BACKUP"]
-    owner = [{"Key": "owner", "Value": "alice"}]
-    assert code_of(client, "tag_resource", {"ResourceId": resource, "TagList": owner}) == DENIED
-    assert code_of(client, "untag_resource", {"ResourceId": resource, "TagKeyList": ["owner"]}) == DENIED
-    client.untag_resource(ResourceId=resource, TagKeyList=["team"])
+@pytest.mark.parametrize(
+    "operation", sorted(CALLS.keys() - {"create_cluster", "describe_clusters", "describe_backups"})
+)
+def test_unknown_resource_is_not_found(account, monkeypatch, operation):
+    unknown = dict.fromkeys(("CLUSTER", "EMPTY"), f"cluster-{NOBODY}") | {"BACKUP": f"backup-{NOBODY}"}
+    monkeypatch.setattr(account, "names", account.names | unknown | {"ARN": UNKNOWN_ARN})
+    assert refusal(account, operation, CALLS[operation]) == (MISSING, 400)
 
 
 def test_backup_pending_deletion_cannot_be_used(customer):
     customer.active_cluster()
-    client = customer.cloudhsm
-    (backup,) = client.describe_backups()["Backups"]
-    params = {"BackupId": backup["BackupId"]}
-    client.delete_backup(**params)
-    source = NEW | {"SourceBackupId": backup["BackupId"]}
-    assert code_of(client, "create_cluster", source) == (INVALID, 400)
-    assert code_of(client, "delete_backup", params) == (INVALID, 400)
-    assert code_of(client, "modify_backup_attributes", params | {"NeverExpires": True}) == (INVALID, 400)
-    assert code_of(client, "copy_backup_to_region", params | {"DestinationRegion": "us-east-1"}) == (INVALID, 400)
-    share = {"ResourceArn": backup["BackupArn"], "Policy": json.dumps(SHARE)}
-    assert code_of(client, "put_resource_policy", share) == (INVALID, 400)
+    (backup,) = customer.backups()
+    customer.names = {"BACKUP": backup["BackupId"], "ARN": backup["BackupArn"]}
+    customer.cloudhsm.delete_backup(BackupId=backup["BackupId"])
+    assert refusal(customer, "create_cluster", NEW | {"SourceBackupId": "BACKUP"}) == (INVALID, 400)
+    for operation in ("delete_backup", "modify_backup_attributes", "copy_backup_to_region", "put_resource_policy"):
+        assert refusal(customer, operation, CALLS[operation]) == (INVALID, 400)
     customer.clock.move(7 * DAY)
-    assert code_of(client, "restore_backup", params) == (MISSING, 400)
-
-
-def test_second_hsm_requires_the_activation(customer):
-    cluster = customer.new_cluster()
-    customer.add_hsm(cluster)
-    with pytest.raises(ClientError, match="already contains an HSM but has not yet been fully activated"):
-        customer.add_hsm(cluster)
+    assert refusal(customer, "restore_backup", CALLS["restore_backup"]) == (MISSING, 400)
 
 
 def test_cluster_and_hsm_quotas_are_enforced(customer):

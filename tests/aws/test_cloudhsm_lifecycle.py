@@ -8,12 +8,13 @@ from pathlib import Path
 
 import pytest
 from botocore.exceptions import ClientError
+from conftest import log_in
 from cryptography import x509
 from engine.keys import new_aes, new_pair, refused
 from store.tampering import DIGEST
 
 from aws.account import DAY, REGION
-from aws.customer import ADMIN_PASSWORD, NEW, Customer, activate
+from aws.customer import NEW, Customer, activate, add_alice, session_in
 from aws.strict import recording
 from bridge.aws.cloudhsm import AT_ONCE, REALISTIC, CloudHsm, Homes
 from bridge.aws.identities import FIRST_ACCOUNT
@@ -23,15 +24,12 @@ from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, Retur
 from bridge.engine.session_context import SessionRules
 from bridge.engine.settings import HsmType
 
-PASSWORD = b"alice-password"
 INVALID = "CloudHsmInvalidRequestException"
 
 
 def require_alices_key(home: Path, signature: bytes) -> None:
     """Fail unless the cluster has the key that :func:`furnish` created, and can sign with it."""
-    with closing(Cluster(home)) as cluster:
-        session = cluster.open_session()
-        session.login(Role.CRYPTO_USER, "alice", PASSWORD)
+    with session_in(home, "alice") as session:
         private, public = (
             session.find({Attribute.LABEL: "signer", Attribute.CLASS: kind})[0]
             for kind in (ObjectClass.PRIVATE_KEY, ObjectClass.PUBLIC_KEY)
@@ -42,11 +40,8 @@ def require_alices_key(home: Path, signature: bytes) -> None:
 
 def furnish(home: Path) -> bytes:
     """Create alice and her key, and return a signature."""
-    with closing(Cluster(home)) as cluster:
-        admin, alice = cluster.open_session(), cluster.open_session()
-        admin.login(Role.ADMIN, "admin", ADMIN_PASSWORD)
-        admin.create_user(Role.CRYPTO_USER, "alice", PASSWORD)
-        alice.login(Role.CRYPTO_USER, "alice", PASSWORD)
+    add_alice(home)
+    with session_in(home, "alice") as alice:
         _, private = new_pair(alice, TOKEN=True, LABEL="signer")
         return alice.sign(private, MechanismType.ECDSA, DIGEST)
 
@@ -73,6 +68,8 @@ def test_cluster_goes_through_its_states(customer):
     described = customer.described(cluster)
     assert (described["State"], described["Certificates"]) == ("INITIALIZED", {"ClusterCertificate": signed})
     assert customer.backups() == []
+    with pytest.raises(ClientError, match="already contains an HSM but has not yet been fully activated"):
+        customer.add_hsm(cluster)
     activate(customer.home(cluster))
     assert customer.described(cluster)["State"] == "ACTIVE"
     assert [backup["BackupState"] for backup in customer.backups()] == ["READY"]
@@ -193,9 +190,7 @@ def test_hsm_that_cannot_be_deleted_yet_causes_no_backups(customer):
     with closing(Cluster(customer.home(cluster))) as opened:
         furnish(customer.home(cluster))
         members.stop(opened, remaining["HsmId"])
-        alice = opened.open_session(SessionRules(min_hsms=1))
-        alice.login(Role.CRYPTO_USER, "alice", PASSWORD)
-        new_pair(alice, TOKEN=True)
+        new_pair(log_in(opened, "alice", SessionRules(min_hsms=1)), TOKEN=True)
         before = len(customer.backups())
         customer.cloudhsm.delete_hsm(ClusterId=cluster, HsmId=gone["HsmId"])
         for _ in range(3):
@@ -274,8 +269,7 @@ def test_writes_are_limited_while_the_hsm_type_changes(tmp_path):
         assert customer.described(cluster)["State"] == "MODIFY_IN_PROGRESS"
         assert customer.backups()[0]["HsmType"] == "hsm1.medium"
         require_alices_key(customer.home(cluster), signature)
-        alice = opened.open_session()
-        alice.login(Role.CRYPTO_USER, "alice", PASSWORD)
+        alice = log_in(opened, "alice")
         new_aes(alice)
         with refused(ReturnCode.ACTION_PROHIBITED, "limited-write mode"):
             new_aes(alice, TOKEN=True)

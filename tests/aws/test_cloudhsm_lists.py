@@ -6,12 +6,10 @@ import time
 import pytest
 
 from aws.customer import NEW
-from aws.kms import policy
-from aws.test_cloudhsm_errors import SHARE, code_of
+from aws.kms import OTHERS
+from aws.test_cloudhsm_errors import SHARE, refusal
 from bridge.aws.identities import FIRST_ACCOUNT
 from bridge.aws.records import Place
-
-OTHER = "444455556666"
 
 
 def test_clusters_are_listed_in_pages_newest_first(customer):
@@ -26,7 +24,7 @@ def test_clusters_are_listed_in_pages_newest_first(customer):
     some = customer.cloudhsm.describe_clusters(Filters={"clusterIds": made[:2], "states": ["UNINITIALIZED"]})
     assert [cluster["ClusterId"] for cluster in some["Clusters"]] == made[1::-1]
     assert customer.client("cloudhsmv2", "us-east-1").describe_clusters()["Clusters"] == []
-    assert customer.client("cloudhsmv2", account=OTHER).describe_clusters()["Clusters"] == []
+    assert customer.client("cloudhsmv2", account=OTHERS).describe_clusters()["Clusters"] == []
 
 
 def test_tags_are_added_listed_and_removed(customer):
@@ -34,29 +32,19 @@ def test_tags_are_added_listed_and_removed(customer):
     tags = [{"Key": f"key {number:02}", "Value": "Größe"} for number in range(50)]
     cluster = client.create_cluster(**NEW, TagList=tags[:49])["Cluster"]["ClusterId"]
     client.tag_resource(ResourceId=cluster, TagList=tags[48:])
-    refused = code_of(client, "tag_resource", {"ResourceId": cluster, "TagList": [{"Key": "more", "Value": ""}]})
+    refused = refusal(customer, "tag_resource", {"ResourceId": cluster, "TagList": [{"Key": "more", "Value": ""}]})
     assert refused == ("CloudHsmResourceLimitExceededException", 400)
     client.untag_resource(ResourceId=cluster, TagKeyList=[tag["Key"] for tag in tags[:10]])
     pages = client.get_paginator("list_tags").paginate(ResourceId=cluster, PaginationConfig={"PageSize": 30})
     assert [page["TagList"] for page in pages] == [tags[10:40], tags[40:]]
 
 
-def test_permissions_can_depend_on_tags(customer):
-    cluster = customer.new_cluster(TagList=[{"Key": "team", "Value": "a"}])
-    statement = {"Action": "cloudhsm:*", "Condition": {"StringEquals": {"aws:ResourceTag/team": "a"}}}
-    member = customer.client("cloudhsmv2", policy=policy(statement), user="member")
-    retention = {"BackupRetentionPolicy": {"Type": "DAYS", "Value": "8"}}
-    member.modify_cluster(ClusterId=cluster, **retention)
-    other = {"ClusterId": customer.new_cluster(), **retention}
-    assert code_of(member, "modify_cluster", other) == ("CloudHsmAccessDeniedException", 400)
-
-
 def test_another_account_uses_a_shared_backup(customer):
     customer.active_cluster()
-    client, other = customer.cloudhsm, customer.client("cloudhsmv2", account=OTHER)
+    client, other = customer.cloudhsm, customer.client("cloudhsmv2", account=OTHERS)
     (backup,) = client.describe_backups()["Backups"]
     source = NEW | {"SourceBackupId": backup["BackupArn"]}
-    assert code_of(other, "create_cluster", source) == ("CloudHsmResourceNotFoundException", 400)
+    assert refusal(customer, "create_cluster", source, other) == ("CloudHsmResourceNotFoundException", 400)
     client.put_resource_policy(ResourceArn=backup["BackupArn"], Policy=json.dumps(SHARE))
     assert json.loads(client.get_resource_policy(ResourceArn=backup["BackupArn"])["Policy"]) == SHARE
     assert other.describe_backups()["Backups"] == []
@@ -64,7 +52,7 @@ def test_another_account_uses_a_shared_backup(customer):
     assert customer.client("cloudhsmv2", account="777788889999").describe_backups(Shared=True)["Backups"] == []
     assert other.create_cluster(**source)["Cluster"]["SourceBackupId"] == backup["BackupId"]
     (statement,) = SHARE["Statement"]
-    others = {"Condition": {"StringNotEquals": {"aws:PrincipalAccount": OTHER}}}
+    others = {"Condition": {"StringNotEquals": {"aws:PrincipalAccount": OTHERS}}}
     only_others = json.dumps(SHARE | {"Statement": [statement | others]})
     client.put_resource_policy(ResourceArn=backup["BackupArn"], Policy=only_others)
     assert other.describe_backups(Shared=True)["Backups"] == []

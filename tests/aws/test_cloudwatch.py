@@ -6,12 +6,12 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from conftest import PASSWORDS
+from conftest import PASSWORDS, log_in
 from engine.keys import new_aes
 from server.daemon import running, until
 
+from aws.customer import Customer
 from aws.kms import refused
-from aws.watching import HERE, Watching
 from bridge.aws.cloudwatch_metrics import Sample, Samples
 from bridge.aws.records import Place
 from bridge.cluster import Cluster, members
@@ -22,25 +22,28 @@ from bridge.server.home_lock import HomeLock
 HOUR = 3600
 
 
-@pytest.fixture
-def account(home: Path) -> Watching:
-    """A cluster of two HSMs, one of them switched off, with a key."""
-    with closing(Cluster(home)) as cluster:
-        with closing(cluster.open_session()) as session:
-            session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
-            new_aes(session, TOKEN=True)
-        members.stop(cluster, members.add(cluster).identifier)
-    account = Watching(home)
-    # Start at a full hour.
-    account.clock.now = account.clock.now // HOUR * HOUR
+def watching(home: Path) -> Customer:
+    """Return an account whose only ``cluster`` is the home's. Its clock starts at a full hour."""
+    account = Customer(home)
+    account.services["cloudwatch"]._clock = account.clock  # in place of the real time
+    account.cluster = account.cloudhsm.describe_clusters()["Clusters"][0]["ClusterId"]
     return account
 
 
-def moment(account: Watching, minutes: float = 0) -> datetime:
+@pytest.fixture
+def account(home: Path) -> Customer:
+    """A cluster of two HSMs, one of them switched off, with a key."""
+    with closing(Cluster(home)) as cluster:
+        new_aes(log_in(cluster, "alice"), TOKEN=True)
+        members.stop(cluster, members.add(cluster).identifier)
+    return watching(home)
+
+
+def moment(account: Customer, minutes: float = 0) -> datetime:
     return datetime.fromtimestamp(account.clock.now + minutes * 60, UTC)
 
 
-def statistics(account: Watching, name: str, minutes: float = 5, period: int = 60, **overrides: Any) -> list[Any]:
+def statistics(account: Customer, name: str, minutes: float = 5, period: int = 60, **overrides: Any) -> list[Any]:
     """Return a metric of the last minutes."""
     request = {
         "Namespace": "AWS/CloudHSM",
@@ -103,13 +106,16 @@ def test_samples_expire_after_15_days(account):
     for days in (0, 14, 2):
         account.clock.move(days * 24 * HOUR)
         account.api.run_due_tasks()
-    times = {sample.time for sample in account.samples.between(HERE, account.cluster, 0, account.clock.now + 1)}
+    times = {
+        sample.time
+        for sample in account.samples.between(account.hsm.home_place, account.cluster, 0, account.clock.now + 1)
+    }
     assert times == {begun + days * 24 * HOUR for days in (14, 16)}
 
 
 def test_daemon_counts_sessions_their_keys_and_requests(pristine_home):
     with running(pristine_home) as daemon, closing(connect(f"unix:{daemon.socket}")) as session:
-        account = Watching(daemon.home)
+        account = watching(daemon.home)
         session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
         new_aes(session)
 

@@ -11,10 +11,10 @@ from unittest.mock import patch
 
 import pytest
 from botocore.exceptions import ClientError
-from conftest import PASSWORDS
+from conftest import log_in
 
-from aws.account import DAY, error_of
-from aws.watching import Watching
+from aws.account import DAY, code_of
+from aws.customer import Customer
 from bridge.cluster import Cluster, members
 from bridge.engine import HsmError, Role
 from bridge.engine.audit_text import format_record
@@ -23,33 +23,32 @@ from bridge.store.sqlite import DATABASE
 
 
 @pytest.fixture
-def account(home: Path) -> Watching:
+def account(home: Path) -> Customer:
     """A cluster of two HSMs, with a few logins."""
     with closing(Cluster(home)) as cluster:
         members.add(cluster)
         for name in ("alice", "bob", "alice"):
-            with closing(cluster.open_session()) as session:
-                session.login(Role.CRYPTO_USER, name, PASSWORDS[name])
+            log_in(cluster, name).close()
         with closing(cluster.open_session()) as session, pytest.raises(HsmError):
             session.login(Role.CRYPTO_USER, "mallory", b"a wrong password")
-    return Watching(home)
+    return Customer(home)
 
 
 @pytest.fixture
-def logs(account: Watching) -> Any:
+def logs(account: Customer) -> Any:
     return account.client("logs")
 
 
 @pytest.fixture
-def group(account: Watching) -> str:
-    return f"/aws/cloudhsm/{account.cluster}"
+def group(account: Customer) -> str:
+    return f"/aws/cloudhsm/{account.cloudhsm.describe_clusters()['Clusters'][0]['ClusterId']}"
 
 
 def test_each_cluster_is_a_group_and_each_hsm_a_stream(account, logs, group):
     (found,) = logs.describe_log_groups(logGroupNamePrefix="/aws/cloudhsm/")["logGroups"]
     assert found["logGroupName"] == group
     assert found["arn"] == f"arn:aws:logs:eu-central-1:111122223333:log-group:{group}:*"
-    with closing(Cluster(account.folder.parent)) as cluster:
+    with closing(Cluster(account.folder)) as cluster:
         identifiers = {member.membership.identifier for member in members.members(cluster)}
     streams = logs.describe_log_streams(logGroupName=group)["logStreams"]
     assert {stream["logStreamName"] for stream in streams} == identifiers
@@ -65,8 +64,8 @@ def test_each_cluster_is_a_group_and_each_hsm_a_stream(account, logs, group):
 
 
 def test_events_are_the_audit_records_in_pages_both_ways(account, logs, group):
-    wanted = [format_record(record) for record in read_audit(account.folder.parent)]
-    with closing(Cluster(account.folder.parent)) as cluster:
+    wanted = [format_record(record) for record in read_audit(account.folder)]
+    with closing(Cluster(account.folder)) as cluster:
         stream = members.members(cluster)[0].membership.identifier
     named = {"logGroupName": group, "logStreamName": stream, "limit": 2}
 
@@ -117,23 +116,21 @@ def test_events_are_filtered_by_terms_and_time(logs, group, monkeypatch):
 
 
 def test_invalid_requests_are_refused(logs, group):
-    def code_of(operation: str, **params: Any) -> str:
-        return str(error_of(getattr(logs, operation), **params)["Code"])
 
     missing, invalid = "ResourceNotFoundException", "InvalidParameterException"
-    assert code_of("describe_log_streams", logGroupName="/aws/cloudhsm/cluster-aaaaaaaaaaa") == missing
-    assert code_of("get_log_events", logGroupName=group, logStreamName="hsm-none") == missing
-    assert code_of("filter_log_events", logGroupName=group, logStreamNames=["hsm-none"]) == missing
-    assert code_of("filter_log_events", logGroupName=group, filterPattern="{ $.a = 1 }") == invalid
-    assert code_of("filter_log_events", logGroupName=group, nextToken="x") == invalid
-    assert code_of("describe_log_groups", nextToken="x") == invalid
-    assert code_of("describe_log_groups", nextToken="9" * 5000) == invalid
-    assert code_of("filter_log_events") == invalid
-    assert code_of("filter_log_events", logGroupName=group, filterPattern="CN_*") == invalid
-    assert code_of("filter_log_events", logGroupName=group, startFromHead=False, startTime=1_704_067_199_999) == invalid
+    assert code_of(logs.describe_log_streams, logGroupName="/aws/cloudhsm/cluster-aaaaaaaaaaa") == missing
+    assert code_of(logs.get_log_events, logGroupName=group, logStreamName="hsm-none") == missing
+    assert code_of(logs.filter_log_events, logGroupName=group, logStreamNames=["hsm-none"]) == missing
+    assert code_of(logs.filter_log_events, logGroupName=group, filterPattern="{ $.a = 1 }") == invalid
+    assert code_of(logs.filter_log_events, logGroupName=group, nextToken="x") == invalid
+    assert code_of(logs.describe_log_groups, nextToken="x") == invalid
+    assert code_of(logs.describe_log_groups, nextToken="9" * 5000) == invalid
+    assert code_of(logs.filter_log_events) == invalid
+    assert code_of(logs.filter_log_events, logGroupName=group, filterPattern="CN_*") == invalid
+    assert code_of(logs.filter_log_events, logGroupName=group, startFromHead=False, startTime=1704067199999) == invalid
     by_time = {"logGroupName": group, "orderBy": "LastEventTime"}
-    assert code_of("describe_log_streams", **by_time, logStreamNamePrefix="h") == invalid
-    assert code_of("describe_log_streams", logGroupName=group, logGroupIdentifier=group) == "ValidationException"
+    assert code_of(logs.describe_log_streams, **by_time, logStreamNamePrefix="h") == invalid
+    assert code_of(logs.describe_log_streams, logGroupName=group, logGroupIdentifier=group) == "ValidationException"
 
 
 def test_retention_and_deletion_hide_events(logs, group, account):
@@ -153,12 +150,12 @@ def test_retention_and_deletion_hide_events(logs, group, account):
     with pytest.raises(ClientError, match=r"Invalid retention value. Valid values are: \[1, 3, 5"):
         logs.put_retention_policy(logGroupName=group, retentionInDays=2)
     # The HSM's own log stays.
-    assert len(list(read_audit(account.folder.parent))) > 4
+    assert len(list(read_audit(account.folder))) > 4
 
 
 def test_damaged_cluster_does_not_hide_others(account, logs, group):
-    home, other = account.folder.parent, "cluster-aaaaaaaaaaa"
-    account.know(other)
+    home, other = account.folder, "cluster-aaaaaaaaaaa"
+    account.records.put("cluster", account.hsm.home_place, other, {"ClusterId": other})
     shutil.copytree(home, home / "clusters" / other, ignore=shutil.ignore_patterns("aws"))
     (home / "clusters" / other / DATABASE).write_bytes(b"nonsense" * 1000)
     found = [each["logGroupName"] for each in logs.describe_log_groups()["logGroups"]]

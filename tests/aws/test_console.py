@@ -15,7 +15,7 @@ from httpx2 import Response
 from markupsafe import escape
 
 from aws.account import DAY, REGION
-from aws.customer import ADMIN_PASSWORD, Customer
+from aws.customer import ADMIN_PASSWORD, Customer, session_in
 from aws.visitor import logged_in, text
 from bridge.aws.cloudhsm import REALISTIC
 from bridge.aws.cloudhsm.resource_records import PORT
@@ -26,9 +26,8 @@ from bridge.engine import HsmError, Role
 def test_cluster_is_created_and_initialized_with_forms(customer, visitor):
     assert f"There is no cluster in {REGION}" in visitor.read("/")
     fields = {"type": "hsm2m.medium", "mode": "NON_FIPS", "days": "30", "name": "payments"}
-    cluster = visitor.submit("/create", "create", subnet=["subnet-11111111", "subnet-22222222"], **fields).url.path[
-        -19:
-    ]
+    fields["subnet"] = ["subnet-11111111", "subnet-22222222"]
+    cluster = visitor.submit("/create", "create", **fields).url.path.rpartition("/")[2]
     page = f"/clusters/{cluster}"
     assert f"{cluster} payments" in visitor.read("/")
     assert "create the first HSM" in visitor.read(page)
@@ -145,11 +144,10 @@ def test_tags_are_added_and_removed(customer, visitor):
     assert customer.described(cluster)["TagList"] == []
 
 
-def test_missing_resource_or_page_is_a_404(visitor):
-    answer = visitor.http.get("/console/clusters/cluster-aaaaaaaaaaa")
-    assert (answer.status_code, "There is no cluster" in text(answer)) == (404, True)
-    answer = visitor.http.get("/console/keys")
-    assert (answer.status_code, "There is no such page" in text(answer)) == (404, True)
+@pytest.mark.parametrize(("path", "missing"), [("clusters/cluster-aaaaaaaaaaa", "cluster"), ("keys", "such page")])
+def test_missing_resource_or_page_is_a_404(visitor, path, missing):
+    answer = visitor.http.get(f"/console/{path}")
+    assert (answer.status_code, f"There is no {missing}" in text(answer)) == (404, True)
 
 
 def test_backups_are_kept_copied_deleted_and_restored(customer, visitor):
@@ -189,11 +187,8 @@ def test_users_and_keys_are_managed_after_a_login_to_the_cluster(customer, visit
     assert "logged in as admin admin" in content
     assert "No keys yet. Crypto users create keys" in content
     visitor.submit(page, "create-user", role="crypto-user", name="alice", password="alice-password")
-    with closing(Cluster(customer.home(cluster))) as opened:
-        session = opened.open_session()
-        session.login(Role.CRYPTO_USER, "alice", b"alice-password")
+    with session_in(customer.home(cluster), "alice") as session:
         new_aes(session, TOKEN=True, LABEL="<b>pay\u202ements\x07")
-        session.logout()
     assert "<b>pay\\u202ements\\u0007 AES 256, secret key alice" in visitor.read(page)
     assert "No key has exactly" in visitor.read(f"{page}?label=ledger")
     owner = visitor.submit(page, "delete-user", role="crypto-user", name="alice")
@@ -212,9 +207,7 @@ def test_users_and_keys_are_managed_after_a_login_to_the_cluster(customer, visit
 
 def test_login_with_a_second_factor(customer, visitor):
     cluster, key = customer.active_cluster(), key_of("admin")
-    with closing(Cluster(customer.home(cluster))) as opened:
-        admin = opened.open_session()
-        admin.login(Role.ADMIN, "admin", ADMIN_PASSWORD)
+    with session_in(customer.home(cluster), "admin") as admin:
         admin.change_mfa(Role.ADMIN, "admin", ADMIN_PASSWORD, pem(key), signed(key, admin.mfa_token()))
     page, fields = f"/clusters/{cluster}/users", {"role": "admin", "name": "admin", "password": ADMIN_PASSWORD.decode()}
 

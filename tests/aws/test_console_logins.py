@@ -1,12 +1,11 @@
 """Logins to the console, and its defenses against other origins."""
 
 import time
-from contextlib import closing
 
 import pytest
-from conftest import PASSWORDS
+from conftest import log_in
 
-from aws.customer import Customer
+from aws.customer import Customer, session_in
 from aws.visitor import URL, Visitor, text
 from bridge.aws.console import one_time_links
 from bridge.aws.console.one_time_links import new_link
@@ -99,12 +98,8 @@ def test_idle_login_expires_and_a_cluster_login_sooner(home):
     cookie = sessions.begin("AKIA")
     found, opened = sessions.find(cookie), Cluster(home)
     assert found is not None
-    session = opened.open_session()
-    session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
-    found.logins["cluster-aaaaaaaaaaa"] = Login(opened, session, Role.CRYPTO_USER, "alice")
-    with closing(Cluster(home)) as cluster:
-        admin = cluster.open_session()
-        admin.login(Role.ADMIN, "admin", PASSWORDS["admin"])
+    found.logins["cluster-aaaaaaaaaaa"] = Login(opened, log_in(opened, "alice"), Role.CRYPTO_USER, "alice")
+    with session_in(home, "admin") as admin:
         with pytest.raises(HsmError, match="logged in"):
             admin.change_password(Role.CRYPTO_USER, "alice", b"new-password")
         now[0] = 15 * 60 + 1

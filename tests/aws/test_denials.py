@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from aws.account import IAM, REGION, error_of
-from aws.kms import NOTHING, OTHERS, OWNERS, new_key, policy, refused, user
+from aws.kms import NOTHING, OTHERS, OWNERS, new_arn, new_key, policy, refused, user
 
 GROUP = f"arn:aws:logs:{REGION}:111122223333:log-group:"
 ALLOW, DENY = {"Action": "kms:*"}, {"Effect": "Deny", "Action": "kms:DescribeKey"}
@@ -27,13 +27,14 @@ def denial(call: Callable[..., object], **params: Any) -> str:
         ([OWNERS], OTHER, DENY, "with an explicit deny in a session policy"),
         ([ROLE | OTHER], OTHER, OTHER, "because no resource-based policy allows the kms:DescribeKey action"),
         ([OWNERS], OTHER, OTHER, "because no identity-based policy allows the kms:DescribeKey action"),
+        ([OWNERS], OTHER, ALLOW, "because no identity-based policy allows the kms:DescribeKey action"),
         ([OWNERS], ALLOW, OTHER, "because no session policy allows the kms:DescribeKey action"),
         ([ROLE | ALLOW], OTHER, OTHER, "because no session policy allows the kms:DescribeKey action"),
     ],
 )
 def test_denial_names_one_kind_of_policy(region, kms, of_key, of_role, of_session, reason):
     region.identities.put_role("app", "111122223333", policy(of_role), None, 3600)
-    key = kms.create_key(Policy=json.dumps(policy(*of_key)), BypassPolicyLockoutSafetyCheck=True)["KeyMetadata"]["Arn"]
+    key = new_arn(kms, *of_key, BypassPolicyLockoutSafetyCheck=True)
     session = region.client("sts").assume_role(
         RoleArn=f"{IAM}:role/app", RoleSessionName="one", Policy=json.dumps(policy(of_session))
     )
@@ -45,15 +46,14 @@ def test_denial_names_one_kind_of_policy(region, kms, of_key, of_role, of_sessio
 
 def test_user_of_another_account_needs_its_own_policy(region, kms):
     guest = region.client("kms", account=OTHERS, user="guest", policy=NOTHING)
-    key = new_key(kms, Policy=json.dumps(policy(OWNERS, {"Principal": user("guest", OTHERS), **ALLOW})))
+    arn = new_arn(kms, OWNERS, {"Principal": user("guest", OTHERS), **ALLOW})
     with refused("AccessDeniedException", "because no identity-based policy allows"):
-        guest.describe_key(KeyId=kms.describe_key(KeyId=key)["KeyMetadata"]["Arn"])
+        guest.describe_key(KeyId=arn)
 
 
 def test_kms_hides_from_other_accounts_whether_a_key_exists(region, kms):
     guest = region.client("kms", account=OTHERS, user="guest", policy=policy(ALLOW))
-    policies = policy(OWNERS), policy(OWNERS, {"Principal": "*", **ALLOW}, {"Principal": "*", **DENY})
-    closed, denying = (kms.create_key(Policy=json.dumps(each))["KeyMetadata"]["Arn"] for each in policies)
+    closed, denying = new_arn(kms), new_arn(kms, OWNERS, {"Principal": "*", **ALLOW}, {"Principal": "*", **DENY})
     start = f"User: arn:aws:iam::{OTHERS}:user/guest is not authorized to perform:"
     reason = (
         "because the resource does not exist in this Region, no resource-based policies allow access, or a "

@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from aws.account import REGION, error_of
+from aws.account import REGION, code_of
 from aws.customer import Customer
 from bridge.aws.errors import AwsError
 
@@ -15,6 +15,7 @@ def ec2(region: Customer) -> Any:
 
 
 def test_network_is_found_with_terraforms_filters(ec2):
+    assert REGION in {region["RegionName"] for region in ec2.describe_regions()["Regions"]}
     (vpc,) = ec2.describe_vpcs(Filters=[{"Name": "isDefault", "Values": ["true"]}])["Vpcs"]
     attribute = ec2.describe_vpc_attribute(VpcId=vpc["VpcId"], Attribute="enableDnsSupport")
     assert attribute["EnableDnsSupport"] == {"Value": True}
@@ -55,32 +56,30 @@ def test_networks_are_created_and_deleted_as_terraform_does(customer):
     created = customer.cloudhsm.create_cluster(HsmType="hsm2m.medium", Mode="FIPS", SubnetIds=subnets)["Cluster"]
     assert (created["VpcId"], sorted(created["SubnetMapping"].values())) == (vpc, sorted(subnets))
     elsewhere = {"ClusterId": created["ClusterId"], "AvailabilityZone": f"{REGION}b", "IpAddress": "10.0.1.9"}
-    assert code_of(customer.cloudhsm, "create_hsm", **elsewhere) == "CloudHsmInvalidRequestException"
+    assert code_of(customer.cloudhsm.create_hsm, **elsewhere) == "CloudHsmInvalidRequestException"
     hsm = customer.add_hsm(created["ClusterId"], "b")
     assert hsm["EniIp"].startswith("127.")
     of_hsm = [{"Name": "subnet-id", "Values": [subnets[1]]}]
     assert ec2.describe_network_interfaces(Filters=of_hsm)["NetworkInterfaces"][0]["PrivateIpAddress"] == hsm["EniIp"]
-    assert code_of(ec2, "delete_subnet", SubnetId=subnets[1]) == "DependencyViolation"
+    assert code_of(ec2.delete_subnet, SubnetId=subnets[1]) == "DependencyViolation"
     customer.cloudhsm.delete_hsm(ClusterId=created["ClusterId"], HsmId=hsm["HsmId"])
     customer.described(created["ClusterId"])
     customer.cloudhsm.delete_cluster(ClusterId=created["ClusterId"])
     customer.described(created["ClusterId"])
     assert ec2.describe_network_interfaces(Filters=of_hsm)["NetworkInterfaces"] == []
-    assert code_of(ec2, "delete_vpc", VpcId=vpc) == "DependencyViolation"
+    assert code_of(ec2.delete_vpc, VpcId=vpc) == "DependencyViolation"
     for subnet in subnets:
         ec2.delete_subnet(SubnetId=subnet)
-        assert code_of(ec2, "describe_subnets", SubnetIds=[subnet]) == "InvalidSubnetID.NotFound"
+        assert code_of(ec2.describe_subnets, SubnetIds=[subnet]) == "InvalidSubnetID.NotFound"
     ec2.delete_vpc(VpcId=vpc)
-    assert code_of(ec2, "describe_vpcs", VpcIds=[vpc]) == "InvalidVpcID.NotFound"
+    assert code_of(ec2.describe_vpcs, VpcIds=[vpc]) == "InvalidVpcID.NotFound"
 
 
-def test_new_subnets_get_different_zones_by_default(ec2):
+def test_new_subnets_get_different_zones_by_default(customer):
+    ec2 = customer.client("ec2")
     vpc = ec2.create_vpc(CidrBlock="10.1.0.0/16")["Vpc"]["VpcId"]
     created = [ec2.create_subnet(VpcId=vpc, CidrBlock=f"10.1.{at}.0/24")["Subnet"] for at in range(2)]
     assert [subnet["AvailabilityZone"] for subnet in created] == [f"{REGION}a", f"{REGION}b"]
-    for subnet in created:
-        ec2.delete_subnet(SubnetId=subnet["SubnetId"])
-    ec2.delete_vpc(VpcId=vpc)
 
 
 def test_tags_are_added_and_deleted(ec2):
@@ -105,14 +104,6 @@ def test_cluster_has_a_security_group_for_its_clients(customer):
     assert (group["GroupName"], group["VpcId"]) == (f"cloudhsm-{cluster['ClusterId']}-sg", cluster["VpcId"])
     (rule,) = group["IpPermissions"]
     assert (rule["FromPort"], rule["ToPort"], rule["UserIdGroupPairs"][0]["GroupId"]) == (2223, 2225, group["GroupId"])
-
-
-def test_regions_with_cloudhsm_are_listed(ec2):
-    assert REGION in {region["RegionName"] for region in ec2.describe_regions()["Regions"]}
-
-
-def code_of(client: Any, operation: str, **params: Any) -> str:
-    return str(error_of(getattr(client, operation), **params)["Code"])
 
 
 @pytest.mark.parametrize(
@@ -140,15 +131,14 @@ def code_of(client: Any, operation: str, **params: Any) -> str:
 def test_invalid_request_has_ec2s_error(ec2, operation, params, code):
     (vpc,) = ec2.describe_vpcs()["Vpcs"]
     own = {name: vpc["VpcId" if name == "VpcId" else "CidrBlock"] for name in params if params[name] == "VPC"}
-    assert code_of(ec2, operation, **params | own) == code
+    assert code_of(getattr(ec2, operation), **params | own) == code
 
 
 def test_naming_an_unknown_subnet_creates_it_in_a_free_zone(customer):
     ec2, elsewhere = customer.client("ec2"), customer.client("ec2", "us-east-1")
     first = ec2.describe_subnets()["Subnets"][0]
-    named = ec2.describe_subnets(SubnetIds=[first["SubnetId"], "subnet-11111111", "subnet-0123456789abcdef0"])[
-        "Subnets"
-    ]
+    names = [first["SubnetId"], "subnet-11111111", "subnet-0123456789abcdef0"]
+    named = ec2.describe_subnets(SubnetIds=names)["Subnets"]
     assert len({subnet["AvailabilityZone"] for subnet in named}) == 3
     here = ec2.describe_subnets()["Subnets"]
     assert (named[2] in here, {subnet["VpcId"] for subnet in here}) == (True, {first["VpcId"]})

@@ -1,24 +1,26 @@
-"""``hsmbridge aws --ready``, as containers start it: the next command signs, also on another machine."""
+"""The first clusters of a server: that of ``--ready``, as containers start it, and those that clients create."""
 
 import json
 import os
+import re
 import shutil
 import signal
 import stat
 from contextlib import closing
+from pathlib import Path
 from typing import Any
 from unittest.mock import patch
 from urllib.request import urlopen
 
 import boto3
 import forking
-from cli.command import clean_environment, run
+from cli.command import answer, clean_environment, process, run
 from server.daemon import until
 
 from aws.container import Container, free_ports
-from aws.customer import NEW, Customer
+from aws.customer import ADMIN_PASSWORD, NEW, Authority, Customer
 from aws.remote import login_variables, sign
-from bridge.aws.cloudhsm.certificates import sign_with_new_ca
+from aws.served import REGION
 from bridge.aws.cloudhsm.ready_cluster import Users, begin_cluster, finish_cluster
 from bridge.aws.identities import ADMINISTRATOR, FIRST_ACCOUNT
 from bridge.aws.service_interface import Call, Caller, Client
@@ -26,6 +28,7 @@ from bridge.cli.first_cluster import make_ready
 from bridge.cli.login_file import read_login
 from bridge.cluster import Cluster
 from bridge.engine import Role
+from bridge.server.home_lock import is_served
 from bridge.server.listeners import Address
 
 
@@ -46,16 +49,47 @@ def test_random_password_is_only_in_the_private_login_file(container):
     assert files == [login]
 
 
+def describe(client: Any, cluster: str) -> Any:
+    return client.describe_clusters(Filters={"clusterIds": [cluster]})["Clusters"][0]
+
+
+def initialized_cluster(client: Any, ca: Path, **hsm: str) -> str:
+    """Create a cluster with one HSM, and write its CA's certificate to a file."""
+    cluster, authority = client.create_cluster(**NEW)["Cluster"]["ClusterId"], Authority()
+    client.create_hsm(ClusterId=cluster, AvailabilityZone=f"{client.meta.region_name}a", **hsm)
+    signed = authority.sign(describe(client, cluster)["Certificates"]["ClusterCsr"])
+    client.initialize_cluster(ClusterId=cluster, SignedCert=signed, TrustAnchor=authority.certificate)
+    assert describe(client, cluster)["State"] == "INITIALIZED"
+    ca.write_text(authority.certificate)
+    return cluster
+
+
+def test_cluster_is_configured_and_activated_with_clients_alone(served, tmp_path):
+    client, ca = served.client("cloudhsmv2"), tmp_path / "customerCA.crt"
+    cluster = initialized_cluster(client, ca, IpAddress="10.0.1.5")
+    options = ["--cluster-id", cluster, "--endpoint", served.url, "--region", REGION, "--config", tmp_path / "jce.cfg"]
+    ran = process(served.home, served.variables, "configure", *options, "--hsm-ca-cert", ca)
+    assert ran.returncode == 0, ran.stderr
+    (server,) = json.loads((tmp_path / "jce.cfg").read_text())["clusters"][0]["cluster"]["servers"]
+    assert re.fullmatch(r"127\..*\.5", server["hostname"])
+    door = ["--endpoint", f"{server['hostname']}:2223", "--hsm-ca-cert", ca]
+    ran = process(tmp_path, {}, "cluster", "activate", "--password", ADMIN_PASSWORD.decode(), *door)
+    assert "Cluster activation successful" in ran.stdout, ran.stderr
+    assert describe(client, cluster)["State"] == "ACTIVE"
+
+    # No user started the daemon, so it stops and restarts with the server.
+    home = served.home / "clusters" / cluster
+    assert is_served(home)
+    served.run("--stop")
+    assert not is_served(home)
+    served.variables = served.start()
+    until(lambda: is_served(home), "the cluster is reached again")
+    client.delete_hsm(ClusterId=cluster, EniIp="10.0.1.5")
+    assert (describe(client, cluster)["Hsms"], home.exists()) == ([], False)
+
+
 def test_configure_writes_the_port_of_each_cluster(container, tmp_path):
-    service = container.client("cloudhsmv2", region="us-east-1")
-    cluster = service.create_cluster(**NEW)["Cluster"]["ClusterId"]
-    params = {"ClusterId": cluster}
-    service.create_hsm(**params, AvailabilityZone="us-east-1a")
-    (described,) = service.describe_clusters(Filters={"clusterIds": [cluster]})["Clusters"]
-    certificate, authority = sign_with_new_ca(described["Certificates"]["ClusterCsr"])
-    service.initialize_cluster(**params, SignedCert=certificate, TrustAnchor=authority)
-    service.describe_clusters()
-    (ca := tmp_path / "customer.crt").write_text(authority)
+    cluster = initialized_cluster(container.client("cloudhsmv2", region="us-east-1"), ca := tmp_path / "customer.crt")
     remote, configure = login_variables(container), ("configure", "--config", tmp_path / "new.cfg", "--hsm-ca-cert", ca)
     assert f'"port": {container.port + 1}' in run(tmp_path, remote, *configure, "--cluster-id", cluster).stdout
     second = {"HSMBRIDGE_TLS_CA": str(ca), "HSMBRIDGE_ENDPOINT": f"127.0.0.1:{container.port + 1}"}
@@ -118,24 +152,22 @@ def test_passwords_come_from_variables_and_secret_files(tmp_path_factory):
         assert identity["Arn"].endswith(":user/admin")
 
 
-def test_clusters_of_a_foreground_server_log_to_its_stderr(tmp_path_factory):
+def test_foreground_server_is_awaited_by_commands_and_logs_for_its_clusters(tmp_path_factory):
     folder = tmp_path_factory.mktemp("shown")
     home, errors = folder / "home", folder / "errors"
     options = ("--foreground", "--ready", "--listen", "127.0.0.1:0", "--hsm-ports", str(free_ports()))
-    with errors.open("wb") as output:
-        arguments = ["-m", "bridge.cli", "aws", *options]
-        server = forking.start(arguments, clean_environment(home, {}), stderr=output.fileno())
-
-    def logged(message: str) -> list[dict[str, Any]]:
-        return [line for line in map(json.loads, errors.read_text().splitlines()) if line["message"] == message]
-
-    until(lambda: len(logged("serving")) == 2, "both serve")
-    (address,) = (line["listen"] for line in logged("serving") if line["home"] == str(home))
-    with urlopen(f"http://{address}/console/login") as answer:  # from now on SIGTERM shuts it down cleanly
-        assert answer.status == 200
-    server.send_signal(signal.SIGTERM)
+    with errors.open("wb") as log:
+        server = forking.start(["-m", "bridge.cli", "aws", *options], clean_environment(home, {}), stderr=log.fileno())
+    try:
+        until((home / "aws/state.db").exists, "it has begun")
+        assert answer(run(home, {}, "key", "list"))["total_key_count"] == 0
+        with urlopen(run(home, {}, "aws", "console").stdout.partition("?")[0]) as page:  # noqa: S310
+            assert page.status == 200
+        until(lambda: errors.read_text().count('"serving"') == 2, "both serve")
+    finally:
+        server.send_signal(signal.SIGTERM)
     assert server.wait(20) == 0, errors.read_text()
-    assert len(logged("stopped")) == 2
+    assert [json.loads(line)["message"] for line in errors.read_text().splitlines()].count("stopped") == 2
     assert not list(home.glob("clusters/*/serve.log"))
 
 

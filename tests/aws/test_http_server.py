@@ -3,7 +3,8 @@
 import asyncio
 import socket
 import threading
-from contextlib import ExitStack, closing
+from collections.abc import AsyncIterator
+from contextlib import ExitStack, asynccontextmanager, closing, suppress
 from http.client import HTTPConnection
 
 import pytest
@@ -11,36 +12,35 @@ import uvicorn
 from starlette.applications import Starlette
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.types import Receive, Scope, Send
+from starlette.types import ASGIApp, Receive, Scope, Send
 from uvicorn.server import ServerState
 
 from bridge.aws import http_app, http_server, wire_formats
 from bridge.aws.request_signatures import HttpRequest
 
 
+@asynccontextmanager
+async def connected_to(app: ASGIApp) -> AsyncIterator[tuple[asyncio.StreamReader, asyncio.StreamWriter]]:
+    config = uvicorn.Config(app, ws="none", lifespan="off", log_config=None)
+    loop = asyncio.get_running_loop()
+    server = await loop.create_server(lambda: http_server.Connection(config, ServerState(), {}), "127.0.0.1", 0)
+    async with server:
+        reader, writer = await asyncio.open_connection(*server.sockets[0].getsockname())
+        with closing(writer):
+            yield reader, writer
+
+
 @pytest.mark.parametrize("sent", [b"", b"GET / HTTP/1.1\r\n", b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\nGET"])
 def test_idle_connection_is_closed(sent, monkeypatch):
     monkeypatch.setattr(http_server, "_IDLE_CHECK_SECONDS", 0.05)
-    config = uvicorn.Config(Starlette(), ws="none", lifespan="off", log_config=None)
 
-    async def ends() -> bool:
-        loop = asyncio.get_running_loop()
-        server = await loop.create_server(lambda: http_server.Connection(config, ServerState(), {}), "127.0.0.1", 0)
-        async with server:
-            reader, writer = await asyncio.open_connection(*server.sockets[0].getsockname())
+    async def wait_for_the_end() -> None:
+        async with connected_to(Starlette()) as (reader, writer):
             writer.write(sent)
-            try:
-                # This is shorter than uvicorn's keep-alive time-out.
-                await asyncio.wait_for(reader.read(), 3)
-            except ConnectionResetError:
-                return True
-            except TimeoutError:
-                return False
-            finally:
-                writer.close()
-        return True
+            with suppress(ConnectionResetError):
+                await asyncio.wait_for(reader.read(), 3)  # shorter than uvicorn's keep-alive time-out
 
-    assert asyncio.run(ends())
+    asyncio.run(wait_for_the_end())
 
 
 def test_tiny_chunks_do_not_block_other_clients():
@@ -53,18 +53,10 @@ def test_tiny_chunks_do_not_block_other_clients():
         await Response(str(sum(parts)))(scope, receive, send)
 
     async def answer() -> bytes:
-        config = uvicorn.Config(app, ws="none", lifespan="off", log_config=None)
-        config.load()
-        loop = asyncio.get_running_loop()
-        server = await loop.create_server(lambda: http_server.Connection(config, ServerState(), {}), "127.0.0.1", 0)
-        async with server:
-            reader, writer = await asyncio.open_connection(*server.sockets[0].getsockname())
+        async with connected_to(app) as (reader, writer):
             writer.write(b"POST / HTTP/1.1\r\nHost: localhost\r\nTransfer-Encoding: chunked\r\n\r\n")
             writer.write(b"1\r\na\r\n" * 20_000 + b"0\r\n\r\nGET / HTTP/1.1\r\nHost: localhost\r\n\r\n")
-            answers = await reader.readuntil(b"20000")
-            answers += await reader.readuntil(b"20000")
-            writer.close()
-            return answers
+            return await reader.readuntil(b"20000") + await reader.readuntil(b"20000")
 
     assert asyncio.run(answer()).count(b"200 OK") == 2
     assert max(parts) <= 4096 / len("1\r\na\r\n") + 1

@@ -22,6 +22,7 @@ from short_lived import QUICK_START, compile_java
 from aws.customer import ADMIN_PASSWORD
 from aws.fake_s3 import Objects, serving_objects
 from aws.key_store import PASSWORD, set_password
+from aws.kms import connect_store, new_arn
 from aws.served import Served
 from bridge.jvm import find_jdk, jar_path
 
@@ -116,11 +117,10 @@ def key(served: Served, cluster: Cluster) -> str:
     set_password(served.home / "clusters" / cluster.identifier)
     kms = served.client("kms", region=REGION)
     given = {"CloudHsmClusterId": cluster.identifier, "TrustAnchorCertificate": cluster.authority.read_text()}
-    store = kms.create_custom_key_store(CustomKeyStoreName="store", KeyStorePassword=PASSWORD, **given)[
-        "CustomKeyStoreId"
-    ]
-    kms.connect_custom_key_store(CustomKeyStoreId=store)
-    return str(kms.create_key(Origin="AWS_CLOUDHSM", CustomKeyStoreId=store)["KeyMetadata"]["Arn"])
+    given |= {"CustomKeyStoreName": "store", "KeyStorePassword": PASSWORD}
+    store = kms.create_custom_key_store(**given)["CustomKeyStoreId"]
+    assert connect_store(kms, store) == "CONNECTED"
+    return new_arn(kms, Origin="AWS_CLOUDHSM", CustomKeyStoreId=store)
 
 
 def test_one_program_creates_a_cluster_and_signs_in_it(cluster):

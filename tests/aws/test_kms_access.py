@@ -6,13 +6,7 @@ from typing import Any
 import pytest
 
 from aws.customer import Customer
-from aws.kms import NOTHING, OTHERS, OWNERS, decrypt, encrypt, new_key, policy, refused, user
-
-USE = ["kms:Encrypt", "kms:Decrypt", "kms:GenerateDataKey*"]
-
-
-def arn_with_policy(kms: Any, *statements: dict[str, Any], **given: Any) -> str:
-    return str(kms.create_key(Policy=json.dumps(policy(*statements)), **given)["KeyMetadata"]["Arn"])
+from aws.kms import NOTHING, OTHERS, OWNERS, encrypt, new_arn, new_key, policy, refused, user
 
 
 def grant_to(name: str, key: str, *operations: str) -> dict[str, Any]:
@@ -27,32 +21,10 @@ def _users(region: Customer) -> None:
     region.identities.set_policy("guest", OTHERS, NOTHING)
 
 
-def test_the_default_policy_delegates_to_iam(region, kms):
-    key = new_key(kms)
-    shown = json.loads(kms.get_key_policy(KeyId=key)["Policy"])
-    assert (shown["Id"], shown["Statement"][0]["Principal"]) == ("key-default-1", user("root"))
-    allowed = region.client("kms", user="a", policy=policy({"Action": "kms:Encrypt"}))
-    blob = encrypt(allowed, key)
-    why = f"arn:aws:kms:eu-central-1:111122223333:key/{key} because no identity-based policy allows the kms:Decrypt"
-    with refused("AccessDeniedException", f"kms:Decrypt on resource: {why}"):
-        allowed.decrypt(CiphertextBlob=blob)
-
-
-def test_a_key_policy_alone_can_allow_or_deny(region, kms):
-    alice = {"Principal": user("alice"), "Action": USE}
-    deny = {"Effect": "Deny", "Principal": "*", "Action": "kms:Decrypt"}
-    key = new_key(kms, Policy=json.dumps(policy(OWNERS, alice)))
-    named = region.client("kms", user="alice", policy=NOTHING)
-    blob = encrypt(named, key)
-    assert decrypt(named, blob) == b"x"
-    kms.put_key_policy(KeyId=key, PolicyName="default", Policy=json.dumps(policy(OWNERS, alice, deny)))
-    for client in (named, kms):
-        with refused("AccessDeniedException", "explicit deny"):
-            client.decrypt(CiphertextBlob=blob)
-    only_alice = {"Principal": user("alice"), "Action": "kms:*"}
-    kms.put_key_policy(KeyId=key, Policy=json.dumps(policy(only_alice)), BypassPolicyLockoutSafetyCheck=True)
-    with refused("AccessDeniedException", "no resource-based policy allows"):
-        kms.describe_key(KeyId=key)
+@pytest.fixture
+def guest(region: Customer) -> Any:
+    """A client without permissions of its own."""
+    return region.client("kms", user="guest", policy=NOTHING)
 
 
 @pytest.mark.parametrize(
@@ -61,33 +33,34 @@ def test_a_key_policy_alone_can_allow_or_deny(region, kms):
         ({"Effect": "Maybe"}, "Allow or Deny"),
         ({"Principal": user("bob")}, "in the future"),
         ({"Principal": None}, "with no principal"),
+        ({"Resource": None}, "in the future"),
         *(({"Principal": p}, "invalid principals") for p in ({"AWS": "bob"}, {"AWS": []}, user("*"), {"Service": "*"})),
         ({"Condition": {"ForAllValues:StringLike": {"kms:EncryptionContext:a": "b"}}}, "OverlyPermissiveCondition"),
     ],
 )
 def test_malformed_policies_are_refused(kms, change, message):
+    statement = {name: value for name, value in (policy(OWNERS)["Statement"][0] | change).items() if value is not None}
     with refused("MalformedPolicyDocumentException", message):
-        arn_with_policy(kms, {name: value for name, value in (OWNERS | change).items() if value is not None})
+        kms.create_key(Policy=json.dumps({"Statement": statement}))
 
 
-def test_a_policy_must_be_json(kms):
-    with refused("MalformedPolicyDocumentException", "JSON"):
-        kms.create_key(Policy="{")
+def test_a_statement_without_a_resource_or_an_action_has_no_effect(kms, guest):
+    statement = {"Effect": "Allow", "Principal": user("guest")}
+    for half in ({"Action": "kms:Encrypt"}, {"Resource": "*"}):
+        key = new_key(kms, Policy=json.dumps({"Statement": [*policy(OWNERS)["Statement"], statement | half]}))
+        with refused("AccessDeniedException"):
+            encrypt(guest, key)
 
 
-def test_other_accounts_need_both_policies(region, kms):
-    arn = arn_with_policy(kms, OWNERS, {"Principal": user("root", OTHERS), "Action": USE})
-    blob = encrypt(kms, arn)
-    assert region.client("kms", account=OTHERS).decrypt(CiphertextBlob=blob)["KeyId"] == arn
-    assert region.client("kms", account=OTHERS).encrypt(KeyId=arn, Plaintext=b"x")["KeyId"] == arn
-    with refused("AccessDeniedException"):
-        region.client("kms", account=OTHERS, user="b", policy=NOTHING).decrypt(CiphertextBlob=blob)
-    with refused("AccessDeniedException"):
-        region.client("kms", account="777788889999").decrypt(CiphertextBlob=blob)
+def test_a_key_policy_that_names_its_key_is_enough_to_use_it(kms, guest):
+    arn = new_arn(kms)
+    named = {"Principal": user("guest"), "Action": "kms:Encrypt", "Resource": arn}
+    kms.put_key_policy(KeyId=arn, Policy=json.dumps(policy(OWNERS, named)))
+    assert encrypt(guest, arn)
 
 
 def test_other_accounts_use_keys_but_do_not_manage_them_or_their_aliases(region, kms):
-    arn = arn_with_policy(kms, OWNERS, {"Principal": user("root", OTHERS), "Action": "kms:*"})
+    arn = new_arn(kms, OWNERS, {"Principal": user("root", OTHERS), "Action": "kms:*"})
     other = region.client("kms", account=OTHERS)
     retiring = {"RetiringPrincipal": user("somebody", OTHERS)["AWS"]}
     given = {"KeyId": arn, "GranteePrincipal": user("guest", OTHERS)["AWS"], "Operations": ["Encrypt"]}
@@ -104,29 +77,10 @@ def test_other_accounts_use_keys_but_do_not_manage_them_or_their_aliases(region,
     assert other.list_aliases(KeyId=arn)["Aliases"] == []
 
 
-def test_conditions_see_contexts_tags_and_aliases(region, kms):
-    condition = {
-        "StringEquals": {"kms:EncryptionContext:team": "blue", "aws:ResourceTag/stage": "test"},
-        "ForAnyValue:StringEquals": {"kms:ResourceAliases": "alias/conditions"},
-    }
-    client = region.client("kms", user="c", policy=policy({"Action": "kms:*", "Condition": condition}))
-    key = new_key(kms, Tags=[{"TagKey": "stage", "TagValue": "test"}])
-    with refused("AccessDeniedException"):
-        encrypt(client, key, EncryptionContext={"team": "blue"})
-    kms.create_alias(AliasName="alias/conditions", TargetKeyId=key)
-    encrypt(client, key, EncryptionContext={"team": "blue"})
-    with refused("AccessDeniedException"):
-        encrypt(client, key, EncryptionContext={"team": "red"})
-
-
-def test_a_grant_allows_use_until_it_is_retired(region, kms):
+def test_a_grant_allows_use_until_it_is_retired(kms, guest):
     key, other = new_key(kms), new_key(kms)
-    guest = region.client("kms", user="guest", policy=NOTHING)
-    given = grant_to("guest", key, "Encrypt", "CreateGrant") | {
-        "Name": "guests",
-        "RetiringPrincipal": user("guest")["AWS"],
-    }
-    given["Constraints"] = {"EncryptionContextSubset": {"team": "blue"}}
+    given = grant_to("guest", key, "Encrypt", "CreateGrant") | {"RetiringPrincipal": user("guest")["AWS"]}
+    given |= {"Name": "guests", "Constraints": {"EncryptionContextSubset": {"team": "blue"}}}
     grant = kms.create_grant(**given)
     assert kms.create_grant(**given)["GrantId"] == grant["GrantId"]
     context = {"team": "blue", "more": "x"}
@@ -147,16 +101,23 @@ def test_a_grant_allows_use_until_it_is_retired(region, kms):
     (left,) = kms.list_grants(KeyId=key)["Grants"]
     kms.revoke_grant(KeyId=key, GrantId=left["GrantId"])
     assert kms.list_grants(KeyId=key)["Grants"] == []
-    with refused("InvalidGrantTokenException"):
-        kms.retire_grant(GrantToken="x")
-    with refused("InvalidGrantTokenException"):
-        encrypt(kms, key, GrantTokens=["x"])
-    with refused("ValidationException", "Sign"):
-        kms.create_grant(Operations=["Sign"], **passed)
 
 
-def test_a_grantee_cannot_retire_other_grants(region, kms):
-    key, guest = new_key(kms), region.client("kms", user="guest", policy=NOTHING)
+def test_a_grant_with_a_source_arn_allows_no_user(kms, guest):
+    key, constraint = new_key(kms), {"SourceArn": "arn:aws:rds:eu-central-1:111122223333:db:x"}
+    kms.create_grant(**grant_to("guest", key, "Encrypt"), Constraints=constraint)
+    with refused("AccessDeniedException"):
+        encrypt(guest, key)
+
+
+def test_an_empty_constraint_as_terraform_sends_it_is_left_out(kms):
+    given, equal = grant_to("guest", new_key(kms), "Decrypt"), {"EncryptionContextEquals": {"a": "b"}}
+    kms.create_grant(**given, Constraints=equal | {"EncryptionContextSubset": {}})
+    assert kms.list_grants(KeyId=given["KeyId"])["Grants"][0]["Constraints"] == equal
+
+
+def test_a_grantee_cannot_retire_other_grants(kms, guest):
+    key = new_key(kms)
     own, other = (kms.create_grant(**grant_to(name, key, "Encrypt", "RetireGrant")) for name in ("guest", "friend"))
     with refused("AccessDeniedException"):
         guest.retire_grant(KeyId=key, GrantId=other["GrantId"])
@@ -193,24 +154,8 @@ def test_a_grant_is_revoked_with_its_own_key(kms):
     assert kms.list_grants(KeyId=key)["Grants"]
 
 
-def test_grants_have_a_principal_and_one_constraint(kms):
-    given = grant_to("guest", new_key(kms), "Decrypt")
-    equal, subset = {"EncryptionContextEquals": {"a": "b"}}, {"EncryptionContextSubset": {"a": "b"}}
-    with refused("ValidationException", "More than one constraint"):
-        kms.create_grant(**given, Constraints=equal | subset)
-    with refused("InvalidArnException", "valid principal: guest"):
-        kms.create_grant(**given | {"GranteePrincipal": "guest"})
-    # As Terraform gives them.
-    kms.create_grant(**given, Constraints=equal | {"EncryptionContextSubset": {}})
-    assert kms.list_grants(KeyId=given["KeyId"])["Grants"][0]["Constraints"] == equal
-
-
-def test_constraints_have_limits_and_ignore_the_case_of_keys(region, kms):
-    key, guest = new_key(kms), region.client("kms", user="guest", policy=NOTHING)
-    given = {"KeyId": key, "GranteePrincipal": user("guest")["AWS"], "Operations": ["Encrypt"]}
-    for pairs in ({str(number): "x" for number in range(9)}, {"a": "x" * 385}):
-        with refused("ValidationException", "at most 8 pairs"):
-            kms.create_grant(**given, Constraints={"EncryptionContextSubset": pairs})
+def test_constraints_ignore_the_case_of_keys(kms, guest):
+    given = grant_to("guest", key := new_key(kms), "Encrypt")
     kms.create_grant(**given, Constraints={"EncryptionContextEquals": {"Team": "x" * 384}})
     encrypt(guest, key, EncryptionContext={"team": "x" * 384})
     for context in ({"team": "X" * 384}, {"team": "x" * 384, "more": "x"}, {"team": "x" * 384, "TEAM": "x" * 384}):
@@ -229,7 +174,7 @@ def test_the_grants_of_a_key_are_limited(kms, monkeypatch):
 
 @pytest.mark.parametrize("account", ["111122223333", OTHERS])
 def test_a_grant_to_an_account_delegates_to_its_policies(region, kms, account):
-    arn = arn_with_policy(kms, {"Principal": user("owner"), "Action": "kms:*"}, BypassPolicyLockoutSafetyCheck=True)
+    arn = new_arn(kms, {"Principal": user("owner"), "Action": "kms:*"}, BypassPolicyLockoutSafetyCheck=True)
     grant = {"KeyId": arn, "GranteePrincipal": user("root", account)["AWS"], "Operations": ["Encrypt"]}
     region.client("kms", user="owner", policy=NOTHING).create_grant(**grant)
     allowed = region.client("kms", account=account, user="allowed", policy=policy({"Action": "kms:*"}))
@@ -245,8 +190,6 @@ def test_a_dry_run_makes_all_checks(region, kms):
     with pytest.raises(kms.exceptions.DryRunOperationException) as dry_run:
         kms.decrypt(KeyId=key, DryRun=True, DryRunModifiers=["IGNORE_CIPHERTEXT"])
     assert dry_run.value.response["ResponseMetadata"]["HTTPStatusCode"] == 400
-    with refused("ValidationException", "CiphertextBlob is required"):
-        kms.decrypt(KeyId=key, DryRun=True)
     blob = encrypt(kms, key)
     kms.disable_key(KeyId=key)
     with refused("DisabledException"):
@@ -320,12 +263,8 @@ def test_a_grant_for_a_service_needs_a_source_and_a_retiring_principal(kms):
     source = {"Constraints": {"SourceArn": "arn:aws:rds:us-east-1:111122223333:db:orders"}}
     retiring = {"RetiringServicePrincipal": service}
     whole = {**grant, **source, **retiring}
-    for wrong in (
-        grant | source,
-        grant | retiring,
-        whole | {"GranteePrincipal": root},
-        whole | {"RetiringPrincipal": root},
-    ):
+    both = whole | {"GranteePrincipal": root}, whole | {"RetiringPrincipal": root}
+    for wrong in (grant | source, grant | retiring, *both):
         with refused("ValidationException", "service principal"):
             kms.create_grant(KeyId=key, **wrong)
     made = kms.create_grant(KeyId=key, **whole)

@@ -16,8 +16,8 @@ import pytest
 from server.daemon import until
 
 from aws.customer import Customer
-from aws.kms import encrypt, new_key, refused, state
-from aws.proxy import Running, new_proxy
+from aws.kms import connect_store, encrypt, new_key, refused, state
+from aws.proxy import Running
 from bridge.aws.xks.server import record_of
 from bridge.server.home_lock import is_served
 from bridge.store.certificate_files import CA, SERVER, SERVER_KEY
@@ -57,15 +57,14 @@ class Dead(NamedTuple):
 
 
 @pytest.fixture(scope="module")
-def dead(pristine_home: Path, tmp_path_factory: pytest.TempPathFactory) -> Dead:
-    with new_proxy(pristine_home, tmp_path_factory) as proxy:
-        home, given, kms = proxy.home, proxy.store(), Customer(proxy.home).client("kms")
-        store = kms.create_custom_key_store(**given)["CustomKeyStoreId"]
-        kms.connect_custom_key_store(CustomKeyStoreId=store)
-        key = new_key(kms, Origin="EXTERNAL_KEY_STORE", CustomKeyStoreId=store, XksKeyId="orders")
-        blob = encrypt(kms, key)
-        os.kill(json.loads(record_of(home).read_bytes())["pid"], signal.SIGKILL)
-        until(lambda: not is_served(home / "xks"), "the end of the proxy")
+def dead(proxy: Running) -> Dead:
+    home, given, kms = proxy.home, proxy.store(), Customer(proxy.home).client("kms")
+    store = kms.create_custom_key_store(**given)["CustomKeyStoreId"]
+    assert connect_store(kms, store) == "CONNECTED"
+    key = new_key(kms, Origin="EXTERNAL_KEY_STORE", CustomKeyStoreId=store, XksKeyId="orders")
+    blob = encrypt(kms, key)
+    os.kill(json.loads(record_of(home).read_bytes())["pid"], signal.SIGKILL)
+    until(lambda: not is_served(home / "xks"), "the end of the proxy")
     return Dead(kms, home, given, store, key, blob)
 
 
@@ -136,13 +135,9 @@ def test_a_forged_plaintext_is_refused(dead):
 
 
 def test_the_store_connects_only_when_the_proxy_is_back(dead):
-    store = {"CustomKeyStoreId": dead.store}
-
     def connected() -> str:
-        dead.kms.disconnect_custom_key_store(**store)
-        dead.kms.connect_custom_key_store(**store)
-        (found,) = dead.kms.describe_custom_key_stores(**store)["CustomKeyStores"]
-        return str(found.get("ConnectionErrorCode", found["ConnectionState"]))
+        dead.kms.disconnect_custom_key_store(CustomKeyStoreId=dead.store)
+        return connect_store(dead.kms, dead.store)
 
     for answer, tls, code in (
         (None, False, "XKS_PROXY_NOT_REACHABLE"),

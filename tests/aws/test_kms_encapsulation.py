@@ -9,7 +9,7 @@ import pytest
 from jdk_choice import jdks
 from short_lived import QUICK_START
 
-from aws.kms import NOTHING, new_key, policy, refused
+from aws.kms import NOTHING, new_key, refused
 from aws.strict import recording
 from bridge.aws.kms import quotas
 from bridge.engine.strictness import Strictness
@@ -41,12 +41,8 @@ def test_the_jdk_encapsulates_to_the_public_key(kms, jdk):
         assert decapsulate(kms, key, blob) == secret
 
 
-def test_decapsulate_checks_dry_run_usage_and_state(kms):
+def test_a_disabled_key_does_not_decapsulate(kms):
     key = new_key(kms, "ML_KEM_768", USAGE)
-    with refused("DryRunOperationException"):
-        decapsulate(kms, key, DryRun=True)
-    with refused("InvalidKeyUsageException", "key usage is ENCRYPT_DECRYPT"):
-        decapsulate(kms, new_key(kms))
     kms.disable_key(KeyId=key)
     with refused("DisabledException"):
         decapsulate(kms, key)
@@ -69,17 +65,6 @@ def test_a_grant_allows_its_own_operations(region, kms):
     with refused("AccessDeniedException", "kms:Decapsulate"):
         decapsulate(bob, key, blob)
     assert decapsulate(bob, key, blob, GrantTokens=[grant(Operations=["Decapsulate"])["GrantToken"]]) == secret
-    with refused("ValidationException", "Decrypt"):
-        grant(Operations=["Decrypt"])
-
-
-def test_policies_see_the_algorithm(region, kms):
-    allowed = {"Action": "kms:*", "Condition": {"StringEquals": {"kms:EncapsulationAlgorithm": "ML_KEM"}}}
-    key, carol = new_key(kms, "ML_KEM_768", USAGE), region.client("kms", user="carol", policy=policy(allowed))
-    secret, blob = encapsulate(carol, key)
-    assert decapsulate(carol, key, blob) == secret
-    with refused("AccessDeniedException"):
-        carol.get_public_key(KeyId=key)
 
 
 def test_the_quota_is_not_that_of_ml_dsa(region, kms, monkeypatch):

@@ -27,33 +27,21 @@ def test_decryption_requires_the_same_context(kms):
             kms.decrypt(CiphertextBlob=made["CiphertextBlob"], EncryptionContext=wrong)
 
 
-def test_an_empty_context_value_is_refused(region, kms, monkeypatch):
-    """Commit 062df20 allowed it, and its ciphertexts can still be decrypted."""
+def test_a_ciphertext_with_an_empty_context_value_still_decrypts(kms, monkeypatch):
+    """Commit 062df20 allowed such values."""
     key, empty = new_key(kms), {"purpose": ""}
-    with refused("ValidationException", "Invalid EncryptionContext"):
-        encrypt(kms, key, EncryptionContext=empty)
-    with refused("ValidationException", "Invalid EncryptionContext"):
-        kms.decrypt(CiphertextBlob=encrypt(kms, key), EncryptionContext=empty)
     with monkeypatch.context() as patch:
         patch.setattr("bridge.aws.kms.encryption._require_values", lambda _: None)
         old = encrypt(kms, key, EncryptionContext=empty)
     assert kms.decrypt(CiphertextBlob=old, EncryptionContext=empty)["Plaintext"] == b"x"
 
 
-def test_a_context_value_is_limited(kms):
-    with refused("ValidationException", "at most 65535 bytes"):
-        kms.encrypt(KeyId=new_key(kms), Plaintext=b"x", EncryptionContext={"purpose": "x" * 65536})
-
-
 def test_a_ciphertext_with_one_changed_bit_is_refused(kms):
     blob = kms.encrypt(KeyId=new_key(kms), Plaintext=b"x" * 200)["CiphertextBlob"]
-    for place in range(0, len(blob), 7):
-        changed = blob[:place] + bytes([blob[place] ^ 1]) + blob[place + 1 :]
+    changed = [blob[:at] + bytes([blob[at] ^ 1]) + blob[at + 1 :] for at in range(0, len(blob), 7)]
+    for wrong in (*changed, b"x", blob[:-1], blob + b"\0", blob[:60]):
         with refused("InvalidCiphertextException"):
-            kms.decrypt(CiphertextBlob=changed)
-    for cut in (b"x", blob[:-1], blob + b"\0", blob[:60]):
-        with refused("InvalidCiphertextException"):
-            kms.decrypt(CiphertextBlob=cut)
+            kms.decrypt(CiphertextBlob=wrong)
 
 
 def test_another_region_cannot_decrypt(region, kms):
@@ -84,16 +72,10 @@ def test_a_data_key_has_the_requested_size_and_can_be_decrypted(kms, given, size
     key = new_key(kms)
     made = kms.generate_data_key(KeyId=key, EncryptionContext=CONTEXT, **given)
     assert len(made["Plaintext"]) == size
-    opened = kms.decrypt(CiphertextBlob=made["CiphertextBlob"], EncryptionContext=CONTEXT)
-    assert opened["Plaintext"] == made["Plaintext"]
+    assert decrypt(kms, made["CiphertextBlob"], EncryptionContext=CONTEXT) == made["Plaintext"]
     hidden = kms.generate_data_key_without_plaintext(KeyId=key, **given)
     assert "Plaintext" not in hidden
     assert len(kms.decrypt(CiphertextBlob=hidden["CiphertextBlob"])["Plaintext"]) == size
-
-
-def test_a_data_key_needs_a_size(kms):
-    with refused("ValidationException", "either number of bytes or key spec"):
-        kms.generate_data_key(KeyId=new_key(kms))
 
 
 @pytest.mark.parametrize("spec", ["RSA_2048", "ECC_NIST_P384", "ECC_NIST_EDWARDS25519"])

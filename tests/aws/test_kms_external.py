@@ -5,7 +5,6 @@ import socket
 import threading
 import time
 from base64 import b64decode
-from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from typing import Any
@@ -17,8 +16,8 @@ from cli.command import ALICE, run
 
 from aws.account import DAY
 from aws.customer import Customer
-from aws.kms import decrypt, encrypt, refused, state
-from aws.proxy import Running, new_proxy
+from aws.kms import connect_store, decrypt, describe_store, encrypt, refused, state
+from aws.proxy import Running
 from aws.strict import recording, refused_if
 from bridge.aws.kms.ciphertexts import Ciphertext, context_aad, decode_ciphertext
 from bridge.aws.kms.key_records import backing_key, place_of
@@ -28,12 +27,6 @@ from bridge.aws.service_interface import Call, Caller
 from bridge.engine.strictness import Strictness
 
 CONTEXT = {"Team": "blue"}
-
-
-@pytest.fixture(scope="module")
-def proxy(pristine_home: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Running]:
-    with new_proxy(pristine_home, tmp_path_factory) as running:
-        yield running
 
 
 @pytest.fixture(scope="module")
@@ -50,13 +43,8 @@ def given(proxy: Running) -> dict[str, Any]:
 def store(kms: Any, given: dict[str, Any]) -> str:
     """A connected store."""
     identifier = str(kms.create_custom_key_store(**given)["CustomKeyStoreId"])
-    kms.connect_custom_key_store(CustomKeyStoreId=identifier)
+    assert connect_store(kms, identifier) == "CONNECTED"
     return identifier
-
-
-def describe_store(kms: Any, store: str) -> dict[str, Any]:
-    (found,) = kms.describe_custom_key_stores(CustomKeyStoreId=store)["CustomKeyStores"]
-    return dict(found)
 
 
 @pytest.fixture(scope="module")
@@ -70,7 +58,6 @@ def key(kms: Any, store: str) -> str:
 def test_the_description_has_the_proxy_but_no_secret(kms, store, given):
     found = describe_store(kms, store)
     credential = given["XksProxyAuthenticationCredential"]
-    assert found["ConnectionState"] == "CONNECTED"
     assert found["XksProxyConfiguration"] == {
         "Connectivity": "PUBLIC_ENDPOINT",
         "AccessKeyId": credential["AccessKeyId"],
@@ -80,10 +67,8 @@ def test_the_description_has_the_proxy_but_no_secret(kms, store, given):
     assert credential["RawSecretAccessKey"] not in str(found)
 
 
-def test_data_keys_are_encrypted_outside(kms, key, proxy):
+def test_the_proxy_checks_the_context_and_logs_the_caller(kms, key, proxy):
     made = kms.generate_data_key(KeyId=key, KeySpec="AES_256", EncryptionContext=CONTEXT)
-    opened = kms.decrypt(CiphertextBlob=made["CiphertextBlob"], EncryptionContext=CONTEXT)
-    assert opened["Plaintext"] == made["Plaintext"]
     with refused("KMSInvalidStateException"):
         kms.decrypt(CiphertextBlob=made["CiphertextBlob"])
     logged = [json.loads(line) for line in (proxy.home / "xks/serve.log").read_text().splitlines()]
@@ -260,8 +245,7 @@ def test_a_proxy_that_hangs_keeps_only_one_caller_waiting(region, kms, store, mo
     assert describe_store(kms, store)["ConnectionState"] == "DISCONNECTED"
     with ThreadPoolExecutor() as threads:
         monkeypatch.setattr(Proxy, "check", lambda _: meanwhile.append(threads.submit(other.list_keys).result(5)))
-        kms.connect_custom_key_store(CustomKeyStoreId=store)
-        assert describe_store(kms, store)["ConnectionState"] == "CONNECTED"
+        assert connect_store(kms, store) == "CONNECTED"
     assert meanwhile
 
 
@@ -282,5 +266,4 @@ def test_connect_waits_for_the_timer_if_that_got_there_first(kms, store, monkeyp
     monkeypatch.setattr(Proxy, "check", slow_check)
     monkeypatch.setattr(KeyStoreConnections, "update_connections", update_after_the_timer)
     with ThreadPoolExecutor() as timer:
-        kms.connect_custom_key_store(CustomKeyStoreId=store)
-        assert describe_store(kms, store)["ConnectionState"] == "CONNECTED"
+        assert connect_store(kms, store) == "CONNECTED"

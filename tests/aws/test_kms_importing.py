@@ -1,5 +1,6 @@
 """Imported key material."""
 
+import hmac
 import os
 from datetime import UTC, datetime, timedelta
 from typing import Any
@@ -8,7 +9,6 @@ import pytest
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec, mldsa, rsa
 from cryptography.hazmat.primitives.asymmetric.padding import MGF1, OAEP
-from cryptography.hazmat.primitives.hmac import HMAC
 from cryptography.hazmat.primitives.keywrap import aes_key_wrap_with_padding
 from cryptography.hazmat.primitives.serialization import load_der_public_key
 from engine.odd_encodings import P256, SHORT_EC
@@ -126,9 +126,7 @@ def material_states(kms: Any, key: str) -> dict[str, tuple[str, str]]:
 
 def test_material_that_waits_for_a_rotation_can_be_deleted(kms):
     key = new_key(kms, Origin="EXTERNAL")
-    given = import_parameters(kms, key)
-    old = import_material(kms, given, os.urandom(32))
-    new = import_material(kms, given, os.urandom(32), ImportType="NEW_KEY_MATERIAL")
+    old, new = import_random(kms, key), import_random(kms, key, ImportType="NEW_KEY_MATERIAL")
     kms.delete_imported_key_material(KeyId=key, KeyMaterialId=new)
     assert (state(kms, key), material_states(kms, key)) == ("Enabled", {old: ("CURRENT", "IMPORTED")})
     with refused("NotFoundException", f"has no key material {new}"):
@@ -231,9 +229,8 @@ def test_an_ec_key_may_lack_leading_zeros(kms):
 def test_an_hmac_key_can_be_imported(kms):
     key, material = new_key(kms, "HMAC_256", "GENERATE_VERIFY_MAC", Origin="EXTERNAL"), os.urandom(32)
     import_material(kms, import_parameters(kms, key), material)
-    code = HMAC(material, hashes.SHA256())
-    code.update(b"x")
-    assert kms.generate_mac(KeyId=key, Message=b"x", MacAlgorithm="HMAC_SHA_256")["Mac"] == code.finalize()
+    code = hmac.digest(material, b"x", "sha256")
+    assert kms.generate_mac(KeyId=key, Message=b"x", MacAlgorithm="HMAC_SHA_256")["Mac"] == code
 
 
 @pytest.mark.parametrize("strictness", [Strictness.OFF, Strictness.ON])

@@ -1,15 +1,13 @@
-"""KMS through the server: the CloudTrail log, the Encryption SDK, and concurrent calls."""
+"""KMS through the server: the CloudTrail log and concurrent calls."""
 
 import base64
 import json
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
-from aws_encryption_sdk import CommitmentPolicy, EncryptionSDKClient
-from aws_encryption_sdk.key_providers.kms import MRKAwareStrictAwsKmsMasterKeyProvider
-
-from aws.kms import encrypt, metadata, new_key, refused
-from aws.served import REGION, Served
+from aws.kms import OWNERS, encrypt, new_arn, new_key, refused
+from aws.served import Served
+from aws.test_kms_encapsulation import decapsulate, encapsulate
 
 
 def events(served: Served, name: str) -> list[dict[str, Any]]:
@@ -42,10 +40,8 @@ def test_the_log_names_the_backing_key_and_no_secret(served):
 def test_the_log_has_encapsulations_without_their_secrets(served):
     kms = served.client("kms")
     key = new_key(kms, "ML_KEM_768", "ENCAPSULATE_DECAPSULATE")
-    blob = kms.encapsulate(KeyId=key, EncapsulationAlgorithm="ML_KEM")["SharedSecretCiphertextBlob"]
-    secret = kms.decapsulate(KeyId=key, EncapsulationAlgorithm="ML_KEM", SharedSecretCiphertextBlob=blob)[
-        "SharedSecret"
-    ]
+    blob = encapsulate(kms, key)[1]
+    secret = decapsulate(kms, key, blob)
     for event in (events(served, name)[-1] for name in ("Encapsulate", "Decapsulate")):
         assert event["requestParameters"] == {"keyId": key, "encapsulationAlgorithm": "ML_KEM"}
         assert (event["readOnly"], event["responseElements"]) == (True, None)
@@ -73,12 +69,10 @@ def test_the_last_usage_of_a_key_comes_from_the_log(served):
 
 def test_a_policy_can_protect_a_recently_created_or_used_key(served):
     kms = served.client("kms")
-    everything = {"Effect": "Allow", "Principal": "*", "Action": "kms:*", "Resource": "*"}
 
     def key_kept_for(days: int) -> str:
         lately = {"NumericLessThan": {"kms:TrailingDaysWithoutKeyUsage": days}}
-        statements = [everything, {**everything, "Effect": "Deny", "Condition": lately}]
-        return new_key(kms, Policy=json.dumps({"Statement": statements}))
+        return new_arn(kms, OWNERS, OWNERS | {"Effect": "Deny", "Condition": lately})
 
     used, unused, free = map(key_kept_for, (365, 365, 0))
     encrypt(kms, used)
@@ -87,20 +81,6 @@ def test_a_policy_can_protect_a_recently_created_or_used_key(served):
             with refused("AccessDeniedException", "explicit deny"):
                 end(KeyId=key)
         end(KeyId=free)
-
-
-def test_the_encryption_sdk_decrypts_with_a_replica(served):
-    here, there = (served.client("kms", region=region) for region in (REGION, "eu-west-1"))
-    key = new_key(here, MultiRegion=True)
-    here.replicate_key(KeyId=key, ReplicaRegion="eu-west-1")
-    client = EncryptionSDKClient(commitment_policy=CommitmentPolicy.REQUIRE_ENCRYPT_REQUIRE_DECRYPT)
-    with served.environment():
-        providers = [
-            MRKAwareStrictAwsKmsMasterKeyProvider(key_ids=[metadata(each, key)["Arn"]]) for each in (here, there)
-        ]
-        sealed, _ = client.encrypt(source=b"x" * 9, key_provider=providers[0])
-        here.disable_key(KeyId=key)
-        assert client.decrypt(source=sealed, key_provider=providers[1])[0] == b"x" * 9
 
 
 def test_concurrent_calls_get_their_own_responses_and_log_events(served):

@@ -6,13 +6,9 @@ from typing import Any
 from cli.command import run
 
 from aws.customer import Customer
-from aws.kms import NOTHING, OTHERS, OWNERS, encrypt, metadata, policy, refused, user
+from aws.kms import NOTHING, OTHERS, OWNERS, encrypt, metadata, new_arn, policy, refused, user
 
 SHARED, BOTH = ["OTHER_ACCOUNTS_VIA_RAM"], ["OTHER_ACCOUNTS_VIA_RAM", "SELF"]
-
-
-def new_arn(kms: Any, **given: Any) -> str:
-    return str(kms.create_key(**given)["KeyMetadata"]["Arn"])
 
 
 def share(region: Customer, arn: str, *accounts: str) -> str:
@@ -67,7 +63,7 @@ def test_shared_keys_are_listed_on_request_after_the_own_ones(region, kms):
     account = "555566667777"
     consumer = region.client("kms", account=account)
     own = sorted(new_arn(consumer) for _ in range(3))
-    new_arn(kms, Policy=json.dumps(policy(OWNERS, {"Principal": user("root", account), "Action": "kms:*"})))
+    new_arn(kms, OWNERS, {"Principal": user("root", account), "Action": "kms:*"})
     assert (pages(consumer, ResourceOwners=SHARED), pages(consumer, ResourceOwners=BOTH)) == ([[]], [own])
     shared = sorted(new_arn(kms) for _ in range(3))
     for arn in (*shared, new_arn(region.client("kms", "us-west-2", user="west"))):

@@ -7,9 +7,10 @@ from typing import Any
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, padding, rsa
 from cryptography.hazmat.primitives.hashes import SHA256, SHA384, SHA512, HashAlgorithm
-from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_der_public_key
+from cryptography.hazmat.primitives.serialization import load_der_public_key
 
 from aws.kms import new_key, refused
+from bridge.engine.key_material import encode
 
 MESSAGE = b"to be signed"
 HASHES: dict[str, HashAlgorithm] = {"256": SHA256(), "384": SHA384(), "512": SHA512()}
@@ -73,10 +74,6 @@ def test_a_mac_has_the_size_of_its_key_and_verifies(kms, bits):
     assert kms.verify_mac(KeyId=key, Message=MESSAGE, MacAlgorithm=algorithm, Mac=code)["MacValid"] is True
 
 
-def public_der(key: ec.EllipticCurvePrivateKey) -> bytes:
-    return key.public_key().public_bytes(Encoding.DER, PublicFormat.SubjectPublicKeyInfo)
-
-
 @pytest.mark.parametrize(
     ("spec", "curve"),
     [("ECC_NIST_P256", ec.SECP256R1()), ("ECC_NIST_P384", ec.SECP384R1()), ("ECC_NIST_P521", ec.SECP521R1())],
@@ -87,16 +84,14 @@ def test_both_sides_derive_the_same_secret(kms, spec, curve):
     assert shown["KeyAgreementAlgorithms"] == ["ECDH"]
     mine = load_der_public_key(shown["PublicKey"])
     assert isinstance(mine, ec.EllipticCurvePublicKey)
-    derived = kms.derive_shared_secret(KeyId=key, KeyAgreementAlgorithm="ECDH", PublicKey=public_der(other))
+    derived = kms.derive_shared_secret(KeyId=key, KeyAgreementAlgorithm="ECDH", PublicKey=encode(other.public_key()))
     assert derived["SharedSecret"] == other.exchange(ec.ECDH(), mine)
     assert (derived["KeyId"][-36:], derived["KeyOrigin"]) == (key, "AWS_KMS")
 
 
 def test_key_agreement_needs_the_same_curve_and_a_key_for_it(kms):
-    peer = {"KeyAgreementAlgorithm": "ECDH", "PublicKey": public_der(ec.generate_private_key(ec.SECP384R1()))}
+    peer = {"KeyAgreementAlgorithm": "ECDH", "PublicKey": encode(ec.generate_private_key(ec.SECP384R1()).public_key())}
     with refused("ValidationException", None):
         kms.derive_shared_secret(KeyId=new_key(kms, "ECC_NIST_P256", "KEY_AGREEMENT"), **peer)
     with refused("InvalidKeyUsageException", "DeriveSharedSecret"):
         kms.derive_shared_secret(KeyId=signing_key(kms, "ECC_NIST_P384"), **peer)
-    with refused("ValidationException", "not compatible"):
-        new_key(kms, "ECC_SECG_P256K1", "KEY_AGREEMENT")

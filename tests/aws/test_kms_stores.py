@@ -2,22 +2,18 @@
 
 import json
 from collections.abc import Iterator
-from contextlib import closing, contextmanager, suppress
+from contextlib import closing, contextmanager
 from typing import Any
 
 import pytest
 from engine.keys import refused as hsm_refuses
 
-from aws.account import DAY, Account, Clock
-from aws.customer import Authority, Customer
+from aws.account import DAY
+from aws.customer import Authority, Customer, services_of_server
 from aws.key_store import PASSWORD, KeyStore, set_password
-from aws.kms import decrypt, encrypt, metadata, new_key, refused, state
-from bridge.aws.cloudtrail import TrailFile
-from bridge.aws.kms import Kms
+from aws.kms import connect_store, decrypt, encrypt, metadata, new_key, refused, state
 from bridge.aws.kms.backing_hsms import BackingHsm
 from bridge.aws.kms.ciphertexts import context_aad, decode_ciphertext
-from bridge.aws.records import Records
-from bridge.aws.server import Options, create_services
 from bridge.cluster import Cluster, members
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session
 from bridge.engine.parameters import Gcm
@@ -32,10 +28,7 @@ def made(tmp_path_factory: pytest.TempPathFactory, quick_passwords: None) -> Key
 def store(made: KeyStore) -> KeyStore:
     """The store, connected."""
     if made.shown()["ConnectionState"] != "CONNECTED":
-        with suppress(made.client.exceptions.CustomKeyStoreInvalidStateException):
-            made.disconnect()
-        set_password(made.home)
-        made.update(KeyStorePassword=PASSWORD)
+        made.reset_password()
         assert made.connect() == "CONNECTED"
     return made
 
@@ -43,9 +36,7 @@ def store(made: KeyStore) -> KeyStore:
 @contextmanager
 def as_kmsuser(store: KeyStore) -> Iterator[Session]:
     """Disconnect the store, reset its password, and log in as its user."""
-    store.disconnect()
-    set_password(store.home)
-    store.update(KeyStorePassword=PASSWORD)
+    store.reset_password()
     with closing(Cluster(store.home)) as cluster:
         session = cluster.open_session()
         session.login(Role.CRYPTO_USER, "kmsuser", PASSWORD.encode())
@@ -93,8 +84,6 @@ def test_other_specs_rotation_and_data_key_pairs_are_refused(store):
         client.generate_data_key_pair(KeyId=key, KeyPairSpec="ECC_NIST_P256")
     with refused("UnsupportedOperationException", "multi-Region"):
         store.new_key(MultiRegion=True)
-    with refused("ValidationException"):
-        client.create_key(Origin="AWS_CLOUDHSM")
 
 
 def test_the_asymmetric_option_allows_key_pairs(store, monkeypatch):
@@ -109,16 +98,10 @@ def test_the_asymmetric_option_allows_key_pairs(store, monkeypatch):
         store.new_key(KeySpec="ML_KEM_768", KeyUsage="ENCAPSULATE_DECAPSULATE")
 
 
-def test_the_server_passes_the_asymmetric_option_on(tmp_path):
-    (tmp_path / "aws").mkdir()
-    for switched_on in (False, True):
-        records = Records(tmp_path / "state.db")
-        offered = create_services(
-            tmp_path, records, TrailFile(tmp_path / "trail"), Options(asymmetric_key_stores=switched_on)
-        )
-        kms = Account(tmp_path, offered, records, Clock()).services["kms"]
-        assert isinstance(kms, Kms)
-        assert kms.asymmetric is switched_on
+@pytest.mark.parametrize("switched_on", [False, True])
+def test_the_server_passes_the_asymmetric_option_on(tmp_path, switched_on):
+    with services_of_server(tmp_path, asymmetric_key_stores=switched_on) as services:
+        assert services["kms"].asymmetric is switched_on
 
 
 def test_kms_alone_knows_the_password_and_stays_logged_in(store):
@@ -165,9 +148,7 @@ def test_a_connection_fails_with_a_wrong_password_until_it_is_updated(store):
         store.disconnect()
         code = store.connect()
     assert code == "USER_LOCKED_OUT"
-    store.disconnect()
-    set_password(store.home)
-    store.update(KeyStorePassword=PASSWORD)
+    store.reset_password()
     assert store.connect() == "CONNECTED"
 
 
@@ -234,8 +215,8 @@ def test_deleted_keys_leave_the_cluster(store):
     store.customer.clock.move(7 * DAY)
     with refused("NotFoundException"):
         store.client.describe_key(KeyId=key)
-    deleted = [facts for name, facts in store.customer.events if facts["responseElements"]["keyId"].endswith(key)]
-    more = deleted[0]["additionalEventData"]
+    (deleted,) = (facts for _, facts in store.customer.service_events() if key in facts["responseElements"]["keyId"])
+    more = deleted["additionalEventData"]
     (status,) = json.loads(more["backingKeysDeletionStatus"])
     assert (status["deletionStatus"], more["clusterId"]) == ("SUCCESS", store.cluster)
 
@@ -279,9 +260,7 @@ def test_a_new_store_needs_an_active_cluster_its_anchor_and_two_hsms(customer):
     store = client.create_custom_key_store(**given)
     assert client.create_custom_key_store(**given)["CustomKeyStoreId"] == store["CustomKeyStoreId"]
     identifier = {"CustomKeyStoreId": store["CustomKeyStoreId"]}
-    client.connect_custom_key_store(**identifier)
-    (shown,) = client.describe_custom_key_stores(**identifier)["CustomKeyStores"]
-    assert (shown["ConnectionState"], shown["ConnectionErrorCode"]) == ("FAILED", "USER_NOT_FOUND")
+    assert connect_store(client, store["CustomKeyStoreId"]) == "USER_NOT_FOUND"
     client.disconnect_custom_key_store(**identifier)
     client.delete_custom_key_store(**identifier)
     assert client.describe_custom_key_stores()["CustomKeyStores"] == []

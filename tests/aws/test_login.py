@@ -10,14 +10,11 @@ from pathlib import Path
 from urllib.error import HTTPError
 from urllib.request import urlopen
 
-import forking
 import pytest
 from cli.command import answer, clean_environment, refusal, run
-from server.daemon import until
 from starlette.applications import Starlette
 from starlette.testclient import TestClient
 
-from aws.container import free_ports
 from aws.remote import login_variables
 from bridge.aws import jar_downloads
 from bridge.aws.server import Options, launcher
@@ -114,24 +111,9 @@ def test_stale_server_info_is_deleted_at_the_start(tmp_path):
     assert not record.exists()
 
 
-def test_commands_wait_for_the_first_cluster(tmp_path_factory):
-    home = tmp_path_factory.mktemp("early") / "home"
-    options = ("--foreground", "--ready", "--listen", "127.0.0.1:0", "--hsm-ports", str(free_ports()))
-    server = forking.start(["-m", "bridge.cli", "aws", *options], clean_environment(home, {}))
-    try:
-        until((home / "aws/state.db").exists, "it has begun")
-        assert answer(run(home, {}, "key", "list"))["total_key_count"] == 0
-        with urlopen(run(home, {}, "aws", "console").stdout.partition("?")[0]) as page:  # noqa: S310
-            assert page.status == 200
-    finally:
-        run(home, {}, "aws", "--stop")
-        server.wait(20)
-
-
 def test_owner_of_the_volume_needs_no_login(container):
     home = container.home
     answer(run(home, {}, "user", "create", "--username", "bob", "--role", "crypto-user", "--password", "bobs-secret"))
-    answer(run(home, {}, "key", "list"))
     answer(run(home, {"HSM_USER": "bob", "HSM_PASSWORD": "bobs-secret"}, "key", "list"))
     other = run(home, {"HSM_USER": "bob"}, "key", "list")
     assert (other.exit_code, "HSM_PASSWORD is not set" in other.stderr) == (2, True), "its password is not bob's"

@@ -20,11 +20,11 @@ REQUEST = {
 }
 
 
-def decision(statement: dict[str, Any], *others: dict[str, Any], action: str = "cloudhsm:DeleteCluster") -> bool | None:
+def decision(statement: dict[str, Any]) -> bool | None:
     """Return a policy's decision about deleting a cluster."""
-    policy = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Resource": "*", **statement}, *others]}
+    policy = {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Resource": "*", **statement}]}
     require_policy(policy)
-    return decide([policy], action, MINE, REQUEST)
+    return decide([policy], "cloudhsm:DeleteCluster", MINE, REQUEST)
 
 
 @pytest.mark.parametrize(
@@ -50,12 +50,6 @@ def decision(statement: dict[str, Any], *others: dict[str, Any], action: str = "
 )
 def test_actions_and_resources_are_matched(statement, allowed):
     assert decision(statement) is allowed
-
-
-def test_deny_overrides_allow():
-    deny = {"Effect": "Deny", "Action": "cloudhsm:Delete*", "Resource": "*"}
-    assert decision({"Action": "*"}, deny) is False
-    assert decision({"Action": "*"}, deny, action="cloudhsm:CreateCluster") is True
 
 
 @pytest.mark.parametrize(

@@ -3,7 +3,7 @@
 import threading
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
 
 import pytest
@@ -57,15 +57,11 @@ def test_transaction_starts_with_changes_of_another_process(records, tmp_path):
 
 
 def test_failed_transaction_leaves_nothing_behind(records):
-    def fail() -> None:
-        with records.transaction():
-            records.put("key", PLACE, "one", {"state": "new", "_due": 5})
-            assert records.get("key", PLACE, "one") == {"state": "new", "_due": 5}
-            assert list(records.due("key", 10))
-            raise ZeroDivisionError
-
-    with pytest.raises(ZeroDivisionError):
-        fail()
+    with suppress(ZeroDivisionError), records.transaction():
+        records.put("key", PLACE, "one", {"state": "new", "_due": 5})
+        assert records.get("key", PLACE, "one") == {"state": "new", "_due": 5}
+        assert list(records.due("key", 10))
+        raise ZeroDivisionError
     assert records.get("key", PLACE, "one") == {"state": "old"}
     assert not list(records.due("key", 10))
 

@@ -3,12 +3,12 @@
 import asyncio
 import json
 import time
-from collections.abc import MutableMapping
 from typing import Any
 
 import pytest
 from botocore.parsers import create_parser
 from starlette.applications import Starlette
+from starlette.responses import Response
 from starlette.testclient import TestClient
 
 from bridge.aws.errors import AwsError
@@ -18,23 +18,16 @@ from bridge.aws.wire_formats import Cbor, Json, Query, parse_fields
 
 
 def test_requests_above_the_rate_limit_are_throttled():
-    now, answers = [0.0], list[int]()
-
-    async def answer(_scope: object, _receive: object, send: Any) -> None:
-        await send({"type": "http.response.start", "status": 200})
-
-    guard = RequestFilter(answer, clock=lambda: now[0])
-
-    async def send(message: MutableMapping[str, Any]) -> None:
-        if message["type"] == "http.response.start":
-            answers.append(message["status"])
+    now = [0.0]
+    guard = RequestFilter(Response(), clock=lambda: now[0])
+    scope = {"type": "http", "method": "POST", "query_string": b"", "headers": [(b"host", b"localhost")]}
 
     async def call(times: int) -> list[int]:
-        answers.clear()
+        sent = asyncio.Queue[Any]()
         for _ in range(times):
-            scope = {"type": "http", "method": "POST", "query_string": b"", "headers": [(b"host", b"localhost")]}
-            await guard(scope, None, send)  # type: ignore[arg-type]
-        return answers
+            await guard(scope, None, sent.put)
+        messages = [sent.get_nowait() for _ in range(sent.qsize())]
+        return [message["status"] for message in messages if "status" in message]
 
     assert asyncio.run(call(BURST + 2)) == [200] * BURST + [400] * 2
     now[0] += 0.1

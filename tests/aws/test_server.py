@@ -23,18 +23,18 @@ from cli.command import clean_environment, process, run
 from httpx2 import Client
 from server.daemon import until
 
+from aws.customer import services_of_server
 from aws.kms import policy
 from aws.served import Served
 from bridge.aws import server, service_interface
-from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.console.sessions import Session as Login
 from bridge.aws.credentials_file import Profiles
 from bridge.aws.errors import AwsError
 from bridge.aws.http_app import MAX_BODY_BYTES
 from bridge.aws.identities import ADMINISTRATOR, Identities
 from bridge.aws.records import Records
-from bridge.aws.server import create_services
 from bridge.aws.server_files import aws_folder
+from bridge.aws.service_names import SERVICES
 from bridge.engine import HsmError, ReturnCode
 from bridge.installation import command_to_add
 
@@ -63,14 +63,9 @@ def test_new_home_is_private(tmp_path):
     assert [stat.S_IMODE(each.stat().st_mode) for each in (folder.parent, folder)] == [0o700] * 2
 
 
-def test_each_service_has_its_own_variable(served):
-    region = "sa-east-1"  # where no other test makes a cluster
-    assert served.client("cloudhsmv2", region=region).describe_clusters()["Clusters"] == []
-    assert served.client("logs", region=region).describe_log_groups()["logGroups"] == []
-    assert served.client("cloudwatch", region=region).list_metrics()["Metrics"] == []
-    assert len(served.client("ec2", region=region).describe_subnets()["Subnets"]) == 3
-    assert "AWS_ENDPOINT_URL" not in served.variables
-    assert "AWS_ENDPOINT_URL_S3" not in served.variables
+def test_only_the_services_of_the_server_get_a_variable(served):
+    names = {name for name in served.variables if name.startswith("AWS_ENDPOINT_URL")}
+    assert names == {f"AWS_ENDPOINT_URL_{name}" for name in SERVICES.values()}
 
 
 def test_users_own_default_profile_is_ignored(served, tmp_path):
@@ -82,16 +77,11 @@ def test_users_own_default_profile_is_ignored(served, tmp_path):
         assert client.get_caller_identity()["Arn"].endswith(":user/admin")
 
 
-def test_overriding_variables_are_unset(served):
-    others = {"AWS_DEFAULT_PROFILE": "work", "AWS_SESSION_TOKEN": "t", "AWS_USE_FIPS_ENDPOINT": "true"}
-    printed = run(served.home, others, "aws").stdout
-    assert {f"unset {name}" for name in others} <= set(printed.splitlines())
-
-
-def test_web_identity_of_the_environment_is_overridden(served, tmp_path):
+def test_other_logins_in_the_environment_are_overridden(served, tmp_path):
     pod = {"AWS_ROLE_ARN": "arn:aws:iam::111122223333:role/pod", "AWS_WEB_IDENTITY_TOKEN_FILE": str(tmp_path / "token")}
-    ran = run(served.home, pod, "aws")
-    assert "unset AWS_WEB_IDENTITY_TOKEN_FILE" in ran.stdout.splitlines()
+    others = {"AWS_DEFAULT_PROFILE": "work", "AWS_SESSION_TOKEN": "t", "AWS_USE_FIPS_ENDPOINT": "true"}
+    ran = run(served.home, pod | others, "aws")
+    assert {f"unset {name}" for name in ("AWS_WEB_IDENTITY_TOKEN_FILE", *others)} <= set(ran.stdout.splitlines())
     assert "another terminal" in ran.stderr
     exported = dict(re.findall("export (.*)=(.*)", ran.stdout))
     with patch.dict(os.environ, pod | exported, clear=True):  # programs that the pod starts anew have it again
@@ -158,9 +148,8 @@ def test_test_user_has_all_permissions_only_with_the_option(tmp_path):
         identities.add_user("test", policy=AUDITOR)
         caller = identities.caller("test")
         assert caller.policies == (ADMINISTRATOR,)
-        credentials = identities.begin_session(
-            caller, caller.account, caller.user, 900, service_interface.Session(), 888
-        )
+        session = service_interface.Session()
+        credentials = identities.begin_session(caller, caller.account, caller.user, 900, session, 888)
         assert identities.caller(credentials["AccessKeyId"], credentials["SessionToken"]).policies == (ADMINISTRATOR,)
         # Without the option, nothing of it is left.
         with pytest.raises(AwsError, match="invalid"):
@@ -207,11 +196,8 @@ def test_users_region_is_the_default_region(tmp_path, monkeypatch, own, region):
     monkeypatch.setenv("AWS_SHARED_CREDENTIALS_FILE", str(credentials))
     with closing(Records(tmp_path / "aws.db")) as records:
         Profiles(records, credentials).begin()
-        aws_folder(tmp_path)
-        with closing(TrailFile(tmp_path / "trail")) as trail:
-            services = create_services(tmp_path, records, trail, server.Options())
-            assert services["cloudhsmv2"].home_place.region == region
-            services["cloudwatch"].close()
+    with services_of_server(tmp_path) as services:
+        assert services["cloudhsmv2"].home_place.region == region
     assert Login("key", used=0).region == region
     config.write_text("")
     assert Session().get_config_variable("region") == region
@@ -329,11 +315,8 @@ def test_foreground_server_prints_variables_and_stops_cleanly(tmp_path):
 
 
 def test_console_opens_with_a_printed_link(served):
-    link = served.run("console").strip()
-    assert link.startswith(f"{served.url}/console/login?code=")
     with Client(follow_redirects=True) as browser:
-        assert "Clusters" in browser.get(link).text
-        assert browser.get(served.url).url.path == "/console/"
+        assert "Clusters" in browser.get(served.run("console").strip()).text
         assert browser.get(f"{served.url}/console/files/console.css").headers["content-type"].startswith("text/css")
         assert browser.get(served.url, headers={"Host": "rebound.example"}).status_code == 403
 

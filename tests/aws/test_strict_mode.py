@@ -234,8 +234,7 @@ def test_using_a_key_store_without_waiting_is_recorded(store, monkeypatch):
         assert rows() == {}
 
 
-def test_using_an_hsm_without_waiting_is_recorded(tmp_path, monkeypatch):
-    customer = Customer(tmp_path)
+def test_using_an_hsm_without_waiting_is_recorded(customer, monkeypatch):
     kms, named = customer.client("kms"), {"ClusterId": customer.active_cluster()}
 
     def create_hsm() -> str:
@@ -243,12 +242,8 @@ def test_using_an_hsm_without_waiting_is_recorded(tmp_path, monkeypatch):
 
     with recording(customer) as rows:
         hsm = create_hsm()
-        kms.create_custom_key_store(
-            CustomKeyStoreName="store",
-            CloudHsmClusterId=named["ClusterId"],
-            TrustAnchorCertificate=customer.authority.certificate,
-            KeyStorePassword="of-kmsuser",
-        )
+        anchor = {"TrustAnchorCertificate": customer.authority.certificate, "KeyStorePassword": "of-kmsuser"}
+        kms.create_custom_key_store(CustomKeyStoreName="store", CloudHsmClusterId=named["ClusterId"], **anchor)
         customer.cloudhsm.delete_hsm(**named, HsmId=hsm)
         assert rows() == {("hsm-at-once", "CreateCustomKeyStore"): 1, ("hsm-at-once", "DeleteHsm"): 1}
     customer.described(named["ClusterId"])

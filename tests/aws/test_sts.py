@@ -9,7 +9,7 @@ import pytest
 
 from aws.account import ACCOUNT
 from aws.customer import Customer
-from aws.kms import NOTHING, OTHERS, new_key, refused
+from aws.kms import NOTHING, OTHERS, OWNERS, new_arn, new_key, policy, refused
 from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.errors import AwsError
 from bridge.aws.records import Place
@@ -18,17 +18,13 @@ ROLE = f"arn:aws:iam::{ACCOUNT}:role/app"
 DENIED = "AccessDenied"
 
 
-def policy(*statements: dict[str, Any], **more: Any) -> dict[str, Any]:
-    """Return a policy whose statements allow something on everything."""
-    return {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", **more, **each} for each in statements]}
-
-
-def trust(principal: str, **more: Any) -> dict[str, Any]:
+def trust(principal: Any, **more: Any) -> dict[str, Any]:
     """Return the trust policy of a role."""
-    return policy({"Principal": {"AWS": principal}, "Action": ["sts:AssumeRole", "sts:TagSession"], **more})
+    actions = ["sts:AssumeRole", "sts:TagSession"]
+    return {"Statement": {"Effect": "Allow", "Principal": {"AWS": principal}, "Action": actions, **more}}
 
 
-ENCRYPT = policy({"Action": "kms:Encrypt"}, Resource="*")
+ENCRYPT = policy({"Action": "kms:Encrypt"})
 
 
 @pytest.fixture
@@ -82,12 +78,12 @@ def test_credentials_end_with_their_time_role_or_original_key(region, kms, role)
 
 
 def test_new_role_does_not_revive_the_sessions_of_an_old_one(region):
-    region.identities.put_role("again", ACCOUNT, policy({"Action": "kms:*"}, Resource="*"), None, 3600)
+    region.identities.put_role("again", ACCOUNT, policy({"Action": "kms:*"}), None, 3600)
     session = region.client_with(assume(region.client("sts"), ROLE.replace("app", "again")), "kms")
     session.list_keys()
     region.identities.delete("role", ACCOUNT, "again")
     region.clock.move(1)
-    region.identities.put_role("again", ACCOUNT, policy({"Action": "kms:*"}, Resource="*"), None, 3600)
+    region.identities.put_role("again", ACCOUNT, policy({"Action": "kms:*"}), None, 3600)
     with refused("UnrecognizedClientException"):
         session.list_keys()
 
@@ -110,34 +106,29 @@ def test_trust_policy_decides_who_may_assume_a_role(region, role):
             assume(sts, wrong)
 
 
-def test_session_policy_only_removes_permissions(region, kms, role):
-    key, sts = new_key(kms), region.client("sts")
-    limited = region.client_with(assume(sts, Policy=json.dumps(policy({"Action": "kms:Decrypt"}, Resource="*"))), "kms")
-    with refused("AccessDeniedException"):
-        limited.encrypt(KeyId=key, Plaintext=b"x")  # which the role may
-    with refused("AccessDeniedException"):
-        limited.decrypt(KeyId=key, CiphertextBlob=kms.encrypt(KeyId=key, Plaintext=b"x")["CiphertextBlob"])
-    named = {"Principal": {"AWS": [ROLE]}, "Action": "kms:*", "Resource": "*"}
-    owner = {"Principal": {"AWS": f"arn:aws:iam::{ACCOUNT}:root"}, "Action": "kms:*", "Resource": "*"}
-    kms.put_key_policy(KeyId=key, Policy=json.dumps(policy(owner, named)))
-    with refused("AccessDeniedException"):
-        limited.describe_key(KeyId=key)
-    named["Principal"]["AWS"] = [f"arn:aws:sts::{ACCOUNT}:assumed-role/app/test"]
-    kms.put_key_policy(KeyId=key, Policy=json.dumps(policy(owner, named)))
-    assert limited.describe_key(KeyId=key)["KeyMetadata"]["KeyId"] == key
-    with refused("MalformedPolicyDocument"):
-        assume(sts, Policy="{}")
+def test_key_policy_that_names_a_session_bypasses_its_session_policy(region, kms, role):
+    named = {"Principal": {"AWS": f"arn:aws:sts::{ACCOUNT}:assumed-role/app/test"}, "Action": "kms:*"}
+    limited = region.client_with(assume(region.client("sts"), Policy=json.dumps(ENCRYPT)), "kms")
+    assert limited.describe_key(KeyId=new_arn(kms, OWNERS, named))
 
 
-def test_grant_can_name_a_role(region, kms):
-    region.identities.put_role("app", ACCOUNT, NOTHING, None, 3600)
-    key, session = new_key(kms), region.client_with(assume(region.client("sts")), "kms")
-    with refused("AccessDeniedException"):
-        session.encrypt(KeyId=key, Plaintext=b"x")
-    kms.create_grant(KeyId=key, GranteePrincipal=ROLE, Operations=["Encrypt"])
-    session.encrypt(KeyId=key, Plaintext=b"x")
-    with refused("AccessDeniedException"):
-        session.describe_key(KeyId=key)
+@pytest.mark.parametrize(
+    ("params", "code", "message"),
+    [
+        ({"Policy": "{}"}, "MalformedPolicyDocument", ""),
+        ({"DurationSeconds": 3601}, "ValidationError", "MaxSessionDuration"),
+        (
+            {"PolicyArns": [{"arn": ROLE}] * 11},
+            "ValidationError",
+            "10 ARNs can be requested at most in an API request.",
+        ),
+        ({"PolicyArns": [{"arn": ROLE}]}, "ValidationError", "hsmbridge has no"),
+        ({"SerialNumber": "arn:aws:iam::1:mfa/a", "TokenCode": "123456"}, "ValidationError", "hsmbridge has no"),
+    ],
+)
+def test_invalid_or_unsupported_parameter_is_refused(region, role, params, code, message):
+    with refused(code, message):
+        assume(region.client("sts"), **params)
 
 
 @pytest.mark.parametrize(
@@ -154,34 +145,26 @@ def test_grant_can_name_a_role(region, kms):
     ],
 )
 def test_conditions_see_the_session(region, name, key, value):
-    allowed = policy({"Action": "kms:ListKeys", "Condition": {name: {key: value}}}, Resource="*")
+    allowed = policy({"Action": "kms:ListKeys", "Condition": {name: {key: value}}})
     region.identities.put_role("app", ACCOUNT, allowed, None, 3600)
     tags = {"Tags": [{"Key": "team", "Value": "blue"}], "TransitiveTagKeys": ["team"]}
     region.client_with(assume(region.client("sts"), SourceIdentity="alice", **tags), "kms").list_keys()
 
 
-def test_chained_role_inherits_identity_and_tags_for_an_hour(region):
-    region.identities.put_role("first", ACCOUNT, policy({"Action": "sts:*"}, Resource="*"), None, 43200)
+def test_chained_role_inherits_identity_and_tags_for_an_hour(region, chained):
     condition = {"StringEquals": {"aws:PrincipalTag/team": "blue", "aws:SourceIdentity": "alice"}}
-    allowed = policy({"Action": "kms:ListKeys", "Condition": condition}, Resource="*")
-    region.identities.put_role("app", ACCOUNT, allowed, None, 43200)
-    tags = {"Tags": [{"Key": "team", "Value": "blue"}], "TransitiveTagKeys": ["team"]}
-    first = ROLE.replace("app", "first")
-    sts = region.client_with(assume(region.client("sts"), first, SourceIdentity="alice", **tags), "sts")
-    region.client_with(assume(sts), "kms").list_keys()
+    region.identities.put_role("app", ACCOUNT, policy({"Action": "kms:ListKeys", "Condition": condition}), None, 43200)
+    region.client_with(assume(chained), "kms").list_keys()
     with refused("ValidationError", "role chaining"):
-        assume(sts, DurationSeconds=3601)
-    with refused("ValidationError", "MaxSessionDuration"):
-        region.identities.put_role("app", ACCOUNT, allowed, None, 3600)
-        assume(region.client("sts"), DurationSeconds=3601)
+        assume(chained, DurationSeconds=3601)
     with refused(DENIED, "session credentials"):
-        sts.get_session_token()
+        chained.get_session_token()
 
 
 @pytest.fixture
 def chained(region: Customer) -> Any:
     """A client of STS in a role's session that passes on a source identity and a tag."""
-    region.identities.put_role("first", ACCOUNT, policy({"Action": "sts:*"}, Resource="*"), None, 3600)
+    region.identities.put_role("first", ACCOUNT, policy({"Action": "sts:*"}), None, 3600)
     tags = {"Tags": [{"Key": "team", "Value": "blue"}], "TransitiveTagKeys": ["team"]}
     params = assume(region.client("sts"), ROLE.replace("app", "first"), SourceIdentity="alice", **tags)
     return region.client_with(params, "sts")
@@ -216,7 +199,7 @@ def test_invalid_session_tags_are_refused(chained, role, keys, transitive, messa
 
 def test_only_transitive_tags_pass_through_a_chain_in_any_case(region):
     condition = {"StringEquals": {"aws:PrincipalTag/TEAM": "blue"}, "Null": {"aws:PrincipalTag/cost": "true"}}
-    allowed = policy({"Action": "sts:*"}, {"Action": "kms:ListKeys", "Condition": condition}, Resource="*")
+    allowed = policy({"Action": "sts:*"}, {"Action": "kms:ListKeys", "Condition": condition})
     region.identities.put_role("app", ACCOUNT, allowed, None, 3600)
     tags = [{"Key": "Team", "Value": "blue"}, {"Key": "Cost", "Value": "7"}]
     params = assume(region.client("sts"), Tags=tags, TransitiveTagKeys=["team"])
@@ -225,8 +208,7 @@ def test_only_transitive_tags_pass_through_a_chain_in_any_case(region):
     for _ in range(2):
         params = assume(region.client_with(params, "sts"))
         region.client_with(params, "kms").list_keys()
-    untagged = policy({"Principal": {"AWS": ACCOUNT}, "Action": "sts:AssumeRole"})
-    region.identities.put_role("untagged", ACCOUNT, ENCRYPT, untagged, 3600)
+    region.identities.put_role("untagged", ACCOUNT, ENCRYPT, trust(ACCOUNT, Action="sts:AssumeRole"), 3600)
     with refused(DENIED, "sts:TagSession"):
         assume(region.client_with(params, "sts"), ROLE.replace("app", "untagged"))
 
@@ -249,11 +231,6 @@ def test_account_of_a_revoked_key_is_still_known(region):
         region.client("sts", user="nobody", policy=NOTHING).get_access_key_info(AccessKeyId=key)
 
 
-def test_session_has_at_most_ten_managed_policies(region, role):
-    with refused("ValidationError", "10 ARNs can be requested at most in an API request."):
-        assume(region.client("sts"), PolicyArns=[{"arn": ROLE}] * 11)
-
-
 def test_user_session_has_the_users_identity(region, role):
     params = region.client("sts", user="alice").get_session_token()["Credentials"]
     sts = region.client_with(params, "sts")
@@ -267,21 +244,13 @@ def test_user_session_has_the_users_identity(region, role):
 
 
 @pytest.mark.parametrize(
-    "params", [{"SerialNumber": "arn:aws:iam::1:mfa/a", "TokenCode": "123456"}, {"PolicyArns": [{"arn": ROLE}]}]
-)
-def test_unsupported_parameter_is_refused(region, role, params):
-    with refused("ValidationError", "hsmbridge has no"):
-        assume(region.client("sts"), **params)
-
-
-@pytest.mark.parametrize(
     ("name", "account", "trusted", "message"),
     [
         ("a b", ACCOUNT, None, "is not a valid role"),
         ("app", "1", None, "is not a valid role"),
         ("other/app", ACCOUNT, None, "already has that name"),
-        ("b", ACCOUNT, policy({"Principal": "*", "Action": "sts:*"}, Resource="*"), "cannot have a Resource"),
-        ("b", ACCOUNT, policy({"Action": "sts:*"}), "Principal"),
+        ("b", ACCOUNT, trust(ACCOUNT, Resource="*"), "cannot have a Resource"),
+        ("b", ACCOUNT, {"Statement": {"Effect": "Allow", "Action": "sts:*"}}, "Principal"),
     ],
 )
 def test_invalid_role_is_refused(region, role, name, account, trusted, message):
@@ -307,12 +276,14 @@ def test_console_accepts_no_temporary_key(region, role):
     assert region.identities.secret(params["AccessKeyId"]) is None
 
 
-def test_role_retires_its_grant(region, kms, role):
+@pytest.mark.parametrize("params", [{"RetiringPrincipal": ROLE}, {"Operations": ["DescribeKey", "RetireGrant"]}])
+def test_role_uses_and_retires_its_grant(region, kms, role, params):
     key, session = new_key(kms), region.client_with(assume(region.client("sts")), "kms")
-    for params in ({"RetiringPrincipal": ROLE, "Operations": ["Encrypt"]}, {"Operations": ["Encrypt", "RetireGrant"]}):
-        grant = kms.create_grant(KeyId=key, GranteePrincipal=ROLE, **params)
-        session.retire_grant(GrantToken=grant["GrantToken"])
-    assert kms.list_grants(KeyId=key)["Grants"] == []
+    grant = kms.create_grant(**{"KeyId": key, "GranteePrincipal": ROLE, "Operations": ["DescribeKey"], **params})
+    session.describe_key(KeyId=key)
+    session.retire_grant(GrantToken=grant["GrantToken"])
+    with refused("AccessDeniedException"):
+        session.describe_key(KeyId=key)
 
 
 def test_session_policy_can_stop_a_role_from_retiring_its_grant(region, kms, role):

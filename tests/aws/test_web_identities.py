@@ -14,12 +14,13 @@ from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature
 from engine.keys import software_rsa
 
 from aws.customer import Customer
-from aws.kms import refused
+from aws.kms import NOTHING, policy, refused
 from bridge.aws.errors import AwsError
 
 ACCOUNT, HOST = "111122223333", "oidc.example.com/id/7"
 ISSUER, ROLE = f"https://{HOST}", f"arn:aws:iam::{ACCOUNT}:role/pod"
 AWS = "https://aws.amazon.com/"
+PROVIDER = f"arn:aws:iam::{ACCOUNT}:oidc-provider/{HOST}"
 POD = "system:serviceaccount:default:app"
 RSA, CURVE, STRANGER = software_rsa(), ec.generate_private_key(ec.SECP256R1()), software_rsa(3072)
 
@@ -55,21 +56,21 @@ def token(key: Any = RSA, header: dict[str, Any] | None = None, **claims: Any) -
     return f"{signed}.{encode(b''.join(number.to_bytes(32) for number in pair))}"
 
 
+def trust(*statements: dict[str, Any]) -> dict[str, Any]:
+    """Return a trust policy whose statements default to trusting the provider."""
+    default = {"Effect": "Allow", "Principal": {"Federated": PROVIDER}, "Action": "sts:AssumeRoleWithWebIdentity"}
+    return {"Statement": [default | each for each in statements]}
+
+
 @pytest.fixture(scope="module")
 def sts(region: Customer) -> Any:
     """A client without an access key, in an account with a provider and a role for one pod."""
     region.identities.put_provider(ISSUER, ACCOUNT, key_set(), ["sts.amazonaws.com"])
-    statement = {
-        "Effect": "Allow",
-        "Principal": {"Federated": f"arn:aws:iam::{ACCOUNT}:oidc-provider/{HOST}"},
-        "Action": "sts:AssumeRoleWithWebIdentity",
-        "Condition": {"StringEquals": {f"{HOST}:sub": POD, f"{HOST}:aud": "sts.amazonaws.com"}},
-    }
     condition = {"StringEquals": {f"{HOST}:sub": POD}, "Null": {"aws:FederatedProvider": "false"}}
-    allowed = {"Effect": "Allow", "Action": "kms:ListKeys", "Resource": "*", "Condition": condition}
-    policies = ({"Statement": allowed}, {"Statement": statement})
-    region.identities.put_role("pod", ACCOUNT, *policies, 3600)
-    region.identities.put_role("other", ACCOUNT, {"Statement": allowed}, None, 3600)
+    allowed = policy({"Action": "kms:ListKeys", "Condition": condition})
+    pod = {"StringEquals": {f"{HOST}:sub": POD, f"{HOST}:aud": "sts.amazonaws.com"}}
+    region.identities.put_role("pod", ACCOUNT, allowed, trust({"Condition": pod}), 3600)
+    region.identities.put_role("other", ACCOUNT, allowed, None, 3600)
     client = boto3.client(
         "sts", region_name="us-east-1", endpoint_url="http://aws.invalid", config=Config(signature_version=UNSIGNED)
     )
@@ -88,7 +89,7 @@ def test_pod_gets_its_role(region, sts, key, header):
     answer = assume(sts, token(key, header))
     assert answer["AssumedRoleUser"]["Arn"] == f"arn:aws:sts::{ACCOUNT}:assumed-role/pod/app"
     values = answer["SubjectFromWebIdentityToken"], answer["Provider"], answer["Audience"]
-    assert values == (POD, f"arn:aws:iam::{ACCOUNT}:oidc-provider/{HOST}", "sts.amazonaws.com")
+    assert values == (POD, PROVIDER, "sts.amazonaws.com")
     region.client_with(answer["Credentials"], "kms").list_keys()
 
 
@@ -141,12 +142,7 @@ def test_token_assumes_only_roles_that_trust_its_provider(region, sts):
 
 @pytest.mark.parametrize("principal", ["*", {"AWS": "*"}, {"Federated": "*"}], ids=str)
 def test_role_that_denies_everybody_is_not_assumed(region, sts, principal):
-    trusted = {"Federated": f"arn:aws:iam::{ACCOUNT}:oidc-provider/{HOST}"}
-    statements = [
-        {"Effect": effect, "Principal": whom, "Action": "sts:AssumeRoleWithWebIdentity"}
-        for effect, whom in (("Allow", trusted), ("Deny", principal))
-    ]
-    region.identities.put_role("closed", ACCOUNT, {"Statement": []}, {"Statement": statements}, 3600)
+    region.identities.put_role("closed", ACCOUNT, NOTHING, trust({}, {"Effect": "Deny", "Principal": principal}), 3600)
     with refused("AccessDenied", "Not authorized to perform sts:AssumeRoleWithWebIdentity"):
         assume(sts, token(), ROLE.replace("pod", "closed"))
 
@@ -159,11 +155,7 @@ def test_issuer_must_be_a_url_without_a_port(region, issuer):
 
 def test_providers_are_added_and_removed(served, tmp_path):
     file = tmp_path / "jwks.json"
-    for content, why in (
-        ("{", "not valid JSON"),
-        ('{"keys": []}', "not a JSON Web Key Set"),
-        ("[]", "not a JSON Web Key Set"),
-    ):
+    for content, why in {"{": "not valid JSON", '{"keys": []}': "not a JSON Web", "[]": "not a JSON Web"}.items():
         file.write_text(content)
         assert why in served.refused("add-identity-provider", ISSUER, "--keys", file)
     file.write_text(json.dumps(key_set()))
@@ -180,12 +172,10 @@ def test_providers_are_added_and_removed(served, tmp_path):
     ],
 )
 def test_token_carries_tags_and_a_source_identity(region, sts, tags):
-    provider = {"Federated": f"arn:aws:iam::{ACCOUNT}:oidc-provider/{HOST}"}
-    requested = {"StringEquals": {"aws:RequestTag/team": "blue"}}
-    trusted = {"Effect": "Allow", "Principal": provider, "Action": "sts:*", "Condition": requested}
+    trusted = trust({"Action": "sts:*", "Condition": {"StringEquals": {"aws:RequestTag/team": "blue"}}})
     has = {"StringEquals": {"aws:PrincipalTag/team": "blue", "aws:SourceIdentity": "alice"}}
-    allowed = {"Statement": {"Effect": "Allow", "Action": "*", "Resource": "*", "Condition": has}}
-    region.identities.put_role("tagged", ACCOUNT, allowed, {"Statement": trusted}, 3600)
+    allowed = policy({"Action": "*", "Condition": has})
+    region.identities.put_role("tagged", ACCOUNT, allowed, trusted, 3600)
     region.identities.put_role("next", ACCOUNT, allowed, None, 3600)
     answer = assume(sts, token(**tags, **{f"{AWS}source_identity": "alice"}), ROLE.replace("pod", "tagged"))
     assert answer["SourceIdentity"] == "alice"

@@ -13,7 +13,7 @@ from cli.command import ALICE, run
 from httpx2 import Client, TransportError
 from server.daemon import until
 
-from aws.proxy import ENCRYPT, METADATA, PLAINTEXT, Running, new_proxy, to_decrypt
+from aws.proxy import ENCRYPT, PLAINTEXT, Running
 
 HEALTH = {"requestMetadata": {"kmsOperation": "KmsHealthCheck", "kmsRequestId": "1124f4d6"}}
 
@@ -25,25 +25,14 @@ def start(home: Path) -> Iterator[Callable[..., Running]]:
     run(home, {}, "xks", "--stop")
 
 
-@pytest.fixture(scope="module")
-def proxy(pristine_home: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Running]:
-    with new_proxy(pristine_home, tmp_path_factory) as running:
-        yield running
-
-
-def test_a_key_of_the_hsm_encrypts_for_kms(proxy):
+def test_a_running_proxy_is_healthy_and_keeps_its_secrets(proxy):
     home = proxy.home
     fleet = proxy.ask("health", HEALTH).json()["ekmFleetDetails"]
     assert [(hsm["id"][:4], hsm["healthStatus"]) for hsm in fleet] == [("hsm-", "ACTIVE")]
-    sealed = proxy.ask("keys/orders/encrypt", ENCRYPT)
-    assert sealed.status_code == 200
-    assert proxy.ask("keys/orders/decrypt", to_decrypt(sealed.json())).json() == {"plaintext": PLAINTEXT}
-
+    assert proxy.ask("keys/orders/encrypt", ENCRYPT).status_code == 200
     files = [path for path in (home / "xks").rglob("*") if path.is_file()]
     assert {stat.S_IMODE(path.stat().st_mode) for path in files} == {0o600}
-    log = (home / "xks/serve.log").read_text()
-    assert METADATA["kmsRequestId"] in log
-    assert PLAINTEXT not in log
+    assert PLAINTEXT not in (home / "xks/serve.log").read_text()
     assert ALICE["HSM_PASSWORD"].encode() not in b"".join(path.read_bytes() for path in files)
 
     with Client(verify=ssl.create_default_context(cafile=proxy.variables["XKS_PROXY_CA"]), trust_env=False) as client:
