@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Iterable
-from dataclasses import replace
 from pathlib import Path
 
 from conftest import PASSWORDS, log_in
@@ -99,11 +98,10 @@ def matches(text: str, pattern: str) -> bool:
     return re.fullmatch(re.sub(r"\n +", "", pattern), text) is not None
 
 
-def runner_without_login(home: Path, **more: str) -> Runner:
-    """Return a runner for programs that log in themselves."""
-    runner = Runner(find_jdk(), environment_of(home, find_jdk()))
-    kept = {name: value for name, value in runner.environment.items() if not name.startswith("HSM_")}
-    return replace(runner, environment={**kept, **more})
+def runner_for(home: Path, *, login: bool = True, **more: str) -> Runner:
+    """Return a runner with more variables; without the login's if the programs log in themselves."""
+    variables = environment_of(home, find_jdk()).items()
+    return Runner(find_jdk(), {name: value for name, value in variables if login or not name.startswith("HSM_")} | more)
 
 
 def keys_of(hsm: Hsm, name: str) -> list[int]:
@@ -124,7 +122,7 @@ def unexpected_outputs(runner: Runner, classes: Path, programs: Iterable[str]) -
 
 
 def test_the_programs_print_the_expected_output_and_clean_up(home, hsm, classes):
-    assert unexpected_outputs(Runner(find_jdk(), environment_of(home, find_jdk())), classes, OUTPUTS) == {}
+    assert unexpected_outputs(runner_for(home), classes, OUTPUTS) == {}
     assert keys_of(hsm, "alice") == []
 
 
@@ -143,7 +141,7 @@ def test_every_program_is_run_and_listed():
 
 
 def test_the_login_examples_show_each_outcome(home, classes):
-    runner = runner_without_login(home, EXAMPLE_USER="alice", EXAMPLE_PASSWORD=PASSWORDS["alice"].decode())
+    runner = runner_for(home, login=False, EXAMPLE_USER="alice", EXAMPLE_PASSWORD=PASSWORDS["alice"].decode())
     outputs = run_in_one_jvm(runner, classes, "LoginExample", "AuthenticationStrategyLogin")
     assert outputs["LoginExample"].splitlines() == [
         "before login: nobody is logged in",
@@ -160,15 +158,12 @@ def test_the_login_examples_show_each_outcome(home, classes):
 
 
 def test_examples_with_explicit_login_refuse_login_variables(home, classes):
-    runner = Runner(find_jdk(), environment_of(home, find_jdk()))
-    for program, text in run_in_one_jvm(runner, classes, "LoginExample", "MultiUserMultiCluster").items():
+    for program, text in run_in_one_jvm(runner_for(home), classes, "LoginExample", "MultiUserMultiCluster").items():
         assert text.startswith("java.lang.IllegalStateException: Unset HSM_USER and HSM_PASSWORD"), program
 
 
 def test_the_keystore_example_creates_finds_and_deletes_its_key(home, classes, tmp_path, hsm):
-    environment = {**environment_of(home, find_jdk()), "KEYSTORE_PASSWORD": "store-password"}
-    runner = Runner(find_jdk(), environment)
-    file = tmp_path / "keys.p12"
+    runner, file = runner_for(home, KEYSTORE_PASSWORD="store-password"), tmp_path / "keys.p12"
     program = f"KeyStoreExample {file} example"
     signed = "signed with example:Private, verified with its certificate\n"
     assert run_in_one_jvm(runner, classes, program) == {program: f"created example:Private\n{signed}"}
@@ -189,7 +184,7 @@ def test_two_providers_use_separate_clusters(home, clone_home, classes):
     ):
         values = {"CLUSTER": cluster, "ADDRESS": address, "USER": user, "PASSWORD": PASSWORDS[user].decode()}
         variables |= {f"{side}_{name}": value for name, value in values.items()}
-    runner = runner_without_login(home, **variables)
+    runner = runner_for(home, login=False, **variables)
     lines = [
         "{}: DESede/ECB/PKCS5Padding, decrypted",
         "{}: RSA/ECB/OAEPPadding, decrypted",
@@ -206,8 +201,7 @@ def test_two_providers_use_separate_clusters(home, clone_home, classes):
 def test_a_key_is_found_by_its_reference(home, classes, open_hsm):
     session = log_in(open_hsm(), "alice")
     handle = session.generate_key(MechanismType.AES_KEY_GEN, {Attribute.VALUE_LEN: 32, Attribute.TOKEN: True})
-    runner = Runner(find_jdk(), environment_of(home, find_jdk()))
     answers = {f"0x{handle:016x}": "AES", f"0x{handle + 1000:016x}": "no such key"}
-    outputs = run_in_one_jvm(runner, classes, *(f"KeyReferences {reference}" for reference in answers))
+    outputs = run_in_one_jvm(runner_for(home), classes, *(f"KeyReferences {reference}" for reference in answers))
     for text, (reference, answer) in zip(outputs.values(), answers.items(), strict=True):
         assert matches(text, rf"{reference}: {answer}\n{OUTPUTS['KeyReferences'].lstrip()}")

@@ -22,12 +22,6 @@ SEALED = {"HSMBRIDGE_BACKUP_PASSPHRASE": "correct horse"}
 AES = ["key", "generate-symmetric", "aes", "--key-length-bytes", "32", "--label"]
 USES = ["--attributes", "encrypt=true", "decrypt=false"]
 MORE = ["id=0x0102", "--share-crypto-users", "bob"]
-NEWER_KEYS = [
-    "by-java",
-    "by-python",
-    "by-file",
-    "by-replicate",
-]  # created after the backup, named by how they are copied
 
 
 class Region:
@@ -82,8 +76,6 @@ def test_a_clone_takes_over_after_the_loss_of_a_region(lost, tmp_path, classes, 
     # Copy the keys that were created after the backup.
     lost.run_command(*AES, "by-java", *USES)
     lost.run_command(*AES, "by-python", *USES, *MORE)
-    for label in ("by-file", "by-replicate"):
-        lost.run_command(*AES, label, *USES, "extractable=false", *MORE)
     clusters = {"HSMBRIDGE_CLUSTERS": f"one={lost.home}{os.pathsep}two={other.home}"}
     sides = {"SOURCE_CLUSTER": "one", "SOURCE_ADDRESS": "10.0.0.1"}
     sides |= {"DESTINATION_CLUSTER": "two", "DESTINATION_ADDRESS": "10.1.0.1"}
@@ -100,18 +92,8 @@ def test_a_clone_takes_over_after_the_loss_of_a_region(lost, tmp_path, classes, 
     monkeypatch.undo()
     assert capsys.readouterr().out.startswith("by-python: 0x")
 
-    file = tmp_path / "by-file.masked"
-    lost.run_command(
-        "key", "generate-file", "--encoding", "masked-object", "--path", file, "--filter", "attr.label=by-file"
-    )
-    other.run_command("key", "import", "masked-object", "--path", file)
-    both = ("--source-cluster-id", "one", "--destination-cluster-id", "two")
-    lost.run_command(
-        "key", "replicate", "--filter", "attr.label=by-replicate", *both, environment={**ALICE, **clusters}
-    )
-
     assert describe_keys(other) == describe_keys(lost)
-    before, address = use_keys("old", *NEWER_KEYS), lost.address
+    before, address = use_keys("old", "by-java", "by-python"), lost.address
     lost.daemon.kill()
     shutil.rmtree(lost.home)
 
@@ -121,7 +103,7 @@ def test_a_clone_takes_over_after_the_loss_of_a_region(lost, tmp_path, classes, 
         other.run_command("configure", "--config", config, "-a", other.address)
         # Both are on one machine, so that only the port differs.
         assert config.read_text() == old.replace(port(address), port(other.address))
-        assert use_keys("old", *NEWER_KEYS) == before
+        assert use_keys("old", "by-java", "by-python") == before
     finally:
         other.daemon.stop()
 

@@ -5,7 +5,7 @@ import shutil
 import ssl
 import subprocess
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 
 import pytest
@@ -28,13 +28,10 @@ def get(port: int, trusted: Path, version: ssl.TLSVersion, client: tuple[Path, P
     context.minimum_version = context.maximum_version = version
     if client is not None:
         context.load_cert_chain(*client)
-    connection = http.client.HTTPSConnection("127.0.0.1", port, timeout=20, context=context)
-    try:
+    with closing(http.client.HTTPSConnection("127.0.0.1", port, timeout=20, context=context)) as connection:
         connection.request("GET", "/")
         response = connection.getresponse()
         return response.status, response.read().decode()
-    finally:
-        connection.close()
 
 
 @pytest.fixture(scope="module")

@@ -12,12 +12,12 @@ from pathlib import Path
 import forking
 import pytest
 from cli.command import answer, refusal, run
-from conftest import PASSWORDS
+from conftest import log_in
 from engine.keys import new_aes, new_pair
 from store.tampering import new_home
 
 from bridge.cluster import Cluster
-from bridge.engine import MechanismType, Role
+from bridge.engine import MechanismType
 from bridge.engine.additions import ADDITIONS
 from bridge.engine.settings import HsmType
 from bridge.engine.strictness import Strictness
@@ -31,8 +31,7 @@ P256, RSA = Use("sign", "EC secp256r1"), Use("sign", "RSA 2048")
 
 def run_program(home: Path, *additions: tuple[str, ...]) -> None:
     with closing(Cluster(home)) as cluster:
-        session = cluster.open_session()
-        session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
+        session = log_in(cluster, "alice")
         public, private = new_pair(session)
         with ThreadPoolExecutor(4) as threads:
             signatures = list(threads.map(lambda _: session.sign(private, MechanismType.ECDSA, bytes(32)), range(200)))

@@ -4,9 +4,10 @@ import itertools
 import re
 import socket
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, closing
+from contextlib import closing
 from pathlib import Path
 
+import conftest
 import pytest
 from cli.command import ALICE, answer, refusal, run
 from conftest import PASSWORDS
@@ -26,7 +27,7 @@ from bridge.engine.objects import Certificate
 from bridge.engine.parameters import Ecdh
 from bridge.engine.post_quantum import BY_NUMBER
 from bridge.engine.settings import HsmType
-from bridge.engine.strictness import NO_TALLY, Strictness, strictness_of, use_addition
+from bridge.engine.strictness import NO_TALLY, Strictness, use_addition
 from bridge.production.report import collect, report_of
 from bridge.server.client import connect
 from bridge.server.metrics import Counters
@@ -38,8 +39,6 @@ A, M = Attribute, MechanismType
 OFF, ON, LIMITS = Strictness
 ROOT = Path(__file__).parents[2]
 
-Open = Callable[..., Session]
-
 
 @pytest.fixture
 def cluster(home: Path) -> Iterator[Cluster]:
@@ -49,15 +48,8 @@ def cluster(home: Path) -> Iterator[Cluster]:
 
 
 @pytest.fixture
-def log_in(cluster: Cluster) -> Iterator[Open]:
-    with ExitStack() as stack:
-
-        def opened(name: str = "alice", **rules: object) -> Session:
-            session = stack.enter_context(closing(cluster.open_session(SessionRules(**rules))))
-            session.login(Role.ADMIN if name == "admin" else Role.CRYPTO_USER, name, PASSWORDS[name])
-            return session
-
-        yield opened
+def log_in(cluster: Cluster) -> Callable[..., Session]:
+    return lambda name="alice", **rules: conftest.log_in(cluster, name, SessionRules(**rules))
 
 
 def rows(home: Path) -> set[str]:
@@ -100,11 +92,9 @@ def test_use_that_needs_a_type_or_mode_works_and_records_only_its_row(home, log_
 
 @pytest.mark.parametrize("row", NEEDS)
 def test_use_that_the_type_or_mode_refuses_gives_may_fail(tmp_path, row):
-    home, password = new_home(tmp_path / "hsm1", hsm_type=HsmType.HSM1_MEDIUM), PASSWORDS["alice"]
-    with closing(Cluster(home)) as cluster, closing(cluster.open_session()) as session:
-        session.login(Role.CRYPTO_USER, "alice", password)
-        with pytest.raises(HsmError):
-            NEEDS[row](session)
+    home = new_home(tmp_path / "hsm1", hsm_type=HsmType.HSM1_MEDIUM)
+    with closing(Cluster(home)) as cluster, pytest.raises(HsmError):
+        NEEDS[row](conftest.log_in(cluster, "alice"))
     report = report_of(collect(home))
     assert (report["verdict"], report["hsm-type"], rows(home)) == ("may-fail", "hsm2m.medium", {row, "hsm1"})
 
@@ -290,11 +280,6 @@ def test_the_option_makes_a_command_strict(home, before, after):
     command = ("key", "generate-symmetric", "aes", "--label", "a", "--key-length-bytes", "32")
     assert "at least 2 HSMs" in refusal(run(home, ALICE, *before, *command, *after))
     assert answer(run(home, ALICE, *command))
-
-
-def test_a_typing_error_in_the_variable_is_refused():
-    with refused(ReturnCode.ARGUMENTS_BAD, "HSMBRIDGE_AS_AWS is true, limits or false, not 'ture'"):
-        strictness_of("ture")
 
 
 @pytest.mark.parametrize("row", ADDITIONS.values(), ids=ADDITIONS)

@@ -18,8 +18,7 @@ from bridge.production.twin import create, fill, plan_of
 
 PASSWORD = "a-password"
 ENVIRONMENT = {"HSMBRIDGE_ADMIN_PASSWORD": "admin-password", "HSM_PASSWORD": PASSWORD}
-LOGIN: Any = {"admin_password": b"admin-password", "user": "alice", "password": PASSWORD.encode()}
-QUICK: Any = {**LOGIN, "random_passwords": True}
+QUICK = {"admin_password": b"admin-password", "user": "alice", "password": PASSWORD.encode(), "random_passwords": True}
 AES = {"key-type": "aes", "key-length-bytes": 32}
 EC = {"key-type": "ec", "curve": "secp256r1"}
 
@@ -245,12 +244,8 @@ def test_a_mistake_is_refused_with_its_place(tmp_path, contents, text_at_place, 
         plan_of(files)
     file, line, column = refused.value.message.partition(": ")[0].split(", ")
     assert file == str(files[-1])
-    assert (
-        files[-1]
-        .read_text()
-        .split("\n")[int(line.split()[1]) - 1][int(column.split()[1]) - 1 :]
-        .startswith(text_at_place)
-    )
+    text = files[-1].read_text().split("\n")[int(line.split()[1]) - 1]
+    assert text[int(column.split()[1]) - 1 :].startswith(text_at_place)
     assert "very-secret" not in refused.value.message
 
 

@@ -7,8 +7,8 @@ import pytest
 from cli.command import ADMIN, ALICE, run
 
 from bridge.cluster import Cluster, members
-from bridge.engine import HsmError, Role
-from bridge.engine.settings import HsmType, Mode
+from bridge.engine import Role
+from bridge.engine.settings import Mode
 from bridge.engine.strictness import Strictness
 from bridge.production.twin import create, plan_of
 from bridge.store.home import home_strictness
@@ -28,27 +28,6 @@ def test_a_home_has_the_shape_of_its_plan(tmp_path, beside):
         assert all(hsm.has_user(Role.CRYPTO_USER, "alice") for hsm in cluster.running)
         members.add(cluster)
     assert list(tmp_path.iterdir()) == [home]
-
-
-def test_plan_has_defaults():
-    plan = plan_of()
-    assert (plan.hsm_type, plan.mode, plan.hsms, plan.user) == (HsmType.HSM2M_MEDIUM, Mode.NON_FIPS, None, None)
-    assert plan_of(hsm_type="hsm1.medium").mode is Mode.FIPS
-
-
-@pytest.mark.parametrize(
-    ("options", "message"),
-    [
-        ({"hsms": 0}, "1 to 28 HSMs, not 0"),
-        ({"hsms": 29}, "1 to 28 HSMs, not 29"),
-        ({"mode": "fast"}, "non-fips or fips"),
-        ({"hsm_type": "hsm3"}, "hsm1.medium or hsm2m.medium"),
-        ({"hsm_type": "hsm1.medium", "mode": "NON_FIPS"}, "does not exist in the mode non-fips"),
-    ],
-)
-def test_impossible_type_mode_or_size_is_refused(options, message):
-    with pytest.raises(HsmError, match=message):
-        plan_of(**options)
 
 
 def test_a_new_hsm1_is_recorded(tmp_path):

@@ -6,6 +6,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import forking
 import pytest
 from engine.keys import refused
 
@@ -78,10 +79,10 @@ def test_the_report_leaves_out_the_creation_of_the_hsm():
 @pytest.mark.parametrize(
     ("shape", "text"),
     [
-        ({"mode": "fibs"}, "'fibs'"),
-        ({"hsm_type": "hsm3"}, "'hsm3'"),
-        ({"hsm_type": "hsm1.medium", "mode": "non-fips"}, "hsm1.medium"),
-        ({"hsms": 0}, "1 to 28"),
+        ({"mode": "fibs"}, "'fibs': choose non-fips or fips"),
+        ({"hsm_type": "hsm3"}, "'hsm3': choose hsm1.medium or hsm2m.medium"),
+        ({"hsm_type": "hsm1.medium", "mode": "NON_FIPS"}, "does not exist in the mode non-fips"),
+        ({"hsms": 0}, "1 to 28 HSMs, not 0"),
         ({"hsms": "two"}, "'two'"),
         ({"as_aws": "very"}, "'very'"),
         ({"strict": True}, "'strict': use hsm_type, mode, hsms, twin, as_aws"),
@@ -104,7 +105,7 @@ def test_the_command_accepts_options_as_arguments_and_in_requests(machine):
         assert [(len(devices(home)), home_strictness(home)) for home in homes] == [(2, "true"), (3, "limits")]
     for answer, text in zip(wrong, ("requires", "--help", "quotation mark", "'x'", "no HSM 'nobody'"), strict=True):
         assert text in answer["error"]
-    ran = subprocess.run([*command, "--hsms", "29"], env=machine.environment, input="", capture_output=True, text=True)
+    ran = forking.run(["-m", "bridge.cli", *command[1:], "--hsms", "29"], machine.environment)
     assert (ran.returncode > 0, "1 to 28 HSMs" in ran.stderr) == (True, True)
 
 

@@ -30,14 +30,8 @@ def classes(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 def java(machine: Machine, classpath: str, *arguments: str) -> subprocess.CompletedProcess[str]:
     """Run a program to its end."""
-    return subprocess.run(
-        [JAVA, *QUICK_START, "-cp", classpath, *arguments],
-        env=machine.environment,
-        stdin=subprocess.DEVNULL,
-        capture_output=True,
-        text=True,
-        timeout=100,
-    )
+    command = [JAVA, *QUICK_START, "-cp", classpath, *arguments]
+    return subprocess.run(command, env=machine.environment, input="", capture_output=True, text=True, timeout=100)
 
 
 def assert_only_reports(ran: subprocess.CompletedProcess[str]) -> None:
@@ -172,20 +166,14 @@ def classpath(tmp_path_factory: pytest.TempPathFactory) -> str:
 
 
 @needs_maven
-def test_testng_gets_an_hsm_per_test(machine, classpath, tmp_path):
-    ran = java(machine, classpath, "org.testng.TestNG", "-d", str(tmp_path / "report"), "-testclass", "EachTest")
-    assert re.search("Total tests run: 3, Passes: 2, Failures: 1, Skips: 0", ran.stdout), ran
-
-
-@needs_maven
-def test_the_report_names_the_one_addition_of_three_tests(machine, classpath, tmp_path):
+def test_junit_4_reports_an_addition_and_strict_testng_fails_for_it(machine, classpath, tmp_path):
     file = tmp_path / "report.json"
     machine.environment.update(HSMBRIDGE_REPORT=str(file), HSMBRIDGE_RATE="4000")
 
     ran = java(machine, classpath, "org.junit.runner.JUnitCore", "ReceiptsTest")
     assert "OK (3 tests)" in ran.stdout, ran
     assert ran.stderr.startswith("This would fail in production.\n\nAWS refuses\n  ecdsa-p1363 (seen")
-    assert "at Receipts.forTheBrowser(Receipts.java:15) from signsForTheBrowser(ReceiptsTest.java:42)\n" in ran.stderr
+    assert "at Receipts.forTheBrowser(Receipts.java:15) from signsForTheBrowser(ReceiptsTest.java:48)\n" in ran.stderr
     report = json.loads(file.read_text())
     found = [each for kind in ("refused", "may-be-refused", "limits", "needs", "notes") for each in report[kind]]
     # These two are about the machine that runs this.
@@ -193,7 +181,8 @@ def test_the_report_names_the_one_addition_of_three_tests(machine, classpath, tm
     assert (only["row"], len(only["places"]), report["hsms"]) == ("ecdsa-p1363", 1, 3)
 
     machine.environment["HSMBRIDGE_AS_AWS"] = "true"
-    ran = java(machine, classpath, "org.junit.runner.JUnitCore", "ReceiptsTest")
-    assert "1) signsForTheBrowser(ReceiptsTest)\njava.security.NoSuchAlgorithmException" in ran.stdout, ran
-    assert "Tests run: 3,  Failures: 1" in ran.stdout
+    options = ("-d", str(tmp_path / "testng"), "-verbose", "2", "-testclass", "ReceiptsTest")
+    ran = java(machine, classpath, "org.testng.TestNG", *options)
+    assert re.search(r"FAILED: \S*signsForTheBrowser\s+java.security.NoSuchAlgorithmException", ran.stdout), ran
+    assert "Total tests run: 3, Passes: 2, Failures: 1, Skips: 0" in ran.stdout
     assert [each["count"] for each in json.loads(file.read_text())["operations"] if each["operation"] == "sign"] == [3]

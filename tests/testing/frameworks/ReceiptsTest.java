@@ -9,20 +9,26 @@ import java.security.spec.ECGenParameterSpec;
 import org.junit.After;
 import org.junit.Before;
 import org.junit.Test;
+import org.testng.annotations.AfterMethod;
+import org.testng.annotations.BeforeMethod;
 
-/** A user's three tests, of which one would fail with AWS. */
+/** A user's three tests, of which one would fail with AWS. They run with JUnit 4 and with TestNG. */
+@org.testng.annotations.Test
 public class ReceiptsTest {
-  private final TemporaryHsm hsm = new TemporaryHsm();
+  private TemporaryHsm hsm;
   private KeyPair pair;
 
   @Before
+  @BeforeMethod
   public void makeKeys() throws Exception {
+    hsm = new TemporaryHsm();
     KeyPairGenerator generator = KeyPairGenerator.getInstance("EC", "CloudHSM");
     generator.initialize(new ECGenParameterSpec("secp256r1"));
     pair = generator.generateKeyPair();
   }
 
   @After
+  @AfterMethod(alwaysRun = true)
   public void removeHsm() {
     hsm.close();
   }
