@@ -15,7 +15,7 @@ from stretching import use_quick_hashes
 from transport import Transport, choose, over_socket
 
 from bridge.engine import Hsm, Role, Session, SessionRules, users
-from bridge.store import create_home, open_home, sqlite
+from bridge.store import create_home, open_home, sqlite_connections
 
 PASSWORDS = {"admin": b"admin-password", "alice": b"alice-password", "bob": b"bobs-password"}
 
@@ -80,7 +80,7 @@ def quick_passwords() -> None:
 def unsynced_databases() -> Iterator[None]:
     """Do not wait for the disk in this process: tests kill processes, never the machine."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(sqlite, "_PRAGMAS", (*sqlite._PRAGMAS, "PRAGMA synchronous = OFF"))
+        patch.setattr(sqlite_connections, "_PRAGMAS", (*sqlite_connections._PRAGMAS, "PRAGMA synchronous = OFF"))
         yield
 
 

@@ -32,7 +32,13 @@ from pathlib import Path
 from typing import Any, cast
 
 _IMPORTS = (
-    *("bridge.cli", "bridge.cluster", "bridge.contract.requests", "bridge.jvm.tools", "bridge.server.server"),
+    *(
+        "bridge.cli",
+        "bridge.cluster",
+        "bridge.contract.request_dispatch",
+        "bridge.jvm.tools",
+        "bridge.server.accept_loop",
+    ),
     "stretching",
 )
 _HERE = str(Path(__file__).parent)
@@ -211,7 +217,7 @@ def serve(descriptor: int) -> None:
     for name in _IMPORTS:
         importlib.import_module(name)
     sys.modules["stretching"].use_quick_hashes()
-    sys.modules["bridge.privacy"]._DUMPABLE = 1  # type: ignore[attr-defined] # tests look into servers, whoever runs them
+    sys.modules["bridge.process_privacy"]._DUMPABLE = 1  # type: ignore[attr-defined] # tests look into servers, whoever runs them
     sys.path[:] = [path for path in sys.path if path not in ("", _HERE)]
     gc.collect()
     gc.freeze()

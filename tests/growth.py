@@ -20,7 +20,7 @@ sys.path.insert(0, str(Path(__file__).parent))
 
 from aws.served import Served
 
-from bridge.cluster import Cluster, members
+from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Role
 from bridge.speed.measured_hsm import COMMAND, MeasuredHsm, measured_hsm
 from bridge.store import open_home
@@ -71,8 +71,8 @@ def with_hsms(number: int) -> dict[str, float]:
     """Measure commands in a cluster of this many HSMs."""
     with measured_hsm(PAGE) as place:
         with closing(Cluster(place.home)) as cluster:
-            while len(members.members(cluster)) < number:
-                members.add(cluster)
+            while len(hsm_lifecycle.members(cluster)) < number:
+                hsm_lifecycle.add(cluster)
         found = costs_of_commands(place)
     return {what: found[what] for what in ("key list, of one label", "cluster hsm-info")}
 

@@ -19,7 +19,7 @@ from cli.command import ADMIN, ALICE, clean_environment
 from conftest import PASSWORDS
 from server.daemon import descendants, is_alive, until
 
-from bridge.privacy import forget_secrets
+from bridge.process_privacy import forget_secrets
 from bridge.store import create_home, passphrase_from_environment
 
 PASSPHRASE = "HSMBRIDGE_PASSPHRASE"
@@ -49,8 +49,8 @@ def test_a_server_and_its_children_have_no_secret_of_the_shell(monkeypatch):
         *("HSM_USER", "HSM_PASSWORD", "CLOUDHSM_PIN", "DESTINATION_CLOUDHSM_PIN", "HSMBRIDGE_BACKUP_PASSPHRASE"),
         *("AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "GITHUB_TOKEN"),
     }
-    monkeypatch.setattr("bridge.privacy.resource.setrlimit", lambda *_: None)
-    monkeypatch.setattr("bridge.privacy._DUMPABLE", 1)
+    monkeypatch.setattr("bridge.process_privacy.resource.setrlimit", lambda *_: None)
+    monkeypatch.setattr("bridge.process_privacy._DUMPABLE", 1)
     with patch.dict(os.environ, dict.fromkeys((*secrets, PASSPHRASE, "HSMBRIDGE_HOME"), "x")):
         forget_secrets(but_passphrase=True)
         assert not secrets & os.environ.keys()
@@ -61,7 +61,7 @@ def test_a_server_and_its_children_have_no_secret_of_the_shell(monkeypatch):
 
 
 def test_child_programs_still_get_the_hidden_variables():
-    code = "import os, bridge.privacy as p; p.hide_variables(); os.system('cat /proc/$PPID/environ; echo; env')"
+    code = "import os, bridge.process_privacy as p; p.hide_variables(); os.system('cat /proc/$PPID/environ; echo; env')"
     given = {"HSM_PASSWORD": "sesame", "MYSQL_PWD": "secret", "EMPTY": "", "LONG": "x" * 100_000, "LANG": "C.UTF-8"}
     twice: dict[str | bytes, str] = {"TWICE": "one-secret", b"TWICE": "another-secret"}
     output = subprocess.check_output([sys.executable, "-c", code], env=given | twice, text=True)

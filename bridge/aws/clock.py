@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 
-from bridge.aws.records import GLOBAL, Records
+from bridge.aws.resource_database import GLOBAL, Records
 from bridge.engine.errors import HsmError, ReturnCode
 
 _RECORD = "clock", GLOBAL, "clock"

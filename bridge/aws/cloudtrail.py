@@ -18,10 +18,10 @@ from pathlib import Path
 from typing import Any
 
 from bridge.aws.errors import AwsError
-from bridge.aws.records import Place
+from bridge.aws.resource_database import Place
 from bridge.aws.service_interface import Call, Caller, Outcome, Session, unique_identifier
 from bridge.aws.wire_formats import QUERY_CODES
-from bridge.server.logs import SharedFile
+from bridge.server.daemon_log import SharedFile
 
 _log = logging.getLogger(__name__)
 

@@ -15,7 +15,7 @@ from bridge.aws.cloudhsm import Homes
 from bridge.aws.cloudwatch_metrics import MINUTE, REQUESTS, Samples, take_samples
 from bridge.aws.errors import AwsError
 from bridge.aws.pagination import next_token, offset_of
-from bridge.aws.records import Place, Record, Records
+from bridge.aws.resource_database import Place, Record, Records
 from bridge.aws.service_interface import Call, Resource, Service
 
 NAMESPACE, OWN_NAMESPACE = "AWS/CloudHSM", "hsmbridge"  # the second has the metrics that AWS lacks

@@ -13,15 +13,15 @@ from typing import NamedTuple
 
 from bridge.aws.cloudhsm import Homes
 from bridge.aws.cloudhsm.resource_records import CLUSTER
-from bridge.aws.records import Place, Records, connect
+from bridge.aws.resource_database import Place, Records, connect
 from bridge.engine import HsmError
 from bridge.engine.settings import HsmType
 from bridge.server.home_lock import is_served
 from bridge.server.metrics import FILE as COUNTERS
 from bridge.server.metrics import Scalar, read, read_tally
-from bridge.store.contents import Device, count_contents
 from bridge.store.errors import translate_errors
-from bridge.store.files import write_new
+from bridge.store.home_summary import Device, count_contents
+from bridge.store.private_files import write_new
 
 FILE = "metrics.db"
 REQUESTS = "Requests"  # to a cluster; AWS has no such metric

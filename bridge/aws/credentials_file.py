@@ -15,10 +15,10 @@ from botocore.exceptions import BotoCoreError
 
 from bridge.aws.errors import AwsError
 from bridge.aws.identities import ACCOUNT, FIRST_ACCOUNT, FIRST_REGION, Identities
-from bridge.aws.records import Records
+from bridge.aws.resource_database import Records
 from bridge.aws.service_models import is_region
 from bridge.store.errors import translate_errors
-from bridge.store.files import replace_file
+from bridge.store.private_files import replace_file
 
 FIRST_USER = "admin"  # may do everything
 

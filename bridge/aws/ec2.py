@@ -10,7 +10,7 @@ from typing import Any
 
 from bridge.aws.cloudhsm.resource_records import CLUSTER, HSM
 from bridge.aws.errors import AwsError
-from bridge.aws.records import Record, Records, public_fields, tag_dict, tag_list
+from bridge.aws.resource_database import Record, Records, public_fields, tag_dict, tag_list
 from bridge.aws.service_interface import Call, Resource, Service
 from bridge.aws.service_models import regions
 from bridge.aws.subnets import SUBNET, VPC, ZONES, Subnets, no_subnet, zone_id

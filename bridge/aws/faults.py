@@ -7,7 +7,7 @@ from functools import partial
 from typing import Any
 
 from bridge.aws.errors import AwsError
-from bridge.aws.records import GLOBAL, Record, Records
+from bridge.aws.resource_database import GLOBAL, Record, Records
 from bridge.aws.service_models import description, service_model
 from bridge.aws.service_names import SERVICES
 

@@ -19,7 +19,7 @@ from bridge.aws.errors import AwsError
 from bridge.aws.request_signatures import HttpRequest
 from bridge.aws.service_interface import Client
 from bridge.aws.wire_formats import Response as ApiResponse
-from bridge.overriding import override
+from bridge.typing_override import override
 
 MAX_BODY_BYTES = 1024 * 1024  # the limit of CloudWatch and CloudWatch Logs
 _BODY_TIMEOUT_SECONDS = 30.0

@@ -19,12 +19,12 @@ from uvicorn.protocols.http.h11_impl import H11Protocol
 
 from bridge.aws.server_files import ServerInfo, read_server_info
 from bridge.engine import HsmError, ReturnCode
-from bridge.overriding import override
 from bridge.server.background import open_log, run_in_background
+from bridge.server.daemon_log import start_log
 from bridge.server.home_lock import AlreadyServed
-from bridge.server.logs import start_log
 from bridge.store.errors import translate_errors
-from bridge.store.home import options_for_hsm
+from bridge.store.home_layout import options_for_hsm
+from bridge.typing_override import override
 
 _GRACE_SECONDS = 5
 _BYTES_PER_TURN = 4096  # read from one client before others get their turn

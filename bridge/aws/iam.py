@@ -11,7 +11,7 @@ from urllib.parse import quote
 from bridge.aws.errors import AwsError, invalid_token
 from bridge.aws.identities import Identities
 from bridge.aws.pagination import next_token, offset_of
-from bridge.aws.records import Record
+from bridge.aws.resource_database import Record
 from bridge.aws.service_interface import Call, Resource, Service, unique_identifier
 from bridge.aws.service_models import service_model
 

@@ -10,10 +10,10 @@ from base64 import b32encode
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from bridge.aws.additions import PROPAGATION_SECONDS, Additions
+from bridge.aws.addition_reporting import PROPAGATION_SECONDS, Additions
 from bridge.aws.errors import AwsError, invalid_token
 from bridge.aws.policies import POLICY_FORMAT, TRUST, as_list, require_policy, upgrade_policy
-from bridge.aws.records import GLOBAL, Place, Record, Records
+from bridge.aws.resource_database import GLOBAL, Place, Record, Records
 from bridge.aws.service_interface import Caller, Session
 from bridge.aws.web_identity_tokens import public_keys
 

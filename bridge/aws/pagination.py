@@ -10,7 +10,7 @@ from operator import itemgetter
 from typing import Any
 
 from bridge.aws.errors import AwsError
-from bridge.aws.records import Record
+from bridge.aws.resource_database import Record
 
 _MAX_KMS_PAGE = {50: 100, 100: 1000}  # by default size; that a higher Limit is not an error is inferred
 

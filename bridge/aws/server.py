@@ -14,8 +14,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from bridge.aws import jar_downloads
-from bridge.aws.additions import Additions
-from bridge.aws.api import Api, error_response
+from bridge.aws.addition_reporting import Additions
 from bridge.aws.clock import Clock
 from bridge.aws.cloudhsm import AT_ONCE, REALISTIC, CloudHsm, Daemons, Homes
 from bridge.aws.cloudtrail import TrailFile
@@ -27,25 +26,26 @@ from bridge.aws.console.routes import Console
 from bridge.aws.credentials_file import PROFILE, Profiles, usual_region
 from bridge.aws.ec2 import Ec2
 from bridge.aws.faults import Faults
+from bridge.aws.host_origin_rate_checks import RequestFilter, is_loopback, is_private
 from bridge.aws.http_app import application
 from bridge.aws.http_server import HttpServer, Launcher
 from bridge.aws.iam import Iam
 from bridge.aws.identities import FIRST_ACCOUNT, FIRST_REGION, Identities
 from bridge.aws.kms import Kms
 from bridge.aws.published_address import published_address
-from bridge.aws.records import GLOBAL, Place, Records
-from bridge.aws.request_filter import RequestFilter, is_loopback, is_private
+from bridge.aws.request_handling import Api, error_response
+from bridge.aws.resource_database import GLOBAL, Place, Records
 from bridge.aws.server_files import CREDENTIALS, DATABASE, TRAIL, ServerInfo, aws_folder, new_server_info
 from bridge.aws.service_interface import Service
 from bridge.aws.service_models import is_region
 from bridge.aws.service_names import endpoint_variables
 from bridge.aws.sts import Sts
 from bridge.engine import HsmError
-from bridge.engine.strictness import Strictness
-from bridge.privacy import forget_secrets
+from bridge.engine.strict_mode import Strictness
+from bridge.process_privacy import forget_secrets
 from bridge.server.home_lock import RECORD, HomeLock
 from bridge.server.listeners import Address, tcp_listener
-from bridge.store.home import SERVICE
+from bridge.store.home_layout import SERVICE
 from bridge.store.use_counts import Uses
 
 _log = logging.getLogger(__name__)

@@ -15,8 +15,8 @@ from bridge import __version__
 from bridge.engine import HsmError, ReturnCode
 from bridge.server.home_lock import LOCK, RECORD, is_served
 from bridge.store.errors import translate_errors
-from bridge.store.files import make_folder
-from bridge.store.home import SERVICE
+from bridge.store.home_layout import SERVICE
+from bridge.store.private_files import make_folder
 
 DATABASE, CREDENTIALS, TRAIL = "state.db", "credentials", "cloudtrail.jsonl"
 

@@ -8,9 +8,9 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import lru_cache
 from typing import Any, NamedTuple
 
-from bridge.aws.additions import Additions
+from bridge.aws.addition_reporting import Additions
 from bridge.aws.errors import AwsError
-from bridge.aws.records import Place
+from bridge.aws.resource_database import Place
 from bridge.engine import HsmError
 
 EVENT = "_event"

@@ -10,7 +10,7 @@ from typing import Any
 from bridge.aws.errors import AwsError
 from bridge.aws.identities import PROVIDER, ROLE, Identities
 from bridge.aws.policies import SESSION, as_list, read_policy, upgrade_policy
-from bridge.aws.records import Record
+from bridge.aws.resource_database import Record
 from bridge.aws.service_interface import Call, Caller, Resource, Service, Session
 from bridge.aws.service_models import service_model, validate
 from bridge.aws.web_identity_tokens import check_signature, claims_of, invalid_identity, session_params

@@ -8,7 +8,7 @@ from collections.abc import Sequence
 from typing import Any
 
 from bridge.aws.errors import AwsError
-from bridge.aws.records import Place, Record, Records
+from bridge.aws.resource_database import Place, Record, Records
 
 VPC, SUBNET = "vpc", "subnet"  # kinds of records, and prefixes of IDs
 _DELETED = "deleted-subnet"  # kind of record that stops a deleted subnet from being created again by name

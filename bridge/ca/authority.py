@@ -33,7 +33,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.private_key_parsing import load_key_file
 from bridge.pem import blocks, certificates
 from bridge.store.certificate_files import CA, REVOKED, SERVER, SERVER_KEY
-from bridge.store.files import draft_folder, replace_file, require_private, sync, write_new
+from bridge.store.private_files import draft_folder, replace_file, require_private, sync, write_new
 
 CLIENT, CLIENT_KEY = "client.crt", "client.key"
 _CA_KEY = "ca.key"

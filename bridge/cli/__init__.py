@@ -9,12 +9,12 @@ from typing import Any
 import click
 
 from bridge import __version__
-from bridge.cli.connection import hsm_options, strict_options
+from bridge.cli.command_table import Verbs
 from bridge.cli.help import SETTINGS, Help, environment
+from bridge.cli.hsm_selection import hsm_options, strict_options
 from bridge.cli.output_errors import readable_usage, watched_output
-from bridge.cli.verbs import Verbs
-from bridge.overriding import override
-from bridge.privacy import hide_variables
+from bridge.process_privacy import hide_variables
+from bridge.typing_override import override
 
 click.Context.formatter_class = Help
 

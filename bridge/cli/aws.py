@@ -14,25 +14,25 @@ from typing import TYPE_CHECKING, Any
 import click
 from click.core import ParameterSource
 
-from bridge.aws.additions import ANY_PRINCIPAL, allows_any_principal
+from bridge.aws.addition_reporting import ANY_PRINCIPAL, allows_any_principal
 from bridge.aws.clock import Clock
 from bridge.aws.published_address import published_address, published_url
 from bridge.aws.server_files import ServerInfo, aws_folder, read_server_info
 from bridge.aws.service_names import SERVICES
 from bridge.cli.aws_identities import aws_records, identities
-from bridge.cli.aws_variables import FORMATS, WEB_IDENTITY, for_this_machine, login_to
-from bridge.cli.connection import home_command, home_option, strict_options
+from bridge.cli.aws_login_variables import FORMATS, WEB_IDENTITY, for_this_machine, login_to
 from bridge.cli.help import CommandGroup, environment
-from bridge.cli.options import Decorator
+from bridge.cli.hsm_selection import home_command, home_option, strict_options
+from bridge.cli.option_helpers import Decorator
 from bridge.cli.serve import Seconds, listen_address
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.strictness import Strictness, strictness_from_env, use_addition
+from bridge.engine.strict_mode import Strictness, strictness_from_env, use_addition
 from bridge.installation import command_to_add
 from bridge.quoting import printable
 from bridge.server import home_lock
 from bridge.store import default_home
-from bridge.store.home import SERVICE
+from bridge.store.home_layout import SERVICE
 from bridge.store.use_counts import Uses
 
 if TYPE_CHECKING:
@@ -346,7 +346,7 @@ def share_key(arn: str, accounts: Sequence[str]) -> None:
 @home_command(aws, "move-clock")
 @click.argument("time", type=_parse_duration)
 def move_clock(time: float) -> None:
-    """Move the clock of clusters and backups forward.
+    """Move the clock of clusters, backups and KMS keys forward.
 
     This cannot be undone. TIME is a number with s, m, h or d. For example, a deleted backup is gone after 7d.
     """

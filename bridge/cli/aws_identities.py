@@ -10,17 +10,17 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from bridge.aws.additions import Additions, allows_any_principal
+from bridge.aws.addition_reporting import Additions, allows_any_principal
 from bridge.aws.errors import AwsError
 from bridge.aws.identities import FIRST_ACCOUNT, PROVIDER, ROLE, Identities
 from bridge.aws.policies import IDENTITY, TRUST, policy_size, principals_of, read_policy
-from bridge.aws.records import Records
+from bridge.aws.resource_database import Records
 from bridge.aws.server_files import CREDENTIALS, DATABASE, aws_folder, read_server_info
-from bridge.cli.connection import home_command
 from bridge.cli.file_io import read
 from bridge.cli.help import CommandGroup
-from bridge.cli.options import file_option
-from bridge.engine.strictness import Strictness, strictness_from_env
+from bridge.cli.hsm_selection import home_command
+from bridge.cli.option_helpers import file_option
+from bridge.engine.strict_mode import Strictness, strictness_from_env
 from bridge.quoting import printable
 from bridge.server.home_lock import is_served
 from bridge.store import default_home

@@ -13,7 +13,7 @@ from bridge.engine import HsmError, ReturnCode
 from bridge.installation import command_to_add
 from bridge.server.listeners import Address
 from bridge.store.certificate_files import CUSTOMER_CA, IDENTITY
-from bridge.store.home import CLUSTERS, SERVICE, default_home
+from bridge.store.home_layout import CLUSTERS, SERVICE, default_home
 
 
 def describe_addresses(cluster: str, endpoint: str | None, region: str | None) -> list[str]:
@@ -58,7 +58,7 @@ def local_addresses(cluster: str) -> list[str]:
 def aws_records(kind: str) -> Mapping[str, Mapping[str, Any]]:
     """Return the local AWS API's records of a kind, ``cluster`` or ``hsm``, by identifier."""
     if (file := default_home() / SERVICE / "state.db").exists():
-        from bridge.aws.records import Records  # few commands need it
+        from bridge.aws.resource_database import Records  # few commands need it
 
         # A read-only home cannot be opened.
         with suppress(HsmError), closing(Records(file)) as records:

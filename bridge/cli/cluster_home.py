@@ -9,20 +9,20 @@ from pathlib import Path
 import click
 
 from bridge.cli.cluster_addresses import aws_records
-from bridge.cluster.clusters import clusters_from_environment, home_of
+from bridge.cluster.cluster_lookup import clusters_from_environment, home_of
 from bridge.cluster.identifiers import cluster_identifier
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import HsmError, ReturnCode
 from bridge.locate.config_file import ConfigFile
 from bridge.locate.default_hsm import config_path, default_home, default_hsm, local_clusters
 from bridge.quoting import for_shell, printable
-from bridge.store.home import SERVICE, option_for_home
+from bridge.store.home_layout import SERVICE, option_for_home
 
 
 def find_home(identifier: str | None) -> Path:
     """Return the home of a cluster, or for None of the default HSM.
 
-    Raises as :func:`bridge.cluster.clusters.home_of`, and ``TOKEN_NOT_PRESENT`` for a cluster without an HSM.
+    Raises as :func:`bridge.cluster.cluster_lookup.home_of`, and ``TOKEN_NOT_PRESENT`` for a cluster without an HSM.
     """
     if identifier is None:
         # In a container that has just started, `hsmbridge aws --ready` may still be creating the first cluster.

@@ -17,12 +17,12 @@ from bridge.cli.configure_options import (
     logging_options,
     switch,
 )
-from bridge.cli.connection import DEFAULT_HSM, cluster_id, home_option
 from bridge.cli.help import environment
-from bridge.cli.hsm_in_use import warn_if_hsm_changes
+from bridge.cli.hsm_selection import DEFAULT_HSM, cluster_id, home_option
 from bridge.cli.json_envelope import JsonGroup
+from bridge.cli.login_sessions import login_session
 from bridge.cli.prompts import ask_passphrase
-from bridge.cli.sessions import login_session
+from bridge.cli.which_hsm_explanation import warn_if_hsm_changes
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.settings import Settings
@@ -30,7 +30,7 @@ from bridge.locate.config_check import Entry
 from bridge.locate.default_hsm import config_path, default_hsm
 from bridge.locate.rules import rule_list
 from bridge.store import default_home, require_home
-from bridge.store.home import C_FILE
+from bridge.store.home_layout import C_FILE
 
 _SETTINGS = {
     "clear-key-extraction-in-software": "clear_extraction",

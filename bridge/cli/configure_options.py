@@ -17,7 +17,7 @@ from bridge.cli.cluster_addresses import (
     real_address,
 )
 from bridge.cli.file_io import read
-from bridge.cli.options import Decorator, VariadicOption, options
+from bridge.cli.option_helpers import Decorator, VariadicOption, options
 from bridge.engine import HsmError, ReturnCode
 from bridge.locate.config_check import (
     CLIENT_FILES,

@@ -18,13 +18,13 @@ import click
 
 from bridge.cli.help import environment
 from bridge.cli.login_file import write_login
-from bridge.cli.options import file_option
+from bridge.cli.option_helpers import file_option
 from bridge.cli.progress import exit_on_signals
 from bridge.engine import HsmError, ReturnCode
 from bridge.jvm import find_jdk
 from bridge.jvm.jdk import readable_locale
 from bridge.quoting import for_shell, printable
-from bridge.store.home import LOGIN
+from bridge.store.home_layout import LOGIN
 
 _HELLO = Path(__file__).parent / "hello" / "Hello.java"
 

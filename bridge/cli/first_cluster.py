@@ -16,9 +16,9 @@ from bridge.aws.cloudhsm import CloudHsm, Homes
 from bridge.aws.cloudhsm.ready_cluster import Users, abandon_cluster, begin_cluster, finish_cluster
 from bridge.aws.credentials_file import usual_region
 from bridge.aws.identities import FIRST_ACCOUNT
-from bridge.aws.records import Place, Records
+from bridge.aws.resource_database import Place, Records
 from bridge.aws.server_files import DATABASE, aws_folder
-from bridge.cli.aws_variables import FIRST_CLUSTER
+from bridge.cli.aws_login_variables import FIRST_CLUSTER
 from bridge.cli.login_file import ADMIN_PASSWORD, PASSWORD, USER, first_login, write_login
 from bridge.cli.prompts import encode_password
 from bridge.engine import HsmError, ReturnCode
@@ -27,7 +27,7 @@ from bridge.engine.users import FIRST_ADMIN, require_name, require_password
 from bridge.production.twin import Plan, plan_of
 from bridge.quoting import printable
 from bridge.store.errors import translate_errors
-from bridge.store.home import LOGIN
+from bridge.store.home_layout import LOGIN
 from bridge.text import absolute_path, strip_bom_and_newline
 
 _DEFAULT_SHAPE = {"hsm_type": "hsm2m.medium", "mode": "non-fips", "hsms": 1}  # if the record has no shape

@@ -10,7 +10,7 @@ from typing import Any
 
 import click
 
-from bridge.overriding import override
+from bridge.typing_override import override
 
 SETTINGS: dict[str, Any] = {"max_content_width": 100, "help_option_names": ["-h", "--help"]}
 

@@ -16,24 +16,24 @@ from pathlib import Path
 
 import click
 
-from bridge.cli.connection import connection, connection_options
 from bridge.cli.help import environment
+from bridge.cli.hsm_selection import connection, connection_options
 from bridge.cli.import_formats import Passwords, Progress, Source, SourceKey, diagnosis, read, unreadable
 from bridge.cli.import_formats.certificates import by_subject, chain_from
 from bridge.cli.import_formats.entries import public_key_of, unique_names
 from bridge.cli.keystore_file import stage_certificates
-from bridge.cli.options import file_option
+from bridge.cli.login_sessions import login_session
+from bridge.cli.option_helpers import file_option
 from bridge.cli.progress import progress_line
-from bridge.cli.sessions import login_session
-from bridge.contract.wire import MAX_ENTRIES
+from bridge.contract.protocol_frames import MAX_ENTRIES
 from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, MechanismType, ObjectClass, ReturnCode, Session
+from bridge.engine.access_rules import require_kind
+from bridge.engine.attribute_templates import check_label
 from bridge.engine.attributes import Attributes
 from bridge.engine.key_import import import_value
 from bridge.engine.key_material import describe as value_attributes
 from bridge.engine.objects import describe
-from bridge.engine.policy import require_kind
 from bridge.engine.settings import PROFILES
-from bridge.engine.templates import check_label
 from bridge.quoting import for_shell, printable
 
 

@@ -10,10 +10,10 @@ from textwrap import indent
 
 import click
 
-from bridge.cli.connection import STRICT_OPTIONS, connection, hsm_home, set_strict_mode
 from bridge.cli.help import environment
-from bridge.cli.options import file_option
-from bridge.overriding import override
+from bridge.cli.hsm_selection import STRICT_OPTIONS, connection, hsm_home, set_strict_mode
+from bridge.cli.option_helpers import file_option
+from bridge.typing_override import override
 
 
 class JdkTool(click.Command):

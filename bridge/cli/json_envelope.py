@@ -11,10 +11,10 @@ from typing import Any
 import click
 
 from bridge.cli.help import Command
-from bridge.cli.options import VariadicOption, repeat_variadic_options
+from bridge.cli.option_helpers import VariadicOption, repeat_variadic_options
 from bridge.engine.cli_attribute_names import with_cli_names
 from bridge.engine.errors import HsmError
-from bridge.overriding import override
+from bridge.typing_override import override
 
 _REFUSALS = {"bridge.jvm.jdk": "NoJdk", "bridge.aws.errors": "AwsError"}
 

@@ -17,21 +17,21 @@ from cryptography.hazmat.primitives.serialization import Encoding, load_der_publ
 from cryptography.x509.oid import NameOID
 
 from bridge.ca.alternative_names import subject_name
-from bridge.cli.connection import connection_options
 from bridge.cli.file_io import write
 from bridge.cli.help import environment
+from bridge.cli.hsm_selection import connection_options
 from bridge.cli.import_formats import Source, SourceKey
 from bridge.cli.import_formats.certificates import Certificate
 from bridge.cli.key_and_user_json import reference
 from bridge.cli.keystore_file import stage_certificates
+from bridge.cli.login_sessions import login_session
 from bridge.cli.mechanisms.signing import RAW, SIGNINGS
-from bridge.cli.options import file_option, host_option, options
-from bridge.cli.sessions import login_session
+from bridge.cli.option_helpers import file_option, host_option, options
 from bridge.engine import Attribute, HsmError, KeyInfo, ObjectClass, ReturnCode, Session
 from bridge.engine.key_material import PublicKey
 from bridge.engine.mechanisms.mldsa import require_full_ml_dsa
 from bridge.engine.objects import describe
-from bridge.engine.post_quantum import PARAMETER_SETS
+from bridge.engine.post_quantum_parameter_sets import PARAMETER_SETS
 from bridge.quoting import for_shell, printable
 
 _Hash = SHA256 | SHA384 | SHA512 | None

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import click
 
-from bridge.cli.connection import connection, connection_options, home_of
 from bridge.cli.help import environment
+from bridge.cli.hsm_selection import connection, connection_options, home_of
 from bridge.cli.json_envelope import print_envelope, refusals_in_json
 from bridge.cli.key_and_user_json import attributes_json, key_json, reference
-from bridge.cli.sessions import login_session
+from bridge.cli.login_sessions import login_session
 from bridge.engine import Attribute, KeyInfo
 from bridge.engine.cli_attribute_names import FIELDS
 from bridge.engine.key_material import size_name

@@ -1,4 +1,4 @@
-"""Add certificates to a CloudHSM keystore file, in the format of the provider's ``CertificateFile``."""
+"""Add certificates to a CloudHSM keystore file, in the format of the provider's ``KeyStoreFile``."""
 
 from __future__ import annotations
 
@@ -14,11 +14,11 @@ from bridge.cli.import_formats import Passwords, Source, read
 from bridge.cli.prompts import ask_secret
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import HsmError, ReturnCode
-from bridge.store.files import staged_replacement
+from bridge.store.private_files import staged_replacement
 from bridge.text import MAX_FILE_BYTES
 
 if TYPE_CHECKING:
-    from bridge.jvm.keystores import CertificateFile
+    from bridge.jvm.keystores import KeyStoreFile
 
 _VARIABLE = "HSMBRIDGE_KEYSTORE_PASSWORD"
 _MIN_PASSWORD_LENGTH = 6  # as keytool requires
@@ -70,16 +70,16 @@ def _merge(path: Path, content: bytes | None, source: Source, replace: bool) -> 
     return file.content()
 
 
-def _load(path: Path, content: bytes | None) -> CertificateFile:
-    from bridge.jvm.keystores import CertificateFile, WrongPassword  # JPype is slow to load
+def _load(path: Path, content: bytes | None) -> KeyStoreFile:
+    from bridge.jvm.keystores import KeyStoreFile, WrongPassword  # JPype is slow to load
 
     if content is None:
         password = ask_secret(_VARIABLE, f"New password for {path}", new=True, check=partial(_check_new_password, path))
-        return CertificateFile(None, password)
+        return KeyStoreFile(None, password)
     passwords, file = Passwords(path, _VARIABLE), None
     while file is None:
         try:
-            file = CertificateFile(content, passwords.file_password())
+            file = KeyStoreFile(content, passwords.file_password())
         except WrongPassword:
             if not passwords.strip_file_password():
                 why = f"Wrong password for {path}, or the file is damaged.{passwords.origin} Nothing was changed."

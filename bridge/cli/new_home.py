@@ -12,21 +12,21 @@ from typing import Any
 
 import click
 
-from bridge.cli.connection import HOME
+from bridge.cli.hsm_selection import HOME
 from bridge.cli.login_file import write_command, write_login
-from bridge.cli.options import file_option, options
+from bridge.cli.option_helpers import file_option, options
 from bridge.cli.progress import exit_on_signals, progress_line
 from bridge.cli.prompts import ask, ask_secret, encode_password, password_rule
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
 from bridge.engine.settings import HsmType, Mode
-from bridge.engine.strictness import NO_TALLY, Strictness, strictness_from_env, use_addition
+from bridge.engine.strict_mode import NO_TALLY, Strictness, strictness_from_env, use_addition
 from bridge.engine.users import FIRST_ADMIN, require_name
 from bridge.production import twin
 from bridge.store import create_unactivated_home, require_no_home
 from bridge.store.errors import translate_errors
-from bridge.store.home import LOGIN, set_strictness
+from bridge.store.home_layout import LOGIN, set_strictness
 from bridge.store.use_counts import Uses
 from bridge.text import setting
 

@@ -12,8 +12,8 @@ from typing import Any, TextIO, cast
 
 import click
 
-from bridge.overriding import override
 from bridge.quoting import message_line, shorten
+from bridge.typing_override import override
 
 # From sysexits.h, which Python has on some platforms only.
 _EX_IOERR = 74

@@ -9,8 +9,8 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from bridge.cli.connection import daemon_home, hsm_options, strict_options
 from bridge.cli.help import environment
+from bridge.cli.hsm_selection import daemon_home, hsm_options, strict_options
 from bridge.engine.errors import HsmError
 from bridge.quoting import printable
 
@@ -91,9 +91,9 @@ def serve(
     """
     from bridge.cli.prompts import ask_passphrase
     from bridge.pkcs11 import INTERFACE
-    from bridge.server import daemon, home_lock
-    from bridge.server.logs import start_log
-    from bridge.server.timeouts import IDLE_SECONDS, Timeouts
+    from bridge.server import daemon_startup, home_lock
+    from bridge.server.daemon_log import start_log
+    from bridge.server.timeout_values import IDLE_SECONDS, Timeouts
     from bridge.store import require_home
 
     home = daemon_home()
@@ -106,14 +106,14 @@ def serve(
         require_home(home)
         with suppress(OSError):  # starting the daemon reports the error
             start_log(home / home_lock.LOG)
-    service = daemon.Service(
+    service = daemon_startup.Service(
         listen=listen,
         idle_seconds=idle_exit or (IDLE_SECONDS if on_demand else None),
         timeouts=Timeouts(timeout, timeout / 3),
         on_demand=on_demand,
         interfaces={"pkcs11": INTERFACE},
     )
-    start = daemon.serve if foreground else daemon.serve_in_background
+    start = daemon_startup.serve if foreground else daemon_startup.serve_in_background
     passphrase = cache(ask_passphrase)
     while True:
         try:

@@ -12,20 +12,21 @@ import click
 
 from bridge.cli.cluster_addresses import has_only_a_socket
 from bridge.cli.cluster_home import warn_of_lost_cluster
-from bridge.cli.connection import daemon_home, hsm_options
 from bridge.cli.help import environment
-from bridge.cli.hsm_in_use import hsms_in_use, sentences
+from bridge.cli.hsm_selection import daemon_home, hsm_options
 from bridge.cli.json_envelope import print_envelope
+from bridge.cli.which_hsm_explanation import hsms_in_use, sentences
 from bridge.engine import HsmError
-from bridge.engine.strictness import Strictness
+from bridge.engine.strict_mode import Strictness
 from bridge.locate.default_hsm import default_hsm
-from bridge.production.report import VERDICTS, collect, report_of
+from bridge.production.report import collect, report_of
+from bridge.production.report_formats import VERDICTS
 from bridge.quoting import printable
 from bridge.server.metrics import Requests, Scalar, Snapshot
 from bridge.server.status import TIMEOUT, State, Status, read_status
 from bridge.store import require_home
 from bridge.store.errors import translate_errors
-from bridge.store.home import AS_AWS, home_strictness, options_for_hsm
+from bridge.store.home_layout import AS_AWS, home_strictness, options_for_hsm
 
 # The same as systemctl's.
 _EXIT_CODES = {State.RUNNING: 0, State.NOT_ANSWERING: 1, State.STOPPED: 3}

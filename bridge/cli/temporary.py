@@ -10,7 +10,7 @@ from typing import Any
 import click
 
 from bridge.cli.help import environment
-from bridge.cli.options import file_option, options
+from bridge.cli.option_helpers import file_option, options
 from bridge.cli.progress import exit_on_signals
 from bridge.text import lines
 
@@ -63,12 +63,12 @@ def temporary(aws: bool, **values: Any) -> None:
             from bridge.cli.aws import require_extra
 
             require_extra()
-            from bridge.testing.aws_server import serve
+            from bridge.testing.temporary_aws_server import serve
 
             serve(lines(sys.stdin.buffer), sys.stdout, parse_options)
         else:
-            from bridge.cli.fault import parse_fault_options
-            from bridge.testing.hsm_server import serve_hsms
+            from bridge.cli.fault_command import parse_fault_options
+            from bridge.testing.temporary_hsm_server import serve_hsms
 
             serve_hsms(lines(sys.stdin.buffer), sys.stdout, parse_fault_options, parse_options)
 

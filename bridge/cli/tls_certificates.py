@@ -11,13 +11,13 @@ import click
 from cryptography import x509
 
 from bridge.ca.authority import Authority, Client
-from bridge.cli.connection import home_command
 from bridge.cli.help import environment
+from bridge.cli.hsm_selection import home_command
 from bridge.cli.json_envelope import JsonGroup
-from bridge.cli.options import file_option, host_option
+from bridge.cli.option_helpers import file_option, host_option
 from bridge.store import default_home, require_home
 from bridge.store.errors import translate_errors
-from bridge.store.home import CERTIFICATES
+from bridge.store.home_layout import CERTIFICATES
 
 _host_option = host_option("A name or address of the server besides localhost, 127.0.0.1 and ::1; may be repeated.")
 

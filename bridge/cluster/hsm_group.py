@@ -13,19 +13,19 @@ from pathlib import Path
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.cluster.key_sync import apply_changes, have_same_keys, synchronise
 from bridge.engine import Hsm, HsmError, ReturnCode, Role
+from bridge.engine.cluster_peers import Peers
 from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.engine.objects import HsmObject
-from bridge.engine.peers import Peers
 from bridge.engine.settings import PROFILES, HsmType, Profile, Settings
-from bridge.engine.storage import Record
-from bridge.overriding import override
+from bridge.engine.storage_interface import Record
 from bridge.store import HomePresence, Passphrase, passphrase_from_environment, require_home
 from bridge.store.errors import tampering_error, translate_errors
+from bridge.store.home_opening import open_hsm, read_master_key
 from bridge.store.hsm_folders import hsm_folders
-from bridge.store.mounts import warn_unless_local
-from bridge.store.opening import open_hsm, read_master_key
-from bridge.store.sqlite import DATABASE
+from bridge.store.sqlite_connections import DATABASE
+from bridge.store.unsafe_mounts import warn_unless_local
 from bridge.store.use_counts import Uses
+from bridge.typing_override import override
 
 _log = logging.getLogger(__name__)
 

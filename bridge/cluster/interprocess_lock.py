@@ -11,9 +11,9 @@ from pathlib import Path
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
-from bridge.overriding import override
 from bridge.store.errors import translate_errors
-from bridge.store.files import try_lock
+from bridge.store.private_files import try_lock
+from bridge.typing_override import override
 
 _TIMEOUT_SECONDS = 30.0
 _PAUSE_SECONDS = 0.001

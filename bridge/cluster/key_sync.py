@@ -10,10 +10,10 @@ from collections.abc import Set as AbstractSet
 from contextlib import contextmanager, suppress
 
 from bridge.engine import Hsm, HsmError
-from bridge.engine.audit import Event, Opcode
+from bridge.engine.audit_records import Event, Opcode
 from bridge.engine.objects import Certificate, HsmObject
 from bridge.engine.quorum import Token
-from bridge.engine.storage import Record
+from bridge.engine.storage_interface import Record
 from bridge.engine.users import Role
 
 

@@ -11,8 +11,8 @@ from bridge.engine.users import FIRST_ADMIN, password_is_right
 from bridge.quoting import for_shell
 from bridge.store import open_home
 from bridge.store.certificate_files import CERTIFICATE, CUSTOMER_CA, IDENTITY
-from bridge.store.home import CLUSTERS, LOGIN, clusters_in, options_for_hsm
-from bridge.store.sqlite import DATABASE
+from bridge.store.home_layout import CLUSTERS, LOGIN, clusters_in, options_for_hsm
+from bridge.store.sqlite_connections import DATABASE
 
 
 class NotActivated(HsmError):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 
-from bridge.engine.audit import Event, LogType, Opcode, Record
+from bridge.engine.audit_records import Event, LogType, Opcode, Record
 from bridge.engine.errors import ReturnCode
 from bridge.engine.users import Role
 from bridge.quoting import printable

@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bridge.engine.audit import Opcode
+from bridge.engine.attribute_templates import check_label
+from bridge.engine.audit_records import Opcode
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.limits import MAX_CERTIFICATE_FIELD_BYTES, MAX_CERTIFICATES
 from bridge.engine.objects import Certificate
 from bridge.engine.session_context import Part
-from bridge.engine.templates import check_label
 
 
 class Certificates(Part):

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
-from bridge.engine.audit import Event
+from bridge.engine.audit_records import Event
 from bridge.engine.objects import HsmObject
-from bridge.engine.storage import Record, Transaction
-from bridge.overriding import override
+from bridge.engine.storage_interface import Record, Transaction
+from bridge.typing_override import override
 
 
 class ChangeRecorder(Transaction):

@@ -11,7 +11,7 @@ from typing import Any
 
 from bridge.engine.attributes import KEY_TYPES, RULES, Attribute, KeyType, ObjectClass, Value
 from bridge.engine.curves import ED25519, ED25519_PARAMS, curve_name, curve_named
-from bridge.engine.post_quantum import BY_NUMBER, PARAMETER_SETS
+from bridge.engine.post_quantum_parameter_sets import BY_NUMBER, PARAMETER_SETS
 from bridge.text import hex_bytes
 
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from enum import IntEnum
 
-from bridge.overriding import override
 from bridge.quoting import message_line
+from bridge.typing_override import override
 
 
 class ReturnCode(IntEnum):

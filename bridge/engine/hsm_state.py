@@ -9,21 +9,21 @@ from contextlib import contextmanager, suppress
 from dataclasses import replace
 from typing import TypeVar
 
-from bridge.engine.audit import Entry, Opcode
+from bridge.engine.audit_records import Entry, Opcode
 from bridge.engine.change_recorder import ChangeRecorder
+from bridge.engine.cluster_membership import Membership
+from bridge.engine.cluster_peers import Peers
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
-from bridge.engine.membership import Membership
 from bridge.engine.objects import Certificate, HsmObject
-from bridge.engine.peers import Peers
 from bridge.engine.quorum import Token
 from bridge.engine.session_state import Presence
 from bridge.engine.settings import PROFILES, HsmType, MtlsEnforcement, Profile, Settings
-from bridge.engine.storage import Changes, Storage, Transaction
-from bridge.engine.strictness import NO_TALLY
-from bridge.engine.token_keys import TokenKeys
+from bridge.engine.storage_interface import Changes, Storage, Transaction
+from bridge.engine.strict_mode import NO_TALLY
+from bridge.engine.token_key_index import TokenKeys
 from bridge.engine.users import Actor, Role, User
-from bridge.overriding import override
+from bridge.typing_override import override
 
 _Name = TypeVar("_Name")
 _Value = TypeVar("_Value")

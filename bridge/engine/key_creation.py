@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from bridge.engine import policy
-from bridge.engine.additions import FORBIDDEN
+from bridge.engine import access_rules
+from bridge.engine.additions_beyond_aws import FORBIDDEN
+from bridge.engine.attribute_templates import Provenance, complete
 from bridge.engine.attributes import Attribute, Attributes, KeyType
-from bridge.engine.audit import Entry
+from bridge.engine.audit_records import Entry
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.key_material import Key, describe, encode
 from bridge.engine.limits import MAX_KEY_SHARES, MAX_KEYS_HSM1
 from bridge.engine.objects import HsmObject
 from bridge.engine.quorum import KeyQuorum, require_key_quorum
 from bridge.engine.session_context import Context
-from bridge.engine.storage import Transaction
-from bridge.engine.templates import Provenance, complete
+from bridge.engine.storage_interface import Transaction
 from bridge.engine.users import Role
 
 
@@ -35,7 +35,7 @@ def new_key(
     """
     facts = describe(key, secret_type)
     try:
-        policy.require_kind(facts, context.hsm.settings.mode, context.hsm.profile)
+        access_rules.require_kind(facts, context.hsm.settings.mode, context.hsm.profile)
     except HsmError:
         context.record_key_kind(facts, FORBIDDEN)
         raise
@@ -53,7 +53,7 @@ def with_access(context: Context, obj: HsmObject, shared_with: Iterable[str], qu
     """Return a new key with its shares and quorum values."""
     names = list(shared_with)
     if names:
-        policy.require_shareable(obj, obj.owner)
+        access_rules.require_shareable(obj, obj.owner)
         obj = with_shares(context, obj, names)
     require_key_quorum(quorum, 1 + len(obj.shared_with))
     return replace(obj, quorum=quorum)
@@ -100,12 +100,12 @@ def put_keys(context: Context, transaction: Transaction, objects: Sequence[HsmOb
     """
     for owner in {obj.owner for obj in objects}:
         context.require_copies(owner)
-    policy.require_room(objects, context.hsm.count, context.hsm.profile)
+    access_rules.require_room(objects, context.hsm.count, context.hsm.profile)
     if context.hsm.count(False) + len(objects) > MAX_KEYS_HSM1:
         context.use_addition("hsm2m-only", "keys")
     users = crypto_users(context)
     for obj in objects:
-        policy.require_users(obj, users)
+        access_rules.require_users(obj, users)
         transaction.put(obj)
 
 

@@ -5,21 +5,21 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from dataclasses import replace
 
-from bridge.engine import policy
+from bridge.engine import access_rules
+from bridge.engine.attribute_templates import GENERATED, IMPORTED, change
 from bridge.engine.attributes import SECRET_VALUES, Attribute, Attributes, KeyType, key_type_of
-from bridge.engine.audit import Entry, Opcode
+from bridge.engine.audit_records import Entry, Opcode
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.key_creation import add_keys, new_key, put_keys, with_access, with_shares
 from bridge.engine.key_import import import_value
-from bridge.engine.key_usage import check_mechanism
+from bridge.engine.key_usage_checks import check_mechanism
 from bridge.engine.mechanisms import MECHANISMS, Mechanism, MechanismType, mechanism
 from bridge.engine.objects import HsmObject
-from bridge.engine.operation_marks import operation
+from bridge.engine.operation_flags import operation
 from bridge.engine.quorum import NO_QUORUM, Approval, KeyQuorum, Service, require_key_quorum
-from bridge.engine.quorum_checks import approve
+from bridge.engine.quorum.approval_checks import approve
 from bridge.engine.secret_keys import requested_length
 from bridge.engine.session_context import Part
-from bridge.engine.templates import GENERATED, IMPORTED, change
 
 
 class KeyManagement(Part):
@@ -96,7 +96,7 @@ class KeyManagement(Part):
         """Import an operation's software key as a session key; only a public key if implicit import is off."""
         with self._context.audit(Opcode.CREATE_OBJECT) as entry:
             if SECRET_VALUES & template.keys():
-                policy.require_implicit_import(self._hsm.settings)
+                access_rules.require_implicit_import(self._hsm.settings)
                 self._context.use_addition("software-key-in-init")
             return self._import([{**template, Attribute.TOKEN: False}], entry)[0]
 
@@ -132,7 +132,7 @@ class KeyManagement(Part):
 
     @operation(later=1)
     def set_attributes(self, handle: int, template: Attributes, approval: Approval | None = None) -> None:
-        """Change attributes in one transaction, as :func:`bridge.engine.templates.change` allows.
+        """Change attributes in one transaction, as :func:`bridge.engine.attribute_templates.change` allows.
 
         ``TOKEN`` true makes a session key persistent. An admin sets only ``TRUSTED``, on any token key and without an
         approval.
@@ -151,7 +151,7 @@ class KeyManagement(Part):
                 if user is None:
                     attributes = change(obj, template, by_admin=True)
                 else:
-                    policy.require_owner(obj, user)
+                    access_rules.require_owner(obj, user)
                     attributes = change(obj, template, fixed=self._hsm.profile.fixed)
                     approve(self._context, transaction, approval, Service.KEY_MANAGEMENT, obj)
                 transaction.put(replace(obj, attributes=attributes))
@@ -165,7 +165,7 @@ class KeyManagement(Part):
             return
         with self._context.transaction(entry) as transaction:
             if rules.unique_labels:
-                policy.require_free_label(changed, self._hsm.keys_with_label(changed.label))
+                access_rules.require_free_label(changed, self._hsm.keys_with_label(changed.label))
             put_keys(self._context, transaction, [changed])
         session.remove(own.handle)
 
@@ -179,15 +179,15 @@ class KeyManagement(Part):
                 if own is not None:
                     entry.opcode = Opcode.DESTROY_OBJECT
                     entry.set_key(own)
-                    policy.require_destroyable(own)
+                    access_rules.require_destroyable(own)
                     self._hsm.record(entry)
                     self._context.session.remove(handle)
                     return
             with self._context.transaction(entry) as transaction:
                 obj = self._context.key(handle, user)
                 entry.set_key(obj)
-                policy.require_owner(obj, user)
-                policy.require_destroyable(obj)
+                access_rules.require_owner(obj, user)
+                access_rules.require_destroyable(obj)
                 transaction.delete(obj)
 
     def share(self, handle: int, name: str, approval: Approval | None = None) -> None:
@@ -215,7 +215,7 @@ class KeyManagement(Part):
             with self._context.transaction(entry) as transaction:
                 obj = self._context.key(handle, user)
                 entry.set_key(obj)
-                policy.require_shareable(obj, user)
+                access_rules.require_shareable(obj, user)
                 changed = change(obj)
                 approve(self._context, transaction, approval, Service.KEY_MANAGEMENT, obj)
                 transaction.put(changed)

@@ -23,7 +23,7 @@ from bridge.engine.attributes import Attribute, Attributes, KeyType, ObjectClass
 from bridge.engine.curves import ED25519_PARAMS, curve_name, curve_named
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.limits import LEGACY_RSA_BITS, MAX_RSA_BITS, MIN_RSA_BITS, RSA_BITS_STEP
-from bridge.engine.post_quantum import (
+from bridge.engine.post_quantum_parameter_sets import (
     BY_NUMBER,
     ML_KEM_SETS,
     MlDsaPrivateKey,

@@ -6,12 +6,12 @@ from collections.abc import Callable, Iterable
 from itertools import accumulate
 from typing import NamedTuple
 
-from bridge.engine import policy
+from bridge.engine import access_rules
 from bridge.engine.attributes import SECRET_VALUES, Attribute, Attributes, ObjectClass
-from bridge.engine.audit import Opcode
+from bridge.engine.audit_records import Opcode
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.objects import HsmObject
-from bridge.engine.operation_marks import operation
+from bridge.engine.operation_flags import operation
 from bridge.engine.quorum import NO_QUORUM, KeyQuorum
 from bridge.engine.session_context import Part
 
@@ -80,7 +80,9 @@ class KeySearch(Part):
         self._hsm.refresh()
         token = self._hsm.all() if label is None else self._hsm.keys_with_label(label)
         found = {
-            obj.handle: obj for obj in (*own, *token) if (user is None or policy.is_visible(obj, user)) and matches(obj)
+            obj.handle: obj
+            for obj in (*own, *token)
+            if (user is None or access_rules.is_visible(obj, user)) and matches(obj)
         }
         persistent = [found.pop(obj.handle) for obj in token if obj.handle in found]
         return [*found.values(), *self._context.filter_available(persistent)]

@@ -1,6 +1,6 @@
 """Every limit of the HSM. Names in quotes are pages of the AWS CloudHSM user guide."""
 
-# HSMs in a cluster ("limits"). Their signatures per second are in cluster/fault_injection.py.
+# HSMs in a cluster ("limits"). Their signatures per second are in cluster/faults_and_rate_limits.py.
 MAX_HSMS = 28
 
 # Users ("limits", "manage-hsm-users", "cloudhsm_cli-user-create"). Admins count too. Lengths are in characters.
@@ -27,7 +27,7 @@ MAX_KEY_SHARES = 7  # users that a key is shared with; only strict mode refuses 
 MAX_LABEL_LENGTH = 127  # characters ("cloudhsm_cli-key-attributes")
 MAX_ATTRIBUTE_NUMBER = 2**63 - 1  # fits CK_ULONG, SQLite and Java's long
 
-# Key sizes. curves.py lists the curves, post_quantum.py the parameter sets of ML-DSA and ML-KEM.
+# Key sizes. curves.py lists the curves, post_quantum_parameter_sets.py the sets of ML-DSA and ML-KEM.
 AES_KEY_BITS = (128, 192, 256)
 DES3_KEY_BYTES = 24
 MAX_GENERIC_SECRET_BYTES = 800  # to generate, derive or use one; longer ones can be imported ("ki-all")
@@ -50,8 +50,6 @@ MAX_DES3_BYTES_PKCS11 = 16_280
 MAX_HMAC_BYTES = {"sha1": 16_288, "sha224": 16_256, "sha256": 16_288, "sha384": 16_224, "sha512": 16_224}  # "ki-all"
 MAX_ED25519_MESSAGE_BYTES = 16_000
 MAX_ECDSA_DIGEST_BYTES = 64
-GCM_TAG_BITS = (128,)
-GCM_WRAP_TAG_BITS = (64, 96, 104, 112, 120, 128)  # NIST SP 800-38D, section 5.2.1.2; CloudHSM wants 8 bytes or more
 
 # Quorum ("quorum-auth-chsm-cli"). AWS does not publish its limits for timeouts.
 MIN_QUORUM = 2

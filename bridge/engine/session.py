@@ -3,15 +3,15 @@
 from __future__ import annotations
 
 from bridge.engine.certificate_storage import Certificates
-from bridge.engine.crypto import Crypto
+from bridge.engine.clone_replication import Masking
+from bridge.engine.crypto_operations import Crypto
 from bridge.engine.key_management import KeyManagement
 from bridge.engine.key_search import KeySearch
-from bridge.engine.login import Login
-from bridge.engine.masking import Masking
-from bridge.engine.quorum_management import QuorumManagement
+from bridge.engine.login_logout import Login
+from bridge.engine.quorum.values_and_tokens import QuorumManagement
 from bridge.engine.settings_management import SettingsManagement
 from bridge.engine.user_management import UserManagement
-from bridge.engine.wrapping import Wrapping
+from bridge.engine.wrap_derive_export import Wrapping
 
 
 class Session(

@@ -6,20 +6,20 @@ from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 
-from bridge.engine import policy
+from bridge.engine import access_rules
 from bridge.engine.attributes import Attribute, Attributes, KeyType, number
-from bridge.engine.audit import Entry, Opcode
-from bridge.engine.door_permissions import Door
+from bridge.engine.audit_records import Entry, Opcode
+from bridge.engine.cluster_peers import MembershipChanged
+from bridge.engine.connection_permissions import Door
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.hsm_state import State
 from bridge.engine.key_material import size_name
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES, MIN_KEY_COPIES, MIN_RSA_BITS
 from bridge.engine.objects import HsmObject
-from bridge.engine.peers import MembershipChanged
 from bridge.engine.session_state import SessionState, not_logged_in, session_closed
 from bridge.engine.settings import HsmType
-from bridge.engine.storage import Transaction
-from bridge.engine.strictness import NO_TALLY, Strictness, use_addition
+from bridge.engine.storage_interface import Transaction
+from bridge.engine.strict_mode import NO_TALLY, Strictness, use_addition
 from bridge.engine.users import Actor, PasswordHasher, Role
 
 _DATA_ERRORS = frozenset(
@@ -85,7 +85,7 @@ class Context:
         self._tally = NO_TALLY if rules.internal else hsm.tally
 
     def use_addition(self, name: str, detail: str = "", place: str = "") -> None:
-        """See :func:`bridge.engine.strictness.use_addition`; a remote client's uses are recorded at its login."""
+        """See :func:`bridge.engine.strict_mode.use_addition`; a remote client's uses are recorded at its login."""
         if name == self.rules.exempt_from:
             return
         is_known = self.session.user is not None or self.rules.door.is_owner
@@ -135,7 +135,7 @@ class Context:
     def require_copies(self, owner: str) -> None:
         """Refuse a new token key if too few HSMs would accept it: ``FUNCTION_FAILED``."""
         others = 0 if self.hsm.peers is None else self.hsm.peers.count_accepting(owner)
-        policy.require_room_for_copies(self._min_copies(), 1 + others)
+        access_rules.require_room_for_copies(self._min_copies(), 1 + others)
 
     def filter_available(self, keys: Sequence[HsmObject]) -> Sequence[HsmObject]:
         """Return the token keys that still exist; raises ``FUNCTION_FAILED`` if one is on too few HSMs."""
@@ -143,7 +143,7 @@ class Context:
         if not keys or (minimum := self._min_copies()) <= 1:
             return keys
         copies = {key.handle: 1 for key in keys} if peers is None else peers.count_copies(keys, minimum)
-        policy.require_available(minimum, min(copies.values(), default=minimum))
+        access_rules.require_available(minimum, min(copies.values(), default=minimum))
         return [key for key in keys if key.handle in copies]
 
     def _min_copies(self) -> int:
@@ -210,7 +210,7 @@ class Context:
             return obj
         self.hsm.refresh()
         obj = self.hsm.get(handle)
-        if obj is None or not (viewer is None or policy.is_visible(obj, viewer)):
+        if obj is None or not (viewer is None or access_rules.is_visible(obj, viewer)):
             # The message does not reveal which case it is.
             raise HsmError(
                 ReturnCode.OBJECT_HANDLE_INVALID,

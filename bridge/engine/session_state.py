@@ -11,9 +11,9 @@ from typing import Protocol
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.engine.objects import HsmObject
-from bridge.engine.strictness import PendingUses
+from bridge.engine.strict_mode import PendingUses
 from bridge.engine.users import Actor
-from bridge.overriding import override
+from bridge.typing_override import override
 
 
 class Presence(Protocol):

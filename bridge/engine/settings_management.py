@@ -7,16 +7,16 @@ from dataclasses import replace
 
 from bridge import __version__
 from bridge.der import split_sequences, to_der
-from bridge.engine.audit import Opcode
+from bridge.engine.audit_records import Opcode
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.limits import MAX_TRUST_ANCHOR_BYTES, MAX_TRUST_ANCHORS
-from bridge.engine.operation_marks import operation
+from bridge.engine.operation_flags import operation
 from bridge.engine.quorum import Approval, Service
-from bridge.engine.quorum_checks import approve
+from bridge.engine.quorum.approval_checks import approve
 from bridge.engine.session_context import Part
 from bridge.engine.settings import Mode, MtlsEnforcement, Settings, TrustAnchor
-from bridge.engine.storage import Transaction
-from bridge.engine.strictness import Strictness
+from bridge.engine.storage_interface import Transaction
+from bridge.engine.strict_mode import Strictness
 from bridge.engine.users import FIRST_ADMIN
 from bridge.pem import CERTIFICATES, blocks
 

@@ -6,14 +6,14 @@ import hashlib
 from dataclasses import replace
 from typing import Any
 
-from bridge.engine.audit import Entry, Opcode
+from bridge.engine.audit_records import Entry, Opcode
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.limits import MAX_USERS_HSM1
-from bridge.engine.operation_marks import operation
+from bridge.engine.operation_flags import operation
 from bridge.engine.quorum import Approval, Service, approver_key, is_signed
-from bridge.engine.quorum_checks import approve, find_token
+from bridge.engine.quorum.approval_checks import approve, find_token
 from bridge.engine.session_context import Context, Part
-from bridge.engine.storage import Transaction
+from bridge.engine.storage_interface import Transaction
 from bridge.engine.users import FIRST_ADMIN, Actor, Role, User, UserInfo, new_user
 
 _MANAGED_ROLES = (Role.ADMIN, Role.CRYPTO_USER)

@@ -15,11 +15,11 @@ import jpype
 from jpype import JImplements
 
 from bridge.cluster import Clusters
-from bridge.contract.requests import RULES, RequestContext, execute, refusal, session_rules
-from bridge.contract.wire import LENGTH_BYTES, decode_request
+from bridge.contract.protocol_frames import LENGTH_BYTES, decode_request
+from bridge.contract.request_dispatch import RULES, RequestContext, execute, refusal, session_rules
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.mechanisms import MECHANISMS, parameter_of
-from bridge.engine.strictness import strictness_from_env
+from bridge.engine.strict_mode import strictness_from_env
 
 _Parameters = ParamSpec("_Parameters")
 _Result = TypeVar("_Result")

@@ -65,14 +65,14 @@ def is_signed_by(certificate: bytes, issuer: bytes) -> bool:
     return True
 
 
-class CertificateFile:
+class KeyStoreFile:
     """A CloudHSM keystore file in the provider's format. Raises WrongPassword, or ValueError with a sentence."""
 
     def __init__(self, content: bytes | None, password: str) -> None:
         """Read a file's content; None begins a new one."""
         ensure_jvm()
         self._password = password
-        self._file = jpype.JClass("io.hsmbridge.spi.CertificateFile")()
+        self._file = jpype.JClass("io.hsmbridge.spi.KeyStoreFile")()
         if content is not None:
             with _translate_errors():
                 self._file.read(content, _characters(password))

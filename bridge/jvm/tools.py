@@ -291,7 +291,7 @@ def _refuse_unwritable(arguments: Sequence[str]) -> None:
 
 def _refuse_stand_in(arguments: Sequence[str]) -> None:
     """Refuse to sign with a stand-in for an HSM key: the signature would be wrong."""
-    mark = str(jpype.JClass("io.hsmbridge.spi.CertificateFile").MARK).encode() % rb"(\w+)"
+    mark = str(jpype.JClass("io.hsmbridge.spi.KeyStoreFile").MARK).encode() % rb"(\w+)"
     for name in filter(os.path.isfile, _values(arguments, "-keystore")[-1:]):
         with suppress(OSError):
             for entry in re.findall(mark, file_bytes(Path(name), MAX_FILE_BYTES)):

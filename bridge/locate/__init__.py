@@ -1,1 +1,1 @@
-"""Which HSM does a program use? The rules are in ``which_hsm.properties``, which Java and C read too."""
+"""Which HSM does a program use? The rules are in this folder's table, which Java and C read too."""

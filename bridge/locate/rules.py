@@ -1,9 +1,9 @@
-"""Read ``which_hsm.properties``. The build loads this file too, so it imports only the standard library."""
+"""Read the table of rules. The build loads this file too, so it imports only the standard library."""
 
 import re
 from pathlib import Path
 
-TABLE = Path(__file__).with_name("which_hsm.properties")
+TABLE = Path(__file__).with_name("which_hsm_and_config_keys.properties")
 RULES: dict[str, str] = dict(re.findall(r"(?m)^([\w.]+) = (.*)$", TABLE.read_text("utf-8").replace("\\\\", "\\")))
 
 

@@ -44,7 +44,7 @@ def rule_macros() -> list[str]:
 
 def is_current() -> bool:
     """Return whether the module exists and is as new as its sources."""
-    files = [*_SOURCES.iterdir(), *HEADERS.iterdir(), _LOCATE / "which_hsm.properties", Path(__file__)]
+    files = [*_SOURCES.iterdir(), *HEADERS.iterdir(), _LOCATE / "which_hsm_and_config_keys.properties", Path(__file__)]
     return MODULE.exists() and MODULE.stat().st_mtime >= max(file.stat().st_mtime for file in files)
 
 

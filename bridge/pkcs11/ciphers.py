@@ -7,7 +7,8 @@ from dataclasses import replace
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
 from bridge.engine.attributes import Attributes, number
-from bridge.engine.limits import GCM_TAG_BITS, MAX_DATA_BYTES
+from bridge.engine.limits import MAX_DATA_BYTES
+from bridge.engine.mechanisms.gcm import GCM_TAG_BITS
 from bridge.engine.parameters import Gcm, Iv, Parameter
 from bridge.pkcs11.mechanisms import Row
 

@@ -6,17 +6,17 @@ import time
 from collections.abc import Mapping
 from contextlib import suppress
 
-from bridge.cluster.fault_injection import try_add_load
+from bridge.cluster.faults_and_rate_limits import try_add_load
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
 from bridge.engine.attributes import Attributes, number
 from bridge.engine.limits import CERTIFICATE_RATES
 from bridge.engine.objects import Certificate
-from bridge.engine.operation_marks import operation
+from bridge.engine.operation_flags import operation
 from bridge.pkcs11 import certificates
 from bridge.pkcs11.attributes import engine_template, long_bytes, parse_long, read_attribute
+from bridge.pkcs11.generate_wrap_derive import NEW_KEY_CODES, KeyCalls
 from bridge.pkcs11.key_components import import_template
-from bridge.pkcs11.keys import NEW_KEY_CODES, KeyCalls
-from bridge.pkcs11.state import active_error, inactive_error, map_codes
+from bridge.pkcs11.program_state import active_error, inactive_error, map_codes
 
 _IMPORT_CODES = {ReturnCode.KEY_TYPE_INCONSISTENT: ReturnCode.ATTRIBUTE_VALUE_INVALID, **NEW_KEY_CODES}
 _PRIVATE_KEY_CODES = {ReturnCode.KEY_SIZE_RANGE: ReturnCode.FUNCTION_FAILED}

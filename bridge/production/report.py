@@ -3,23 +3,21 @@
 from __future__ import annotations
 
 import math
-import textwrap
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from bridge.cluster.fault_injection import RATES
+from bridge.cluster.faults_and_rate_limits import RATES
 from bridge.engine import KeyType
-from bridge.engine.additions import ADDITIONS, DEPRECATED, FORBIDDEN, Effect, Evidence
-from bridge.engine.limits import MAX_HSMS, MIN_KEY_COPIES
+from bridge.engine.additions_beyond_aws import ADDITIONS, DEPRECATED, FORBIDDEN, Effect, Evidence
+from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.settings import HsmType
-from bridge.quoting import printable
 from bridge.store.errors import translate_errors
-from bridge.store.home import SERVICE, clusters_in
+from bridge.store.home_layout import SERVICE, clusters_in
 from bridge.store.use_counts import Use, read_uses
 
-__all__ = ["VERDICTS", "Report", "Use", "collect", "folders_of", "lines", "report_of"]
+__all__ = ["Report", "Use", "collect", "folders_of", "report_of"]
 
 Report = dict[str, Any]  # as in JSON; docs/production.md explains the fields
 
@@ -30,20 +28,13 @@ _RATES_OF_SIX = {
 """Signatures per second of six HSMs; only the first three add their whole rate (user guide, "performance")."""
 
 _PUBLISHED = {("sign", "RSA 2048"), ("sign", "EC secp256r1")}
-_MAX_SHOWN = 3
 
-_SECTIONS = {
+SECTIONS = {
     "refused": "AWS refuses",
     "may-be-refused": "AWS may refuse",
     "limits": "Above AWS's limits",
     "needs": "Production needs",
     "notes": "Check yourself",
-}
-VERDICTS = {
-    "fails": "This would fail in production.",
-    "may-fail": "This may fail in production.",
-    "passes": "Nothing was used that AWS is known to refuse.",
-    "empty": "Nothing has been recorded: run your tests first.",
 }
 
 
@@ -61,7 +52,7 @@ def collect(home: Path) -> Counter[Use]:
 def report_of(uses: Mapping[Use, int], rate: int | None = None) -> Report:
     """Build the report; ``rate`` is production's number of requests per second."""
     used = {use.name for use in uses}
-    found: Report = {section: [] for section in _SECTIONS}
+    found: Report = {section: [] for section in SECTIONS}
     for name in ADDITIONS:
         # These two appear only under "deprecated".
         if name in used - {"hsm1", "sdk3"}:
@@ -121,66 +112,3 @@ def _sizing(use: Use, hsm_type: HsmType, rate: int | None) -> Report:
     hsms = max(MIN_KEY_COPIES, math.ceil(round(hsms, 6)))
     evidence = Evidence.DOCUMENTED if use[:2] in _PUBLISHED and hsms <= 6 else Evidence.INFERRED
     return {"hsms": hsms, "evidence": evidence.value, "source": "performance"}
-
-
-def lines(report: Report) -> Iterator[str]:
-    """Return the report as lines of text."""
-    return map(printable, _lines(report))
-
-
-def _lines(report: Report) -> Iterator[str]:
-    yield VERDICTS[report["verdict"]]
-    if report["verdict"] == "empty":
-        return
-    for section, title in _SECTIONS.items():
-        if report[section] or section == "needs":
-            yield from ("", title)
-        if section == "needs":
-            mode = "FIPS or NON_FIPS mode" if report["mode"] == "any" else f"{report['mode']} mode"
-            yield f"  {report['hsm-type'].replace('any', 'any type of HSM')}, in {mode}"
-        for finding in report[section]:
-            yield from _finding_lines(finding)
-    if report["deprecated"]:
-        yield from ("", "Deprecated at AWS")
-        yield from (
-            f"  {each['row']} (documented: compliance-dep-notif): {each['what']}." for each in report["deprecated"]
-        )
-    if report["operations"]:
-        yield from ("", "Operations", *map(_operation_line, report["operations"]), *_wrap(_size_advice(report), "  "))
-    yield from ("", "`hsmbridge report --table` prints all rows; docs/additions.md has them too.")
-
-
-def _finding_lines(finding: Report) -> Iterator[str]:
-    yield f"  {finding['row']} ({': '.join(filter(None, (finding['evidence'], finding['source'])))})"
-    details = f": {_first_few(finding['details'])}" if finding["details"] else ""
-    yield from _wrap(f"The program {finding['use']}{details}. AWS: {finding['at-aws']}. {finding['remedy']}.")
-    places = finding["places"]
-    yield from (f"    at {place}" for place in places[:_MAX_SHOWN])
-    if len(places) > _MAX_SHOWN:
-        yield f"    and at {len(places) - _MAX_SHOWN} more places"
-
-
-def _first_few(words: Sequence[str]) -> str:
-    return ", ".join(words[:_MAX_SHOWN]) + (", …" if words[_MAX_SHOWN:] else "")
-
-
-def _wrap(text: str, indent: str = "    ") -> list[str]:
-    return textwrap.wrap(text, 100, initial_indent=indent, subsequent_indent=indent, break_on_hyphens=False)
-
-
-def _operation_line(each: Report) -> str:
-    sized = f"{each['hsms']} HSMs ({each['evidence']}: {each['source']})" if "hsms" in each else ""
-    return f"  {each['count']:>11,}  {each['operation']:10}{each['key']:18}{sized}".rstrip()
-
-
-def _size_advice(report: Report) -> str:
-    rate, hsms = report["rate"], report["hsms"]
-    if rate is None:
-        return "Name production's requests a second (--rate or HSMBRIDGE_RATE) to learn how many HSMs they take."
-    if hsms is None:
-        return "AWS publishes the speed of none of these operations: measure it with a cluster."
-    more = f" A cluster has at most {MAX_HSMS}." if hsms > MAX_HSMS else " Add one, to survive the loss of an HSM."
-    return (
-        f"{rate:,} requests a second take {hsms} HSMs, if each does the slowest of these once.{more} AWS publishes "
-        "the speed of signatures with RSA 2048 and secp256r1 only; longer keys take more HSMs."
-    )

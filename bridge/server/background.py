@@ -11,10 +11,10 @@ from pathlib import Path
 from typing import BinaryIO
 
 from bridge.engine import HsmError, ReturnCode
+from bridge.server.daemon_log import open_for_appending, start_log
 from bridge.server.home_lock import LOG
-from bridge.server.logs import open_for_appending, start_log
 from bridge.store.errors import translate_errors
-from bridge.store.mounts import warn_unless_local
+from bridge.store.unsafe_mounts import warn_unless_local
 
 _log = logging.getLogger(__name__)
 

@@ -7,16 +7,16 @@ from pathlib import Path
 from typing import Any
 
 from bridge import __version__
-from bridge.contract.operations import OPERATIONS, Operation
-from bridge.contract.records import InvalidValue
-from bridge.contract.wire import VERSION
+from bridge.contract.operation_table import OPERATIONS, Operation
+from bridge.contract.protocol_frames import VERSION
+from bridge.contract.value_encoding import InvalidValue
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.forwarding import ForwardingSession
 from bridge.engine.session_state import session_closed
-from bridge.engine.strictness import Strictness, strictness_from_env
-from bridge.overriding import override
+from bridge.engine.strict_mode import Strictness, strictness_from_env
 from bridge.server.endpoint import dial, has_client_identity, missing_certificate_error
 from bridge.server.link import HELLO, Link
+from bridge.typing_override import override
 
 TIMEOUT = 60.0
 """Seconds for one request and its response; generating an RSA key of 4096 bits takes several."""

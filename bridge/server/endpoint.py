@@ -16,15 +16,15 @@ from cryptography.x509.oid import ExtensionOID, NameOID
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.locate.rules import RULES
-from bridge.overriding import override
 from bridge.pem import blocks, certificates
 from bridge.server.listeners import Address, parse_address
 from bridge.server.peer_identity import uid_of
 from bridge.store import default_home
 from bridge.store.certificate_files import CA
-from bridge.store.files import require_private
-from bridge.store.home import CERTIFICATES
+from bridge.store.home_layout import CERTIFICATES
+from bridge.store.private_files import require_private
 from bridge.text import base64_bytes, file_bytes, path_setting, setting
+from bridge.typing_override import override
 
 UNIX = "unix:"
 CA_DATA = "HSMBRIDGE_TLS_CA_DATA"

@@ -14,9 +14,9 @@ from pathlib import Path
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.server.listeners import SOCKET
-from bridge.store.files import open_shared, replace_file
-from bridge.store.home import options_for_hsm
-from bridge.store.sqlite import DATABASE
+from bridge.store.home_layout import options_for_hsm
+from bridge.store.private_files import open_shared, replace_file
+from bridge.store.sqlite_connections import DATABASE
 
 LOCK, RECORD, LOG = "serve.lock", "serve.json", "serve.log"  # the lock file holds the process id
 _START_SECONDS, _STOP_SECONDS, _POLL_SECONDS = 30.0, 20.0, 0.02

@@ -9,7 +9,7 @@ import time
 
 import msgpack
 
-from bridge.contract.wire import (
+from bridge.contract.protocol_frames import (
     LENGTH_BYTES,
     MAX_FRAME,
     MAX_FRAME_BEFORE_LOGIN,

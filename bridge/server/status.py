@@ -15,7 +15,7 @@ from typing import Any
 
 import msgpack
 
-from bridge.contract.wire import VERSION, MalformedFrame, encode_frame
+from bridge.contract.protocol_frames import VERSION, MalformedFrame, encode_frame
 from bridge.engine.errors import HsmError
 from bridge.server.home_lock import RECORD, is_served
 from bridge.server.link import HELLO, exchange

@@ -16,9 +16,9 @@ from typing import Protocol
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.jvm import find_jdk, jar_path
-from bridge.overriding import override
 from bridge.speed.measured_hsm import COMMAND, MeasuredHsm
 from bridge.speed.operations import OPERATIONS, TRANSPORTS, Case, Operation
+from bridge.typing_override import override
 
 SPEED_JAR = Path(__file__).with_name("speed.jar")
 _PROGRAM = "io.hsmbridge.speed.Speed"

@@ -7,13 +7,13 @@ from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, closing
 from typing import Any, NamedTuple
 
-from bridge.overriding import override
 from bridge.speed.comparison import running_contenders
 from bridge.speed.contenders import Contender, start_in_process
 from bridge.speed.measured_hsm import measured_hsm
 from bridge.speed.measurement import Effort, Progress, Result, measure, ratio, spread
 from bridge.speed.operations import MIB, TRANSPORTS, Case
 from bridge.speed.program_benchmarks import time_jarsigner, time_opening
+from bridge.typing_override import override
 
 _THREADS = 8
 _MANY, _FEW = 16_000, 100

@@ -1,11 +1,17 @@
 """One HSM on disk: a home folder with sealed keys and users in SQLite."""
 
-from bridge.store.audit_reading import read_audit, verify_audit
-from bridge.store.contents import Contents, contents
-from bridge.store.creating import create_home, create_unactivated_home
-from bridge.store.home import Passphrase, default_home, passphrase_from_environment, require_home, require_no_home
+from bridge.store.audit_log_reader import read_audit, verify_audit
+from bridge.store.home_creation import create_home, create_unactivated_home
+from bridge.store.home_layout import (
+    Passphrase,
+    default_home,
+    passphrase_from_environment,
+    require_home,
+    require_no_home,
+)
+from bridge.store.home_opening import open_home
+from bridge.store.home_summary import Contents, contents
 from bridge.store.logged_in_users import HomePresence
-from bridge.store.opening import open_home
 
 __all__ = [
     "Contents",

@@ -13,7 +13,7 @@ import time
 from contextlib import closing
 from pathlib import Path
 
-from bridge.store.files import is_alone, open_shared
+from bridge.store.private_files import is_alone, open_shared
 
 _BYTES = 8
 REMOVAL_CHECK_SECONDS = 0.02

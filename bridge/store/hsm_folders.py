@@ -7,12 +7,12 @@ import shutil
 from collections.abc import Iterable, Sequence
 from pathlib import Path
 
-from bridge.engine.membership import Membership
-from bridge.engine.storage import Encoded, Masker
-from bridge.store.creating import write_copy
+from bridge.engine.cluster_membership import Membership
+from bridge.engine.storage_interface import Encoded, Masker
 from bridge.store.errors import translate_errors
-from bridge.store.files import draft_folder, sync
-from bridge.store.sqlite import DATABASE
+from bridge.store.home_creation import write_copy
+from bridge.store.private_files import draft_folder, sync
+from bridge.store.sqlite_connections import DATABASE
 
 HSMS = "hsms"
 

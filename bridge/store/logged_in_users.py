@@ -15,10 +15,10 @@ from pathlib import Path
 from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.engine.session_state import Presence
 from bridge.engine.users import Actor, Role
-from bridge.overriding import override
 from bridge.store.errors import translate_errors
-from bridge.store.files import is_alone, open_shared
-from bridge.store.sqlite import DATABASE, is_read_only
+from bridge.store.private_files import is_alone, open_shared
+from bridge.store.sqlite_connections import DATABASE, is_read_only
+from bridge.typing_override import override
 
 LOGINS = "logins"  # the folder of the lock files
 

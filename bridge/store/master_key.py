@@ -7,8 +7,8 @@ from pathlib import Path
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.store.errors import tampering_error
-from bridge.store.files import require_private, write_new
 from bridge.store.passphrase import KEY_BYTES, from_base64, seal_key, to_base64, unseal_key
+from bridge.store.private_files import require_private, write_new
 from bridge.text import json_value
 
 _FORMAT = "hsmbridge master key 1"

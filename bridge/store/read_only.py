@@ -9,16 +9,16 @@ from contextlib import AbstractContextManager, suppress
 from pathlib import Path
 from typing import TypeVar
 
-from bridge.engine.audit import Event
+from bridge.engine.audit_records import Event
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.storage import Changes, Encoded, Storage, Transaction
-from bridge.overriding import override
-from bridge.store.database import Database
+from bridge.engine.storage_interface import Changes, Encoded, Storage, Transaction
 from bridge.store.errors import translate_errors
-from bridge.store.records import Records
+from bridge.store.record_encryption import Sealer
+from bridge.store.record_verification import Records
 from bridge.store.schema import VERSION, migrate, version_of
-from bridge.store.seal import Sealer
-from bridge.store.sqlite import DATABASE, close_on_error, connect, log_of
+from bridge.store.sqlite_connections import DATABASE, close_on_error, connect, log_of
+from bridge.store.transactions import Database
+from bridge.typing_override import override
 
 _Stamp = tuple[tuple[int, int, int], ...]  # the inode, size and modification time of each file
 _Result = TypeVar("_Result")

@@ -11,8 +11,8 @@ from pathlib import Path
 from sqlite3 import Connection
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.store.codec import SETTINGS_NAME, object_name, token_name, user_name
 from bridge.store.errors import tampering_error
+from bridge.store.record_format import SETTINGS_NAME, object_name, token_name, user_name
 
 VERSION = 6  # the tables of 5, with records of clusters that older versions would ignore
 _ONE_TABLE = 5  # older schemas have a table for each kind of record

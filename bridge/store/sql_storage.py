@@ -1,4 +1,4 @@
-"""The engine's :class:`bridge.engine.storage.Storage` in SQLite, with sealed records."""
+"""The engine's :class:`bridge.engine.storage_interface.Storage` in SQLite, with sealed records."""
 
 from __future__ import annotations
 
@@ -9,21 +9,21 @@ from contextlib import contextmanager
 from pathlib import Path
 from sqlite3 import Connection
 
-from bridge.engine.audit import Event
+from bridge.engine.audit_records import Event
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
-from bridge.engine.storage import Changes, Encoded, Record, Storage, Transaction
-from bridge.overriding import override
-from bridge.store.audit import AUDIT_NAME, AuditLog
+from bridge.engine.storage_interface import Changes, Encoded, Record, Storage, Transaction
+from bridge.store.audit_log_writer import AUDIT_NAME, AuditLog
 from bridge.store.change_counter import REMOVAL_CHECK_SECONDS, ChangeCounter
-from bridge.store.codec import SETTINGS_NAME, encode
-from bridge.store.database import Database
 from bridge.store.errors import translate_errors
-from bridge.store.home import GENERATION
-from bridge.store.ledger import read_hsm, reseal, update_hsm
-from bridge.store.records import Records
+from bridge.store.home_layout import GENERATION
+from bridge.store.record_encryption import Sealer
+from bridge.store.record_format import SETTINGS_NAME, encode
+from bridge.store.record_verification import Records
+from bridge.store.rollback_detection import read_hsm, reseal, update_hsm
 from bridge.store.schema import INSERT
-from bridge.store.seal import Sealer
+from bridge.store.transactions import Database
+from bridge.typing_override import override
 
 _HANDLE_BATCH = 1024
 

@@ -20,9 +20,9 @@ from pathlib import Path
 from typing import NamedTuple
 
 from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
-from bridge.engine.strictness import Tally
-from bridge.overriding import override
-from bridge.store.files import open_shared
+from bridge.engine.strict_mode import Tally
+from bridge.store.private_files import open_shared
+from bridge.typing_override import override
 
 FOLDER = "uses"
 

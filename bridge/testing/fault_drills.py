@@ -8,8 +8,8 @@ from contextlib import ExitStack
 from dataclasses import dataclass, field
 from threading import Timer
 
-from bridge.cluster import Cluster, members
-from bridge.cluster.faults import Order, count_operations, order
+from bridge.cluster import Cluster, hsm_lifecycle
+from bridge.cluster.fault_settings import Order, count_operations, order
 from bridge.engine import HsmError, ReturnCode
 
 DRILLS = {
@@ -72,9 +72,9 @@ def drill(cluster: Cluster, name: str, program: Callable[[], object], patience: 
     def end_fault(lost: str) -> None:
         used.append(count_operations(cluster))
         if lost:
-            members.start(cluster, lost)
+            hsm_lifecycle.start(cluster, lost)
         if name == "replace-hsm":
-            members.renew(cluster, lost)
+            hsm_lifecycle.renew(cluster, lost)
         order(cluster, **_COUNT_ONLY)
 
     try:
@@ -85,11 +85,13 @@ def drill(cluster: Cluster, name: str, program: Callable[[], object], patience: 
         used_before = count_operations(cluster)
         # Lose each HSM in turn, because a session key can be on any of them.
         for lost in (
-            [""] if name in _FAULTS else [members.membership_of(each).identifier for each in cluster.refreshed_hsms()]
+            [""]
+            if name in _FAULTS
+            else [hsm_lifecycle.membership_of(each).identifier for each in cluster.refreshed_hsms()]
         ):
             order(cluster, **_FAULTS.get(name, _COUNT_ONLY))
             if lost:
-                members.stop(cluster, lost)
+                hsm_lifecycle.stop(cluster, lost)
             with fault:
                 fault.callback(end_fault, lost)
                 outcome.succeeded += sum(_call(program, outcome, Timer(patience, fault.close)) for _ in range(_CALLS))

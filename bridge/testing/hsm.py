@@ -15,13 +15,13 @@ from pathlib import Path
 from typing import Any, TypedDict, Unpack
 
 from bridge.cluster import Cluster
-from bridge.cluster.faults import Order, order
+from bridge.cluster.fault_settings import Order, order
 from bridge.engine import HsmError, ReturnCode, Role, Session
 from bridge.engine.limits import MIN_KEY_COPIES
-from bridge.engine.strictness import Strictness, strictness_from_env, strictness_of
+from bridge.engine.strict_mode import Strictness, strictness_from_env, strictness_of
 from bridge.production.twin import Plan, create, plan_of
-from bridge.store.files import OWNER_ONLY
-from bridge.store.home import set_strictness
+from bridge.store.home_layout import set_strictness
+from bridge.store.private_files import OWNER_ONLY
 from bridge.testing.fault_drills import FAULT_TIMEOUT, Outcome, drill
 from bridge.testing.run_report import build_report, usage_rows
 
@@ -89,7 +89,7 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
         return session
 
     def fault(self, hsm: str = "", **faults: Unpack[Order]) -> None:
-        """Replace the current faults; no arguments clear them. See :func:`bridge.cluster.faults.order`."""
+        """Replace the current faults; no arguments clear them. See :func:`bridge.cluster.fault_settings.order`."""
         with closing(Cluster(self.home)) as cluster:
             order(cluster, hsm, **faults)
 

@@ -9,9 +9,10 @@ from pathlib import Path
 from typing import Any
 
 from bridge.cluster.interprocess_lock import InterProcessLock
-from bridge.engine.additions import ADDITIONS
-from bridge.production.report import collect, lines, report_of
-from bridge.store.files import replace_file
+from bridge.engine.additions_beyond_aws import ADDITIONS
+from bridge.production.report import collect, report_of
+from bridge.production.report_formats import lines
+from bridge.store.private_files import replace_file
 from bridge.store.use_counts import Use
 from bridge.text import absolute_path, setting
 

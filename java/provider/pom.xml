@@ -27,7 +27,7 @@
       </resource>
       <resource>
         <directory>../../bridge/locate</directory>
-        <includes><include>which_hsm.properties</include></includes>
+        <includes><include>which_hsm_and_config_keys.properties</include></includes>
         <targetPath>io/hsmbridge/locate</targetPath>
       </resource>
     </resources>

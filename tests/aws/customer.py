@@ -25,7 +25,7 @@ from bridge.aws.cloudwatch_metrics import Samples
 from bridge.aws.ec2 import Ec2
 from bridge.aws.identities import FIRST_ACCOUNT
 from bridge.aws.kms import Kms
-from bridge.aws.records import Place, Records
+from bridge.aws.resource_database import Place, Records
 from bridge.aws.server import Options, create_services
 from bridge.aws.server_files import DATABASE, aws_folder
 from bridge.cluster import Cluster

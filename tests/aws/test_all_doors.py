@@ -13,9 +13,9 @@ from server.door import make_certificate
 from aws.customer import ADMIN_PASSWORD, Authority, session_in
 from aws.place import Place, served_cluster
 from aws.visitor import logged_in, text
-from bridge.cluster import Cluster, members
+from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, ReturnCode, Role
-from bridge.engine.door_permissions import Door
+from bridge.engine.connection_permissions import Door
 from bridge.engine.settings import MtlsEnforcement
 from bridge.server.client import connect
 
@@ -131,10 +131,10 @@ def test_client_refuses_a_cluster_of_another_ca(doors, tmp_path):
 def test_each_hsm_listens_while_it_runs(doors):
     place = doors.place
     with closing(Cluster(place.home)) as cluster:
-        added = members.add(cluster)
+        added = hsm_lifecycle.add(cluster)
         until(lambda: f"{added.address}:2223" in place.daemon.facts()["listen"], "the new HSM listens")
         place.connect(added.address).close()
-        members.stop(cluster, added.identifier)
+        hsm_lifecycle.stop(cluster, added.identifier)
         until(lambda: f"{added.address}:2223" not in place.daemon.facts()["listen"], "the stopped HSM does not")
-        members.start(cluster, added.identifier)
-        members.remove(cluster, added.identifier)
+        hsm_lifecycle.start(cluster, added.identifier)
+        hsm_lifecycle.remove(cluster, added.identifier)

@@ -20,17 +20,17 @@ from aws.remote import TEST_KEY, login_variables, sign
 from aws.served import Served
 from bridge.aws.cloudhsm import AT_ONCE, REALISTIC, Homes
 from bridge.aws.cloudhsm.ready_cluster import Users, begin_cluster, finish_cluster
-from bridge.aws.records import Records
+from bridge.aws.resource_database import Records
 from bridge.aws.server_files import DATABASE, aws_folder
-from bridge.cli.aws_variables import FIRST_CLUSTER
+from bridge.cli.aws_login_variables import FIRST_CLUSTER
 from bridge.cli.first_cluster import make_ready
 from bridge.cli.login_file import read_login
-from bridge.cluster import Cluster, members
+from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, Role, Session
-from bridge.engine.strictness import Strictness
+from bridge.engine.strict_mode import Strictness
 from bridge.production.report import collect, report_of
 from bridge.production.twin import plan_of
-from bridge.store.home import home_strictness
+from bridge.store.home_layout import home_strictness
 from bridge.store.use_counts import Use, read_uses
 
 USERS = {"users": [{"username": "payments", "role": "crypto-user"}]}
@@ -178,7 +178,7 @@ def test_shape_is_refused_for_a_cluster_that_ready_did_not_create(home):
 
 
 @pytest.mark.parametrize(
-    ("owner", "name"), [(Homes, "create"), (Homes, "write_identity"), (Session, "create_user"), (members, "add")]
+    ("owner", "name"), [(Homes, "create"), (Homes, "write_identity"), (Session, "create_user"), (hsm_lifecycle, "add")]
 )
 def test_killed_start_is_redone_with_the_next_options(tmp_path, owner, name):
     home, twin = tmp_path / "home", [str(twin_in(tmp_path))]

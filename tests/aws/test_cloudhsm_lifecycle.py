@@ -18,8 +18,8 @@ from aws.customer import NEW, Customer, activate, add_alice, session_in
 from aws.strict import recording
 from bridge.aws.cloudhsm import AT_ONCE, REALISTIC, CloudHsm, Homes
 from bridge.aws.identities import FIRST_ACCOUNT
-from bridge.aws.records import Place, Records
-from bridge.cluster import Cluster, faults, members
+from bridge.aws.resource_database import Place, Records
+from bridge.cluster import Cluster, fault_settings, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, ReturnCode, Role
 from bridge.engine.session_context import SessionRules
 from bridge.engine.settings import HsmType
@@ -166,8 +166,8 @@ def test_backup_files_survive_the_loss_of_the_records(customer):
 def test_hsms_changed_outside_the_api_are_described(customer):
     cluster = customer.active_cluster()
     with closing(Cluster(customer.home(cluster))) as opened:
-        added = members.add(opened)
-        members.stop(opened, added.identifier)
+        added = hsm_lifecycle.add(opened)
+        hsm_lifecycle.stop(opened, added.identifier)
         described = customer.described(cluster)
         assert described["State"] == "DEGRADED"
         assert [hsm["State"] for hsm in described["Hsms"] if hsm["HsmId"] == added.identifier] == ["DEGRADED"]
@@ -176,11 +176,11 @@ def test_hsms_changed_outside_the_api_are_described(customer):
             for state in ("DEGRADED", "ACTIVE")
         )
         assert (degraded, active) == ([described], [])
-        members.start(opened, added.identifier)
+        hsm_lifecycle.start(opened, added.identifier)
         assert customer.described(cluster)["State"] == "ACTIVE"
-        faults.order(opened, added.identifier, unreachable=True)
+        fault_settings.order(opened, added.identifier, unreachable=True)
         assert customer.described(cluster)["State"] == "DEGRADED"
-        members.remove(opened, added.identifier)
+        hsm_lifecycle.remove(opened, added.identifier)
     assert len(customer.described(cluster)["Hsms"]) == 1
 
 
@@ -189,7 +189,7 @@ def test_hsm_that_cannot_be_deleted_yet_causes_no_backups(customer):
     remaining, gone = customer.described(cluster)["Hsms"][0], customer.add_hsm(cluster, "b")
     with closing(Cluster(customer.home(cluster))) as opened:
         furnish(customer.home(cluster))
-        members.stop(opened, remaining["HsmId"])
+        hsm_lifecycle.stop(opened, remaining["HsmId"])
         new_pair(log_in(opened, "alice", SessionRules(min_hsms=1)), TOKEN=True)
         before = len(customer.backups())
         customer.cloudhsm.delete_hsm(ClusterId=cluster, HsmId=gone["HsmId"])
@@ -198,7 +198,7 @@ def test_hsm_that_cannot_be_deleted_yet_causes_no_backups(customer):
             customer.clock.move(10)
         assert "has the only copy of 2 keys" in described[gone["HsmId"]]["StateMessage"]
         assert len(customer.backups()) == before
-        members.start(opened, remaining["HsmId"])
+        hsm_lifecycle.start(opened, remaining["HsmId"])
         customer.clock.move(10)
         assert [hsm["HsmId"] for hsm in customer.described(cluster)["Hsms"]] == [remaining["HsmId"]]
         assert len(customer.backups()) == before + 1

@@ -9,7 +9,7 @@ from aws.customer import NEW
 from aws.kms import OTHERS
 from aws.test_cloudhsm_errors import SHARE, refusal
 from bridge.aws.identities import FIRST_ACCOUNT
-from bridge.aws.records import Place
+from bridge.aws.resource_database import Place
 
 
 def test_clusters_are_listed_in_pages_newest_first(customer):

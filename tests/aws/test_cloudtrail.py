@@ -11,7 +11,7 @@ from bridge.aws import cloudtrail
 from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.errors import AwsError
 from bridge.aws.identities import ADMINISTRATOR
-from bridge.aws.records import Place
+from bridge.aws.resource_database import Place
 
 
 def test_change_is_refused_if_the_disk_is_too_full_to_log_it(tmp_path, monkeypatch):

@@ -13,8 +13,8 @@ from server.daemon import running, until
 from aws.customer import Customer
 from aws.kms import refused
 from bridge.aws.cloudwatch_metrics import Sample, Samples
-from bridge.aws.records import Place
-from bridge.cluster import Cluster, members
+from bridge.aws.resource_database import Place
+from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Role
 from bridge.server.client import connect
 from bridge.server.home_lock import HomeLock
@@ -35,7 +35,7 @@ def account(home: Path) -> Customer:
     """A cluster of two HSMs, one of them switched off, with a key."""
     with closing(Cluster(home)) as cluster:
         new_aes(log_in(cluster, "alice"), TOKEN=True)
-        members.stop(cluster, members.add(cluster).identifier)
+        hsm_lifecycle.stop(cluster, hsm_lifecycle.add(cluster).identifier)
     return watching(home)
 
 

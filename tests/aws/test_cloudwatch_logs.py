@@ -15,18 +15,18 @@ from conftest import log_in
 
 from aws.account import DAY, code_of
 from aws.customer import Customer
-from bridge.cluster import Cluster, members
+from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, Role
 from bridge.engine.audit_text import format_record
 from bridge.store import read_audit
-from bridge.store.sqlite import DATABASE
+from bridge.store.sqlite_connections import DATABASE
 
 
 @pytest.fixture
 def account(home: Path) -> Customer:
     """A cluster of two HSMs, with a few logins."""
     with closing(Cluster(home)) as cluster:
-        members.add(cluster)
+        hsm_lifecycle.add(cluster)
         for name in ("alice", "bob", "alice"):
             log_in(cluster, name).close()
         with closing(cluster.open_session()) as session, pytest.raises(HsmError):
@@ -49,7 +49,7 @@ def test_each_cluster_is_a_group_and_each_hsm_a_stream(account, logs, group):
     assert found["logGroupName"] == group
     assert found["arn"] == f"arn:aws:logs:eu-central-1:111122223333:log-group:{group}:*"
     with closing(Cluster(account.folder)) as cluster:
-        identifiers = {member.membership.identifier for member in members.members(cluster)}
+        identifiers = {member.membership.identifier for member in hsm_lifecycle.members(cluster)}
     streams = logs.describe_log_streams(logGroupName=group)["logStreams"]
     assert {stream["logStreamName"] for stream in streams} == identifiers
     newest = logs.describe_log_streams(logGroupIdentifier=found["logGroupArn"], orderBy="LastEventTime", limit=1)
@@ -66,7 +66,7 @@ def test_each_cluster_is_a_group_and_each_hsm_a_stream(account, logs, group):
 def test_events_are_the_audit_records_in_pages_both_ways(account, logs, group):
     wanted = [format_record(record) for record in read_audit(account.folder)]
     with closing(Cluster(account.folder)) as cluster:
-        stream = members.members(cluster)[0].membership.identifier
+        stream = hsm_lifecycle.members(cluster)[0].membership.identifier
     named = {"logGroupName": group, "logStreamName": stream, "limit": 2}
 
     def pages(token: str, **first: Any) -> list[list[str]]:

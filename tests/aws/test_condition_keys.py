@@ -14,7 +14,7 @@ from bridge.aws.errors import AwsError
 from bridge.aws.http_app import client_of
 from bridge.aws.identities import Identities
 from bridge.aws.policies import require_policy
-from bridge.aws.records import Place, Records
+from bridge.aws.resource_database import Place, Records
 from bridge.aws.service_interface import Call, Caller, Client, Resource
 
 EVERYTHING = {"Effect": "Allow", "Action": "*", "Resource": "*"}

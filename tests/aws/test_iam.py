@@ -9,7 +9,7 @@ from aws.account import ACCOUNT, Account
 from aws.kms import policy, refused
 from bridge.aws.credentials_file import Profiles
 from bridge.aws.identities import ADMINISTRATOR, Identities
-from bridge.aws.records import Place, Records
+from bridge.aws.resource_database import Place, Records
 
 READER = policy({"Action": "iam:Get*"})
 

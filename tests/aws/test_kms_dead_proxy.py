@@ -21,7 +21,7 @@ from aws.proxy import Running
 from bridge.aws.xks.server import record_of
 from bridge.server.home_lock import is_served
 from bridge.store.certificate_files import CA, SERVER, SERVER_KEY
-from bridge.store.home import CERTIFICATES
+from bridge.store.home_layout import CERTIFICATES
 
 UNREACHABLE, UNREADABLE = "XksProxyUriUnreachableException", "XksProxyInvalidResponseException"
 

@@ -31,7 +31,7 @@ def test_a_ciphertext_with_an_empty_context_value_still_decrypts(kms, monkeypatc
     """Commit 062df20 allowed such values."""
     key, empty = new_key(kms), {"purpose": ""}
     with monkeypatch.context() as patch:
-        patch.setattr("bridge.aws.kms.encryption._require_values", lambda _: None)
+        patch.setattr("bridge.aws.kms.encryption_and_data_keys._require_values", lambda _: None)
         old = encrypt(kms, key, EncryptionContext=empty)
     assert kms.decrypt(CiphertextBlob=old, EncryptionContext=empty)["Plaintext"] == b"x"
 

@@ -24,7 +24,7 @@ from bridge.aws.kms.key_records import backing_key, place_of
 from bridge.aws.kms.key_store_connections import KeyStoreConnections
 from bridge.aws.kms.xks_client import Proxy
 from bridge.aws.service_interface import Call, Caller
-from bridge.engine.strictness import Strictness
+from bridge.engine.strict_mode import Strictness
 
 CONTEXT = {"Team": "blue"}
 

@@ -19,7 +19,7 @@ from aws.kms import decrypt, encrypt, metadata, new_key, refused, state
 from aws.strict import recording, refused_if
 from bridge.engine import Attribute
 from bridge.engine.key_material import encode
-from bridge.engine.strictness import Strictness
+from bridge.engine.strict_mode import Strictness
 
 FOREVER = {"ExpirationModel": "KEY_MATERIAL_DOES_NOT_EXPIRE"}
 

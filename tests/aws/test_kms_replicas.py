@@ -12,7 +12,7 @@ from aws.customer import Customer
 from aws.kms import decrypt, encrypt, metadata, new_key, policy, refused, state
 from aws.strict import recording, refused_if
 from aws.test_kms_importing import import_material, import_parameters
-from bridge.engine.strictness import Strictness
+from bridge.engine.strict_mode import Strictness
 
 HERE, THERE = "eu-central-1", "us-west-2"
 

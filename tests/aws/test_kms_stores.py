@@ -14,7 +14,7 @@ from aws.key_store import PASSWORD, KeyStore, set_password
 from aws.kms import connect_store, decrypt, encrypt, metadata, new_key, refused, state
 from bridge.aws.kms.backing_hsms import BackingHsm
 from bridge.aws.kms.ciphertexts import context_aad, decode_ciphertext
-from bridge.cluster import Cluster, members
+from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session
 from bridge.engine.parameters import Gcm
 
@@ -164,17 +164,17 @@ def test_one_hsm_is_enough_to_work_and_not_for_new_keys(store):
     blob = encrypt(client, key)
     names = [hsm["HsmId"] for hsm in store.customer.described(store.cluster)["Hsms"]]
     with closing(Cluster(store.home)) as cluster:
-        members.stop(cluster, names[0])
+        hsm_lifecycle.stop(cluster, names[0])
         assert decrypt(client, blob) == b"x"
         with refused("CloudHsmClusterInvalidConfigurationException", "2 active HSMs"):
             store.new_key()
-        members.stop(cluster, names[1])
+        hsm_lifecycle.stop(cluster, names[1])
         with refused("KMSInvalidStateException", "KMS cannot communicate with your CloudHSM cluster"):
             client.decrypt(CiphertextBlob=blob)
         store.disconnect()
         assert store.connect() == "INSUFFICIENT_CLOUDHSM_HSMS"
         for name in names:
-            members.start(cluster, name)
+            hsm_lifecycle.start(cluster, name)
     store.disconnect()
     assert store.connect() == "CONNECTED"
     assert decrypt(client, blob) == b"x"

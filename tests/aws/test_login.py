@@ -21,7 +21,7 @@ from bridge.aws.server import Options, launcher
 from bridge.aws.server_files import aws_folder
 from bridge.aws.service_models import service_model
 from bridge.aws.service_names import SERVICES
-from bridge.cli.aws_variables import FORMATS, Login
+from bridge.cli.aws_login_variables import FORMATS, Login
 from bridge.jvm import jar_path
 from bridge.server.listeners import Address
 

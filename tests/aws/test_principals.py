@@ -12,7 +12,7 @@ from aws.customer import Customer
 from aws.kms import NOTHING, OWNERS, new_key, policy, refused
 from aws.served import Served
 from aws.strict import recording
-from bridge.engine.strictness import Strictness
+from bridge.engine.strict_mode import Strictness
 from bridge.store.use_counts import read_uses
 from bridge.testing.aws import AwsEndpoint
 

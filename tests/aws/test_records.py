@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from bridge.aws.records import Place, Records
+from bridge.aws.resource_database import Place, Records
 
 PLACE = Place("111122223333", "eu-central-1")
 

@@ -32,7 +32,7 @@ from bridge.aws.credentials_file import Profiles
 from bridge.aws.errors import AwsError
 from bridge.aws.http_app import MAX_BODY_BYTES
 from bridge.aws.identities import ADMINISTRATOR, Identities
-from bridge.aws.records import Records
+from bridge.aws.resource_database import Records
 from bridge.aws.server_files import aws_folder
 from bridge.aws.service_names import SERVICES
 from bridge.engine import HsmError, ReturnCode

@@ -12,7 +12,7 @@ from aws.customer import Customer
 from aws.kms import NOTHING, OTHERS, OWNERS, new_arn, new_key, policy, refused
 from bridge.aws.cloudtrail import TrailFile
 from bridge.aws.errors import AwsError
-from bridge.aws.records import Place
+from bridge.aws.resource_database import Place
 
 ROLE = f"arn:aws:iam::{ACCOUNT}:role/app"
 DENIED = "AccessDenied"

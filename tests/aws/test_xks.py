@@ -13,8 +13,8 @@ from botocore.credentials import Credentials
 from aws.proxy import AAD, ENCRYPT, METADATA, PLAINTEXT, signed, to_decrypt
 from bridge.aws.errors import AwsError
 from bridge.aws.request_signatures import HttpRequest
-from bridge.aws.xks.keys import ExternalKeys, Sealed, encode_aad
-from bridge.aws.xks.proxy import Proxy
+from bridge.aws.xks.operations import ExternalKeys, Sealed, encode_aad
+from bridge.aws.xks.request_handling import Proxy
 from bridge.engine import HsmError, ReturnCode, Session
 from bridge.engine.attributes import Attribute
 from bridge.engine.mechanisms import MechanismType

@@ -15,7 +15,7 @@ from engine.keys import new_aes, new_pair
 from store.tampering import execute
 
 from bridge.engine import HsmError, ReturnCode, Role
-from bridge.engine.audit import Event, Opcode, Record
+from bridge.engine.audit_records import Event, Opcode, Record
 from bridge.engine.audit_text import format_record
 from bridge.engine.users import Actor
 from bridge.store import create_home

@@ -12,9 +12,9 @@ import pytest
 
 from bridge import __version__
 from bridge.cli import cli
+from bridge.cli.command_table import COMMANDS, VERBS
 from bridge.cli.mechanisms.signing import SIGNINGS
 from bridge.cli.mechanisms.wrapping import WRAPPINGS
-from bridge.cli.verbs import COMMANDS, VERBS
 from cli.command import ADMIN, ALICE, answer, run
 
 

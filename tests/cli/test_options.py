@@ -3,8 +3,8 @@
 import click
 import pytest
 
-from bridge.cli.connection import CONNECTION_OPTIONS
-from bridge.cli.verbs import COMMANDS, Verbs
+from bridge.cli.command_table import COMMANDS, Verbs
+from bridge.cli.hsm_selection import CONNECTION_OPTIONS
 
 USER = "username role"
 NEW_KEY = "session share-crypto-users"

@@ -2,7 +2,7 @@
 
 import pytest
 
-from bridge.cli.options import repeat_variadic_options
+from bridge.cli.option_helpers import repeat_variadic_options
 
 NAMES = {"--filter", "--attributes"}
 

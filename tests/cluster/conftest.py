@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from bridge.cluster import Cluster, members
+from bridge.cluster import Cluster, hsm_lifecycle
 
 
 @pytest.fixture
@@ -25,4 +25,4 @@ def other(home: Path) -> Iterator[Cluster]:
 @pytest.fixture
 def second(cluster: Cluster) -> str:
     """Add an HSM, and return its identifier."""
-    return members.add(cluster).identifier
+    return hsm_lifecycle.add(cluster).identifier

@@ -23,15 +23,15 @@ from engine.keys import new_aes, new_pair, refused
 from store.tampering import DIGEST, execute
 
 from bridge.ca.authority import Authority
-from bridge.cluster import Cluster, backup, members
+from bridge.cluster import Cluster, backup_and_restore, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, ReturnCode, Role, Session, SessionRules
-from bridge.engine.membership import HANDLES_PER_HSM
+from bridge.engine.cluster_membership import HANDLES_PER_HSM
 from bridge.engine.objects import Certificate, HsmObject
 from bridge.engine.quorum import Service
-from bridge.store.backup import Backup, seal, unseal
-from bridge.store.codec import decode
-from bridge.store.home import CERTIFICATES
+from bridge.store.backup_file_format import Backup, seal, unseal
+from bridge.store.home_layout import CERTIFICATES
 from bridge.store.master_key import needs_passphrase
+from bridge.store.record_format import decode
 
 PASSPHRASE = "correct horse"
 FILE = Path("monday.backup")
@@ -48,7 +48,7 @@ def no_progress(_what: str, _done: int, _total: int) -> None:
 
 
 def restore_to(taken: Backup, home: Path, passphrase: str | None = None) -> Path:
-    backup.restore(taken, home, passphrase, no_progress)
+    backup_and_restore.restore(taken, home, passphrase, no_progress)
     return home
 
 
@@ -81,7 +81,7 @@ def shared_state(cluster: Cluster) -> list[object]:
 
 @pytest.fixture
 def cluster(cluster: Cluster) -> Cluster:
-    members.add(cluster)
+    hsm_lifecycle.add(cluster)
     return cluster
 
 
@@ -93,7 +93,7 @@ def log_in_without_key_check(clone: Cluster, name: str) -> Session:
 
 def test_a_clone_has_everything_but_session_keys_tokens_and_logs(cluster, tmp_path):
     populate(cluster)
-    data = seal(backup.take(cluster), PASSPHRASE, no_progress)
+    data = seal(backup_and_restore.take(cluster), PASSPHRASE, no_progress)
     with opened(restore_to(unseal(FILE, data, PASSPHRASE), tmp_path / "clone")) as clone:
         assert shared_state(clone) == shared_state(cluster)
         assert len(shared_state(clone)[2]) == 3  # type: ignore[arg-type]
@@ -104,19 +104,19 @@ def test_a_clone_has_everything_but_session_keys_tokens_and_logs(cluster, tmp_pa
 
 def test_new_keys_of_clones_have_handles_of_their_own(cluster, tmp_path):
     new_aes(log_in(cluster, "alice"), TOKEN=True)
-    first = restore_to(backup.take(cluster), tmp_path / "first")
+    first = restore_to(backup_and_restore.take(cluster), tmp_path / "first")
     with opened(first) as clone:
         made = {new_aes(log_in_without_key_check(clone, "alice"), TOKEN=True)}
-        members.add(clone)
-        with opened(restore_to(backup.take(clone), tmp_path / "second")) as second:
+        hsm_lifecycle.add(clone)
+        with opened(restore_to(backup_and_restore.take(clone), tmp_path / "second")) as second:
             made.add(new_aes(log_in_without_key_check(second, "alice"), TOKEN=True))
     assert {handle // HANDLES_PER_HSM for handle in made} == {2, 4}
 
 
 def test_clone_with_one_hsm_creates_no_keys_unless_the_check_is_off(cluster, tmp_path):
     """AWS does the same, and a rehearsal should show it."""
-    members.add(cluster)
-    with opened(restore_to(backup.take(cluster), tmp_path / "clone")) as clone:
+    hsm_lifecycle.add(cluster)
+    with opened(restore_to(backup_and_restore.take(cluster), tmp_path / "clone")) as clone:
         with refused(ReturnCode.FUNCTION_FAILED, "--disable-key-availability-check"):
             new_aes(log_in(clone, "alice"), TOKEN=True)
         assert new_aes(log_in_without_key_check(clone, "alice"), TOKEN=True)
@@ -130,7 +130,7 @@ def test_backup_takes_the_hsm_with_the_most_keys(cluster, tmp_path):
     bob = second.open_session(SessionRules(min_hsms=1, local=True))
     bob.login(Role.CRYPTO_USER, "bob", PASSWORDS["bob"])
     new_aes(bob, TOKEN=True, LABEL="bob's")
-    with opened(restore_to(backup.take(cluster), tmp_path / "clone")) as clone:
+    with opened(restore_to(backup_and_restore.take(cluster), tmp_path / "clone")) as clone:
         assert [key.label for key in clone.first().all()] == ["bob's"]
 
 
@@ -147,7 +147,7 @@ def test_backup_is_a_consistent_snapshot(cluster):
     with ThreadPoolExecutor(2) as pool:
         workers = [pool.submit(work) for _ in range(2)]
         try:
-            backups = [done.wait(0.02) or backup.take(cluster) for _ in range(5)]
+            backups = [done.wait(0.02) or backup_and_restore.take(cluster) for _ in range(5)]
         finally:
             done.set()
     assert [worker.result() for worker in workers] == [None, None]
@@ -158,7 +158,7 @@ def test_backup_is_a_consistent_snapshot(cluster):
 
 
 def test_changed_or_truncated_backup_is_refused(cluster):
-    data = seal(backup.take(cluster), PASSPHRASE, no_progress)
+    data = seal(backup_and_restore.take(cluster), PASSPHRASE, no_progress)
     assert b"alice" not in data
     for at, byte in enumerate(data):
         for changed in (data[:at], data[:at] + bytes([byte ^ 1 << at % 8]) + data[at + 1 :]):
@@ -173,19 +173,19 @@ def test_changed_or_truncated_backup_is_refused(cluster):
 
 
 def test_wrong_passphrase_is_refused(cluster):
-    data = seal(backup.take(cluster), PASSPHRASE, no_progress)
+    data = seal(backup_and_restore.take(cluster), PASSPHRASE, no_progress)
     with refused(ReturnCode.PIN_INCORRECT, "monday.backup"):
         unseal(FILE, data, "wrong")
     assert unseal(FILE, data, f"{PASSPHRASE}\n").created
 
 
 def test_backup_of_a_newer_version_is_refused(cluster, monkeypatch):
-    taken = backup.take(cluster)
+    taken = backup_and_restore.take(cluster)
     with monkeypatch.context() as patch:
-        patch.setattr("bridge.store.backup._FORMAT", b"hsmbridge backup 2")
+        patch.setattr("bridge.store.backup_file_format._FORMAT", b"hsmbridge backup 2")
         newer = seal(taken, PASSPHRASE, no_progress)
     with monkeypatch.context() as patch:
-        patch.setattr("bridge.store.backup._FILE", b"something new ")
+        patch.setattr("bridge.store.backup_file_format._FILE", b"something new ")
         with_more = seal(replace(taken, files={"x": b""}), PASSPHRASE, no_progress)
     for data in (newer, with_more):
         with refused(ReturnCode.ENCRYPTED_DATA_INVALID, "newer hsmbridge"):
@@ -194,7 +194,7 @@ def test_backup_of_a_newer_version_is_refused(cluster, monkeypatch):
 
 def test_backup_with_other_files_than_certificates_is_refused(cluster):
     for name in ("../outside", "/outside", "certs/../../outside", "command"):
-        data = seal(replace(backup.take(cluster), files={name: b""}), PASSPHRASE, no_progress)
+        data = seal(replace(backup_and_restore.take(cluster), files={name: b""}), PASSPHRASE, no_progress)
         with refused(ReturnCode.ENCRYPTED_DATA_INVALID):
             unseal(FILE, data, PASSPHRASE)
 
@@ -203,7 +203,7 @@ def test_a_certificate_that_is_being_written_is_left_out(cluster):
     (cluster.home / CERTIFICATES).mkdir()
     for name in ("ca.crt", ".hsmbridge-01234567"):
         (cluster.home / CERTIFICATES / name).touch()
-    assert list(backup.take(cluster).files) == ["certs/", "certs/ca.crt"]
+    assert list(backup_and_restore.take(cluster).files) == ["certs/", "certs/ca.crt"]
 
 
 def test_damaged_key_fails_the_backup(home):
@@ -211,11 +211,11 @@ def test_damaged_key_fails_the_backup(home):
         new_aes(log_in(cluster, "alice"), TOKEN=True)
     execute(home, "UPDATE records SET readable = readable || ' ' WHERE CAST(name AS TEXT) LIKE 'key%'")
     with opened(home) as cluster, refused(ReturnCode.DEVICE_ERROR, "integrity check"):
-        backup.take(cluster)
+        backup_and_restore.take(cluster)
 
 
 def test_clone_has_its_own_passphrase(cluster, tmp_path):
-    home = restore_to(backup.take(cluster), tmp_path / "clone", PASSPHRASE)
+    home = restore_to(backup_and_restore.take(cluster), tmp_path / "clone", PASSPHRASE)
     assert needs_passphrase(home / "master.key")
     with opened(home, PASSPHRASE) as clone:
         assert log_in(clone, "alice").find({}) == []
@@ -224,7 +224,7 @@ def test_clone_has_its_own_passphrase(cluster, tmp_path):
 @pytest.mark.parametrize("last", [False, True])
 def test_killed_restore_leaves_no_home_and_the_next_one_cleans_up(cluster, tmp_path, last):
     populate(cluster)
-    data = seal(backup.take(cluster), PASSPHRASE, no_progress)
+    data = seal(backup_and_restore.take(cluster), PASSPHRASE, no_progress)
     (tmp_path / FILE).write_bytes(data)
     home = tmp_path / "there" / "home"
     code = (

@@ -15,8 +15,8 @@ from server.test_kills import QUICK
 from short_lived import compile_java_once
 from soak.load import PROGRAMS, Load, assert_only_kept_keys, loading
 
-from bridge.cluster import Cluster, members
-from bridge.engine.membership import Power
+from bridge.cluster import Cluster, hsm_lifecycle
+from bridge.engine.cluster_membership import Power
 
 THREADS, HSMS = 8, 3
 SEED = int(os.environ.get("HSMBRIDGE_SEED", time.time_ns() % 1_000_000))
@@ -42,10 +42,10 @@ class Owner:
         self._random = random.Random(SEED)
         self.counts: Counter[str] = Counter()
         while len(self._all()) < HSMS:
-            members.add(cluster)
+            hsm_lifecycle.add(cluster)
 
     def _all(self) -> dict[str, Power]:
-        return {each.membership.identifier: each.membership.power for each in members.members(self._cluster)}
+        return {each.membership.identifier: each.membership.power for each in hsm_lifecycle.members(self._cluster)}
 
     def change_an_hsm(self) -> None:
         hsms = self._all()
@@ -54,11 +54,11 @@ class Owner:
         choices: list[tuple[Callable[[Cluster, str], object], str]] = []
         if len(on) > 2:
             name = self._random.choice(on)
-            choices += [(members.stop, name), (members.remove, name)]
+            choices += [(hsm_lifecycle.stop, name), (hsm_lifecycle.remove, name)]
         if off:
-            choices.append((members.start, self._random.choice(off)))
+            choices.append((hsm_lifecycle.start, self._random.choice(off)))
         if len(hsms) <= HSMS:
-            choices.append((members.add, ""))
+            choices.append((hsm_lifecycle.add, ""))
         act, name = self._random.choice(choices)
         act(self._cluster, name)
         self.counts[act.__name__] += 1

@@ -8,7 +8,7 @@ from engine.test_users_model import UsersMachine, examples, run
 from hypothesis import strategies as st
 from hypothesis.stateful import initialize, rule
 
-from bridge.cluster import Cluster, backup, members
+from bridge.cluster import Cluster, backup_and_restore, hsm_lifecycle
 
 HSMS = 3
 draw = st.integers(0, HSMS - 1)
@@ -24,8 +24,8 @@ class ClusterMachine(UsersMachine):
 
     def add_hsms(self) -> None:
         self.owner = self.open(self.folder / "home")
-        while len(members.members(self.owner)) < HSMS:
-            members.add(self.owner)
+        while len(hsm_lifecycle.members(self.owner)) < HSMS:
+            hsm_lifecycle.add(self.owner)
         self.stopped: dict[str, object] = {}
 
     def teardown(self) -> None:
@@ -43,10 +43,10 @@ class ClusterMachine(UsersMachine):
     @rule(draw=draw)
     def stop(self, draw: int) -> None:
         if len(self.stopped) < HSMS - 1:
-            running = [each.membership.identifier for each in members.members(self.owner)]
+            running = [each.membership.identifier for each in hsm_lifecycle.members(self.owner)]
             running = [name for name in running if name not in self.stopped]
             name = running[draw % len(running)]
-            members.stop(self.owner, name)
+            hsm_lifecycle.stop(self.owner, name)
             self.stopped[name] = self.unsynchronised_state()
 
     @rule()
@@ -55,16 +55,16 @@ class ClusterMachine(UsersMachine):
         if self.stopped:
             name, state = self.stopped.popitem()
             if state == self.unsynchronised_state():
-                members.start(self.owner, name)
+                hsm_lifecycle.start(self.owner, name)
             else:
-                members.remove(self.owner, name)
-                members.add(self.owner)
+                hsm_lifecycle.remove(self.owner, name)
+                hsm_lifecycle.add(self.owner)
 
     @rule()
     def lose_the_region(self) -> None:
         """Continue with a clone from a backup, where no user is logged in."""
         home, clone = self.folder / "home", self.folder / "clone"
-        backup.restore(backup.take(self.owner), clone, None, lambda *_: None)
+        backup_and_restore.restore(backup_and_restore.take(self.owner), clone, None, lambda *_: None)
         for cluster in (*self.hsms, self.owner):
             cluster.close()
         shutil.rmtree(home)

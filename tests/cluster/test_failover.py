@@ -8,7 +8,7 @@ from conftest import PASSWORDS, log_in
 from engine.keys import new_aes, refused
 from store.tampering import guess_password
 
-from bridge.cluster import faults, members
+from bridge.cluster import fault_settings, hsm_lifecycle
 from bridge.cluster.session import ClusterSession
 from bridge.engine import ReturnCode, Role, Session, users
 from bridge.engine.session_state import SessionState
@@ -16,11 +16,11 @@ from bridge.engine.session_state import SessionState
 
 def test_session_works_again_when_the_only_hsm_comes_back(cluster, other):
     session = cluster.open_session()
-    members.stop(other, "0")
+    hsm_lifecycle.stop(other, "0")
     for _ in range(2):
         with refused(ReturnCode.DEVICE_REMOVED):
             session.hsm_info()
-    members.start(other, "0")
+    hsm_lifecycle.start(other, "0")
     assert session.hsm_info()
 
 
@@ -28,8 +28,8 @@ def test_session_works_again_when_the_only_hsm_comes_back(cluster, other):
 def test_fast_path_fails_over_to_an_hsm_that_was_added_later(cluster, other, use):
     alice = log_in(cluster, "alice")
     use(alice, key := new_aes(alice, TOKEN=True))
-    members.add(other)
-    members.stop(other, "0")
+    hsm_lifecycle.add(other)
+    hsm_lifecycle.stop(other, "0")
     assert use(alice, key)
 
 
@@ -44,9 +44,9 @@ def test_thread_with_an_older_list_of_hsms_disturbs_no_other(cluster, monkeypatc
 
 def test_close_ends_the_login_while_no_hsm_is_reachable(cluster, other):
     alice = log_in(cluster, "alice")
-    members.stop(other, "0")
+    hsm_lifecycle.stop(other, "0")
     alice.close()
-    members.start(other, "0")
+    hsm_lifecycle.start(other, "0")
     log_in(other, "admin").change_password(Role.CRYPTO_USER, "alice", b"new-password")
 
 
@@ -59,11 +59,11 @@ def test_password_is_hashed_once_per_call_for_all_hsms(cluster, monkeypatch):
         assert argon2.call_count == 2  # with and without a line break
         admin.change_password(Role.CRYPTO_USER, "alice", b"new-password")
         assert argon2.call_count == 3
-        members.add(cluster)
+        hsm_lifecycle.add(cluster)
 
 
 def test_challenge_is_used_up_even_if_an_hsm_fails_before_checking_it(cluster, second):
-    faults.order(cluster, second, fail="login")
+    fault_settings.order(cluster, second, fail="login")
     session = cluster.open_session(state=(state := SessionState(cluster.presence)))
     session.mfa_token()
     session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
@@ -73,20 +73,20 @@ def test_challenge_is_used_up_even_if_an_hsm_fails_before_checking_it(cluster, s
 def test_session_does_not_use_an_hsm_that_has_stopped(home, pristine_home, cluster, other):
     """Another home has the same passwords, so the login checks them before it tries."""
     shutil.copytree(pristine_home, home / "clusters/blue")
-    members.add(cluster)
+    hsm_lifecycle.add(cluster)
     admin, alice = log_in(cluster, "admin"), cluster.open_session()
     assert (admin.settings, len(alice.hsms())) == (other.settings, 2)
-    members.stop(other, "0")
+    hsm_lifecycle.stop(other, "0")
     assert admin.settings == other.settings
-    members.start(other, "0")
+    hsm_lifecycle.start(other, "0")
     alice.hsm_info()
-    members.stop(other, "0")
+    hsm_lifecycle.stop(other, "0")
     alice.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
-    members.start(other, "0")
+    hsm_lifecycle.start(other, "0")
     admin.hsm_info()
-    members.stop(other, "1")
+    hsm_lifecycle.stop(other, "1")
     admin.create_user(Role.CRYPTO_USER, "carol", b"carols-password\n")
-    members.start(other, "1")
+    hsm_lifecycle.start(other, "1")
     assert admin.partial_users() == ["crypto-user carol"]
     admin.create_user(Role.CRYPTO_USER, "carol", b"carols-password\n")
     assert admin.partial_users() == []
@@ -98,7 +98,7 @@ def test_login_survives_a_stop_of_the_first_hsm_during_the_checks(cluster, other
     def admit_and_stop(session: Session, *arguments: object) -> object:
         user = admit(session, *arguments)
         if session._hsm.membership.identifier == second:
-            members.stop(other, "0")
+            hsm_lifecycle.stop(other, "0")
         return user
 
     monkeypatch.setattr(Session, "admit", admit_and_stop)
@@ -107,6 +107,6 @@ def test_login_survives_a_stop_of_the_first_hsm_during_the_checks(cluster, other
 
 def test_login_without_a_reachable_hsm_does_not_blame_the_password(home, pristine_home, cluster):
     shutil.copytree(pristine_home, home / "clusters/blue")
-    members.stop(cluster, "0")
+    hsm_lifecycle.stop(cluster, "0")
     with refused(ReturnCode.DEVICE_REMOVED):
         log_in(cluster, "alice")

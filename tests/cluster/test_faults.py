@@ -10,8 +10,8 @@ from conftest import PASSWORDS
 from engine.keys import code_of, new_aes, new_pair, refused
 from store.tampering import new_home
 
-from bridge.cluster import Cluster, members
-from bridge.cluster.faults import KINDS, Order, current_faults, order
+from bridge.cluster import Cluster, hsm_lifecycle
+from bridge.cluster.fault_settings import KINDS, Order, current_faults, order
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role, Session, SessionRules
 from bridge.engine.parameters import Gcm
 from bridge.engine.settings import HsmType
@@ -171,7 +171,7 @@ def test_real_limit_is_that_of_the_hsm_type(tmp_path):
 
 
 def test_faulty_hsm_fails_over_to_another(cluster, program):
-    second = members.add(cluster)
+    second = hsm_lifecycle.add(cluster)
     for faults in (Order(busy=True), Order(unreachable=True), Order(fail="sign")):
         order(cluster, second.identifier, **faults)
         assert list(current_faults(cluster)) == [second.identifier]
@@ -187,7 +187,7 @@ def test_faulty_hsm_fails_over_to_another(cluster, program):
 
 
 def test_full_hsm_gets_the_missed_keys_later(cluster, start):
-    second = members.add(cluster)
+    second = hsm_lifecycle.add(cluster)
     program = start()
     order(cluster, second.address, full=True)
     handles = [program.generate(), program.generate()]

@@ -12,12 +12,12 @@ import pytest
 from conftest import PASSWORDS, log_in
 from engine.keys import new_aes, new_pair, refused
 
-from bridge.cluster import Cluster, faults, hsm_group, members
+from bridge.cluster import Cluster, fault_settings, hsm_group, hsm_lifecycle
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.cluster.key_sync import apply_changes, synchronise
 from bridge.engine import Attribute, Hsm, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
 from bridge.engine.objects import Certificate
-from bridge.engine.storage import Record
+from bridge.engine.storage_interface import Record
 
 
 class Killed(BaseException):
@@ -68,7 +68,7 @@ def half(two: Programs, request: pytest.FixtureRequest) -> int:
     """Two or three HSMs; returns the number of copies that the writer makes before it is killed."""
     hsms, copies = request.param
     if hsms == 3:
-        members.add(two.cluster)
+        hsm_lifecycle.add(two.cluster)
     return int(copies)
 
 
@@ -144,11 +144,11 @@ def test_half_copied_certificates_are_finished(two, half):
 def test_returning_hsm_does_not_undo_the_change_of_a_certificate(two, away):
     other = "1" if away == "0" else "0"
     handle = two.writer.put_certificate(Certificate(0, b"value", b"subject"))
-    members.stop(two.cluster, away)
+    hsm_lifecycle.stop(two.cluster, away)
     two.writer.put_certificate(Certificate(handle, b"value", b"subject", label="new"))
-    members.stop(two.cluster, other)
-    members.start(two.cluster, away)
-    members.start(two.cluster, other)
+    hsm_lifecycle.stop(two.cluster, other)
+    hsm_lifecycle.start(two.cluster, away)
+    hsm_lifecycle.start(two.cluster, other)
     assert "new" in [hsm.certificates()[handle].label for hsm in two.cluster.reachable_hsms()]
 
 
@@ -191,9 +191,9 @@ def test_no_lock_is_taken_while_all_copies_are_there(two):
 @pytest.mark.parametrize(
     "hinder",
     [
-        lambda cluster: faults.order(cluster, "1", full=True),
-        lambda cluster: faults.order(cluster, "1", unreachable=True),
-        lambda cluster: members.stop(cluster, "1"),
+        lambda cluster: fault_settings.order(cluster, "1", full=True),
+        lambda cluster: fault_settings.order(cluster, "1", unreachable=True),
+        lambda cluster: hsm_lifecycle.stop(cluster, "1"),
     ],
     ids=["full", "unreachable", "stopped"],
 )
@@ -212,9 +212,9 @@ def test_key_that_no_other_hsm_accepts_is_refused_without_retrying(two, hinder):
 
 def test_a_key_counts_once_a_second_hsm_has_its_owner(two):
     admin, user = log_in(two.cluster, "admin"), (Role.CRYPTO_USER, "carol", b"carols-password")
-    members.stop(two.cluster, "1")
+    hsm_lifecycle.stop(two.cluster, "1")
     admin.create_user(*user)
-    members.start(two.cluster, "1")
+    hsm_lifecycle.start(two.cluster, "1")
     unchecked, carol = two.cluster.open_session(SessionRules(min_hsms=1)), two.listing.open_session()
     unchecked.login(*user)
     carol.login(*user)

@@ -7,7 +7,7 @@ from conftest import log_in
 from engine.keys import refused
 from store.tampering import guess_password
 
-from bridge.cluster import interprocess_lock, members
+from bridge.cluster import hsm_lifecycle, interprocess_lock
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import ReturnCode
 
@@ -25,7 +25,7 @@ def finishes_while_locked(work: Callable[[], object], lock: InterProcessLock, se
 
 def test_wrong_password_is_counted_without_the_clusters_lock(cluster, second):
     """Counting holds the HSM's lock, and the cluster's must never be taken after it."""
-    members.stop(cluster, second)
+    hsm_lifecycle.stop(cluster, second)
     session = cluster.open_session()
     assert finishes_while_locked(lambda: guess_password(cluster), cluster.lock, 5)
     assert [user.failures for user in session.users() if user.name == "alice"] == [1]

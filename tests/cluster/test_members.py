@@ -14,33 +14,35 @@ from engine.approvers import approval, approvers
 from engine.keys import new_aes, refused
 from store.tampering import guess_password
 
-from bridge.cluster import Cluster, faults, members
+from bridge.cluster import Cluster, fault_settings, hsm_lifecycle
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
 from bridge.engine.quorum import Service
 from bridge.engine.session_state import SessionState
 from bridge.store import HomePresence
-from bridge.store.database import _DATABASES
 from bridge.store.hsm_folders import hsm_folders
 from bridge.store.sql_storage import SqlStorage
+from bridge.store.transactions import _DATABASES
 
 CAROL = Role.CRYPTO_USER, "carol", b"carols-password"
 Switch = Callable[[Cluster, str], object]
 
 
 def add(cluster: Cluster) -> str:
-    return members.add(cluster).identifier
+    return hsm_lifecycle.add(cluster).identifier
 
 
 def create_carol_on_the_first_hsm(cluster: Cluster, second: str, admin: Session) -> None:
-    members.stop(cluster, second)
+    hsm_lifecycle.stop(cluster, second)
     admin.create_user(*CAROL)
-    members.start(cluster, second)
+    hsm_lifecycle.start(cluster, second)
 
 
 def test_failed_add_changes_nothing(cluster, monkeypatch):
     alice = log_in(cluster, "alice")
-    monkeypatch.setattr(members, "add_hsm", Mock(side_effect=HsmError(ReturnCode.DEVICE_MEMORY, "The disk is full.")))
+    monkeypatch.setattr(
+        hsm_lifecycle, "add_hsm", Mock(side_effect=HsmError(ReturnCode.DEVICE_MEMORY, "The disk is full."))
+    )
     with refused(ReturnCode.DEVICE_MEMORY):
         add(cluster)
     key = new_aes(alice, TOKEN=True)
@@ -53,7 +55,7 @@ def test_new_hsm_is_deleted_if_the_cluster_cannot_record_it(cluster, monkeypatch
         add(cluster)
     monkeypatch.undo()
     assert len(hsm_folders(cluster.home)) == 1
-    assert len(members.members(cluster)) == 1
+    assert len(hsm_lifecycle.members(cluster)) == 1
 
 
 @pytest.mark.parametrize("user", ["alice", "admin"])
@@ -103,28 +105,28 @@ def test_hsm_added_while_the_cluster_is_being_opened_is_found(home, other, monke
 
 
 def test_numbers_of_removed_hsms_are_not_reused(cluster):
-    assert [members.remove(cluster, add(cluster)).number for _ in range(2)] == [1, 2]
+    assert [hsm_lifecycle.remove(cluster, add(cluster)).number for _ in range(2)] == [1, 2]
 
 
 def test_managing_processes_see_each_others_changes(cluster, other):
-    added = [members.add(each) for each in (cluster, other, cluster)]
+    added = [hsm_lifecycle.add(each) for each in (cluster, other, cluster)]
     assert [hsm.number for hsm in added] == [1, 2, 3]
-    members.stop(other, added[0].identifier)
-    members.remove(cluster, added[1].identifier)
-    members.start(other, added[0].identifier)
-    assert [hsm.membership.number for hsm in members.members(other)] == [0, 1, 3]
+    hsm_lifecycle.stop(other, added[0].identifier)
+    hsm_lifecycle.remove(cluster, added[1].identifier)
+    hsm_lifecycle.start(other, added[0].identifier)
+    assert [hsm.membership.number for hsm in hsm_lifecycle.members(other)] == [0, 1, 3]
 
 
 def test_old_password_on_one_hsm_gives_no_access_to_another(cluster):
     one, two = "0", add(cluster)
-    members.stop(cluster, two)
+    hsm_lifecycle.stop(cluster, two)
     log_in(cluster, "admin").change_password(Role.CRYPTO_USER, "alice", b"new-password")
-    members.stop(cluster, one)
-    members.start(cluster, two)
+    hsm_lifecycle.stop(cluster, one)
+    hsm_lifecycle.start(cluster, two)
     old = log_in(cluster, "alice")
-    members.start(cluster, one)
+    hsm_lifecycle.start(cluster, one)
     assert old.find({}) == []
-    members.stop(cluster, two)
+    hsm_lifecycle.stop(cluster, two)
     with refused(ReturnCode.USER_NOT_LOGGED_IN):
         old.find({})
 
@@ -132,7 +134,7 @@ def test_old_password_on_one_hsm_gives_no_access_to_another(cluster):
 def test_failure_of_one_hsm_to_change_a_password_is_logged(cluster, caplog):
     """The old password still works there."""
     two, admin = add(cluster), log_in(cluster, "admin")
-    faults.order(cluster, two, fail="all", code="DEVICE_ERROR")
+    fault_settings.order(cluster, two, fail="all", code="DEVICE_ERROR")
     admin.change_password(Role.CRYPTO_USER, "alice", b"new-password")
     assert "An HSM of the cluster did not do what the others did. The operation change_password failed" in caplog.text
 
@@ -144,17 +146,21 @@ def test_new_session_uses_hsms_that_were_added(cluster, other):
 
 def test_login_uses_hsms_that_were_started(cluster, other):
     two = add(cluster)
-    members.stop(cluster, two)
+    hsm_lifecycle.stop(cluster, two)
     admin = log_in(cluster, "admin")
     admin.delete_user(Role.CRYPTO_USER, "bob")
-    members.start(cluster, two)
+    hsm_lifecycle.start(cluster, two)
     assert log_in(other, "bob").user_name == "bob"
     with refused(ReturnCode.USER_ALREADY_LOGGED_IN, "logged in to another session"):
         admin.delete_user(Role.CRYPTO_USER, "bob")
 
 
 @pytest.mark.parametrize(
-    ("stop", "start"), [(members.stop, members.start), (partial(faults.order, unreachable=True), faults.order)]
+    ("stop", "start"),
+    [
+        (hsm_lifecycle.stop, hsm_lifecycle.start),
+        (partial(fault_settings.order, unreachable=True), fault_settings.order),
+    ],
 )
 def test_returning_hsm_gets_the_current_tokens(cluster, stop, start):
     two, admin = add(cluster), log_in(cluster, "admin")
@@ -189,33 +195,33 @@ def test_approval_is_used_up_on_an_hsm_that_refused_too(cluster):
 def test_last_change_of_a_key_wins(cluster):
     one, two, alice = "0", add(cluster), log_in(cluster, "alice")
     key = new_aes(alice, TOKEN=True)
-    members.stop(cluster, two)
+    hsm_lifecycle.stop(cluster, two)
     alice.set_attributes(key, {Attribute.LABEL: "first"})
-    members.stop(cluster, one)
-    members.start(cluster, two)
+    hsm_lifecycle.stop(cluster, one)
+    hsm_lifecycle.start(cluster, two)
     alice.set_attributes(key, {Attribute.LABEL: "second"})
-    members.start(cluster, one)
+    hsm_lifecycle.start(cluster, one)
     assert {alice.attributes(key)[Attribute.LABEL] for _ in range(4)} == {"second"}
 
 
 def test_hsm_with_the_only_current_copy_of_a_key_cannot_be_removed(cluster):
     two, alice = add(cluster), log_in(cluster, "alice")
     key = new_aes(alice, TOKEN=True)
-    members.stop(cluster, two)
+    hsm_lifecycle.stop(cluster, two)
     alice.set_attributes(key, {Attribute.LABEL: "new"})
     with refused(ReturnCode.ACTION_PROHIBITED, "only copy"):
-        members.remove(cluster, "0")
+        hsm_lifecycle.remove(cluster, "0")
 
 
 def test_a_destroyed_key_does_not_come_back(cluster):
     one, two, away, alice = "0", add(cluster), add(cluster), log_in(cluster, "alice")
     key = new_aes(alice, TOKEN=True)
-    members.stop(cluster, away)
+    hsm_lifecycle.stop(cluster, away)
     alice.destroy(key)
     add(cluster)
-    members.remove(cluster, one)
-    members.remove(cluster, two)
-    members.start(cluster, away)
+    hsm_lifecycle.remove(cluster, one)
+    hsm_lifecycle.remove(cluster, two)
+    hsm_lifecycle.start(cluster, away)
     assert alice.find({}) == []
 
 
@@ -230,19 +236,19 @@ def test_session_fails_over_from_a_removed_hsm(cluster, other, monkeypatch, conn
             database.disconnect()
     # The session has not noticed the removal.
     monkeypatch.setattr(other, "reachable_hsms", lambda: other.running)
-    members.remove(cluster, two)
+    hsm_lifecycle.remove(cluster, two)
     assert [new_aes(alice, TOKEN=True) for _ in range(4)]
 
 
 def test_files_of_an_interrupted_removal_are_deleted_later(cluster, home, monkeypatch, second):
     with monkeypatch.context() as patch:
-        patch.setattr(members, "remove_files", lambda _: 1 / 0)  # as if the process was killed
+        patch.setattr(hsm_lifecycle, "remove_files", lambda _: 1 / 0)  # as if the process was killed
         with pytest.raises(ZeroDivisionError):
-            members.remove(cluster, second)
-    assert len(members.members(cluster)) == 1
+            hsm_lifecycle.remove(cluster, second)
+    assert len(hsm_lifecycle.members(cluster)) == 1
     assert list((home / "hsms").iterdir()) == []
     with refused(ReturnCode.ARGUMENTS_BAD):
-        members.remove(cluster, second)
+        hsm_lifecycle.remove(cluster, second)
 
 
 def test_session_key_on_a_new_hsm_survives_another_workers_call(cluster, other, home):
@@ -272,7 +278,7 @@ def test_key_is_not_created_if_too_few_hsms_accept_it(cluster):
         new_aes(carol, TOKEN=True)
     alice = log_in(cluster, "alice")
     new_aes(alice, TOKEN=True)
-    faults.order(cluster, two, full=True)
+    fault_settings.order(cluster, two, full=True)
     with refused(ReturnCode.FUNCTION_FAILED, "at least 2 HSMs"):
         new_aes(alice, TOKEN=True)
 
@@ -293,9 +299,9 @@ def test_missing_user_is_added_only_with_the_same_password(cluster):
 def test_differences_between_copies_of_a_user_are_reported(cluster):
     two, admin = add(cluster), log_in(cluster, "admin")
     assert admin.unequal_users() == {}
-    members.stop(cluster, two)
+    hsm_lifecycle.stop(cluster, two)
     guess_password(cluster, 5)
-    members.start(cluster, two)
+    hsm_lifecycle.start(cluster, two)
     assert admin.unequal_users() == {"crypto-user alice": ["locked"]}
 
 
@@ -303,7 +309,7 @@ def test_key_in_use_keeps_working_when_one_of_two_hsms_fails(cluster, second):
     """AWS checks availability only when a key is created or looked up."""
     alice = log_in(cluster, "alice")
     key = new_aes(alice, TOKEN=True)
-    members.stop(cluster, second)
+    hsm_lifecycle.stop(cluster, second)
     assert alice.sign(key, MechanismType.AES_CMAC, b"data")
     with refused(ReturnCode.FUNCTION_FAILED, "availability requirements"):
         alice.find({})

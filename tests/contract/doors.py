@@ -14,7 +14,7 @@ from pkcs11.cryptoki import Program
 from server.door import listening
 from server.shell import Refused, Shell, shell
 
-from bridge.cluster import Cluster, members
+from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, ReturnCode, Role, Session
 from bridge.engine.parameters import encode
 from bridge.engine.quorum import Approval, Service
@@ -100,7 +100,7 @@ class Doors:
             program.logout()
 
     def hsms(self) -> list[str]:
-        return [members.membership_of(hsm).identifier for hsm in members.existing_hsms(self.cluster)]
+        return [hsm_lifecycle.membership_of(hsm).identifier for hsm in hsm_lifecycle.existing_hsms(self.cluster)]
 
 
 @contextmanager

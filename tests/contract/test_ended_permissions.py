@@ -13,15 +13,15 @@ from engine.keys import P256, new_aes, new_pair, refused
 from server.shell import SOURCES
 from short_lived import compile_java_once
 
-from bridge.cli.fault import fault, parse_fault_options
-from bridge.cluster import Cluster, faults, members
+from bridge.cli.fault_command import fault, parse_fault_options
+from bridge.cluster import Cluster, fault_settings, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role
 from bridge.engine.limits import MAX_FAILED_LOGINS
 from bridge.engine.parameters import Iv
 from bridge.engine.quorum import KeyQuorum, Service
 from bridge.engine.settings import Mode, MtlsEnforcement
 from bridge.store import create_home
-from bridge.store.audit_reading import AuditReader
+from bridge.store.audit_log_reader import AuditReader
 from contract.doors import C_DOORS, OVER_SOCKET, Doors, open_doors
 
 M, R = MechanismType, ReturnCode
@@ -38,7 +38,7 @@ def doors(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFacto
     create_home(home, admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"], mode=Mode.FIPS)
     with closing(Cluster(home)) as cluster:
         for _ in range(request.param - 1):
-            members.add(cluster)
+            hsm_lifecycle.add(cluster)
     with open_doors(home, compile_java_once(SOURCES, tmp_path_factory)) as doors:
         doors.admin.create_user(*BOB, PASSWORD)
         doors.admin.create_user(Role.CRYPTO_USER, "carol", ANOTHER)
@@ -157,7 +157,7 @@ def manage(action: Callable[[Cluster, str], object], which: slice = slice(None))
 
 
 def order(words: str) -> Step:
-    return lambda use: faults.order(use.doors.cluster, **parse_fault_options(words.format(use=use).split()))
+    return lambda use: fault_settings.order(use.doors.cluster, **parse_fault_options(words.format(use=use).split()))
 
 
 def use_up_the_limit(use: Use) -> None:
@@ -202,9 +202,9 @@ TABLE = {
     "mutual TLS enforced": Row(
         enforce(MtlsEnforcement.CLUSTER), R.DEVICE_REMOVED, enforce(MtlsEnforcement.NONE), doors=OVER_SOCKET
     ),
-    "all HSMs stopped": Row(manage(members.stop), R.DEVICE_REMOVED, manage(members.start)),
+    "all HSMs stopped": Row(manage(hsm_lifecycle.stop), R.DEVICE_REMOVED, manage(hsm_lifecycle.start)),
     "one HSM stopped": Row(
-        manage(members.stop, FIRST), R.DEVICE_REMOVED, manage(members.start, FIRST), in_cluster=False
+        manage(hsm_lifecycle.stop, FIRST), R.DEVICE_REMOVED, manage(hsm_lifecycle.start, FIRST), in_cluster=False
     ),
     **fault_row("--unreachable", R.DEVICE_REMOVED),
     **fault_row("--unreachable --hsm {use.hsms[0]}", R.DEVICE_REMOVED, in_cluster=False),
@@ -221,19 +221,26 @@ TABLE = {
 }
 
 IN_CLUSTERS = {
-    "HSM removed": Row(manage(members.remove, slice(2, 3)), WORKS, lambda use: members.add(use.doors.cluster)),
+    "HSM removed": Row(
+        manage(hsm_lifecycle.remove, slice(2, 3)), WORKS, lambda use: hsm_lifecycle.add(use.doors.cluster)
+    ),
     "other HSMs replace the only running one": Row(
-        steps(manage(members.stop, OTHERS), Use.warm_up, manage(members.start, OTHERS), manage(members.stop, FIRST)),
+        steps(
+            manage(hsm_lifecycle.stop, OTHERS),
+            Use.warm_up,
+            manage(hsm_lifecycle.start, OTHERS),
+            manage(hsm_lifecycle.stop, FIRST),
+        ),
         WORKS,
-        manage(members.start, FIRST),
+        manage(hsm_lifecycle.start, FIRST),
     ),
     "only an HSM with the old password is left": Row(
         steps(
-            *(log_out, manage(members.stop, FIRST), set_password(ANOTHER), manage(members.start, FIRST)),
-            *(log_in(ANOTHER), Use.warm_up, manage(members.stop, OTHERS)),
+            *(log_out, manage(hsm_lifecycle.stop, FIRST), set_password(ANOTHER), manage(hsm_lifecycle.start, FIRST)),
+            *(log_in(ANOTHER), Use.warm_up, manage(hsm_lifecycle.stop, OTHERS)),
         ),
         NO_LOGIN,
-        steps(manage(members.start, OTHERS), Use.warm_up, log_out, set_password(PASSWORD), log_in()),
+        steps(manage(hsm_lifecycle.start, OTHERS), Use.warm_up, log_out, set_password(PASSWORD), log_in()),
     ),
 }
 

@@ -8,7 +8,7 @@ import pytest
 from conftest import PASSWORDS, log_in
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session
-from bridge.engine.audit import CommandType, Event, LogType, Opcode, Record
+from bridge.engine.audit_records import CommandType, Event, LogType, Opcode, Record
 from bridge.engine.users import Actor
 from bridge.store import open_home, read_audit, verify_audit
 from engine.keys import AES_KEY, NO_PAD, code_of, import_secret, in_threads, new_aes, new_pair, refused

@@ -6,7 +6,7 @@ import pytest
 from conftest import PASSWORDS, log_in
 
 from bridge.engine import ReturnCode, Role, Session
-from bridge.engine.audit import Opcode
+from bridge.engine.audit_records import Opcode
 from bridge.engine.quorum import Service
 from bridge.engine.users import Actor
 from bridge.store import read_audit

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 from conftest import PASSWORDS, log_in, set_old_password
 
-from bridge.engine import Hsm, ReturnCode, Role, login, users
+from bridge.engine import Hsm, ReturnCode, Role, login_logout, users
 from bridge.engine.users import PasswordHash
 from engine.approvers import log_in_as
 from engine.keys import import_secret, in_threads, new_aes, new_pair, refused, run_after
@@ -236,7 +236,7 @@ def test_hsm_is_initialized_only_once(hsm):
 
 def test_password_that_changes_during_its_check_is_refused(hsm, admin, monkeypatch):
     session = hsm.open_session()
-    run_after(monkeypatch, login, "authenticate", lambda: admin.change_password(CU, "alice", b"a-new-password"))
+    run_after(monkeypatch, login_logout, "authenticate", lambda: admin.change_password(CU, "alice", b"a-new-password"))
     with refused(ReturnCode.PIN_INCORRECT):
         session.login(CU, "alice", PASSWORDS["alice"])
     assert not session.logged_in

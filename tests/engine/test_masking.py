@@ -7,7 +7,7 @@ import pytest
 from conftest import PASSWORDS, log_in
 
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Role, Session
-from bridge.engine.audit import LogType, Opcode
+from bridge.engine.audit_records import LogType, Opcode
 from bridge.engine.quorum import KeyQuorum, Service
 from bridge.engine.session_context import SessionRules
 from bridge.engine.settings import HsmType, Mode

@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
 from bridge.engine import ReturnCode, Role, SessionRules
-from bridge.engine.door_permissions import Door
+from bridge.engine.connection_permissions import Door
 from bridge.engine.quorum import Service
 from bridge.engine.settings import MtlsEnforcement
 from engine import odd_encodings

@@ -280,7 +280,7 @@ def test_timeout_out_of_range_is_refused(admin, seconds):
 
 def test_tokens_beyond_the_limit_are_refused(admin, session, bob, monkeypatch):
     assert MAX_TOKENS == 1024
-    monkeypatch.setattr("bridge.engine.quorum_management.MAX_TOKENS", 2)
+    monkeypatch.setattr("bridge.engine.quorum.values_and_tokens.MAX_TOKENS", 2)
     admin.generate_token(Service.USER)
     session.generate_token(Service.REGISTRATION)
     session.generate_token(Service.REGISTRATION)  # in place of the last one

@@ -10,7 +10,7 @@ from weakref import ref
 import pytest
 from conftest import log_in
 
-from bridge.engine import Attribute, MechanismType, ReturnCode, Session, crypto
+from bridge.engine import Attribute, MechanismType, ReturnCode, Session, crypto_operations
 from bridge.engine.limits import MAX_DATA_BYTES
 from bridge.engine.parameters import Iv, Pss
 from bridge.store import read_audit
@@ -104,7 +104,7 @@ def test_cached_use_does_not_allow_another_operation(session):
 
 
 def test_more_keys_than_the_cache_holds_still_work(session, monkeypatch):
-    monkeypatch.setattr(crypto, "_MAX_CACHED_USES", 4)
+    monkeypatch.setattr(crypto_operations, "_MAX_CACHED_USES", 4)
     pairs = [new_pair(session) for _ in range(6)]
     for _ in range(2):
         for public, private in pairs:

@@ -14,7 +14,7 @@ from bridge.engine import (
     SessionRules,
     key_management,
     key_search,
-    login,
+    login_logout,
 )
 from bridge.engine.limits import MAX_DATA_BYTES
 from engine.keys import P256, code_of, new_aes, new_pair, refused, run_after
@@ -115,7 +115,7 @@ def test_closed_session_refuses_every_operation(hsm, logged_in):
 
 def test_session_closed_during_its_login_stays_closed(hsm, monkeypatch):
     session = hsm.open_session()
-    run_after(monkeypatch, login, "authenticate", session.close)
+    run_after(monkeypatch, login_logout, "authenticate", session.close)
     with refused(ReturnCode.SESSION_CLOSED):
         session.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
     with refused(ReturnCode.SESSION_CLOSED):

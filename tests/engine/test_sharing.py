@@ -6,7 +6,7 @@ import pytest
 from conftest import log_in
 
 from bridge.engine import Attribute, Hsm, KeyType, MechanismType, ReturnCode, Role, Session
-from bridge.engine.audit import Opcode
+from bridge.engine.audit_records import Opcode
 from bridge.engine.parameters import CounterKdf, Iv, Oaep
 from bridge.engine.quorum import Approval, KeyQuorum, Service
 from bridge.engine.session_state import SessionState

@@ -5,7 +5,7 @@ import threading
 from pathlib import Path
 from types import FrameType
 
-from bridge.server import connection
+from bridge.server import connection_handler
 
 _FILE = Path(os.environ["HSMBRIDGE_HOME"], "calls.txt")
 _called: dict[int, list[str]] = {}
@@ -24,5 +24,5 @@ def _note(frame: FrameType, event: str, function: object) -> None:
 
 
 # Profiling would make each request count as slow, and send it to a worker.
-connection._SLOW_NANOSECONDS = 10**12
+connection_handler._SLOW_NANOSECONDS = 10**12
 threading.setprofile(_note)

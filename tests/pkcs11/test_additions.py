@@ -15,10 +15,10 @@ from facts.fact import HERE
 from server.daemon import changed_settings, running
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
-from bridge.engine.additions import ADDITIONS, DOORS
-from bridge.engine.strictness import Strictness
+from bridge.engine.additions_beyond_aws import ADDITIONS, DOORS
+from bridge.engine.strict_mode import Strictness
 from bridge.pkcs11 import build, vendor_numbers
-from bridge.store.home import set_strictness
+from bridge.store.home_layout import set_strictness
 from bridge.store.use_counts import clear_uses, read_uses
 from pkcs11.conftest import Module, Run
 from pkcs11.cryptoki import Program

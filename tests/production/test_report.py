@@ -18,11 +18,12 @@ from store.tampering import new_home
 
 from bridge.cluster import Cluster
 from bridge.engine import MechanismType
-from bridge.engine.additions import ADDITIONS
+from bridge.engine.additions_beyond_aws import ADDITIONS
 from bridge.engine.settings import HsmType
-from bridge.engine.strictness import Strictness
-from bridge.production.report import Use, collect, lines, report_of
-from bridge.store.home import set_strictness
+from bridge.engine.strict_mode import Strictness
+from bridge.production.report import Use, collect, report_of
+from bridge.production.report_formats import lines
+from bridge.store.home_layout import set_strictness
 from bridge.store.use_counts import Uses, clear_uses, read_uses
 
 ROOT = Path(__file__).parents[2]

@@ -17,23 +17,23 @@ from server.daemon import running
 from server.door import listening
 from store.tampering import new_home
 
-from bridge.cluster import Cluster, Clusters, members
+from bridge.cluster import Cluster, Clusters, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Role, Session, SessionRules
-from bridge.engine.additions import ADDITIONS, DEPRECATED, Effect, Evidence
-from bridge.engine.door_permissions import Door
-from bridge.engine.key_usage import _NOT_IN_FIPS
+from bridge.engine.additions_beyond_aws import ADDITIONS, DEPRECATED, Effect, Evidence
+from bridge.engine.connection_permissions import Door
+from bridge.engine.key_usage_checks import _NOT_IN_FIPS
 from bridge.engine.mechanisms import MECHANISMS
 from bridge.engine.objects import Certificate
 from bridge.engine.parameters import Ecdh
-from bridge.engine.post_quantum import BY_NUMBER
+from bridge.engine.post_quantum_parameter_sets import BY_NUMBER
 from bridge.engine.settings import HsmType
-from bridge.engine.strictness import NO_TALLY, Strictness, use_addition
+from bridge.engine.strict_mode import NO_TALLY, Strictness, use_addition
 from bridge.production.report import collect, report_of
 from bridge.server.client import connect
+from bridge.server.client_sessions import Sessions
 from bridge.server.metrics import Counters
 from bridge.server.peer_identity import identity_of_user
-from bridge.server.sessions import Sessions
-from bridge.store.home import set_strictness
+from bridge.store.home_layout import set_strictness
 
 A, M = Attribute, MechanismType
 OFF, ON, LIMITS = Strictness
@@ -166,7 +166,7 @@ def test_strict_mode_requires_two_copies_of_a_key_unless_the_check_is_off(home, 
     with refused(ReturnCode.FUNCTION_FAILED, "Key does not meet the availability requirements"):
         strict.find({})
     assert log_in(as_aws=ON, min_hsms=1).find({}) == [key]
-    members.add(cluster)
+    hsm_lifecycle.add(cluster)
     assert strict.find({}) == [key]
 
 
@@ -298,7 +298,7 @@ def test_a_row_is_refused_only_if_aws_is_known_to_refuse_it(row):
 
 def test_every_row_is_used_in_the_source_or_documented_as_unchecked():
     files = [*ROOT.glob("bridge/**/*.py"), *ROOT.glob("java/src/main/**/*.java")]
-    source = "".join(file.read_text() for file in files if file != ROOT / "bridge/engine/additions.py")
+    source = "".join(file.read_text() for file in files if file != ROOT / "bridge/engine/additions_beyond_aws.py")
     named = set(re.findall(r'use_addition[(,] ?(?:[\w.]+, )*"([\w-]+)"', source))
     assert {"hsm1", "rate"} <= named | DEPRECATED.keys() <= ADDITIONS.keys()
     left = (ROOT / "docs/additions.md").read_text().partition("check them yourself:")[2].partition(".")[0]

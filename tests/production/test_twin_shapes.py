@@ -6,12 +6,12 @@ from typing import Any
 import pytest
 from cli.command import ADMIN, ALICE, run
 
-from bridge.cluster import Cluster, members
+from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Role
 from bridge.engine.settings import Mode
-from bridge.engine.strictness import Strictness
+from bridge.engine.strict_mode import Strictness
 from bridge.production.twin import create, plan_of
-from bridge.store.home import home_strictness
+from bridge.store.home_layout import home_strictness
 from bridge.store.use_counts import Use, read_uses
 
 LOGIN: Any = {"admin_password": b"admin-password", "user": "alice", "password": b"alice-password"}
@@ -26,7 +26,7 @@ def test_a_home_has_the_shape_of_its_plan(tmp_path, beside):
     with closing(Cluster(home, lambda: "a passphrase")) as cluster:
         assert [hsm.settings.mode for hsm in cluster.running] == [Mode.FIPS] * 3
         assert all(hsm.has_user(Role.CRYPTO_USER, "alice") for hsm in cluster.running)
-        members.add(cluster)
+        hsm_lifecycle.add(cluster)
     assert list(tmp_path.iterdir()) == [home]
 
 

@@ -13,8 +13,8 @@ from engine.keys import software_rsa
 from bridge.cli.config_editor import ConfigEditor
 from bridge.cluster.session import ClusterSession
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.additions import ADDITIONS
-from bridge.engine.strictness import Strictness
+from bridge.engine.additions_beyond_aws import ADDITIONS
+from bridge.engine.strict_mode import Strictness
 from provider.certificates import chain_for
 from provider.ciphers import DECRYPT, ENCRYPT, SECRET_KEY, UNWRAP, cipher, gcm, oaep, secret
 from provider.conftest import Account, Jvm, load_store

@@ -19,7 +19,7 @@ QUEUE = "Unexpected error with the Provider: The HSM could not queue the request
 
 @pytest.fixture
 def errors(jvm: Jvm) -> Any:
-    return java("io.hsmbridge.engine.Errors")
+    return java("io.hsmbridge.engine.ExceptionMapping")
 
 
 def refusal(code: int) -> Any:

@@ -17,7 +17,7 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import load_pem_private_key
 from engine.keys import refused
 
-from bridge.cluster import Cluster, members
+from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Attribute, Hsm, MechanismType, ReturnCode, Role, Session
 from bridge.engine.quorum import Approval, Service, Signature
 from bridge.store import open_home, read_audit, verify_audit
@@ -174,8 +174,8 @@ def test_home_is_not_migrated_while_the_released_version_has_it_open(released, p
 def test_read_only_home_opens_without_migration(released, facts, monkeypatch):
     home = released / "home"
     before = (home / "hsm.db").read_bytes()
-    monkeypatch.setattr("bridge.store.sqlite.is_read_only", lambda path: True)
-    monkeypatch.setattr("bridge.store.opening.is_read_only", lambda path: True)
+    monkeypatch.setattr("bridge.store.sqlite_connections.is_read_only", lambda path: True)
+    monkeypatch.setattr("bridge.store.home_opening.is_read_only", lambda path: True)
     with closing(open_home(home)) as hsm:
         session = log_in(hsm, "alice")
         assert session.encrypt(find_by_label(session, "aes"), MechanismType.AES_ECB, bytes(16)).hex() == facts["ecb"]
@@ -185,13 +185,13 @@ def test_read_only_home_opens_without_migration(released, facts, monkeypatch):
 
 def test_serial_number_is_listed_without_a_login(released, facts):
     with closing(Cluster(released / "home")) as cluster:
-        (member,) = members.members(cluster)
+        (member,) = hsm_lifecycle.members(cluster)
     assert member.serial.hex().upper() == facts["serial"]
 
 
 def test_home_can_become_a_cluster(released):
     with closing(Cluster(released / "home")) as cluster:
-        members.add(cluster)
+        hsm_lifecycle.add(cluster)
         one, two = cluster.reachable_hsms()
         assert one.records() == two.records()
         assert one.versions()

@@ -6,7 +6,7 @@ from conftest import PASSWORDS
 from engine.keys import refused
 
 from bridge.cluster import Cluster
-from bridge.cluster.faults import Order, order
+from bridge.cluster.fault_settings import Order, order
 from bridge.engine import MechanismType, ReturnCode
 from server.daemon import Daemon
 

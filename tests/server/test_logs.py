@@ -15,7 +15,7 @@ from typing import Any
 import forking
 import pytest
 
-from bridge.server.logs import JsonLines, RateLimit, SharedFile
+from bridge.server.daemon_log import JsonLines, RateLimit, SharedFile
 
 
 @pytest.fixture
@@ -110,7 +110,7 @@ def test_parallel_processes_neither_lose_nor_mix_lines(path):
 
 def test_a_process_logs_to_standard_error_or_to_a_file(path):
     code = (
-        "import logging, sys, warnings; from pathlib import Path; from bridge.server.logs import start_log\n"
+        "import logging, sys, warnings; from pathlib import Path; from bridge.server.daemon_log import start_log\n"
         "start_log(Path(sys.argv[1]) if len(sys.argv) > 1 else None, logging.WARNING)\n"
         "log = logging.getLogger('x'); log.info('quiet'); log.warning('loud'); warnings.warn('odd')"
     )
@@ -142,7 +142,7 @@ def test_repeated_warnings_are_rate_limited(log, path):
 def test_a_partly_written_line_is_removed(path):
     program = """
 import pathlib, resource, sys
-from bridge.server.logs import SharedFile
+from bridge.server.daemon_log import SharedFile
 file = SharedFile(pathlib.Path(sys.argv[1]))
 resource.setrlimit(resource.RLIMIT_FSIZE, (1000, resource.RLIM_INFINITY))
 for number in range(20):

@@ -10,7 +10,7 @@ from engine.keys import refused
 from engine.test_mtls import authority
 
 from bridge import __version__
-from bridge.contract.requests import METHODS
+from bridge.contract.request_dispatch import METHODS
 from bridge.engine import ReturnCode
 from server.calls import AES, ALL, SIGNATURES, M, all_calls, management_calls
 from server.daemon import Daemon

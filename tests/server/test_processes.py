@@ -16,7 +16,7 @@ from engine.keys import refused
 
 from bridge.cli import cli
 from bridge.engine import ReturnCode
-from bridge.server.daemon import Service
+from bridge.server.daemon_startup import Service
 from bridge.server.home_lock import LOCK, LOG
 from server.calls import AES, PAIR, M
 from server.daemon import Daemon, descendants, is_alive, running, short_home, until, with_constants
@@ -169,7 +169,7 @@ def test_only_one_of_two_starts_replaces_a_daemon_on_demand(pristine_home):
 )
 def test_only_a_daemon_on_demand_has_a_default_idle_exit(home, monkeypatch, options, seconds):
     served: list[Service] = []
-    monkeypatch.setattr("bridge.server.daemon.serve", lambda home, service, passphrase: served.append(service))
+    monkeypatch.setattr("bridge.server.daemon_startup.serve", lambda home, service, passphrase: served.append(service))
     monkeypatch.setenv("HSMBRIDGE_HOME", str(home))
     assert CliRunner().invoke(cli, ["serve", "--foreground", *options]).exit_code == 0
     assert served[0].idle_seconds == seconds

@@ -6,7 +6,7 @@ import msgpack
 import pytest
 from engine.keys import refused
 
-from bridge.contract.records import InvalidValue, from_wire, to_wire
+from bridge.contract.value_encoding import InvalidValue, from_wire, to_wire
 from bridge.engine import Attribute, KeyInfo, KeyType, ReturnCode, Role
 from bridge.engine.quorum import Approval, KeyQuorum, Service, Signature, Timeouts, TokenInfo
 from bridge.engine.settings import HsmType, Mode, MtlsEnforcement, QuorumValues, Settings, TrustAnchor

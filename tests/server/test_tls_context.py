@@ -11,7 +11,7 @@ from cryptography.x509.oid import ExtendedKeyUsageOID
 from engine.keys import refused
 
 from bridge.ca.authority import Authority
-from bridge.contract.wire import MalformedFrame
+from bridge.contract.protocol_frames import MalformedFrame
 from bridge.engine import ReturnCode
 from bridge.engine.settings import TrustAnchor
 from bridge.server.peer_identity import peer_name

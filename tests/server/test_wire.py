@@ -5,7 +5,7 @@ from typing import Any
 
 import msgpack
 
-from bridge.contract.wire import LENGTH_BYTES, encode_success
+from bridge.contract.protocol_frames import LENGTH_BYTES, encode_success
 
 
 class Interrupted(dict[str, str]):

@@ -10,9 +10,9 @@ import pytest
 from conftest import PASSWORDS, log_in
 from engine.keys import new_aes, refused
 
-from bridge.cluster import Cluster, backup, members
+from bridge.cluster import Cluster, backup_and_restore, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session, SessionRules
-from bridge.server.daemon import Service, serve_in_background
+from bridge.server.daemon_startup import Service, serve_in_background
 from bridge.server.home_lock import is_served
 from bridge.store import open_home, read_audit, read_only, verify_audit
 from store.tampering import guess_password, opened
@@ -63,21 +63,21 @@ def test_reading_works_and_changes_are_refused(home, key):
 
 def test_cluster_can_be_used_and_backed_up(home, key, tmp_path):
     with closing(Cluster(home)) as cluster:
-        members.add(cluster)
+        hsm_lifecycle.add(cluster)
     cluster = Cluster(mount_read_only(home))
     session = log_in(cluster, "alice")
-    assert (session.find({}), len(members.members(cluster))) == ([key], 2)
+    assert (session.find({}), len(hsm_lifecycle.members(cluster))) == ([key], 2)
     assert encrypt(session, key)
-    for change in (members.add, lambda cluster: members.stop(cluster, "0"), lambda _: session.destroy(key)):
+    for change in (hsm_lifecycle.add, lambda cluster: hsm_lifecycle.stop(cluster, "0"), lambda _: session.destroy(key)):
         with refused(ReturnCode.TOKEN_WRITE_PROTECTED, "read-only"):
             change(cluster)
-    backup.restore(backup.take(cluster), tmp_path / "clone", None, lambda *_: None)
+    backup_and_restore.restore(backup_and_restore.take(cluster), tmp_path / "clone", None, lambda *_: None)
     assert encrypt(log_in(Cluster(tmp_path / "clone"), "alice"), key)
 
 
 def test_half_copied_key_does_not_count(home, key):
     with closing(Cluster(home)) as cluster:
-        members.add(cluster)
+        hsm_lifecycle.add(cluster)
         local = cluster.open_session(SessionRules(local=True))
         local.login(Role.CRYPTO_USER, "alice", PASSWORDS["alice"])
         new_aes(local, TOKEN=True)

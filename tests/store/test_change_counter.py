@@ -11,7 +11,7 @@ from engine.keys import in_threads, new_aes, refused
 
 from bridge.engine import Attribute, HsmError, ReturnCode
 from bridge.store.change_counter import ChangeCounter
-from bridge.store.database import Database
+from bridge.store.transactions import Database
 from store.tampering import execute, opened
 
 
@@ -60,7 +60,7 @@ def test_counter_equals_the_committed_generation(session, home):
 
 
 def test_change_after_removal_of_the_counter_does_not_deadlock(home, monkeypatch):
-    monkeypatch.setattr("bridge.store.sqlite._WAIT_SECONDS", 0.5)
+    monkeypatch.setattr("bridge.store.sqlite_connections._WAIT_SECONDS", 0.5)
     with opened(home) as hsm, opened(home) as other:
         session, reader = log_in(hsm, "alice"), log_in(other, "alice")
         handle = new_aes(session, TOKEN=True)
@@ -91,7 +91,7 @@ def test_threads_survive_removal_of_the_counter(session, home):
 def test_database_is_durable_and_overwrites_deleted_data(home):
     """It runs in another process, because the tests' own does not wait for the disk."""
     program = (
-        "import sys; from pathlib import Path; from bridge.store.sqlite import connect\n"
+        "import sys; from pathlib import Path; from bridge.store.sqlite_connections import connect\n"
         "for name in ('journal_mode', 'synchronous', 'fullfsync', 'secure_delete', 'trusted_schema'):\n"
         "    print(*connect(Path(sys.argv[1])).execute(f'PRAGMA {name}').fetchone())"
     )

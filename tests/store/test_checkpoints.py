@@ -12,8 +12,8 @@ from typing import BinaryIO
 import forking
 import pytest
 
-from bridge.store import sqlite
-from bridge.store.database import Database
+from bridge.store import sqlite_connections
+from bridge.store.transactions import Database
 from store.processes import start
 
 
@@ -39,7 +39,7 @@ def test_log_stays_short_and_checkpoints_hold_the_write_lock(path):
                     outcomes.append(str(error))
 
     def connect(path: Path) -> sqlite3.Connection:
-        connection = sqlite.connect(path)
+        connection = sqlite_connections.connect(path)
         connection.set_trace_callback(try_to_write)
         return connection
 

@@ -13,8 +13,8 @@ from bridge.engine.objects import HsmObject
 from bridge.engine.quorum import Service, Timeouts, Token
 from bridge.engine.settings import HsmType, Mode, MtlsEnforcement, QuorumValues, Settings, TrustAnchor
 from bridge.engine.users import PasswordHash
-from bridge.store import codec
-from bridge.store.codec import encode_object, label_and_class, version_of
+from bridge.store import record_format
+from bridge.store.record_format import encode_object, label_and_class, version_of
 from store.strategies import OBJECTS, TEXT, USERS
 
 VALUES = st.builds(QuorumValues, st.integers(1, 8), st.integers(1, 8), st.integers(1, 8))
@@ -46,21 +46,21 @@ TOKENS = st.builds(
 
 @given(OBJECTS)
 def test_key_round_trips_and_is_searchable_without_parsing(obj):
-    name, readable, secret = codec.encode(obj)
-    again = codec.decode(name, readable, secret)
+    name, readable, secret = record_format.encode(obj)
+    again = record_format.decode(name, readable, secret)
     assert again == obj
     assert all(type(value) is RULES[attribute].kind for attribute, value in again.attributes.items())
     assert encode_object(replace(again, material=b"another value")) == readable
     assert (label_and_class(readable), version_of(readable)) == ((obj.label, obj.object_class), obj.version)
-    assert codec.label_marker(obj.label) in readable
-    assert codec.label_marker("\ud800") not in readable  # no key has such a label, but a search may
+    assert record_format.label_marker(obj.label) in readable
+    assert record_format.label_marker("\ud800") not in readable  # no key has such a label, but a search may
 
 
 @pytest.mark.parametrize("records", [SETTINGS, TOKENS, USERS.filter(lambda user: " " not in user.name)])
 @given(data=st.data())
 def test_record_round_trips_with_its_types(records, data):
     record = data.draw(records)
-    assert repr(again := codec.decode(*codec.encode(record))) == repr(record)
+    assert repr(again := record_format.decode(*record_format.encode(record))) == repr(record)
     assert again == record
 
 
@@ -76,7 +76,7 @@ def test_text_is_not_mistaken_for_a_field(text):
 
 def test_old_settings_get_the_defaults():
     old = b'{"clear_extraction":true,"implicit_import":false,"mode":"fips"}'
-    assert codec.decode_settings(old) == Settings(
+    assert record_format.decode_settings(old) == Settings(
         Mode.FIPS, clear_extraction=True, implicit_import=False, hsm_type=HsmType.HSM2M_MEDIUM
     )
 
@@ -95,7 +95,7 @@ def test_stored_format_is_stable():
         '{"attributes":{"CLASS":3,"ID":"01ff","LABEL":"ä","SIGN":true},"owner":"alice","shared_with":["bob","carol"]}'
     )
     user = User(Role.ADMIN, "admin", PasswordHash(b"\x00" * 3, 8, 1, b"\xff" * 3), 2)
-    assert json.loads(codec.encode_user(user)) == {
+    assert json.loads(record_format.encode_user(user)) == {
         "failures": 2,
         "number": 0,
         "approver_key": None,
@@ -105,5 +105,5 @@ def test_stored_format_is_stable():
     template = ((Attribute.LABEL, "x"), (Attribute.ID, b"\x01"), (Attribute.EXTRACTABLE, False))
     nested = HsmObject(7, "alice", {Attribute.LABEL: "", Attribute.UNWRAP_TEMPLATE: template}, b"value")
     assert b'"UNWRAP_TEMPLATE":{"EXTRACTABLE":false,"ID":"01","LABEL":"x"}' in encode_object(nested)
-    assert codec.object_name(7) == b"key\x00\x00\x00\x00\x00\x00\x00\x07"
-    assert codec.user_name("admin", "admin") == b"user admin admin"
+    assert record_format.object_name(7) == b"key\x00\x00\x00\x00\x00\x00\x00\x07"
+    assert record_format.user_name("admin", "admin") == b"user admin admin"

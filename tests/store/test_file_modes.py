@@ -10,12 +10,12 @@ import pytest
 from engine.keys import refused
 from locate.conftest import short_copy
 
-from bridge.aws.records import Records
+from bridge.aws.resource_database import Records
 from bridge.aws.server_files import CREDENTIALS, DATABASE, aws_folder
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import ReturnCode
 from bridge.store import open_home
-from bridge.store.files import require_private
+from bridge.store.private_files import require_private
 
 
 def mode(path: Path) -> int:

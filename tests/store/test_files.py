@@ -9,8 +9,8 @@ from unittest.mock import Mock
 
 import pytest
 
-from bridge.store import files
-from bridge.store.files import draft_folder, replace_file
+from bridge.store import private_files
+from bridge.store.private_files import draft_folder, replace_file
 
 OLD, NEW = b"old", b"new and longer"
 
@@ -43,7 +43,7 @@ def test_a_file_keeps_its_owner(path):
 
 @pytest.mark.parametrize("content", [NEW, b""])
 def test_file_that_cannot_be_replaced_is_overwritten_in_place(path, content, monkeypatch):
-    monkeypatch.setattr(files, "write_new", Mock(side_effect=OSError(errno.EROFS, "the folder is read-only")))
+    monkeypatch.setattr(private_files, "write_new", Mock(side_effect=OSError(errno.EROFS, "the folder is read-only")))
     before = path.stat().st_ino
     replace_file(path, content)
     assert (path.read_bytes(), mode(path), path.stat().st_ino) == (content, 0o600, before)

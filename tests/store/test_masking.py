@@ -13,8 +13,8 @@ from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode,
 from bridge.engine.objects import HsmObject
 from bridge.engine.users import PasswordHash
 from bridge.store import master_key, open_home
-from bridge.store.masking import MaskingKey
-from bridge.store.seal import Sealer
+from bridge.store.masked_object_format import MaskingKey
+from bridge.store.record_encryption import Sealer
 from store.strategies import OBJECTS, USERS
 
 MASTER = bytes(range(32))

@@ -9,7 +9,7 @@ from cli.command import ALICE, clean_environment
 from engine.keys import refused
 
 from bridge.engine import ReturnCode
-from bridge.store import mounts, open_home
+from bridge.store import open_home, unsafe_mounts
 from store.tampering import new_home
 
 LINUX = """\
@@ -28,7 +28,7 @@ def mount(monkeypatch: pytest.MonkeyPatch, folder: Path, kind: str, source: str 
     """Make the system's table show a folder on a file system."""
     escaped = str(folder).replace(" ", "\\040") if form is LINUX else folder
     table = form.format(folder=escaped, kind=kind, source=source)
-    monkeypatch.setattr(mounts, "mount_table", lambda: table)
+    monkeypatch.setattr(unsafe_mounts, "mount_table", lambda: table)
 
 
 @pytest.mark.parametrize(
@@ -81,7 +81,7 @@ def test_existing_home_opens_with_a_warning(home, monkeypatch, caplog, kind):
 
 def test_unreadable_table_refuses_nothing(tmp_path, monkeypatch):
     for table in ("", "what\nnobody - knows"):
-        monkeypatch.setattr(mounts, "mount_table", lambda table=table: table)
+        monkeypatch.setattr(unsafe_mounts, "mount_table", lambda table=table: table)
         new_home(tmp_path / f"home {len(table)}")
 
 

@@ -7,7 +7,7 @@ from conftest import log_in
 from engine.keys import new_aes
 
 from bridge.engine import Role
-from bridge.store.seal import Sealer
+from bridge.store.record_encryption import Sealer
 
 
 def test_cost_of_a_change_does_not_depend_on_the_number_of_records(hsm, admin, monkeypatch):

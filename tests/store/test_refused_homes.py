@@ -124,7 +124,7 @@ def test_file_that_is_not_a_database_is_refused(home, content):
 
 
 def test_database_that_stays_locked_times_out(home, monkeypatch):
-    monkeypatch.setattr("bridge.store.sqlite._WAIT_SECONDS", 0.2)
+    monkeypatch.setattr("bridge.store.sqlite_connections._WAIT_SECONDS", 0.2)
     with closing(sqlite3.connect(home / "hsm.db")) as connection:
         connection.execute("BEGIN IMMEDIATE")
         with refused(ReturnCode.FUNCTION_FAILED, "another process", str(home)):

@@ -5,8 +5,8 @@ import json
 import pytest
 
 from bridge.engine.settings import Mode, Settings, TrustAnchor
-from bridge.store import codec
-from bridge.store.codec import encode_settings
+from bridge.store import record_format
+from bridge.store.record_format import encode_settings
 from store.tampering import execute, new_home, opened
 
 SELECT = "SELECT readable, generation, sealed FROM records WHERE name = CAST('settings' AS BLOB)"
@@ -52,7 +52,7 @@ def test_ecdh_without_kdf_follows_the_old_rule_if_an_older_version_wrote_the_set
     with opened(new_home(tmp_path, mode=mode)) as hsm:
         assert hsm.settings == Settings(mode)
         with pytest.MonkeyPatch.context() as older:
-            older.setattr(codec, "encode_settings", lambda settings: (encode_settings(settings)[0], b""))
+            older.setattr(record_format, "encode_settings", lambda settings: (encode_settings(settings)[0], b""))
             for value in (True, False, True):
                 hsm.configure(clear_extraction=value)
                 assert hsm.settings.ecdh_without_kdf is (value and mode is Mode.NON_FIPS)

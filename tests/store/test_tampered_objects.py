@@ -6,7 +6,7 @@ from engine.keys import code_of, new_pair, refused
 
 from bridge.engine import Attribute, MechanismType, ReturnCode
 from bridge.store import open_home
-from bridge.store.codec import object_name
+from bridge.store.record_format import object_name
 from store import tampering
 from store.tampering import DIGEST, Stock, assert_home_is_refused, assert_unusable, execute, opened, tampered
 

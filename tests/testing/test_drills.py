@@ -6,8 +6,8 @@ from contextlib import closing, suppress
 import pytest
 from engine.keys import refused
 
-from bridge.cluster import Cluster, members
-from bridge.cluster.faults import current_faults
+from bridge.cluster import Cluster, hsm_lifecycle
+from bridge.cluster.fault_settings import current_faults
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role
 from bridge.testing.fault_drills import DRILLS
 from bridge.testing.hsm import TemporaryHsm
@@ -37,8 +37,8 @@ def addresses(hsm: TemporaryHsm) -> set[str]:
     """Check that no fault is left and all HSMs run, and return their addresses."""
     with closing(Cluster(hsm.home)) as cluster:
         assert current_faults(cluster) == {}
-        assert list(cluster.running) == members.existing_hsms(cluster)
-        return {members.membership_of(each).address for each in cluster.running}
+        assert list(cluster.running) == hsm_lifecycle.existing_hsms(cluster)
+        return {hsm_lifecycle.membership_of(each).address for each in cluster.running}
 
 
 @pytest.mark.parametrize("name", LOSSES)

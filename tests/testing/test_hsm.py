@@ -13,7 +13,7 @@ from engine.keys import refused
 from bridge.cluster.identifiers import devices
 from bridge.engine import MechanismType, ReturnCode, Role
 from bridge.engine.users import new_user
-from bridge.store.home import home_strictness
+from bridge.store.home_layout import home_strictness
 from bridge.testing.hsm import TemporaryHsm
 
 

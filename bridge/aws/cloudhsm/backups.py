@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from bridge.aws.cloudhsm.quotas_and_delays import BACKUP_RESTORE_SECONDS
+from bridge.aws.cloudhsm.limits_and_delays import BACKUP_RESTORE_SECONDS
 from bridge.aws.cloudhsm.resource_records import (
     BACKUP,
     Resources,
@@ -18,7 +18,7 @@ from bridge.aws.cloudhsm.resource_records import (
 from bridge.aws.errors import AwsError
 from bridge.aws.pagination import cloudhsm_page
 from bridge.aws.policies import BACKUP_POLICY, POLICY_FORMAT, read_policy
-from bridge.aws.records import Place, Record, public_fields
+from bridge.aws.resource_database import Place, Record, public_fields
 from bridge.aws.service_interface import Call
 from bridge.aws.service_models import is_region
 from bridge.cluster.identifiers import new_identifier

@@ -24,7 +24,7 @@ from bridge.engine.private_key_parsing import load_key_file
 from bridge.engine.settings import Mode
 from bridge.store.certificate_files import HARDWARE, HSM, MAKER
 from bridge.store.errors import translate_errors
-from bridge.store.files import make_folder, replace_file
+from bridge.store.private_files import make_folder, replace_file
 
 AWS_ROOT, MAKER_ROOT = "AWS_CloudHSM_Root-G1.crt", "liquid_security_certificate.crt"
 """File names of the roots, as AWS and the manufacturer publish them."""

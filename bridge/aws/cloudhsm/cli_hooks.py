@@ -13,9 +13,9 @@ from bridge.aws.cloudhsm.clusters import not_activated
 from bridge.aws.cloudhsm.resource_records import CLUSTER, HSM
 from bridge.aws.cloudhsm.service import CloudHsm
 from bridge.aws.errors import AwsError
-from bridge.aws.records import Place, Record, Records
+from bridge.aws.resource_database import Place, Record, Records
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.membership import Membership
+from bridge.engine.cluster_membership import Membership
 from bridge.store import Passphrase
 
 

@@ -11,24 +11,24 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-from bridge.aws.records import Place
-from bridge.cluster import Cluster, backup, members
+from bridge.aws.resource_database import Place
+from bridge.cluster import Cluster, backup_and_restore, hsm_lifecycle
 from bridge.cluster.identifiers import cluster_identifier, devices
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.membership import Membership, Power
+from bridge.engine.cluster_membership import Membership, Power
 from bridge.engine.settings import HsmType, Mode
 from bridge.store import Passphrase, create_unactivated_home, master_key, passphrase_from_environment
-from bridge.store.audit_reading import copy_audit
-from bridge.store.backup import Backup, seal, unseal
+from bridge.store.audit_log_reader import copy_audit
+from bridge.store.backup_file_format import Backup, seal, unseal
 from bridge.store.certificate_files import CERTIFICATE, IDENTITY, KEY
-from bridge.store.codec import SETTINGS_NAME, encode
-from bridge.store.contents import Device
 from bridge.store.errors import translate_errors
-from bridge.store.files import draft_of, make_folder, replace_file, sync
-from bridge.store.home import CLUSTERS, MASTER_KEY, SERVICE
-from bridge.store.opening import read_master_key
+from bridge.store.home_layout import CLUSTERS, MASTER_KEY, SERVICE
+from bridge.store.home_opening import read_master_key
+from bridge.store.home_summary import Device
 from bridge.store.passphrase import KEY_BYTES
-from bridge.store.sqlite import DATABASE
+from bridge.store.private_files import draft_of, make_folder, replace_file, sync
+from bridge.store.record_format import SETTINGS_NAME, encode
+from bridge.store.sqlite_connections import DATABASE
 
 
 class Homes:
@@ -94,7 +94,7 @@ class Homes:
         """Add an HSM to a cluster that has one."""
         if hsm.identifier not in {each.membership.identifier for each in self.devices(cluster)}:
             with closing(self.open(cluster)) as opened:
-                members.add(opened, hsm.address, hsm.identifier)
+                hsm_lifecycle.add(opened, hsm.address, hsm.identifier)
 
     def remove(self, cluster: str, hsm: str) -> None:
         """Remove an HSM. Removing the last one deletes the home."""
@@ -105,8 +105,8 @@ class Homes:
             with closing(self.open(cluster)) as opened:
                 if memberships[hsm].power is Power.OFF:
                     # It may have the only copy of a key.
-                    members.start(opened, hsm)
-                members.remove(opened, hsm)
+                    hsm_lifecycle.start(opened, hsm)
+                hsm_lifecycle.remove(opened, hsm)
 
     def drop(self, cluster: str) -> None:
         """Delete a cluster's home atomically."""
@@ -123,7 +123,7 @@ class Homes:
     def limit_writes(self, cluster: str) -> None:
         """Freeze a cluster's users, policies and token keys until its type has changed."""
         with closing(self.open(cluster)) as opened, opened.lock:
-            members.update_membership(members.existing_hsms(opened), limited_write=True)
+            hsm_lifecycle.update_membership(hsm_lifecycle.existing_hsms(opened), limited_write=True)
 
     def change_type(self, cluster: str, hsm_type: HsmType) -> None:
         """Change the type of a cluster's HSMs."""
@@ -131,12 +131,12 @@ class Homes:
             for hsm in opened.all():
                 with hsm.transaction(local=True) as transaction:
                     transaction.put(replace(hsm.settings, hsm_type=hsm_type))
-            members.update_membership(members.existing_hsms(opened), limited_write=False)
+            hsm_lifecycle.update_membership(hsm_lifecycle.existing_hsms(opened), limited_write=False)
 
     def back_up(self, cluster: str, name: str) -> None:
         """Write a backup of a cluster."""
         with closing(self.open(cluster)) as opened:
-            contents = backup.take(opened)
+            contents = backup_and_restore.take(opened)
         with translate_errors(self._backups):
             secret = self.secret(self._backups).hex()
             replace_file(self._backups / name, seal(contents, secret, _ignore_progress, random=True))
@@ -148,7 +148,7 @@ class Homes:
         found = self._read_backup(name)
         settings = encode(replace(found.settings, hsm_type=hsm_type))
         records = [settings if each[0] == SETTINGS_NAME else each for each in found.records]
-        backup.restore(
+        backup_and_restore.restore(
             replace(found, records=records),
             self.folder(cluster),
             self.passphrase(),

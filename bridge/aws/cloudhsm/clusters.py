@@ -9,7 +9,7 @@ from ipaddress import IPv4Address, IPv4Network
 from typing import Any
 
 from bridge.aws.cloudhsm.certificates import require_signed
-from bridge.aws.cloudhsm.quotas_and_delays import DEFAULT_RETENTION, REALISTIC, RETENTION_DAYS, ROLLBACK_SECONDS
+from bridge.aws.cloudhsm.limits_and_delays import DEFAULT_RETENTION, REALISTIC, RETENTION_DAYS, ROLLBACK_SECONDS
 from bridge.aws.cloudhsm.resource_records import (
     BACKUP,
     CLUSTER,
@@ -28,7 +28,7 @@ from bridge.aws.cloudhsm.resource_records import (
 from bridge.aws.errors import AwsError
 from bridge.aws.pagination import cloudhsm_page
 from bridge.aws.published_address import published_address
-from bridge.aws.records import Place, Record, public_fields
+from bridge.aws.resource_database import Place, Record, public_fields
 from bridge.aws.service_interface import HEADERS, Call
 from bridge.aws.subnets import block_of
 from bridge.cluster.identifiers import new_identifier

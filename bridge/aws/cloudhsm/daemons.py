@@ -10,11 +10,11 @@ import time
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
-from bridge.engine.strictness import Strictness
+from bridge.engine.strict_mode import Strictness
 from bridge.server.home_lock import is_served, stop_if_on_demand, wait_until_answering
 from bridge.server.listeners import Address
 from bridge.store.errors import translate_errors
-from bridge.store.home import home_strictness, set_strictness
+from bridge.store.home_layout import home_strictness, set_strictness
 
 _log = logging.getLogger(__name__)
 

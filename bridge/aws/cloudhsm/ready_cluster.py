@@ -12,7 +12,7 @@ from itertools import cycle
 from botocore import xform_name
 
 from bridge.aws.cloudhsm.certificates import sign_with_new_ca
-from bridge.aws.cloudhsm.quotas_and_delays import AT_ONCE
+from bridge.aws.cloudhsm.limits_and_delays import AT_ONCE
 from bridge.aws.cloudhsm.resource_records import CLUSTER
 from bridge.aws.cloudhsm.service import CloudHsm
 from bridge.aws.service_interface import Call, Caller

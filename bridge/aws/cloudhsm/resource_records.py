@@ -12,16 +12,16 @@ from pathlib import Path
 from typing import Any
 
 from bridge.aws.authorization import is_permitted
-from bridge.aws.cloudhsm import quotas_and_delays as quotas
+from bridge.aws.cloudhsm import limits_and_delays as quotas
 from bridge.aws.cloudhsm.cluster_files import Homes
 from bridge.aws.cloudhsm.daemons import Daemons
 from bridge.aws.errors import AwsError
 from bridge.aws.policies import upgrade_policy
-from bridge.aws.records import Place, Record, Records, tag_dict
+from bridge.aws.resource_database import Place, Record, Records, tag_dict
 from bridge.aws.service_interface import Call, Resource
 from bridge.aws.subnets import Subnets
 from bridge.engine import HsmError
-from bridge.engine.membership import Membership
+from bridge.engine.cluster_membership import Membership
 from bridge.server.listeners import Address
 
 CLUSTER, HSM, BACKUP = "cluster", "hsm", "backup"

@@ -6,12 +6,12 @@ from collections.abc import Iterable, Mapping
 
 from bridge.aws.cloudhsm.backups import Backups
 from bridge.aws.cloudhsm.clusters import Clusters
-from bridge.aws.cloudhsm.quotas_and_delays import MAX_TAGS
+from bridge.aws.cloudhsm.limits_and_delays import MAX_TAGS
 from bridge.aws.cloudhsm.resource_records import CLUSTER, named_backup, new_tags, tags
 from bridge.aws.cloudhsm.state_transitions import StateTransitions
 from bridge.aws.errors import AwsError
 from bridge.aws.pagination import cloudhsm_page
-from bridge.aws.records import Place, Record, tag_dict, tag_list
+from bridge.aws.resource_database import Place, Record, tag_dict, tag_list
 from bridge.aws.service_interface import Call, Resource, Service
 from bridge.engine import HsmError, ReturnCode
 

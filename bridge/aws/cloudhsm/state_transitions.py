@@ -9,12 +9,12 @@ from __future__ import annotations
 import logging
 
 from bridge.aws.cloudhsm.certificates import certificate_files, hsm_certificates, new_key
-from bridge.aws.cloudhsm.quotas_and_delays import DAY, MAX_STATE_MESSAGE_LENGTH
+from bridge.aws.cloudhsm.limits_and_delays import DAY, MAX_STATE_MESSAGE_LENGTH
 from bridge.aws.cloudhsm.resource_records import BACKUP, CLUSTER, HSM, Resources, state_of
-from bridge.aws.records import Place, Record
+from bridge.aws.resource_database import Place, Record
 from bridge.cluster.identifiers import new_identifier
 from bridge.engine import HsmError
-from bridge.engine.membership import Membership
+from bridge.engine.cluster_membership import Membership
 from bridge.engine.settings import HsmType, Mode
 from bridge.store.certificate_files import CERTIFICATE, CUSTOMER_CA, KEY
 

@@ -8,7 +8,7 @@ from hashlib import sha256
 
 from bridge.aws.credentials_file import FIRST_USER
 from bridge.aws.identities import Identities
-from bridge.aws.records import GLOBAL, Records
+from bridge.aws.resource_database import GLOBAL, Records
 
 PATH = "/console"
 _KIND = "console-link"

@@ -10,17 +10,17 @@ from typing import Any, NamedTuple
 
 from starlette.responses import Response
 
-from bridge.aws.api import Api
 from bridge.aws.cloudhsm import Homes
 from bridge.aws.cloudhsm.clusters import PORTS
 from bridge.aws.console.responses import Fields
 from bridge.aws.console.sessions import Login, Session
 from bridge.aws.errors import AwsError
-from bridge.aws.records import Place
+from bridge.aws.request_handling import Api
+from bridge.aws.resource_database import Place
 from bridge.aws.service_interface import HEADERS, Call, Caller, Client
 from bridge.aws.service_models import InvalidInput
 from bridge.engine import SessionRules
-from bridge.engine.door_permissions import Door
+from bridge.engine.connection_permissions import Door
 
 HOUR, DAY = 3600, 24 * 3600
 SPANS: Mapping[str, int] = {"hour": HOUR, "day": DAY, "week": 7 * DAY, "two weeks": 14 * DAY}

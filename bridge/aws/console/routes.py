@@ -14,7 +14,6 @@ from starlette.responses import RedirectResponse, Response
 from starlette.routing import Mount, Route
 from starlette.staticfiles import StaticFiles
 
-from bridge.aws.api import Api
 from bridge.aws.cloudhsm import Homes
 from bridge.aws.console import audit_log, backups, clusters, kms, metrics, users
 from bridge.aws.console.one_time_links import PATH, redeem
@@ -23,7 +22,8 @@ from bridge.aws.console.responses import Fields, for_display, redirect, render, 
 from bridge.aws.console.sessions import Sessions
 from bridge.aws.errors import AwsError
 from bridge.aws.http_app import client_of
-from bridge.aws.records import Records
+from bridge.aws.request_handling import Api
+from bridge.aws.resource_database import Records
 from bridge.aws.service_models import regions
 from bridge.engine import HsmError
 

@@ -7,8 +7,8 @@ from datetime import datetime
 from typing import Any
 
 from bridge.aws.kms.key_specs import DATA_KEY_OPERATIONS, SYMMETRIC
-from bridge.aws.kms.quotas import DEFAULT_DELETION_DAYS
-from bridge.aws.records import Record
+from bridge.aws.kms.limits import DEFAULT_DELETION_DAYS
+from bridge.aws.resource_database import Record
 from bridge.aws.service_interface import Call
 
 Conditions = dict[str, str | list[str]]

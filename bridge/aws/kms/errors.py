@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import partial
 
 from bridge.aws.errors import AwsError
-from bridge.aws.records import Record
+from bridge.aws.resource_database import Record
 
 invalid_input = partial(AwsError, "ValidationException")
 invalid_state = partial(AwsError, "KMSInvalidStateException")

@@ -16,16 +16,16 @@ from bridge.aws.kms.errors import invalid_input, invalid_state, not_found, unsup
 from bridge.aws.kms.key_lookup import KmsBase
 from bridge.aws.kms.key_records import DAY, IMPORTED, backing_key, import_info, is_replica, replicas, without
 from bridge.aws.kms.key_specs import OAEP, SPECS, SYMMETRIC, BackingKey, Spec, generate_pair, usage_attributes
-from bridge.aws.kms.key_states import check_replica_ready, require_not_deleted
-from bridge.aws.kms.quotas import MAX_IMPORT_DAYS
-from bridge.aws.records import Record
+from bridge.aws.kms.key_state_checks import check_replica_ready, require_not_deleted
+from bridge.aws.kms.limits import MAX_IMPORT_DAYS
+from bridge.aws.resource_database import Record
 from bridge.aws.service_interface import Call
 from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, ReturnCode, Session
 from bridge.engine.attributes import Attributes
 from bridge.engine.key_material import encode
 from bridge.engine.mechanisms import mechanism
 from bridge.engine.parameters import Parameter, RsaAesKeyWrap
-from bridge.store.seal import SealBroken
+from bridge.store.record_encryption import SealBroken
 
 _EXPIRES, _NEW = "KEY_MATERIAL_EXPIRES", "NEW_KEY_MATERIAL"
 _ONLY_SYMMETRIC = {"ImportType", "KeyMaterialDescription", "KeyMaterialId"}

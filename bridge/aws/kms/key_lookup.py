@@ -29,7 +29,7 @@ from bridge.aws.kms.key_records import (
     sync_replica,
 )
 from bridge.aws.kms.key_specs import key_class
-from bridge.aws.kms.key_states import (
+from bridge.aws.kms.key_state_checks import (
     PENDING_DELETION,
     check_replica_ready,
     has_material,
@@ -37,9 +37,9 @@ from bridge.aws.kms.key_states import (
     require_material,
     require_not_deleted,
 )
-from bridge.aws.kms.quotas import count_use
+from bridge.aws.kms.limits import count_use
 from bridge.aws.kms.xks_client import ExternalKey
-from bridge.aws.records import Place, Record, Records, public_fields
+from bridge.aws.resource_database import Place, Record, Records, public_fields
 from bridge.aws.service_interface import Call
 from bridge.engine import HsmError, ReturnCode
 

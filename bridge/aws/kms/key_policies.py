@@ -13,7 +13,7 @@ from bridge.aws.kms.condition_keys import call_conditions
 from bridge.aws.kms.errors import invalid_input, limit_exceeded, not_found
 from bridge.aws.kms.key_lookup import KmsBase
 from bridge.aws.kms.key_sharing import share_statements
-from bridge.aws.kms.quotas import MAX_POLICY_SIZE
+from bridge.aws.kms.limits import MAX_POLICY_SIZE
 from bridge.aws.pagination import kms_page
 from bridge.aws.policies import (
     KEY_POLICY,
@@ -24,7 +24,7 @@ from bridge.aws.policies import (
     read_policy,
     upgrade_policy,
 )
-from bridge.aws.records import Place, Record
+from bridge.aws.resource_database import Place, Record
 from bridge.aws.service_interface import Call, Resource
 
 _DEFAULT, _RAM_POLICY = "default", "AWS_RAM"

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from bridge.aws.kms.key_specs import SYMMETRIC, BackingKey
-from bridge.aws.records import Place, Record
+from bridge.aws.resource_database import Place, Record
 from bridge.aws.service_interface import EVENT
 
 DAY = 24 * 60 * 60.0

@@ -7,7 +7,7 @@ from typing import Any, NamedTuple
 
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.errors import invalid_input, unsupported
-from bridge.aws.records import Record
+from bridge.aws.resource_database import Record
 from bridge.engine import Attribute, MechanismType, ObjectClass
 from bridge.engine.attributes import Attributes
 from bridge.engine.curves import curve_named

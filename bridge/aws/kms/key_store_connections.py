@@ -12,7 +12,7 @@ from bridge.aws.kms.backing_hsms import KMSUSER, BackingHsm
 from bridge.aws.kms.custom_key_stores import KeyStores, inactive_cluster, is_external, require_store_state, store_event
 from bridge.aws.kms.key_records import CONNECTED, STORE
 from bridge.aws.kms.xks_client import ProxyError
-from bridge.aws.records import Place, Record
+from bridge.aws.resource_database import Place, Record
 from bridge.aws.service_interface import Call
 from bridge.engine import HsmError, ReturnCode, Role
 

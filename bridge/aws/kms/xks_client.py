@@ -23,8 +23,8 @@ from bridge.aws.kms.errors import invalid_state
 from bridge.aws.service_interface import Call
 from bridge.aws.xks import errors
 from bridge.aws.xks.fields import Fields
-from bridge.aws.xks.keys import SPEC, TAG_BYTES, Sealed, parse_sealed
-from bridge.aws.xks.proxy import SERVICE
+from bridge.aws.xks.operations import SPEC, TAG_BYTES, Sealed, parse_sealed
+from bridge.aws.xks.request_handling import SERVICE
 from bridge.aws.xks.server import record_of
 from bridge.engine.errors import Picklable
 from bridge.engine.mechanisms.gcm import IV_BYTES

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.store.errors import translate_errors
-from bridge.store.files import require_private, write_new
+from bridge.store.private_files import require_private, write_new
 
 _KEY = re.compile(r"[A-Z2-7]{20,30}")
 _SECRET = re.compile(r"[A-Za-z0-9/+=]{43,64}")

@@ -18,21 +18,21 @@ from bridge.aws.http_app import application
 from bridge.aws.http_server import Connection, HttpServer, Launcher
 from bridge.aws.server_files import ServerInfo, new_server_info
 from bridge.aws.xks.credentials import PATH, Credentials
-from bridge.aws.xks.keys import ExternalKeys, check_health
-from bridge.aws.xks.proxy import Proxy
+from bridge.aws.xks.operations import ExternalKeys, check_health
+from bridge.aws.xks.request_handling import Proxy
 from bridge.ca.authority import Authority
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode, Session, SessionRules
-from bridge.overriding import override
-from bridge.privacy import forget_secrets
+from bridge.process_privacy import forget_secrets
 from bridge.server.home_lock import RECORD, HomeLock
 from bridge.server.listeners import Address, tcp_listener
 from bridge.server.tls import https_context
 from bridge.store import Passphrase, require_home
 from bridge.store.certificate_files import CA, SERVER, SERVER_KEY
 from bridge.store.errors import translate_errors
-from bridge.store.home import CERTIFICATES
-from bridge.store.sqlite import DATABASE
+from bridge.store.home_layout import CERTIFICATES
+from bridge.store.sqlite_connections import DATABASE
+from bridge.typing_override import override
 
 ADDRESS = Address("127.0.0.1", 2226)  # Next to CloudHSM's ports. It is fixed, because KMS stores it.
 

@@ -10,7 +10,7 @@ from bridge.cli.file_io import read
 from bridge.engine import HsmError, KeyInfo, ReturnCode, Role, Session
 from bridge.engine.users import FIRST_ADMIN, UserInfo
 from bridge.store.certificate_files import CA, CERTIFICATE, CUSTOMER_CA, HARDWARE, HSM, IDENTITY, MAKER, SERVER
-from bridge.store.home import CERTIFICATES
+from bridge.store.home_layout import CERTIFICATES
 
 _INFO = (
     ("Model", "model"),

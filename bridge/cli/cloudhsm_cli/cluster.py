@@ -10,8 +10,8 @@ from bridge.cli.cloudhsm_cli import cluster_backups, cluster_hsms
 from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import approval_option, password_option
 from bridge.cli.file_io import read
-from bridge.cli.options import choice_option, file_option
-from bridge.cli.sessions import new_password, session_with_login, session_without_login
+from bridge.cli.login_sessions import new_password, session_with_login, session_without_login
+from bridge.cli.option_helpers import choice_option, file_option
 from bridge.engine import HsmError, ReturnCode, Role, Session
 from bridge.engine.quorum import Approval
 from bridge.engine.settings import MtlsEnforcement, TrustAnchor

@@ -13,22 +13,22 @@ import click
 from bridge.cli.cloudhsm_cli.cluster_hsms import HomeCommand, chosen_home, new_home
 from bridge.cli.file_io import read, write
 from bridge.cli.help import environment
-from bridge.cli.hsm_in_use import warn_if_hsm_changes
 from bridge.cli.login_file import write_command
+from bridge.cli.login_sessions import open_cluster
 from bridge.cli.new_home import new_passphrase, passphrase_option
-from bridge.cli.options import file_option
+from bridge.cli.option_helpers import file_option
 from bridge.cli.progress import exit_on_signals, progress_line
 from bridge.cli.prompts import ask_passphrase, ask_secret
-from bridge.cli.sessions import open_cluster
+from bridge.cli.which_hsm_explanation import warn_if_hsm_changes
 from bridge.cluster import Cluster
-from bridge.cluster import backup as backups
+from bridge.cluster import backup_and_restore as backups
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.settings import HsmType, Mode
 from bridge.store import require_no_home
-from bridge.store.backup import MAX_BYTES, Backup, seal, unseal
-from bridge.store.files import require_private
-from bridge.store.home import MASTER_KEY
+from bridge.store.backup_file_format import MAX_BYTES, Backup, seal, unseal
+from bridge.store.home_layout import MASTER_KEY
 from bridge.store.master_key import needs_passphrase
+from bridge.store.private_files import require_private
 from bridge.text import strip_bom_and_newline
 
 _PASSPHRASE = "HSMBRIDGE_BACKUP_PASSPHRASE"  # noqa: S105 - the name of a variable

@@ -9,22 +9,22 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from bridge.cli.additions import note_command
+from bridge.cli.addition_reporting import note_command
 from bridge.cli.cloudhsm_cli.command_classes import ConnectedCommand
-from bridge.cli.connection import DEFAULT_HSM, connection
 from bridge.cli.help import environment
-from bridge.cli.hsm_in_use import warn_if_hsm_changes
+from bridge.cli.hsm_selection import DEFAULT_HSM, connection
 from bridge.cli.json_envelope import JsonCommand
+from bridge.cli.login_sessions import interactive_session, local_home, open_cluster
 from bridge.cli.new_home import NEW_HOME, make_home, new_home_options
 from bridge.cli.prompts import ask_passphrase
-from bridge.cli.sessions import interactive_session, local_home, open_cluster
-from bridge.cluster import Cluster, members
-from bridge.cluster.faults import describe_faults
+from bridge.cli.which_hsm_explanation import warn_if_hsm_changes
+from bridge.cluster import Cluster, hsm_lifecycle
+from bridge.cluster.fault_settings import describe_faults
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.membership import Membership
+from bridge.engine.cluster_membership import Membership
 from bridge.store import default_home
-from bridge.store.contents import Device, count_contents
-from bridge.store.home import CLUSTERS, SERVICE
+from bridge.store.home_layout import CLUSTERS, SERVICE
+from bridge.store.home_summary import Device, count_contents
 
 if TYPE_CHECKING:
     from bridge.aws.cloudhsm.cli_hooks import CliHooks
@@ -90,7 +90,7 @@ def add(address: str) -> dict[str, object]:
     """
     with open_cluster(chosen_home()) as cluster, _aws_hooks(cluster) as aws:
         with aws.add_hsm(address) if aws else nullcontext(Membership(address=address)) as new:
-            created = members.add(cluster, new.address, new.identifier)
+            created = hsm_lifecycle.add(cluster, new.address, new.identifier)
         return _hsm_result(cluster, created)
 
 
@@ -103,9 +103,9 @@ def remove(hsm: str) -> dict[str, object]:
     key. In a cluster created through AWS's API this makes a backup, as DeleteHsm does.
     """
     with open_cluster(chosen_home()) as cluster, _aws_hooks(cluster) as aws:
-        found = members.membership_of(members.find(cluster, hsm)).identifier
+        found = hsm_lifecycle.membership_of(hsm_lifecycle.find(cluster, hsm)).identifier
         with aws.remove_hsm(found) if aws else nullcontext():
-            removed = members.remove(cluster, found)
+            removed = hsm_lifecycle.remove(cluster, found)
     return {"message": f"HSM {removed.identifier} removed successfully"}
 
 
@@ -117,7 +117,7 @@ def stop(hsm: str) -> dict[str, object]:
     HSM is its identifier or address from `hsmbridge cluster list`.
     """
     with open_cluster(chosen_home()) as cluster:
-        return _hsm_result(cluster, members.stop(cluster, hsm))
+        return _hsm_result(cluster, hsm_lifecycle.stop(cluster, hsm))
 
 
 @click.command("start-hsm", cls=HomeCommand)
@@ -129,7 +129,7 @@ def start(hsm: str) -> dict[str, object]:
     identifier or address from `hsmbridge cluster list`.
     """
     with open_cluster(chosen_home()) as cluster:
-        return _hsm_result(cluster, members.start(cluster, hsm))
+        return _hsm_result(cluster, hsm_lifecycle.start(cluster, hsm))
 
 
 @click.command("list", cls=HomeCommand)
@@ -140,11 +140,11 @@ def list_() -> dict[str, object]:
 
 
 def _list_hsms(cluster: Cluster) -> dict[str, object]:
-    return {"hsms": [_hsm_json(member) for member in members.members(cluster)]}
+    return {"hsms": [_hsm_json(member) for member in hsm_lifecycle.members(cluster)]}
 
 
 def _hsm_result(cluster: Cluster, membership: Membership) -> dict[str, object]:
-    (member,) = (each for each in members.members(cluster) if each.membership.number == membership.number)
+    (member,) = (each for each in hsm_lifecycle.members(cluster) if each.membership.number == membership.number)
     return {"hsm": _hsm_json(member)}
 
 

@@ -7,10 +7,10 @@ from typing import Any
 
 import click
 
-from bridge.cli.connection import CONNECTION_OPTIONS
 from bridge.cli.help import Command, HelpGroup, environment
+from bridge.cli.hsm_selection import CONNECTION_OPTIONS
 from bridge.cli.json_envelope import JsonCommand
-from bridge.overriding import override
+from bridge.typing_override import override
 
 _ENVIRONMENT = environment(
     *("HSMBRIDGE_HOME", "HSMBRIDGE_PASSPHRASE", "HSMBRIDGE_ENDPOINT", "HSMBRIDGE_TLS_CA_DATA", "HSMBRIDGE_AS_AWS"),

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 import click
 
 from bridge.cli.key_and_user_json import parse_assignments, parse_value
-from bridge.cli.options import Decorator, VariadicOption, file_option, options
+from bridge.cli.option_helpers import Decorator, VariadicOption, file_option, options
 from bridge.cli.token_files import read_approval
 from bridge.engine import Attribute, HsmError, ReturnCode, Role, Session
 from bridge.engine.attributes import Attributes, Value

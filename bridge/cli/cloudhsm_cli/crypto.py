@@ -9,9 +9,9 @@ from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option
 from bridge.cli.file_io import base64_text, option_bytes
 from bridge.cli.key_and_user_json import reference
+from bridge.cli.login_sessions import session_with_login
 from bridge.cli.mechanisms.signing import SIGNINGS, Signing, ecdsa_to_der, ecdsa_to_raw
-from bridge.cli.options import bytes_options, options
-from bridge.cli.sessions import session_with_login
+from bridge.cli.option_helpers import bytes_options, options
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.quorum import Approval
 

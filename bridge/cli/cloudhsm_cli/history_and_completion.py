@@ -14,11 +14,11 @@ from prompt_toolkit.completion import CompleteEvent, Completer, Completion
 from prompt_toolkit.document import Document
 from prompt_toolkit.history import FileHistory
 
-from bridge.cli.connection import CONNECTION_OPTIONS
-from bridge.cli.options import VariadicOption
-from bridge.cli.verbs import COMMANDS, Verbs
+from bridge.cli.command_table import COMMANDS, Verbs
+from bridge.cli.hsm_selection import CONNECTION_OPTIONS
+from bridge.cli.option_helpers import VariadicOption
 from bridge.engine.cli_attribute_names import FIELDS
-from bridge.overriding import override
+from bridge.typing_override import override
 
 _PROMPT = "aws-cloudhsm > "
 

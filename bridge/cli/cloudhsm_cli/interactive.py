@@ -9,11 +9,11 @@ from collections.abc import Callable, Iterator
 import click
 
 from bridge.cli.cloudhsm_cli.command_classes import HsmCommand
-from bridge.cli.connection import connection, home_of
+from bridge.cli.command_table import COMMANDS, Verbs
 from bridge.cli.help import SETTINGS
+from bridge.cli.hsm_selection import connection, home_of
+from bridge.cli.login_sessions import InteractiveSession, open_session
 from bridge.cli.output_errors import readable_usage
-from bridge.cli.sessions import InteractiveSession, open_session
-from bridge.cli.verbs import COMMANDS, Verbs
 from bridge.text import MAX_TEXT_BYTES, lines, words
 
 _END = ("quit", "exit")

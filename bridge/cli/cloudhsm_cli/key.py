@@ -8,8 +8,8 @@ from bridge.cli.cloudhsm_cli import key_files, key_generate, key_wrap, replicate
 from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, filter_option, role_option
 from bridge.cli.key_and_user_json import brief_key, key_json, parse_value, reference
-from bridge.cli.options import Decorator, options
-from bridge.cli.sessions import session_with_login
+from bridge.cli.login_sessions import session_with_login
+from bridge.cli.option_helpers import Decorator, options
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.key_search import describe_keys
 from bridge.engine.quorum import Approval

@@ -14,9 +14,9 @@ from bridge.cli.cloudhsm_cli.common_options import KeyFilter, attributes_option,
 from bridge.cli.file_io import read, write
 from bridge.cli.key_and_user_json import new_key_json, reference
 from bridge.cli.key_defaults import template
-from bridge.cli.options import choice_option, file_option
+from bridge.cli.login_sessions import session_with_login
+from bridge.cli.option_helpers import choice_option, file_option
 from bridge.cli.reference_pem import cloudhsm_reference_pem, encode_pem, ksp_reference, reference_pem, uri_pem
-from bridge.cli.sessions import session_with_login
 from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, ObjectClass, ReturnCode, Role, Session
 from bridge.engine.attributes import Attributes
 from bridge.engine.key_search import describe_keys

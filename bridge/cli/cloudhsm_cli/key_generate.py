@@ -11,12 +11,12 @@ from bridge.cli.cloudhsm_cli.command_classes import group
 from bridge.cli.cloudhsm_cli.common_options import attributes_option
 from bridge.cli.key_and_user_json import new_key_json, parse_value
 from bridge.cli.key_defaults import template
-from bridge.cli.options import Decorator, VariadicOption, choice_option, options
-from bridge.cli.sessions import session_with_login
+from bridge.cli.login_sessions import session_with_login
+from bridge.cli.option_helpers import Decorator, VariadicOption, choice_option, options
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, Role, limits
 from bridge.engine.attributes import Attributes
 from bridge.engine.limits import MAX_QUORUM, MIN_QUORUM
-from bridge.engine.post_quantum import PARAMETER_SETS
+from bridge.engine.post_quantum_parameter_sets import PARAMETER_SETS
 from bridge.engine.quorum import KeyQuorum
 
 _Values = Mapping[str, Any]  # of a command's options, by name

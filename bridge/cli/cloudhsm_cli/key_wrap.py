@@ -11,9 +11,9 @@ from bridge.cli.cloudhsm_cli.common_options import KeyFilter, approval_option, a
 from bridge.cli.cloudhsm_cli.key_generate import options_template, sharing_options
 from bridge.cli.file_io import base64_text, option_bytes, write
 from bridge.cli.key_and_user_json import new_key_json, reference
+from bridge.cli.login_sessions import session_with_login
 from bridge.cli.mechanisms.wrapping import WRAPPINGS, Wrapping, share_with
-from bridge.cli.options import bytes_options, choice_option, file_option, options
-from bridge.cli.sessions import session_with_login
+from bridge.cli.option_helpers import bytes_options, choice_option, file_option, options
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, Role
 from bridge.engine.quorum import KeyQuorum
 

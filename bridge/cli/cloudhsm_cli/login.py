@@ -10,12 +10,12 @@ import click
 from bridge.cli.cloudhsm_cli.command_classes import HsmCommand, HsmGroup
 from bridge.cli.cloudhsm_cli.common_options import password_option, user_options
 from bridge.cli.json_envelope import JsonCommand
-from bridge.cli.options import file_option
+from bridge.cli.login_sessions import Credentials, interactive_session, login_password, session_without_login
+from bridge.cli.option_helpers import file_option
 from bridge.cli.prompts import ask_path
-from bridge.cli.sessions import Credentials, interactive_session, login_password, session_without_login
 from bridge.cli.token_files import read_mfa, write_mfa
 from bridge.engine import HsmError, ReturnCode, Role
-from bridge.overriding import override
+from bridge.typing_override import override
 
 SIGNED_FILE = "Enter signed token file path (press enter if same as the unsigned token file)"
 

@@ -14,9 +14,9 @@ from bridge.cli.cloudhsm_cli.login import SIGNED_FILE
 from bridge.cli.file_io import read
 from bridge.cli.key_and_user_json import brief_user, user_json
 from bridge.cli.login_file import renew_login
-from bridge.cli.options import file_option
+from bridge.cli.login_sessions import local_home, new_password, session_with_login, session_without_login
+from bridge.cli.option_helpers import file_option
 from bridge.cli.prompts import ask_path
-from bridge.cli.sessions import local_home, new_password, session_with_login, session_without_login
 from bridge.cli.token_files import read_mfa, read_registration, write_mfa
 from bridge.engine import Role
 from bridge.engine.limits import APPROVER_KEY_BITS

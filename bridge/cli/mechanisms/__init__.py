@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import click
 
-from bridge.cli.options import Decorator, choice_option
+from bridge.cli.option_helpers import Decorator, choice_option
 from bridge.engine import MechanismType
 
 HASHES = {

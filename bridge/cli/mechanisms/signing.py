@@ -9,7 +9,7 @@ from typing import NamedTuple
 import click
 
 from bridge.cli.mechanisms import HASHES, MGFS, hash_option, mgf_option
-from bridge.cli.options import Decorator, options
+from bridge.cli.option_helpers import Decorator, options
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session, signature_encodings
 from bridge.engine.curves import curve_of
 from bridge.engine.parameters import Eddsa, Parameter, Pss

@@ -10,7 +10,7 @@ import click
 
 from bridge.cli.key_and_user_json import parse_hex
 from bridge.cli.mechanisms import HASHES, MGFS, hash_option, mgf_option
-from bridge.cli.options import Decorator, options
+from bridge.cli.option_helpers import Decorator, options
 from bridge.engine import Attribute, HsmError, MechanismType, Session
 from bridge.engine.mechanisms.gcm import IV_BYTES
 from bridge.engine.parameters import Gcm, Oaep, Parameter, RsaAesKeyWrap

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.mechanisms import aes, aes_keywrap, derivation, des3, ec, eddsa, gcm, hmac, mldsa, mlkem, rsa
-from bridge.engine.mechanisms.definitions import Mechanism, MechanismType
+from bridge.engine.mechanisms.mechanism_numbers import Mechanism, MechanismType
 from bridge.engine.parameters import Gcm, Parameter, decode, encode
 
 _FAMILIES = (aes, gcm, aes_keywrap, des3, hmac, rsa, ec, eddsa, mldsa, mlkem, derivation)

@@ -9,8 +9,8 @@ from cryptography.hazmat.primitives.cmac import CMAC
 
 from bridge.engine.attributes import Attribute, Attributes, KeyType, required_number
 from bridge.engine.mechanisms.block_modes import BlockCipher
-from bridge.engine.mechanisms.definitions import Mechanism, MechanismType
 from bridge.engine.mechanisms.hmac import mac_entry
+from bridge.engine.mechanisms.mechanism_numbers import Mechanism, MechanismType
 from bridge.engine.parameters import Iv
 from bridge.engine.secret_keys import check_length
 

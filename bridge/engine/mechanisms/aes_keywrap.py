@@ -9,7 +9,7 @@ from cryptography.hazmat.primitives.padding import PKCS7
 
 from bridge.engine.attributes import KeyType
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms.definitions import Mechanism, MechanismType
+from bridge.engine.mechanisms.mechanism_numbers import Mechanism, MechanismType
 
 _KEYS = frozenset({KeyType.AES})
 SEMIBLOCK = 8

@@ -11,7 +11,7 @@ from bridge.engine.attributes import Attribute, Attributes, KeyType
 from bridge.engine.curves import curve_named, curve_of
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.limits import MAX_ECDSA_DIGEST_BYTES
-from bridge.engine.mechanisms.definitions import Mechanism, MechanismType, check_data_length
+from bridge.engine.mechanisms.mechanism_numbers import Mechanism, MechanismType, check_data_length
 
 _KEYS = frozenset({KeyType.EC})
 

@@ -11,8 +11,7 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 from bridge.engine.attributes import KeyType
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.limits import GCM_TAG_BITS, GCM_WRAP_TAG_BITS
-from bridge.engine.mechanisms.definitions import Mechanism, MechanismType
+from bridge.engine.mechanisms.mechanism_numbers import Mechanism, MechanismType
 from bridge.engine.parameters import Gcm
 from bridge.quoting import one_of
 
@@ -22,6 +21,8 @@ IV_BYTES = 12
 _KEYS = frozenset({KeyType.AES})
 
 _QUICK_TAG_BITS = 128
+GCM_TAG_BITS = (128,)
+GCM_WRAP_TAG_BITS = (64, 96, 104, 112, 120, 128)  # NIST SP 800-38D, section 5.2.1.2; CloudHSM wants 8 bytes or more
 _QUICK_IVS = range(8, 128 + 1)
 
 

@@ -10,7 +10,7 @@ from functools import partial
 from bridge.engine.attributes import Attribute, Attributes, KeyType, required_number
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES, MAX_HMAC_BYTES, MIN_GENERIC_SECRET_BYTES_FIPS
-from bridge.engine.mechanisms.definitions import Mechanism, MechanismType
+from bridge.engine.mechanisms.mechanism_numbers import Mechanism, MechanismType
 
 
 def _length(template: Attributes) -> int:

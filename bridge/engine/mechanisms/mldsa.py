@@ -6,8 +6,8 @@ from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA44PrivateKey
 
 from bridge.engine.attributes import Attribute, Attributes, KeyType
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms.definitions import Mechanism, MechanismType, check_signature_length
-from bridge.engine.post_quantum import BY_NUMBER, MlDsaPrivateKey, MlDsaPublicKey, parameter_set_of
+from bridge.engine.mechanisms.mechanism_numbers import Mechanism, MechanismType, check_signature_length
+from bridge.engine.post_quantum_parameter_sets import BY_NUMBER, MlDsaPrivateKey, MlDsaPublicKey, parameter_set_of
 
 _KEYS = frozenset({KeyType.ML_DSA})
 _MU_BYTES = 64

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from bridge.engine.attributes import Attribute, Attributes, KeyType
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.mechanisms.definitions import Mechanism, MechanismType
-from bridge.engine.post_quantum import ML_KEM_SETS, MlKemPrivateKey, MlKemPublicKey
+from bridge.engine.mechanisms.mechanism_numbers import Mechanism, MechanismType
+from bridge.engine.post_quantum_parameter_sets import ML_KEM_SETS, MlKemPrivateKey, MlKemPublicKey
 
 SECRET_BYTES = 32
 

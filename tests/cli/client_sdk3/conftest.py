@@ -8,7 +8,7 @@ import pytest
 from conftest import PASSWORDS
 
 from bridge.cluster import Cluster
-from bridge.cluster.members import add
+from bridge.cluster.hsm_lifecycle import add
 from bridge.engine import Role
 from cli.command import run
 

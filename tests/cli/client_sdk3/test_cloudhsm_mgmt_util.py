@@ -11,12 +11,12 @@ from conftest import PASSWORDS
 from bridge.cli.client_sdk3.attributes import format_attributes
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import DEFAULT_CONFIG
 from bridge.cluster import Cluster
-from bridge.cluster.faults import order
+from bridge.cluster.fault_settings import order
+from bridge.cluster.hsm_lifecycle import start, stop
 from bridge.cluster.identifiers import cluster_identifier
-from bridge.cluster.members import start, stop
 from bridge.engine import Attribute, KeyInfo, MechanismType, Role, SessionRules
 from bridge.store import create_home
-from bridge.store.creating import create_unactivated_home
+from bridge.store.home_creation import create_unactivated_home
 from cli.command import answer, run
 from cli.terminal import converse
 

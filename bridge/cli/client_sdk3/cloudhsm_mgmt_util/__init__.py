@@ -6,13 +6,13 @@ from pathlib import Path
 
 import click
 
-from bridge.cli.additions import note_sdk3
+from bridge.cli.addition_reporting import note_sdk3
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util import approvals, hsms, keys, users
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import connect, read_config
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import ManagementTool
 from bridge.cli.client_sdk3.syntax import Table, Terminal, run_prompt
-from bridge.cli.connection import hsm_options, require_local_hsm, strict_options
 from bridge.cli.help import environment
+from bridge.cli.hsm_selection import hsm_options, require_local_hsm, strict_options
 from bridge.engine.users import PasswordHasher
 
 _TABLE = Table(

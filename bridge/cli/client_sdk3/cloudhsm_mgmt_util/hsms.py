@@ -11,7 +11,7 @@ from bridge.cli.client_sdk3.cloudhsm_mgmt_util.servers import PORT
 from bridge.cli.client_sdk3.cloudhsm_mgmt_util.tool import ManagementTool, error_text
 from bridge.cli.client_sdk3.hsm_info import certificate, hsm_info_text, user_by_number
 from bridge.cli.client_sdk3.syntax import Arguments, Command, Quit, quit_tool
-from bridge.cluster.members import membership_of
+from bridge.cluster.hsm_lifecycle import membership_of
 from bridge.engine import HsmError
 from bridge.engine.quorum import Service
 

@@ -13,18 +13,18 @@ from pathlib import Path
 import click
 
 from bridge.cli.cluster_addresses import real_address
-from bridge.cli.connection import hsm_home
 from bridge.cli.file_io import read
+from bridge.cli.hsm_selection import hsm_home
 from bridge.cli.prompts import ask_passphrase
 from bridge.cluster import Cluster
-from bridge.cluster.clones import home_at
-from bridge.cluster.members import existing_hsms, find, membership_of
+from bridge.cluster.clone_lookup import home_at
+from bridge.cluster.hsm_lifecycle import existing_hsms, find, membership_of
 from bridge.engine import Hsm, HsmError, ReturnCode, Session, SessionRules
 from bridge.engine.session_state import SessionState
 from bridge.engine.users import Actor, PasswordHasher, Role
-from bridge.overriding import override
 from bridge.store import HomePresence
 from bridge.text import absolute_path, json_value
+from bridge.typing_override import override
 
 PORT = 2225
 

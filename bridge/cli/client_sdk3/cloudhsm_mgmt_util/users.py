@@ -15,8 +15,8 @@ from bridge.cli.client_sdk3.syntax import Arguments, Command, CommandError
 from bridge.cli.file_io import base64_text, read
 from bridge.cli.login_file import renew_login
 from bridge.cli.prompts import encode_password
+from bridge.cluster.hsm_lifecycle import membership_of
 from bridge.cluster.login_checks import require_initialized
-from bridge.cluster.members import membership_of
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.quorum import Service
 from bridge.engine.users import FIRST_ADMIN

@@ -10,9 +10,9 @@ import click
 from bridge.cli.client_sdk3.syntax import Arguments, Terminal
 from bridge.cluster import Cluster
 from bridge.engine import HsmError, ReturnCode, SessionRules
+from bridge.engine.cluster_membership import HANDLES_PER_HSM
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES_SDK3
-from bridge.engine.membership import HANDLES_PER_HSM
-from bridge.engine.strictness import strictness_from_env
+from bridge.engine.strict_mode import strictness_from_env
 
 SUCCESS = "HSM Return: SUCCESS"
 

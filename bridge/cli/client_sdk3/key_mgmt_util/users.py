@@ -10,7 +10,7 @@ from bridge.cli.client_sdk3.hsm_info import certificate, hsm_info_text, parse_us
 from bridge.cli.client_sdk3.key_mgmt_util.tool import SUCCESS, KeyTool, return_code_text, with_status, without_status
 from bridge.cli.client_sdk3.syntax import Arguments, Command, CommandError, quit_tool
 from bridge.cli.prompts import encode_password
-from bridge.cluster.members import membership_of
+from bridge.cluster.hsm_lifecycle import membership_of
 from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.limits import MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH
 from bridge.engine.quorum import Service

@@ -14,7 +14,7 @@ from bridge.cli.client_sdk3.key_mgmt_util.generating import KEY_USAGE, STORAGE_O
 from bridge.cli.client_sdk3.key_mgmt_util.tool import KeyTool, with_status, without_status
 from bridge.cli.client_sdk3.syntax import Arguments, Command, CommandError
 from bridge.cli.mechanisms.wrapping import WRAPPINGS, Wrapping
-from bridge.contract import records
+from bridge.contract import value_encoding
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
 from bridge.engine.attributes import RULES, Attributes, Origin, parse
 from bridge.engine.parameters import Parameter
@@ -71,7 +71,7 @@ def _wrap(tool: KeyTool, args: Arguments) -> str:
         content = wrapped[wrapping.iv_bytes :]
     else:
         known = tool.session.attributes(handle)
-        header = records.attributes_to_wire((name, known[name]) for name in _HEADER_ATTRIBUTES if name in known)
+        header = value_encoding.attributes_to_wire((name, known[name]) for name in _HEADER_ATTRIBUTES if name in known)
         content = _MARK + msgpack.packb((header, wrapped))
     args.write("-out", content, private=True)
     return f'\n\tKey Wrapped.\n\n\tWrapped Key written to file "{args["-out"]}" length {len(content)}\n'

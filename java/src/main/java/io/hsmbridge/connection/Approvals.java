@@ -2,11 +2,11 @@ package io.hsmbridge.connection;
 
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.engine.Values;
-import io.hsmbridge.locate.Settings;
+import io.hsmbridge.locate.Variables;
 import io.hsmbridge.quorum.Approval;
 import io.hsmbridge.quorum.ApprovalHandler;
 import io.hsmbridge.quorum.ApprovalRequest;
@@ -58,7 +58,7 @@ public final class Approvals {
     ApprovalHandler configured = handler;
     Path file;
     try {
-      file = configured == null ? Settings.APPROVAL_FILE.path() : null;
+      file = configured == null ? Variables.APPROVAL_FILE.path() : null;
     } catch (IOException e) {
       throw quorumFailure(e.getMessage(), e);
     }
@@ -97,6 +97,6 @@ public final class Approvals {
   }
 
   private static HsmException quorumFailure(String reason, Exception cause) {
-    return Errors.withCause(new HsmException(ReturnCodes.QUORUM_FAILED, "Quorum Failed: " + reason), cause);
+    return ExceptionMapping.withCause(new HsmException(ReturnCodes.QUORUM_FAILED, "Quorum Failed: " + reason), cause);
   }
 }

@@ -2,7 +2,7 @@ package io.hsmbridge.connection;
 
 import com.amazonaws.cloudhsm.jce.jni.exception.ProviderInitializationException;
 import io.hsmbridge.engine.Engine;
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.locate.ClusterConfig;
@@ -156,7 +156,7 @@ public final class Connection {
 
   /** Reports the additions in a provider's environment to the engine, on the provider's first use. */
   public void reportEnvironment(Provider provider) {
-    environment.report(provider, (name, detail) -> useAddition(name, detail, () -> "", Errors::unchecked));
+    environment.report(provider, (name, detail) -> useAddition(name, detail, () -> "", ExceptionMapping::unchecked));
   }
 
   /** Returns whether a use is not reported yet, and this thread may call the engine. */
@@ -178,7 +178,7 @@ public final class Connection {
 
   /** Reports an addition for which no checked exception of AWS is known. */
   public void useAddition(String name, String detail) {
-    useAddition(name, detail, Errors::unchecked);
+    useAddition(name, detail, ExceptionMapping::unchecked);
   }
 
   /**
@@ -270,7 +270,7 @@ public final class Connection {
       join(systemUser);
     } catch (HsmException e) {
       boolean isWrong = e.code() == ReturnCodes.PIN_INCORRECT;
-      throw Errors.login(
+      throw ExceptionMapping.login(
           isWrong ? new HsmException(e.code(), e.getMessage() + " The password came from HSM_PASSWORD.") : e);
     }
   }
@@ -312,7 +312,7 @@ public final class Connection {
       explicitLogin = true;
       join(credentials.user());
     } catch (HsmException e) {
-      throw Errors.login(e);
+      throw ExceptionMapping.login(e);
     }
   }
 
@@ -333,7 +333,7 @@ public final class Connection {
     } catch (IOException | ProviderInitializationException e) {
       throw new LoginException(e.getMessage());
     } catch (HsmException e) {
-      throw Errors.login(e);
+      throw ExceptionMapping.login(e);
     }
     systemUser = null;
     explicitLogin = false;

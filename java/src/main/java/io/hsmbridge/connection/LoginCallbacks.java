@@ -3,7 +3,7 @@ package io.hsmbridge.connection;
 import com.amazonaws.cloudhsm.jce.jni.AuthenticationStrategy;
 import com.amazonaws.cloudhsm.jce.jni.UserType;
 import com.amazonaws.cloudhsm.jce.provider.authentication.AuthenticationStrategyCallback;
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import java.io.IOException;
 import java.util.Arrays;
 import javax.security.auth.callback.Callback;
@@ -50,7 +50,8 @@ public final class LoginCallbacks {
         }
       }
     } catch (IOException | UnsupportedCallbackException e) {
-      throw Errors.withCause(new LoginException("The callback handler failed: " + e.getMessage() + "." + HOW_TO), e);
+      throw ExceptionMapping.withCause(
+          new LoginException("The callback handler failed: " + e.getMessage() + "." + HOW_TO), e);
     }
   }
 

@@ -3,7 +3,7 @@ package io.hsmbridge.key;
 import com.amazonaws.cloudhsm.jce.jni.exception.InternalException;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.engine.Values;
@@ -105,7 +105,7 @@ public abstract class HsmKey implements Key, Destroyable {
       if (e.isMissingKey() || NOT_EXPORTABLE.contains(e.code())) {
         return null;
       }
-      throw Errors.unchecked(e);
+      throw ExceptionMapping.unchecked(e);
     } finally {
       // The session ends with the last reference to it, and this may be the last use of this object.
       Reference.reachabilityFence(this);
@@ -138,7 +138,7 @@ public abstract class HsmKey implements Key, Destroyable {
       destroyed = true;
     } catch (HsmException e) {
       destroyed = e.isMissingKey();
-      throw Errors.destroy(e);
+      throw ExceptionMapping.destroy(e);
     }
   }
 

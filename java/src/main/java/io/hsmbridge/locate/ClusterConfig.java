@@ -49,8 +49,8 @@ public record ClusterConfig(String identifier, Path hsmCa, Path clientCertificat
     if (Boolean.FALSE.equals(clearExtraction)) {
       rules.put("clear_extraction", false);
     }
-    if (Settings.AS_AWS.get() != null) {
-      rules.put("as_aws", Settings.AS_AWS.get());
+    if (Variables.AS_AWS.get() != null) {
+      rules.put("as_aws", Variables.AS_AWS.get());
     }
     return rules;
   }

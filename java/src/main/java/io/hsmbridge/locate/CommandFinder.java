@@ -1,6 +1,6 @@
 package io.hsmbridge.locate;
 
-import io.hsmbridge.socket.Owner;
+import io.hsmbridge.socket.DaemonOwner;
 import io.hsmbridge.text.SystemText;
 import io.hsmbridge.text.Text;
 import java.io.File;
@@ -26,10 +26,10 @@ final class CommandFinder {
 
   /** Tries the user's setting, the PATH, this jar's installation, and the one that created the home; else null. */
   static Path find(Home home) {
-    String chosen = Settings.COMMAND.get();
+    String chosen = Variables.COMMAND.get();
     try {
       if (chosen != null) {
-        return chosen.contains(File.separator) ? Settings.COMMAND.path() : findOnPath(chosen);
+        return chosen.contains(File.separator) ? Variables.COMMAND.path() : findOnPath(chosen);
       }
       Path found = findOnPath(NAME);
       found = found == null ? findNearJar() : found;
@@ -85,7 +85,7 @@ final class CommandFinder {
     for (Path path = file; path != null && !path.equals(folder); path = path.getParent()) {
       PosixFileAttributes found = Files.readAttributes(path, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
       boolean others = !found.isSymbolicLink() && found.permissions().contains(PosixFilePermission.OTHERS_WRITE);
-      if (others || !found.owner().equals(owner) && !Owner.isTrusted(found.owner())) {
+      if (others || !found.owner().equals(owner) && !DaemonOwner.isTrusted(found.owner())) {
         return false;
       }
     }

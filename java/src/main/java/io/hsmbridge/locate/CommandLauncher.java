@@ -52,9 +52,9 @@ public final class CommandLauncher {
   }
 
   private static IOException notFound(IOException cause) {
-    String chosen = Settings.COMMAND.get();
+    String chosen = Variables.COMMAND.get();
     return new IOException(chosen == null
         ? "there is no program hsmbridge on the PATH or beside this jar; set HSMBRIDGE_COMMAND to where it is"
-        : "there is no program " + chosen + "; " + Settings.COMMAND + " names it", cause);
+        : "there is no program " + chosen + "; " + Variables.COMMAND + " names it", cause);
   }
 }

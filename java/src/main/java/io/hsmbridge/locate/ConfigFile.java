@@ -30,7 +30,7 @@ record ConfigFile(Path path, List<ClusterConfig> clusters, List<ClusterConfig> d
 
   /** Reads and checks the file that the user names, or else the home's; null if none is named and the home has none. */
   static ConfigFile find(Home home) throws IOException {
-    Path named = Settings.CONFIG.path();
+    Path named = Variables.CONFIG.path();
     Path path = named != null ? named : home.file("java_config");
     byte[] content;
     try (InputStream file = Files.newInputStream(path)) {
@@ -39,9 +39,9 @@ record ConfigFile(Path path, List<ClusterConfig> clusters, List<ClusterConfig> d
       if (named == null) {
         return null;
       }
-      throw new IOException("The configuration file " + named + ", which " + Settings.CONFIG + " names, is not there."
+      throw new IOException("The configuration file " + named + ", which " + Variables.CONFIG + " names, is not there."
           + " Write it with `hsmbridge configure -a ADDRESS --config " + Quoting.forShell(named) + "`, or unset "
-          + Settings.CONFIG + ".", e);
+          + Variables.CONFIG + ".", e);
     } catch (IOException e) {
       throw new IOException("The configuration file " + path + " cannot be read ("
           + (e instanceof AccessDeniedException ? "permission denied" : e.getMessage())

@@ -17,8 +17,8 @@ record Home(Path folder) {
 
   /** Returns the home that the user chose, or the one in the platform's folder for user data. */
   static Home find() throws IOException {
-    if (Settings.HOME.get() != null) {
-      return new Home(Settings.HOME.path());
+    if (Variables.HOME.get() != null) {
+      return new Home(Variables.HOME.path());
     }
     String data = System.getenv().getOrDefault("XDG_DATA_HOME", "");
     if (!data.startsWith("/")) {
@@ -92,6 +92,6 @@ record Home(Path folder) {
 
   private String command(String verb) {
     return "`" + Quoting.forShell(CommandFinder.displayName(this)) + " " + verb
-        + (Settings.HOME.get() == null ? "" : " --home " + Quoting.forShell(folder)) + "`";
+        + (Variables.HOME.get() == null ? "" : " --home " + Quoting.forShell(folder)) + "`";
   }
 }

@@ -19,7 +19,7 @@ public record HostDaemon(Endpoint endpoint, Map<String, Object> rules) {
     instance = new HostDaemon(new UnixEndpoint(Path.of(socket)), rules);
   }
 
-  /** Selects a daemon over TLS, with the certificates of {@link Settings}; the host calls this. */
+  /** Selects a daemon over TLS, with the certificates of {@link Variables}; the host calls this. */
   public static void install(Map<String, Object> rules, String host, int port) throws IOException {
     Endpoint endpoint = new TlsEndpoint(host, port, TlsCertificates.context(ClusterConfig.NONE, Home.find()));
     instance = new HostDaemon(endpoint, rules);

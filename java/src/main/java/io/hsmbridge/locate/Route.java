@@ -21,7 +21,7 @@ record Route(Endpoint endpoint, List<String> skipped, Function<IOException, Stri
     List<Endpoint> endpoints = new ArrayList<>();
     // The daemon of a cluster on this computer may have ended together with the server of AWS's API.
     Home local = config.identifier() == null ? null : home.clusters().get(config.identifier());
-    boolean autostart = local != null && !SystemText.isWindows() && Settings.AUTOSTART.flag(true);
+    boolean autostart = local != null && !SystemText.isWindows() && Variables.AUTOSTART.flag(true);
     for (Server server : config.servers()) {
       Endpoint endpoint = new TlsEndpoint(server.host(), server.port(), context);
       endpoints.add(autostart ? new OnDemandEndpoint(endpoint, local) : endpoint);
@@ -36,9 +36,9 @@ record Route(Endpoint endpoint, List<String> skipped, Function<IOException, Stri
         : file.path() + ": it names no server" + (identifier == null ? "" : " of the cluster " + identifier)));
     UnixEndpoint socket = new UnixEndpoint(home.file("socket"));
     boolean isUsable = socket.refusal() == null;
-    boolean autostart = isUsable && Settings.AUTOSTART.flag(true);
+    boolean autostart = isUsable && Variables.AUTOSTART.flag(true);
     if (isUsable && !autostart) {
-      skipped.add("to start a daemon: " + Settings.AUTOSTART + " forbids it");
+      skipped.add("to start a daemon: " + Variables.AUTOSTART + " forbids it");
     }
     return new Route(autostart ? new OnDemandEndpoint(socket, home) : socket, skipped, failure -> home.remedy());
   }

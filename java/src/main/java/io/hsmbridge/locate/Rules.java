@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.Properties;
 import java.util.zip.ZipFile;
 
-/** The table {@code bridge/locate/which_hsm.properties}, which the build packs into the jar. */
+/** The table {@code bridge/locate/which_hsm_and_config_keys.properties}, which the build packs into the jar. */
 final class Rules {
 
-  private static final String PATH = "io/hsmbridge/locate/which_hsm.properties";
+  private static final String PATH = "io/hsmbridge/locate/which_hsm_and_config_keys.properties";
   private static final Properties TABLE = new Properties();
 
   static {

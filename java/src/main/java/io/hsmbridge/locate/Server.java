@@ -14,14 +14,15 @@ public record Server(String host, int port) {
 
   /** Returns the server of {@code HSMBRIDGE_ENDPOINT}; null if that is not set, or does not apply. */
   static Server ofSettings() throws IOException {
-    String address = Settings.ENDPOINT.get();
-    if (address == null || address.startsWith("unix:") || Settings.HOME.overrides(Settings.ENDPOINT)
-        || !Settings.isSet(Rules.get("java_endpoint.requires")) || Settings.isSet(Rules.get("java_endpoint.unless"))) {
+    String address = Variables.ENDPOINT.get();
+    if (address == null || address.startsWith("unix:") || Variables.HOME.overrides(Variables.ENDPOINT)
+        || !Variables.isSet(Rules.get("java_endpoint.requires"))
+        || Variables.isSet(Rules.get("java_endpoint.unless"))) {
       return null;
     }
     Matcher parts = Pattern.compile(Rules.get("server.address").formatted(HOST)).matcher(address);
     if (!parts.matches() || !isPort(Integer.parseInt(parts.group(2)))) {
-      throw new IOException(Rules.error("address", Settings.ENDPOINT, Quoting.printable(address)));
+      throw new IOException(Rules.error("address", Variables.ENDPOINT, Quoting.printable(address)));
     }
     return new Server(parts.group(1) == null ? "127.0.0.1" : parts.group(1), Integer.parseInt(parts.group(2)));
   }

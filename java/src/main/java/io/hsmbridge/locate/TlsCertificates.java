@@ -75,25 +75,25 @@ final class TlsCertificates {
   }
 
   private static List<X509Certificate> authorities(ClusterConfig config, Home home) throws IOException {
-    String data = Settings.TLS_CA_DATA.get();
-    if (config.hsmCa() != null || data == null || Settings.TLS_CA.overrides(Settings.TLS_CA_DATA)) {
-      Path file = config.hsmCa() != null ? config.hsmCa() : Settings.TLS_CA.path();
+    String data = Variables.TLS_CA_DATA.get();
+    if (config.hsmCa() != null || data == null || Variables.TLS_CA.overrides(Variables.TLS_CA_DATA)) {
+      Path file = config.hsmCa() != null ? config.hsmCa() : Variables.TLS_CA.path();
       return certificates("hsm_ca_file", file != null ? file : home.file("certificates").resolve(Rules.get("file.ca")));
     }
     try {
       return certificates(data.contains("-----") ? data.getBytes(StandardCharsets.UTF_8) : Text.base64(data));
     } catch (IllegalArgumentException | CertificateException e) {
-      throw new IOException(Rules.error("ca_data", Settings.TLS_CA_DATA), e);
+      throw new IOException(Rules.error("ca_data", Variables.TLS_CA_DATA), e);
     }
   }
 
   private static KeyManager[] keyManagers(ClusterConfig config) throws IOException, GeneralSecurityException {
     // A certificate and its key belong together, so both come from one place.
     boolean configured = config.clientCertificate() != null;
-    Path certificateFile = configured ? config.clientCertificate() : Settings.TLS_CERT.path();
-    Path keyFile = configured ? config.clientKey() : Settings.TLS_KEY.path();
+    Path certificateFile = configured ? config.clientCertificate() : Variables.TLS_CERT.path();
+    Path keyFile = configured ? config.clientKey() : Variables.TLS_KEY.path();
     if (certificateFile == null != (keyFile == null)) {
-      throw new IOException(Settings.TLS_CERT + " and " + Settings.TLS_KEY + " go together: set both, or neither.");
+      throw new IOException(Variables.TLS_CERT + " and " + Variables.TLS_KEY + " go together: set both, or neither.");
     }
     if (certificateFile == null) {
       return new KeyManager[0];

@@ -19,7 +19,7 @@ record TlsRemedy(Server server, boolean byProgram, ConfigFile file, Home home) {
     String asPrinted = " as `hsmbridge aws login` prints it.";
     if (hasCause(failure, CertPathBuilderException.class)) {
       return "The server's certificate is from another CA than the one that is named: " + (bySettings
-          ? "set " + Settings.TLS_CA_DATA + asPrinted
+          ? "set " + Variables.TLS_CA_DATA + asPrinted
           : "take the ca.crt that `hsmbridge certs client NAME` makes there, and name it "
               + whereToSet("--hsm-ca-cert ca.crt") + ".");
     }
@@ -33,7 +33,7 @@ record TlsRemedy(Server server, boolean byProgram, ConfigFile file, Home home) {
           + " files " + whereToSet("--server-client-cert-file client.crt --server-client-key-file client.key") + ".";
     }
     if (bySettings) {
-      return "Start the server at " + server + ", or set " + Settings.ENDPOINT + asPrinted;
+      return "Start the server at " + server + ", or set " + Variables.ENDPOINT + asPrinted;
     }
     return "Start the server where it belongs with `hsmbridge serve --listen " + server + "`, or correct "
         + (byProgram ? "the program's CloudHsmProviderConfig" : file.path() + " " + whereToSet("-a ADDRESS")) + ".";

@@ -2,7 +2,7 @@ package io.hsmbridge.socket;
 
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Log;
 import io.hsmbridge.engine.MessageReader;
@@ -60,7 +60,7 @@ public final class SocketEngine extends Engine {
       return engine;
     } catch (IOException e) {
       String message = "No daemon answers at " + endpoint + ": " + Quoting.reason(e) + ".";
-      throw Errors.withCause(new HsmException(ReturnCodes.DEVICE_REMOVED, message), e);
+      throw ExceptionMapping.withCause(new HsmException(ReturnCodes.DEVICE_REMOVED, message), e);
     }
   }
 
@@ -114,7 +114,7 @@ public final class SocketEngine extends Engine {
   @Override
   protected <T> T call(Method method, Result<T> result, Object... arguments) {
     long deadline = System.nanoTime() + timeout;
-    Backoff backoff = null;
+    RetryBackoff backoff = null;
     while (true) {
       Link link = null;
       HsmException failure;
@@ -148,7 +148,7 @@ public final class SocketEngine extends Engine {
         }
         throw e;
       }
-      backoff = backoff == null ? new Backoff(deadline, failure.code() == ReturnCodes.DEVICE_BUSY) : backoff;
+      backoff = backoff == null ? new RetryBackoff(deadline, failure.code() == ReturnCodes.DEVICE_BUSY) : backoff;
       if (!retries || pool.isClosed() || !backoff.awaitNextTry()) {
         throw failure;
       }

@@ -36,7 +36,7 @@ public record UnixEndpoint(Path socket) implements Endpoint {
     if (refusal() != null) {
       throw new IOException(refusal());
     }
-    Owner.check(socket);
+    DaemonOwner.check(socket);
     long deadline = System.nanoTime() + timeout.toNanos();
     Interrupts interrupts = new Interrupts();
     try {
@@ -62,7 +62,7 @@ public record UnixEndpoint(Path socket) implements Endpoint {
   private Wire connectAndCheckOwner(SocketChannel channel, long deadline) throws IOException {
     Wire wire = SocketWire.connect(channel, UnixDomainSocketAddress.of(socket), deadline);
     try {
-      Owner.check(channel);
+      DaemonOwner.check(channel);
       return wire;
     } catch (IOException e) {
       wire.close();

@@ -6,7 +6,7 @@ import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyReferenceSpec;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyType;
 import io.hsmbridge.connection.Connection;
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.text.Quoting;
 import java.security.Key;
@@ -30,7 +30,7 @@ public final class AttributeSearch {
       try {
         return keysOf(reference.getKeyReference()).stream().findFirst().orElse(null);
       } catch (HsmException e) {
-        throw Errors.unchecked(e);
+        throw ExceptionMapping.unchecked(e);
       }
     }
     if (!(spec instanceof KeyAttributesMap attributes)) {
@@ -52,9 +52,9 @@ public final class AttributeSearch {
       connection.useAddition("extra-members", "KeyType.EC_EDWARDS");
     }
     try {
-      return keysOf(connection.engine().find(Templates.forSearch(attributes)));
+      return keysOf(connection.engine().find(AttributeTemplates.forSearch(attributes)));
     } catch (HsmException e) {
-      RuntimeException refusal = Errors.unchecked(e);
+      RuntimeException refusal = ExceptionMapping.unchecked(e);
       if (refusal instanceof AttributeException) {
         throw new InvalidKeySpecException(refusal.getMessage(), refusal);
       }
@@ -63,7 +63,7 @@ public final class AttributeSearch {
   }
 
   private List<Key> keysOf(long... handles) {
-    List<KeyEntry> entries = KeyEntry.readExisting(connection.engine(), handles);
+    List<KeyStoreEntry> entries = KeyStoreEntry.readExisting(connection.engine(), handles);
     return entries.stream().map(entry -> (Key) entry.key(connection)).toList();
   }
 }

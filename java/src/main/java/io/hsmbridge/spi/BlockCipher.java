@@ -1,7 +1,7 @@
 package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.text.Quoting;
 import java.security.InvalidAlgorithmParameterException;
@@ -39,7 +39,7 @@ final class BlockCipher extends HsmCipher {
     try {
       return connection.engine().random(transformation.blockSize());
     } catch (HsmException e) {
-      throw Errors.unchecked(e);
+      throw ExceptionMapping.unchecked(e);
     }
   }
 

@@ -1,6 +1,6 @@
 package io.hsmbridge.spi;
 
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -43,7 +43,7 @@ abstract class DataCipher extends CipherSpi {
       input.update(data, offset, length, output);
     } catch (HsmException e) {
       restart();
-      throw Errors.unchecked(e);
+      throw ExceptionMapping.unchecked(e);
     } catch (IllegalStateException e) {
       restart();
       throw e;
@@ -111,7 +111,7 @@ abstract class DataCipher extends CipherSpi {
       return input.finish(data, offset, length);
     } catch (HsmException e) {
       restart();
-      throw Errors.cipher(e);
+      throw ExceptionMapping.cipher(e);
     } catch (IllegalBlockSizeException | IllegalStateException e) {
       restart();
       throw e;

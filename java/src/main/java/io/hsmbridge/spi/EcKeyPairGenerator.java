@@ -50,8 +50,8 @@ final class EcKeyPairGenerator extends HsmKeyPairGenerator {
     }
     boolean edwards = Arrays.equals(curve, EcParams.EC_CURVE_ED25519);
     if (edwards) {
-      Templates.replaceEcWithEdwards(ofPublic);
-      Templates.replaceEcWithEdwards(ofPrivate);
+      AttributeTemplates.replaceEcWithEdwards(ofPublic);
+      AttributeTemplates.replaceEcWithEdwards(ofPrivate);
     }
     setMechanism(edwards ? Mechanisms.EC_EDWARDS_KEY_PAIR_GEN : Mechanisms.EC_KEY_PAIR_GEN);
   }

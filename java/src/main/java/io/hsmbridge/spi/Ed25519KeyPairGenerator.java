@@ -44,7 +44,7 @@ final class Ed25519KeyPairGenerator extends HsmKeyPairGenerator {
   @Override
   void complete(Map<String, Object> ofPublic, Map<String, Object> ofPrivate) {
     ofPublic.putIfAbsent(Attributes.EC_PARAMS, EcParams.EC_CURVE_ED25519);
-    Templates.replaceEcWithEdwards(ofPublic);
-    Templates.replaceEcWithEdwards(ofPrivate);
+    AttributeTemplates.replaceEcWithEdwards(ofPublic);
+    AttributeTemplates.replaceEcWithEdwards(ofPrivate);
   }
 }

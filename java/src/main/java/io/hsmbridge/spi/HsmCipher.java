@@ -6,7 +6,7 @@ import com.amazonaws.cloudhsm.jce.provider.spec.UnwrapParameterSpec;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Method;
 import io.hsmbridge.engine.Values;
@@ -184,7 +184,7 @@ abstract class HsmCipher extends DataCipher {
     if (attributes != null && mode != Cipher.UNWRAP_MODE) {
       throw new InvalidAlgorithmParameterException("Attributes of a key can be given in UNWRAP_MODE only.");
     }
-    unwrapTemplate = Templates.of(attributes);
+    unwrapTemplate = AttributeTemplates.of(attributes);
     start(own);
     callersKey = newKey;
     key = new KeyInUse(connection, newKey, Map.of());
@@ -227,14 +227,14 @@ abstract class HsmCipher extends DataCipher {
       return stripIv(
           key.finish(handle -> connection.engine().wrap(handle, mechanism(), parameter(), wrapped.handle())));
     } catch (HsmException e) {
-      throw Errors.wrap(e);
+      throw ExceptionMapping.wrap(e);
     }
   }
 
   @Override
   protected final Key engineUnwrap(byte[] wrapped, String algorithm, int kind)
       throws InvalidKeyException, NoSuchAlgorithmException {
-    Map<String, Object> template = Templates.forUnwrapping(unwrapTemplate, algorithm, kind);
+    Map<String, Object> template = AttributeTemplates.forUnwrapping(unwrapTemplate, algorithm, kind);
     if (wrapped == null) {
       throw new InvalidKeyException("The wrapped key is null.");
     }
@@ -246,7 +246,7 @@ abstract class HsmCipher extends DataCipher {
           ? KeyObjects.ofSecret(connection, handle, SecretAlgorithm.ofName(algorithm).orElseThrow().standardName)
           : KeyObjects.of(connection, handle);
     } catch (HsmException e) {
-      throw Errors.invalidKey(e);
+      throw ExceptionMapping.invalidKey(e);
     }
   }
 
@@ -302,7 +302,7 @@ abstract class HsmCipher extends DataCipher {
       Map<String, Object> attributes = connection.engine().attributes(secret.handle());
       return Math.toIntExact(Values.number(attributes, Attributes.VALUE_LEN) * Byte.SIZE);
     } catch (HsmException e) {
-      throw Errors.invalidKey(e);
+      throw ExceptionMapping.invalidKey(e);
     }
   }
 

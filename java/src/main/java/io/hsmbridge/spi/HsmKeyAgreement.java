@@ -5,7 +5,7 @@ import com.amazonaws.cloudhsm.jce.provider.spec.EcdhWithX963KdfParamSpec;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Mechanisms;
 import io.hsmbridge.engine.Parameters;
@@ -132,9 +132,10 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
         secret = new SecretKeySpec(value, PREMASTER);
         Arrays.fill(value, (byte) 0);
       } else {
-        Map<String, Object> template = Templates.of(attributes);
+        Map<String, Object> template = AttributeTemplates.of(attributes);
         if (isAesOid) {
-          Templates.putExpected(template, Attributes.VALUE_LEN, 16L + 4 * Integer.parseInt("0" + aes.group(1)));
+          AttributeTemplates.putExpected(
+              template, Attributes.VALUE_LEN, 16L + 4 * Integer.parseInt("0" + aes.group(1)));
         }
         complete(template, known.get());
         Engine engine = connection.engine();
@@ -144,7 +145,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
       peer = null;
       return secret;
     } catch (HsmException e) {
-      throw Errors.invalidKey(e);
+      throw ExceptionMapping.invalidKey(e);
     } catch (InvalidAlgorithmParameterException e) {
       throw new InvalidKeyException(e.getMessage(), e);
     }
@@ -182,7 +183,7 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
       throws InvalidAlgorithmParameterException {
     boolean whole = kdf == Mechanisms.KDF_NULL && algorithm != SecretAlgorithm.DESEDE;
     if (whole && !template.containsKey(Attributes.VALUE_LEN)) {
-      Templates.putExpected(template, Attributes.KEY_TYPE, algorithm.keyType);
+      AttributeTemplates.putExpected(template, Attributes.KEY_TYPE, algorithm.keyType);
     } else {
       algorithm.complete(template);
     }
@@ -194,14 +195,14 @@ final class HsmKeyAgreement extends KeyAgreementSpi {
     try {
       return deriveValue();
     } catch (HsmException e) {
-      throw Errors.agreement(e);
+      throw ExceptionMapping.agreement(e);
     } catch (InvalidAlgorithmParameterException e) {
       throw new IllegalStateException(e.getMessage(), e);
     }
   }
 
   private byte[] deriveValue() throws InvalidAlgorithmParameterException {
-    Map<String, Object> template = complete(Templates.of(attributes), SecretAlgorithm.GENERIC_SECRET);
+    Map<String, Object> template = complete(AttributeTemplates.of(attributes), SecretAlgorithm.GENERIC_SECRET);
     Engine engine = connection.engine();
     return key.finish(handle -> engine.deriveValue(handle, Mechanisms.ECDH1_DERIVE, parameter(), template));
   }

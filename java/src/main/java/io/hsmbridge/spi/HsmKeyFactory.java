@@ -3,7 +3,7 @@ package io.hsmbridge.spi;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.KeyObjects;
@@ -82,7 +82,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
     }
     byte[] encoded = key.getEncoded();
     if (encoded == null) {
-      throw Errors.notExtractable();
+      throw ExceptionMapping.notExtractable();
     }
     connection.useAddition("more-key-specs", "getKeySpec");
     try {
@@ -104,7 +104,7 @@ final class HsmKeyFactory extends KeyFactorySpi {
     try {
       return KeyObjects.of(connection, SoftwareKeys.importKey(connection.engine(), key, Map.of()));
     } catch (HsmException e) {
-      throw Errors.invalidKey(e);
+      throw ExceptionMapping.invalidKey(e);
     }
   }
 
@@ -133,11 +133,11 @@ final class HsmKeyFactory extends KeyFactorySpi {
       throws InvalidKeySpecException {
     try {
       KeyAttributesMap attributes = spec instanceof KeyAttributesMap map ? map : null;
-      Map<String, Object> template = Templates.forImport(attributes, keyClass, keyType);
+      Map<String, Object> template = AttributeTemplates.forImport(attributes, keyClass, keyType);
       template.put(name, encoded);
       return KeyObjects.of(connection, connection.engine().importKey(template));
     } catch (HsmException e) {
-      throw Errors.keySpec(e);
+      throw ExceptionMapping.keySpec(e);
     } finally {
       Arrays.fill(encoded, (byte) 0);
     }

@@ -3,7 +3,7 @@ package io.hsmbridge.spi;
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.key.KeyObjects;
 import io.hsmbridge.text.Quoting;
@@ -42,7 +42,7 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
     if (algorithm == SecretAlgorithm.DESEDE && bits != algorithm.defaultBits) {
       throw new InvalidParameterException("A DESede key has 192 bits, 168 without parity, not " + requested + ".");
     }
-    connection.checkGeneration(algorithm.generation, ofSize(bits), Errors::generation);
+    connection.checkGeneration(algorithm.generation, ofSize(bits), ExceptionMapping::generation);
     template = ofSize(bits);
   }
 
@@ -57,9 +57,9 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
       throw new InvalidAlgorithmParameterException(
           "This key generator takes a size in bits or a KeyAttributesMap, not " + Quoting.type(parameters) + ".");
     }
-    Map<String, Object> next = Templates.forGeneration((KeyAttributesMap) parameters);
+    Map<String, Object> next = AttributeTemplates.forGeneration((KeyAttributesMap) parameters);
     algorithm.complete(next);
-    connection.checkGeneration(algorithm.generation, next, Errors::parameters);
+    connection.checkGeneration(algorithm.generation, next, ExceptionMapping::parameters);
     template = next;
   }
 
@@ -69,7 +69,7 @@ final class HsmKeyGenerator extends KeyGeneratorSpi {
       long handle = connection.engine().generateKey(algorithm.generation, template);
       return KeyObjects.ofSecret(connection, handle, algorithm.standardName);
     } catch (HsmException e) {
-      throw Errors.generation(e);
+      throw ExceptionMapping.generation(e);
     }
   }
 }

@@ -2,7 +2,7 @@ package io.hsmbridge.spi;
 
 import com.amazonaws.cloudhsm.jce.provider.attributes.KeyPairAttributesMap;
 import io.hsmbridge.connection.Connection;
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.key.KeyObjects;
 import java.security.InvalidAlgorithmParameterException;
@@ -38,14 +38,14 @@ abstract class HsmKeyPairGenerator extends KeyPairGenerator {
   public final void initialize(AlgorithmParameterSpec parameters, SecureRandom random)
       throws InvalidAlgorithmParameterException {
     if (parameters instanceof KeyPairAttributesMap pair) {
-      Map<String, Object> ofPublic = Templates.forGeneration(pair.getPublic());
-      Map<String, Object> ofPrivate = Templates.forGeneration(pair.getPrivate());
+      Map<String, Object> ofPublic = AttributeTemplates.forGeneration(pair.getPublic());
+      Map<String, Object> ofPrivate = AttributeTemplates.forGeneration(pair.getPrivate());
       complete(ofPublic, ofPrivate);
       setTemplates(ofPublic, ofPrivate);
     } else {
       use(parameters);
     }
-    check(Errors::parameters);
+    check(ExceptionMapping::parameters);
   }
 
   /** Checks with the engine that it generates such keys. */
@@ -76,7 +76,7 @@ abstract class HsmKeyPairGenerator extends KeyPairGenerator {
       return new KeyPair(
           (PublicKey) KeyObjects.of(connection, handles[0]), (PrivateKey) KeyObjects.of(connection, handles[1]));
     } catch (HsmException e) {
-      throw Errors.generation(e);
+      throw ExceptionMapping.generation(e);
     }
   }
 

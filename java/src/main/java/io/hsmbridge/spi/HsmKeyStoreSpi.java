@@ -1,7 +1,7 @@
 package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.text.Quoting;
 import java.io.IOException;
@@ -32,15 +32,15 @@ import javax.crypto.SecretKey;
 public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   private final Connection connection;
-  private final LabelledKeys keys;
-  private final CertificateFile file = new CertificateFile();
-  private final CertificateChains certificates = file.chains();
-  private final KeyEntrySetter setter;
+  private final KeysByLabel keys;
+  private final KeyStoreFile file = new KeyStoreFile();
+  private final KeyStoreCertificates certificates = file.chains();
+  private final KeyStoreEntrySetter setter;
 
   HsmKeyStoreSpi(Connection connection) {
     this.connection = connection;
-    this.keys = new LabelledKeys(connection);
-    this.setter = new KeyEntrySetter(connection, keys, certificates);
+    this.keys = new KeysByLabel(connection);
+    this.setter = new KeyStoreEntrySetter(connection, keys, certificates);
   }
 
   /** Returns the search by attributes, for {@code KeyStoreWithAttributes}. */
@@ -64,7 +64,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
     try {
       setter.persist();
     } catch (HsmException e) {
-      throw Errors.store(e);
+      throw ExceptionMapping.store(e);
     }
     if (stream != null) {
       stream.write(content);
@@ -103,7 +103,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
   @Override
   public boolean engineEntryInstanceOf(String alias, Class<? extends KeyStore.Entry> entryClass) {
     if (entryClass == KeyStore.PrivateKeyEntry.class) {
-      return find(alias).stream().anyMatch(KeyEntry::isPrivateKey);
+      return find(alias).stream().anyMatch(KeyStoreEntry::isPrivateKey);
     }
     if (entryClass == KeyStore.SecretKeyEntry.class) {
       return find(alias).stream().anyMatch(key -> !key.isPrivateKey());
@@ -113,10 +113,10 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public Key engineGetKey(String alias, char[] password) throws UnrecoverableKeyException {
-    List<KeyEntry> all = unchecked(() -> keys.keys(alias));
-    List<KeyEntry> entries = all.stream().filter(each -> !each.isPublicKey()).toList();
+    List<KeyStoreEntry> all = unchecked(() -> keys.keys(alias));
+    List<KeyStoreEntry> entries = all.stream().filter(each -> !each.isPublicKey()).toList();
     // A label may belong to a public key only, which is not an entry, but getKey returns it.
-    List<KeyEntry> found = entries.isEmpty() ? all : entries;
+    List<KeyStoreEntry> found = entries.isEmpty() ? all : entries;
     if (found.size() > 1) {
       throw new UnrecoverableKeyException(
           "KeyStore should return only one key for the provided alias " + Quoting.printable(alias) + ", but "
@@ -128,7 +128,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
     }
     Key key = found.isEmpty() ? null : unchecked(() -> found.get(0).key(connection));
     // Unchecked, because the tools report an UnrecoverableKeyException as a wrong password.
-    setter.reportEcInTool(key, Errors::unchecked);
+    setter.reportEcInTool(key, ExceptionMapping::unchecked);
     return key;
   }
 
@@ -174,7 +174,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public Certificate engineGetCertificate(String alias) {
-    List<KeyEntry> found = find(alias);
+    List<KeyStoreEntry> found = find(alias);
     List<Certificate> chain = found.isEmpty() ? certificates.chain(alias) : chainOf(alias, found);
     return chain.isEmpty() ? null : chain.get(0);
   }
@@ -186,7 +186,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public Date engineGetCreationDate(String alias) {
-    List<KeyEntry> found = find(alias);
+    List<KeyStoreEntry> found = find(alias);
     if (!found.isEmpty()) {
       return found.get(0).created();
     }
@@ -228,7 +228,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   @Override
   public void engineDeleteEntry(String alias) throws KeyStoreException {
-    List<KeyEntry> found = find(alias);
+    List<KeyStoreEntry> found = find(alias);
     List<Certificate> inFile = certificates.chain(alias);
     boolean certificateOfNoKey = !inFile.isEmpty() && found.stream().noneMatch(key -> key.isCertifiedBy(inFile));
     if (!found.isEmpty() && !certificateOfNoKey) {
@@ -240,12 +240,12 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
     certificates.put(alias, false, List.of());
   }
 
-  private List<KeyEntry> find(String alias) {
+  private List<KeyStoreEntry> find(String alias) {
     return unchecked(() -> keys.find(alias));
   }
 
   /** Finds a key's chain under its label or, since keys can be renamed, under any other alias. */
-  private List<Certificate> chainOf(String alias, List<KeyEntry> found) {
+  private List<Certificate> chainOf(String alias, List<KeyStoreEntry> found) {
     List<Certificate> own = certificates.chain(alias);
     return found.stream()
         .map(key -> key.isCertifiedBy(own) ? own : certificates.chainOf(key))
@@ -258,7 +258,7 @@ public final class HsmKeyStoreSpi extends KeyStoreSpi {
     try {
       return call.get();
     } catch (HsmException e) {
-      throw Errors.unchecked(e);
+      throw ExceptionMapping.unchecked(e);
     }
   }
 }

@@ -4,7 +4,7 @@ import com.amazonaws.cloudhsm.jce.jni.exception.ProviderException;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.Engine;
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.Hash;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Mechanisms;
@@ -85,7 +85,7 @@ final class HsmMac extends MacSpi {
     try {
       return key.sign(mechanism, null, data.toByteArray());
     } catch (HsmException e) {
-      throw Errors.mac(e);
+      throw ExceptionMapping.mac(e);
     } finally {
       engineReset();
     }

@@ -7,7 +7,7 @@ import com.amazonaws.cloudhsm.jce.provider.spec.HmacKdfParameterSpec;
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
 import io.hsmbridge.engine.DerivationSpec;
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.key.HsmKey;
 import io.hsmbridge.key.KeyObjects;
@@ -70,7 +70,7 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
   protected KeySpec engineGetKeySpec(SecretKey key, Class<?> kind) throws InvalidKeySpecException {
     byte[] encoded = key == null ? null : key.getEncoded();
     if (encoded == null) {
-      throw Errors.notExtractable();
+      throw ExceptionMapping.notExtractable();
     }
     connection.useAddition("more-key-specs", "getKeySpec");
     try {
@@ -106,17 +106,17 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
       long handle = SoftwareKeys.importKey(connection.engine(), key, type);
       return KeyObjects.ofSecret(connection, handle, algorithm.standardName);
     } catch (HsmException e) {
-      throw Errors.invalidKey(e);
+      throw ExceptionMapping.invalidKey(e);
     }
   }
 
   private SecretKey importKey(KeyAttributesMap map, byte[] value) throws InvalidKeySpecException {
     try {
-      Map<String, Object> template = Templates.forImport(map, Attributes.CLASS_SECRET_KEY, algorithm.keyType);
+      Map<String, Object> template = AttributeTemplates.forImport(map, Attributes.CLASS_SECRET_KEY, algorithm.keyType);
       template.put(Attributes.VALUE, value);
       return KeyObjects.ofSecret(connection, connection.engine().importKey(template), algorithm.standardName);
     } catch (HsmException e) {
-      throw Errors.keySpec(e);
+      throw ExceptionMapping.keySpec(e);
     } finally {
       Arrays.fill(value, (byte) 0);
     }
@@ -125,13 +125,13 @@ final class HsmSecretKeyFactory extends SecretKeyFactorySpi {
   private SecretKey deriveKey(DerivationSpec spec) throws InvalidKeySpecException {
     KeyInUse base = null;
     try {
-      Map<String, Object> template = Templates.of(spec.getKeyAttributes());
+      Map<String, Object> template = AttributeTemplates.of(spec.getKeyAttributes());
       algorithm.complete(template);
       LongFunction<Long> derivation = spec.derivation(connection.engine(), template);
       base = new KeyInUse(connection, spec.getBaseKey(), Map.of(Attributes.DERIVE, true));
       return KeyObjects.ofSecret(connection, base.use(derivation), algorithm.standardName);
     } catch (HsmException e) {
-      throw Errors.keySpec(e);
+      throw ExceptionMapping.keySpec(e);
     } catch (InvalidAlgorithmParameterException | InvalidKeyException e) {
       throw new InvalidKeySpecException(e.getMessage(), e);
     } finally {

@@ -1,7 +1,7 @@
 package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.software.Software;
@@ -53,7 +53,7 @@ final class HsmSecureRandom extends SecureRandomSpi {
       }
     } catch (HsmException e) {
       if (!anySource || e.code() != ReturnCodes.USER_NOT_LOGGED_IN) {
-        throw Errors.unchecked(e);
+        throw ExceptionMapping.unchecked(e);
       }
       Software.nextBytes(bytes);
     }

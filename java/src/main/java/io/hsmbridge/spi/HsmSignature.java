@@ -1,7 +1,7 @@
 package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.ReturnCodes;
 import io.hsmbridge.key.SoftwareKeys;
@@ -123,7 +123,7 @@ class HsmSignature extends SignatureSpi {
     try {
       return encode(key.sign(mechanism, parameter(), data));
     } catch (HsmException e) {
-      throw Errors.signature(e);
+      throw ExceptionMapping.signature(e);
     } catch (IllegalStateException e) {
       throw new SignatureException(e.getMessage(), e);
     }
@@ -146,7 +146,7 @@ class HsmSignature extends SignatureSpi {
       if (e.code() == ReturnCodes.SIGNATURE_INVALID) {
         return false;
       }
-      throw Errors.signature(e);
+      throw ExceptionMapping.signature(e);
     } catch (IllegalStateException e) {
       throw new SignatureException(e.getMessage(), e);
     }

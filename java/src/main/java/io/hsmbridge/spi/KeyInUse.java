@@ -2,7 +2,7 @@ package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Engine;
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Janitor;
 import io.hsmbridge.engine.ReturnCodes;
@@ -67,7 +67,7 @@ final class KeyInUse {
       handle = session;
       cleanup = Janitor.whenUnreachable(this, () -> destroy(engine, session));
     } catch (HsmException e) {
-      throw Errors.invalidKey(e);
+      throw ExceptionMapping.invalidKey(e);
     }
   }
 
@@ -140,7 +140,7 @@ final class KeyInUse {
       engine.destroy(handle);
     } catch (HsmException e) {
       if (!e.isMissingKey() && !SESSION_ENDED.contains(e.code())) {
-        throw Errors.unchecked(e);
+        throw ExceptionMapping.unchecked(e);
       }
     }
   }

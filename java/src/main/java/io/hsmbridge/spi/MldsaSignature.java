@@ -2,7 +2,7 @@ package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Mechanisms;
 import io.hsmbridge.key.MldsaSet;
@@ -24,7 +24,7 @@ final class MldsaSignature extends HsmSignature {
     try {
       set = candidate.use(connection.engine()::attributes).get(Attributes.PARAMETER_SET);
     } catch (HsmException e) {
-      throw Errors.invalidKey(e);
+      throw ExceptionMapping.invalidKey(e);
     }
     if (!Long.valueOf(fixedSet.number).equals(set)) {
       throw new InvalidKeyException(

@@ -2,7 +2,7 @@ package io.hsmbridge.spi;
 
 import io.hsmbridge.connection.Connection;
 import io.hsmbridge.engine.Attributes;
-import io.hsmbridge.engine.Errors;
+import io.hsmbridge.engine.ExceptionMapping;
 import io.hsmbridge.engine.Mechanisms;
 import java.math.BigInteger;
 import java.security.InvalidAlgorithmParameterException;
@@ -22,7 +22,7 @@ final class RsaKeyPairGenerator extends HsmKeyPairGenerator {
   @Override
   public void initialize(int bits, SecureRandom random) {
     use(bits, RSAKeyGenParameterSpec.F4);
-    check(Errors::generation);
+    check(ExceptionMapping::generation);
   }
 
   @Override

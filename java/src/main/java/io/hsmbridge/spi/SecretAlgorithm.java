@@ -58,7 +58,7 @@ enum SecretAlgorithm {
 
   /** Adds the key type and the natural length, if any, to a template. Throws for another type or a missing length. */
   void complete(Map<String, Object> template) throws InvalidAlgorithmParameterException {
-    Templates.putExpected(template, Attributes.KEY_TYPE, keyType);
+    AttributeTemplates.putExpected(template, Attributes.KEY_TYPE, keyType);
     Object bytes = template.get(Attributes.VALUE_LEN);
     if (bytes == null && naturalBits == 0) {
       throw new InvalidAlgorithmParameterException(

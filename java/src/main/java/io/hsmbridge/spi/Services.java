@@ -26,10 +26,10 @@ public final class Services {
     return TABLE.stream().map(row -> new ProviderService(provider, connection, row, row.algorithm()));
   }
 
-  /** Returns a service under the requested name or alias; for a missing service, see {@link ClearKeyService}. */
+  /** Returns a service under the requested name or alias; for a missing service, see {@link FallbackService}. */
   public static Provider.Service withName(Provider.Service service, String type, String name) {
     if (service == null) {
-      return ClearKeyService.of(type, name);
+      return FallbackService.of(type, name);
     }
     return service instanceof ProviderService own ? own.withName(name) : service;
   }

@@ -58,7 +58,8 @@ public final class AwsEndpoint implements AutoCloseable {
   public ActiveCluster activeCluster(String... options) {
     Map<String, String> info = pipe.send("cluster " + CommandPipe.quoteOptions(options), UncheckedIOException::new);
     return new ActiveCluster(
-        info.get("cluster"), Path.of(info.get("home")), info.get("user"), info.get("password"), Path.of(info.get("ca")));
+        info.get("cluster"), Path.of(info.get("home")), info.get("user"), info.get("password"),
+        Path.of(info.get("ca")));
   }
 
   /** Ends the process, and removes all clusters. */

@@ -66,7 +66,8 @@ final class CommandPipe {
 
   synchronized Map<String, String> send(String request) throws IOException {
     if (process == null || !process.isAlive()) {
-      process = CommandLauncher.startWithPipes(Stream.concat(Stream.of(COMMAND), Stream.of(options)).toArray(String[]::new));
+      process = CommandLauncher.startWithPipes(
+          Stream.concat(Stream.of(COMMAND), Stream.of(options)).toArray(String[]::new));
       responses = process.inputReader(StandardCharsets.US_ASCII);
     }
     String response;

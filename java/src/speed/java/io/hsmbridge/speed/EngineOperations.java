@@ -34,7 +34,8 @@ final class EngineOperations {
     return switch (operation) {
       case "p256-sign" -> sign(pair(Mechanisms.EC_KEY_PAIR_GEN, Attributes.EC_PARAMS, P256), Mechanisms.ECDSA, DIGEST);
       case "rsa2048-sign" ->
-          sign(pair(Mechanisms.RSA_PKCS_KEY_PAIR_GEN, Attributes.MODULUS_BITS, 2048L), Mechanisms.RSA_PKCS, DIGEST_INFO);
+          sign(pair(Mechanisms.RSA_PKCS_KEY_PAIR_GEN, Attributes.MODULUS_BITS, 2048L),
+              Mechanisms.RSA_PKCS, DIGEST_INFO);
       case "hmac-sha256" -> sign(secret(Mechanisms.GENERIC_SECRET_KEY_GEN), Mechanisms.SHA256_HMAC, size);
       case "aes256-gcm" -> gcm(size);
       case "aes256-cbc" -> stream(Mechanisms.AES_CBC, size);

@@ -1,0 +1,132 @@
+"""Authenticate, validate and handle one request from KMS to the proxy."""
+
+from __future__ import annotations
+
+import json
+import logging
+import re
+import time
+from base64 import b64encode
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from typing import Any
+from urllib.parse import urlsplit
+
+from bridge.aws.errors import AwsError
+from bridge.aws.request_signatures import HttpRequest, verify_signature
+from bridge.aws.service_interface import Client
+from bridge.aws.wire_formats import Response
+from bridge.aws.xks.credentials import PATH
+from bridge.aws.xks.errors import AUTHENTICATION, BY_RETURN_CODE, INTERNAL, NO_PATH, UNSUPPORTED, VALIDATION, XksError
+from bridge.aws.xks.fields import Fields
+from bridge.aws.xks.operations import ExternalKeys, parse_sealed
+from bridge.engine import HsmError
+
+SERVICE = "kms-xks-proxy"  # the service name in request signatures
+
+_TARGET = re.compile(PATH + r"/(?:keys/(?P<key>[A-Za-z0-9._-]{1,128})/(?P<operation>metadata|encrypt|decrypt)|health)")
+_ALWAYS_REQUIRED = ("kmsOperation", "kmsRequestId")
+_REQUIRED_METADATA = {
+    "health": _ALWAYS_REQUIRED,
+    "metadata": (*_ALWAYS_REQUIRED, "awsPrincipalArn"),
+    "encrypt": (*_ALWAYS_REQUIRED, "awsPrincipalArn", "kmsKeyArn"),
+    "decrypt": (*_ALWAYS_REQUIRED, "awsPrincipalArn", "kmsKeyArn"),
+}
+_OPTIONAL_METADATA = ("awsSourceVpc", "awsSourceVpce", "kmsKeyArn", "kmsViaService")
+
+_log = logging.getLogger(__name__)
+
+
+@dataclass
+class Proxy:
+    """The request handler. ``health`` describes the HSMs, and ``secret`` looks up the secret of an access key."""
+
+    keys: ExternalKeys
+    health: Callable[[], Mapping[str, Any]]
+    secret: Callable[[str], str | None]
+
+    def answer(self, request: HttpRequest, _client: Client | None = None) -> Response:
+        """Handle and log a request. No request makes this raise an exception."""
+        began, log_fields = time.monotonic(), dict[str, object]()
+        try:
+            response = _response(200, self._handle(request, log_fields))
+        except XksError as error:
+            response = _error_response(error, log_fields)
+        except HsmError as error:
+            response = _error_response(XksError(BY_RETURN_CODE.get(error.code, INTERNAL), error.message), log_fields)
+        except Exception as error:
+            _log.exception("a request failed")
+            message = f"The request failed ({type(error).__name__}); this is a defect of hsmbridge."
+            response = _error_response(XksError(INTERNAL, message), log_fields)
+        # Anyone can send unauthenticated requests, so log them as warnings, which are rate-limited.
+        level = logging.INFO if "operation" in log_fields else logging.WARNING
+        _log.log(level, "request", extra={**log_fields, "milliseconds": round(1000 * (time.monotonic() - began), 1)})
+        return response
+
+    def refuse(self, _request: HttpRequest, error: AwsError) -> Response:
+        """Respond to a request whose body is too long or never arrived."""
+        return _error_response(XksError(UNSUPPORTED if error.status == 413 else VALIDATION, error.message), {})
+
+    def _handle(self, request: HttpRequest, log_fields: dict[str, object]) -> Mapping[str, Any]:
+        self._authenticate(request)
+        target = urlsplit(request.url)
+        found = _TARGET.fullmatch(target.path)
+        if not found or target.query:
+            raise XksError(NO_PATH, f"Unknown path: the proxy's paths begin with {PATH}/.")
+        operation, name = found["operation"] or "health", found["key"] or ""
+        log_fields |= {"operation": operation, "key": name}
+        fields = Fields.parse(request.body)
+        metadata = fields.nested("requestMetadata")
+        log_fields |= {field: metadata.text(field) for field in _REQUIRED_METADATA[operation]}
+        log_fields |= {field: value for field in _OPTIONAL_METADATA if (value := metadata.optional_text(field))}
+        if operation == "health":
+            return self.health()
+        if operation == "metadata":
+            spec, uses = self.keys.describe(name)
+            # No key of the HSM can be disabled.
+            return {"keySpec": spec, "keyUsage": uses, "keyStatus": "ENABLED"}
+        fields.require_value("encryptionAlgorithm", "AES_GCM")
+        if operation == "encrypt":
+            return self._encrypt(name, fields)
+        plaintext = self.keys.decrypt(name, parse_sealed(fields), fields.optional_data("additionalAuthenticatedData"))
+        return {"plaintext": b64encode(plaintext).decode()}
+
+    def _authenticate(self, request: HttpRequest) -> None:
+        try:
+            signer = verify_signature(request, self.secret, datetime.now(UTC))
+        except AwsError as error:
+            raise XksError(AUTHENTICATION, error.message) from None
+        except HsmError as error:
+            _log.error("an access key cannot be read", extra={"reason": error.message})
+            raise XksError(INTERNAL, "The access key cannot be read: see the log of hsmbridge xks.") from None
+        if signer.service != SERVICE:
+            raise XksError(AUTHENTICATION, f"The request is signed for another service than {SERVICE}.")
+
+    def _encrypt(self, name: str, fields: Fields) -> Mapping[str, Any]:
+        plaintext, aad = fields.data("plaintext"), fields.optional_data("additionalAuthenticatedData")
+        verify = bool(fields.optional_text("ciphertextDataIntegrityValueAlgorithm"))
+        if verify:
+            fields.require_value("ciphertextDataIntegrityValueAlgorithm", "SHA_256")
+        sealed = self.keys.encrypt(name, plaintext, aad)
+        answer = {
+            "ciphertext": sealed.ciphertext,
+            "initializationVector": sealed.iv,
+            "authenticationTag": sealed.tag,
+            **({"ciphertextMetadata": sealed.metadata} if sealed.metadata else {}),
+        }
+        if verify:
+            # Compute it before the check, so that any later damage makes it mismatch.
+            answer["ciphertextDataIntegrityValue"] = sealed.integrity_value(aad)
+            if self.keys.decrypt(name, sealed, aad) != plaintext:
+                raise XksError(INTERNAL, "The HSM cannot decrypt its own ciphertext.")
+        return {field: b64encode(value).decode() for field, value in answer.items()}
+
+
+def _response(status: int, content: Mapping[str, Any]) -> Response:
+    return Response(status, {"content-type": "application/json"}, json.dumps(content).encode())
+
+
+def _error_response(error: XksError, log_fields: dict[str, object]) -> Response:
+    log_fields |= {"error": error.code, "reason": error.message}
+    return _response(error.status, {"errorName": error.code, "errorMessage": error.message})

@@ -1,0 +1,88 @@
+"""The table of verbs: module, command name and summary. A verb's module is imported on first use."""
+
+from __future__ import annotations
+
+import importlib
+from collections.abc import Mapping
+from typing import Any
+
+import click
+
+from bridge.cli.help import HelpGroup
+from bridge.typing_override import override
+
+COMMANDS = {
+    "login": ("cloudhsm_cli.login:login", "Log in to the HSM."),
+    "logout": ("cloudhsm_cli.login:logout", "Log out of the HSM."),
+    "interactive": ("cloudhsm_cli.interactive:interactive", "Run several commands in one session."),
+    "cluster": ("cloudhsm_cli.cluster:cluster", "Make clusters, add and remove HSMs, set mutual TLS."),
+    "user": ("cloudhsm_cli.user:user", "Manage users."),
+    "quorum": ("cloudhsm_cli.quorum:quorum", "Require several users to approve an operation."),
+    "key": ("cloudhsm_cli.key:key", "Make, use and manage keys."),
+    "crypto": ("cloudhsm_cli.crypto:crypto", "Sign and verify."),
+}
+"""The commands of cloudhsm-cli, also available in interactive mode (user guide, "cloudhsm_cli-reference")."""
+
+VERBS = {
+    "init": ("init:init", "Create an HSM: its admin and its first crypto user."),
+    "configure": ("configure:configure", "Show or change the settings of an HSM."),
+    "keys": ("keys_table:keys", "List the keys that you can use."),
+    **COMMANDS,
+    "import": ("import_command:import_", "Import keys from JKS, JCEKS, PKCS#12, PEM or DER files."),
+    "certificate": ("key_certificates:certificate", "Make a certificate, or a request, for a key of the HSM."),
+    "serve": ("serve:serve", "Serve the HSM to programs that plain java runs."),
+    "status": ("status:status", "Show whether the daemon runs, and what it has done."),
+    "report": ("report_command:report", "Show whether your tests would pass in production."),
+    "aws": ("aws:aws", "Serve AWS's own API to its CLI, its SDKs and Terraform."),
+    "xks": ("xks_command:xks", "Let AWS KMS use the HSM as an external key store."),
+    "audit": ("audit_command:audit", "Show the audit log, or check that nobody changed it."),
+    "certs": ("tls_certificates:certs", "Make TLS certificates for the daemon and its clients."),
+    "keytool": ("jdk_tools:keytool", "Run the JDK's keytool with the provider registered."),
+    "jarsigner": ("jdk_tools:jarsigner", "Run the JDK's jarsigner with the provider registered."),
+    "java": ("jdk_tools:java", "Run a Java program with the provider registered."),
+    "jar": ("jdk_tools:jar", "Print the path of the provider's jar."),
+    "pkcs11": ("pkcs11_command:pkcs11", "Print the path of the PKCS#11 module, for C programs."),
+    "cloudhsm_mgmt_util": (
+        "client_sdk3.cloudhsm_mgmt_util:cloudhsm_mgmt_util",
+        "Manage each HSM with client SDK 3 commands.",
+    ),
+    "key_mgmt_util": ("client_sdk3.key_mgmt_util:key_mgmt_util", "Make and use keys with client SDK 3 commands."),
+    "fault": ("fault_command:fault", "Make HSMs slow, busy or unreachable, for tests."),
+    "temporary": ("temporary:temporary", "Make HSMs for tests, and remove them when the tests end."),
+    "speed": ("speed_command:speed", "Benchmark hsmbridge and its alternatives."),
+    "demo": ("demo:demo", "Sign a jar with a new key in a new HSM, start to end."),
+}
+
+
+class Verbs(HelpGroup):
+    """A group that imports a verb's module when the verb is used."""
+
+    def __init__(self, verbs: Mapping[str, tuple[str, str]] = VERBS, **attributes: Any) -> None:
+        super().__init__(**attributes)
+        self._verbs = verbs
+
+    @override
+    def list_commands(self, ctx: click.Context) -> list[str]:
+        return list(self._verbs)
+
+    @override
+    def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
+        if cmd_name not in self._verbs:
+            return None
+        module, _, name = self._verbs[cmd_name][0].partition(":")
+        command: click.Command = getattr(importlib.import_module(f"bridge.cli.{module}"), name)
+        return command
+
+    @override
+    def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        # Read the table, so that help imports no verb.
+        with formatter.section("Commands"):
+            formatter.write_dl([(name, summary) for name, (_, summary) in self._verbs.items()])
+
+    @override
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        if not args[0].startswith("-") and args[0] not in self._verbs:
+            raise click.exceptions.NoSuchCommand(args[0], possibilities=self._verbs, ctx=ctx)
+        return super().resolve_command(ctx, args)

@@ -1,0 +1,161 @@
+"""The options that select the HSM (``--home``, ``--cluster-id``, ``--endpoint``) and the strict mode."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+from typing import Any, NamedTuple
+
+import click
+
+from bridge.cli.help import environment
+from bridge.cli.option_helpers import Decorator, options
+from bridge.text import absolute_path, path_setting, setting
+
+HOME = "HSMBRIDGE_HOME"
+ENDPOINT = "HSMBRIDGE_ENDPOINT"
+
+
+class Connection(NamedTuple):
+    """A daemon's endpoint (``unix:PATH`` or ``HOST:PORT``) with its TLS files, or else a cluster on this machine."""
+
+    endpoint: str | None = None
+    ca: Path | None = None
+    certificate: Path | None = None
+    key: Path | None = None
+    cluster: str | None = None
+
+
+DEFAULT_HSM = Connection()
+
+
+def cluster_id(value: str) -> str:
+    """Parse a cluster identifier; an empty one is refused, because it would select another HSM."""
+    if not value:
+        raise ValueError("it is empty. Is it a variable that this shell does not have?")
+    return value
+
+
+def _store_option(context: click.Context, parameter: click.Parameter, value: Any) -> None:
+    if value is not None and context.find_root().obj is not None:
+        raise click.UsageError(
+            f"{parameter.opts[0]} is given to `hsmbridge interactive` itself; its session stays where it is."
+        )
+    if parameter.name == "home" and (home := absolute_path(value) if value else path_setting(HOME)):
+        # Daemons, JVMs and the programs that they start read this variable too, some from other folders.
+        os.environ[HOME] = str(home)
+    if value is not None:
+        context.meta[f"{__name__}.{parameter.name}"] = value
+
+
+def _stored_option(name: str) -> Any:
+    context = click.get_current_context(silent=True)
+    return context.meta.get(f"{__name__}.{name}") if context else None
+
+
+def _option(name: str, metavar: str, text: str, kind: Any = None) -> Decorator:
+    return click.option(name, metavar=metavar, type=kind, expose_value=False, callback=_store_option, help=text)
+
+
+home_option = _option(
+    "--home", "DIR", f"Folder of the HSM; by default ${HOME}, or the platform's folder for user data.", click.Path()
+)
+hsm_options = options(
+    home_option,
+    _option("--cluster-id", "ID", "Cluster of the HSM; `hsmbridge status` shows the default.", cluster_id),
+)
+
+
+def home_command(
+    group: click.Group, name: str | None = None, *variables: str, where: Decorator = home_option
+) -> Decorator:
+    """Add a command to a group, with the options ``where``; its help lists the variables."""
+    return lambda function: group.command(name, epilog=environment(HOME, *variables))(where(function))
+
+
+STRICT_OPTIONS = {
+    "--as-aws": "Refuse what AWS is known to refuse, as HSMBRIDGE_AS_AWS=true does.",
+    "--aws-limits": "Apply AWS's rates and other limits too, as HSMBRIDGE_AS_AWS=limits does.",
+}
+
+
+def set_strict_mode(option: str) -> None:
+    """Apply one of :data:`STRICT_OPTIONS` to the variable that sessions and child processes read."""
+    from bridge.engine.strict_mode import VARIABLE  # loads the engine, which the help does not need
+
+    if setting(VARIABLE).lower() != "limits":
+        os.environ[VARIABLE] = "limits" if option == "--aws-limits" else "true"
+
+
+def _strict_option(name: str) -> Decorator:
+    def apply(_context: click.Context, _parameter: click.Parameter, is_given: bool) -> None:
+        if is_given:
+            set_strict_mode(name)
+
+    return click.option(name, is_flag=True, expose_value=False, callback=apply, help=STRICT_OPTIONS[name])
+
+
+strict_options = options(*map(_strict_option, STRICT_OPTIONS))
+connection_options = options(
+    hsm_options,
+    _option("--endpoint", "ADDRESS", f"Daemon that has the HSM: unix:PATH or HOST:PORT; by default ${ENDPOINT}."),
+    _option("--hsm-ca-cert", "FILE", "CA of the daemon's certificate.", click.Path(path_type=Path)),
+    _option("--client-cert", "FILE", "Certificate to show the daemon.", click.Path(path_type=Path)),
+    _option("--client-key", "FILE", "Private key of that certificate.", click.Path(path_type=Path)),
+    strict_options,
+)
+CONNECTION_OPTIONS = {option.name: option for option in click.command()(connection_options(lambda: None)).params}
+"""The same as objects, for command classes."""
+
+
+def named_cluster() -> str | None:
+    """Return the value of ``--cluster-id``."""
+    return _stored_option("cluster_id") or None
+
+
+def has_home_option() -> bool:
+    """Return whether ``--home`` was given."""
+    return _stored_option("home") is not None
+
+
+def hsm_home() -> Path:
+    """Return the folder of the local HSM that the options select; raises as ``cluster_home.find_home``."""
+    from bridge.cli.cluster_home import find_home
+
+    return find_home(named_cluster())
+
+
+def daemon_home() -> Path:
+    """Return the folder of the daemon that serves the HSM of :func:`hsm_home`."""
+    from bridge.locate.default_hsm import default_hsm
+
+    return default_hsm().daemon_home if named_cluster() is None else hsm_home()
+
+
+def connection() -> Connection:
+    """Return the HSM that options and variables select."""
+    home, cluster, endpoint, ca, certificate, key, *_ = (_stored_option(str(name)) for name in CONNECTION_OPTIONS)
+    in_folder = home is not None or cluster is not None
+    if endpoint is None and not in_folder:
+        endpoint = setting(ENDPOINT) or None
+    if endpoint is not None and in_folder:
+        raise click.UsageError("--endpoint names a daemon, --home and --cluster-id a folder: give one of them.")
+    if endpoint is None and (ca or certificate or key):
+        raise click.UsageError(f"--hsm-ca-cert, --client-cert and --client-key go with --endpoint or {ENDPOINT}.")
+    return Connection(endpoint, ca, certificate, key, cluster)
+
+
+def home_of(where: Connection) -> Path | None:
+    """Return the resolved home of a local HSM; None for a daemon's endpoint."""
+    from bridge.cli.cluster_home import find_home
+
+    return find_home(where.cluster).resolve() if where.endpoint is None else None
+
+
+def require_local_hsm() -> None:
+    """Refuse ``HSMBRIDGE_ENDPOINT``, for a tool that opens the folder of each HSM itself."""
+    if os.environ.get(ENDPOINT) and not has_home_option() and named_cluster() is None:
+        raise click.UsageError(
+            f"{click.get_current_context().info_name} works with HSMs in a folder on this machine, and not through the "
+            f"daemon that {ENDPOINT} names: give --home or --cluster-id."
+        )

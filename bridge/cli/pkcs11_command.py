@@ -1,0 +1,164 @@
+"""``hsmbridge pkcs11``: the module that C programs load."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+import click
+
+from bridge.cli.hsm_selection import HOME
+from bridge.engine.errors import HsmError, ReturnCode
+from bridge.quoting import printable
+from bridge.store import default_home
+from bridge.text import setting
+
+_CONFIG_VARIABLE = "CLOUDHSM_CONFIG_FILENAME"
+_BEHAVIOR_VARIABLE = "HSMBRIDGE_PKCS11"
+
+_ENGINE, _PROVIDER = "engine", "provider"
+_OPENSSL = {
+    _ENGINE: """\
+# The PIN comes from the environment: CLOUDHSM_PIN=user:password.
+openssl_conf = hsmbridge
+[hsmbridge]
+engines = engines
+[engines]
+pkcs11 = pkcs11
+[pkcs11]
+engine_id = pkcs11
+MODULE_PATH = {module}
+PIN = $ENV::CLOUDHSM_PIN
+init = 1""",
+    _PROVIDER: """\
+# The PIN comes from the environment: CLOUDHSM_PIN=user:password.
+openssl_conf = hsmbridge
+[hsmbridge]
+providers = providers
+[providers]
+default = software
+pkcs11 = hsm
+[software]
+activate = 1
+[hsm]
+pkcs11-module-path = {module}
+pkcs11-module-token-pin = $ENV::CLOUDHSM_PIN
+pkcs11-module-quirks = no-session-callbacks no-operation-state
+activate = 1""",
+}
+
+
+@click.command()
+@click.option("--include", is_flag=True, help="Print the folder of the headers, to compile programs with.")
+@click.option("--build", "compile_", is_flag=True, help="Compile the module, which needs a C compiler.")
+@click.option(
+    "--openssl",
+    type=click.Choice(list(_OPENSSL)),
+    is_flag=False,
+    flag_value=_ENGINE,
+    help="Print an openssl.cnf with this module, for the engine of libp11 or, with `provider`, for pkcs11-provider.",
+)
+@click.option("--slots", is_flag=True, hidden=True)
+def pkcs11(include: bool, compile_: bool, openssl: str | None, slots: bool) -> None:
+    """Print the path of the PKCS#11 module, for programs that load libcloudhsm_pkcs11.so.
+
+    It finds the HSM, and starts its daemon, as a Java program does. The PIN is user:password, of a crypto user.
+
+    Example:
+      pkcs11-tool --module "$(hsmbridge pkcs11)" --login --pin "$HSM_USER:$HSM_PASSWORD" --list-objects
+      cc -I "$(hsmbridge pkcs11 --include)" program.c
+
+    Environment, of programs that load it:
+      HSMBRIDGE_HOME            the folder of the HSM
+      HSMBRIDGE_PKCS11          `standard`: allow all of PKCS#11, even calls that AWS's library refuses
+      HSMBRIDGE_AS_AWS          `true`: refuse all that AWS is known to refuse; `limits`: apply its limits too
+      HSMBRIDGE_PKCS11_LOG      a file, or `stderr`, for the reasons of refused calls
+      CLOUDHSM_CONFIG_FILENAME  the configuration file, as for AWS's library
+    """
+    from bridge.pkcs11 import build
+
+    if slots:
+        for line in _slots():
+            click.echo(line)
+        return
+    if include:
+        click.echo(build.HEADERS)
+        return
+    if compile_:
+        try:
+            build.build()
+        except (build.BuildError, OSError) as error:
+            raise HsmError(ReturnCode.FUNCTION_FAILED, str(error)) from None
+    if not build.MODULE.exists():
+        raise HsmError(
+            ReturnCode.FUNCTION_FAILED,
+            "The PKCS#11 module was not compiled, because no C compiler was found during installation: install "
+            "one, and run `hsmbridge pkcs11 --build`.",
+        )
+    click.echo(_OPENSSL[openssl].format(module=build.MODULE) if openssl else build.MODULE)
+    if openssl == _PROVIDER and (folder := _folder_without_provider()):
+        click.echo(
+            f"hsmbridge: OpenSSL has no pkcs11-provider in {printable(folder)}, so it will not find the keys. Install "
+            "it (Debian 13: pkcs11-provider), or use the engine of libp11: `hsmbridge pkcs11 --openssl engine`.",
+            err=True,
+        )
+
+
+def _folder_without_provider() -> Path | None:
+    """Return OpenSSL's folder of providers if pkcs11-provider is missing there."""
+    try:
+        output = subprocess.run(["openssl", "version", "-m"], capture_output=True, check=False, text=True).stdout
+    except OSError:
+        return None
+    _, quote, folder = output.strip().rstrip('"').partition('"')
+    modules = Path(os.environ.get("OPENSSL_MODULES") or folder)
+    return modules if quote and not any(modules.glob("pkcs11.*")) else None
+
+
+def _slots() -> Iterator[str]:
+    """Yield a line for each slot of the module: its socket, cluster and options. Start the daemon or relay too."""
+    from bridge.cli.pkcs11_relay import relay_for
+    from bridge.locate.config_check import key_wrap_mapping
+    from bridge.locate.config_file import ConfigFile, enabled_servers
+    from bridge.locate.default_hsm import c_config_path, default_hsm, local_clusters
+    from bridge.server.listeners import SOCKET
+
+    home, here, file = default_home(), local_clusters(), ConfigFile(c_config_path())
+    file.check()
+    if setting(_CONFIG_VARIABLE) and not file.exists:
+        raise HsmError(ReturnCode.TOKEN_NOT_PRESENT, f"{_CONFIG_VARIABLE} names {file.path}, which does not exist.")
+    for cluster in file.clusters() or [{}]:
+        identifier, options = cluster.get("cluster_id", ""), cluster.get("options", {})
+        try:
+            mapping = key_wrap_mapping(options.get("aes_key_wrap_mapping", "none"))
+            servers = enabled_servers(cluster)
+        except ValueError as error:
+            raise file.error(str(error)) from None
+        if servers:
+            if identifier in here:
+                _start_daemon(here[identifier])
+            home.mkdir(mode=0o700, parents=True, exist_ok=True)
+            path = relay_for(home, cluster, file.path.parent)
+        else:
+            chosen = default_hsm()
+            if identifier in here:
+                chosen = chosen._replace(home=here[identifier])
+            elif not identifier:
+                identifier = chosen.cluster or ""
+            _start_daemon(chosen.daemon_home)
+            path = chosen.daemon_home / SOCKET
+        unchecked = options.get("disable_key_availability_check")
+        storage = "certificates" if options.get("enable_certificate_storage") else ""
+        behavior = [setting(_BEHAVIOR_VARIABLE), storage, "availability" if unchecked is False else ""]
+        more = ["" if servers or cluster.get("cluster_id") else "no-address", "no-check" if unchecked is True else ""]
+        more += ["" if mapping == "none" else mapping, "" if file.repeats(cluster.get("cluster_id")) else "no-retry"]
+        yield f"{path}\t{identifier}\t{','.join(filter(None, behavior))}\t{','.join(filter(None, more))}"
+
+
+def _start_daemon(home: Path) -> None:
+    command = [sys.executable, "-m", "bridge.cli", "serve", "--on-demand"]
+    if status := subprocess.run(command, env={**os.environ, HOME: str(home)}, check=False).returncode:
+        sys.exit(status)  # it has printed the reason

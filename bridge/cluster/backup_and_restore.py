@@ -1,0 +1,72 @@
+"""Back up a running cluster, and restore a backup as a clone (user guide, "backups")."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from datetime import UTC, datetime
+from pathlib import Path
+
+from bridge.cluster.clone_lookup import free_address
+from bridge.cluster.cluster import Cluster
+from bridge.cluster.hsm_lifecycle import next_number
+from bridge.cluster.identifiers import new_identifier
+from bridge.cluster.key_sync import synchronise
+from bridge.engine.cluster_membership import Membership
+from bridge.store.backup_file_format import Backup, Progress, with_progress
+from bridge.store.certificate_files import IDENTITY
+from bridge.store.errors import translate_errors
+from bridge.store.home_creation import restore_home
+from bridge.store.home_layout import CERTIFICATES
+
+
+def take(cluster: Cluster) -> Backup:
+    """Take a snapshot of the HSM with the most keys; raises ``DEVICE_ERROR`` if a key was tampered with."""
+    with cluster.exclusive_access():
+        synchronise(cluster.reachable_hsms())
+        cluster.first()
+        hsm = max(cluster.running, key=lambda hsm: len(hsm.versions()))
+        created = datetime.fromtimestamp(hsm.now_ms() // 1000, UTC)
+        return Backup(
+            created.strftime("%Y-%m-%dT%H:%M:%SZ"),
+            hsm.masker,
+            hsm.encoded_records(),
+            Membership(next_number(cluster), clustered=hsm.membership.clustered),
+            _certificates(cluster.home),
+        )
+
+
+def restore(
+    backup: Backup,
+    home: Path,
+    passphrase: str | None,
+    progress: Progress,
+    *,
+    identifier: str = "",
+    address: str = "",
+) -> None:
+    """Create a home from a backup; see :func:`bridge.store.create_home` for folder, passphrase and errors.
+
+    By default the HSM gets a new identifier, and an address that no other clone on this machine has.
+    """
+    membership = backup.membership
+    address = address or free_address(home, backup.masking.lineage, membership.number)
+    restore_home(
+        home,
+        masking=backup.masking,
+        records=with_progress(backup.records, "Restoring", progress),
+        membership=replace(membership, identifier=identifier or new_identifier(), address=address),
+        files=backup.files,
+        passphrase=passphrase,
+    )
+
+
+def _certificates(home: Path) -> dict[str, bytes]:
+    """Return the certificates of the daemon, its clients and the cluster."""
+    with translate_errors(home):
+        folders = [home / name for name in (CERTIFICATES, IDENTITY) if (home / name).is_dir()]
+        # Files that begin with a dot are still being written.
+        paths = sorted(path for folder in folders for path in (folder, *folder.rglob("[!.]*")))
+        return {
+            f"{path.relative_to(home).as_posix()}{'/' * path.is_dir()}": b"" if path.is_dir() else path.read_bytes()
+            for path in paths
+        }

@@ -1,0 +1,53 @@
+"""Find clones on this machine by address: beside the home, in the default home, and in ``$HSMBRIDGE_CLUSTERS``."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import closing, suppress
+from itertools import count
+from pathlib import Path
+
+from bridge.cluster.cluster import Cluster
+from bridge.cluster.cluster_lookup import clusters_from_environment
+from bridge.cluster.identifiers import address_of, devices
+from bridge.engine import HsmError
+from bridge.locate.default_hsm import local_clusters
+from bridge.store import Passphrase
+from bridge.store.home_summary import Device
+from bridge.store.sqlite_connections import DATABASE
+
+
+def free_address(home: Path, lineage: bytes, number: int, taken: Iterable[str] = ()) -> str:
+    """Return an address for a new HSM that neither ``taken`` nor any clone has."""
+    clones = (hsms for _, hsms in _homes(home) if lineage in {hsm.lineage for hsm in hsms})
+    known = {*taken, *(hsm.membership.address for hsms in clones for hsm in hsms)}
+    return next(address for address in map(address_of, count(number)) if address not in known)
+
+
+def home_at(address: str, home: Path, passphrase: Passphrase) -> Path:
+    """Return the home that has an HSM with an address, or else ``home``.
+
+    ``home`` comes first, then its clones, which have its passphrase, and the clusters of the default home.
+    """
+    known = {home.absolute(), *local_clusters().values()}
+    for folder, hsms in _homes(home):
+        with suppress(HsmError):
+            if address in {hsm.membership.address for hsm in hsms} and (
+                folder in known or _lineage(folder, passphrase) == _lineage(home, passphrase)
+            ):
+                return folder
+    return home
+
+
+def _homes(home: Path) -> Iterator[tuple[Path, Sequence[Device]]]:
+    """Yield a home and its possible clones, each with its HSMs."""
+    beside = {file.parent for file in home.absolute().parent.glob(f"*/{DATABASE}")}
+    named = {*local_clusters().values(), *(clusters_from_environment() or {}).values()}
+    for folder in (home.absolute(), *sorted((beside | named) - {home.absolute()})):
+        with suppress(HsmError):
+            yield folder, devices(folder)
+
+
+def _lineage(home: Path, passphrase: Passphrase) -> bytes:
+    with closing(Cluster(home, passphrase)) as cluster:
+        return cluster.first().masker.lineage

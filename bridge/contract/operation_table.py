@@ -1,0 +1,164 @@
+"""The table of operations, derived from the signatures of :class:`bridge.engine.Session`.
+
+The daemon and its Python client both use it. A request has the method's name in ``camelCase`` and the arguments in
+their order, except that a mechanism's parameter follows the mechanism.
+"""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Callable, Iterable, Mapping
+from functools import partial
+from types import NoneType
+from typing import Any, NamedTuple
+
+from bridge.contract.value_encoding import InvalidValue, attributes_to_wire, from_wire, to_wire
+from bridge.engine import KeyInfo, Role, Session
+from bridge.engine.attributes import parse
+from bridge.engine.objects import Certificate
+from bridge.engine.operation_flags import Marks, marks_of
+from bridge.engine.parameters import encode
+from bridge.engine.quorum import Approval, KeyQuorum, Service, Timeouts, TokenInfo
+from bridge.engine.settings import MtlsEnforcement, Settings, TrustAnchor
+from bridge.engine.strict_mode import Strictness
+from bridge.engine.users import UserInfo
+
+_NOT_IN_PROTOCOL = {"admit", "check_use", "record_end", "enter", "logged_in", "make_iv", "token", "user_name"}
+"""Methods that only the doors call, or that have their own form in :mod:`bridge.contract.request_dispatch`."""
+
+_PARAMETER_INDEX = 2  # in a request: after the key and the mechanism
+
+
+class Codec(NamedTuple):
+    """The encoding of one type, which arrives from MessagePack as one of the ``types``.
+
+    ``read`` converts to the engine's value, ``write`` from it. Each is None if no conversion is needed.
+    """
+
+    types: tuple[type, ...]
+    read: Callable[[Any], Any] | None = None
+    write: Callable[[Any], Any] | None = None
+
+    def decode(self, value: object) -> Any:
+        """Return the engine's form of a received value; raises InvalidValue or HsmError."""
+        if type(value) not in self.types:
+            raise InvalidValue("A value is of another type than it should be.")
+        return value if self.read is None else self.read(value)
+
+    def encode(self, value: Any) -> Any:
+        """Return a value in the form for MessagePack."""
+        return value if self.write is None else self.write(value)
+
+
+def _convert_all(convert: Callable[[Any], Any], values: Iterable[object]) -> list[Any]:
+    return [convert(value) for value in values]
+
+
+def _allow_none(convert: Callable[[Any], Any] | None) -> Callable[[Any], Any] | None:
+    return None if convert is None else lambda value: None if value is None else convert(value)
+
+
+def _pair(values: tuple[object, ...]) -> tuple[int, int]:
+    match values:
+        case (int(first), int(second)):
+            return first, second
+    raise InvalidValue("There are two handles, of a pair.")
+
+
+_CODECS: Mapping[str, Codec] = {
+    "None": Codec((NoneType,)),
+    "bool": Codec((bool,)),
+    "int": Codec((int,)),
+    "str": Codec((str,)),
+    "bytes": Codec((bytes,)),
+    "Data": Codec((bytes,), None, bytes),
+    "Attributes": Codec((dict,), parse, lambda attributes: attributes_to_wire(attributes.items())),
+    # Reading it needs the mechanism: see bridge.contract.request_dispatch.
+    "Parameter": Codec((bytes,), None, encode),
+    "dict[str, object]": Codec((dict,)),
+    "object": Codec((NoneType, bool, int, str, bytes, tuple, dict)),
+    "int | bytes": Codec((int, bytes)),
+    "tuple[object, ...]": Codec((tuple,)),
+    "dict[Service, int]": Codec((dict,), lambda sent: {from_wire(Service, name): sent[name] for name in sent}, to_wire),
+    "tuple[int, int]": Codec((tuple,), _pair, list),
+    **{
+        word.__name__: Codec((str,), partial(from_wire, word), to_wire)
+        for word in (MtlsEnforcement, Role, Service, Strictness)
+    },
+    **{
+        record.__name__: Codec((dict,), partial(from_wire, record), to_wire)
+        for record in (Approval, Certificate, KeyInfo, KeyQuorum, Settings, Timeouts, TokenInfo, TrustAnchor, UserInfo)
+    },
+}
+"""By type annotation."""
+
+
+def codec_of(annotation: str) -> Codec:
+    """Return the codec of a type annotation."""
+    if annotation.endswith(" | None"):
+        codec = codec_of(annotation.removesuffix(" | None"))
+        return Codec((*codec.types, NoneType), _allow_none(codec.read), _allow_none(codec.write))
+    if annotation.startswith(("Iterable[", "list[")):
+        each = codec_of(annotation[annotation.index("[") + 1 : -1])
+        return Codec((tuple,), partial(_convert_all, each.decode), partial(_convert_all, each.encode))
+    return _CODECS[annotation]
+
+
+class Operation(NamedTuple):
+    """A method or a property of a session.
+
+    Attributes:
+        method: its name in requests.
+        arguments: the codecs of its arguments by name, in the order of requests.
+        switches: the codecs of its keyword-only arguments, which are sent as a map without those that are None.
+        parameter: the index of the mechanism's parameter among the method's own arguments, or None.
+    """
+
+    name: str
+    method: str
+    signature: inspect.Signature
+    is_property: bool
+    marks: Marks
+    arguments: Mapping[str, Codec]
+    switches: Mapping[str, Codec]
+    parameter: int | None
+    result: Codec
+
+    def encode_arguments(self, values: Mapping[str, Any]) -> list[object]:
+        """Return the arguments of a request; newer ones are left out if they have their defaults, for older daemons."""
+        encoded = [codec.encode(values[name]) for name, codec in self.arguments.items()]
+        for count in filter(None, (self.marks.later, self.marks.latest)):
+            newer = list(self.arguments.items())[-count:]
+            if encoded[-count:] == [codec.encode(self.signature.parameters[name].default) for name, codec in newer]:
+                return encoded[:-count]
+        if self.switches:
+            encoded.append({name: values[name] for name in self.switches if values[name] is not None})
+        return encoded
+
+
+def _operation(name: str, member: Any) -> Operation:
+    function: Any = member.fget if isinstance(member, property) else member
+    marks = marks_of(function)
+    signature = inspect.signature(function)
+    parameters = list(signature.parameters.values())[1:]
+    parameter = next((at for at, each in enumerate(parameters) if each.annotation == "Parameter | None"), None)
+    if parameter is not None:
+        parameters.insert(_PARAMETER_INDEX, parameters.pop(parameter))
+    codecs = {each.name: codec_of(each.annotation) for each in parameters if each.kind is not each.KEYWORD_ONLY}
+    switches = {each.name: codec_of(each.annotation) for each in parameters if each.kind is each.KEYWORD_ONLY}
+    first, *others = name.split("_")
+    method = marks.name or first + "".join(map(str.capitalize, others))
+    result = codec_of(signature.return_annotation)
+    return Operation(name, method, signature, isinstance(member, property), marks, codecs, switches, parameter, result)
+
+
+def operations_of(session: type) -> tuple[Operation, ...]:
+    """Return the operations of a class of sessions: its public methods and properties."""
+    return tuple(
+        _operation(name, member)
+        for name, member in inspect.getmembers_static(session)
+        if not name.startswith("_") and name not in _NOT_IN_PROTOCOL
+    )
+
+
+OPERATIONS = operations_of(Session)

@@ -1,0 +1,197 @@
+"""Look up, check and execute requests: the operations of a session, and a few older forms of them."""
+
+from __future__ import annotations
+
+import itertools
+import logging
+from collections.abc import Callable, Mapping, Sequence
+from types import NoneType
+from typing import Any, NamedTuple
+
+from bridge import __version__
+from bridge.contract.operation_table import OPERATIONS, Codec, Operation, codec_of, operations_of
+from bridge.contract.protocol_frames import encode_refusal, encode_success
+from bridge.contract.value_encoding import InvalidValue, from_wire
+from bridge.engine import Attribute, HsmError, ReturnCode, Role, SessionRules
+from bridge.engine.mechanisms import parameter_of
+from bridge.engine.quorum import Service, approval_of
+from bridge.engine.strict_mode import Strictness, strictness_of
+
+_log = logging.getLogger(__name__)
+
+RULES = {
+    "clear_extraction": bool,
+    "min_hsms": int,
+    "extractable": bool,
+    "imports": bool,
+    "unique_labels": bool,
+    "as_aws": str,
+}
+"""The rules that a client can set for its session, with their types; docs/protocol.md explains them."""
+
+
+def session_rules(options: Mapping[str, Any], **others: Any) -> SessionRules:
+    """Build the engine's rules from a client's :data:`RULES` and further fields; the stricter ``as_aws`` wins."""
+    fields = {**options, **others}
+    if "extractable" in fields:
+        fields["defaults"] = {Attribute.EXTRACTABLE: fields.pop("extractable")}
+    fields["as_aws"] = strictness_of(options.get("as_aws", "")).or_stricter(others.get("as_aws", Strictness.OFF))
+    return SessionRules(**fields)
+
+
+class Method(NamedTuple):
+    """A method of the protocol, with all combinations of argument types that it accepts.
+
+    ``call`` takes the context and the arguments, and returns a value for MessagePack. If nothing needs converting, it
+    is the name of the session's method. The method is ``quick`` with up to that many arguments; never if that is
+    negative.
+    """
+
+    call: Callable[..., Any] | str
+    signatures: frozenset[tuple[type, ...]]
+    quick: int
+
+
+def _method(
+    call: Callable[..., Any] | str, codecs: Sequence[Codec], *, quick: bool = False, later: int = 0, latest: int = 0
+) -> Method:
+    types = [codec.types for codec in codecs]
+    first, middle = len(types) - later, types[: len(types) - latest]
+    if later - latest == 1:
+        middle[-1] = tuple(kind for kind in middle[-1] if kind is not NoneType)  # it is left out if there is none
+    lists = (types[:first], middle, types if latest else middle)
+    signatures = frozenset(signature for each in lists for signature in itertools.product(*each))
+    return Method(call, signatures, first if quick else -1)
+
+
+def method_of(operation: Operation) -> Method:
+    """Return the protocol's method for an operation."""
+    name, at, write = operation.name, operation.parameter, operation.result.write
+    codecs = list(operation.arguments.values())
+    reads = [(place, codec.read) for place, codec in enumerate(codecs) if codec.read is not None]
+
+    def call(context: RequestContext, *arguments: Any) -> object:
+        values = list(arguments)
+        for place, read in reads:
+            if place < len(values):
+                values[place] = read(values[place])
+        if at is not None:
+            values.insert(at, parameter_of(values[1], values.pop(2)))
+        result = getattr(context.session, name)(*values)
+        return result if write is None else write(result)
+
+    def change(context: RequestContext, changes: Mapping[str, object]) -> object:
+        for switch, value in changes.items():
+            if switch not in operation.switches or value is None:
+                raise InvalidValue(f"{operation.method} changes only {', '.join(operation.switches)}.")
+            operation.switches[switch].decode(value)
+        return operation.result.encode(getattr(context.session, name)(**changes))
+
+    if operation.is_property:
+        return _method(
+            lambda context: operation.result.encode(getattr(context.session, name)), (), quick=operation.marks.quick
+        )
+    if operation.switches:
+        return _method(change, [Codec((dict,))])
+    is_plain = not reads and at is None and write is None
+    marks = operation.marks
+    return _method(name if is_plain else call, codecs, quick=marks.quick, later=marks.later, latest=marks.latest)
+
+
+def _info(context: RequestContext) -> dict[str, str]:
+    return {"VERSION": __version__, "HOME": context.home, "MODE": context.session.settings.mode.value}
+
+
+def _login(context: RequestContext, user: str, password: bytes) -> None:
+    context.session.login(Role.CRYPTO_USER, user, password)
+
+
+def _token_info(context: RequestContext, service: str, key: int | None) -> dict[str, int]:
+    token = context.session.token(from_wire(Service, service), key)
+    return {"REQUIRED": token.required, "EXPIRES_IN": token.expires_in}
+
+
+def _sign_approved(
+    context: RequestContext,
+    key: int,
+    mechanism: int,
+    parameter: bytes | None,
+    data: bytes,
+    approval_data: bytes,
+    signatures: tuple[object, ...],
+) -> bytes:
+    approval = approval_of(approval_data, signatures)
+    signature: bytes = context.session.sign(key, mechanism, data, parameter_of(mechanism, parameter), approval)
+    return signature
+
+
+def _codecs(*annotations: str) -> list[Codec]:
+    return [codec_of(annotation) for annotation in annotations]
+
+
+METHODS: Mapping[str, Method] = {
+    **{operation.method: method_of(operation) for operation in OPERATIONS},
+    "info": _method(_info, (), quick=True),
+    "login": _method(_login, _codecs("str", "bytes")),
+    "tokenInfo": _method(_token_info, _codecs("str", "int | None")),
+    "signApproved": _method(
+        _sign_approved, [*_codecs("int", "int", "bytes | None", "bytes", "bytes"), Codec((tuple,))]
+    ),
+}
+
+
+class RequestContext(NamedTuple):
+    """The session that requests go to, the HSM's folder, the client's name for the log, and the methods on offer."""
+
+    session: Any
+    home: str
+    client: str = ""
+    methods: Mapping[str, Method] = METHODS
+
+
+class Interface(NamedTuple):
+    """Another set of methods, which a connection chooses with ``hello``.
+
+    From the context and the options of ``hello``, ``begin`` creates the object that executes the requests. ``rules``
+    returns the rules of a new session for those options.
+    """
+
+    methods: Mapping[str, Method]
+    begin: Callable[[RequestContext, Mapping[str, object]], Any]
+    rules: Callable[[Mapping[str, object]], Mapping[str, object]] = lambda _options: {}
+
+
+def interface_of(cls: Callable[[RequestContext, Mapping[str, object]], Any]) -> Interface:
+    """Return an interface with the public methods of a class, whose constructor is :attr:`Interface.begin`."""
+    return Interface({operation.method: method_of(operation) for operation in operations_of(cls)}, cls)  # type: ignore[arg-type]
+
+
+def execute(number: int, name: str, context: RequestContext, arguments: tuple[object, ...]) -> tuple[bytes, bool]:
+    """Execute a request; return the response as a frame, and whether it is an error."""
+    try:
+        method = context.methods[name]
+        call = method.call
+        if tuple(map(type, arguments)) not in method.signatures:
+            raise InvalidValue(
+                "The arguments have another number or other types than the method's; docs/protocol.md has the table."
+            )
+        result = getattr(context.session, call)(*arguments) if isinstance(call, str) else call(context, *arguments)
+        return encode_success(number, result), False
+    except Exception as error:
+        return encode_refusal(number, *refusal(name, error)), True
+
+
+def refusal(name: str, error: Exception) -> tuple[ReturnCode, str]:
+    """Return the code and the message for a failed method; the details of a bug go only to the log."""
+    if isinstance(error, HsmError):
+        return error.code, error.message
+    if isinstance(error, InvalidValue):
+        return ReturnCode.ARGUMENTS_BAD, str(error)
+    if isinstance(error, MemoryError):
+        return (
+            ReturnCode.DEVICE_MEMORY,
+            f"The system gives hsmbridge no memory for {name}: raise its limit (ulimit -v).",
+        )
+    _log.error("the engine failed", exc_info=error, extra={"method": name})
+    message = f"The engine failed in {name} ({type(error).__name__}); this is a defect of hsmbridge."
+    return ReturnCode.GENERAL_ERROR, message

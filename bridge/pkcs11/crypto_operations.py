@@ -1,0 +1,200 @@
+"""Encrypt, decrypt, digest, sign and verify, in one part or several.
+
+A call returns its result as bytes, or the needed size as a number if the caller's ``room`` is too small.
+"""
+
+from __future__ import annotations
+
+import hashlib
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from typing import Any
+
+from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode
+from bridge.engine.mechanisms.gcm import IV_BYTES
+from bridge.engine.operation_flags import operation
+from bridge.engine.parameters import Gcm, Parameter
+from bridge.pkcs11.ciphers import Ciphering
+from bridge.pkcs11.program_state import KEY_CODES, Calls, active_error, inactive_error, map_codes, with_mapped_code
+from bridge.pkcs11.signatures import Digest, Signing
+
+_SAMPLE_DATA = bytes(64)  # stands for data that is not hashed
+# FIPS mode forbids decrypting with RSA PKCS#1 v1.5.
+_DATA_CODES = {ReturnCode.MECHANISM_INVALID: ReturnCode.ENCRYPTED_DATA_INVALID}
+
+
+class Operations(Calls):
+    """The calls that begin, feed and finish an operation; ``name`` selects one of a session's operations."""
+
+    @operation(quick=True)
+    def begin(self, session: int, name: str, mechanism: tuple[object, ...], key: int) -> bytes | None:
+        """Begin an operation; return the IV that the HSM generated, if the caller must know it."""
+        state = self._state(session)
+        operations = state.operations
+        if name in operations:
+            raise active_error(name)
+        row, sent = self._mechanism(mechanism)
+        if name == "digest":
+            if row.engine is not None:
+                raise HsmError(ReturnCode.MECHANISM_INVALID, "The mechanism is not a digest.")
+            row.parameter(sent, {})
+            operations[name] = Digest(row.digest)
+            return None
+        with map_codes(KEY_CODES):
+            if state.key is None or state.key[0] != key:
+                state.key = key, self._session.attributes(key)
+            attributes = state.key[1]
+            if self._implicit_uses and name in ("sign", "verify", "encrypt", "decrypt"):
+                self._record_use(key, Attribute[name.upper()])
+            parameter = self._parameter(row, sent, attributes)
+            iv = None
+            if name == "encrypt" and row.engine is MechanismType.AES_GCM:
+                parameter, iv = self._with_iv(parameter)
+            # The length of a digest matters to the rules of FIPS mode.
+            data = bytes(hashlib.new(row.digest).digest_size) if row.digest else _SAMPLE_DATA
+            try:
+                self._session.check_use(name, key, row.data_mechanism, parameter, data)
+            except HsmError as error:
+                code = row.fips_codes(name).get(error.code, error.code)
+                if name != "decrypt" or code is not ReturnCode.FUNCTION_FAILED:  # decryption fails later, with the data
+                    raise HsmError(code, error.message) from None
+            if name in ("sign", "verify"):
+                operations[name] = Signing(self._session, key, row, parameter, attributes)
+            else:
+                encrypts, refuse = name == "encrypt", self._refuse_as_aws
+                operations[name] = Ciphering(self._session, key, row, parameter, attributes, encrypts, refuse)
+        state.last = None if iv else ((name, mechanism, key), operations[name])
+        return iv
+
+    def _with_iv(self, parameter: Parameter | None) -> tuple[Parameter, bytes]:
+        """Replace the caller's zero IV by one from the HSM."""
+        if not isinstance(parameter, Gcm) or parameter.iv != bytes(IV_BYTES):
+            raise HsmError(
+                ReturnCode.MECHANISM_PARAM_INVALID,
+                f"The HSM generates the IV of AES-GCM: pass {IV_BYTES} zero bytes, into which it is written.",
+            )
+        iv = self._session.make_iv()
+        return replace(parameter, iv=iv), iv
+
+    @contextmanager
+    def _continue_operation(self, session: int, name: str) -> Iterator[Any]:
+        """Yield an active operation; a refusal ends it, as PKCS#11 requires."""
+        state = self._state(session)
+        operations, state.last = state.operations, None
+        if name not in operations:
+            raise inactive_error(name)
+        try:
+            with map_codes(_DATA_CODES):
+                yield operations[name]
+        except HsmError:
+            del operations[name]
+            raise
+
+    @operation(quick=True)
+    def cancel(self, session: int, name: str) -> None:
+        """End an operation after an error in the native module."""
+        self._state(session).operations.pop(name, None)
+
+    @operation(quick=True, name="ahead")
+    def add_leading_data(self, session: int, name: str, data: bytes) -> None:
+        """Add the start of single-part data that is too long for one message."""
+        with self._continue_operation(session, name) as running:
+            running.add(data)
+
+    @operation(quick=True, name="part")
+    def add_part(self, session: int, name: str, data: bytes) -> None:
+        """Add a part of the data to digest, sign or verify."""
+        with self._continue_operation(session, name) as running:
+            if isinstance(running, Signing) and not running.in_parts:
+                raise _single_part_error()
+            running.has_parts = True
+            running.add(data)
+
+    @operation(quick=True, name="whole")
+    def process_whole(self, session: int, name: str, data: bytes, room: int | None) -> int | bytes:
+        """Run a single-part operation."""
+        operations = self._states[session].operations if session in self._states else {}
+        running = operations.pop(name, None)
+        if running is None or running.has_parts:
+            raise inactive_error(name)
+        size = running.max_size(len(data)) if isinstance(running, Ciphering) else running.size
+        if room is not None and (room >= size or not running.exact):
+            try:
+                result = running.compute(data)
+            except HsmError as error:
+                raise with_mapped_code(error, _DATA_CODES) from None
+            size = len(result)
+            if room >= size:
+                return result
+        operations[name] = running
+        return size
+
+    @operation(quick=True, name="atOnce")
+    def begin_and_process(
+        self, session: int, init: str, mechanism: tuple[object, ...], key: int, name: str, data: bytes, room: int | None
+    ) -> int | bytes:
+        """Run :meth:`begin` and :meth:`process_whole`, reusing the last operation if it is the same."""
+        state = self._states.get(session)
+        if state and state.last and not state.operations and init == name:
+            begun, running = state.last
+            size = running.max_size(len(data)) if isinstance(running, Ciphering) and running.exact else running.size
+            if begun == (name, mechanism, key) and data and room and room >= size:
+                # The engine checks each use of the key, so beginning again would add nothing.
+                try:
+                    result = running.compute(data)
+                except HsmError as error:
+                    raise with_mapped_code(error, {**KEY_CODES, **_DATA_CODES}) from None
+                if room >= len(result):
+                    return result
+                state.operations[name] = running
+                return len(result)
+        self.begin(session, init, mechanism, key)
+        return self.process_whole(session, name, data, room)
+
+    @operation(quick=True, name="next")
+    def process_part(self, session: int, name: str, data: bytes, room: int | None) -> int | bytes:
+        """Encrypt or decrypt the blocks that the next part completes."""
+        with self._continue_operation(session, name) as running:
+            if not running.in_parts:
+                raise _single_part_error()
+            size = running.ready_bytes(len(data))
+            if room is None or room < size:
+                return int(size)
+            result = running.compute_part(data)
+            running.commit_part(data, result)
+            running.has_parts = True
+            return bytes(result)
+
+    @operation(quick=True, name="last")
+    def finish_parts(self, session: int, name: str, _data: bytes, room: int | None) -> int | bytes:
+        """Finish a multi-part operation."""
+        with self._continue_operation(session, name) as running:
+            has_parts, running.has_parts = running.has_parts, False
+        result = self.process_whole(session, name, b"", room)
+        running.has_parts = has_parts
+        return result
+
+    @operation(quick=True, name="check")
+    def verify_whole(self, session: int, data: bytes, signature: bytes) -> None:
+        """Finish a single-part verification."""
+        with self._continue_operation(session, "verify") as running:
+            if running.has_parts:
+                raise inactive_error("verify")
+        self.verify_parts(session, data, signature)
+
+    @operation(quick=True, name="checkLast")
+    def verify_parts(self, session: int, data: bytes, signature: bytes) -> None:
+        """Finish a multi-part verification."""
+        with self._continue_operation(session, "verify") as running:
+            running.verify(data, signature)
+        del self._states[session].operations["verify"]
+
+    @operation(quick=True)
+    def random(self, _session: int, count: int) -> bytes:
+        """Return random bytes."""
+        return self._session.random(count)
+
+
+def _single_part_error() -> HsmError:
+    return HsmError(ReturnCode.FUNCTION_NOT_SUPPORTED, "The mechanism does not support data in parts.")

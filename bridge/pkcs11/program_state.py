@@ -1,0 +1,187 @@
+"""The state that a C program's calls share: its options, its sessions and their active operations."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from pathlib import Path
+from weakref import WeakKeyDictionary
+
+from bridge.contract.request_dispatch import RequestContext
+from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
+from bridge.engine.additions_beyond_aws import ADDITIONS
+from bridge.engine.attributes import Attributes
+from bridge.engine.limits import MAX_PKCS11_SESSIONS, MIN_KEY_COPIES
+from bridge.engine.parameters import Oaep, Parameter, RsaAesKeyWrap
+from bridge.engine.strict_mode import Strictness
+from bridge.pkcs11 import mechanisms
+from bridge.pkcs11.attributes import long_bytes, parse_long, parse_template
+from bridge.pkcs11.ciphers import Ciphering
+from bridge.pkcs11.mechanisms import Row
+from bridge.pkcs11.signatures import Digest, Signing
+from bridge.pkcs11.vendor_numbers import numbers_in
+
+Operation = Digest | Signing | Ciphering
+
+# Replacements for codes that PKCS#11 2.40 lacks.
+_CODES_2_40: Mapping[ReturnCode, ReturnCode] = {
+    ReturnCode.AEAD_DECRYPT_FAILED: ReturnCode.ENCRYPTED_DATA_INVALID,
+    ReturnCode.PUBLIC_KEY_INVALID: ReturnCode.MECHANISM_PARAM_INVALID,
+}
+_AVAILABILITY = "availability"
+
+KEY_CODES = {ReturnCode.OBJECT_HANDLE_INVALID: ReturnCode.KEY_HANDLE_INVALID}
+
+# With `standard`, by program and key: the uses that CloudHSM's library would deny.
+_IMPLICIT_USES = WeakKeyDictionary[Session, dict[int, set[Attribute]]]()
+
+
+@contextmanager
+def map_codes(codes: Mapping[ReturnCode, ReturnCode]) -> Iterator[None]:
+    """Replace the codes of refusals by those that PKCS#11 specifies."""
+    try:
+        yield
+    except HsmError as error:
+        raise with_mapped_code(error, codes) from None
+
+
+def with_mapped_code(error: HsmError, codes: Mapping[ReturnCode, ReturnCode]) -> HsmError:
+    """Return a refusal with the code that PKCS#11 specifies."""
+    return HsmError(codes.get(error.code) or _CODES_2_40.get(error.code, error.code), error.message)
+
+
+@dataclass
+class SessionState:
+    """The state of one PKCS#11 session."""
+
+    operations: dict[str, Operation] = field(default_factory=dict)  # the active ones, by name
+    last: tuple[tuple[object, ...], Operation] | None = None  # the last reusable one, after its name, mechanism and key
+    key: tuple[int, Attributes] | None = None  # the last key; only its type and size are read, which never change
+    found: list[int] | None = None  # the remaining results of a search
+    keys: list[int] = field(default_factory=list)  # created in this session
+
+
+class Calls:
+    """The base of all calls: the HSM session that a program's connections share, and this connection's state."""
+
+    def __init__(self, served: RequestContext, options: Mapping[str, object]) -> None:
+        """Set up one connection from two options of ``hello``, each a list of words.
+
+        ``behavior``: ``standard`` allows what PKCS#11 has and CloudHSM's library refuses; ``certificates``;
+        ``availability``. ``configuration``, which older daemons ignore: ``no-address`` (no file names the HSM),
+        ``no-check``, ``no-retry``, and the key wrap mapping.
+        """
+        self._session: Session = served.session
+        self._home = Path(served.home)
+        self._numbers = numbers_in(self._home)
+        behavior, configuration = _words(options, "behavior"), _words(options, "configuration")
+        if unknown := ", ".join(sorted(behavior - {"", "standard", "certificates", _AVAILABILITY})):
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"HSMBRIDGE_PKCS11 is `standard` or not set, not {unknown!r}.")
+        self._wants_standard = "standard" in behavior
+        self._standard = self._wants_standard and self._session.strictness is Strictness.OFF
+        self._stores_certificates = self._standard or "certificates" in behavior
+        self._mechanisms = mechanisms.STANDARD_MECHANISMS if self._standard else mechanisms.MECHANISMS
+        self._key_wrap = min(configuration & mechanisms.MAPPED_KEY_WRAPS.keys(), default=None)
+        self._states: dict[int, SessionState] = {}
+        self._implicit_uses = _IMPLICIT_USES.setdefault(self._session, {})
+        if "no-address" in configuration and "session" not in options:
+            self._session.use_addition("no-configuration", "PKCS#11")
+
+    def _use_addition(self, name: str, detail: str, code: ReturnCode) -> None:
+        """Record the use of an addition, which the strict mode refuses with this code."""
+        with map_codes({ADDITIONS[name].code: code}):
+            self._session.use_addition(name, detail)
+
+    def _refuse_as_aws(self, name: str, detail: str, code: ReturnCode, message: str) -> None:
+        """Refuse a use that PKCS#11 allows and AWS does not; with ``standard``, record an addition."""
+        if not self._wants_standard:
+            raise HsmError(code, f"{message} HSMBRIDGE_PKCS11=standard allows it.")
+        self._use_addition(name, detail, code)
+
+    def _record_use(self, key: int, use: Attribute) -> None:
+        """Record an addition if a key is used in a way that its template did not name."""
+        if use in self._implicit_uses.get(key, ()):
+            self._use_addition("standard-usage", f"no CKA_{use.name}", ReturnCode.KEY_FUNCTION_NOT_PERMITTED)
+
+    def _state(self, session: int) -> SessionState:
+        if session not in self._states:
+            if len(self._states) >= MAX_PKCS11_SESSIONS:
+                raise HsmError(ReturnCode.SESSION_COUNT, f"The limit is {MAX_PKCS11_SESSIONS} sessions: close some.")
+            self._states[session] = SessionState()
+        return self._states[session]
+
+    def _parse_template(self, template: tuple[object, ...]) -> dict[int, object]:
+        """Parse a template, and translate its vendor numbers into ours."""
+        found = parse_template(template)
+        for theirs, ours in self._numbers.attributes.items():
+            if isinstance(value := found.pop(theirs, None), bytes):
+                self._use_numbers("CKA_CLOUDHSM_PARAMETER_SET")
+                found[ours] = long_bytes(self._numbers.sets.get(parse_long(value), 0))
+        return found
+
+    def _use_numbers(self, names: str) -> None:
+        """Record the use of hsmbridge's own vendor numbers, unless the home has AWS's header."""
+        if self._numbers.are_ours:
+            self._session.use_addition("own-header", names)
+
+    def _mechanism(self, encoded: tuple[object, ...]) -> tuple[Row, object]:
+        match encoded:
+            case (int(number), parameter):
+                if number == mechanisms.AES_KEY_WRAP and self._key_wrap:
+                    self._session.use_addition("key-wrap-mapping", self._key_wrap)
+                    return mechanisms.MECHANISMS[mechanisms.MAPPED_KEY_WRAPS[self._key_wrap]], parameter
+                if number in mechanisms.ONLY_STANDARD:
+                    name, advice = mechanisms.ONLY_STANDARD[number]
+                    self._refuse_as_aws(name, f"mechanism 0x{number:x}", ReturnCode.MECHANISM_INVALID, advice)
+                row = mechanisms.find_mechanism(self._mechanisms, number)
+                if isinstance(parameter, tuple):
+                    parameter = self._translate_parameter(row.engine, parameter)
+                return row, parameter
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, "A mechanism is its number and its parameter.")
+
+    def _translate_parameter(self, engine: MechanismType | None, parameter: tuple[object, ...]) -> tuple[object, ...]:
+        """Translate the vendor numbers in a mechanism's parameter into ours."""
+        match parameter:
+            case (int(kdf), *others) if engine is MechanismType.ECDH1_DERIVE:
+                if kdf in self._numbers.kdfs:
+                    self._use_numbers("CKD_CLOUDHSM_X963_…_KDF")
+                return (self._numbers.kdfs.get(kdf, kdf), *others)
+            case (prf, tuple(data)) if engine is MechanismType.CLOUDHSM_SP800_108_COUNTER_KDF:
+                # Labels are in AWS's public header, whose numbers are ours.
+                if mechanisms.LABELS.isdisjoint(kind for kind, _ in data):
+                    self._use_numbers("CK_SP800_108_…")
+                    return prf, tuple((self._numbers.inputs.get(kind, kind), value) for kind, value in data)
+        return parameter
+
+    def _parameter(self, row: Row, encoded: object, key: Attributes) -> Parameter | None:
+        """Return the engine's parameter; raises ``MECHANISM_PARAM_INVALID``."""
+        parameter = row.parameter(encoded, key)
+        if isinstance(parameter, Oaep | RsaAesKeyWrap):
+            if parameter.hash != parameter.mgf_hash:
+                self._session.use_addition("pkcs11-oaep-two-hashes")
+            if parameter.label:
+                self._session.use_addition("pkcs11-oaep-label")
+        return parameter
+
+
+def _words(options: Mapping[str, object], name: str) -> set[str]:
+    return set(str(options.get(name, "")).lower().split(","))
+
+
+def program_rules(options: Mapping[str, object]) -> Mapping[str, object]:
+    """Return the rules of a program's session; CloudHSM's availability check needs token keys on two HSMs."""
+    words = _words(options, "configuration")
+    least = MIN_KEY_COPIES if _AVAILABILITY in _words(options, "behavior") else 1 if "no-check" in words else None
+    # The addition clear-keys is the JCE's; PKCS#11 records secret-value instead.
+    return {"min_hsms": least, "repeats": "no-retry" not in words, "exempt_from": "clear-keys"}
+
+
+def active_error(name: str) -> HsmError:
+    """Return the refusal of a second operation of the same name."""
+    return HsmError(ReturnCode.OPERATION_ACTIVE, f"The session has an active {name} operation: finish it first.")
+
+
+def inactive_error(name: str) -> HsmError:
+    """Return the refusal to continue an operation that was not begun."""
+    return HsmError(ReturnCode.OPERATION_NOT_INITIALIZED, f"The session has no active {name} operation.")

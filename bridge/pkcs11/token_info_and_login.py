@@ -1,0 +1,103 @@
+"""PKCS#11's calls for token information, mechanisms, login and sessions.
+
+A session is a number that the native module chose; its lowest bit is set if it may write. 0 stands for the slot.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+
+from bridge.engine import Attribute, HsmError, ReturnCode, Role
+from bridge.engine.limits import MAX_PASSWORD_LENGTH, MAX_PKCS11_SESSIONS, MIN_PASSWORD_LENGTH
+from bridge.engine.operation_flags import operation
+from bridge.pkcs11.attributes import long_bytes
+from bridge.pkcs11.crypto_operations import Operations
+from bridge.pkcs11.mechanisms import find_mechanism
+from bridge.pkcs11.objects import ObjectCalls
+from bridge.pkcs11.program_state import SessionState
+
+_OFFICER, _USER = 0, 1
+_PUBLIC_SESSION, _USER_FUNCTIONS, _READ_WRITE = 0, 1, 2  # CKS_ numbers are sums of these
+_TOKEN_FLAGS = 0x1 | 0x4 | 0x400  # CKF_RNG, CKF_LOGIN_REQUIRED, CKF_TOKEN_INITIALIZED
+_PIN_SET = 0x8  # CKF_USER_PIN_INITIALIZED, which NSS needs and AWS's library does not set
+_PIN_LENGTHS = (MAX_PASSWORD_LENGTH, MIN_PASSWORD_LENGTH)
+_MEMORY = 4 * (2**64 - 1,)  # CK_UNAVAILABLE_INFORMATION
+_HARDWARE, _FIRMWARE = (5, 4), (10, 23)
+
+
+class Application(ObjectCalls, Operations):
+    """All calls of a C program over one connection."""
+
+    _is_first_release = False
+
+    @operation(name="ready")
+    def use_first_release(self, _session: int) -> None:
+        """Note that the caller is the first released module, which fills in ``CK_TOKEN_INFO`` itself."""
+        self._is_first_release = True
+
+    def describe(self, _session: int) -> object:
+        """Return the HSM's ``CK_TOKEN_INFO``; the module adds its session counts."""
+        serial = str(self._session.hsm_info()["serial-number"])
+        flags = _TOKEN_FLAGS | (_PIN_SET if self._standard else 0)
+        if self._is_first_release:
+            return ["hsm1", "LS2", serial[:16], flags, *reversed(_PIN_LENGTHS), *_HARDWARE, *_FIRMWARE]
+        numbers = (flags, MAX_PKCS11_SESSIONS, 0, MAX_PKCS11_SESSIONS, 0, *_PIN_LENGTHS, *_MEMORY)
+        texts = f"{'hsm1':32}{'CloudHSM':32}{'LS2':16}{serial:16.16}".encode()
+        return b"".join((texts, *map(long_bytes, numbers), bytes((*_HARDWARE, *_FIRMWARE)), b" " * 16))
+
+    @operation(quick=True)
+    def mechanisms(self, _session: int) -> list[int]:
+        """Return the numbers of all mechanisms."""
+        return list(self._mechanisms)
+
+    @operation(quick=True)
+    def mechanism(self, _session: int, number: int) -> list[int]:
+        """Return the key sizes and the flags of a mechanism."""
+        row = find_mechanism(self._mechanisms, number)
+        return [*row.sizes, row.flags]
+
+    def callback(self, _session: int) -> None:
+        """Record a session with a callback; the code sets a refusal apart from an older daemon's unknown method."""
+        self._use_addition("standard-sessions", "a callback", ReturnCode.ACTION_PROHIBITED)
+
+    def login(self, _session: int, user_type: int, pin: bytes) -> None:
+        """Log a crypto user in, whose PIN is ``user:password``."""
+        if user_type == _OFFICER and self._session.logged_in:
+            raise HsmError(ReturnCode.USER_ANOTHER_ALREADY_LOGGED_IN, "A crypto user is logged in already.")
+        if user_type != _USER:
+            raise HsmError(ReturnCode.USER_TYPE_INVALID, "Crypto users log in here, with CKU_USER.")
+        name, colon, password = pin.partition(b":")
+        try:
+            user = name.decode()
+        except UnicodeDecodeError:
+            user = ""
+        if self._session.logged_in:
+            raise HsmError(ReturnCode.USER_ALREADY_LOGGED_IN, "A user is logged in to this slot already.")
+        if not colon or not user:
+            raise HsmError(ReturnCode.PIN_INCORRECT, "The PIN is user:password, of a crypto user.")
+        self._session.login(Role.CRYPTO_USER, user, password)
+
+    def logout(self, _session: int) -> None:
+        """Log out of all sessions."""
+        self._states.clear()
+        self._session.logout()
+
+    def leave(self, _session: int) -> None:
+        """Log out, because the program's last session has ended."""
+        if self._session.logged_in:
+            self.logout(_session)
+
+    @operation(quick=True)
+    def state(self, session: int) -> int:
+        """Return the ``CKS_`` number of a session."""
+        login = _USER_FUNCTIONS if self._session.logged_in else _PUBLIC_SESSION
+        return login + (_READ_WRITE if session & 1 else 0)
+
+    def close_session(self, session: int) -> None:
+        """End a session, and destroy the session keys that it made."""
+        state = self._states.pop(session, SessionState())
+        for key in state.keys:
+            with suppress(HsmError):  # it was destroyed, or lost at logout
+                if not self._session.attributes(key)[Attribute.TOKEN]:
+                    self._session.destroy(key)
+                    self._implicit_uses.pop(key, None)

@@ -1,0 +1,189 @@
+"""The sessions of a daemon's clients: opened with ``hello``, and joined by further connections of the same client."""
+
+from __future__ import annotations
+
+import hashlib
+import logging
+import re
+import secrets
+import threading
+from collections import Counter
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from bridge.cluster import Cluster, Clusters
+from bridge.contract.protocol_frames import MAX_FRAME, VERSION
+from bridge.contract.request_dispatch import RULES, Interface, RequestContext, session_rules
+from bridge.engine import HsmError, ReturnCode
+from bridge.engine.cluster_membership import HANDLES_PER_HSM
+from bridge.engine.limits import MAX_CLIENTS, MAX_DATA_BYTES
+from bridge.engine.session_state import SessionState
+from bridge.engine.strict_mode import Strictness
+from bridge.server.metrics import Counters, Tally
+from bridge.server.peer_identity import door_of
+
+OWNER_SESSIONS = 200  # extra ones for the home's owner, so that network clients cannot take them all
+_CLIENT_NAME = re.compile(r"[ -~]{0,64}")
+
+_log = logging.getLogger(__name__)
+
+
+@dataclass(eq=False)
+class Entry:
+    """A client's session with a cluster."""
+
+    name: bytes  # the hash of the token with which connections join
+    identity: bytes  # only this peer may join
+    cluster: Cluster
+    state: SessionState
+    served: RequestContext
+    connections: int = 1
+
+
+@dataclass(eq=False)
+class Sessions:
+    """All sessions of a daemon; thread-safe."""
+
+    clusters: Clusters
+    interfaces: Mapping[str, Interface]  # besides the default one
+    require_room: Callable[[int], None]  # refuses a client's extra connection, given the number of free sessions
+    counters: Counters
+    as_aws: Strictness = Strictness.OFF  # for all clients
+
+    def __post_init__(self) -> None:
+        self._entries: dict[bytes, Entry] = {}
+        self._lock = threading.RLock()
+
+    def hello(self, identity: bytes, arguments: tuple[object, ...]) -> tuple[Entry, RequestContext, dict[str, object]]:
+        """Open or join a session; return it, the connection's view of it, and the answer to ``hello``.
+
+        Raises ``ARGUMENTS_BAD``, ``FUNCTION_FAILED`` if there is no common version, ``SESSION_HANDLE_INVALID``,
+        ``SESSION_COUNT``, and the errors of :meth:`Clusters.find`.
+        """
+        options = _parse_hello(arguments)
+        interface = self._interface(options.get("interface"))
+        answer: dict[str, object] = {"protocol": VERSION, "max_frame": MAX_FRAME, "max_data": MAX_DATA_BYTES}
+        if options.get("session") is not None:
+            token = _require_type("session", options["session"], bytes)
+            entry = self._join(identity, hashlib.sha256(token).digest())
+        else:
+            token = secrets.token_bytes(32)
+            entry = self._open(identity, hashlib.sha256(token).digest(), options, interface)
+            # Echo the rules, so that a client can detect an older daemon that ignores them.
+            answer |= {name: options[name] for name in RULES if name in options}
+        try:
+            return entry, _served_for(interface, entry.served, options, identity), answer | {"session": token}
+        except BaseException:
+            self.leave(entry)
+            raise
+
+    def _open(self, identity: bytes, name: bytes, options: Mapping[str, object], interface: Interface | None) -> Entry:
+        identifier = _require_type("cluster", options["cluster"], str) if options.get("cluster") is not None else None
+        rules: dict[str, Any] = {
+            key: _require_type(key, options[key], kind) for key, kind in RULES.items() if key in options
+        }
+        if interface is not None:
+            rules |= {"repeats": True, **interface.rules(options)}
+        client, door = options.get("client", ""), door_of(identity)
+        client_name = client if isinstance(client, str) and _CLIENT_NAME.fullmatch(client) else "?"
+        # Other peers can reach only this home's cluster, whose address they called.
+        cluster = self.clusters.find(identifier if door.reveals_home else None)
+        state = SessionState(cluster.presence)
+        session = cluster.open_session(session_rules(rules, door=door, as_aws=self.as_aws), state)
+        if len(self._entries) >= MAX_CLIENTS and door.is_owner:
+            session.use_addition("clients")
+        entry = Entry(name, identity, cluster, state, RequestContext(session, str(cluster.home), client_name))
+        with self._lock:
+            if MAX_CLIENTS + OWNER_SESSIONS * door.is_owner <= len(self._entries):
+                raise HsmError(
+                    ReturnCode.SESSION_COUNT,
+                    f"The daemon has {len(self._entries)} clients, which is its limit; close others.",
+                )
+            self._entries[name] = entry
+            self.counters.put(sessions=len(self._entries))
+        return entry
+
+    def _join(self, identity: bytes, name: bytes) -> Entry:
+        # Looking up a hash leaks nothing about the token through timing.
+        entry = self._entries.get(name)
+        if entry is None or entry.identity != identity:
+            raise _no_session()
+        self.clusters.require_present(entry.cluster)
+        with self._lock:
+            if self._entries.get(name) is not entry:
+                raise _no_session()
+            if entry.connections > 1:
+                self.require_room(MAX_CLIENTS + OWNER_SESSIONS - len(self._entries))
+            entry.connections += 1
+        return entry
+
+    def _interface(self, name: object) -> Interface | None:
+        if name is None:
+            return None
+        if not isinstance(name, str) or name not in self.interfaces:
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"The daemon has no interface {str(name)[:32]!r}.")
+        return self.interfaces[name]
+
+    def leave(self, entry: Entry) -> None:
+        """Remove a connection from its session, which ends with the last one."""
+        with self._lock:
+            entry.connections -= 1
+            is_last = not entry.connections and self.end(entry)
+        if is_last:
+            try:
+                entry.served.session.record_end()
+            except HsmError as error:
+                _log.error("the end of a session cannot be recorded", extra={"reason": error.message})
+            entry.state.close()
+
+    def end(self, entry: Entry) -> bool:
+        """Forget a session; return whether it was still open."""
+        with self._lock:
+            was_open = self._entries.pop(entry.name, None) is not None
+            self.counters.put(sessions=len(self._entries))
+        return was_open
+
+    def tally(self) -> dict[str, Tally]:
+        """Count the sessions and session keys of each cluster, by its home."""
+        with self._lock:
+            entries = list(self._entries.values())
+        sessions = Counter(str(entry.cluster.home) for entry in entries)
+        keys: dict[str, Counter[str]] = {home: Counter() for home in sessions}
+        for entry in entries:
+            keys[str(entry.cluster.home)].update(str(key.handle // HANDLES_PER_HSM) for key in entry.state.all())
+        return {home: Tally(count, keys[home]) for home, count in sessions.items()}
+
+
+def _served_for(
+    interface: Interface | None, served: RequestContext, options: Mapping[str, object], identity: bytes
+) -> RequestContext:
+    """Return a connection's view of its session: through its interface, and without the home for remote peers."""
+    if interface is not None:
+        served = served._replace(session=interface.begin(served, options), methods=interface.methods)
+    return served if door_of(identity).reveals_home else served._replace(home="")
+
+
+def _no_session() -> HsmError:
+    return HsmError(ReturnCode.SESSION_HANDLE_INVALID, "There is no such session: it has ended, or is another peer's.")
+
+
+def _parse_hello(arguments: tuple[object, ...]) -> dict[str, object]:
+    versions, options = arguments if len(arguments) == 2 else (None, None)
+    if not isinstance(versions, tuple) or not isinstance(options, dict):
+        raise HsmError(
+            ReturnCode.ARGUMENTS_BAD, "hello takes an array of versions and a map of options; see docs/protocol.md."
+        )
+    if VERSION not in versions:
+        raise HsmError(
+            ReturnCode.FUNCTION_FAILED,
+            f"This daemon speaks version {VERSION} of the protocol, and the client does not: use the jar that "
+            "`hsmbridge jar` names, and the daemon of the same release.",
+        )
+    return options
+
+
+def _require_type(name: str, value: object, kind: type) -> Any:
+    if type(value) is not kind:
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"hello's option {name} has the wrong type; see docs/protocol.md.")
+    return value

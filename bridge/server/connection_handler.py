@@ -1,0 +1,248 @@
+"""The daemon's side of one connection: read requests and answer them in order."""
+
+from __future__ import annotations
+
+import logging
+import math
+import socket
+import ssl
+import time
+from collections.abc import Callable
+from contextlib import suppress
+
+from bridge.contract.protocol_frames import (
+    LENGTH_BYTES,
+    MAX_FRAME,
+    MAX_FRAME_BEFORE_LOGIN,
+    MalformedFrame,
+    decode_request,
+    encode_refusal,
+    encode_success,
+    length_of,
+)
+from bridge.contract.request_dispatch import RequestContext, execute, refusal
+from bridge.engine import ReturnCode
+from bridge.server.client_sessions import Entry, Sessions
+from bridge.server.link import HELLO
+from bridge.server.metrics import Counters, Scalar
+from bridge.server.peer_identity import identity_of_user, peer_name
+from bridge.server.threads import BLOCKED_SECONDS, Peer
+from bridge.server.timeout_values import Timeouts
+from bridge.server.tls import handshake, wrap_socket
+from bridge.typing_override import override
+
+_log = logging.getLogger(__name__)
+
+_READ_BYTES = 64 * 1024  # a longer request always counts as slow
+# Headers of short frames, by frame size. Most reads return exactly one such frame, which needs no buffer.
+_SHORT_HEADERS = {LENGTH_BYTES + length: length.to_bytes(LENGTH_BYTES) for length in range(1, 2048)}
+_SLOW_NANOSECONDS = 300_000  # processor time: an RSA signature takes longer, a P-256 signature does not
+_LINGER_SECONDS = 1.0
+_LOGINS = {"login", "loginAs"}
+
+
+class Connection(Peer):
+    """One client connection."""
+
+    def __init__(
+        self,
+        accepted: socket.socket,
+        tls: ssl.SSLContext | None,
+        sessions: Sessions,
+        counters: Counters,
+        timeouts: Timeouts,
+        on_close: Callable[[Connection], None],
+    ) -> None:
+        """Set up an accepted connection; ``tls`` is None for a Unix domain socket."""
+        accepted.setblocking(False)
+        self.socket = accepted
+        self.ended = False  # nothing more is read or answered
+        self.identity = b"" if tls else identity_of_user(accepted)  # empty before the TLS handshake
+        self.served: RequestContext | None = None  # None before hello
+        self.deadline = time.monotonic() + timeouts.hello  # the server drops the connection after it
+        self.dropped = False
+        self._tls = tls
+        self._sessions = sessions
+        self._counters = counters
+        self._timeouts = timeouts
+        self._on_close = on_close
+        self._entry: Entry | None = None
+        self._received = bytearray()
+        self._has_deferred_request = False  # the reader has left a complete request for a worker
+        self._slow_methods: dict[str, bool] = {}  # quick methods that were slow last time; True if that is certain
+
+    @override
+    def serve(self, quick_only: bool) -> bool:
+        if quick_only and self.served is None:
+            return True
+        try:
+            if self._tls is not None and not self.identity:
+                self._begin_tls(self._tls)
+                return True
+            if not self._has_deferred_request:
+                data = self.socket.recv(_READ_BYTES)
+                is_one_request = data[:LENGTH_BYTES] == _SHORT_HEADERS.get(len(data)) and not self._received
+                if quick_only and is_one_request and not self._answer(data[LENGTH_BYTES:], True):
+                    return False
+                self._received += data
+                self.ended = not data
+            return self._answer_all(quick_only)
+        except (BlockingIOError, TimeoutError, ssl.SSLWantReadError):
+            return False
+        except MalformedFrame as malformed:
+            self._abort(ReturnCode.ARGUMENTS_BAD, str(malformed))
+        except MemoryError as error:
+            self._received = bytearray()
+            self._abort(*refusal("a request", error))
+        except OSError:
+            _log.debug("a connection broke", extra={"peer": peer_name(self.identity)})
+            self.ended = True
+        except Exception:
+            # One failing connection must not stop the others.
+            _log.exception("a connection failed", extra={"peer": peer_name(self.identity)})
+            self.ended = True
+        return True
+
+    def _begin_tls(self, context: ssl.SSLContext) -> None:
+        """Do the TLS handshake, which may block until the deadline."""
+        self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.socket = connection = wrap_socket(context, self.socket)
+        connection.setblocking(True)
+        self.identity = handshake(connection)
+        connection.setblocking(False)
+        self.deadline = time.monotonic() + self._timeouts.hello
+
+    @override
+    def close(self) -> None:
+        if self._entry is not None:
+            self._sessions.leave(self._entry)
+        self.socket.close()
+        self._on_close(self)
+
+    def stop_reading(self) -> None:
+        """End the connection once its pending requests are answered; called from another thread."""
+        self._shut_down(socket.SHUT_RD)
+
+    def drop(self) -> None:
+        """End the connection now; called from another thread."""
+        self.dropped = True
+        self._shut_down(socket.SHUT_RDWR)
+
+    def _shut_down(self, how: int) -> None:
+        with suppress(OSError):  # it is closed already
+            # SSLSocket.shutdown would continue without TLS.
+            socket.socket.shutdown(self.socket, how)
+
+    def _answer_all(self, quick_only: bool) -> bool:
+        """Answer all complete requests in the buffer; the result is that of :meth:`serve`."""
+        received, is_slow = self._received, False
+        while len(received) >= LENGTH_BYTES and not self.ended:
+            length = length_of(received, MAX_FRAME)
+            if length > MAX_FRAME_BEFORE_LOGIN and not (self._entry and self._entry.state.user):
+                raise MalformedFrame(f"A frame has 1 to {MAX_FRAME_BEFORE_LOGIN} bytes before login, not {length}.")
+            end = LENGTH_BYTES + length
+            if len(received) < end:
+                break
+            self.deadline = math.inf  # the peer is waiting for us
+            with memoryview(received)[LENGTH_BYTES:end] as frame:
+                is_slow = (quick_only and length > _READ_BYTES) or self._answer(frame, quick_only)
+            self._has_deferred_request = is_slow and quick_only
+            if self._has_deferred_request:
+                return True
+            del received[:end]
+        if received or (self.served is None and self.deadline == math.inf):
+            # A frame is incomplete, or hello is missing. There is no deadline between two requests.
+            self.deadline = min(self.deadline, time.monotonic() + self._timeouts.frame)
+        return is_slow
+
+    def _answer(self, frame: bytes | memoryview, quick_only: bool) -> bool:
+        """Answer a request, unless it is slow and ``quick_only`` is set; return whether it is slow."""
+        began, served = time.perf_counter_ns(), self.served
+        number, name, arguments = decode_request(frame)
+        method = served.methods.get(name) if served else None
+        is_slow = method is None or len(arguments) > method.quick or name in self._slow_methods
+        if quick_only and is_slow:
+            return True
+        if served is None:
+            answer, failed = self._answer_hello(number, name, arguments)
+        elif method is None:
+            self._send(encode_refusal(number, ReturnCode.ARGUMENTS_BAD, f"There is no method {name[:32]!r}."))
+            return True
+        else:
+            answer, failed = (self._execute_slow if is_slow else execute)(number, name, served, arguments)
+        took = time.perf_counter_ns() - began
+        if took > _SLOW_NANOSECONDS and not is_slow:
+            self._slow_methods[name] = took > BLOCKED_SECONDS * 1e9
+        self._counters.count(name, failed, took, LENGTH_BYTES + len(frame), len(answer))
+        try:
+            sent = self.socket.send(answer)
+        except (BlockingIOError, TimeoutError, ssl.SSLWantWriteError):
+            sent = 0
+        if sent < len(answer):
+            self._send(memoryview(answer)[sent:])
+        return is_slow
+
+    def _execute_slow(
+        self, number: int, name: str, served: RequestContext, arguments: tuple[object, ...]
+    ) -> tuple[bytes, bool]:
+        """Execute a slow request, record whether it was slow again, and handle login and close."""
+        # A request may only seem slow if its thread was not scheduled. The thread's clock shows that, but reading it
+        # is a system call made with the GIL held: doing so every time would cost RSA a tenth of its rate.
+        clock = time.perf_counter_ns if self._slow_methods.get(name, True) else time.thread_time_ns
+        began = clock()
+        answer, failed = execute(number, name, served, arguments)
+        if clock() - began < _SLOW_NANOSECONDS:
+            self._slow_methods.pop(name, None)
+        elif name in self._slow_methods:
+            self._slow_methods[name] = True
+        if self._entry is not None and name in _LOGINS:
+            self._log_login(self._entry, failed=failed)
+        elif self._entry is not None and name == "close" and not failed:
+            self._sessions.end(self._entry)
+            self.ended = True
+        return answer, failed
+
+    def _send(self, answer: bytes | memoryview) -> None:
+        """Block until the peer has read an answer, or the deadline passes; no requests are read meanwhile."""
+        deadline, self.deadline = self.deadline, time.monotonic() + self._timeouts.frame
+        self.socket.setblocking(True)
+        self.socket.sendall(answer)
+        self.socket.setblocking(False)
+        self.deadline = deadline
+
+    def _answer_hello(self, number: int, name: str, arguments: tuple[object, ...]) -> tuple[bytes, bool]:
+        """Open or join a session; return the answer, and whether it is a refusal."""
+        if name != HELLO:
+            raise MalformedFrame(f"The first request of a connection is hello, not {name[:32]!r}.")
+        try:
+            self._entry, self.served, result = self._sessions.hello(self.identity, arguments)
+        except Exception as error:
+            code, message = refusal(HELLO, error)
+            # A client whose session has ended may ask for a new one.
+            self.ended = code is not ReturnCode.SESSION_HANDLE_INVALID
+            return encode_refusal(number, code, message), True
+        return encode_success(number, result), False
+
+    def _log_login(self, entry: Entry, *, failed: bool) -> None:
+        user = entry.state.user
+        extra = {"session": entry.state.number, "peer": peer_name(self.identity)}
+        if failed or user is None:
+            # Do not log the name: people sometimes type their password there.
+            _log.warning("login refused", extra=extra)
+        else:
+            _log.info("login", extra={**extra, "user": user.name, "client": entry.served.client})
+
+    def _abort(self, code: ReturnCode, reason: str) -> None:
+        """End the connection, and send the reason unless the TLS handshake failed."""
+        self.dropped = self.ended = True
+        self._counters.add(Scalar.MALFORMED if self.identity else Scalar.REFUSED)
+        _log.warning("a connection was ended", extra={"peer": peer_name(self.identity), "reason": reason})
+        with suppress(OSError, MemoryError):
+            if self.identity:
+                self._send(encode_refusal(0, code, reason))
+            # Read the rest: closing with unread data would discard what was sent, such as a TLS alert.
+            self.deadline = time.monotonic() + _LINGER_SECONDS
+            self._shut_down(socket.SHUT_WR)
+            self.socket.setblocking(True)
+            while socket.socket.recv(self.socket, _READ_BYTES):
+                pass

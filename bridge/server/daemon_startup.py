@@ -1,0 +1,207 @@
+"""Start the daemon of a home."""
+
+from __future__ import annotations
+
+import functools
+import logging
+import os
+import resource
+import socket
+import ssl
+import time
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import BinaryIO
+
+from bridge import __version__
+from bridge.cluster import Cluster, Clusters, clusters_from_environment
+from bridge.contract.request_dispatch import METHODS, Interface
+from bridge.engine import HsmError, ReturnCode
+from bridge.engine.strict_mode import Strictness, strictness_from_env
+from bridge.process_privacy import forget_secrets
+from bridge.server import metrics
+from bridge.server.accept_loop import Server
+from bridge.server.background import open_log, run_in_background
+from bridge.server.daemon_log import start_log
+from bridge.server.home_lock import AlreadyServed, HomeLock, is_served
+from bridge.server.hsm_listeners import HsmListeners
+from bridge.server.link import HELLO
+from bridge.server.listeners import Address, notify_systemd, systemd_listeners, tcp_listener, unix_listener
+from bridge.server.supervisor import Supervisor
+from bridge.server.timeout_values import Timeouts
+from bridge.server.tls import Anchors, cluster_context, server_context
+from bridge.store import Passphrase, passphrase_from_environment, require_home
+from bridge.store.certificate_files import IDENTITY
+from bridge.store.errors import translate_errors
+from bridge.store.home_layout import CERTIFICATES
+from bridge.store.sqlite_connections import DATABASE, is_read_only
+
+_log = logging.getLogger(__name__)
+
+_MAX_OPEN_FILES = 4096
+_CLOSE_SECONDS, _POLL_SECONDS = 2.0, 0.05
+
+
+@dataclass(frozen=True)
+class Service:
+    """The options of a daemon."""
+
+    listen: Sequence[Address] = ()  # for TLS
+    idle_seconds: float | None = None  # exit after this long without a connection
+    on_demand: bool = False  # a program started it, not a user
+    timeouts: Timeouts = field(default_factory=Timeouts)
+    interfaces: Mapping[str, Interface] = field(default_factory=dict)  # that hello may choose instead of the default
+
+
+def serve(home: Path, service: Service, passphrase: Passphrase) -> None:
+    """Serve a home in this process until stopped; log to standard error.
+
+    Raises AlreadyServed, ``ARGUMENTS_BAD`` if an address cannot be listened on, ``TOKEN_NOT_PRESENT`` if certificates
+    are missing, and the errors of :func:`bridge.store.open_home`.
+    """
+    start_log()
+    with translate_errors(home):
+        _require_writable(home)
+        daemon = _Daemon(home.resolve(), service, passphrase)
+    daemon.run(lambda: None)
+
+
+def serve_in_background(home: Path, service: Service, passphrase: Passphrase) -> None:
+    """Start a daemon that outlives this process, and return once it is ready; raises like :func:`serve`."""
+    with translate_errors(home):
+        _require_writable(home)
+        # Fail now if the log is not writable, while the user can still see the error.
+        os.close(open_log(home))
+        daemon = _Daemon(home.resolve(), service, passphrase)
+    run_in_background(home, daemon.run)
+
+
+def _require_writable(home: Path) -> None:
+    require_home(home)
+    if is_read_only(home / DATABASE):
+        raise HsmError(
+            ReturnCode.TOKEN_WRITE_PROTECTED,
+            f"The home {home} is read-only, and a daemon writes into its home: run programs with `hsmbridge java`, or "
+            "serve a copy that can be written.",
+        )
+
+
+def _open_cluster(home: Path, passphrase: Passphrase) -> Cluster:
+    """Open a home; retry briefly, because a daemon of an older version keeps it locked while it exits."""
+    end = time.monotonic() + _CLOSE_SECONDS
+    while True:
+        try:
+            return Cluster(home, passphrase)
+        except HsmError as error:
+            if error.code is ReturnCode.FUNCTION_FAILED and is_served(home):
+                raise AlreadyServed(home) from None
+            if error.code is not ReturnCode.FUNCTION_FAILED or time.monotonic() > end:
+                raise
+        time.sleep(_POLL_SECONDS)
+
+
+class _Daemon:
+    """A daemon that holds its home's lock and listens, but does not run yet."""
+
+    def __init__(self, home: Path, service: Service, passphrase: Passphrase) -> None:
+        # A program's HSMBRIDGE_AS_AWS must not apply to other clients of the daemon that it happened to start.
+        as_aws = Strictness.OFF if service.on_demand else strictness_from_env()
+        # Prompt once, now: there is no terminal later, when a worker opens another cluster.
+        cached = functools.cache(passphrase)
+        cluster = _open_cluster(home, cached)
+        self._lock = HomeLock(home)
+        try:
+            clusters = Clusters(cluster, clusters_from_environment(), _without_prompt(cached))
+            listeners = [*systemd_listeners(), *map(tcp_listener, service.listen)]
+            # This home's certificates authenticate all clients, whichever cluster they ask for.
+            tls = _tls_context(home, lambda: cluster.settings.trust_anchors, needed=bool(_tls_addresses(listeners)))
+            # Keep a socket that systemd created: connecting to it restarts the daemon.
+            owns_socket = len(_tls_addresses(listeners)) == len(listeners)
+            if owns_socket:
+                listeners.append(unix_listener(home))
+            # AWS's API gives the daemon an address for other machines; the HSMs' port may lead to another cluster.
+            hsms = HsmListeners(home, listeners, disabled=service.on_demand and bool(service.listen))
+        except BaseException:
+            self._lock.release()
+            raise
+        path = next(one.getsockname() for one in listeners if one.family == socket.AF_UNIX)
+        self._socket_stat = os.stat(path) if owns_socket else None
+        self._facts: dict[str, object] = {
+            "version": __version__,
+            "socket": path,
+            "started": datetime.now(UTC).isoformat(timespec="seconds").replace("+00:00", "Z"),
+            "on-demand": service.on_demand,
+            **({} if as_aws is Strictness.OFF else {"daemon-as-aws": as_aws.value}),
+        }
+        forget_secrets()
+        _, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+        resource.setrlimit(resource.RLIMIT_NOFILE, (min(hard, _MAX_OPEN_FILES) if hard > 0 else _MAX_OPEN_FILES, hard))
+        others = [name for interface in service.interfaces.values() for name in interface.methods]
+        self._server = functools.partial(
+            Server,
+            clusters=clusters,
+            listeners=listeners,
+            hsms=hsms,
+            tls=tls,
+            counters=metrics.Counters(home / metrics.FILE, [*dict.fromkeys([*METHODS, HELLO, *others])]),
+            home=home,
+            timeouts=service.timeouts,
+            interfaces=service.interfaces,
+            idle_seconds=service.idle_seconds,
+            as_aws=as_aws,
+        )
+        self._home, self._listeners = home, listeners
+
+    def run(self, ready: Callable[[], None], pipe: BinaryIO | None = None) -> None:
+        """Serve until stopped, then clean up; :func:`run_in_background` explains the arguments."""
+        self._lock.write_pid()
+        self._facts["pid"] = os.getpid()
+
+        def on_ready() -> None:
+            _log.info("serving", extra={"home": str(self._home), "listen": _tls_addresses(self._listeners)})
+            notify_systemd("READY=1")
+            ready()
+
+        def serve(pulse: socket.socket, restarts: int) -> None:
+            # Only the supervisor holds the lock, so a new daemon can take it as soon as that exits.
+            self._lock.release()
+            if pipe is not None:
+                pipe.close()
+            self._server(write_record=lambda: self._write_record(restarts)).run(pulse)
+
+        try:
+            Supervisor(self._listeners, serve, self._lock.has_home).run(on_ready)
+            _log.info("stopped")
+        finally:
+            notify_systemd("STOPPING=1")
+            # Do this last: a caller that waits for the lock may then remove the folder.
+            self._lock.clean_up(self._socket_stat)
+
+    def _write_record(self, restarts: int) -> None:
+        """Write the daemon's status file; called in the serving process."""
+        listen = _tls_addresses(self._listeners)
+        try:
+            self._lock.write_record({**self._facts, "listen": listen, "workers": [os.getpid()], "restarts": restarts})
+        except OSError as error:
+            # Keep running; `hsmbridge status` shows the previous record.
+            _log.error("the daemon's record cannot be written", extra={"reason": error.strerror})
+
+
+def _tls_addresses(listeners: Sequence[socket.socket]) -> Sequence[str]:
+    return [str(Address(*each.getsockname()[:2])) for each in listeners if each.family != socket.AF_UNIX]
+
+
+def _tls_context(home: Path, anchors: Anchors, *, needed: bool) -> ssl.SSLContext | None:
+    if (home / IDENTITY).is_dir():
+        return cluster_context(home / IDENTITY, anchors)
+    return server_context(home / CERTIFICATES, anchors) if needed else None
+
+
+def _without_prompt(cached: functools._lru_cache_wrapper[str | None]) -> Passphrase:
+    """Capture the passphrase now, so that later calls need neither the environment nor a terminal."""
+    passphrase = passphrase_from_environment()
+    if passphrase is None and cached.cache_info().currsize:
+        passphrase = cached()
+    return lambda: passphrase

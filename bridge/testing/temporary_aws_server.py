@@ -1,0 +1,141 @@
+"""``hsmbridge temporary --aws``: an AWS server that the tests can reset instantly."""
+
+from __future__ import annotations
+
+import json
+import os
+import secrets
+import shutil
+import threading
+import time
+from collections.abc import Callable, Iterator, Mapping
+from concurrent.futures import Future, ThreadPoolExecutor
+from pathlib import Path
+from typing import TextIO
+
+from starlette.types import Receive, Scope, Send
+
+from bridge.aws.addition_reporting import allows_any_principal
+from bridge.aws.cloudhsm import CloudHsm
+from bridge.aws.cloudhsm.ready_cluster import Users, begin_cluster, finish_cluster
+from bridge.aws.http_server import HttpServer
+from bridge.aws.identities import FIRST_REGION
+from bridge.aws.server import Interfaces, Options
+from bridge.aws.server_files import aws_folder
+from bridge.aws.service_names import endpoint_variables
+from bridge.engine import HsmError, ReturnCode
+from bridge.engine.strict_mode import Strictness
+from bridge.process_privacy import forget_secrets
+from bridge.production.twin import Plan
+from bridge.server.listeners import Address, tcp_listener
+from bridge.store.certificate_files import CUSTOMER_CA, IDENTITY
+from bridge.store.home_layout import set_strictness
+from bridge.testing.hsm import Shape, lock_folder, new_folder, parse_shape
+from bridge.testing.run_report import usage_rows
+from bridge.text import words
+
+_LOGIN = {"AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test"}
+_REGION = {"AWS_REGION": FIRST_REGION, "AWS_DEFAULT_REGION": FIRST_REGION}
+
+
+def serve(requests: Iterator[str], responses: TextIO, parse_options: Callable[[list[str]], Shape]) -> None:
+    """Handle the requests that the help of ``hsmbridge temporary`` describes."""
+    forget_secrets()
+    # Use this region regardless of the developer's own configuration.
+    os.environ["AWS_REGION"] = FIRST_REGION
+    folder = new_folder("aws-", None)
+    lock_folder(folder)
+    with tcp_listener(Address("127.0.0.1", 0)) as listener:
+        address = Address(*listener.getsockname()[:2])
+        server = _Server(folder, address, parse_options)
+        http = HttpServer(server, lambda: None, folder.exists)
+        thread = threading.Thread(target=http.run, args=([listener],))
+        thread.start()
+        try:
+            for line in requests:
+                print(json.dumps(server.handle(line)), file=responses, flush=True)
+        finally:
+            http.should_exit = True
+            thread.join()
+            server.close()
+            shutil.rmtree(folder)
+
+
+class _Server:
+    """Serves one home after another. The next home is prepared in the background."""
+
+    def __init__(self, folder: Path, address: Address, parse_options: Callable[[list[str]], Shape]) -> None:
+        self._folder, self._address, self._parse_options = folder, address, parse_options
+        self._strictness = parse_shape(parse_options([]))[1]
+        self._worker = ThreadPoolExecutor(1)
+        self._removals: list[Future[None]] = []
+        self._number = 0
+        self._home, self.current = self._create_home()
+        self._next = self._worker.submit(self._create_home)
+
+    def _create_home(self) -> tuple[Path, Interfaces]:
+        self._number += 1
+        home = self._folder / str(self._number)
+        aws_folder(home)
+        options = Options(test_credentials=True, as_aws=self._strictness, any_principal=allows_any_principal())
+        return home, Interfaces(home, self._address, options)
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        await self.current.app(scope, receive, send)
+
+    def handle(self, line: str) -> Mapping[str, object]:
+        try:
+            request, *options = words(line) or [""]
+            plan, strictness = parse_shape(self._parse_options(options))
+            if request == "url":
+                url = f"http://{self._address}"
+                return {"url": url, "variables": endpoint_variables(url) | _LOGIN | _REGION}
+            if request == "home":
+                return {"home": str(self._home)}
+            if request == "reset":
+                return self._reset(strictness)
+            if request == "cluster":
+                return self._create_cluster(plan, strictness)
+            raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is no request {request!r}.")
+        except (HsmError, OSError, ValueError) as error:
+            return {"error": str(error)}
+
+    def _reset(self, strictness: Strictness) -> Mapping[str, object]:
+        uses = usage_rows(self._home)
+        # The prepared home has the old strictness: skip it if that changes.
+        for _ in range(1 if strictness is self._strictness else 2):
+            old, (self._home, self.current) = (self._home, self.current), self._next.result()
+            self._strictness = strictness
+            self._next = self._worker.submit(self._create_home)
+            self._removals.append(self._worker.submit(_remove, *old))
+        return {"uses": json.dumps(uses)} if uses else {}
+
+    def _create_cluster(self, plan: Plan, strictness: Strictness) -> Mapping[str, object]:
+        clusters, now = self.current.services["cloudhsmv2"], time.time()
+        assert isinstance(clusters, CloudHsm)  # noqa: S101 - for mypy
+        users = Users(secrets.token_hex(12).encode(), plan.user or "alice", secrets.token_hex(12).encode())
+        identifier = begin_cluster(clusters, now, plan)
+        finish_cluster(clusters, now, identifier, users, plan)
+        home = clusters.homes.folder(identifier)
+        set_strictness(home, strictness.or_stricter(self._strictness))
+        return {
+            "cluster": identifier,
+            "home": str(home),
+            "user": users.name,
+            "password": users.password.decode(),
+            "admin_password": users.admin_password.decode(),
+            "ca": str(home / IDENTITY / CUSTOMER_CA),
+        }
+
+    def close(self) -> None:
+        """Remove all homes, and raise the first error of a removal."""
+        for each in ((self._home, self.current), self._next.result()):
+            self._removals.append(self._worker.submit(_remove, *each))
+        self._worker.shutdown()
+        for removal in self._removals:
+            removal.result()
+
+
+def _remove(home: Path, interfaces: Interfaces) -> None:
+    interfaces.close()
+    shutil.rmtree(home)

@@ -1,0 +1,249 @@
+package io.hsmbridge.spi;
+
+import com.amazonaws.cloudhsm.jce.jni.exception.AddAttributeException;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttribute;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyAttributesMap;
+import com.amazonaws.cloudhsm.jce.provider.attributes.KeyType;
+import com.amazonaws.cloudhsm.jce.provider.attributes.ObjectClassType;
+import io.hsmbridge.engine.Attributes;
+import io.hsmbridge.key.Curve;
+import io.hsmbridge.key.MldsaSet;
+import io.hsmbridge.key.SoftwareKeys;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
+import java.security.InvalidAlgorithmParameterException;
+import java.security.InvalidKeyException;
+import java.security.NoSuchAlgorithmException;
+import java.security.spec.ECParameterSpec;
+import java.security.spec.ECPoint;
+import java.security.spec.InvalidKeySpecException;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import javax.crypto.Cipher;
+
+/** Converts the attribute maps of the public API into templates for the engine, which decides what is allowed. */
+final class AttributeTemplates {
+
+  private static final Map<KeyType, Long> TYPES =
+      Map.of(
+          KeyType.AES, Attributes.TYPE_AES,
+          KeyType.DESEDE, Attributes.TYPE_DES3,
+          KeyType.EC, Attributes.TYPE_EC,
+          KeyType.EC_EDWARDS, Attributes.TYPE_EC_EDWARDS,
+          KeyType.GENERIC_SECRET, Attributes.TYPE_GENERIC_SECRET,
+          KeyType.RSA, Attributes.TYPE_RSA,
+          KeyType.MLDSA, Attributes.TYPE_ML_DSA);
+
+  private static final Map<ObjectClassType, Long> CLASSES =
+      Map.of(
+          ObjectClassType.PUBLIC_KEY, Attributes.CLASS_PUBLIC_KEY,
+          ObjectClassType.PRIVATE_KEY, Attributes.CLASS_PRIVATE_KEY,
+          ObjectClassType.SECRET_KEY, Attributes.CLASS_SECRET_KEY);
+
+  /** Parts of a private or secret key. */
+  private static final Set<KeyAttribute> SECRET =
+      EnumSet.of(KeyAttribute.VALUE, KeyAttribute.PRIVATE_EXPONENT, KeyAttribute.PRIME_P, KeyAttribute.PRIME_Q,
+          KeyAttribute.PRIME_EXPONENT_P, KeyAttribute.PRIME_EXPONENT_Q, KeyAttribute.CRT_COEFFICIENT);
+
+  /** Attributes that the engine computes when it generates a key. */
+  private static final Set<KeyAttribute> COMPONENTS = plus(SECRET, KeyAttribute.MODULUS, KeyAttribute.EC_POINT);
+
+  /** Parts of a key to import, which the factories read from the map. */
+  private static final Set<KeyAttribute> IMPORTED =
+      plus(COMPONENTS, KeyAttribute.MODULUS_BITS, KeyAttribute.PUBLIC_EXPONENT, KeyAttribute.EC_PARAMS,
+          KeyAttribute.MLDSA_ALGORITHM);
+
+  private AttributeTemplates() {}
+
+  private static Set<KeyAttribute> plus(Set<KeyAttribute> set, KeyAttribute... more) {
+    Set<KeyAttribute> all = EnumSet.copyOf(set);
+    Collections.addAll(all, more);
+    return all;
+  }
+
+  /** Creates a template for a key to unwrap or derive, without key components. Throws for an invalid size or curve. */
+  static Map<String, Object> of(KeyAttributesMap map) throws InvalidAlgorithmParameterException {
+    return without(COMPONENTS, map);
+  }
+
+  /** Like {@link #of}, for a key to generate; refuses key components, such as {@code EC_POINT} or {@code VALUE}. */
+  static Map<String, Object> forGeneration(KeyAttributesMap map) throws InvalidAlgorithmParameterException {
+    for (KeyAttribute component : COMPONENTS) {
+      if (map != null && map.get(component) != null) {
+        AddAttributeException cause =
+            new AddAttributeException(
+                "Unsupported Attribute: " + component + " is computed when a key is generated; leave it out.");
+        throw new InvalidAlgorithmParameterException(cause.getMessage(), cause);
+      }
+    }
+    return of(map);
+  }
+
+  /** Creates a template for a key to import; the caller adds the components. Refuses another class or type. */
+  static Map<String, Object> forImport(KeyAttributesMap map, long keyClass, long keyType)
+      throws InvalidKeySpecException {
+    try {
+      Map<String, Object> template = without(IMPORTED, map);
+      if (keyType == Attributes.TYPE_EC_EDWARDS) {
+        replaceEcWithEdwards(template);
+      }
+      putExpected(template, Attributes.CLASS, keyClass);
+      putExpected(template, Attributes.KEY_TYPE, keyType);
+      return template;
+    } catch (InvalidAlgorithmParameterException e) {
+      throw new InvalidKeySpecException(e.getMessage(), e);
+    }
+  }
+
+  /** Adds class and type to a result of {@link #of}, from the arguments of {@link Cipher#unwrap}. */
+  static Map<String, Object> forUnwrapping(Map<String, Object> attributes, String algorithm, int kind)
+      throws NoSuchAlgorithmException, InvalidKeyException {
+    if (kind == Cipher.PUBLIC_KEY) {
+      throw new InvalidKeyException(
+          "The HSM unwraps secret and private keys. A public key needs no wrapping: import it with a KeyFactory.");
+    }
+    boolean secret = kind == Cipher.SECRET_KEY;
+    Optional<Long> type =
+        secret
+            ? SecretAlgorithm.ofName(algorithm).map(known -> known.keyType)
+            : Optional.ofNullable(algorithm).map(SoftwareKeys.PAIR_TYPES::get);
+    if (type.isEmpty()) {
+      throw new NoSuchAlgorithmException(
+          "The HSM has no " + (secret ? "secret" : "private") + " keys for " + algorithm + ". It unwraps "
+              + Arrays.stream(SecretAlgorithm.values()).map(known -> known.standardName)
+                  .collect(Collectors.joining(", "))
+              + " as secret, and " + String.join(", ", SoftwareKeys.PAIR_TYPES.keySet()) + " as private keys.");
+    }
+    Map<String, Object> template = new HashMap<>(attributes);
+    try {
+      putExpected(template, Attributes.CLASS, secret ? Attributes.CLASS_SECRET_KEY : Attributes.CLASS_PRIVATE_KEY);
+      putExpected(template, Attributes.KEY_TYPE, type.get());
+    } catch (InvalidAlgorithmParameterException e) {
+      throw new InvalidKeyException(e.getMessage(), e);
+    }
+    return template;
+  }
+
+  /** Sets an attribute whose value is known; throws if the caller has given another value. */
+  static void putExpected(Map<String, Object> template, String name, long value)
+      throws InvalidAlgorithmParameterException {
+    Object previous = template.put(name, value);
+    if (previous != null && !previous.equals(value)) {
+      throw new InvalidAlgorithmParameterException(
+          (name.equals(Attributes.CLASS) ? KeyAttribute.OBJECT_CLASS : name)
+              + " in the attributes is not that of the key; leave it out.");
+    }
+  }
+
+  /** Corrects the type of an Ed25519 key: callers may use {@code KeyType.EC}, but the engine has a separate type. */
+  static void replaceEcWithEdwards(Map<String, Object> template) {
+    template.replace(Attributes.KEY_TYPE, Attributes.TYPE_EC, Attributes.TYPE_EC_EDWARDS);
+  }
+
+  /** Creates a template for a search; allows {@code MODULUS} and {@code EC_POINT}, but no secret components. */
+  static Map<String, Object> forSearch(KeyAttributesMap map) throws InvalidKeySpecException {
+    for (KeyAttribute secret : SECRET) {
+      if (map != null && map.get(secret) != null) {
+        throw new InvalidKeySpecException(
+            "Keys cannot be searched by " + secret + ", which is secret. Search by public attributes, such"
+                + " as LABEL, KEY_TYPE or MODULUS.");
+      }
+    }
+    try {
+      Map<String, Object> template = of(map);
+      if (map != null && map.get(KeyAttribute.MODULUS) != null) {
+        template.put(Attributes.MODULUS, unsigned((byte[]) map.get(KeyAttribute.MODULUS)));
+      }
+      if (map != null && map.get(KeyAttribute.EC_POINT) != null) {
+        addPoint(template, map);
+      }
+      return template;
+    } catch (InvalidAlgorithmParameterException e) {
+      throw new InvalidKeySpecException(e.getMessage(), e);
+    }
+  }
+
+  private static Map<String, Object> without(Set<KeyAttribute> excluded, KeyAttributesMap map)
+      throws InvalidAlgorithmParameterException {
+    Map<String, Object> template = new HashMap<>();
+    for (KeyAttribute attribute : KeyAttribute.values()) {
+      Object value = map == null || excluded.contains(attribute) ? null : map.get(attribute);
+      if (value != null) {
+        template.put(name(attribute), value(attribute, value));
+      }
+    }
+    return template;
+  }
+
+  /** Returns the engine's name of an attribute, that of PKCS#11; most are the same. */
+  private static String name(KeyAttribute attribute) {
+    return switch (attribute) {
+      case SIZE -> Attributes.VALUE_LEN;
+      case OBJECT_CLASS -> Attributes.CLASS;
+      case MLDSA_ALGORITHM -> Attributes.PARAMETER_SET;
+      default -> attribute.name();
+    };
+  }
+
+  private static Object value(KeyAttribute attribute, Object value) throws InvalidAlgorithmParameterException {
+    return switch (attribute) {
+      case SIZE -> bytesOfBits(((Number) value).longValue());
+      case MODULUS_BITS -> checkBits(attribute, ((Number) value).longValue());
+      case KEY_TYPE -> TYPES.get(value);
+      case OBJECT_CLASS -> CLASSES.get(value);
+      // The constants of both enums have the same names, such as MlDsa44.
+      case MLDSA_ALGORITHM -> MldsaSet.valueOf(((Enum<?>) value).name().replace("MlDsa", "ML_DSA_")).number;
+      case ID -> value instanceof String text ? text.getBytes(StandardCharsets.UTF_8) : value;
+      case PUBLIC_EXPONENT -> unsigned((byte[]) value);
+      case EC_PARAMS -> value instanceof ECParameterSpec parameters ? curve(parameters).der() : value;
+      default -> value;
+    };
+  }
+
+  private static long bytesOfBits(long bits) throws InvalidAlgorithmParameterException {
+    if (bits % Byte.SIZE != 0) {
+      throw new InvalidAlgorithmParameterException("SIZE is a number of bits and a multiple of 8, not " + bits + ".");
+    }
+    return checkBits(KeyAttribute.SIZE, bits) / Byte.SIZE;
+  }
+
+  private static long checkBits(KeyAttribute attribute, long bits) throws InvalidAlgorithmParameterException {
+    if (bits <= 0) {
+      throw new InvalidAlgorithmParameterException(attribute + " is a positive number of bits, not " + bits + ".");
+    }
+    return bits;
+  }
+
+  private static Curve curve(ECParameterSpec parameters) throws InvalidAlgorithmParameterException {
+    return Curve.ofParameters(parameters)
+        .orElseThrow(() -> new InvalidAlgorithmParameterException(Curve.unknown("with these EC_PARAMS")));
+  }
+
+  private static void addPoint(Map<String, Object> template, KeyAttributesMap map) throws InvalidKeySpecException {
+    Object point = map.get(KeyAttribute.EC_POINT);
+    if (point instanceof byte[]) {
+      template.put(Attributes.PUBLIC_KEY_INFO, point);
+      return;
+    }
+    Object parameters = template.get(Attributes.EC_PARAMS);
+    if (parameters == null) {
+      throw new InvalidKeySpecException("A search by EC_POINT needs EC_PARAMS too.");
+    }
+    Curve curve =
+        Curve.ofEncoding((byte[]) parameters)
+            .orElseThrow(() -> new InvalidKeySpecException(Curve.unknown("with these EC_PARAMS")));
+    template.put(Attributes.PUBLIC_KEY_INFO, curve.publicKey((ECPoint) point));
+  }
+
+  /** Removes leading zeros, which {@code BigInteger.toByteArray} may add. */
+  private static byte[] unsigned(byte[] value) {
+    byte[] signed = new BigInteger(1, value).toByteArray();
+    return signed.length > 1 && signed[0] == 0 ? Arrays.copyOfRange(signed, 1, signed.length) : signed;
+  }
+}

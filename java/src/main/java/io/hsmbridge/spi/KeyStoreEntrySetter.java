@@ -1,0 +1,178 @@
+package io.hsmbridge.spi;
+
+import io.hsmbridge.connection.Connection;
+import io.hsmbridge.connection.JvmEnvironment;
+import io.hsmbridge.engine.Attributes;
+import io.hsmbridge.engine.Engine;
+import io.hsmbridge.engine.ExceptionMapping;
+import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.engine.ReturnCodes;
+import io.hsmbridge.key.HsmKey;
+import io.hsmbridge.key.HsmPublicKey;
+import io.hsmbridge.key.SoftwareKeys;
+import io.hsmbridge.text.Quoting;
+import java.security.InvalidKeyException;
+import java.security.Key;
+import java.security.KeyStoreException;
+import java.security.PrivateKey;
+import java.security.cert.Certificate;
+import java.security.interfaces.ECPrivateKey;
+import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Function;
+
+/** Adds keys to a keystore: labels keys of the HSM with their alias, and imports software keys. */
+final class KeyStoreEntrySetter {
+
+  private final Connection connection;
+  private final KeysByLabel keys;
+  private final KeyStoreCertificates certificates;
+  private final Set<Long> toPersist = new LinkedHashSet<>();
+
+  KeyStoreEntrySetter(Connection connection, KeysByLabel keys, KeyStoreCertificates certificates) {
+    this.connection = connection;
+    this.keys = keys;
+    this.certificates = certificates;
+  }
+
+  synchronized void set(String alias, Key key, Certificate[] chain) throws KeyStoreException {
+    if (key instanceof PrivateKey && (chain == null || chain.length == 0)) {
+      throw new KeyStoreException("In a keystore, a private key needs a certificate chain.");
+    }
+    if (alias.isEmpty()) {
+      throw new KeyStoreException("A key needs an alias, which becomes its label in the HSM.");
+    }
+    reportEcInTool(key, KeyStoreEntrySetter::toKeyStoreException);
+    try {
+      if (!(key instanceof HsmKey own)) {
+        importKey(alias, key, chain);
+      } else if (key instanceof HsmPublicKey) {
+        throw new KeyStoreException("A keystore holds private and secret keys, not the " + key + ".");
+      } else if (!own.belongsTo(connection)) {
+        throw new KeyStoreException("The " + key + " was made through another provider instance.");
+      } else {
+        setOwn(alias, own, chain);
+      }
+    } catch (HsmException e) {
+      throw ExceptionMapping.keyStore(e);
+    }
+    if (chain != null && chain.length > 0) {
+      certificates.put(alias, key instanceof PrivateKey, List.of(chain));
+    }
+  }
+
+  <E extends Exception> void reportEcInTool(Key key, Function<HsmException, E> exception) throws E {
+    if (!JvmEnvironment.TOOL.isEmpty() && key instanceof ECPrivateKey) {
+      connection.useAddition("keytool-ec", JvmEnvironment.TOOL, exception);
+    }
+  }
+
+  synchronized void clearPending() {
+    toPersist.clear();
+  }
+
+  /** Makes the added keys persistent, except those that were destroyed meanwhile. */
+  synchronized void persist() {
+    for (Long handle : List.copyOf(toPersist)) {
+      try {
+        connection.engine().setAttributes(handle, Map.of(Attributes.TOKEN, true));
+      } catch (HsmException e) {
+        if (e.code() != ReturnCodes.OBJECT_HANDLE_INVALID) {
+          throw e;
+        }
+      }
+      toPersist.remove(handle);
+    }
+  }
+
+  void requireFree(String alias) throws KeyStoreException {
+    try {
+      if (!keys.find(alias).isEmpty()) {
+        throw inUse(alias, "a key in the HSM");
+      }
+    } catch (HsmException e) {
+      throw ExceptionMapping.keyStore(e);
+    }
+    if (!certificates.chain(alias).isEmpty()) {
+      throw inUse(alias, "a certificate");
+    }
+  }
+
+  private void setOwn(String alias, HsmKey key, Certificate[] chain) throws KeyStoreException {
+    KeyStoreEntry entry = new KeyStoreEntry(key.handle(), connection.engine().attributes(key.handle()));
+    requireCertificate(entry, "the " + key, chain);
+    String label = entry.label();
+    if (label.isEmpty()) {
+      requireFree(alias);
+      String addition = JvmEnvironment.generatesForKeytool ? "keytool-inside" : "key-without-label";
+      connection.useAddition(addition, Quoting.printable(alias), KeyStoreEntrySetter::toKeyStoreException);
+      key.relabel(alias);
+    } else if (!label.equals(alias)) {
+      throw new KeyStoreException(
+          "The given alias \"" + Quoting.printable(alias) + "\" does not match label \"" + Quoting.printable(label)
+              + "\". A key's alias is its label; rename it with `hsmbridge key set-attribute --filter attr.label="
+              + Quoting.forShell(label) + " --name label --value " + Quoting.forShell(alias) + "`.");
+    } else {
+      requireOnly(alias, entry);
+      // With AWS too, keytool replaces the chain when it imports a CA's reply.
+      boolean wasSet = toPersist.contains(key.handle()) || !certificates.chain(alias).isEmpty();
+      if (wasSet && !JvmEnvironment.TOOL.equals("keytool")) {
+        connection.useAddition("entry-twice", Quoting.printable(alias), KeyStoreEntrySetter::toKeyStoreException);
+      }
+    }
+    if (!entry.isPersistent()) {
+      toPersist.add(entry.handle());
+    }
+  }
+
+  private static void requireCertificate(KeyStoreEntry entry, String key, Certificate[] chain)
+      throws KeyStoreException {
+    if (entry.isPrivateKey() && !entry.isCertifiedBy(Arrays.asList(chain))) {
+      throw new KeyStoreException("The first certificate of the chain does not belong to " + key + ".");
+    }
+  }
+
+  /** Refuses an alias that another key or certificate has too. */
+  private void requireOnly(String alias, KeyStoreEntry entry) throws KeyStoreException {
+    if (keys.find(alias).stream().anyMatch(other -> other.handle() != entry.handle())) {
+      throw inUse(alias, "another key in the HSM");
+    }
+    if (!certificates.chain(alias).isEmpty() && !entry.isCertifiedBy(certificates.chain(alias))) {
+      throw inUse(alias, "a certificate that does not belong to the key");
+    }
+  }
+
+  private void importKey(String alias, Key key, Certificate[] chain) throws KeyStoreException {
+    requireFree(alias);
+    Engine engine = connection.engine();
+    long handle;
+    try {
+      handle = SoftwareKeys.importKey(engine, key, Map.of(Attributes.LABEL, alias));
+    } catch (InvalidKeyException e) {
+      throw new KeyStoreException(e.getMessage(), e);
+    }
+    try {
+      requireCertificate(new KeyStoreEntry(handle, engine.attributes(handle)), "the software key", chain);
+    } catch (KeyStoreException e) {
+      engine.destroy(handle);
+      throw e;
+    }
+    toPersist.add(handle);
+    System.err.println(
+        "Warning: the key \"" + Quoting.printable(alias) + "\" was generated in software and imported into the HSM, so"
+            + " it has existed outside of it. Generate keys inside with `hsmbridge keytool`"
+            // keytool uses that option only for key pairs.
+            + (key instanceof PrivateKey ? ", or with `-providerName CloudHSM`." : "."));
+  }
+
+  private static KeyStoreException toKeyStoreException(HsmException refusal) {
+    return new KeyStoreException(refusal.getMessage(), refusal);
+  }
+
+  private static KeyStoreException inUse(String alias, String user) {
+    return new KeyStoreException("The alias \"" + Quoting.printable(alias) + "\" is in use by " + user + ".");
+  }
+}

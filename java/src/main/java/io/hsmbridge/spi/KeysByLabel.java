@@ -1,0 +1,99 @@
+package io.hsmbridge.spi;
+
+import io.hsmbridge.connection.Connection;
+import io.hsmbridge.engine.Attributes;
+import io.hsmbridge.engine.Engine;
+import io.hsmbridge.engine.HsmException;
+import io.hsmbridge.engine.ReturnCodes;
+import java.nio.charset.StandardCharsets;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+
+/** Finds keys by label for a keystore. Caches the last result until the revision of the HSM's keys changes. */
+final class KeysByLabel {
+
+  private record Labels(String revision, Set<String> names) {}
+
+  private record Search(String revision, String label, List<KeyStoreEntry> keys) {}
+
+  private final Connection connection;
+  private volatile Labels labels = new Labels("", Set.of());
+  private volatile Search lastSearch = new Search("", "", List.of());
+
+  KeysByLabel(Connection connection) {
+    this.connection = connection;
+  }
+
+  /** Returns the private and secret keys with a label. */
+  List<KeyStoreEntry> find(String label) {
+    return keys(label).stream().filter(key -> !key.isPublicKey()).toList();
+  }
+
+  /** Returns the labels of all private and secret keys. */
+  Set<String> labels() {
+    Engine engine = connection.engine();
+    // Read before the labels, so that the next call notices changes that happen meanwhile.
+    String revision = revision(engine);
+    Labels cached = labels;
+    if (!cached.revision.equals(revision)) {
+      cached = new Labels(revision, read(engine));
+      labels = cached;
+    }
+    return cached.names;
+  }
+
+  private static Set<String> read(Engine engine) {
+    Set<String> names = new TreeSet<>();
+    try {
+      String[] next = engine.labels("");
+      while (next.length > 0) {
+        Collections.addAll(names, next);
+        next = engine.labels(next[next.length - 1]);
+      }
+    } catch (HsmException e) {
+      requireOlderDaemon(e);
+      search(engine, Map.of()).stream().filter(key -> !key.isPublicKey()).map(KeyStoreEntry::label).forEach(names::add);
+      names.remove("");
+    }
+    return Collections.unmodifiableSet(names);
+  }
+
+  private static String revision(Engine engine) {
+    try {
+      return engine.revision();
+    } catch (HsmException e) {
+      requireOlderDaemon(e);
+      return UUID.randomUUID().toString();
+    }
+  }
+
+  /** Rethrows any refusal except that of an older daemon, which has neither {@code revision} nor {@code labels}. */
+  private static void requireOlderDaemon(HsmException refusal) {
+    if (refusal.code() != ReturnCodes.ARGUMENTS_BAD) {
+      throw refusal;
+    }
+  }
+
+  /** Returns all keys with a label; none if it is empty or invalid Unicode. Tools often repeat this query. */
+  List<KeyStoreEntry> keys(String label) {
+    if (label.isEmpty() || !StandardCharsets.UTF_8.newEncoder().canEncode(label)) {
+      return List.of();
+    }
+    Engine engine = connection.engine();
+    String revision = revision(engine);
+    Search cached = lastSearch;
+    if (!cached.revision.equals(revision) || !cached.label.equals(label)) {
+      cached = new Search(revision, label, search(engine, Map.of(Attributes.LABEL, label)));
+      lastSearch = cached;
+    }
+    return cached.keys;
+  }
+
+  private static List<KeyStoreEntry> search(Engine engine, Map<String, Object> template) {
+    return KeyStoreEntry.readExisting(engine, engine.find(template));
+  }
+}
