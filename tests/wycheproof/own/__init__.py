@@ -2,13 +2,13 @@
 
 from pathlib import Path
 
-from wycheproof.own import beyond, derivation, rsa, signatures, symmetric
+from wycheproof.own import beyond, derivation, macs, rsa, signatures
 
 
 def write_all(folder: Path) -> dict[str, str]:
     """Write all files, and return the line that the runner must print for each, by file name."""
     lines = {}
-    for module in (symmetric, signatures, rsa, derivation, beyond):
+    for module in (macs, signatures, rsa, derivation, beyond):
         for file in module.files():
             file.write(folder)
             lines[file.name] = file.line()

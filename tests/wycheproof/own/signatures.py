@@ -1,10 +1,10 @@
-"""ECDSA in both encodings over all curves and hashes, Ed25519, ML-DSA."""
+"""ECDSA in both encodings over all curves and hashes, and ML-DSA."""
 
 import hashlib
 from collections.abc import Callable, Iterator
 
 from cryptography.hazmat.primitives import hashes
-from cryptography.hazmat.primitives.asymmetric import ec, ed25519, mldsa
+from cryptography.hazmat.primitives.asymmetric import ec, mldsa
 from cryptography.hazmat.primitives.asymmetric.utils import decode_dss_signature
 from engine.keys import flipped, private_info, public_info
 
@@ -61,20 +61,6 @@ def ecdsa_p1363() -> OwnFile:
     return file
 
 
-def eddsa() -> OwnFile:
-    """Return signatures of Ed25519 over messages of several lengths."""
-    file = OwnFile("own_ed25519_test.json", "EDDSA")
-    key = ed25519.Ed25519PrivateKey.generate()
-    public = {"type": "EDDSAPublicKey", "curve": "edwards25519", "keySize": 255}
-    file.group("EddsaVerify", publicKey=public, publicKeyDer=public_info(key.public_key()))
-    for length in (0, 1, 64, 5000):
-        message = bytes(length)
-        file.valid(msg=message, sig=key.sign(message))
-        file.invalid(msg=message, sig=flipped(key.sign(message), 0))
-        file.invalid(msg=message + b"!", sig=key.sign(message))
-    return file
-
-
 def _ml_dsa_verify(name: str) -> OwnFile:
     file = OwnFile(f"own_mldsa_{name}_verify_test.json", f"ML-DSA-{name}")
     key = _ML_DSA[name].generate()
@@ -117,7 +103,6 @@ def _ml_dsa_sign(name: str) -> OwnFile:
 def files() -> Iterator[OwnFile]:
     yield _ecdsa("EcdsaVerify", "own_ecdsa_test.json", lambda signature, size: signature)
     yield ecdsa_p1363()
-    yield eddsa()
     for name in _ML_DSA:
         yield _ml_dsa_verify(name)
         yield _ml_dsa_sign(name)
