@@ -12,7 +12,7 @@ import click
 
 from bridge.cli.help import Command
 from bridge.cli.option_helpers import VariadicOption, repeat_variadic_options
-from bridge.engine.cli_attribute_names import with_cli_names
+from bridge.engine.cli_attribute_formats import with_cli_names
 from bridge.engine.errors import HsmError
 from bridge.typing_override import override
 

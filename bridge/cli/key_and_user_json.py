@@ -9,7 +9,7 @@ import click
 
 from bridge.engine import Attribute, KeyInfo, ObjectClass, Session
 from bridge.engine.attributes import RULES, Template, Value, number
-from bridge.engine.cli_attribute_names import FIELDS
+from bridge.engine.cli_attribute_formats import FIELDS
 from bridge.engine.curves import ED25519_PARAMS, curve_of
 from bridge.engine.post_quantum_parameter_sets import BY_NUMBER
 from bridge.engine.users import Actor, UserInfo

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any
 
 from bridge.engine import HsmError, ReturnCode
-from bridge.engine.cli_attribute_names import with_cli_names
+from bridge.engine.cli_attribute_formats import with_cli_names
 from bridge.quoting import message_line
 from bridge.text import MAX_FILE_BYTES, decode_text, file_bytes
 

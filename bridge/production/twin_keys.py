@@ -13,7 +13,7 @@ from bridge.engine import Attribute, KeyType
 from bridge.engine.access_rules import require_kind
 from bridge.engine.attribute_templates import Provenance, complete
 from bridge.engine.attributes import PRIVATE, PUBLIC, RULES, SECRET, Attributes, Origin, Value, key_type_of
-from bridge.engine.cli_attribute_names import FIELDS, with_cli_names
+from bridge.engine.cli_attribute_formats import FIELDS, with_cli_names
 from bridge.engine.curves import ED25519_PARAMS
 from bridge.engine.key_material import describe, encode
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES

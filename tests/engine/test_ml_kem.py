@@ -7,7 +7,7 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric import mlkem
 
 from bridge.engine import Attribute, MechanismType, ReturnCode
-from bridge.engine.cli_attribute_names import FIELDS
+from bridge.engine.cli_attribute_formats import FIELDS
 from bridge.engine.key_material import encode
 from bridge.engine.mechanisms import mechanism
 from engine.keys import refused

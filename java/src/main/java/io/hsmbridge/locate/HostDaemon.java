@@ -1,6 +1,6 @@
 package io.hsmbridge.locate;
 
-import io.hsmbridge.socket.ClientOptions;
+import io.hsmbridge.socket.TimeoutsAndOptions;
 import io.hsmbridge.socket.Endpoint;
 import io.hsmbridge.socket.TlsEndpoint;
 import io.hsmbridge.socket.UnixEndpoint;
@@ -25,9 +25,9 @@ public record HostDaemon(Endpoint endpoint, Map<String, Object> rules) {
     instance = new HostDaemon(endpoint, rules);
   }
 
-  ClientOptions options(ClusterConfig config) {
+  TimeoutsAndOptions options(ClusterConfig config) {
     Map<String, Object> all = new HashMap<>(config.rules());
     all.putAll(rules);
-    return new ClientOptions(config.retries(), config.identifier(), all);
+    return new TimeoutsAndOptions(config.retries(), config.identifier(), all);
   }
 }

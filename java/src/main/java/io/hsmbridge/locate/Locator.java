@@ -5,7 +5,7 @@ import io.hsmbridge.engine.Engine;
 import io.hsmbridge.engine.HsmException;
 import io.hsmbridge.engine.Log;
 import io.hsmbridge.hosted.InProcess;
-import io.hsmbridge.socket.ClientOptions;
+import io.hsmbridge.socket.TimeoutsAndOptions;
 import io.hsmbridge.socket.SocketEngine;
 import java.io.IOException;
 import java.util.List;
@@ -70,7 +70,7 @@ public final class Locator {
       TlsRemedy remedy = new TlsRemedy(config.servers().get(0), !wanted.servers().isEmpty(), file, home);
       route = Route.toServers(home, config, remedy);
     }
-    ClientOptions options = new ClientOptions(config.retries(), identifier, config.rules());
+    TimeoutsAndOptions options = new TimeoutsAndOptions(config.retries(), identifier, config.rules());
     try {
       Engine engine = SocketEngine.open(route.endpoint(), options);
       if (log != null) {

@@ -39,7 +39,7 @@ public final class SocketEngine extends Engine {
   private final SessionKeeper sessions;
   private final LinkPool pool;
 
-  private SocketEngine(Endpoint endpoint, ClientOptions options) {
+  private SocketEngine(Endpoint endpoint, TimeoutsAndOptions options) {
     this.endpoint = endpoint;
     this.timeout = options.requestTimeout().toNanos();
     this.retries = options.retry();
@@ -51,7 +51,7 @@ public final class SocketEngine extends Engine {
    * Opens a session without a login. If no daemon answers, throws {@code DEVICE_REMOVED} with an {@link IOException} as
    * its cause.
    */
-  public static SocketEngine open(Endpoint endpoint, ClientOptions options) {
+  public static SocketEngine open(Endpoint endpoint, TimeoutsAndOptions options) {
     SocketEngine engine = new SocketEngine(endpoint, options);
     // Connecting and hello each have a connect timeout; an endpoint that first starts the daemon takes longer.
     long longest = Math.max(engine.timeout, 2 * options.connectTimeout().toNanos());

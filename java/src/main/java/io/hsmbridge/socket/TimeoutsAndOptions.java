@@ -13,7 +13,7 @@ import java.util.Map;
  * @param cluster the identifier of the HSM's cluster; null for the daemon's own home
  * @param rules options of {@code hello} about the session, such as {@code clear_extraction} and {@code min_hsms}
  */
-public record ClientOptions(
+public record TimeoutsAndOptions(
     Duration connectTimeout,
     Duration requestTimeout,
     boolean retry,
@@ -21,12 +21,12 @@ public record ClientOptions(
     String cluster,
     Map<String, Object> rules) {
 
-  public ClientOptions {
+  public TimeoutsAndOptions {
     rules = Map.copyOf(rules);
   }
 
   /** Uses the default time-outs and number of connections. */
-  public ClientOptions(boolean retry, String cluster, Map<String, Object> rules) {
+  public TimeoutsAndOptions(boolean retry, String cluster, Map<String, Object> rules) {
     this(Duration.ofSeconds(10), Duration.ofSeconds(60), retry, 32, cluster, rules);
   }
 }
