@@ -282,10 +282,10 @@ KILL_AFTER = """
 import os, signal, sys
 from bridge.cli import cli
 from bridge.engine import Session
-from bridge.store import files
+from bridge.store import private_files
 
 step, *arguments = sys.argv[1:]
-owner = Session if step == "import_keys" else files
+owner = Session if step == "import_keys" else private_files
 original = getattr(owner, step)
 setattr(owner, step, lambda *values: (original(*values), os.kill(os.getpid(), signal.SIGKILL)))
 cli(arguments)

@@ -229,11 +229,11 @@ def test_killed_restore_leaves_no_home_and_the_next_one_cleans_up(cluster, tmp_p
     home = tmp_path / "there" / "home"
     code = (
         "import os, sys; from pathlib import Path\n"
-        "from bridge.cluster import backup; from bridge.store import backup as files, master_key\n"
+        "from bridge.cluster import backup_and_restore; from bridge.store import backup_file_format as files, master_key\n"
         "def kill(*_): os.kill(os.getpid(), 9)\n"
         f"if {last}: master_key.write = kill\n"
         "taken = files.unseal(Path(sys.argv[1]), Path(sys.argv[1]).read_bytes(), 'correct horse')\n"
-        f"backup.restore(taken, Path(sys.argv[2]), None, (lambda *_: None) if {last} else kill)\n"
+        f"backup_and_restore.restore(taken, Path(sys.argv[2]), None, (lambda *_: None) if {last} else kill)\n"
     )
     killed = forking.run(["-c", code, str(tmp_path / FILE), str(home)], {})
     assert killed.returncode == -signal.SIGKILL, killed.stderr

@@ -166,10 +166,10 @@ def changed_settings(daemon: Daemon, **changed: bool) -> Iterator[None]:
 
 @contextmanager
 def with_constants(pristine: Path, *options: str, constants: str) -> Iterator[Daemon]:
-    """Run a daemon after assignments to constants of ``server`` and ``supervisor``, to shorten its waits."""
+    """Run a daemon after assignments to constants of ``accept_loop`` and ``supervisor``, to shorten its waits."""
     with short_home(pristine) as home:
         daemon = Daemon(home, *options)
-        daemon.prelude = f"from bridge.server import server, supervisor; {constants}"
+        daemon.prelude = f"from bridge.server import accept_loop, supervisor; {constants}"
         with serving(daemon):
             yield daemon
 

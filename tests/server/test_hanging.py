@@ -19,7 +19,7 @@ from server.daemon import is_alive, until, with_constants
 
 
 def test_a_suspended_serving_process_is_replaced(pristine_home):
-    constants = "supervisor._CHECK_SECONDS, server._CHECK_SECONDS = 0.4, 0.05"
+    constants = "supervisor._CHECK_SECONDS, accept_loop._CHECK_SECONDS = 0.4, 0.05"
     with with_constants(pristine_home, constants=constants) as daemon, closing(connect(f"unix:{daemon.socket}")) as old:
         os.kill(daemon.server(), signal.SIGSTOP)
         daemon.assert_serves()

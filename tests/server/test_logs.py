@@ -89,10 +89,10 @@ def test_a_removed_file_is_recreated(log, path):
 _WRITER = """
 import logging, sys
 from pathlib import Path
-from bridge.server import logs
-handler = logs.SharedFile(Path(sys.argv[1]))
+from bridge.server import daemon_log
+handler = daemon_log.SharedFile(Path(sys.argv[1]))
 handler.max_bytes, handler.backups = 20_000, 50
-handler.setFormatter(logs.JsonLines())
+handler.setFormatter(daemon_log.JsonLines())
 logging.basicConfig(level=logging.INFO, handlers=[handler])
 for number in range(1000):
     logging.info("m", extra={"writer": sys.argv[2], "number": number})

@@ -80,7 +80,7 @@ def test_pending_requests_are_answered_before_a_stop(daemon):
 
 
 def test_stopping_does_not_wait_for_stalled_peers(pristine_home):
-    with with_constants(pristine_home, constants="server._DRAIN_SECONDS = 0.3") as daemon:
+    with with_constants(pristine_home, constants="accept_loop._DRAIN_SECONDS = 0.3") as daemon:
         with daemon.alice() as deaf, daemon.alice() as half:
             deaf.socket.sendall(frame(1, "random", 1_000_000) * 4)
             half.socket.sendall(frame(1, "info")[:-1])
@@ -183,7 +183,7 @@ def test_an_invalid_address_is_a_usage_error(home, address):
 
 
 def test_an_idle_daemon_exits(pristine_home):
-    with with_constants(pristine_home, "--idle-exit", "1", constants="server._CHECK_SECONDS = 0.05") as daemon:
+    with with_constants(pristine_home, "--idle-exit", "1", constants="accept_loop._CHECK_SECONDS = 0.05") as daemon:
         with daemon.alice():
             time.sleep(1.2)
             pids = daemon.pids()

@@ -29,7 +29,8 @@ public final class Drills {
             }
           };
       show(hsm, Drill.LOSE_HSM, failing);
-      for (String options : new String[] {"--busy", "--full", "--unreachable", "--fail sign --times 1", "--fail singing", "--clear"}) {
+      for (String options : new String[] {
+          "--busy", "--full", "--unreachable", "--fail sign --times 1", "--fail singing", "--clear"}) {
         try {
           hsm.fault(options.split(" "));
           (options.equals("--full") ? signer() : sign).call();
