@@ -229,7 +229,8 @@ def test_killed_restore_leaves_no_home_and_the_next_one_cleans_up(cluster, tmp_p
     home = tmp_path / "there" / "home"
     code = (
         "import os, sys; from pathlib import Path\n"
-        "from bridge.cluster import backup_and_restore; from bridge.store import backup_file_format as files, master_key\n"
+        "from bridge.cluster import backup_and_restore\n"
+        "from bridge.store import backup_file_format as files, master_key\n"
         "def kill(*_): os.kill(os.getpid(), 9)\n"
         f"if {last}: master_key.write = kill\n"
         "taken = files.unseal(Path(sys.argv[1]), Path(sys.argv[1]).read_bytes(), 'correct horse')\n"
