@@ -17,11 +17,11 @@ from server.daemon import until
 from locate.conftest import Probe
 
 
-def is_kept_alive(port: int) -> bool:
-    """Return whether the connection from a local port has a keep-alive timer of at most 30 s; see proc(5)."""
+def is_kept_alive(port: int, peer: int) -> bool:
+    """Return whether the connection between two local ports has a keep-alive timer of at most 30 s; see proc(5)."""
     rows = [line.split() for table in Path("/proc/net").glob("tcp*") for line in table.read_text().splitlines()]
-    ((kind, _, ticks),) = (row[5].partition(":") for row in rows if row[1].endswith(f":{port:04X}"))
-    return kind == "02" and 0 < int(ticks, 16) <= 30 * os.sysconf("SC_CLK_TCK")
+    timers = [row[5].split(":") for row in rows if (row[1][-5:], row[2][-5:]) == (f":{port:04X}", f":{peer:04X}")]
+    return any(kind == "02" and 0 < int(ticks, 16) <= 30 * os.sysconf("SC_CLK_TCK") for kind, ticks in timers)
 
 
 class SocksHandler(socketserver.StreamRequestHandler):
@@ -56,7 +56,7 @@ class SocksHandler(socketserver.StreamRequestHandler):
             return
         self.server.requests.add((host, port))
         # A router may drop a quiet connection; with keep-alive the JVM notices.
-        until(lambda: is_kept_alive(self.client_address[1]), "the connection is kept alive")
+        until(lambda: is_kept_alive(self.client_address[1], self.server.server_address[1]), "it is kept alive")
         if port == 9 or host in self.server.unknown:
             self.request.sendall(b"\x05\x05\x00\x01" + bytes(6))
             return
