@@ -38,7 +38,7 @@ RSA_FOLDER = Path(__file__).with_name("rsa")
 def aes(way: str, data: bytes, zero_pad: bool = False, key: bytes = KEY) -> bytes:
     """Wrap (``-e``) or unwrap (``-d``) with RFC 3394, or with RFC 5649."""
     cipher = "wrap-pad -iv A65959A6" if zero_pad else "wrap -iv A6A6A6A6A6A6A6A6"
-    return openssl(f"enc -id-aes256-{cipher} {way} -K {key.hex()}", data)
+    return openssl(f"enc -id-aes256-{cipher} {way} -K {key.hex()} -in /dev/stdin", data)  # 3.5 needs -in
 
 
 def rsa(way: str, options: str, data: bytes) -> bytes:
