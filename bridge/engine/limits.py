@@ -1,4 +1,7 @@
-"""Every limit of the HSM. Names in quotes are pages of the AWS CloudHSM user guide."""
+"""The limits of the HSM; each mechanism lists its own allowed parameters.
+
+Names in quotes are pages of the AWS CloudHSM user guide.
+"""
 
 # HSMs in a cluster ("limits"). Their signatures per second are in cluster/faults_and_rate_limits.py.
 MAX_HSMS = 28
