@@ -14,7 +14,7 @@ from jdk_choice import tests_for_other_jdks
 from stretching import use_quick_hashes
 from transport import Transport, choose, over_socket
 
-from bridge.engine import Hsm, Role, Session, SessionRules, users
+from bridge.engine import Hsm, Role, Session, SessionRules, passwords, users
 from bridge.store import create_home, open_home, sqlite_connections
 
 PASSWORDS = {"admin": b"admin-password", "alice": b"alice-password", "bob": b"bobs-password"}
@@ -121,7 +121,7 @@ def set_old_password(hsm: Hsm, password: bytes) -> None:
     """Give alice a password that older versions accepted."""
     with hsm.transaction() as transaction:
         alice = hsm.user(Role.CRYPTO_USER, "alice")
-        transaction.put(dataclasses.replace(alice, password=users.hash_password(password)))
+        transaction.put(dataclasses.replace(alice, password=passwords.hash_password(password)))
 
 
 def log_in(hsm: Hsm, name: str, rules: SessionRules | None = None) -> Session:

@@ -23,7 +23,8 @@ from bridge.cli.login_file import ADMIN_PASSWORD, PASSWORD, USER, first_login, w
 from bridge.cli.prompts import encode_password
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.limits import MIN_KEY_COPIES
-from bridge.engine.users import FIRST_ADMIN, require_name, require_password
+from bridge.engine.passwords import require_password
+from bridge.engine.users import FIRST_ADMIN, require_name
 from bridge.production.twin import Plan, plan_of
 from bridge.quoting import printable
 from bridge.store.errors import translate_errors

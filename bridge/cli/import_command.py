@@ -27,13 +27,13 @@ from bridge.cli.option_helpers import file_option
 from bridge.cli.progress import progress_line
 from bridge.contract.protocol_frames import MAX_ENTRIES
 from bridge.engine import Attribute, HsmError, KeyInfo, KeyType, MechanismType, ObjectClass, ReturnCode, Session
-from bridge.engine.access_rules import require_kind
 from bridge.engine.attribute_templates import check_label
 from bridge.engine.attributes import Attributes
-from bridge.engine.key_import import import_value
+from bridge.engine.hsm_types_and_modes import PROFILES
+from bridge.engine.key_import_checks import import_value
 from bridge.engine.key_material import describe as value_attributes
+from bridge.engine.new_keys import require_kind
 from bridge.engine.objects import describe
-from bridge.engine.settings import PROFILES
 from bridge.quoting import for_shell, printable
 
 

@@ -12,9 +12,9 @@ from typing import Any, NamedTuple
 from bridge.cluster.interprocess_lock import InterProcessLock
 from bridge.engine import Hsm, HsmError, KeyType, ReturnCode, Session
 from bridge.engine.cluster_membership import ALL, Faults
+from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.mechanisms import mechanism
 from bridge.engine.operation_flags import marks_of
-from bridge.engine.settings import HsmType
 from bridge.store.errors import translate_errors
 from bridge.store.private_files import OWNER_ONLY
 

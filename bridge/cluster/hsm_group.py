@@ -15,8 +15,9 @@ from bridge.cluster.key_sync import apply_changes, have_same_keys, synchronise
 from bridge.engine import Hsm, HsmError, ReturnCode, Role
 from bridge.engine.cluster_peers import Peers
 from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
+from bridge.engine.hsm_types_and_modes import PROFILES, HsmType, Profile
 from bridge.engine.objects import HsmObject
-from bridge.engine.settings import PROFILES, HsmType, Profile, Settings
+from bridge.engine.settings import Settings
 from bridge.engine.storage_interface import Record
 from bridge.store import HomePresence, Passphrase, passphrase_from_environment, require_home
 from bridge.store.errors import tampering_error, translate_errors

@@ -7,7 +7,8 @@ from contextlib import closing, suppress
 from pathlib import Path
 
 from bridge.engine import Hsm, HsmError, ReturnCode, Role
-from bridge.engine.users import FIRST_ADMIN, password_is_right
+from bridge.engine.passwords import password_is_right
+from bridge.engine.users import FIRST_ADMIN
 from bridge.quoting import for_shell
 from bridge.store import open_home
 from bridge.store.certificate_files import CERTIFICATE, CUSTOMER_CA, IDENTITY
@@ -50,7 +51,7 @@ def require_same_password(hsms: Sequence[Hsm], role: Role, name: str, password: 
     """Refuse to create a user whom some of the HSMs have with another password: ``ARGUMENTS_BAD``."""
     users = {hsm: hsm.find_user(role, name.lower()) for hsm in hsms}
     for hsm, user in users.items() if None in users.values() else ():
-        if user is not None and not password_is_right(user, password):
+        if user is not None and not password_is_right(user.password, password):
             raise HsmError(
                 ReturnCode.ARGUMENTS_BAD,
                 f"HSM {hsm.membership.identifier} has the {role} {name!r} with another password, and "
@@ -91,4 +92,4 @@ def _neighbours(home: Path) -> list[Path]:
 
 def _is_right(hsm: Hsm, role: Role, name: str, password: bytes) -> bool:
     user = hsm.find_user(role, name.lower())
-    return user is not None and password_is_right(user, password)
+    return user is not None and password_is_right(user.password, password)

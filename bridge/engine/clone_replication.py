@@ -7,11 +7,10 @@ from collections.abc import Collection, Sequence
 from dataclasses import replace
 from typing import TypeVar
 
-from bridge.engine import access_rules
 from bridge.engine.attributes import Attribute
 from bridge.engine.audit_records import Opcode
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.key_creation import crypto_users, put_keys
+from bridge.engine.new_keys import crypto_users, put_keys, require_kind
 from bridge.engine.objects import HsmObject
 from bridge.engine.operation_flags import operation
 from bridge.engine.quorum import NO_QUORUM, Approval, Service
@@ -56,7 +55,7 @@ class Masking(Part):
             source = self._unmask(blob, HsmObject)
             _require_replicable(source, user)
             _require_trust_by_admin(source, user)
-            access_rules.require_kind(source.attributes, self._hsm.settings.mode, self._hsm.profile)
+            require_kind(source.attributes, self._hsm.settings.mode, self._hsm.profile)
             obj = source if self._context.rules.local else replace(source, handle=self._hsm.next_handle())
             entry.set_new_keys([obj])
             with self._context.transaction(entry) as transaction:

@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import replace
 
-from bridge.engine import access_rules
 from bridge.engine.audit_records import Event, Opcode
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.hsm_state import State
+from bridge.engine.hsm_types_and_modes import HsmType, Mode, mode_of
 from bridge.engine.session import Session
 from bridge.engine.session_context import Context, SessionRules
 from bridge.engine.session_state import SessionState
-from bridge.engine.settings import HsmType, Mode, Settings
+from bridge.engine.settings import Settings
 from bridge.engine.storage_interface import Encoded, Record
 from bridge.engine.users import FIRST_ADMIN, Actor, Role, User, new_user, user_without_login
 
@@ -39,14 +39,14 @@ class Hsm(State):
         The mode is permanent; None means the type's default. ``random_passwords`` cannot be guessed, so they get a fast
         hash. Raises ``ACTION_PROHIBITED`` if there are users, ``ARGUMENTS_BAD`` if the type lacks the mode.
         """
-        settings = Settings(access_rules.mode_of(hsm_type, mode), hsm_type=hsm_type)
+        settings = Settings(mode_of(hsm_type, mode), hsm_type=hsm_type)
         admin = new_user(Role.ADMIN, FIRST_ADMIN, admin_password, random=random_passwords)
         crypto_user = new_user(Role.CRYPTO_USER, user, password, random=random_passwords)
         self._add_first_users([admin, user_without_login(*_APPLIANCE_USER), crypto_user], settings)
 
     def initialize_unactivated(self, mode: Mode | None = None, hsm_type: HsmType = HsmType.HSM2M_MEDIUM) -> None:
         """Create the users of an HSM that is activated later, as AWS delivers it; see :meth:`initialize`."""
-        settings = Settings(access_rules.mode_of(hsm_type, mode), hsm_type=hsm_type)
+        settings = Settings(mode_of(hsm_type, mode), hsm_type=hsm_type)
         admin = user_without_login(Role.UNACTIVATED_ADMIN, FIRST_ADMIN)
         self._add_first_users([admin, user_without_login(*_APPLIANCE_USER)], settings)
 

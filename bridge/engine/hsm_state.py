@@ -15,10 +15,11 @@ from bridge.engine.cluster_membership import Membership
 from bridge.engine.cluster_peers import Peers
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
+from bridge.engine.hsm_types_and_modes import PROFILES, HsmType, Profile
 from bridge.engine.objects import Certificate, HsmObject
 from bridge.engine.quorum import Token
 from bridge.engine.session_state import Presence
-from bridge.engine.settings import PROFILES, HsmType, MtlsEnforcement, Profile, Settings
+from bridge.engine.settings import MtlsEnforcement, Settings
 from bridge.engine.storage_interface import Changes, Storage, Transaction
 from bridge.engine.strict_mode import NO_TALLY
 from bridge.engine.token_key_index import TokenKeys

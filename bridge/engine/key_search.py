@@ -6,10 +6,10 @@ from collections.abc import Callable, Iterable
 from itertools import accumulate
 from typing import NamedTuple
 
-from bridge.engine import access_rules
 from bridge.engine.attributes import SECRET_VALUES, Attribute, Attributes, ObjectClass
 from bridge.engine.audit_records import Opcode
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.key_ownership import is_visible
 from bridge.engine.objects import HsmObject
 from bridge.engine.operation_flags import operation
 from bridge.engine.quorum import NO_QUORUM, KeyQuorum
@@ -79,11 +79,7 @@ class KeySearch(Part):
         own = self._context.session.all()
         self._hsm.refresh()
         token = self._hsm.all() if label is None else self._hsm.keys_with_label(label)
-        found = {
-            obj.handle: obj
-            for obj in (*own, *token)
-            if (user is None or access_rules.is_visible(obj, user)) and matches(obj)
-        }
+        found = {obj.handle: obj for obj in (*own, *token) if (user is None or is_visible(obj, user)) and matches(obj)}
         persistent = [found.pop(obj.handle) for obj in token if obj.handle in found]
         return [*found.values(), *self._context.filter_available(persistent)]
 

@@ -9,11 +9,11 @@ from bridge.engine.additions_beyond_aws import FORBIDDEN
 from bridge.engine.attribute_templates import class_name
 from bridge.engine.attributes import Attribute, KeyType, ObjectClass
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.hsm_types_and_modes import Mode
 from bridge.engine.mechanisms import Mechanism, MechanismType, mechanism
 from bridge.engine.objects import HsmObject
 from bridge.engine.parameters import Parameter
 from bridge.engine.session_context import Context
-from bridge.engine.settings import Mode
 
 Function = Callable[..., Any]
 _Function = TypeVar("_Function", bound=Function)

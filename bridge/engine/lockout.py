@@ -9,8 +9,9 @@ from dataclasses import replace
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.hsm_state import State
 from bridge.engine.limits import MAX_FAILED_LOGINS
+from bridge.engine.passwords import password_is_right
 from bridge.engine.session_context import Context
-from bridge.engine.users import Role, User, password_is_right, same_login
+from bridge.engine.users import Role, User, same_login
 
 
 def authenticate(
@@ -24,7 +25,7 @@ def authenticate(
     known = context.hsm.find_user(role, name)
     # The timing must not reveal a locked account's password.
     candidate = None if known is None or known.locked else known
-    right = password_is_right(candidate, password, context.rules.hasher)
+    right = password_is_right(candidate.password if candidate else None, password, context.rules.hasher)
     right = right and candidate is not None and (not candidate.mfa or second_factor(candidate))
     # The check takes a while: the account may have been locked, or its password changed, meanwhile.
     user, right = _count_attempt(context.hsm, role, name, known if right else None)

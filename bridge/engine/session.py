@@ -5,8 +5,12 @@ from __future__ import annotations
 from bridge.engine.certificate_storage import Certificates
 from bridge.engine.clone_replication import Masking
 from bridge.engine.crypto_operations import Crypto
-from bridge.engine.key_management import KeyManagement
+from bridge.engine.key_changes import KeyChanges
+from bridge.engine.key_deletion import KeyDeletion
+from bridge.engine.key_generation import KeyGeneration
+from bridge.engine.key_import import KeyImport
 from bridge.engine.key_search import KeySearch
+from bridge.engine.key_sharing import KeySharing
 from bridge.engine.login_logout import Login
 from bridge.engine.quorum.values_and_tokens import QuorumManagement
 from bridge.engine.settings_management import SettingsManagement
@@ -20,7 +24,11 @@ class Session(
     UserManagement,
     QuorumManagement,
     KeySearch,
-    KeyManagement,
+    KeyGeneration,
+    KeyImport,
+    KeyChanges,
+    KeySharing,
+    KeyDeletion,
     Crypto,
     Wrapping,
     Masking,

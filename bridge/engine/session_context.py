@@ -6,21 +6,23 @@ from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass, field
 
-from bridge.engine import access_rules
 from bridge.engine.attributes import Attribute, Attributes, KeyType, number
 from bridge.engine.audit_records import Entry, Opcode
 from bridge.engine.cluster_peers import MembershipChanged
 from bridge.engine.connection_permissions import Door
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.hsm_state import State
+from bridge.engine.hsm_types_and_modes import HsmType
+from bridge.engine.key_availability import require_available, require_room_for_copies
 from bridge.engine.key_material import size_name
+from bridge.engine.key_ownership import is_visible
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES, MIN_KEY_COPIES, MIN_RSA_BITS
 from bridge.engine.objects import HsmObject
+from bridge.engine.passwords import PasswordHasher
 from bridge.engine.session_state import SessionState, not_logged_in, session_closed
-from bridge.engine.settings import HsmType
 from bridge.engine.storage_interface import Transaction
 from bridge.engine.strict_mode import NO_TALLY, Strictness, use_addition
-from bridge.engine.users import Actor, PasswordHasher, Role
+from bridge.engine.users import Actor, Role
 
 _DATA_ERRORS = frozenset(
     {
@@ -135,7 +137,7 @@ class Context:
     def require_copies(self, owner: str) -> None:
         """Refuse a new token key if too few HSMs would accept it: ``FUNCTION_FAILED``."""
         others = 0 if self.hsm.peers is None else self.hsm.peers.count_accepting(owner)
-        access_rules.require_room_for_copies(self._min_copies(), 1 + others)
+        require_room_for_copies(self._min_copies(), 1 + others)
 
     def filter_available(self, keys: Sequence[HsmObject]) -> Sequence[HsmObject]:
         """Return the token keys that still exist; raises ``FUNCTION_FAILED`` if one is on too few HSMs."""
@@ -143,7 +145,7 @@ class Context:
         if not keys or (minimum := self._min_copies()) <= 1:
             return keys
         copies = {key.handle: 1 for key in keys} if peers is None else peers.count_copies(keys, minimum)
-        access_rules.require_available(minimum, min(copies.values(), default=minimum))
+        require_available(minimum, min(copies.values(), default=minimum))
         return [key for key in keys if key.handle in copies]
 
     def _min_copies(self) -> int:
@@ -210,7 +212,7 @@ class Context:
             return obj
         self.hsm.refresh()
         obj = self.hsm.get(handle)
-        if obj is None or not (viewer is None or access_rules.is_visible(obj, viewer)):
+        if obj is None or not (viewer is None or is_visible(obj, viewer)):
             # The message does not reveal which case it is.
             raise HsmError(
                 ReturnCode.OBJECT_HANDLE_INVALID,

@@ -2,79 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import NamedTuple
 
-from bridge.engine.attributes import Attribute, KeyType
-from bridge.engine.limits import MAX_ASYMMETRIC_KEYS, MAX_KEYS, MAX_KEYS_HSM1, MAX_USERS, MAX_USERS_HSM1
-from bridge.engine.quorum import ADMIN_SERVICES, OFF, Service, Timeouts
+from bridge.engine.hsm_types_and_modes import HsmType, Mode
+from bridge.engine.quorum import OFF, Timeouts
 from bridge.pem import certificates
-
-
-class Mode(StrEnum):
-    """The mode of an HSM, fixed at its creation (user guide, "cluster-hsm-types")."""
-
-    NON_FIPS = "non-fips"
-    FIPS = "fips"
-
-
-class HsmType(StrEnum):
-    """The type of an HSM, fixed at its creation (user guide, "hsm-types")."""
-
-    HSM1_MEDIUM = "hsm1.medium"
-    HSM2M_MEDIUM = "hsm2m.medium"
-
-
-@dataclass(frozen=True)
-class Profile:
-    """The limits and rules of a type of HSM.
-
-    Attributes:
-        modes: its modes; the first is the default.
-        key_bans: the key types that it lacks, each with a reason for messages.
-        fixed: attributes that cannot change on this type.
-        services: its admin services; without ``CLUSTER`` it has no mutual TLS.
-    """
-
-    hsm_type: HsmType
-    keys: int
-    asymmetric_keys: int
-    users: int
-    modes: tuple[Mode, ...]
-    key_bans: Mapping[KeyType, str]
-    fixed: frozenset[Attribute]
-    services: tuple[Service, ...] = ADMIN_SERVICES
-
-
-_ONLY_IN_KMS = {KeyType.ML_KEM: "ML-KEM exists in KMS only"}
-
-PROFILES: Mapping[HsmType, Profile] = {
-    HsmType.HSM1_MEDIUM: Profile(
-        hsm_type=HsmType.HSM1_MEDIUM,
-        keys=MAX_KEYS_HSM1,
-        asymmetric_keys=MAX_KEYS_HSM1,
-        users=MAX_USERS_HSM1,
-        modes=(Mode.FIPS,),
-        key_bans=({**_ONLY_IN_KMS, KeyType.ML_DSA: "ML-DSA exists on hsm2m.medium only"}),
-        fixed=frozenset({Attribute.ID, Attribute.DERIVE, Attribute.EXTRACTABLE}),
-        services=(Service.USER, Service.QUORUM),
-    ),
-    HsmType.HSM2M_MEDIUM: Profile(
-        hsm_type=HsmType.HSM2M_MEDIUM,
-        keys=MAX_KEYS,
-        asymmetric_keys=MAX_ASYMMETRIC_KEYS,
-        users=MAX_USERS,
-        modes=(Mode.NON_FIPS, Mode.FIPS),
-        key_bans=(_ONLY_IN_KMS),
-        fixed=frozenset(),
-    ),
-}
-"""User guide, "cluster-hsm-types", "cloudhsm_cli-key-attributes-table", "quorum-auth-chsm-cli-service-names"."""
-
-FIPS_KEY_BANS: Mapping[KeyType, str] = {KeyType.EC_EDWARDS: "Ed25519 exists in non-FIPS mode only"}
-"""The key types that FIPS mode lacks, each with a reason for messages."""
 
 
 class TrustAnchor(NamedTuple):

@@ -9,12 +9,13 @@ from bridge import __version__
 from bridge.der import split_sequences, to_der
 from bridge.engine.audit_records import Opcode
 from bridge.engine.errors import HsmError, ReturnCode
+from bridge.engine.hsm_types_and_modes import Mode
 from bridge.engine.limits import MAX_TRUST_ANCHOR_BYTES, MAX_TRUST_ANCHORS
 from bridge.engine.operation_flags import operation
 from bridge.engine.quorum import Approval, Service
 from bridge.engine.quorum.approval_checks import approve
 from bridge.engine.session_context import Part
-from bridge.engine.settings import Mode, MtlsEnforcement, Settings, TrustAnchor
+from bridge.engine.settings import MtlsEnforcement, Settings, TrustAnchor
 from bridge.engine.storage_interface import Transaction
 from bridge.engine.strict_mode import Strictness
 from bridge.engine.users import FIRST_ADMIN

@@ -5,14 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping
 from contextlib import contextmanager
 
-from bridge.engine import access_rules
 from bridge.engine.attribute_templates import UNWRAPPED, apply_template, derived_provenance
 from bridge.engine.attributes import Attribute, Attributes, ObjectClass, key_type_of, template
 from bridge.engine.audit_records import Opcode
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.key_creation import add_keys, new_key, put_keys, with_access
-from bridge.engine.key_import import import_value, parse_unwrapped
+from bridge.engine.hsm_types_and_modes import Mode
+from bridge.engine.key_import_checks import import_value, parse_unwrapped
+from bridge.engine.key_ownership import require_owner
+from bridge.engine.key_sharing import with_access
 from bridge.engine.key_usage_checks import check_usage
+from bridge.engine.new_keys import add_keys, new_key, put_keys
 from bridge.engine.objects import HsmObject
 from bridge.engine.operation_flags import operation
 from bridge.engine.parameters import Ecdh, Parameter
@@ -20,7 +22,7 @@ from bridge.engine.quorum import NO_QUORUM, Approval, KeyQuorum, Service
 from bridge.engine.quorum.approval_checks import with_approvals
 from bridge.engine.secret_keys import derived_length
 from bridge.engine.session_context import Part
-from bridge.engine.settings import Mode, Settings
+from bridge.engine.settings import Settings
 from bridge.engine.storage_interface import Transaction
 
 _WRAP = {ReturnCode.DATA_LEN_RANGE: ReturnCode.KEY_SIZE_RANGE}
@@ -153,7 +155,7 @@ class Wrapping(Part):
     ) -> HsmObject:
         obj = self._context.key(handle, user)
         derive = check_usage(self._context, obj, Attribute.DERIVE, number, parameter)
-        access_rules.require_owner(obj, user)
+        require_owner(obj, user)
         self._context.count("derive", obj)
         attributes = apply_template(given, obj, Attribute.DERIVE_TEMPLATE)
         key_type = key_type_of(attributes)
@@ -185,7 +187,7 @@ def _require_wrappable(obj: HsmObject, user: str, wrapping: HsmObject) -> None:
     """Refuse to wrap a key that may not leave the HSM, or not under this wrapping key."""
     if obj.object_class is ObjectClass.PUBLIC_KEY:
         raise HsmError(ReturnCode.KEY_NOT_WRAPPABLE, f"{obj} is a public key, which is not secret: read its value.")
-    access_rules.require_owner(obj, user)
+    require_owner(obj, user)
     _require_extractable(obj)
     if Attribute.WRAP_WITH_TRUSTED in obj.allowed and Attribute.TRUSTED not in wrapping.allowed:
         raise HsmError(
@@ -209,7 +211,7 @@ def _require_clear_extraction(obj: HsmObject, user: str, *, switched_on: bool) -
             f"{obj} stays in the HSM: clear key extraction is off. "
             "`hsmbridge configure --enable-clear-key-extraction-in-software` switches it on.",
         )
-    access_rules.require_owner(obj, user)
+    require_owner(obj, user)
     _require_extractable(obj)
     if obj.quorum.manage:
         raise HsmError(

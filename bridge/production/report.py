@@ -11,8 +11,8 @@ from typing import Any
 from bridge.cluster.faults_and_rate_limits import RATES
 from bridge.engine import KeyType
 from bridge.engine.additions_beyond_aws import ADDITIONS, DEPRECATED, FORBIDDEN, Effect, Evidence
+from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.limits import MIN_KEY_COPIES
-from bridge.engine.settings import HsmType
 from bridge.store.errors import translate_errors
 from bridge.store.home_layout import SERVICE, clusters_in
 from bridge.store.use_counts import Use, read_uses

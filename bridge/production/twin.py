@@ -11,12 +11,14 @@ from pathlib import Path
 from typing import Any
 
 from bridge.cluster import Cluster, hsm_lifecycle
-from bridge.engine import HsmError, ReturnCode, Role, access_rules
+from bridge.engine import HsmError, ReturnCode, Role
 from bridge.engine.attributes import PUBLIC
 from bridge.engine.audit_records import Event, Opcode
+from bridge.engine.hsm_types_and_modes import PROFILES, HsmType, Mode, mode_of
 from bridge.engine.limits import MAX_HSMS
-from bridge.engine.settings import PROFILES, HsmType, Mode
-from bridge.engine.users import Actor, PasswordHasher, new_user, require_name
+from bridge.engine.new_keys import require_free_label, require_room
+from bridge.engine.passwords import PasswordHasher
+from bridge.engine.users import Actor, new_user, require_name
 from bridge.production.twin_files import Node, read_outputs
 from bridge.production.twin_keys import Note, PlannedKey, generate_keys, planned_keys, users_of
 from bridge.quoting import message_line
@@ -68,7 +70,7 @@ def plan_of(
         hsms = sum("DELETE" not in hsm.field("State", str) for hsm in cluster.field("Hsms", list)) or None
     with cluster.locate_errors() if cluster else nullcontext():
         kind = _one_of(HsmType, hsm_type or from_file[0] or HsmType.HSM2M_MEDIUM)
-        chosen_mode = access_rules.mode_of(kind, _one_of(Mode, mode or from_file[1]) if mode or from_file[1] else None)
+        chosen_mode = mode_of(kind, _one_of(Mode, mode or from_file[1]) if mode or from_file[1] else None)
         if hsms is not None and not 1 <= hsms <= MAX_HSMS:
             raise HsmError(ReturnCode.ARGUMENTS_BAD, f"A cluster has 1 to {MAX_HSMS} HSMs, not {hsms}.")
     keys = planned_keys([output for output in found if "matched_keys" in output], chosen_mode, PROFILES[kind], note)
@@ -187,13 +189,13 @@ def fill(
         if progress:
             progress("Making keys", len(keys), len(plan.keys))
     with hsm.transaction() as transaction:
-        access_rules.require_room(keys, hsm.count, hsm.profile)
+        require_room(keys, hsm.count, hsm.profile)
         for number, user in enumerate(users, 1 + max(user.number for user in existing.values())):
             transaction.put(replace(user, number=number))
             opcode = Opcode.CREATE_CO if user.role is Role.ADMIN else Opcode.CREATE_USER
             transaction.audit(Event(opcode, hsm.now_us(), user=Actor(user.role, user.name)))
         for key in keys:
-            access_rules.require_free_label(key, hsm.keys_with_label(key.label) if key.label else ())
+            require_free_label(key, hsm.keys_with_label(key.label) if key.label else ())
             transaction.put(key)
             transaction.audit(Event(Opcode.CREATE_OBJECT, hsm.now_us(), key=key.handle))
     for note in plan.notes:

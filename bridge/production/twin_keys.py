@@ -10,18 +10,18 @@ from dataclasses import replace
 from typing import Any, NamedTuple
 
 from bridge.engine import Attribute, KeyType
-from bridge.engine.access_rules import require_kind
 from bridge.engine.attribute_templates import Provenance, complete
 from bridge.engine.attributes import PRIVATE, PUBLIC, RULES, SECRET, Attributes, Origin, Value, key_type_of
 from bridge.engine.cli_attribute_formats import FIELDS, with_cli_names
 from bridge.engine.curves import ED25519_PARAMS
+from bridge.engine.hsm_types_and_modes import Mode, Profile
 from bridge.engine.key_material import describe, encode
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES
 from bridge.engine.mechanisms import MECHANISMS
+from bridge.engine.new_keys import require_kind
 from bridge.engine.objects import HsmObject
 from bridge.engine.quorum import KeyQuorum, require_key_quorum
 from bridge.engine.secret_keys import requested_length
-from bridge.engine.settings import Mode, Profile
 from bridge.engine.thread_limits import processor_count
 from bridge.production.twin_files import Node
 

@@ -12,9 +12,10 @@ from types import MappingProxyType
 
 from bridge.engine.cluster_membership import HANDLES_PER_HSM, Membership
 from bridge.engine.hsm import Hsm
-from bridge.engine.settings import HsmType, Mode
+from bridge.engine.hsm_types_and_modes import HsmType, Mode
 from bridge.engine.storage_interface import Encoded, Masker
 from bridge.store import master_key
+from bridge.store.connection_pool import Database
 from bridge.store.errors import translate_errors
 from bridge.store.home_layout import MASTER_KEY, is_free, not_empty_error, require_no_home
 from bridge.store.home_opening import open_hsm, open_storage
@@ -27,7 +28,6 @@ from bridge.store.record_format import CLUSTER_NAME, SERIAL_NAME
 from bridge.store.rollback_detection import Ledger
 from bridge.store.schema import INSERT, migrate
 from bridge.store.sqlite_connections import DATABASE
-from bridge.store.transactions import Database
 from bridge.store.unsafe_mounts import warn_unless_local
 
 _FIRST_HANDLE = 0x40000  # as in CloudHSM; lower numbers belong to the HSM itself

@@ -11,10 +11,11 @@ from weakref import finalize
 
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.hsm import Hsm
+from bridge.engine.hsm_types_and_modes import PROFILES, HsmType, Profile
 from bridge.engine.session_state import Presence
-from bridge.engine.settings import PROFILES, HsmType, Profile
 from bridge.store import master_key
 from bridge.store.change_counter import in_use
+from bridge.store.connection_pool import Database
 from bridge.store.errors import tampering_error, translate_errors
 from bridge.store.home_layout import (
     GENERATION,
@@ -32,7 +33,6 @@ from bridge.store.rollback_detection import read_hsm
 from bridge.store.schema import VERSION, migrate, version_of
 from bridge.store.sql_storage import SqlStorage
 from bridge.store.sqlite_connections import DATABASE, close_on_error, connect_without_sync, is_read_only
-from bridge.store.transactions import Database
 from bridge.store.unsafe_mounts import warn_unless_local
 
 

@@ -9,7 +9,8 @@ from sqlite3 import Connection
 from typing import NamedTuple
 
 from bridge.engine.cluster_membership import Membership
-from bridge.engine.settings import PROFILES, Settings
+from bridge.engine.hsm_types_and_modes import PROFILES
+from bridge.engine.settings import Settings
 from bridge.engine.users import Role
 from bridge.store import record_format
 from bridge.store.errors import tampering_error, translate_errors

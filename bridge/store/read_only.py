@@ -12,12 +12,12 @@ from typing import TypeVar
 from bridge.engine.audit_records import Event
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.storage_interface import Changes, Encoded, Storage, Transaction
+from bridge.store.connection_pool import Database
 from bridge.store.errors import translate_errors
 from bridge.store.record_encryption import Sealer
 from bridge.store.record_verification import Records
 from bridge.store.schema import VERSION, migrate, version_of
 from bridge.store.sqlite_connections import DATABASE, close_on_error, connect, log_of
-from bridge.store.transactions import Database
 from bridge.typing_override import override
 
 _Stamp = tuple[tuple[int, int, int], ...]  # the inode, size and modification time of each file

@@ -14,11 +14,13 @@ from typing import Any
 
 from bridge.engine.attributes import RULES, Attribute, Value
 from bridge.engine.cluster_membership import Faults, Membership, Power
+from bridge.engine.hsm_types_and_modes import HsmType, Mode
 from bridge.engine.objects import Certificate, HsmObject
+from bridge.engine.passwords import PasswordHash
 from bridge.engine.quorum import NO_QUORUM, KeyQuorum, Service, Timeouts, Token
-from bridge.engine.settings import HsmType, Mode, MtlsEnforcement, QuorumValues, Settings, TrustAnchor
+from bridge.engine.settings import MtlsEnforcement, QuorumValues, Settings, TrustAnchor
 from bridge.engine.storage_interface import Record
-from bridge.engine.users import PasswordHash, Role, User
+from bridge.engine.users import Role, User
 from bridge.store.passphrase import from_base64, to_base64
 
 _RECORDS: Mapping[str, type[QuorumValues] | type[Timeouts]] = {"quorum_values": QuorumValues, "timeouts": Timeouts}

@@ -15,6 +15,7 @@ from bridge.engine.fork_safe_locks import Locking, renew_locks_in_forks
 from bridge.engine.storage_interface import Changes, Encoded, Record, Storage, Transaction
 from bridge.store.audit_log_writer import AUDIT_NAME, AuditLog
 from bridge.store.change_counter import REMOVAL_CHECK_SECONDS, ChangeCounter
+from bridge.store.connection_pool import Database
 from bridge.store.errors import translate_errors
 from bridge.store.home_layout import GENERATION
 from bridge.store.record_encryption import Sealer
@@ -22,7 +23,6 @@ from bridge.store.record_format import SETTINGS_NAME, encode
 from bridge.store.record_verification import Records
 from bridge.store.rollback_detection import read_hsm, reseal, update_hsm
 from bridge.store.schema import INSERT
-from bridge.store.transactions import Database
 from bridge.typing_override import override
 
 _HANDLE_BATCH = 1024

@@ -42,7 +42,7 @@ class AwsEndpoint(AbstractContextManager["AwsEndpoint"]):
     Attributes:
         url, variables: the address of all services, and the environment variables for AWS's clients.
         access_key, secret_key: of an administrator. An account number also works as that account's access key.
-        shape: the :class:`bridge.testing.hsm.Shape` of new clusters. Its strictness applies from the next reset.
+        shape: the :class:`Shape` of new clusters. Its strictness applies from the next reset.
         uses: the rows for the report, up to the last reset.
     """
 

@@ -1,18 +1,15 @@
-"""A temporary HSM for one test, and folders that are removed after their process has ended."""
+"""A temporary HSM for one test."""
 
 from __future__ import annotations
 
 import os
 import secrets
-import shutil
-import sys
-import tempfile
-from collections.abc import Callable, Sequence
-from contextlib import AbstractContextManager, closing, suppress
+from collections.abc import Callable
+from contextlib import AbstractContextManager, closing
 from dataclasses import replace
 from functools import cached_property
 from pathlib import Path
-from typing import Any, TypedDict, Unpack
+from typing import Any, Unpack
 
 from bridge.cluster import Cluster
 from bridge.cluster.fault_settings import Order, order
@@ -21,31 +18,16 @@ from bridge.engine.limits import MIN_KEY_COPIES
 from bridge.engine.strict_mode import Strictness, strictness_from_env, strictness_of
 from bridge.production.twin import Plan, create, plan_of
 from bridge.store.home_layout import set_strictness
-from bridge.store.private_files import OWNER_ONLY
 from bridge.testing.fault_drills import FAULT_TIMEOUT, Outcome, drill
+from bridge.testing.fixture_options import HELP, Shape
+from bridge.testing.folder_cleanup import lock_folder, new_folder, remove_hsm
 from bridge.testing.run_report import build_report, usage_rows
-
-if sys.platform != "win32":
-    import fcntl
-
-_LOCK_FILE = "maker.lock"
-_OWN_FOLDERS = set[Path]()  # A process cannot detect its own locks.
-
-
-class Shape(TypedDict, total=False):
-    """The options of a temporary HSM: those of :func:`plan_of`, the files of a ``twin``, and the strictness."""
-
-    hsm_type: str
-    mode: str
-    hsms: int | str
-    twin: str | Path | Sequence[str | Path]
-    as_aws: bool | str
 
 
 def parse_shape(shape: Shape) -> tuple[Plan, Strictness]:
     """Validate a shape; raises ``ARGUMENTS_BAD``. A strict cluster defaults to the HSMs that AWS's client needs."""
-    for name in shape.keys() - Shape.__optional_keys__:
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"Unknown option {name!r}: use {', '.join(Shape.__annotations__)}.")
+    for name in shape.keys() - HELP.keys():
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"Unknown option {name!r}: use {', '.join(HELP)}.")
     strictness = strictness_of(str(shape.get("as_aws", ""))).or_stricter(strictness_from_env())
     twin, hsms = shape.get("twin", ()), str(shape.get("hsms", "")).strip()
     if hsms and not hsms.isdecimal():
@@ -114,54 +96,3 @@ class TemporaryHsm(AbstractContextManager["TemporaryHsm"]):
 
     def __exit__(self, *_: object) -> None:
         self.close()
-
-
-def new_folder(prefix: str, parent: Path | None) -> Path:
-    """Create a temporary folder, and remove those with the same prefix that killed processes left behind."""
-    for left in Path(parent or tempfile.gettempdir()).glob(f"{prefix}*/{_LOCK_FILE}"):
-        with suppress(OSError):  # another process removes it too, or it is another user's
-            if left.parent.resolve() not in _OWN_FOLDERS and _is_abandoned(left):
-                remove_hsm(left.parent)
-    return Path(tempfile.mkdtemp(prefix=prefix, dir=parent)).resolve()
-
-
-def lock_folder(folder: Path) -> int | None:
-    """Mark a folder as in use until the returned descriptor is closed."""
-    if sys.platform == "win32":
-        return None
-    new = folder / f"{_LOCK_FILE}.new"
-    descriptor = os.open(new, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, OWNER_ONLY)
-    # A forked process does not inherit this lock.
-    fcntl.lockf(descriptor, fcntl.LOCK_EX)
-    _OWN_FOLDERS.add(folder)
-    new.rename(folder / _LOCK_FILE)
-    return descriptor
-
-
-def remove_hsm(home: Path) -> None:
-    """Remove the folder of one or more HSMs, and stop their daemons."""
-    # Rename it first, so that no program starts another daemon.
-    renamed = home.rename(home.with_name(f"{home.name}-removed"))
-    try:
-        if os.name == "posix":
-            from bridge.server.home_lock import stop
-
-            for each in (renamed, *renamed.glob("hsm-*")):
-                stop(each)
-    finally:
-        # A neighbouring cluster that looks for clones may have opened the database, so SQLite may create two files.
-        for _ in range(2):
-            shutil.rmtree(renamed, ignore_errors=True)
-        if renamed.exists():
-            shutil.rmtree(renamed)
-
-
-def _is_abandoned(lock_file: Path) -> bool:
-    if sys.platform == "win32":
-        return False
-    with lock_file.open("r+b") as file:
-        try:
-            fcntl.lockf(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
-        except BlockingIOError:
-            return False
-    return True

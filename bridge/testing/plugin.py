@@ -9,6 +9,8 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from bridge.testing.fixture_options import HELP
+
 if TYPE_CHECKING:
     from bridge.testing.aws import AwsEndpoint
     from bridge.testing.hsm import TemporaryHsm
@@ -17,11 +19,7 @@ if TYPE_CHECKING:
 _UNSET = ("HSMBRIDGE_CONFIG", "HSMBRIDGE_CLUSTERS", "HSMBRIDGE_ENDPOINT", "CLOUDHSM_ROLE", "CLOUDHSM_PIN")
 
 _OPTIONS = {
-    "hsm_type": "hsm2m.medium or hsm1.medium",
-    "mode": "fips or non-fips",
-    "hsms": "how many HSMs a cluster has",
-    "as_aws": "true: refuse what AWS refuses; limits: apply its limits too",
-    "twin": "a file or folder that describes a real cluster; may be repeated",
+    **HELP,
     "report": "the file for the report as JSON; by default $HSMBRIDGE_REPORT",
     "rate": "requests per second in production, for the report; by default $HSMBRIDGE_RATE",
 }
@@ -40,7 +38,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 def pytest_configure(config: pytest.Config) -> None:
     """Register the marker."""
-    config.addinivalue_line("markers", "cloudhsm(hsm_type, mode, hsms, as_aws, twin): options of the test's HSM")
+    config.addinivalue_line("markers", f"cloudhsm({', '.join(HELP)}): options of the test's HSM")
 
 
 def _setting(config: pytest.Config, name: str) -> Any:
@@ -50,7 +48,7 @@ def _setting(config: pytest.Config, name: str) -> Any:
 
 def _shape(request: pytest.FixtureRequest) -> Any:
     """Return the options of a test's HSM. The nearest marker has the highest priority, and the ini file the lowest."""
-    shape = {name: _setting(request.config, name) for name in _OPTIONS if name not in ("report", "rate")}
+    shape = {name: _setting(request.config, name) for name in HELP}
     for marker in reversed(list(request.node.iter_markers("cloudhsm"))):
         if marker.args:
             pytest.fail('The marker cloudhsm takes named arguments, such as mode="fips".', pytrace=False)

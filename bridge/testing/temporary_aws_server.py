@@ -30,7 +30,9 @@ from bridge.production.twin import Plan
 from bridge.server.listeners import Address, tcp_listener
 from bridge.store.certificate_files import CUSTOMER_CA, IDENTITY
 from bridge.store.home_layout import set_strictness
-from bridge.testing.hsm import Shape, lock_folder, new_folder, parse_shape
+from bridge.testing.fixture_options import Shape
+from bridge.testing.folder_cleanup import lock_folder, new_folder
+from bridge.testing.hsm import parse_shape
 from bridge.testing.run_report import usage_rows
 from bridge.text import words
 

@@ -18,7 +18,8 @@ from bridge.process_privacy import forget_secrets
 from bridge.production.report_formats import lines
 from bridge.server.daemon_startup import Service, serve_in_background
 from bridge.server.home_lock import LOG
-from bridge.testing.hsm import TemporaryHsm, lock_folder, new_folder, remove_hsm
+from bridge.testing.folder_cleanup import lock_folder, new_folder, remove_hsm
+from bridge.testing.hsm import TemporaryHsm
 from bridge.testing.run_report import Rows, publish, usage_rows, with_test_name
 from bridge.text import strip_bom_and_newline, words
 

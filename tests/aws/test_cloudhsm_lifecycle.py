@@ -21,8 +21,8 @@ from bridge.aws.identities import FIRST_ACCOUNT
 from bridge.aws.resource_database import Place, Records
 from bridge.cluster import Cluster, fault_settings, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, ReturnCode, Role
+from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.session_context import SessionRules
-from bridge.engine.settings import HsmType
 
 INVALID = "CloudHsmInvalidRequestException"
 

@@ -11,7 +11,7 @@ from short_lived import QUICK_START
 
 from aws.kms import NOTHING, new_key, refused
 from aws.strict import recording
-from bridge.aws.kms import limits
+from bridge.aws.kms import quotas
 from bridge.engine.strict_mode import Strictness
 from bridge.jvm.jdk import release
 
@@ -68,7 +68,7 @@ def test_a_grant_allows_its_own_operations(region, kms):
 
 
 def test_the_quota_is_not_that_of_ml_dsa(region, kms, monkeypatch):
-    monkeypatch.setitem(limits._RATES, "ML_KEM", 1)
+    monkeypatch.setitem(quotas._RATES, "ML_KEM", 1)
     key, signing = new_key(kms, "ML_KEM_768", USAGE), new_key(kms, "ML_DSA_44", "SIGN_VERIFY")
     with recording(region, Strictness.LIMITS):
         kms.sign(KeyId=signing, Message=b"x", SigningAlgorithm="ML_DSA_SHAKE_256")

@@ -14,7 +14,7 @@ from aws.strict import recording, refused_if
 from bridge.aws.addition_reporting import Additions
 from bridge.aws.cloudhsm import REALISTIC
 from bridge.aws.identities import FIRST_ACCOUNT, Identities
-from bridge.aws.kms import limits
+from bridge.aws.kms import quotas
 from bridge.aws.resource_database import Place
 from bridge.aws.service_interface import Call, Caller
 from bridge.aws.service_models import service_model
@@ -163,7 +163,7 @@ def test_each_operation_has_its_quota(region, kms, strictness):
 def test_quotas_name_existing_operations_and_specs():
     model = service_model("kms")
     known = {*model.operation_names, *model.shape_for("DataKeyPairSpec").enum, "RSA", "ECC", "ML", "ML_KEM"}
-    assert set(limits._RATES) <= known
+    assert set(quotas._RATES) <= known
 
 
 def test_data_key_pair_operations_share_the_quota_of_a_spec(region, kms):

@@ -10,7 +10,7 @@ from store.tampering import guess_password
 
 from bridge.cluster import fault_settings, hsm_lifecycle
 from bridge.cluster.session import ClusterSession
-from bridge.engine import ReturnCode, Role, Session, users
+from bridge.engine import ReturnCode, Role, Session, passwords
 from bridge.engine.session_state import SessionState
 
 
@@ -52,7 +52,7 @@ def test_close_ends_the_login_while_no_hsm_is_reachable(cluster, other):
 
 def test_password_is_hashed_once_per_call_for_all_hsms(cluster, monkeypatch):
     admin = log_in(cluster, "admin")
-    monkeypatch.setattr(users, "Argon2id", argon2 := Mock(wraps=users.Argon2id))
+    monkeypatch.setattr(passwords, "Argon2id", argon2 := Mock(wraps=passwords.Argon2id))
     for _ in range(3):
         argon2.reset_mock()
         guess_password(cluster)

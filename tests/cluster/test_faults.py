@@ -13,8 +13,8 @@ from store.tampering import new_home
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.cluster.fault_settings import KINDS, Order, current_faults, order
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role, Session, SessionRules
+from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.parameters import Gcm
-from bridge.engine.settings import HsmType
 
 BUSY = ReturnCode.DEVICE_BUSY
 

@@ -20,9 +20,9 @@ from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, 
 from bridge.engine.quorum import Service
 from bridge.engine.session_state import SessionState
 from bridge.store import HomePresence
+from bridge.store.connection_pool import _DATABASES
 from bridge.store.hsm_folders import hsm_folders
 from bridge.store.sql_storage import SqlStorage
-from bridge.store.transactions import _DATABASES
 
 CAROL = Role.CRYPTO_USER, "carol", b"carols-password"
 Switch = Callable[[Cluster, str], object]

@@ -16,10 +16,11 @@ from short_lived import compile_java_once
 from bridge.cli.fault_command import fault, parse_fault_options
 from bridge.cluster import Cluster, fault_settings, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role
+from bridge.engine.hsm_types_and_modes import Mode
 from bridge.engine.limits import MAX_FAILED_LOGINS
 from bridge.engine.parameters import Iv
 from bridge.engine.quorum import KeyQuorum, Service
-from bridge.engine.settings import Mode, MtlsEnforcement
+from bridge.engine.settings import MtlsEnforcement
 from bridge.store import create_home
 from bridge.store.audit_log_reader import AuditReader
 from contract.doors import C_DOORS, OVER_SOCKET, Doors, open_doors

@@ -268,7 +268,7 @@ def test_unexpected_error_is_recorded_as_general_error(session, log, monkeypatch
     def broken(*_: object) -> None:
         raise ZeroDivisionError
 
-    monkeypatch.setattr("bridge.engine.key_creation.describe", broken)
+    monkeypatch.setattr("bridge.engine.new_keys.describe", broken)
     with pytest.raises(ZeroDivisionError):
         new_aes(session)
     assert fields(log.one()) == (Opcode.GENERATE_KEY, ALICE, 0, 0, 0, None, ReturnCode.GENERAL_ERROR)

@@ -13,8 +13,9 @@ from conftest import PASSWORDS, log_in
 from cryptography.hazmat.primitives.asymmetric import mldsa
 
 from bridge.engine import Attribute, Hsm, KeyType, MechanismType, ObjectClass, ReturnCode, Session
+from bridge.engine.hsm_types_and_modes import PROFILES, HsmType, Mode, Profile
 from bridge.engine.quorum import Service
-from bridge.engine.settings import PROFILES, HsmType, Mode, MtlsEnforcement, Profile, Settings
+from bridge.engine.settings import MtlsEnforcement, Settings
 from bridge.store import create_home, open_home
 from engine.keys import NO_PAD, P256, Template, in_threads, new_aes, new_pair, private_info, refused
 from engine.memory import Memory, in_memory

@@ -8,8 +8,8 @@ from cryptography.hazmat.primitives.asymmetric import ec
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode, Session
 from bridge.engine.curves import CURVES
+from bridge.engine.hsm_types_and_modes import Mode
 from bridge.engine.parameters import Ecdh
-from bridge.engine.settings import Mode
 from engine.keys import NO_PAD, import_both, private_info, refused, software_rsa
 from engine.memory import Memory, in_memory
 from engine.operations import SECRET, Use, derived_template, new_key, parameter_of, perform, prepare, uses

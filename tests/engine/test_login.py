@@ -6,8 +6,8 @@ from typing import Any
 import pytest
 from conftest import PASSWORDS, log_in, set_old_password
 
-from bridge.engine import Hsm, ReturnCode, Role, login_logout, users
-from bridge.engine.users import PasswordHash
+from bridge.engine import Hsm, ReturnCode, Role, login_logout, passwords
+from bridge.engine.passwords import PasswordHash
 from engine.approvers import log_in_as
 from engine.keys import import_secret, in_threads, new_aes, new_pair, refused, run_after
 
@@ -16,7 +16,7 @@ CU, ADMIN = Role.CRYPTO_USER, Role.ADMIN
 
 @pytest.fixture(autouse=True)
 def empty_password_cache(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(users, "_cached_passwords", {})
+    monkeypatch.setattr(passwords, "_cached_passwords", {})
 
 
 def guess(hsm: Hsm, times: int, name: str = "alice", role: Role = CU) -> None:
@@ -198,9 +198,9 @@ def test_password_is_accepted_in_latin_1_and_windows_1252(hsm, admin, password):
 @pytest.fixture
 def hashed(monkeypatch: pytest.MonkeyPatch) -> list[bytes]:
     """The passwords that get the slow hash from now on."""
-    passwords, derive = [], users._derive
-    monkeypatch.setattr(users, "_derive", lambda password, *rest: passwords.append(password) or derive(password, *rest))
-    return passwords
+    seen, derive = [], passwords._derive
+    monkeypatch.setattr(passwords, "_derive", lambda password, *rest: seen.append(password) or derive(password, *rest))
+    return seen
 
 
 @pytest.mark.parametrize("name", ["alice", "nobody"])

@@ -8,9 +8,9 @@ from conftest import PASSWORDS, log_in
 
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Role, Session
 from bridge.engine.audit_records import LogType, Opcode
+from bridge.engine.hsm_types_and_modes import HsmType, Mode
 from bridge.engine.quorum import KeyQuorum, Service
 from bridge.engine.session_context import SessionRules
-from bridge.engine.settings import HsmType, Mode
 from bridge.engine.users import Actor
 from bridge.store import read_audit
 from engine.approvers import approved, log_in_as, register

@@ -12,7 +12,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, mldsa, rsa
 from cryptography.hazmat.primitives.keywrap import aes_key_wrap_with_padding
 
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
-from bridge.engine.key_import import import_private
+from bridge.engine.key_import_checks import import_private
 from bridge.engine.private_key_parsing import UnusableKey, load_key_file, load_private_key
 from engine.keys import ZERO_PAD, openssl, public_info, refused, software_rsa
 from engine.odd_encodings import (

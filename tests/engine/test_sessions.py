@@ -12,7 +12,7 @@ from bridge.engine import (
     ReturnCode,
     Role,
     SessionRules,
-    key_management,
+    key_changes,
     key_search,
     login_logout,
 )
@@ -136,7 +136,7 @@ def test_key_is_not_added_if_the_login_ends_meanwhile(hsm, session, monkeypatch,
 
 def test_session_key_does_not_become_a_token_key_of_a_deleted_user(admin, bob, monkeypatch):
     handle = new_aes(bob)
-    run_after(monkeypatch, key_management, "change", bob.logout, partial(admin.delete_user, Role.CRYPTO_USER, "bob"))
+    run_after(monkeypatch, key_changes, "change", bob.logout, partial(admin.delete_user, Role.CRYPTO_USER, "bob"))
     with refused(ReturnCode.USER_NOT_LOGGED_IN):
         bob.set_attributes(handle, {Attribute.TOKEN: True})
     assert admin.find({}) == []

@@ -19,7 +19,7 @@ from store.tampering import new_home
 from bridge.cluster import Cluster
 from bridge.engine import MechanismType
 from bridge.engine.additions_beyond_aws import ADDITIONS
-from bridge.engine.settings import HsmType
+from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.strict_mode import Strictness
 from bridge.production.report import Use, collect, report_of
 from bridge.production.report_formats import lines

@@ -21,12 +21,12 @@ from bridge.cluster import Cluster, Clusters, hsm_lifecycle
 from bridge.engine import Attribute, HsmError, KeyType, MechanismType, ReturnCode, Role, Session, SessionRules
 from bridge.engine.additions_beyond_aws import ADDITIONS, DEPRECATED, Effect, Evidence
 from bridge.engine.connection_permissions import Door
+from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.key_usage_checks import _NOT_IN_FIPS
 from bridge.engine.mechanisms import MECHANISMS
 from bridge.engine.objects import Certificate
 from bridge.engine.parameters import Ecdh
 from bridge.engine.post_quantum_parameter_sets import BY_NUMBER
-from bridge.engine.settings import HsmType
 from bridge.engine.strict_mode import NO_TALLY, Strictness, use_addition
 from bridge.production.report import collect, report_of
 from bridge.server.client import connect

@@ -13,7 +13,7 @@ from cli.command import answer, process, run
 
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, HsmError, Role
-from bridge.engine.settings import HsmType, Mode
+from bridge.engine.hsm_types_and_modes import HsmType, Mode
 from bridge.production.twin import create, fill, plan_of
 
 PASSWORD = "a-password"

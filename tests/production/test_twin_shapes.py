@@ -8,7 +8,7 @@ from cli.command import ADMIN, ALICE, run
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import Role
-from bridge.engine.settings import Mode
+from bridge.engine.hsm_types_and_modes import Mode
 from bridge.engine.strict_mode import Strictness
 from bridge.production.twin import create, plan_of
 from bridge.store.home_layout import home_strictness

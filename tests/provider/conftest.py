@@ -19,7 +19,7 @@ from transport import over_socket
 from bridge.cluster import VARIABLE
 from bridge.engine import Attribute, Hsm, Role, Session
 from bridge.engine.attributes import ObjectClass
-from bridge.engine.settings import Mode
+from bridge.engine.hsm_types_and_modes import Mode
 from bridge.engine.users import new_user
 from bridge.jvm import start
 from bridge.jvm.host import start_jvm

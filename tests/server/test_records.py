@@ -8,8 +8,9 @@ from engine.keys import refused
 
 from bridge.contract.value_encoding import InvalidValue, from_wire, to_wire
 from bridge.engine import Attribute, KeyInfo, KeyType, ReturnCode, Role
+from bridge.engine.hsm_types_and_modes import HsmType, Mode
 from bridge.engine.quorum import Approval, KeyQuorum, Service, Signature, Timeouts, TokenInfo
-from bridge.engine.settings import HsmType, Mode, MtlsEnforcement, QuorumValues, Settings, TrustAnchor
+from bridge.engine.settings import MtlsEnforcement, QuorumValues, Settings, TrustAnchor
 from bridge.engine.users import UserInfo
 
 TEMPLATE = ((Attribute.TOKEN, True), (Attribute.SIGN, False))

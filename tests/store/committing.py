@@ -13,9 +13,9 @@ import sys
 import time
 from pathlib import Path
 
-import bridge.store.transactions
+import bridge.store.connection_pool
 from bridge.store import sqlite_connections
-from bridge.store.transactions import Database
+from bridge.store.connection_pool import Database
 
 _Unmap = ctypes.CFUNCTYPE(ctypes.c_int, ctypes.c_void_p, ctypes.c_size_t)
 
@@ -62,7 +62,7 @@ def connect(path: Path) -> sqlite3.Connection:
 def commit(path: Path, name: int) -> None:
     rng = random.Random(name)
     _slow = slow_checkpoints(rng)
-    sqlite_connections._MAX_LOG_PAGES, bridge.store.transactions._LOG_CHECK_INTERVAL = 5, 1
+    sqlite_connections._MAX_LOG_PAGES, bridge.store.connection_pool._LOG_CHECK_INTERVAL = 5, 1
     database, last = Database(path, connect), 0
     while True:
         first, last = last + 1, last + rng.randrange(1, 8)

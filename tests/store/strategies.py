@@ -5,8 +5,8 @@ from hypothesis import strategies as st
 from bridge.engine import Attribute, KeyType, ObjectClass, Role, User
 from bridge.engine.attributes import RULES, SECRET_VALUES, Value
 from bridge.engine.objects import HsmObject
+from bridge.engine.passwords import PasswordHash
 from bridge.engine.quorum import KeyQuorum
-from bridge.engine.users import PasswordHash
 
 TEXT = st.text(st.characters(codec="utf-8"), max_size=127)
 OF_KIND: dict[type, st.SearchStrategy[Value]] = {

@@ -11,7 +11,7 @@ from engine.keys import in_threads, new_aes, refused
 
 from bridge.engine import Attribute, HsmError, ReturnCode
 from bridge.store.change_counter import ChangeCounter
-from bridge.store.transactions import Database
+from bridge.store.connection_pool import Database
 from store.tampering import execute, opened
 
 

@@ -13,7 +13,7 @@ import forking
 import pytest
 
 from bridge.store import sqlite_connections
-from bridge.store.transactions import Database
+from bridge.store.connection_pool import Database
 from store.processes import start
 
 

@@ -9,10 +9,11 @@ from hypothesis import strategies as st
 
 from bridge.engine import Attribute, ObjectClass, Role, User
 from bridge.engine.attributes import RULES, SECRET_VALUES
+from bridge.engine.hsm_types_and_modes import HsmType, Mode
 from bridge.engine.objects import HsmObject
+from bridge.engine.passwords import PasswordHash
 from bridge.engine.quorum import Service, Timeouts, Token
-from bridge.engine.settings import HsmType, Mode, MtlsEnforcement, QuorumValues, Settings, TrustAnchor
-from bridge.engine.users import PasswordHash
+from bridge.engine.settings import MtlsEnforcement, QuorumValues, Settings, TrustAnchor
 from bridge.store import record_format
 from bridge.store.record_format import encode_object, label_and_class, version_of
 from store.strategies import OBJECTS, TEXT, USERS

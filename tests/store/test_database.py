@@ -12,8 +12,8 @@ from pathlib import Path
 import pytest
 from engine.keys import in_threads
 
+from bridge.store.connection_pool import _GATES, Database, _ForkGate
 from bridge.store.sqlite_connections import connect
-from bridge.store.transactions import _GATES, Database, _ForkGate
 
 COUNT = "SELECT count(*) FROM numbers"
 INSERT = "INSERT INTO numbers VALUES (?)"
@@ -142,11 +142,11 @@ from pathlib import Path
 os.register_at_fork(before=lambda: database._lock.acquire(), after_in_parent=lambda: database._lock.release())
 
 from store.test_database import COUNT, INSERT, Connections
-import bridge.store.transactions
-from bridge.store.transactions import Database
+import bridge.store.connection_pool
+from bridge.store.connection_pool import Database
 
 # The fork does not wait for the other thread's transaction.
-bridge.store.transactions._FORK_WAIT_SECONDS = 0.1
+bridge.store.connection_pool._FORK_WAIT_SECONDS = 0.1
 connections = Connections()
 database = Database(Path(sys.argv[1]), connections)
 with database.write_transaction() as connection:

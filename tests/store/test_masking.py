@@ -11,7 +11,7 @@ from hypothesis import given
 
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode, Role, User
 from bridge.engine.objects import HsmObject
-from bridge.engine.users import PasswordHash
+from bridge.engine.passwords import PasswordHash
 from bridge.store import master_key, open_home
 from bridge.store.masked_object_format import MaskingKey
 from bridge.store.record_encryption import Sealer

@@ -18,7 +18,7 @@ from bridge.testing.hsm import TemporaryHsm
 
 
 def test_only_a_random_password_is_hashed_quickly(monkeypatch):
-    monkeypatch.setattr("bridge.engine.users._MEMORY_KIB", 32)
+    monkeypatch.setattr("bridge.engine.passwords._MEMORY_KIB", 32)
     chosen = new_user(Role.CRYPTO_USER, "alice", b"chosen-password")
     random = new_user(Role.CRYPTO_USER, "alice", b"random-password", random=True)
     assert (chosen.password.memory_kib, random.password.memory_kib) == (32, 8)

@@ -5,16 +5,12 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any
 
-from bridge.aws.cloudhsm.limits_and_delays import BACKUP_RESTORE_SECONDS
-from bridge.aws.cloudhsm.resource_records import (
-    BACKUP,
-    Resources,
-    apply_filters,
-    invalid,
-    missing,
-    new_tags,
-    require_ready,
+from bridge.aws.cloudhsm.backup_retention import (
+    BACKUP_RESTORE_SECONDS,
+    BackupRetention,
 )
+from bridge.aws.cloudhsm.resource_records import BACKUP, apply_filters, invalid, missing, require_ready
+from bridge.aws.cloudhsm.tags import new_tags
 from bridge.aws.errors import AwsError
 from bridge.aws.pagination import cloudhsm_page
 from bridge.aws.policies import BACKUP_POLICY, POLICY_FORMAT, read_policy
@@ -27,7 +23,7 @@ _PAGE_SIZE = 50
 _GOVERNMENT = "-gov-"
 
 
-class Backups(Resources):
+class Backups(BackupRetention):
     """The operations on backups."""
 
     def describe_backups(self, call: Call) -> Record:

@@ -16,7 +16,7 @@ from bridge.cluster import Cluster, backup_and_restore, hsm_lifecycle
 from bridge.cluster.identifiers import cluster_identifier, devices
 from bridge.engine import HsmError, ReturnCode
 from bridge.engine.cluster_membership import Membership, Power
-from bridge.engine.settings import HsmType, Mode
+from bridge.engine.hsm_types_and_modes import HsmType, Mode
 from bridge.store import Passphrase, create_unactivated_home, master_key, passphrase_from_environment
 from bridge.store.audit_log_reader import copy_audit
 from bridge.store.backup_file_format import Backup, seal, unseal

@@ -8,23 +8,27 @@ from datetime import UTC, datetime
 from ipaddress import IPv4Address, IPv4Network
 from typing import Any
 
+from bridge.aws.cloudhsm.backup_retention import (
+    DEFAULT_RETENTION,
+    BackupRetention,
+    validate_retention,
+)
 from bridge.aws.cloudhsm.certificates import require_signed
-from bridge.aws.cloudhsm.limits_and_delays import DEFAULT_RETENTION, REALISTIC, RETENTION_DAYS, ROLLBACK_SECONDS
+from bridge.aws.cloudhsm.limits_and_delays import REALISTIC, ROLLBACK_SECONDS
 from bridge.aws.cloudhsm.resource_records import (
     BACKUP,
     CLUSTER,
     HSM,
     PORT,
-    Resources,
     apply_filters,
     hsm_record,
     invalid,
     is_changing,
     missing,
     named_backup,
-    new_tags,
     require_ready,
 )
+from bridge.aws.cloudhsm.tags import new_tags
 from bridge.aws.errors import AwsError
 from bridge.aws.pagination import cloudhsm_page
 from bridge.aws.published_address import published_address
@@ -32,8 +36,8 @@ from bridge.aws.resource_database import Place, Record, public_fields
 from bridge.aws.service_interface import HEADERS, Call
 from bridge.aws.subnets import block_of
 from bridge.cluster.identifiers import new_identifier
+from bridge.engine.hsm_types_and_modes import HsmType
 from bridge.engine.limits import MAX_HSMS
-from bridge.engine.settings import HsmType
 from bridge.store.certificate_files import CUSTOMER_CA
 
 CREATABLE = HsmType.HSM2M_MEDIUM.value
@@ -42,7 +46,7 @@ _RESERVED_ADDRESSES = 4  # at the start of a subnet
 PORTS = "x-hsmbridge-ports"  # header with the clusters' published ports; DescribeClusters has no member for them
 
 
-class Clusters(Resources):
+class Clusters(BackupRetention):
     """The operations on clusters and their HSMs."""
 
     def create_cluster(self, call: Call) -> Record:
@@ -50,7 +54,7 @@ class Clusters(Resources):
         params, place = call.params, call.place
         if params["HsmType"] != CREATABLE:
             raise invalid("Provided HsmType is not supported.")
-        retention = _retention(params.get("BackupRetentionPolicy") or DEFAULT_RETENTION)
+        retention = validate_retention(params.get("BackupRetentionPolicy") or DEFAULT_RETENTION)
         listed = new_tags(params.get("TagList"))
         with self.records.transaction():
             existing = [each for each in self.records.all(CLUSTER, place).values() if each["State"] != "DELETED"]
@@ -70,7 +74,7 @@ class Clusters(Resources):
                 identifier,
                 call.now,
                 subnets,
-                BackupRetentionPolicy=retention,
+                retention,
                 HsmType=params["HsmType"],
                 Mode=mode,
                 NetworkType=params.get("NetworkType") or "IPV4",
@@ -132,7 +136,7 @@ class Clusters(Resources):
         with self.records.transaction():
             cluster = self.cluster(call)
             if policy := params.get("BackupRetentionPolicy"):
-                cluster["BackupRetentionPolicy"] = _retention(policy)
+                cluster["BackupRetentionPolicy"] = validate_retention(policy)
             if (wanted := params.get("HsmType")) and wanted != cluster["HsmType"]:
                 self._change_type(call, cluster, wanted)
             self.save(CLUSTER, place, cluster)
@@ -306,13 +310,6 @@ def _mode(wanted: str | None, source: Record | None) -> str:
     if wanted not in (None, source["Mode"]):
         raise invalid(f"The backup '{source['BackupId']}' is of a cluster in {source['Mode']} mode, not {wanted}.")
     return str(source["Mode"])
-
-
-def _retention(policy: Record) -> Record:
-    value = str(policy.get("Value") or "")
-    if policy.get("Type") != "DAYS" or not value.isdecimal() or int(value) not in RETENTION_DAYS:
-        raise invalid(f"Backups are kept for {RETENTION_DAYS[0]} to {RETENTION_DAYS[-1]} DAYS.")
-    return {"Type": "DAYS", "Value": value}
 
 
 def not_activated(identifier: str) -> AwsError:

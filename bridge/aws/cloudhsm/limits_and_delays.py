@@ -1,4 +1,4 @@
-"""CloudHSM's quotas and retention times, and how long each state of a cluster, HSM or backup lasts."""
+"""CloudHSM's quotas, and how long each state of a cluster, HSM or backup lasts."""
 
 from typing import NamedTuple
 
@@ -10,9 +10,6 @@ MAX_ACCOUNT_HSMS = 6
 
 MAX_TAGS = 50
 MAX_STATE_MESSAGE_LENGTH = 300
-RETENTION_DAYS = range(7, 380)
-DEFAULT_RETENTION = {"Type": "DAYS", "Value": "90"}
-BACKUP_RESTORE_SECONDS = 7 * DAY  # after DeleteBackup
 ROLLBACK_SECONDS = DAY  # after a change of the HSM type
 
 

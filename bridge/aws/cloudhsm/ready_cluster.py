@@ -11,6 +11,7 @@ from itertools import cycle
 
 from botocore import xform_name
 
+from bridge.aws.cloudhsm.backup_retention import DEFAULT_RETENTION
 from bridge.aws.cloudhsm.certificates import sign_with_new_ca
 from bridge.aws.cloudhsm.limits_and_delays import AT_ONCE
 from bridge.aws.cloudhsm.resource_records import CLUSTER
@@ -37,7 +38,8 @@ def begin_cluster(clusters: CloudHsm, now: float, plan: Plan = _DEFAULT_PLAN) ->
     """Create a cluster's record and return its ID. Unlike CreateCluster, this allows retired HSM types."""
     identifier, place = new_identifier("cluster"), clusters.home_place
     kind = {"HsmType": plan.hsm_type.value, "Mode": plan.mode.name}
-    clusters.add_cluster(place, identifier, now, clusters.subnets.default_subnets(place), State="UNINITIALIZED", **kind)
+    subnets = clusters.subnets.default_subnets(place)
+    clusters.add_cluster(place, identifier, now, subnets, DEFAULT_RETENTION, State="UNINITIALIZED", **kind)
     return identifier
 
 

@@ -89,13 +89,13 @@ class Resources:
         self.records.put(kind, place, record[_ID_MEMBERS[kind]], record)
 
     def add_cluster(
-        self, place: Place, identifier: str, now: float, subnets: Sequence[Record], **members: object
+        self, place: Place, identifier: str, now: float, subnets: Sequence[Record], retention: Record, **members: object
     ) -> Record:
         """Store a new cluster; ``members`` override the defaults."""
         cluster = {
             "ClusterId": identifier,
             "BackupPolicy": "DEFAULT",
-            "BackupRetentionPolicy": quotas.DEFAULT_RETENTION,
+            "BackupRetentionPolicy": retention,
             "CreateTimestamp": now,
             "NetworkType": "IPV4",
             "SecurityGroup": f"sg-{identifier.encode().hex()[-17:]}",
@@ -150,13 +150,6 @@ class Resources:
         """Return whether a backup's policy and the caller's allow an action from another account."""
         policy = upgrade_policy(json.loads(backup.get("_policy") or '{"Statement": []}'), backup.get("_policy_form", 1))
         return is_permitted(call, action, Resource(backup["BackupArn"], tags(backup), policy=policy))
-
-    def expiry(self, place: Place, backup: Record) -> float | None:
-        """Return when a backup expires under its cluster's retention policy; None for never."""
-        cluster = self.records.get(CLUSTER, place, backup.get("ClusterId", ""))
-        if backup["NeverExpires"] or cluster is None:
-            return None
-        return float(backup["CreateTimestamp"] + int(cluster["BackupRetentionPolicy"]["Value"]) * quotas.DAY)
 
     def last_backup(self, place: Place, cluster: Record) -> str | None:
         """Return the backup from which a cluster without HSMs restores its next one."""
@@ -242,14 +235,3 @@ def apply_filters(
         if name not in filters:
             raise invalid(f"There is no filter '{name}'. Choose from {', '.join(filters)}.")
     return [record for record in records if all(filters[name](record) in values for name, values in wanted.items())]
-
-
-def new_tags(requested: Sequence[Record] | None) -> list[Record]:
-    """Return a request's tags; raise ``CloudHsmTagException`` for a duplicate or reserved key."""
-    keys = [tag["Key"] for tag in requested or ()]
-    for key in keys:
-        if key.lower().startswith("aws:"):
-            raise AwsError("CloudHsmTagException", f"The tag key '{key}' begins with aws:, which is reserved.")
-        if keys.count(key) > 1:
-            raise AwsError("CloudHsmTagException", f"The tag key '{key}' appears more than once.")
-    return list(requested or ())

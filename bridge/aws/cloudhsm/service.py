@@ -1,4 +1,4 @@
-"""The service ``cloudhsmv2``: its permissions, its errors, and the operations on tags."""
+"""The service ``cloudhsmv2``: its permissions and its errors."""
 
 from __future__ import annotations
 
@@ -6,20 +6,18 @@ from collections.abc import Iterable, Mapping
 
 from bridge.aws.cloudhsm.backups import Backups
 from bridge.aws.cloudhsm.clusters import Clusters
-from bridge.aws.cloudhsm.limits_and_delays import MAX_TAGS
-from bridge.aws.cloudhsm.resource_records import CLUSTER, named_backup, new_tags, tags
+from bridge.aws.cloudhsm.resource_records import CLUSTER, named_backup, tags
 from bridge.aws.cloudhsm.state_transitions import StateTransitions
+from bridge.aws.cloudhsm.tags import Tags
 from bridge.aws.errors import AwsError
-from bridge.aws.pagination import cloudhsm_page
-from bridge.aws.resource_database import Place, Record, tag_dict, tag_list
+from bridge.aws.resource_database import Place
 from bridge.aws.service_interface import Call, Resource, Service
 from bridge.engine import HsmError, ReturnCode
 
 _RETRYABLE_FAILURES = (ReturnCode.DEVICE_ERROR, ReturnCode.DEVICE_MEMORY, ReturnCode.FUNCTION_FAILED)
-_PAGE_SIZE = 100
 
 
-class CloudHsm(Clusters, Backups, StateTransitions, Service):
+class CloudHsm(Clusters, Backups, Tags, StateTransitions, Service):
     """The service ``cloudhsmv2``."""
 
     source = "cloudhsm.amazonaws.com"
@@ -60,28 +58,3 @@ class CloudHsm(Clusters, Backups, StateTransitions, Service):
         if error.code in _RETRYABLE_FAILURES:
             return AwsError("CloudHsmInternalFailureException", error.message, 500)
         return AwsError("CloudHsmServiceException", error.message)
-
-    def _tagged_record(self, call: Call) -> tuple[str, Record]:
-        identifier = call.params["ResourceId"]
-        kind = identifier.partition("-")[0]
-        return kind, self.require(kind, call.place, identifier)
-
-    def tag_resource(self, call: Call) -> None:
-        added = tag_dict(new_tags(call.params["TagList"]))
-        with self.records.transaction():
-            kind, record = self._tagged_record(call)
-            changed = tags(record) | added
-            if len(changed) > MAX_TAGS:
-                raise AwsError("CloudHsmResourceLimitExceededException", f"A resource has at most {MAX_TAGS} tags.")
-            self.save(kind, call.place, record | {"TagList": tag_list(changed)})
-
-    def untag_resource(self, call: Call) -> None:
-        with self.records.transaction():
-            kind, record = self._tagged_record(call)
-            remaining = [tag for tag in record["TagList"] if tag["Key"] not in call.params["TagKeyList"]]
-            self.save(kind, call.place, record | {"TagList": remaining})
-
-    def list_tags(self, call: Call) -> Record:
-        _, record = self._tagged_record(call)
-        listed, more = cloudhsm_page(record["TagList"], call.params, _PAGE_SIZE, "Key", newest=False)
-        return {"TagList": listed, **more}

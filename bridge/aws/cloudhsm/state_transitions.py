@@ -1,4 +1,4 @@
-"""State changes over time: clusters and HSMs become ready, backups are created and expire.
+"""State changes over time: clusters and HSMs become ready, and clusters are backed up.
 
 A record's state names the work that is left. Each step does the work first and then stores the next state, so a step
 that was killed is simply repeated.
@@ -8,14 +8,18 @@ from __future__ import annotations
 
 import logging
 
+from bridge.aws.cloudhsm.backup_retention import (
+    DEFAULT_RETENTION,
+    BackupRetention,
+)
 from bridge.aws.cloudhsm.certificates import certificate_files, hsm_certificates, new_key
 from bridge.aws.cloudhsm.limits_and_delays import DAY, MAX_STATE_MESSAGE_LENGTH
-from bridge.aws.cloudhsm.resource_records import BACKUP, CLUSTER, HSM, Resources, state_of
+from bridge.aws.cloudhsm.resource_records import BACKUP, CLUSTER, HSM, state_of
 from bridge.aws.resource_database import Place, Record
 from bridge.cluster.identifiers import new_identifier
 from bridge.engine import HsmError
 from bridge.engine.cluster_membership import Membership
-from bridge.engine.settings import HsmType, Mode
+from bridge.engine.hsm_types_and_modes import HsmType, Mode
 from bridge.store.certificate_files import CERTIFICATE, CUSTOMER_CA, KEY
 
 _log = logging.getLogger(__name__)
@@ -23,7 +27,7 @@ _log = logging.getLogger(__name__)
 _RETRY_SECONDS = 10.0
 
 
-class StateTransitions(Resources):
+class StateTransitions(BackupRetention):
     """Moves resources to their next state."""
 
     _started = False
@@ -70,6 +74,7 @@ class StateTransitions(Resources):
                 identifier,
                 now,
                 self.subnets.default_subnets(self.home_place),
+                DEFAULT_RETENTION,
                 HsmType=settings.hsm_type.value,
                 Mode=settings.mode.name,
                 State="ACTIVE" if devices[0].activated else "INITIALIZED",
@@ -185,25 +190,3 @@ class StateTransitions(Resources):
         self.homes.back_up(cluster["ClusterId"], identifier)
         self.add_backup(place, identifier, cluster, now, ClusterId=cluster["ClusterId"], CreateTimestamp=now)
         return identifier
-
-    def _backup_create_in_progress(self, place: Place, backup: Record, _now: float) -> None:
-        self.update(BACKUP, place, backup, BackupState="READY", _due=self.expiry(place, backup))
-
-    def _backup_ready(self, place: Place, backup: Record, now: float) -> None:
-        """Delete an expired backup, unless it is the cluster's newest."""
-        newer = (
-            each["ClusterId"] == backup["ClusterId"] and each["CreateTimestamp"] > backup["CreateTimestamp"]
-            for each in self.records.all(BACKUP, place).values()
-            if "ClusterId" in each and each["BackupState"] == "READY"
-        )
-        if any(newer):
-            self._backup_pending_deletion(place, backup, now)
-        else:
-            self.update(BACKUP, place, backup, _due=now + DAY)
-
-    def _backup_pending_deletion(self, place: Place, backup: Record, now: float) -> None:
-        self.homes.delete_backup(backup["BackupId"])
-        self.update(BACKUP, place, backup, BackupState="DELETED", _due=now + DAY)
-
-    def _backup_deleted(self, place: Place, backup: Record, _now: float) -> None:
-        self.records.delete(BACKUP, place, backup["BackupId"])

@@ -6,7 +6,8 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from typing import Any
 
-from bridge.aws.console.page import DAY, TAG_FORMS, Done, Form, Page, Visit, cloudhsm_form
+from bridge.aws.cloudhsm.backup_retention import expiry_time
+from bridge.aws.console.page import TAG_FORMS, Done, Form, Page, Visit, cloudhsm_form
 from bridge.aws.errors import AwsError
 
 
@@ -21,17 +22,13 @@ def _list(visit: Visit) -> Mapping[str, Any]:
 def _expiry(visit: Visit, backups: Sequence[Mapping[str, Any]]) -> Mapping[str, float]:
     """Return the expiry times by backup ID, for the clusters that the user may describe."""
     names = {backup["ClusterId"] for backup in backups if "ClusterId" in backup}
-    retention: dict[str, float] = {}
+    clusters: dict[str, Any] = {}
     if names:
         with suppress(AwsError):
             found = visit.call("cloudhsmv2", "DescribeClusters", Filters={"clusterIds": sorted(names)})
-            for cluster in found["Clusters"]:
-                retention[cluster["ClusterId"]] = int(cluster["BackupRetentionPolicy"]["Value"]) * DAY
-    return {
-        backup["BackupId"]: backup["CreateTimestamp"] + retention[backup["ClusterId"]]
-        for backup in backups
-        if backup.get("ClusterId") in retention and not backup["NeverExpires"]
-    }
+            clusters = {cluster["ClusterId"]: cluster for cluster in found["Clusters"]}
+    times = {each["BackupId"]: expiry_time(each, clusters.get(each.get("ClusterId", ""))) for each in backups}
+    return {name: time for name, time in times.items() if time is not None}
 
 
 def _show(visit: Visit) -> Mapping[str, Any]:

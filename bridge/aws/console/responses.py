@@ -18,7 +18,7 @@ from starlette.requests import ClientDisconnect, Request
 from starlette.responses import HTMLResponse, RedirectResponse, Response
 
 from bridge import __version__
-from bridge.aws.cloudhsm.limits_and_delays import RETENTION_DAYS
+from bridge.aws.cloudhsm.backup_retention import RETENTION_DAYS
 from bridge.aws.console.one_time_links import PATH
 from bridge.aws.errors import AwsError
 from bridge.aws.http_app import read_body

@@ -6,12 +6,12 @@ from bridge.aws.authorization import require_permission
 from bridge.aws.errors import AwsError
 from bridge.aws.kms.condition_keys import call_conditions, key_conditions
 from bridge.aws.kms.errors import invalid_input, limit_exceeded, not_found
-from bridge.aws.kms.key_lifecycle import KmsKeys
 from bridge.aws.kms.key_policies import parse_key_policy, service_policy
 from bridge.aws.kms.key_records import ALIAS, KEY
 from bridge.aws.kms.key_specs import key_class, parse_key_type
 from bridge.aws.kms.key_state_checks import require_not_deleted
-from bridge.aws.kms.limits import MAX_ALIASES_PER_KEY
+from bridge.aws.kms.keys import KmsKeys
+from bridge.aws.kms.quotas import MAX_ALIASES_PER_KEY
 from bridge.aws.kms.rotation import new_rotation
 from bridge.aws.pagination import kms_page, kms_page_bounds
 from bridge.aws.resource_database import Record

@@ -12,13 +12,13 @@ from typing import Any, cast
 
 from bridge.aws.cloudhsm import Homes
 from bridge.aws.kms.key_specs import BackingKey, Spec, usage_attributes
-from bridge.aws.kms.limits import MAX_HSM_KEYS
+from bridge.aws.kms.quotas import MAX_HSM_KEYS
 from bridge.aws.kms.xks_client import Proxy
 from bridge.aws.resource_database import Record
 from bridge.aws.service_interface import Call
 from bridge.cluster import Cluster
 from bridge.engine import Attribute, HsmError, ObjectClass, ReturnCode, Role, Session, SessionRules
-from bridge.engine.settings import PROFILES, HsmType, Profile
+from bridge.engine.hsm_types_and_modes import PROFILES, HsmType, Profile
 from bridge.store import Passphrase, create_home
 from bridge.store.home_layout import SERVICE
 from bridge.store.record_encryption import Sealer

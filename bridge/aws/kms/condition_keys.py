@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from datetime import datetime
 from typing import Any
 
+from bridge.aws.kms.key_deletion import DEFAULT_DELETION_DAYS
 from bridge.aws.kms.key_specs import DATA_KEY_OPERATIONS, SYMMETRIC
-from bridge.aws.kms.limits import DEFAULT_DELETION_DAYS
 from bridge.aws.resource_database import Record
 from bridge.aws.service_interface import Call
 

@@ -11,7 +11,7 @@ from bridge.aws.kms.errors import invalid_input, limit_exceeded, unsupported
 from bridge.aws.kms.key_lookup import KmsBase
 from bridge.aws.kms.key_records import CONNECTED, EXTERNAL, KEY, STORE
 from bridge.aws.kms.key_specs import ENCAPSULATE, SPECS, SYMMETRIC
-from bridge.aws.kms.limits import MAX_KEY_STORES, MIN_STORE_HSMS, check_store_ready
+from bridge.aws.kms.quotas import MAX_KEY_STORES, MIN_STORE_HSMS, check_store_ready
 from bridge.aws.kms.xks_client import ExternalKey, ProxyError
 from bridge.aws.pagination import kms_page
 from bridge.aws.resource_database import Place, Record, public_fields

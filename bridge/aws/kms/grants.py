@@ -18,7 +18,7 @@ from bridge.aws.kms.key_lookup import KmsBase, stop_if_dry_run
 from bridge.aws.kms.key_records import GRANT, place_of, without
 from bridge.aws.kms.key_specs import AGREE, DATA_KEY_OPERATIONS, ENCAPSULATE, ENCRYPT, MAC, SIGN, SYMMETRIC
 from bridge.aws.kms.key_state_checks import check_replica_ready, require_enabled
-from bridge.aws.kms.limits import MAX_CONSTRAINT_PAIRS, MAX_CONSTRAINT_VALUE, MAX_GRANTS_PER_KEY
+from bridge.aws.kms.quotas import MAX_CONSTRAINT_PAIRS, MAX_CONSTRAINT_VALUE, MAX_GRANTS_PER_KEY
 from bridge.aws.pagination import kms_page
 from bridge.aws.policies import is_principal
 from bridge.aws.resource_database import Record

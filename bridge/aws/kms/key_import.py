@@ -17,7 +17,7 @@ from bridge.aws.kms.key_lookup import KmsBase
 from bridge.aws.kms.key_records import DAY, IMPORTED, backing_key, import_info, is_replica, replicas, without
 from bridge.aws.kms.key_specs import OAEP, SPECS, SYMMETRIC, BackingKey, Spec, generate_pair, usage_attributes
 from bridge.aws.kms.key_state_checks import check_replica_ready, require_not_deleted
-from bridge.aws.kms.limits import MAX_IMPORT_DAYS
+from bridge.aws.kms.quotas import MAX_IMPORT_DAYS
 from bridge.aws.resource_database import Record
 from bridge.aws.service_interface import Call
 from bridge.engine import Attribute, HsmError, MechanismType, ObjectClass, ReturnCode, Session

@@ -37,7 +37,7 @@ from bridge.aws.kms.key_state_checks import (
     require_material,
     require_not_deleted,
 )
-from bridge.aws.kms.limits import count_use
+from bridge.aws.kms.quotas import count_use
 from bridge.aws.kms.xks_client import ExternalKey
 from bridge.aws.resource_database import Place, Record, Records, public_fields
 from bridge.aws.service_interface import Call

@@ -13,7 +13,7 @@ from bridge.aws.kms.condition_keys import call_conditions
 from bridge.aws.kms.errors import invalid_input, limit_exceeded, not_found
 from bridge.aws.kms.key_lookup import KmsBase
 from bridge.aws.kms.key_sharing import share_statements
-from bridge.aws.kms.limits import MAX_POLICY_SIZE
+from bridge.aws.kms.quotas import MAX_POLICY_SIZE
 from bridge.aws.pagination import kms_page
 from bridge.aws.policies import (
     KEY_POLICY,

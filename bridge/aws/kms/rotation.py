@@ -9,7 +9,7 @@ from bridge.aws.kms.key_lookup import KmsBase
 from bridge.aws.kms.key_records import DAY, IMPORTED, backing_key, import_info, is_replica, replicas
 from bridge.aws.kms.key_specs import ENCRYPT, SPECS, SYMMETRIC
 from bridge.aws.kms.key_state_checks import PENDING_DELETION, require_enabled
-from bridge.aws.kms.limits import MAX_ROTATIONS_ON_DEMAND
+from bridge.aws.kms.quotas import MAX_ROTATIONS_ON_DEMAND
 from bridge.aws.pagination import kms_page
 from bridge.aws.resource_database import Record, public_fields
 from bridge.aws.service_interface import Call

@@ -10,18 +10,19 @@ from bridge.aws.kms.aliases import Aliases
 from bridge.aws.kms.condition_keys import Conditions, alias_conditions, call_conditions, key_conditions
 from bridge.aws.kms.encryption_and_data_keys import Encryption
 from bridge.aws.kms.grants import Grants, parse_grant_token
+from bridge.aws.kms.key_deletion import KeyDeletion
 from bridge.aws.kms.key_import import KeyImport
-from bridge.aws.kms.key_lifecycle import requested_tags
 from bridge.aws.kms.key_policies import KeyPolicies, parse_key_policy
 from bridge.aws.kms.key_records import ALIAS, DAY, EXTERNAL, IMPORTED, KEY, STORE
 from bridge.aws.kms.key_sharing import share_statements
 from bridge.aws.kms.key_specs import DATA_KEY_OPERATIONS, SYMMETRIC, parse_key_type
 from bridge.aws.kms.key_store_connections import KeyStoreConnections
-from bridge.aws.kms.limits import count_request
 from bridge.aws.kms.multi_region import MultiRegion
+from bridge.aws.kms.quotas import count_request
 from bridge.aws.kms.random_bytes import RandomBytes
 from bridge.aws.kms.rotation import Rotation
 from bridge.aws.kms.signing_mac_agreement import Signing
+from bridge.aws.kms.tags import Tags, requested_tags
 from bridge.aws.policies import upgrade_policy
 from bridge.aws.resource_database import Place, Record
 from bridge.aws.service_interface import Call, Resource, Service
@@ -42,6 +43,8 @@ class Kms(
     Encryption,
     Signing,
     Aliases,
+    Tags,
+    KeyDeletion,
     KeyPolicies,
     Grants,
     MultiRegion,

@@ -10,7 +10,7 @@ from cryptography.hazmat.primitives.kdf.x963kdf import X963KDF
 
 from bridge.engine.attributes import KeyType
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.key_import import import_public
+from bridge.engine.key_import_checks import import_public
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES
 from bridge.engine.mechanisms.allowed_hashes import hash_of
 from bridge.engine.mechanisms.mechanism_numbers import Mechanism

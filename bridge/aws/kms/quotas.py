@@ -1,4 +1,4 @@
-"""KMS's limits: resource quotas and request rates (developer guide, "resource-limits", "requests-per-second")."""
+"""KMS's resource quotas and request rates (developer guide, "resource-limits", "requests-per-second")."""
 
 from __future__ import annotations
 
@@ -14,8 +14,6 @@ MAX_TAGS = 50
 MAX_POLICY_SIZE = 32 * 1024  # characters
 MAX_ROTATIONS_ON_DEMAND = 25
 MAX_IMPORT_DAYS = 365  # until imported material expires
-DELETION_DAYS = range(7, 31)  # the waiting period
-DEFAULT_DELETION_DAYS = 30
 MAX_KEY_STORES = 10
 MIN_STORE_HSMS = 2  # in different zones, to create a store or a key in it
 MAX_HSM_KEYS = 200_000  # An account can have 100,000 keys in a region, and a pair is two keys in the HSM.

@@ -1,0 +1,20 @@
+"""The options of a test's HSM. Each is also an option, an ini setting and a marker's argument of pytest."""
+
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Annotated, TypedDict
+
+
+class Shape(TypedDict, total=False):
+    """The options with their help; :class:`TemporaryHsm` applies them."""
+
+    hsm_type: Annotated[str, "hsm2m.medium or hsm1.medium"]
+    mode: Annotated[str, "fips or non-fips"]
+    hsms: Annotated[int | str, "how many HSMs a cluster has"]
+    twin: Annotated[
+        str | Path | Sequence[str | Path], "a file or folder that describes a real cluster; may be repeated"
+    ]
+    as_aws: Annotated[bool | str, "true: refuse what AWS refuses; limits: apply its limits too"]
+
+
+HELP = {name: hint.__metadata__[0] for name, hint in Shape.__annotations__.items()}
