@@ -11,15 +11,13 @@ from pathlib import Path
 import pytest
 from hypothesis import settings
 from jdk_choice import tests_for_other_jdks
-from stretching import use_quick_hashes
+from shortcuts import take_shortcuts
 from transport import Transport, choose, over_socket
 
 from bridge.engine import Hsm, Role, Session, SessionRules, passwords, users
 from bridge.store import create_home, open_home, sqlite_connections
 
 PASSWORDS = {"admin": b"admin-password", "alice": b"alice-password", "bob": b"bobs-password"}
-
-
 _SHORT = ("tests/engine/", "tests/provider/test_", "tests/store/")
 """Folders whose files take a few seconds at most."""
 
@@ -36,8 +34,10 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Store the chosen transport, and give Hypothesis fewer examples unless the run is thorough."""
+    """Store the chosen transport, save time, and give Hypothesis fewer examples unless the run is thorough."""
     choose(config.getoption("--transport"))
+    take_shortcuts()
+    sqlite_connections._PRAGMAS += ("PRAGMA synchronous = OFF",)  # tests kill processes, never the machine
     settings.register_profile("quick", max_examples=30)
     if not config.getoption("--every-jdk"):
         settings.load_profile("quick")
@@ -71,21 +71,8 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
     items.sort(key=lambda item: item.nodeid.startswith(_SHORT))
 
 
-@pytest.fixture(scope="session", autouse=True)
-def quick_passwords() -> None:
-    use_quick_hashes()
-
-
-@pytest.fixture(scope="session", autouse=True)
-def unsynced_databases() -> Iterator[None]:
-    """Do not wait for the disk in this process: tests kill processes, never the machine."""
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(sqlite_connections, "_PRAGMAS", (*sqlite_connections._PRAGMAS, "PRAGMA synchronous = OFF"))
-        yield
-
-
 @pytest.fixture(scope="session")
-def pristine_home(tmp_path_factory: pytest.TempPathFactory, quick_passwords: None) -> Path:
+def pristine_home(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A home that nobody has open, with the users of PASSWORDS and no keys; copy it, never open it."""
     home = tmp_path_factory.mktemp("pristine") / "home"
     create_home(home, admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"])

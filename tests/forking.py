@@ -31,16 +31,10 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, cast
 
-_IMPORTS = (
-    *(
-        "bridge.cli",
-        "bridge.cluster",
-        "bridge.contract.request_dispatch",
-        "bridge.jvm.tools",
-        "bridge.server.accept_loop",
-    ),
-    "stretching",
-)
+_IMPORTS = """
+    shortcuts bridge.cli.aws bridge.cli.import_command bridge.cli.jdk_tools bridge.cli.serve bridge.jvm.tools
+    bridge.contract.request_dispatch bridge.aws.server
+    """
 _HERE = str(Path(__file__).parent)
 _LENGTH = struct.Struct(">I")
 _NUMBER = struct.Struct(">i")
@@ -214,11 +208,14 @@ def serve(descriptor: int) -> None:
     if sys.platform == "linux":
         ctypes.CDLL(None).prctl(_SET_CHILD_SUBREAPER, 1, 0, 0, 0)  # so that daemons stay below this process
     sys.modules["numpy"] = None  # type: ignore[assignment] # which JPype would load
-    for name in _IMPORTS:
+    atexit.register(lambda: [sys.modules.pop(name, None) for name in spared])  # the first handler runs last
+    for name in _IMPORTS.split():
         importlib.import_module(name)
-    sys.modules["stretching"].use_quick_hashes()
+    sys.modules["shortcuts"].take_shortcuts()
     sys.modules["bridge.process_privacy"]._DUMPABLE = 1  # type: ignore[attr-defined] # tests look into servers, whoever runs them
     sys.path[:] = [path for path in sys.path if path not in ("", _HERE)]
+    spared = {name: module for name, module in sys.modules.items() if name not in ("sys", "builtins", "__main__")}
+    ctypes.pythonapi.Py_IncRef(ctypes.py_object(spared))  # tearing them down would be most of a short program's time
     gc.collect()
     gc.freeze()
     control = socket.socket(fileno=descriptor)

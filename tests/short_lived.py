@@ -14,7 +14,7 @@ from bridge.jvm import find_jdk, jar_path
 if TYPE_CHECKING:  # the programs that import this have no use for it
     import pytest
 
-QUICK_START = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC")
+QUICK_START = ("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:C1MaxInlineSize=8")
 """JVM options: little compiling, and a small heap."""
 
 QUICK_KEYSTORES = (

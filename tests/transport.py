@@ -29,20 +29,19 @@ class Transport(StrEnum):
     SOCKET = "socket"
 
 
-class _Choice:
-    transport = Transport.IN_PROCESS
+_CHOSEN = [Transport.IN_PROCESS]
 
 
 def choose(transport: Transport) -> None:
-    _Choice.transport = transport
+    _CHOSEN[0] = transport
 
 
 def transport() -> Transport:
-    return _Choice.transport
+    return _CHOSEN[0]
 
 
 def over_socket() -> bool:
-    return _Choice.transport is Transport.SOCKET
+    return _CHOSEN[0] is Transport.SOCKET
 
 
 def java_command(jdk: Path, arguments: Sequence[str]) -> list[str]:

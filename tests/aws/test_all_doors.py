@@ -87,7 +87,7 @@ class Doors:
 
 
 @pytest.fixture(scope="module")
-def doors(quick_passwords: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Doors]:
+def doors(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Doors]:
     with served_cluster() as place:
         yield Doors(place, tmp_path_factory.mktemp("clients"))
 

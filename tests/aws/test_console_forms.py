@@ -80,7 +80,7 @@ class Desk:
 
 
 @pytest.fixture(scope="module")
-def desk(quick_passwords: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Desk]:
+def desk(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Desk]:
     """Shared by all tests of this module, so none may change anything."""
     one = Desk(Customer(tmp_path_factory.mktemp("console")))
     yield one

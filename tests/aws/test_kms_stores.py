@@ -20,7 +20,7 @@ from bridge.engine.parameters import Gcm
 
 
 @pytest.fixture(scope="module")
-def made(tmp_path_factory: pytest.TempPathFactory, quick_passwords: None) -> KeyStore:
+def made(tmp_path_factory: pytest.TempPathFactory) -> KeyStore:
     return KeyStore(Customer(tmp_path_factory.mktemp("store")))
 
 

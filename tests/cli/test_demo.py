@@ -11,7 +11,7 @@ from cli.command import run
 
 
 def test_keep_saves_the_files_and_the_login(tmp_path, monkeypatch):
-    """This runs a shortened script; tests/docs runs the whole demo."""
+    """This runs a shortened script; CI runs the whole demo."""
     monkeypatch.setattr("bridge.cli.demo._KEYS", ())
     monkeypatch.setattr("bridge.cli.demo._PREPARE", "hsmbridge init")
     folder = tmp_path / "kept"

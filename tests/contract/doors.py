@@ -25,9 +25,9 @@ C_DOORS = ("C, buffer at once", "C, length first")
 OVER_SOCKET = ("Java", *C_DOORS)
 _COMMAND = (
     f"import runpy, sys; sys.path.append({str(Path(__file__).parents[1])!r}); "
-    "import stretching; stretching.use_quick_hashes(); runpy.run_module('bridge.cli', run_name='__main__')"
+    "import shortcuts; shortcuts.take_shortcuts(); runpy.run_module('bridge.cli', run_name='__main__')"
 )
-"""The command hsmbridge, with quick hashes of passwords."""
+"""The command hsmbridge, with the shortcuts of the tests."""
 
 
 class Java:

@@ -46,7 +46,7 @@ def blocks(page: str) -> list[str]:
     return [block for block in commands if not any(command in block for command in CANNOT_RUN)]
 
 
-CONTAINER, DEMO = blocks(README)
+CONTAINER, _DEMO = blocks(README)  # .ci/check runs the demo
 FIRST_STEPS = blocks(GETTING_STARTED)[:3]
 """Create an HSM, sign a jar, run a program: all other pages go on from there."""
 

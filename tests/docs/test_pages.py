@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from docs.reader import CANNOT_RUN, DEMO, FIRST_STEPS, GO_ON, JOURNEY, README, ROOT, Reader, blocks, reader
+from docs.reader import CANNOT_RUN, FIRST_STEPS, GO_ON, JOURNEY, README, ROOT, Reader, blocks, reader
 
 ELSEWHERE = {
     "examples/gradle/README.md": "tests/examples/test_projects.py builds it",
@@ -30,14 +30,10 @@ PAGES = sorted(
 
 @pytest.fixture(scope="module")
 def newcomer() -> Iterator[Reader]:
-    """Somebody who has seen the demo, and made the first steps."""
+    """Somebody who has made the first steps."""
     with reader() as follower:
-        printed = follower.types(DEMO, *FIRST_STEPS, "hsmbridge serve --stop")
-        assert "Both jars were signed inside the HSM" in printed
-        assert printed.count("jar signed.") == 3
-        assert printed.count("jar verified.") == 3
-        assert printed.count("$ jarsigner -verify -strict -keystore ca-trust.p12") == 2
-        assert printed.count("  token, sign, decrypt, unwrap") == 2
+        printed = follower.types(*FIRST_STEPS, "hsmbridge serve --stop")
+        assert "jar verified." in printed
         assert len(re.findall(r"^[0-9a-f]{512}$", printed, re.MULTILINE)) == 1
         yield follower
 

@@ -14,7 +14,7 @@ from engine.memory import Memory, in_memory
 
 
 @pytest.fixture(scope="session")
-def pristine_memory(quick_passwords: None) -> Memory:
+def pristine_memory() -> Memory:
     """The storage of an HSM with the users of PASSWORDS and no keys; copy it."""
     storage = Memory()
     hsm = in_memory(storage)

@@ -145,7 +145,7 @@ def test_every_process_has_the_same_counts_and_labels(open_hsm):
 
 
 @pytest.fixture
-def hsm1(quick_passwords: None) -> Hsm:
+def hsm1() -> Hsm:
     hsm = in_memory(Memory())
     hsm.initialize(PASSWORDS["admin"], "alice", PASSWORDS["alice"], hsm_type=HsmType.HSM1_MEDIUM)
     return hsm

@@ -18,7 +18,7 @@ RSA_PKCS = MechanismType.RSA_PKCS
 
 
 @pytest.fixture(scope="module")
-def fips(quick_passwords: None) -> Session:
+def fips() -> Session:
     """A session of an HSM in FIPS mode, with ECDH without a KDF enabled."""
     hsm = in_memory(Memory())
     hsm.initialize(PASSWORDS["admin"], "alice", PASSWORDS["alice"], Mode.FIPS)

@@ -121,7 +121,7 @@ def probe(shared_probe: Probe, tmp_path: Path) -> Iterator[Probe]:
 
 
 @pytest.fixture(scope="module")
-def place(quick_passwords: None) -> Iterator[Place]:
+def place() -> Iterator[Place]:
     with served_cluster() as cluster:
         cluster.add_alice()
         yield cluster

@@ -24,10 +24,10 @@ def answer_slowly(request: Sequence[Any]) -> bytes:
 
 
 def test_session_of_an_unreferenced_provider_stays_open_during_a_call(probe_classes, short_home):
-    """Only compiled code drops a reference before its method ends."""
+    """Only compiled code drops a reference before its method ends, so inline as much as usual."""
     compiling = ["-Xcomp", "-XX:CompileCommand=quiet", *(f"-XX:CompileCommand=compileonly,{n}.*" for n in COMPILED)]
     program = ["-cp", f"{jar_path()}:{probe_classes}", "io.hsmbridge.locate.Fleeting"]
     with closing(Fake(short_home / "engine.sock", answer_slowly)):
-        ran = Runner(find_jdk(), clean_environment(short_home, {})).java(*QUICK_START, *compiling, *program)
+        ran = Runner(find_jdk(), clean_environment(short_home, {})).java(*QUICK_START[:2], *compiling, *program)
     expected = "getEncoded: 32, verify: true, initialize: true, size: 0, containsAlias: false, setKeyEntry: true"
     assert ", ".join(ran.stdout.splitlines()) == f"{expected}, nextBytes: true, init: true", ran.stderr

@@ -73,7 +73,7 @@ def test_too_many_certificates_fail_with_awss_code(calls):
 
 
 @pytest.fixture(scope="module")
-def fips(tmp_path_factory: pytest.TempPathFactory, quick_passwords: None) -> Iterator[Application]:
+def fips(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Application]:
     home = tmp_path_factory.mktemp("fips") / "home"
     create_home(home, admin_password=PASSWORDS["admin"], user="alice", password=PASSWORDS["alice"], mode=Mode.FIPS)
     with closing(open_home(home)) as hsm:

@@ -84,7 +84,7 @@ def load_store(provider: Any, content: bytes | None = None, password: str | None
 
 
 @pytest.fixture(scope="session")
-def fips_home(tmp_path_factory: pytest.TempPathFactory, quick_passwords: None) -> Path:
+def fips_home(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The home of an HSM in FIPS mode."""
     home = tmp_path_factory.mktemp(FIPS) / "home"
     passwords = {name: PASSWORDS[name] for name in ("admin", "alice")}

@@ -17,10 +17,7 @@ from tools.conftest import STOREPASS as PASSWORD
 from tools.stock import Stock, stock_tools
 
 RSA = ("-keyalg", "rsa", "-keysize", "2048", "-sigalg", "sha512withrsa")
-
 AES = ("-keyalg", "aes", "-keysize", "256")
-
-
 IN_SOFTWARE = 'Warning: the key "{}" was generated in software and imported into the HSM'
 
 
