@@ -21,7 +21,7 @@ from bridge.aws.errors import AwsError
 from bridge.aws.resource_database import Place
 from bridge.aws.service_interface import Call, Caller, Outcome, Session, unique_identifier
 from bridge.aws.wire_formats import QUERY_CODES
-from bridge.server.daemon_log import SharedFile
+from bridge.server.log_rotation import SharedFile
 
 _log = logging.getLogger(__name__)
 

@@ -9,11 +9,11 @@ from typing import Any
 
 from bridge.aws.errors import AwsError
 from bridge.aws.identities import PROVIDER, ROLE, Identities
-from bridge.aws.policies import SESSION, as_list, read_policy, upgrade_policy
+from bridge.aws.policies import SESSION, read_policy, upgrade_policy
 from bridge.aws.resource_database import Record
 from bridge.aws.service_interface import Call, Caller, Resource, Service, Session
 from bridge.aws.service_models import service_model, validate
-from bridge.aws.web_identity_tokens import check_signature, claims_of, invalid_identity, session_params
+from bridge.aws.web_identity_tokens import claims_of, invalid_identity, session_params, verify_token
 
 _ROLE = re.compile(r"arn:aws:iam::([0-9]{12}):role/([\w+=,.@/-]+)", re.ASCII)
 _HOUR = 60 * 60
@@ -73,12 +73,7 @@ class Sts(Service):
         provider = self.identities.all(PROVIDER, account).get(claims["iss"])
         if provider is None:
             raise invalid_identity(f"No OpenIDConnect provider found in your account for {claims['iss']}")
-        check_signature(token, provider["keys"])
-        if claims["exp"] <= self.identities.clock():
-            raise AwsError("ExpiredWebToken", "Token expired: ask the identity provider for a new one.")
-        audience = next((each for each in as_list(claims.get("aud")) if each in provider["audiences"]), None)
-        if audience is None:
-            raise invalid_identity("Incorrect token audience")
+        audience = verify_token(token, claims, provider, self.identities.clock())
         name = claims["iss"].removeprefix("https://")  # the provider's name in policies
         federated = {
             "aws:FederatedProvider": f"arn:aws:iam::{account}:oidc-provider/{name}",

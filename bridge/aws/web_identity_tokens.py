@@ -15,6 +15,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, padding, rsa
 from cryptography.hazmat.primitives.asymmetric.utils import encode_dss_signature
 
 from bridge.aws.errors import AwsError
+from bridge.aws.policies import as_list
 
 _HASHES: Mapping[str, hashes.HashAlgorithm] = {"256": hashes.SHA256(), "384": hashes.SHA384(), "512": hashes.SHA512()}
 _CURVES: Mapping[str, ec.EllipticCurve] = {"P-256": ec.SECP256R1(), "P-384": ec.SECP384R1(), "P-521": ec.SECP521R1()}
@@ -55,7 +56,18 @@ def session_params(claims: Mapping[str, Any]) -> Mapping[str, Any]:
     return {"Tags": tags, "TransitiveTagKeys": keys, "SourceIdentity": aws_claims.get("source_identity")}
 
 
-def check_signature(token: str, keys: Mapping[str, Any]) -> None:
+def verify_token(token: str, claims: Mapping[str, Any], provider: Mapping[str, Any], now: float) -> str:
+    """Check a token's signature, expiry and audience against its identity provider; return the audience."""
+    _check_signature(token, provider["keys"])
+    if claims["exp"] <= now:
+        raise AwsError("ExpiredWebToken", "Token expired: ask the identity provider for a new one.")
+    audience = next((each for each in as_list(claims.get("aud")) if each in provider["audiences"]), None)
+    if audience is None:
+        raise invalid_identity("Incorrect token audience")
+    return str(audience)
+
+
+def _check_signature(token: str, keys: Mapping[str, Any]) -> None:
     """Raise ``InvalidIdentityToken`` unless a key of the set signed the token."""
     signed, _, signature = token.rpartition(".")
     try:

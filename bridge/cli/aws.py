@@ -30,7 +30,7 @@ from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.strict_mode import Strictness, strictness_from_env, use_addition
 from bridge.installation import command_to_add
 from bridge.quoting import printable
-from bridge.server import home_lock
+from bridge.server import home_lock, stop_and_wait
 from bridge.store import default_home
 from bridge.store.home_layout import SERVICE
 from bridge.store.use_counts import Uses
@@ -142,7 +142,7 @@ def aws(
         _make_ready(default_home(), as_aws, shape)
     folder = aws_folder(default_home())
     if stop:
-        if not home_lock.stop(folder):
+        if not stop_and_wait.stop(folder):
             click.echo("hsmbridge: No server runs.", err=True)
     elif status:
         _show_status(context, folder)

@@ -8,7 +8,8 @@ from typing import Any
 import click
 
 from bridge.engine import Attribute, KeyInfo, ObjectClass, Session
-from bridge.engine.attributes import RULES, Template, Value, number
+from bridge.engine.attribute_defaults_and_rules import RULES
+from bridge.engine.attributes import Template, Value, number
 from bridge.engine.cli_attribute_formats import FIELDS
 from bridge.engine.curves import ED25519_PARAMS, curve_of
 from bridge.engine.post_quantum_parameter_sets import BY_NUMBER

@@ -17,7 +17,7 @@ from bridge.cli.prompts import ask_passphrase
 from bridge.cli.serve import listen_address
 from bridge.engine import Role
 from bridge.quoting import for_shell, printable
-from bridge.server import home_lock
+from bridge.server import home_lock, stop_and_wait
 
 if TYPE_CHECKING:
     from bridge.aws.xks.credentials import Credentials
@@ -72,7 +72,7 @@ def xks(
 
     folder = folder_of(hsm_home())
     if stop:
-        if not home_lock.stop(folder):
+        if not stop_and_wait.stop(folder):
             click.echo("hsmbridge: No proxy runs.", err=True)
         return
     if status:

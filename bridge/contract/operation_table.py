@@ -14,7 +14,7 @@ from typing import Any, NamedTuple
 
 from bridge.contract.value_encoding import InvalidValue, attributes_to_wire, from_wire, to_wire
 from bridge.engine import KeyInfo, Role, Session
-from bridge.engine.attributes import parse
+from bridge.engine.attribute_defaults_and_rules import parse
 from bridge.engine.objects import Certificate
 from bridge.engine.operation_flags import Marks, marks_of
 from bridge.engine.parameters import encode

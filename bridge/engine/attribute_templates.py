@@ -5,20 +5,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import NamedTuple
 
-from bridge.engine.attributes import (
-    RULES,
-    SECRET_VALUES,
-    Attribute,
-    Attributes,
-    Change,
-    KeyType,
-    ObjectClass,
-    Origin,
-    Template,
-    Value,
-    number,
-    template,
-)
+from bridge.engine.attribute_defaults_and_rules import RULES, SECRET_VALUES, Change, Origin
+from bridge.engine.attributes import Attribute, Attributes, KeyType, ObjectClass, Template, Value, number, template
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.limits import MAX_LABEL_LENGTH
 from bridge.engine.objects import HsmObject

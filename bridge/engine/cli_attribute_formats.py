@@ -9,7 +9,8 @@ from enum import IntEnum
 from itertools import starmap
 from typing import Any
 
-from bridge.engine.attributes import KEY_TYPES, RULES, Attribute, KeyType, ObjectClass, Value
+from bridge.engine.attribute_defaults_and_rules import RULES
+from bridge.engine.attributes import KEY_TYPES, Attribute, KeyType, ObjectClass, Value
 from bridge.engine.curves import ED25519, ED25519_PARAMS, curve_name, curve_named
 from bridge.engine.post_quantum_parameter_sets import BY_NUMBER, PARAMETER_SETS
 from bridge.text import hex_bytes

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
+from bridge.engine.attribute_defaults_and_rules import SECRET_VALUES
 from bridge.engine.attribute_templates import IMPORTED
-from bridge.engine.attributes import SECRET_VALUES, Attribute, Attributes, KeyType, key_type_of
+from bridge.engine.attributes import Attribute, Attributes, KeyType, key_type_of
 from bridge.engine.audit_records import Entry, Opcode
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.key_import_checks import import_value

@@ -6,7 +6,8 @@ from collections.abc import Callable, Iterable
 from itertools import accumulate
 from typing import NamedTuple
 
-from bridge.engine.attributes import SECRET_VALUES, Attribute, Attributes, ObjectClass
+from bridge.engine.attribute_defaults_and_rules import SECRET_VALUES
+from bridge.engine.attributes import Attribute, Attributes, ObjectClass
 from bridge.engine.audit_records import Opcode
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.key_ownership import is_visible

@@ -61,7 +61,6 @@ APPROVER_KEY_BITS = 2048
 MAX_TOKENS = 1024  # that have not expired
 MIN_TOKEN_SECONDS = 1
 MAX_TOKEN_SECONDS = 86_400
-DEFAULT_TOKEN_SECONDS = 600
 
 # Mutual TLS ("cloudhsm_cli-cluster-mtls").
 MAX_TRUST_ANCHORS = 2

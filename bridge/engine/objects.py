@@ -5,7 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass, field
 from types import MappingProxyType
 
-from bridge.engine.attributes import SECRET_VALUES, Attribute, Attributes, KeyType, ObjectClass, number
+from bridge.engine.attribute_defaults_and_rules import SECRET_VALUES
+from bridge.engine.attributes import Attribute, Attributes, KeyType, ObjectClass, number
 from bridge.engine.key_material import Key, load
 from bridge.engine.lazy_property import lazy_property
 from bridge.engine.quorum import NO_QUORUM, KeyQuorum

@@ -8,7 +8,7 @@ from dataclasses import replace
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Session
 from bridge.engine.attributes import Attributes, number
 from bridge.engine.limits import MAX_DATA_BYTES
-from bridge.engine.mechanisms.gcm import GCM_TAG_BITS
+from bridge.engine.mechanisms.gcm import GCM_TAG_BITS, IV_BYTES
 from bridge.engine.parameters import Gcm, Iv, Parameter
 from bridge.pkcs11.mechanisms import Row
 
@@ -23,6 +23,17 @@ _PADDED = {M.AES_CBC_PAD: M.AES_CBC, M.DES3_CBC_PAD: M.DES3_CBC}  # for all bloc
 _CHAINED = {M.AES_CBC, M.DES3_CBC}
 _OVERHEAD = {M.AES_GCM: 16, M.CLOUDHSM_AES_GCM: 28}  # the tag, and the IV if the ciphertext includes it
 _RSA = {M.RSA_PKCS, M.RSA_X_509, M.RSA_PKCS_OAEP}
+
+
+def with_gcm_iv(session: Session, parameter: Parameter | None) -> tuple[Parameter, bytes]:
+    """Replace the caller's zero IV by one from the HSM."""
+    if not isinstance(parameter, Gcm) or parameter.iv != bytes(IV_BYTES):
+        raise HsmError(
+            ReturnCode.MECHANISM_PARAM_INVALID,
+            f"The HSM generates the IV of AES-GCM: pass {IV_BYTES} zero bytes, into which it is written.",
+        )
+    iv = session.make_iv()
+    return replace(parameter, iv=iv), iv
 
 
 class Ciphering:

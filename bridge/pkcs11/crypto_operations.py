@@ -8,14 +8,11 @@ from __future__ import annotations
 import hashlib
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import replace
 from typing import Any
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode
-from bridge.engine.mechanisms.gcm import IV_BYTES
 from bridge.engine.operation_flags import operation
-from bridge.engine.parameters import Gcm, Parameter
-from bridge.pkcs11.ciphers import Ciphering
+from bridge.pkcs11.ciphers import Ciphering, with_gcm_iv
 from bridge.pkcs11.program_state import KEY_CODES, Calls, active_error, inactive_error, map_codes, with_mapped_code
 from bridge.pkcs11.signatures import Digest, Signing
 
@@ -50,7 +47,7 @@ class Operations(Calls):
             parameter = self._parameter(row, sent, attributes)
             iv = None
             if name == "encrypt" and row.engine is MechanismType.AES_GCM:
-                parameter, iv = self._with_iv(parameter)
+                parameter, iv = with_gcm_iv(self._session, parameter)
             # The length of a digest matters to the rules of FIPS mode.
             data = bytes(hashlib.new(row.digest).digest_size) if row.digest else _SAMPLE_DATA
             try:
@@ -66,16 +63,6 @@ class Operations(Calls):
                 operations[name] = Ciphering(self._session, key, row, parameter, attributes, encrypts, refuse)
         state.last = None if iv else ((name, mechanism, key), operations[name])
         return iv
-
-    def _with_iv(self, parameter: Parameter | None) -> tuple[Parameter, bytes]:
-        """Replace the caller's zero IV by one from the HSM."""
-        if not isinstance(parameter, Gcm) or parameter.iv != bytes(IV_BYTES):
-            raise HsmError(
-                ReturnCode.MECHANISM_PARAM_INVALID,
-                f"The HSM generates the IV of AES-GCM: pass {IV_BYTES} zero bytes, into which it is written.",
-            )
-        iv = self._session.make_iv()
-        return replace(parameter, iv=iv), iv
 
     @contextmanager
     def _continue_operation(self, session: int, name: str) -> Iterator[Any]:

@@ -12,7 +12,7 @@ from typing import Any
 
 from bridge.cluster import Cluster, hsm_lifecycle
 from bridge.engine import HsmError, ReturnCode, Role
-from bridge.engine.attributes import PUBLIC
+from bridge.engine.attribute_defaults_and_rules import PUBLIC
 from bridge.engine.audit_records import Event, Opcode
 from bridge.engine.hsm_types_and_modes import PROFILES, HsmType, Mode, mode_of
 from bridge.engine.limits import MAX_HSMS

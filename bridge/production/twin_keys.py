@@ -10,8 +10,9 @@ from dataclasses import replace
 from typing import Any, NamedTuple
 
 from bridge.engine import Attribute, KeyType
+from bridge.engine.attribute_defaults_and_rules import PRIVATE, PUBLIC, RULES, SECRET, Origin
 from bridge.engine.attribute_templates import Provenance, complete
-from bridge.engine.attributes import PRIVATE, PUBLIC, RULES, SECRET, Attributes, Origin, Value, key_type_of
+from bridge.engine.attributes import Attributes, Value, key_type_of
 from bridge.engine.cli_attribute_formats import FIELDS, with_cli_names
 from bridge.engine.curves import ED25519_PARAMS
 from bridge.engine.hsm_types_and_modes import Mode, Profile

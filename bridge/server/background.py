@@ -11,8 +11,9 @@ from pathlib import Path
 from typing import BinaryIO
 
 from bridge.engine import HsmError, ReturnCode
-from bridge.server.daemon_log import open_for_appending, start_log
+from bridge.server.daemon_log import start_log
 from bridge.server.home_lock import LOG
+from bridge.server.log_rotation import open_for_appending
 from bridge.store.errors import translate_errors
 from bridge.store.unsafe_mounts import warn_unless_local
 

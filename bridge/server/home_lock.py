@@ -1,14 +1,12 @@
-"""The lock that a daemon holds on its home, and functions to detect, await and stop the daemon."""
+"""The lock that a daemon holds on its home, which also shows others that it runs."""
 
 from __future__ import annotations
 
 import fcntl
 import json
 import os
-import signal
-import socket
 import time
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from contextlib import suppress
 from pathlib import Path
 
@@ -19,8 +17,7 @@ from bridge.store.private_files import open_shared, replace_file
 from bridge.store.sqlite_connections import DATABASE
 
 LOCK, RECORD, LOG = "serve.lock", "serve.json", "serve.log"  # the lock file holds the process id
-_START_SECONDS, _STOP_SECONDS, _POLL_SECONDS = 30.0, 20.0, 0.02
-_LOCK_TRIES = 5
+_LOCK_TRIES, _PAUSE_SECONDS = 5, 0.02
 
 
 class AlreadyServed(HsmError):
@@ -56,7 +53,7 @@ class HomeLock:
                 os.ftruncate(self._descriptor, 0)
                 return
             # is_served holds the lock for a moment too.
-            time.sleep(_POLL_SECONDS)
+            time.sleep(_PAUSE_SECONDS)
         raise AlreadyServed(self._home)
 
     def write_pid(self) -> None:
@@ -111,67 +108,3 @@ def is_served(home: Path) -> bool:
     finally:
         os.close(descriptor)
     return False
-
-
-def _poll(seconds: float) -> Iterator[None]:
-    """Yield at once, and again after each short pause, until the time is up."""
-    end = time.monotonic() + seconds
-    yield
-    while time.monotonic() < end:
-        time.sleep(_POLL_SECONDS)
-        yield
-
-
-def wait_until_answering(home: Path) -> bool:
-    """Wait for a starting or stopping daemon; return whether it serves, or raise ``FUNCTION_FAILED`` after 30 s."""
-    for _ in _poll(_START_SECONDS):
-        with suppress(OSError), socket.socket(socket.AF_UNIX) as probe:
-            probe.connect(str(home.resolve() / SOCKET))
-            return True
-        if not is_served(home):
-            return False
-    raise HsmError(
-        ReturnCode.FUNCTION_FAILED,
-        f"The daemon of {home} does not answer; {home / LOG} may have the reason, and "
-        f"`hsmbridge serve --stop{options_for_hsm(home)}` ends it.",
-    )
-
-
-def stop_if_on_demand(home: Path) -> bool:
-    """Stop a home's daemon if a program started it; return whether another one can be started now."""
-    if not wait_until_answering(home):
-        return True
-    for _ in _poll(_START_SECONDS):
-        record = {}
-        with suppress(FileNotFoundError):
-            record = json.loads((home / RECORD).read_text())
-        # A daemon listens a moment before it writes its record. Until then the record may be that of a killed one.
-        if str(record.get("pid")) == (home / LOCK).read_text():
-            on_demand = record.get("on-demand") is True
-            if on_demand:
-                stop(home)
-            return on_demand
-        if not is_served(home):
-            return True
-    return False
-
-
-def stop(home: Path) -> bool:
-    """Stop a home's daemon and wait; return whether there was one, or raise ``FUNCTION_FAILED`` if it keeps running."""
-    if not is_served(home):
-        return False
-    signalled = ""
-    for _ in _poll(_STOP_SECONDS):
-        if not is_served(home):
-            return True
-        # The file is empty while a daemon starts.
-        holder = (home / LOCK).read_text()
-        if signalled and holder not in (signalled, ""):
-            return True  # it has exited, and another daemon has started
-        if holder and not signalled:
-            with suppress(ProcessLookupError):
-                os.kill(int(holder), signal.SIGTERM)
-                # A suspended process would not see the signal.
-                os.kill(int(holder), signal.SIGCONT)
-            signalled = holder
-    raise HsmError(ReturnCode.FUNCTION_FAILED, f"The daemon of {home} does not end; see {home / LOG}.")

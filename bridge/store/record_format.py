@@ -12,7 +12,8 @@ from enum import StrEnum
 from functools import lru_cache
 from typing import Any
 
-from bridge.engine.attributes import RULES, Attribute, Value
+from bridge.engine.attribute_defaults_and_rules import RULES
+from bridge.engine.attributes import Attribute, Value
 from bridge.engine.cluster_membership import Faults, Membership, Power
 from bridge.engine.hsm_types_and_modes import HsmType, Mode
 from bridge.engine.objects import Certificate, HsmObject

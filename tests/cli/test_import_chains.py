@@ -1,7 +1,5 @@
 """``hsmbridge import`` builds the same certificate chains as the JDK."""
 
-from __future__ import annotations
-
 import base64
 from datetime import datetime
 from pathlib import Path

@@ -8,7 +8,8 @@ from cryptography.hazmat.primitives.asymmetric import ec, ed25519, mldsa
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, Session
 from bridge.engine import parameters as p
-from bridge.engine.attributes import KEY_TYPES, RULES, Origin
+from bridge.engine.attribute_defaults_and_rules import RULES, Origin
+from bridge.engine.attributes import KEY_TYPES
 from bridge.engine.mechanisms import MECHANISMS
 from engine.keys import AES_KEY, Template, private_info, public_info, software_rsa
 

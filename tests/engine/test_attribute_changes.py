@@ -5,7 +5,7 @@ from functools import partial
 import pytest
 
 from bridge.engine import Attribute, HsmError, ObjectClass, ReturnCode, Session
-from bridge.engine.attributes import RULES, SECRET_VALUES, Change
+from bridge.engine.attribute_defaults_and_rules import RULES, SECRET_VALUES, Change
 from engine.keys import expect_code, new_aes, refused
 from engine.test_new_key_attributes import one_of_each
 

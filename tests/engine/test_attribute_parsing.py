@@ -5,7 +5,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode
-from bridge.engine.attributes import RULES, parse
+from bridge.engine.attribute_defaults_and_rules import RULES, parse
 from engine.keys import Template, expect_code, refused
 
 VALUES = st.one_of(

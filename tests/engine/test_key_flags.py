@@ -3,7 +3,8 @@
 import pytest
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode
-from bridge.engine.attributes import KEY_TYPES, RULES
+from bridge.engine.attribute_defaults_and_rules import RULES
+from bridge.engine.attributes import KEY_TYPES
 from engine.keys import AES_KEY, NO_PAD, Template, refused
 from engine.operations import (
     GIVEN_FLAGS,

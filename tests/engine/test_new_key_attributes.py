@@ -4,7 +4,8 @@ import pytest
 from conftest import log_in
 
 from bridge.engine import Attribute, KeyType, MechanismType, ObjectClass, ReturnCode, Session, SessionRules
-from bridge.engine.attributes import RULES, SECRET_VALUES, Origin, Value, number
+from bridge.engine.attribute_defaults_and_rules import RULES, SECRET_VALUES, Origin
+from bridge.engine.attributes import Value, number
 from engine.keys import P256, Template, import_both, new_aes, new_pair, refused, software_rsa
 
 # spec/jce.md, section 3.2 and 3.4; None: the class has no such attribute.

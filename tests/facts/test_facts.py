@@ -1,7 +1,5 @@
 """The facts hold for hsmbridge, and the runner reports those that do not."""
 
-from __future__ import annotations
-
 import os
 import re
 from pathlib import Path

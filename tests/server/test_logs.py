@@ -15,7 +15,8 @@ from typing import Any
 import forking
 import pytest
 
-from bridge.server.daemon_log import JsonLines, RateLimit, SharedFile
+from bridge.server.daemon_log import JsonLines, RateLimit
+from bridge.server.log_rotation import SharedFile
 
 
 @pytest.fixture
@@ -89,8 +90,8 @@ def test_a_removed_file_is_recreated(log, path):
 _WRITER = """
 import logging, sys
 from pathlib import Path
-from bridge.server import daemon_log
-handler = daemon_log.SharedFile(Path(sys.argv[1]))
+from bridge.server import daemon_log, log_rotation
+handler = log_rotation.SharedFile(Path(sys.argv[1]))
 handler.max_bytes, handler.backups = 20_000, 50
 handler.setFormatter(daemon_log.JsonLines())
 logging.basicConfig(level=logging.INFO, handlers=[handler])
@@ -142,7 +143,7 @@ def test_repeated_warnings_are_rate_limited(log, path):
 def test_a_partly_written_line_is_removed(path):
     program = """
 import pathlib, resource, sys
-from bridge.server.daemon_log import SharedFile
+from bridge.server.log_rotation import SharedFile
 file = SharedFile(pathlib.Path(sys.argv[1]))
 resource.setrlimit(resource.RLIMIT_FSIZE, (1000, resource.RLIM_INFINITY))
 for number in range(20):

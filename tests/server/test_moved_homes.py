@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from cli.command import process
 
-from bridge.server.daemon_log import SharedFile
+from bridge.server.log_rotation import SharedFile
 from server.daemon import is_alive, until, with_constants
 
 

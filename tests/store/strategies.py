@@ -3,7 +3,8 @@
 from hypothesis import strategies as st
 
 from bridge.engine import Attribute, KeyType, ObjectClass, Role, User
-from bridge.engine.attributes import RULES, SECRET_VALUES, Value
+from bridge.engine.attribute_defaults_and_rules import RULES, SECRET_VALUES
+from bridge.engine.attributes import Value
 from bridge.engine.objects import HsmObject
 from bridge.engine.passwords import PasswordHash
 from bridge.engine.quorum import KeyQuorum

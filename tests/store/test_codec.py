@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bridge.engine import Attribute, ObjectClass, Role, User
-from bridge.engine.attributes import RULES, SECRET_VALUES
+from bridge.engine.attribute_defaults_and_rules import RULES, SECRET_VALUES
 from bridge.engine.hsm_types_and_modes import HsmType, Mode
 from bridge.engine.objects import HsmObject
 from bridge.engine.passwords import PasswordHash

@@ -11,7 +11,8 @@ from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from engine.keys import private_info, public_info, refused, software_rsa
 
 from bridge.engine import Attribute, HsmError, MechanismType, ReturnCode, Role, Session
-from bridge.engine.attributes import Value, parse
+from bridge.engine.attribute_defaults_and_rules import parse
+from bridge.engine.attributes import Value
 from store.tampering import opened
 
 RSA_KEY = software_rsa()

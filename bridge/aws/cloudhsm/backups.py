@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Any
 
 from bridge.aws.cloudhsm.backup_retention import (
     BACKUP_RESTORE_SECONDS,
     BackupRetention,
 )
-from bridge.aws.cloudhsm.resource_records import BACKUP, apply_filters, invalid, missing, require_ready
+from bridge.aws.cloudhsm.describe_filters import filter_backups
+from bridge.aws.cloudhsm.resource_records import BACKUP, invalid, missing, require_ready
 from bridge.aws.cloudhsm.tags import new_tags
 from bridge.aws.errors import AwsError
 from bridge.aws.pagination import cloudhsm_page
@@ -27,19 +27,9 @@ class Backups(BackupRetention):
     """The operations on backups."""
 
     def describe_backups(self, call: Call) -> Record:
-        """Describe backups. Deleted ones remain for a day, but only filters find them."""
         params = call.params
-        filters: dict[str, Any] = {
-            "backupIds": lambda each: each["BackupId"],
-            "sourceBackupIds": lambda each: each.get("SourceBackup"),
-            "clusterIds": lambda each: each.get("ClusterId"),
-            "states": lambda each: each["BackupState"],
-            "neverExpires": lambda each: str(each["NeverExpires"]).lower(),
-        }
         visible = self._shared_backups(call) if params.get("Shared") else self.records.all(BACKUP, call.place).values()
-        found = apply_filters(visible, params, filters)
-        if not {"backupIds", "sourceBackupIds", "states"} & (params.get("Filters") or {}).keys():
-            found = [each for each in found if each["BackupState"] != "DELETED"]
+        found = filter_backups(visible, params)
         newest = not params.get("SortAscending")
         listed, more = cloudhsm_page(found, params, _PAGE_SIZE, "CreateTimestamp", "BackupId", newest=newest)
         return {"Backups": public_fields(list(listed)), **more}

@@ -14,13 +14,13 @@ from bridge.aws.cloudhsm.backup_retention import (
     validate_retention,
 )
 from bridge.aws.cloudhsm.certificates import require_signed
+from bridge.aws.cloudhsm.describe_filters import filter_clusters
 from bridge.aws.cloudhsm.limits_and_delays import REALISTIC, ROLLBACK_SECONDS
 from bridge.aws.cloudhsm.resource_records import (
     BACKUP,
     CLUSTER,
     HSM,
     PORT,
-    apply_filters,
     hsm_record,
     invalid,
     is_changing,
@@ -111,15 +111,8 @@ class Clusters(BackupRetention):
         return subnets
 
     def describe_clusters(self, call: Call) -> Record:
-        """Describe clusters. Deleted ones remain for a day, but only filters find them."""
-        filters = {
-            "clusterIds": lambda each: each["ClusterId"],
-            "vpcIds": lambda each: each["VpcId"],
-            "states": lambda each: self._describe(call, each)["State"],
-        }
-        found = apply_filters(self.records.all(CLUSTER, call.place).values(), call.params, filters)
-        if not {"clusterIds", "states"} & (call.params.get("Filters") or {}).keys():
-            found = [each for each in found if each["State"] != "DELETED"]
+        clusters = self.records.all(CLUSTER, call.place).values()
+        found = filter_clusters(clusters, call.params, lambda each: self._describe(call, each)["State"])
         listed, more = cloudhsm_page(found, call.params, _PAGE_SIZE, "CreateTimestamp", "ClusterId")
         ports = ",".join(str(cluster[PORT]) for cluster in listed if PORT in cluster)
         headers = {HEADERS: {PORTS: ports}} if ports else {}

@@ -11,8 +11,9 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 
 from bridge.engine.strict_mode import Strictness
-from bridge.server.home_lock import is_served, stop_if_on_demand, wait_until_answering
+from bridge.server.home_lock import is_served
 from bridge.server.listeners import Address
+from bridge.server.stop_and_wait import stop_if_on_demand, wait_until_answering
 from bridge.store.errors import translate_errors
 from bridge.store.home_layout import home_strictness, set_strictness
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import threading
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from itertools import count
@@ -224,14 +224,3 @@ def hsm_record(identifier: str, cluster: Record, zone: str, address: str) -> Rec
 def tags(record: Mapping[str, Any] | None) -> dict[str, str]:
     """Return the tags of a resource or an input."""
     return tag_dict((record or {}).get("TagList"))
-
-
-def apply_filters(
-    records: Iterable[Record], params: Mapping[str, Any], filters: Mapping[str, Callable[[Record], Any]]
-) -> list[Record]:
-    """Return the records that pass a call's filters. ``filters`` has a function for each supported filter."""
-    wanted = params.get("Filters") or {}
-    for name in wanted:
-        if name not in filters:
-            raise invalid(f"There is no filter '{name}'. Choose from {', '.join(filters)}.")
-    return [record for record in records if all(filters[name](record) in values for name, values in wanted.items())]

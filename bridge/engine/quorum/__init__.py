@@ -19,7 +19,8 @@ from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_der_public_key
 
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.limits import APPROVER_KEY_BITS, DEFAULT_TOKEN_SECONDS, MAX_QUORUM, MIN_QUORUM
+from bridge.engine.limits import APPROVER_KEY_BITS, MAX_QUORUM, MIN_QUORUM
+from bridge.engine.quorum.token_lifetime import Timeouts as Timeouts
 from bridge.engine.users import Actor, Role
 from bridge.pem import public_key
 
@@ -63,13 +64,6 @@ class KeyQuorum(NamedTuple):
 
 
 NO_QUORUM = KeyQuorum()
-
-
-class Timeouts(NamedTuple):
-    """A token's lifetime in seconds: from its generation to its approval, and after its approval."""
-
-    generated: int = DEFAULT_TOKEN_SECONDS
-    approved: int = DEFAULT_TOKEN_SECONDS
 
 
 class Signature(NamedTuple):

@@ -80,11 +80,13 @@ def find_token(context: Context, approval: Approval, service: Service, key: int)
             "Invalid username-signature pair for quorum authorization: the HSM has no such token, or it was used. "
             "Make a new one with `quorum token-sign generate`.",
         )
-    timeout = context.hsm.settings.timeouts.generated
+    timeouts = context.hsm.settings.timeouts
     if (token.role, token.name, token.login) != context.actor():
         raise _quorum_failure("the token was made in another login session; make one in this session")
-    if not token.created <= context.hsm.now_ms() // 1000 <= token.created + timeout:
-        raise _quorum_failure(f"the token has expired, as every token does after {timeout} s; make a new one")
+    if not 0 <= timeouts.seconds_left(token.created, context.hsm.now_ms()) <= timeouts.generated:
+        raise _quorum_failure(
+            f"the token has expired, as every token does after {timeouts.generated} s; make a new one"
+        )
     if token.service is not service:
         raise _quorum_failure(f"the token is for the service {token.service}, and this needs one for {service}")
     if token.key != key:

@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from bridge.engine.audit_records import Opcode
 from bridge.engine.errors import HsmError, ReturnCode
-from bridge.engine.limits import MAX_QUORUM, MAX_TOKEN_SECONDS, MAX_TOKENS, MIN_QUORUM, MIN_TOKEN_SECONDS
+from bridge.engine.limits import MAX_QUORUM, MAX_TOKENS, MIN_QUORUM
 from bridge.engine.operation_flags import operation
 from bridge.engine.quorum import (
     ADMIN_SERVICES,
@@ -66,18 +66,9 @@ class QuorumManagement(Part):
         """Set the lifetimes of tokens in seconds, as an admin, and return both; None keeps a value."""
         with self._context.audit(Opcode.SET_TOKEN_TIMEOUT) as entry:
             self._context.require_admin("sets the timeouts of tokens")
-            for seconds in (generated, approved):
-                if seconds is not None and not MIN_TOKEN_SECONDS <= seconds <= MAX_TOKEN_SECONDS:
-                    raise HsmError(
-                        ReturnCode.ATTRIBUTE_VALUE_INVALID,
-                        f"A timeout of tokens has {MIN_TOKEN_SECONDS} to {MAX_TOKEN_SECONDS} seconds, not {seconds}.",
-                    )
             with self._context.transaction(entry) as transaction:
                 settings = self._hsm.settings
-                old = settings.timeouts
-                new = Timeouts(
-                    old.generated if generated is None else generated, old.approved if approved is None else approved
-                )
+                new = settings.timeouts.changed(generated, approved)
                 transaction.put(replace(settings, timeouts=new))
             return new
 
@@ -157,7 +148,7 @@ class QuorumManagement(Part):
             return len(deleted)
 
     def _seconds_left(self, token: Token) -> int:
-        return token.created + self._hsm.settings.timeouts.generated - self._hsm.now_ms() // 1000
+        return self.timeouts().seconds_left(token.created, self._hsm.now_ms())
 
     def _required_approvals(self, token: Token) -> int:
         if token.service in KEY_SERVICES:

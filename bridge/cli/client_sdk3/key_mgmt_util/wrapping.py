@@ -16,7 +16,8 @@ from bridge.cli.client_sdk3.syntax import Arguments, Command, CommandError
 from bridge.cli.mechanisms.wrapping import WRAPPINGS, Wrapping
 from bridge.contract import value_encoding
 from bridge.engine import Attribute, HsmError, KeyType, ObjectClass, ReturnCode
-from bridge.engine.attributes import RULES, Attributes, Origin, parse
+from bridge.engine.attribute_defaults_and_rules import RULES, Origin, parse
+from bridge.engine.attributes import Attributes
 from bridge.engine.parameters import Parameter
 
 _MARK = b"hsmbridge wrapped key 1\n"

@@ -103,4 +103,11 @@ final class CommandFinder {
     boolean isUsable = path.startsWith("/") && isProgram(program);
     return isUsable && isProtected(null, program.getParent().getParent(), program) ? program : null;
   }
+
+  static IOException notFound(IOException cause) {
+    String chosen = Variables.COMMAND.get();
+    return new IOException(chosen == null
+        ? "there is no program hsmbridge on the PATH or beside this jar; set HSMBRIDGE_COMMAND to where it is"
+        : "there is no program " + chosen + "; " + Variables.COMMAND + " names it", cause);
+  }
 }

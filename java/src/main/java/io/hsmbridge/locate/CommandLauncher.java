@@ -27,7 +27,7 @@ public final class CommandLauncher {
       throws IOException {
     Path program = CommandFinder.find(home);
     if (program == null) {
-      throw notFound(null);
+      throw CommandFinder.notFound(null);
     }
     ProcessBuilder builder = new ProcessBuilder(program.toString());
     builder.command().addAll(List.of(arguments));
@@ -45,16 +45,9 @@ public final class CommandLauncher {
     try {
       return builder.start();
     } catch (IOException e) {
-      throw notFound(e);
+      throw CommandFinder.notFound(e);
     } finally {
       Thread.currentThread().setContextClassLoader(loader);
     }
-  }
-
-  private static IOException notFound(IOException cause) {
-    String chosen = Variables.COMMAND.get();
-    return new IOException(chosen == null
-        ? "there is no program hsmbridge on the PATH or beside this jar; set HSMBRIDGE_COMMAND to where it is"
-        : "there is no program " + chosen + "; " + Variables.COMMAND + " names it", cause);
   }
 }

@@ -32,14 +32,14 @@ import javax.crypto.SecretKey;
 public final class HsmKeyStoreSpi extends KeyStoreSpi {
 
   private final Connection connection;
-  private final KeysByLabel keys;
+  private final KeyStoreAliasLookup keys;
   private final KeyStoreFile file = new KeyStoreFile();
   private final KeyStoreCertificates certificates = file.chains();
   private final KeyStoreEntrySetter setter;
 
   HsmKeyStoreSpi(Connection connection) {
     this.connection = connection;
-    this.keys = new KeysByLabel(connection);
+    this.keys = new KeyStoreAliasLookup(connection);
     this.setter = new KeyStoreEntrySetter(connection, keys, certificates);
   }
 

@@ -28,11 +28,11 @@ import java.util.function.Function;
 final class KeyStoreEntrySetter {
 
   private final Connection connection;
-  private final KeysByLabel keys;
+  private final KeyStoreAliasLookup keys;
   private final KeyStoreCertificates certificates;
   private final Set<Long> toPersist = new LinkedHashSet<>();
 
-  KeyStoreEntrySetter(Connection connection, KeysByLabel keys, KeyStoreCertificates certificates) {
+  KeyStoreEntrySetter(Connection connection, KeyStoreAliasLookup keys, KeyStoreCertificates certificates) {
     this.connection = connection;
     this.keys = keys;
     this.certificates = certificates;

@@ -14,7 +14,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /** Finds keys by label for a keystore. Caches the last result until the revision of the HSM's keys changes. */
-final class KeysByLabel {
+final class KeyStoreAliasLookup {
 
   private record Labels(String revision, Set<String> names) {}
 
@@ -24,7 +24,7 @@ final class KeysByLabel {
   private volatile Labels labels = new Labels("", Set.of());
   private volatile Search lastSearch = new Search("", "", List.of());
 
-  KeysByLabel(Connection connection) {
+  KeyStoreAliasLookup(Connection connection) {
     this.connection = connection;
   }
 

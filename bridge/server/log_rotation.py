@@ -1,0 +1,89 @@
+"""A log file that is rotated by size, for the daemon's log and CloudTrail's."""
+
+from __future__ import annotations
+
+import errno
+import fcntl
+import logging
+import os
+import threading
+from itertools import pairwise
+from pathlib import Path
+
+from bridge.store.private_files import OWNER_ONLY
+
+
+def open_for_appending(path: Path) -> int:
+    """Open or create a private log file without following links; return its descriptor."""
+    return os.open(path, os.O_WRONLY | os.O_APPEND | os.O_CREAT | os.O_NOFOLLOW, OWNER_ONLY)
+
+
+class SharedFile(logging.Handler):
+    """Appends to a private file that several processes may write at once.
+
+    Each line is one write, so lines do not mix. The process that finds the file too long rotates it to ``NAME.1``,
+    ``NAME.2`` and so on; the others notice and open the new file.
+    """
+
+    max_bytes = 10 * 1024 * 1024
+    backups = 3
+    lock: threading.RLock  # the handler's own, which is never None here
+
+    def __init__(self, path: Path) -> None:
+        """Open the file; raise OSError if it cannot be written."""
+        super().__init__()
+        self._path = path
+        self._descriptor = open_for_appending(path)
+
+    def emit(self, record: logging.LogRecord) -> None:
+        """Write a record; if the disk is full, skip it."""
+        try:
+            self.append(self.format(record).encode("utf-8", "backslashreplace"))
+        except (OSError, ValueError, TypeError):
+            self.handleError(record)
+
+    def append(self, text: bytes) -> None:
+        """Write a line completely or not at all; raises OSError on failure."""
+        line = text + b"\n"
+        with self.lock:
+            self._reopen_if_replaced()
+            if 0 < os.fstat(self._descriptor).st_size > self.max_bytes - len(line):
+                self._rotate()
+            if (written := os.write(self._descriptor, line)) < len(line):
+                # The next line would be joined to this part of one.
+                os.ftruncate(self._descriptor, os.lseek(self._descriptor, 0, os.SEEK_CUR) - written)
+                raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC), str(self._path))
+
+    def close(self) -> None:
+        """Close the file."""
+        with self.lock:
+            if self._descriptor >= 0:
+                os.close(self._descriptor)
+                self._descriptor = -1
+        super().close()
+
+    def _reopen_if_replaced(self) -> None:
+        """Reopen the path if the file was rotated or removed; if the whole folder moved, keep the open file."""
+        if not self._is_current() and self._path.parent.exists():
+            new = open_for_appending(self._path)
+            os.close(self._descriptor)
+            self._descriptor = new
+
+    def _is_current(self) -> bool:
+        try:
+            return os.path.samestat(os.fstat(self._descriptor), self._path.stat())
+        except FileNotFoundError:
+            return False
+
+    def _rotate(self) -> None:
+        # Only one process may rotate the file. Use lockf, because forked processes would share a flock.
+        fcntl.lockf(self._descriptor, fcntl.LOCK_EX)
+        try:
+            if self._is_current():
+                names = [self._path, *(Path(f"{self._path}.{number}") for number in range(1, self.backups + 1))]
+                for older, newer in pairwise(reversed(names)):
+                    if newer.exists():
+                        newer.replace(older)
+        finally:
+            fcntl.lockf(self._descriptor, fcntl.LOCK_UN)
+        self._reopen_if_replaced()
