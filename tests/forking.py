@@ -1,7 +1,7 @@
 """Run Python programs in processes that are forked from one that has already imported hsmbridge.
 
-That saves the 0.3 s of imports, and passwords are hashed quickly. To test the interpreter's start or its options, start
-a real one.
+That saves the imports and their teardown, and takes the shortcuts. To test the start or the end of the interpreter, its
+options or its memory, start a real one.
 """
 
 import atexit
@@ -33,7 +33,7 @@ from typing import Any, cast
 
 _IMPORTS = """
     shortcuts bridge.cli.aws bridge.cli.import_command bridge.cli.jdk_tools bridge.cli.serve bridge.jvm.tools
-    bridge.contract.request_dispatch bridge.aws.server
+    bridge.contract.request_dispatch bridge.server.accept_loop bridge.aws.server
     """
 _HERE = str(Path(__file__).parent)
 _LENGTH = struct.Struct(">I")

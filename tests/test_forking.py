@@ -24,7 +24,6 @@ time.sleep(1000)
 def test_forked_processes_end_with_the_test_process(number):
     command = [sys.executable, "-c", _PROGRAM]
     with subprocess.Popen(command, cwd=Path(__file__).parent, stdout=subprocess.PIPE, text=True) as process:
-        assert process.stdout is not None
         left = [int(process.stdout.readline()) for _ in range(3)]
         assert all(map(is_alive, left))
         process.send_signal(number)

@@ -59,8 +59,13 @@ def signed_service(request: HttpRequest) -> str:
     return match[1] if match else ""
 
 
-def verify_signature(request: HttpRequest, secret_of: Callable[[str], str | None], now: datetime) -> Signer:
-    """Return a request's signer, or raise AWS's error. ``secret_of`` returns None for an unknown access key."""
+def verify_signature(
+    request: HttpRequest, secret_of: Callable[[str], str | None], now: datetime, minutes: int = 0
+) -> Signer:
+    """Return a request's signer, or raise AWS's error.
+
+    ``secret_of`` returns None for an unknown access key. ``minutes`` replaces the lifetime that AWS gives a signature.
+    """
     authorization, timestamp, token = _read_signature(request)
     match = _AUTHORIZATION.fullmatch(authorization)
     names = match[5].split(";") if match else []
@@ -73,7 +78,7 @@ def verify_signature(request: HttpRequest, secret_of: Callable[[str], str | None
     secret = secret_of(key)
     if secret is None:
         raise invalid_token()
-    _require_recent(timestamp, now, _VALID_MINUTES.get(service, 5))
+    _require_recent(timestamp, now, minutes or _VALID_MINUTES.get(service, 5))
     scope = (date, region, service, "aws4_request")
     digest = hashlib.sha256(_canonical_request(request, sorted(set(names))).encode()).hexdigest()
     expected = f"AWS4{secret}".encode()

@@ -11,6 +11,7 @@ from pathlib import Path
 import click
 
 from bridge.cli.hsm_selection import HOME
+from bridge.cli.openssl_config import ENGINE, PROVIDER, TEMPLATES, folder_without_provider
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.quoting import printable
 from bridge.store import default_home
@@ -19,46 +20,15 @@ from bridge.text import setting
 _CONFIG_VARIABLE = "CLOUDHSM_CONFIG_FILENAME"
 _BEHAVIOR_VARIABLE = "HSMBRIDGE_PKCS11"
 
-_ENGINE, _PROVIDER = "engine", "provider"
-_OPENSSL = {
-    _ENGINE: """\
-# The PIN comes from the environment: CLOUDHSM_PIN=user:password.
-openssl_conf = hsmbridge
-[hsmbridge]
-engines = engines
-[engines]
-pkcs11 = pkcs11
-[pkcs11]
-engine_id = pkcs11
-MODULE_PATH = {module}
-PIN = $ENV::CLOUDHSM_PIN
-init = 1""",
-    _PROVIDER: """\
-# The PIN comes from the environment: CLOUDHSM_PIN=user:password.
-openssl_conf = hsmbridge
-[hsmbridge]
-providers = providers
-[providers]
-default = software
-pkcs11 = hsm
-[software]
-activate = 1
-[hsm]
-pkcs11-module-path = {module}
-pkcs11-module-token-pin = $ENV::CLOUDHSM_PIN
-pkcs11-module-quirks = no-session-callbacks no-operation-state
-activate = 1""",
-}
-
 
 @click.command()
 @click.option("--include", is_flag=True, help="Print the folder of the headers, to compile programs with.")
 @click.option("--build", "compile_", is_flag=True, help="Compile the module, which needs a C compiler.")
 @click.option(
     "--openssl",
-    type=click.Choice(list(_OPENSSL)),
+    type=click.Choice(list(TEMPLATES)),
     is_flag=False,
-    flag_value=_ENGINE,
+    flag_value=ENGINE,
     help="Print an openssl.cnf with this module, for the engine of libp11 or, with `provider`, for pkcs11-provider.",
 )
 @click.option("--slots", is_flag=True, hidden=True)
@@ -98,24 +68,13 @@ def pkcs11(include: bool, compile_: bool, openssl: str | None, slots: bool) -> N
             "The PKCS#11 module was not compiled, because no C compiler was found during installation: install "
             "one, and run `hsmbridge pkcs11 --build`.",
         )
-    click.echo(_OPENSSL[openssl].format(module=build.MODULE) if openssl else build.MODULE)
-    if openssl == _PROVIDER and (folder := _folder_without_provider()):
+    click.echo(TEMPLATES[openssl].format(module=build.MODULE) if openssl else build.MODULE)
+    if openssl == PROVIDER and (folder := folder_without_provider()):
         click.echo(
             f"hsmbridge: OpenSSL has no pkcs11-provider in {printable(folder)}, so it will not find the keys. Install "
             "it (Debian 13: pkcs11-provider), or use the engine of libp11: `hsmbridge pkcs11 --openssl engine`.",
             err=True,
         )
-
-
-def _folder_without_provider() -> Path | None:
-    """Return OpenSSL's folder of providers if pkcs11-provider is missing there."""
-    try:
-        output = subprocess.run(["openssl", "version", "-m"], capture_output=True, check=False, text=True).stdout
-    except OSError:
-        return None
-    _, quote, folder = output.strip().rstrip('"').partition('"')
-    modules = Path(os.environ.get("OPENSSL_MODULES") or folder)
-    return modules if quote and not any(modules.glob("pkcs11.*")) else None
 
 
 def _slots() -> Iterator[str]:

@@ -34,7 +34,6 @@ def copy_of(example: str, folder: Path) -> Path:
 
 def maven(project: Path, environment: Mapping[str, str], *arguments: str) -> str:
     """Run Maven with a local repository that the tests share, and return its output."""
-    assert MAVEN is not None
     command = [MAVEN, "--batch-mode", "--no-transfer-progress", f"-Dmaven.repo.local={_REPOSITORY}", *arguments]
     quick = {**environment, "MAVEN_OPTS": " ".join(QUICK_START)}
     with _lock(_REPOSITORY):

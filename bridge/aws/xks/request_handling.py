@@ -24,6 +24,7 @@ from bridge.aws.xks.operations import ExternalKeys, parse_sealed
 from bridge.engine import HsmError
 
 SERVICE = "kms-xks-proxy"  # the service name in request signatures
+_SIGNATURE_MINUTES = 5  # the largest age of a request
 
 _TARGET = re.compile(PATH + r"/(?:keys/(?P<key>[A-Za-z0-9._-]{1,128})/(?P<operation>metadata|encrypt|decrypt)|health)")
 _ALWAYS_REQUIRED = ("kmsOperation", "kmsRequestId")
@@ -94,7 +95,7 @@ class Proxy:
 
     def _authenticate(self, request: HttpRequest) -> None:
         try:
-            signer = verify_signature(request, self.secret, datetime.now(UTC))
+            signer = verify_signature(request, self.secret, datetime.now(UTC), _SIGNATURE_MINUTES)
         except AwsError as error:
             raise XksError(AUTHENTICATION, error.message) from None
         except HsmError as error:

@@ -12,9 +12,9 @@ from bridge.engine.attributes import KeyType
 from bridge.engine.errors import HsmError, ReturnCode
 from bridge.engine.key_import_checks import import_public
 from bridge.engine.limits import MAX_GENERIC_SECRET_BYTES
-from bridge.engine.mechanisms.allowed_hashes import hash_of
 from bridge.engine.mechanisms.mechanism_numbers import Mechanism
 from bridge.engine.mechanisms.mechanism_numbers import MechanismType as M
+from bridge.engine.mechanisms.parameter_hashes import hash_of
 from bridge.engine.parameters import CounterKdf, Ecdh, Hkdf, LabelledKdf
 from bridge.quoting import one_of
 
