@@ -60,7 +60,7 @@ def signed_service(request: HttpRequest) -> str:
 
 
 def verify_signature(
-    request: HttpRequest, secret_of: Callable[[str], str | None], now: datetime, minutes: int = 0
+    request: HttpRequest, secret_of: Callable[[str], str | None], now: datetime, minutes: int | None = None
 ) -> Signer:
     """Return a request's signer, or raise AWS's error.
 
