@@ -16,7 +16,7 @@ from engine.keys import refused
 from bridge.engine import ReturnCode
 from bridge.server.stop_and_wait import stop
 from server.calls import PAIR, M
-from server.daemon import Daemon, memory, short_home, until
+from server.daemon import Daemon, short_home, until
 from server.peer import Ended
 
 MB = 1_000_000
@@ -92,10 +92,10 @@ def test_memory_is_returned_after_large_requests(daemon, size):
                 assert len(peer.call("encrypt", key, M.AES_ECB, None, bytes(size))) == size
 
     server = daemon.server()
-    before = memory(server)
+    before = status(server, "RssAnon")  # this daemon hides itself, and with that its smaps_rollup
     with ThreadPoolExecutor(64) as pool:
         list(pool.map(work, range(64)))
-    until(lambda: memory(server) < before + 10 * MB, "the memory is given back")
+    until(lambda: status(server, "RssAnon") < before + 10 * MB, "the memory is given back")
 
 
 def test_a_memory_shortage_is_named_and_temporary(daemon):

@@ -42,7 +42,8 @@ def test_change_that_does_not_fit_is_refused_and_the_rest_stays(disk):
                 labels[new_aes(session, TOKEN=True, LABEL=label)] = label
     assert len(labels) > 10
     assert session.find({}) == sorted(labels)
-    subprocess.run(["mount", "-o", "remount,size=4M", disk], check=True)
+    # Without the source, mount would repeat the old options, with a user id from outside the user namespace.
+    subprocess.run(["mount", "-o", "remount,size=4M", "tmpfs", disk], check=True)
     labels[new_aes(session, TOKEN=True, LABEL="again")] = "again"
     for each in (session, log_in(open_home(disk / "home"), "alice")):
         assert {handle: each.attributes(handle)[Attribute.LABEL] for handle in each.find({})} == labels
