@@ -39,16 +39,17 @@ demo: ready
 	@$(BIN)/hsmbridge demo
 
 # The tests that take longest begin first, as tests/conftest.py sorts them, and not those of the files with most tests.
-# Those of the provider that see logins, clusters and approvals run a second time, through a daemon. That every operation
+# Those of the provider that see logins, clusters and approvals also run through a daemon. That every operation
 # gets there, tests/server shows. They take little time, and a third worker would only start one more JVM and daemon.
 # `make soak` runs all of the provider's tests so.
 # If PYTEST_ARGS names files or folders, these run once. pytest ends with 5 if the other arguments choose none.
+# The whole suite runs last, so that its closing line, which says what the skipped tests need, ends the output.
 test: .venv/.tools ready
-	@$(BIN)/pytest -m "not soak" -n $(TEST_WORKERS) --dist loadfile --no-loadscope-reorder $(PYTEST_ARGS)
 ifeq ($(filter tests tests/% ./tests/% $(CURDIR)/%,$(PYTEST_ARGS)),)
 	@$(BIN)/pytest -m "not soak" -n 2 --dist loadfile --no-loadscope-reorder --transport socket $(PYTEST_ARGS) $(SOCKET_TESTS) \
 		|| { status=$$?; test $$status -eq 5 && test -n "$$PYTEST_ARGS" || exit $$status; }
 endif
+	@$(BIN)/pytest -m "not soak" -n $(TEST_WORKERS) --dist loadfile --no-loadscope-reorder $(PYTEST_ARGS)
 
 soak: .venv/.tools ready
 	@$(BIN)/pytest -m soak $(PYTEST_ARGS)
@@ -98,17 +99,17 @@ clean:
 # Both files are gone while pip works, so that after an interruption .venv is made anew.
 .venv/.ready: pyproject.toml
 	@test -n "$(PYTHON)" || { echo "hsmbridge needs Python 3.11 or newer: install it, or say PYTHON=/path/to/python3" >&2; exit 1; }
-	@sh java/prerequisites.sh "$(PYTHON)" $(COMPILER)
+	@sh java/prerequisites.sh "$(PYTHON)" $(PURPOSE)
 	@test -e $@ || { echo "Making .venv with $(PYTHON)"; rm -rf .venv; "$(PYTHON)" -m venv .venv; } || { rm -rf .venv; exit 1; }
 	@echo "Installing hsmbridge and what it needs into .venv"
 	@rm -f $@ .venv/.tools
 	@$(PIP_INSTALL) -e .
 	@touch $@
 
-# The tests and pip compile C. A target's variables are its prerequisites' too, so that all is installed at once.
-.venv/.tools: COMPILER := compiler
+# The tests need more than users do. A target's variables are its prerequisites' too, so that all is installed at once.
+.venv/.tools: PURPOSE := tests
 .venv/.tools: .venv/.ready
-	@sh java/prerequisites.sh $(BIN)/python $(COMPILER)
+	@sh java/prerequisites.sh $(BIN)/python $(PURPOSE)
 	@echo "Adding the developers' tools to .venv"
 	@rm -f $< $@
 	@$(PIP_INSTALL) -e '.[dev]'

@@ -1,9 +1,9 @@
 #!/bin/sh
 # Installs the build's prerequisites if you are root on Debian or Ubuntu; otherwise lists the missing ones.
-# Usage: sh java/prerequisites.sh PYTHON [compiler]
+# Usage: sh java/prerequisites.sh PYTHON [tests]
 set -eu
 python=$1
-compiler=${2:-}
+tests=${2:-}
 finder=$(dirname "$0")/build_jar.py
 name=$("$python" -c 'import sys; print("python%d.%d" % sys.version_info[:2])')
 headers=$("$python" -c 'import sysconfig; print(sysconfig.get_path("include"))')
@@ -13,8 +13,10 @@ look() {
   packages=
   "$python" "$finder" --find-javac >/dev/null 2>&1 || need "a JDK 17 or newer" default-jdk-headless
   "$python" -c 'import ensurepip' 2>/dev/null || need "Python's venv" "$name-venv"
-  [ -z "$compiler" ] || echo '#include <Python.h>' | ${CC:-cc} -E "-I$headers" - >/dev/null 2>&1 ||
+  [ -n "$tests" ] || return 0
+  echo '#include <Python.h>' | ${CC:-cc} -E "-I$headers" - >/dev/null 2>&1 ||
     need "a C compiler and Python's headers" "gcc $name-dev"
+  command -v openssl >/dev/null || need "the command openssl" openssl
 }
 
 need() {

@@ -17,6 +17,8 @@ from transport import Transport, choose, over_socket
 from bridge.engine import Hsm, Role, Session, SessionRules, passwords, users
 from bridge.store import create_home, open_home, sqlite_connections
 
+pytest_plugins = ["needs_plugin"]
+
 PASSWORDS = {"admin": b"admin-password", "alice": b"alice-password", "bob": b"bobs-password"}
 _SHORT = ("tests/engine/", "tests/provider/test_", "tests/store/")
 """Folders whose files take a few seconds at most."""

@@ -2,12 +2,12 @@ import base64
 import json
 import random
 import re
-import shutil
 import subprocess
 from base64 import b64encode
 from contextlib import suppress
 from datetime import UTC, datetime
 from itertools import permutations
+from pathlib import Path
 
 import pytest
 from cryptography.exceptions import UnsupportedAlgorithm
@@ -15,6 +15,7 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat, PublicFormat
 from engine.keys import openssl, public_info, software_rsa
 from engine.odd_encodings import NULL, P256, PSS, RSA, SHORT_EC, certificate, der, in_pem, integer
+from needs import needs
 
 from bridge import pem
 from bridge.ca.certificates import Issuer
@@ -116,26 +117,41 @@ def test_two_public_keys_are_refused_and_a_chain_means_its_leaf():
             pem.public_key(saved)
 
 
-def test_the_command_in_a_refusal_makes_the_file_readable(tmp_path):
-    file, chain = tmp_path / "file", tmp_path / "chain"
-    key = P256.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
-    chain.write_bytes(in_pem("CERTIFICATE", certificate(public_info(P256.public_key()))))
+def follow_advice(saved: bytes, number: int, folder: Path) -> bytes:
+    """Run one of the commands that the refusal of a file names, and return its output."""
+    with pytest.raises(ValueError, match="it holds") as refusal:
+        pem.public_key(saved)
+    command = re.findall("`(.*?)`", str(refusal.value))[number]
+
+    file = folder / "FILE"
     file.touch(0o600)
+    file.write_bytes(saved)
+    return subprocess.run(command.split(), cwd=folder, capture_output=True, check=True).stdout
+
+
+def test_the_command_in_a_refusal_makes_the_file_readable(tmp_path):
+    key = P256.private_bytes(Encoding.PEM, PrivateFormat.PKCS8, NoEncryption())
+    chain = tmp_path / "chain"
+    chain.write_bytes(in_pem("CERTIFICATE", certificate(public_info(P256.public_key()))))
     for saved, number in (
         (key, 0),
         (SHORT_EC, 0),
-        (P256.private_bytes(Encoding.PEM, PrivateFormat.OpenSSH, NoEncryption()), 0),
         (openssl("req -new -key /dev/stdin -subj /CN=a", key), 0),
         (openssl(f"crl2pkcs7 -nocrl -certfile {chain}", b""), 0),
         (openssl(f"crl2pkcs7 -nocrl -certfile {chain} -outform DER", b""), 1),
     ):
-        file.write_bytes(saved)
-        with pytest.raises(ValueError, match="it holds") as refusal:
-            pem.public_key(saved)
-        command = re.findall("`(.*?)`", str(refusal.value))[number].replace("FILE", "file").split()
-        if shutil.which(command[0]):
-            printed = subprocess.run(command, cwd=tmp_path, capture_output=True, check=True).stdout
-            assert pem.public_key(printed) == P256.public_key()
+        assert pem.public_key(follow_advice(saved, number, tmp_path)) == P256.public_key()
+
+
+def test_a_private_key_of_openssh_is_refused_with_a_command():
+    with pytest.raises(ValueError, match="it holds a private key of OpenSSH, whose public key `ssh-keygen "):
+        pem.public_key(P256.private_bytes(Encoding.PEM, PrivateFormat.OpenSSH, NoEncryption()))
+
+
+@needs("ssh-keygen")
+def test_the_command_for_a_private_key_of_openssh_makes_it_readable(tmp_path):
+    saved = P256.private_bytes(Encoding.PEM, PrivateFormat.OpenSSH, NoEncryption())
+    assert pem.public_key(follow_advice(saved, 0, tmp_path)) == P256.public_key()
 
 
 def test_a_damaged_public_key_is_refused_with_a_reason():

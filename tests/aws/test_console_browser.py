@@ -1,14 +1,16 @@
-"""The console in a real browser, if Playwright and Chromium are installed: forms, layout, keyboard and CSP."""
+"""The console in a real browser: forms, layout, keyboard and CSP."""
 
-import shutil
 from collections.abc import Iterator
 from typing import Any
 
 import pytest
+from needs import find_chromium, needs
+from playwright.sync_api import sync_playwright
 
 from aws.customer import Authority
 
-CHROMIUM = shutil.which("chromium") or shutil.which("chromium-browser") or shutil.which("google-chrome")
+pytestmark = needs("chromium")
+
 REGION = "ap-southeast-2"  # no other test creates clusters here
 
 _QUIET = ("--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update")
@@ -17,11 +19,8 @@ _QUIET = ("--disable-quic", "--no-first-run", "--disable-background-networking",
 @pytest.fixture
 def browser() -> Iterator[Any]:
     """A Chromium without a window."""
-    if CHROMIUM is None:
-        pytest.skip("Chromium is not installed")
-    playwright = pytest.importorskip("playwright.sync_api", reason="Playwright is not installed")
-    with playwright.sync_playwright() as driver:
-        started = driver.chromium.launch(executable_path=CHROMIUM, args=list(_QUIET))
+    with sync_playwright() as driver:
+        started = driver.chromium.launch(executable_path=find_chromium(), args=list(_QUIET))
         yield started
         started.close()
 

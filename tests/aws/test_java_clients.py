@@ -16,7 +16,8 @@ from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import load_der_public_key
-from examples.projects import libraries, needs_maven
+from examples.projects import libraries
+from needs import needs
 from short_lived import QUICK_START, compile_java
 
 from aws.customer import ADMIN_PASSWORD
@@ -26,7 +27,7 @@ from aws.kms import connect_store, new_arn
 from aws.served import Served
 from bridge.jvm import find_jdk, jar_path
 
-pytestmark = needs_maven
+pytestmark = needs("mvn")
 
 REGION = "eu-west-3"  # where no other test makes a cluster
 DATA = b"some data"

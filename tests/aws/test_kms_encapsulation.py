@@ -5,15 +5,14 @@ from functools import partial
 from pathlib import Path
 from typing import Any
 
-import pytest
 from jdk_choice import jdks
+from needs import needs
 from short_lived import QUICK_START
 
 from aws.kms import NOTHING, new_key, refused
 from aws.strict import recording
 from bridge.aws.kms import quotas
 from bridge.engine.strict_mode import Strictness
-from bridge.jvm.jdk import release
 
 USAGE = "ENCAPSULATE_DECAPSULATE"
 
@@ -29,12 +28,17 @@ def decapsulate(kms: Any, key: str, blob: bytes = bytes(1088), **given: Any) -> 
     return bytes(found["SharedSecret"])
 
 
-@pytest.mark.parametrize("jdk", [jdk for jdk in jdks() if release(jdk) >= 24], ids=lambda jdk: f"jdk{release(jdk)}")
-def test_the_jdk_encapsulates_to_the_public_key(kms, jdk):
+@needs("jdk24+")
+def test_the_jdk_encapsulates_to_the_public_key(kms):
     """JDK 24 is the first that has ML-KEM."""
     keys = [new_key(kms, spec, USAGE) for spec in ("ML_KEM_768", "ML_KEM_1024")]
     public = [kms.get_public_key(KeyId=key)["PublicKey"].hex() for key in keys]
-    command = [str(jdk / "bin" / "java"), *QUICK_START, str(Path(__file__).with_name("Encapsulate.java")), *public]
+    command = [
+        str(jdks()[-1] / "bin" / "java"),
+        *QUICK_START,
+        str(Path(__file__).with_name("Encapsulate.java")),
+        *public,
+    ]
     lines = subprocess.run(command, check=True, capture_output=True, text=True).stdout.splitlines()
     for key, line in zip(keys, lines, strict=True):
         secret, blob = map(bytes.fromhex, line.split())

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 from cli.command import ALICE
+from needs import needs
 
 from aws.container import Container
 from aws.key_store import PASSWORD
@@ -20,7 +21,7 @@ EXAMPLE = Path(__file__).parents[2] / "examples" / "terraform" / "main.tf"
 pytestmark = [
     pytest.mark.soak,  # the provider waits for half a minute before it looks at what it made
     pytest.mark.timeout(1800),
-    pytest.mark.skipif(shutil.which("terraform") is None, reason="Terraform is not installed"),
+    needs("terraform"),
 ]
 
 

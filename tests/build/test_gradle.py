@@ -7,7 +7,8 @@ import zipfile
 from pathlib import Path
 
 import build_jar
-from examples.projects import gradle, needs_gradle
+from examples.projects import gradle
+from needs import needs
 
 
 def contents(jar: Path) -> dict[str, bytes]:
@@ -15,7 +16,7 @@ def contents(jar: Path) -> dict[str, bytes]:
         return {name: archive.read(name) for name in archive.namelist() if not name.endswith("/")}
 
 
-@needs_gradle
+@needs("gradle")
 def test_gradle_builds_the_same_jar(tmp_path):
     # Use a copy, because Gradle would leave build/ and .gradle/ in the checkout.
     tree = tmp_path / "hsmbridge"

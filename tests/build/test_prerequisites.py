@@ -11,15 +11,16 @@ from bridge.jvm import find_jdk
 SCRIPT = Path(__file__).parents[2] / "java/prerequisites.sh"
 
 
-def test_a_missing_compiler_is_reported_in_one_line(tmp_path):
+def test_all_that_the_tests_lack_is_reported_in_one_line(tmp_path):
     for program in ("dirname", "id"):  # and no apt-get
         (tmp_path / program).symlink_to(str(shutil.which(program)))
     environment = {"PATH": str(tmp_path), "JAVA_HOME": str(find_jdk())}
     check = ["/bin/sh", SCRIPT, sys.executable]
     assert subprocess.run(check, env=environment, capture_output=True, text=True, check=True).stderr == ""
-    ran = subprocess.run([*check, "compiler"], env={**environment, "CC": "none"}, capture_output=True, text=True)
+    ran = subprocess.run([*check, "tests"], env={**environment, "CC": "none"}, capture_output=True, text=True)
     assert ran.returncode == 1
     expected = (
-        r"hsmbridge needs a C compiler and Python's headers\. Debian, Ubuntu: apt-get install gcc python3\.\d+-dev\n"
+        r"hsmbridge needs a C compiler and Python's headers, the command openssl\. "
+        r"Debian, Ubuntu: apt-get install gcc python3\.\d+-dev openssl\n"
     )
     assert re.fullmatch(expected, ran.stderr)

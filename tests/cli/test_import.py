@@ -11,6 +11,8 @@ import forking
 import pytest
 from Cryptodome.IO._PBES import PBES2
 from Cryptodome.Util.asn1 import DerOctetString, DerSequence
+from cryptography.hazmat.primitives.asymmetric import ec
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.asymmetric.mldsa import MLDSA65PrivateKey
 from cryptography.hazmat.primitives.serialization import (
     BestAvailableEncryption,
@@ -23,6 +25,8 @@ from cryptography.hazmat.primitives.serialization import (
 )
 from cryptography.hazmat.primitives.serialization.pkcs12 import serialize_key_and_certificates
 from cryptography.x509 import CertificateBuilder, Name
+from engine.keys import software_rsa
+from needs import needs
 
 from bridge.der import items
 from bridge.engine import Attribute
@@ -147,12 +151,37 @@ def test_key_is_read_in_any_text_encoding(importer):
     assert importer.keys() == dict.fromkeys(forms.keys() - {"keystore"} | {"named"}, public_key("ec.pem"))
 
 
-@pytest.mark.parametrize("kind", ["rsa -b 2048", "ecdsa -b 521", "ed25519"])
-def test_openssh_key_is_imported(importer, kind):
-    shell(f"ssh-keygen -q -t {kind} -N '' -f id && cp id locked && ssh-keygen -p -a 1 -N p\u00e4ssword -f locked")
+SSH_PASSWORD = "p\u00e4ssword"
+
+
+def write_with_ssh_keygen(kind: str) -> None:
+    """Write a new key as ``id``, ``id.pub`` and, under a password, ``locked``."""
+    options = {"rsa": "rsa -b 2048", "ecdsa": "ecdsa -b 521", "ed25519": "ed25519"}[kind]
+    shell(f"ssh-keygen -q -t {options} -N '' -f id && cp id locked && ssh-keygen -p -a 1 -N {SSH_PASSWORD} -f locked")
+
+
+def write_with_cryptography(kind: str) -> None:
+    """Write the same files as :func:`write_with_ssh_keygen`. Our reader does not use this library."""
+    key = {
+        "rsa": software_rsa(),
+        "ecdsa": ec.generate_private_key(ec.SECP521R1()),
+        "ed25519": Ed25519PrivateKey.generate(),
+    }[kind]
+    encryption = PrivateFormat.OpenSSH.encryption_builder().kdf_rounds(1).build(SSH_PASSWORD.encode())
+    Path("id").write_bytes(key.private_bytes(Encoding.PEM, PrivateFormat.OpenSSH, NoEncryption()))
+    Path("id.pub").write_bytes(key.public_key().public_bytes(Encoding.OpenSSH, PublicFormat.OpenSSH))
+    Path("locked").write_bytes(key.private_bytes(Encoding.PEM, PrivateFormat.OpenSSH, encryption))
+
+
+@pytest.mark.parametrize("kind", ["rsa", "ecdsa", "ed25519"])
+@pytest.mark.parametrize(
+    "write", [write_with_cryptography, pytest.param(write_with_ssh_keygen, marks=needs("ssh-keygen"))]
+)
+def test_openssh_key_is_imported(importer, write, kind):
+    write(kind)
     importer.imports("id")
     importer.refuses("locked", "Wrong password for locked")
-    importer.imports("locked", HSMBRIDGE_SOURCE_PASSWORD="p\u00e4ssword")
+    importer.imports("locked", HSMBRIDGE_SOURCE_PASSWORD=SSH_PASSWORD)
     expected = load_ssh_public_key(Path("id.pub").read_bytes()).public_bytes(*SPKI)
     assert importer.keys() == {"id": expected, "locked": expected}
 

@@ -5,6 +5,7 @@ import zipfile
 from pathlib import Path
 
 import pytest
+from needs import needs
 
 from bridge.jvm import find_jdk
 from cli.importer import STORE_PASSWORD, chains, der, public_key
@@ -93,6 +94,7 @@ def test_advice_for_openssl_works(importer, command):
     assert importer.keys() == {"NEW": public_key("rsa.pem")}
 
 
+@needs("ssh-keygen")
 def test_advice_for_openssh_works(importer):
     shell("ssh-keygen -q -t ed25519 -a 1 -N password -Z aes256-gcm@openssh.com -f FILE")
     shell(f"{advice(importer.refuses('FILE'))[0]} -P password")
@@ -100,6 +102,7 @@ def test_advice_for_openssh_works(importer):
     assert set(importer.keys()) == {"NEW"}
 
 
+@needs("certutil", "pk12util")
 def test_advice_for_nss_works(importer):
     shell("mkdir FOLDER && certutil -N -d FOLDER --empty-password && pk12util -i named.p12 -d FOLDER -W $PASS")
     listing, export = advice(importer.refuses("FOLDER/key4.db"))

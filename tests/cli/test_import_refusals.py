@@ -2,6 +2,8 @@
 
 import base64
 import shutil
+import sqlite3
+from contextlib import closing
 from functools import partial
 from pathlib import Path
 
@@ -57,13 +59,14 @@ def tlv(tag: int, *parts: bytes) -> bytes:
     return bytes([tag, 0x82]) + len(content).to_bytes(2) + content
 
 
-def openssh_key(kind: bytes) -> bytes:
-    """Return the start of an OpenSSH key that today's ssh-keygen makes only with a token, or not at all."""
+def openssh_key(kind: bytes, cipher: bytes = b"none") -> bytes:
+    """Return the start of an OpenSSH key, which is enough to refuse it."""
 
     def field(value: bytes) -> bytes:
         return len(value).to_bytes(4) + value
 
-    content = b"openssh-key-v1\0" + 2 * field(b"none") + field(b"") + (1).to_bytes(4) + field(field(kind))
+    kdf = b"none" if cipher == b"none" else b"bcrypt"
+    content = b"openssh-key-v1\0" + field(cipher) + field(kdf) + field(b"") + (1).to_bytes(4) + field(field(kind))
     return b"-----BEGIN OPENSSH PRIVATE KEY-----\n%s-----END OPENSSH PRIVATE KEY-----\n" % base64.encodebytes(content)
 
 
@@ -95,6 +98,10 @@ CAUSES = {
     ),
     "OpenSSH's key in a token": (openssh_key(b"sk-ssh-ed25519@openssh.com"), "only refers to a key in a FIDO token"),
     "OpenSSH's DSA": (openssh_key(b"ssh-dss"), "it is a DSA key"),
+    "OpenSSH's key under GCM": (
+        openssh_key(b"ssh-ed25519", b"aes256-gcm@openssh.com"),
+        "encrypted with aes256-gcm@openssh.com, which is not supported: `cp FILE NEW && ssh-keygen -p ",
+    ),
     "half a PEM": (b"-----BEGIN PRIVATE KEY-----\nMIIE", "without the END line"),
     "DER saved as text": (tlv(0x30, bytes(range(256))).decode("latin-1").encode(), "saved or sent as text"),
     "DER with other line breaks": (tlv(0x30, b"\n\xff" * 99).replace(b"\n", b"\r\n"), "saved or sent as text"),
@@ -116,6 +123,12 @@ def test_unusable_file_is_explained(importer, name):
     content, cause = CAUSES[name]
     Path("file").write_bytes(content)
     importer.refuses("file", cause)
+
+
+def test_nss_database_is_explained(importer):
+    with closing(sqlite3.connect("key4.db")) as database:
+        database.execute("CREATE TABLE nssPrivate (id PRIMARY KEY UNIQUE ON CONFLICT ABORT, a0)")
+    importer.refuses("key4.db", "it is an NSS database: `certutil -L ", "`pk12util ")
 
 
 def test_file_without_a_usable_key_is_explained(importer):

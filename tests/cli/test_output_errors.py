@@ -18,8 +18,6 @@ LINE = "hsmbridge: The output cannot be written (No space left on device). The c
 
 @pytest.fixture
 def full() -> Iterator[int]:
-    if not Path("/dev/full").exists():
-        pytest.skip("this platform has no /dev/full")
     with open("/dev/full", "w") as file:
         yield file.fileno()
 

@@ -28,15 +28,15 @@ README, GETTING_STARTED = "README.md", "docs/getting-started.md"
 JOURNEY = ("docs/aws.md", "docs/clusters.md", "docs/kms.md", "docs/pkcs11.md")
 """Pages that one reads after the other."""
 
-_USERS_ONLY = "is not installed, and only users of it need it"
 CANNOT_RUN = {
     "--jar /opt/cloudhsm": "AWS's jar is needed, and a real cluster",
     "xks --listen 0.0.0.0:443": "AWS KMS connects there, at a name in the public DNS",
     "--openssl provider": "only Debian 13 has pkcs11-provider, and tests/pkcs11/test_tools.py gets it from there",
-    **({} if shutil.which("pkcs11-tool") else {"pkcs11-tool --module": f"opensc {_USERS_ONLY}"}),
-    **({} if list(Path("/usr/lib").glob("*/engines-3/pkcs11.so")) else {"--openssl engine": f"libp11 {_USERS_ONLY}"}),
 }
 """Commands that cannot run here, and why; their blocks are left out."""
+
+_PROGRAMS = {"jq ": "jq", "pkcs11-tool ": "pkcs11-tool", "--openssl engine": "libp11"}
+"""Words of commands, and the outside program that they need."""
 
 
 def blocks(page: str) -> list[str]:
@@ -44,6 +44,11 @@ def blocks(page: str) -> list[str]:
     found = re.findall(r"^( *```sh\n.*?^) *```$", (ROOT / page).read_text(), re.MULTILINE | re.DOTALL)
     commands = [dedent(block).removeprefix("```sh\n") for block in found]
     return [block for block in commands if not any(command in block for command in CANNOT_RUN)]
+
+
+def programs_in(*commands: str) -> list[str]:
+    """Return the outside programs that commands need, as needs.py names them."""
+    return [program for words, program in _PROGRAMS.items() if any(words in command for command in commands)]
 
 
 CONTAINER, _DEMO = blocks(README)  # .ci/check runs the demo

@@ -2,7 +2,7 @@
 
 import re
 
-from docs.reader import FIRST_STEPS, JOURNEY, blocks, reader
+from docs.reader import FIRST_STEPS, JOURNEY, blocks, programs_in, reader
 
 
 def test_nothing_is_lost_from_page_to_page_or_overnight():
@@ -10,7 +10,7 @@ def test_nothing_is_lost_from_page_to_page_or_overnight():
     with reader() as newcomer:
         newcomer.types(
             *FIRST_STEPS,
-            *(block for page in JOURNEY for block in blocks(page)),
+            *(block for page in JOURNEY for block in blocks(page) if not programs_in(block)),
             "hsmbridge aws --stop",
             "hsmbridge serve --stop",
         )

@@ -1,12 +1,12 @@
 """The commands of each page, in their order, in a new terminal of somebody who has made the first steps."""
 
 import re
-import shutil
 from collections.abc import Iterator
 
 import pytest
+from needs import needs
 
-from docs.reader import CANNOT_RUN, FIRST_STEPS, GO_ON, JOURNEY, README, ROOT, Reader, blocks, reader
+from docs.reader import CANNOT_RUN, FIRST_STEPS, GO_ON, JOURNEY, README, ROOT, Reader, blocks, programs_in, reader
 
 ELSEWHERE = {
     "examples/gradle/README.md": "tests/examples/test_projects.py builds it",
@@ -20,11 +20,14 @@ ELSEWHERE = {
 }
 """Pages of examples whose commands do not run here, and why."""
 
+IN_THE_JOURNEY = [page for page in JOURNEY if not programs_in(*blocks(page))]
+"""Pages that test_journey.py runs whole."""
+
 PAGES = sorted(
     page
     for folder in ("", "docs/", "examples/", "examples/*/")
     for page in (str(file.relative_to(ROOT)) for file in ROOT.glob(f"{folder}*.md"))
-    if page not in (README, *JOURNEY, *ELSEWHERE) and blocks(page)
+    if page not in (README, *IN_THE_JOURNEY, *ELSEWHERE) and blocks(page)
 )
 
 
@@ -38,10 +41,8 @@ def newcomer() -> Iterator[Reader]:
         yield follower
 
 
-@pytest.mark.parametrize("page", PAGES)
+@pytest.mark.parametrize("page", [pytest.param(page, marks=needs(*programs_in(*blocks(page)))) for page in PAGES])
 def test_the_commands_of_a_page_work_in_their_order(newcomer, page):
-    if shutil.which("jq") is None and "jq " in "".join(blocks(page)):
-        pytest.skip("jq is not installed, which this page says it needs")
     with reader(newcomer) as follower:
         follower.types(GO_ON, *(block for block in blocks(page) if block not in FIRST_STEPS))
 

@@ -2,7 +2,6 @@
 
 import base64
 import re
-import shutil
 import subprocess
 import tempfile
 from collections.abc import Callable, Sequence
@@ -14,20 +13,20 @@ from conftest import PASSWORDS
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes
 from cryptography.hazmat.primitives.asymmetric import ec
+from mounting import mount_namespace
+from needs import needs
 from short_lived import QUICK_START
 
 from bridge.jvm import find_jdk
 from examples.conftest import Served, ServerKey
-from examples.projects import build, copy_of, needs_maven
+from examples.projects import build, copy_of
 
-pytestmark = [needs_maven, pytest.mark.soak]  # it downloads for half a minute
+pytestmark = [needs("mvn"), pytest.mark.soak]  # it downloads for half a minute
 Run = Callable[..., CompletedProcess[str]]
 SECRET = f"alice:{PASSWORDS['alice'].decode()}\n"
 CONTAINER = "com.example.lambda.LocalContainer"
-READ_ONLY = [  # followed by the only writable folder and a command
-    *("unshare", "--user", "--map-root-user", "--mount"),
-    *("sh", "-c", 'mount --bind "$0" "$0" && mount -o remount,bind,ro / && exec "$@"'),
-]
+READ_ONLY = 'mount --bind "$0" "$0" && mount -o remount,bind,ro / && exec "$@"'
+"""A script that takes the only writable folder and a command."""
 
 
 @pytest.fixture(scope="module")
@@ -62,10 +61,9 @@ def test_it_signs_with_a_login_from_a_secret(run, server_key):
     key.verify(base64.b64decode(ran.stdout), b"an event", ec.ECDSA(hashes.SHA256()))
 
 
+@needs("mount")
 def test_it_signs_where_only_the_temporary_folder_can_be_written(run):
-    read_only = [*READ_ONLY, tempfile.gettempdir()]
-    if not shutil.which("unshare") or subprocess.run([*read_only, "true"], capture_output=True).returncode:
-        pytest.skip("a read-only mount needs root or user namespaces on Linux")
+    read_only = [*mount_namespace(), "sh", "-c", READ_ONLY, tempfile.gettempdir()]
     ran = run(CONTAINER, wrapper=[*read_only, "sh", "-c", 'touch /written 2>/dev/null || exec "$@"', "sh"])
     assert (ran.returncode, ran.stderr) == (0, ""), ran
     assert len(base64.b64decode(ran.stdout)) > 60

@@ -1,6 +1,6 @@
 """The examples for programs that load the PKCS#11 module."""
 
-import shutil
+import os
 import subprocess
 import sys
 from collections.abc import Iterator, Mapping
@@ -8,12 +8,11 @@ from pathlib import Path
 
 import pytest
 from cli.command import ALICE, clean_environment
+from needs import needs
 from server.daemon import running
 
 from bridge.pkcs11 import build
 from examples.projects import ROOT, copy_of, output_of
-
-pytestmark = pytest.mark.skipif(build.compiler() is None, reason="there is no C compiler")
 
 
 @pytest.fixture(scope="module")
@@ -21,7 +20,7 @@ def environment(pristine_home: Path) -> Iterator[Mapping[str, str]]:
     """Variables for a user with an HSM."""
     with running(pristine_home) as daemon:
         path = {
-            "PATH": f"{Path(sys.executable).parent}:/usr/local/go/bin:/usr/bin:/bin",
+            "PATH": f"{Path(sys.executable).parent}:{os.environ['PATH']}",
             "PKCS11_MODULE": str(build.build()),
         }
         yield clean_environment(daemon.home, {**ALICE, **path})
@@ -32,7 +31,7 @@ def run(folder: Path, environment: Mapping[str, str], *command: str | Path) -> s
     return output_of(ran)
 
 
-@pytest.mark.skipif(shutil.which("cmake") is None, reason="CMake is not installed, and only C developers need it")
+@needs("cmake")
 def test_the_c_example_signs(environment, tmp_path):
     run(tmp_path, environment, "cmake", "-S", ROOT / "examples/pkcs11/c", "-B", tmp_path)
     run(tmp_path, environment, "cmake", "--build", tmp_path)
@@ -41,7 +40,7 @@ def test_the_c_example_signs(environment, tmp_path):
     assert output == "signed and verified: 64 bytes\n"
 
 
-@pytest.mark.skipif(shutil.which("go") is None, reason="Go is not installed, and only Go developers need it")
+@needs("go")
 def test_the_go_example_issues_a_certificate(environment, tmp_path):
     output = run(copy_of("pkcs11", tmp_path) / "go", environment, "go", "run", ".")
     assert "issued a certificate with ECDSA-SHA256\n" in output  # go also prints its downloads

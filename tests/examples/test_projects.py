@@ -5,10 +5,11 @@ from pathlib import Path
 
 import pytest
 from jvm.conftest import environment_of
+from needs import needs
 
 from bridge import __version__
 from bridge.jvm import find_jdk, jar_path
-from examples.projects import EXAMPLES, build, copy_of, gradle, needs_gradle, needs_maven
+from examples.projects import EXAMPLES, build, copy_of, gradle
 
 PASSES = "Nothing was used that AWS is known to refuse."
 
@@ -19,8 +20,9 @@ def test_every_folder_is_listed():
     assert [name for name in folders if f"| [{name}/](" not in readme] == []
 
 
-def test_the_testcontainers_example_names_this_version():
-    assert f"<hsmbridge.version>{__version__}<" in (EXAMPLES / "testcontainers/pom.xml").read_text()
+@pytest.mark.parametrize("example", ["spring-boot", "testcontainers"])
+def test_the_example_names_this_version(example):
+    assert f"<hsmbridge.version>{__version__}<" in (EXAMPLES / example / "pom.xml").read_text()
 
 
 @pytest.fixture
@@ -29,7 +31,7 @@ def environment(tmp_path: Path) -> dict[str, str]:
     return environment_of(tmp_path / "nowhere", find_jdk())
 
 
-@needs_maven
+@needs("mvn")
 def test_the_maven_example_passes_its_tests(environment, tmp_path):
     project = copy_of("maven", tmp_path)
     output = build(project, environment, "verify")
@@ -38,7 +40,7 @@ def test_the_maven_example_passes_its_tests(environment, tmp_path):
     assert "Corrupted" not in output
 
 
-@needs_gradle
+@needs("gradle")
 def test_the_gradle_example_passes_its_tests(environment, tmp_path):
     output = gradle(copy_of("gradle", tmp_path), environment, f"-PcloudhsmJar={jar_path()}", "test")
     assert output.count(" PASSED\n") == 4, output

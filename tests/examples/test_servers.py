@@ -11,14 +11,15 @@ from pathlib import Path
 import pytest
 from jdk_choice import jdks
 from jvm.conftest import Runner
+from needs import needs
 from short_lived import QUICK_START
 
 from bridge.jvm import find_jdk, jar_path
 from bridge.jvm.jdk import release
 from examples.conftest import KEYSTORE_PASSWORD, Served, ServerKey
-from examples.projects import build, copy_of, needs_maven, running, tomcat
+from examples.projects import build, copy_of, running, tomcat
 
-pytestmark = needs_maven
+pytestmark = needs("mvn")
 TLS12, TLS13 = ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3
 
 

@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 from cli.command import ADMIN, ALICE, answer, run
 from jdk_choice import jdks
+from needs import needs
 from server.daemon import Daemon, serving
 
 from bridge.jvm import jar_path
@@ -83,27 +84,36 @@ def test_missing_command_is_reported(new_probe, short_home, tmp_path):
     assert f"there is no program {tmp_path}/nothing; -Dhsmbridge.command names it" in probe.refuses("default")
 
 
-@pytest.mark.parametrize(
-    ("jar", "command"),
-    [
-        ("venv/lib/python3.11/site-packages/bridge/jvm/hsmbridge.jar", "venv/bin/hsmbridge"),
-        ("checkout/bridge/jvm/hsmbridge.jar", "checkout/.venv/bin/hsmbridge"),
-        ("project/build/lib/renamed.jar", "project/venv/bin/hsmbridge"),
-    ],
-)
+INSTALLATIONS = [
+    ("venv/lib/python3.11/site-packages/bridge/jvm/hsmbridge.jar", "venv/bin/hsmbridge"),
+    ("checkout/bridge/jvm/hsmbridge.jar", "checkout/.venv/bin/hsmbridge"),
+    ("project/build/lib/renamed.jar", "project/venv/bin/hsmbridge"),
+]
+
+
+def copy_jar(path: Path) -> None:
+    path.parent.mkdir(parents=True)
+    shutil.copy(jar_path(), path)
+
+
+@pytest.mark.parametrize(("jar", "command"), INSTALLATIONS)
 def test_command_near_the_jar_is_used_unless_others_can_change_it(probe, tmp_path, jar, command):
     wanted = script(tmp_path / command)
-    (tmp_path / jar).parent.mkdir(parents=True)
-    shutil.copy(jar_path(), tmp_path / jar)
+    copy_jar(tmp_path / jar)
     assert probe("program", tmp_path / jar) == str(wanted)
     wanted.parent.chmod(0o777)
     assert probe("program", tmp_path / jar) == "null"
-    wanted.parent.chmod(0o755)
-    if os.geteuid() == 0:
-        os.chown(wanted, 65534, 65534)
-        assert probe("program", tmp_path / jar) == "null"
-        os.chown(tmp_path / jar, 65534, 65534)
-        assert probe("program", tmp_path / jar) == str(wanted)
+
+
+@needs("root")
+@pytest.mark.parametrize(("jar", "command"), INSTALLATIONS)
+def test_command_of_another_user_is_used_only_with_that_users_jar(probe, tmp_path, jar, command):
+    wanted = script(tmp_path / command)
+    copy_jar(tmp_path / jar)
+    os.chown(wanted, 65534, 65534)
+    assert probe("program", tmp_path / jar) == "null"
+    os.chown(tmp_path / jar, 65534, 65534)
+    assert probe("program", tmp_path / jar) == str(wanted)
 
 
 def test_command_that_created_the_home_is_used_unless_others_can_change_it(probe, tmp_path):

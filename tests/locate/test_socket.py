@@ -16,6 +16,7 @@ import forking
 import pytest
 from cli.command import ADMIN, ALICE, answer, clean_environment, run
 from jdk_choice import jdks
+from needs import needs
 from server.daemon import Daemon, running, serving
 from server.shell import Fake, frame
 from short_lived import QUICK_START, for_tool
@@ -90,7 +91,7 @@ def test_session_rules_reach_the_daemon(probe, daemon, tmp_path):
     assert probe("tokenKey") == "inside"
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="only root can be another user")
+@needs("root")
 def test_another_user_cannot_use_the_home(pristine_home, probe_classes):
     with running(pristine_home) as daemon:
         home, folder = daemon.home, daemon.home.parent

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 from cli import command
 from engine.keys import refused
+from needs import needs, other_group
 
 from bridge.engine import Attribute, MechanismType, ReturnCode
 from bridge.locate.config_file import enabled_servers
@@ -32,13 +33,11 @@ def test_the_log_names_refusals_that_standard_would_allow(run_c):
     assert any(" destroyObject: 0x000000b5 " in line for line in logged)  # which PKCS#11 refuses too
 
 
+@needs("setgid")
 def test_a_setgid_program_ignores_all_variables(module, compiled, tmp_path):
     """They name a program to run, and a file to write."""
     program = Path(shutil.copy(compiled("digests"), tmp_path))
-    others = [1] if os.geteuid() == 0 else [group for group in os.getgroups() if group != os.getegid()]
-    if not others:
-        pytest.skip("this user belongs to one group only")
-    os.chown(program, -1, others[0])
+    os.chown(program, -1, other_group())
     program.chmod(0o2755)
     assert "C_Initialize(&locking) said 0x5" in module.run(*module.arguments(program), code=1)
 

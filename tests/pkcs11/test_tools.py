@@ -3,7 +3,6 @@
 import getpass
 import os
 import shlex
-import shutil
 import socket
 import subprocess
 from collections.abc import Iterator
@@ -15,6 +14,7 @@ import pytest
 from cli import command
 from conftest import PASSWORDS, log_in
 from engine.keys import new_pair
+from needs import needs
 from server.daemon import admin_session, until
 
 from bridge.engine import Role
@@ -25,11 +25,6 @@ from pkcs11.conftest import PIN, Module
 
 STANDARD = ("env", "HSMBRIDGE_PKCS11=standard")
 KEY = "pkcs11:object=tools;type=private"
-
-
-def needs(*programs: str) -> pytest.MarkDecorator:
-    missing = [program for program in programs if shutil.which(program) is None]
-    return pytest.mark.skipif(bool(missing), reason=f"not installed, and only users of it need it: {missing}")
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -95,11 +90,7 @@ def test_keytool_signs_through_sun_pkcs11(module, tmp_path):
     assert is_request(tmp_path / "csr")
 
 
-ENGINE = next(Path("/usr/lib").glob("*/engines-3/pkcs11.so"), None)
-needs_engine = pytest.mark.skipif(ENGINE is None, reason="the engine of libp11 is not installed")
-
-
-@needs_engine
+@needs("libp11")
 def test_openssl_signs_through_the_engine(module, tmp_path):
     variables = ("env", f"OPENSSL_CONF={configuration(module, tmp_path)}", f"CLOUDHSM_PIN={PIN}")
     request = ("req", "-engine", "pkcs11", "-keyform", "engine", "-key", KEY, "-new", "-subj", "/CN=engine")
@@ -107,7 +98,7 @@ def test_openssl_signs_through_the_engine(module, tmp_path):
     assert is_request(tmp_path / "csr")
 
 
-@pytest.mark.skipif(not Path("/usr/share/keyrings/debian-archive-keyring.gpg").exists(), reason="this is no Debian")
+@needs("debian")
 def test_openssl_signs_through_the_provider_with_a_reference_file(module, tmp_path):
     openssl = debian13.install(tmp_path / "debian")
     user, _, password = PIN.partition(":")
@@ -130,7 +121,7 @@ def test_openssl_signs_through_the_provider_with_a_reference_file(module, tmp_pa
         module.run("openssl", "verify", "-check_ss_sig", "-CAfile", made, made)
 
 
-@needs("ssh-agent")
+@needs("ssh-add", "ssh-agent", "ssh-keygen")
 def test_ssh_agent_signs(module, tmp_path):
     (tmp_path / "pin").write_text(f"#!/bin/sh\necho '{PIN}'\n")
     (tmp_path / "pin").chmod(0o700)
@@ -176,8 +167,7 @@ def nginx(module: Module, folder: Path, port: int, **variables: str) -> Iterator
             server.terminate()
 
 
-@needs_engine
-@needs("curl", "nginx")
+@needs("curl", "libp11", "nginx")
 def test_nginx_serves_tls_with_a_key_in_the_hsm(module, tmp_path):
     variables = {"OPENSSL_CONF": str(configuration(module, tmp_path)), "CLOUDHSM_PIN": PIN}
     request = ("req", "-engine", "pkcs11", "-keyform", "engine", "-key", KEY, "-x509", "-subj", "/CN=localhost")

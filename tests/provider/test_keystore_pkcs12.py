@@ -11,7 +11,8 @@ import pytest
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.hazmat.primitives.serialization import load_der_private_key
 from engine.keys import public_info
-from examples.projects import libraries, needs_maven
+from examples.projects import libraries
+from needs import needs
 
 from provider.certificates import authority, chain_for, java_certificate, namesake
 from provider.conftest import STORE_PASSWORD, Account, write
@@ -175,7 +176,7 @@ def bouncycastle(request: pytest.FixtureRequest, jvm: Any) -> Inserter:
     return insert_at
 
 
-@needs_maven
+@needs("mvn")
 @pytest.mark.parametrize(("bouncycastle", "position"), [("jdk15on", 1), ("jdk18on", 2)], indirect=["bouncycastle"])
 def test_files_work_with_and_without_bouncycastle_before_the_jdk(account, bouncycastle, position):
     store = account.store()
@@ -199,7 +200,7 @@ def test_files_work_with_and_without_bouncycastle_before_the_jdk(account, bouncy
     assert open_pkcs12(content).getKey(name("theirs"), chars(STORE_PASSWORD)).getS() == theirs.getPrivate().getS()
 
 
-@needs_maven
+@needs("mvn")
 @pytest.mark.parametrize("bouncycastle", ["jdk15on", "jdk18on"], indirect=True)
 def test_file_damaged_by_the_jdk_behind_bouncycastle_is_repaired(account, bouncycastle):
     """As older versions wrote them."""

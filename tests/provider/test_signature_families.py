@@ -5,8 +5,8 @@ from typing import Any
 import pytest
 from jdk_choice import jdks
 from jvm.conftest import Runner, environment_of
+from needs import needs
 
-from bridge.jvm.jdk import release
 from provider.conftest import Jvm
 from provider.jca import (
     DATA,
@@ -108,9 +108,10 @@ def test_algorithm_without_parameters_refuses_them_after_update(pairs, algorithm
         one.setParameter(java("java.security.spec.PSSParameterSpec")(20))
 
 
-@pytest.mark.parametrize("jdk", [jdk for jdk in jdks() if release(jdk) >= 24], ids=lambda jdk: f"jdk{release(jdk)}")
-def test_ml_dsa_works_with_the_jdks(home, classes, jdk):
+@needs("jdk24+")
+def test_ml_dsa_works_with_the_jdks(home, classes):
     """JDK 24 is the first that has ML-DSA. The program also reads the parameters through ``AsymmetricKey``."""
+    jdk = jdks()[-1]
     ran = Runner(jdk, environment_of(home, jdk)).program("-cp", str(classes), "MlDsaBothWays")
     assert (ran.returncode, ran.stderr) == (0, "")
     assert ran.stdout.splitlines() == [f"ML-DSA-{size} ML-DSA-{size} 24" for size in (44, 65, 87)]

@@ -8,7 +8,6 @@ import time
 from contextlib import closing
 from pathlib import Path
 
-import pytest
 from cli.command import ALICE, process
 from engine.keys import refused
 
@@ -53,7 +52,6 @@ def test_a_busy_process_does_not_count_as_hanging():
             spinning.kill()
 
 
-@pytest.mark.skipif(sys.platform != "linux", reason="only Linux shows waiting for the disk")
 def test_a_process_that_waits_for_the_disk_does_not_count_as_hanging():
     # The parent of a vfork(2) waits in the same way.
     waits = "import ctypes, os, time; ctypes.CDLL(None).vfork() or time.sleep(3) or os._exit(0)"

@@ -9,6 +9,7 @@ from typing import Any
 
 import msgpack
 import pytest
+from needs import needs
 
 from bridge.engine import ReturnCode
 from server.daemon import until
@@ -70,7 +71,7 @@ def test_a_refused_password_without_a_source_is_forgotten(client, fake, connect)
     assert client.call(*SIGN) == SIGNATURE
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="only root creates sockets of other users")
+@needs("root")
 @pytest.mark.parametrize("subject", ["the daemon", "it", "its folder"])
 def test_no_password_is_sent_to_another_user(client, short, subject):
     short.chmod(0o777)

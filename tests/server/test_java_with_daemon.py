@@ -20,9 +20,9 @@ from cryptography.hazmat.primitives.serialization import (
     pkcs12,
 )
 from jdk_choice import jdks
+from needs import needs
 
 from bridge.engine import ReturnCode
-from bridge.jvm.jdk import release
 from server.calls import AES, IV, SIGNATURES, M, right_calls
 from server.daemon import changed_settings, sockets, until
 from server.door import Door
@@ -67,8 +67,8 @@ def test_session_keys_outlive_a_silent_connection(client, daemon):
     client.call("close")
 
 
+@needs("jdk21+")
 def test_virtual_threads_survive_a_killed_daemon(classes, daemon):
-    assert release(jdks()[-1]) >= 21
     with shell([jdks()[-1] / "bin" / "java"], classes, "-Dvirtual=true") as client, ThreadPoolExecutor(8) as pool:
         log_in(client, daemon.socket)
         token_key, session_key = Signer(client, TOKEN=True), Signer(client)

@@ -11,6 +11,7 @@ import msgpack
 import pytest
 from conftest import PASSWORDS
 from engine.keys import refused
+from needs import needs
 
 from bridge.engine import Attribute, MechanismType, ReturnCode, Role
 from bridge.server import endpoint
@@ -200,7 +201,7 @@ def test_no_password_is_sent_to_another_users_daemon(shared, monkeypatch):
         connect(f"unix:{shared.socket}")
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="only root creates folders of other users")
+@needs("root")
 def test_no_password_is_sent_into_another_users_folder(short):
     os.chown(short, 12345, -1)
     with refused(ReturnCode.DEVICE_REMOVED, "12345", "no password"):

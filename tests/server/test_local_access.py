@@ -8,8 +8,8 @@ import sys
 from pathlib import Path
 
 import msgpack
-import pytest
 from cli.command import process
+from needs import needs
 
 from server.daemon import open_files, short_home
 from server.peer import frame
@@ -30,7 +30,6 @@ except ConnectionError:
     pass
 """
 NOBODY = pwd.getpwnam("nobody")
-root_only = pytest.mark.skipif(os.geteuid() != 0, reason="only root can become another user")
 
 
 def hello_as_nobody(socket: Path, **options: object) -> subprocess.CompletedProcess[bytes]:
@@ -50,7 +49,7 @@ def test_all_files_are_private(shared):
     assert stat.S_ISSOCK(shared.socket.stat().st_mode)
 
 
-@root_only
+@needs("root")
 def test_another_user_is_refused_even_with_open_modes_and_a_token(daemon):
     assert b"PermissionError" in hello_as_nobody(daemon.socket).stderr
     daemon.home.chmod(0o755)
@@ -74,7 +73,7 @@ def test_there_is_no_other_port_or_abstract_socket(shared):
             assert fields[7] == str(shared.socket)
 
 
-@root_only
+@needs("root")
 def test_root_is_refused_in_the_home_of_another_user(pristine_home):
     """The owner could not open files that root left there."""
     with short_home(pristine_home) as home:

@@ -3,7 +3,6 @@
 import os
 import re
 import shlex
-import shutil
 import socket
 import subprocess
 import sys
@@ -13,6 +12,7 @@ import click
 import forking
 import pytest
 from cli.command import clean_environment
+from needs import needs
 
 from bridge.cli import cli
 from server.daemon import MAIN, PATIENCE, descendants, running, short_home
@@ -29,6 +29,14 @@ def value(unit: Path, name: str) -> str:
 
 
 @pytest.mark.parametrize("kind", KINDS, ids=["system", "user"])
+def test_the_units_have_only_sections_and_settings(kind):
+    for suffix in ("service", "socket"):
+        for line in (UNITS / kind / f"hsmbridge.{suffix}").read_text().splitlines():
+            assert re.match(r"$|#|\[\w+\]$|[A-Za-z0-9]+=", line)
+
+
+@needs("systemd-analyze")
+@pytest.mark.parametrize("kind", KINDS, ids=["system", "user"])
 def test_the_units_pass_systemds_checks(tmp_path, short, kind):
     # systemd-analyze also checks that the program exists.
     for unit in (UNITS / kind).glob("hsmbridge.*"):
@@ -37,11 +45,7 @@ def test_the_units_pass_systemds_checks(tmp_path, short, kind):
             text = text.replace(value(unit, "ExecStart").split()[0], sys.executable)
         (tmp_path / unit.name).write_text(text)
     assert sys.executable in (tmp_path / "hsmbridge.service").read_text()
-    if (analyze := shutil.which("systemd-analyze")) is None:
-        lines = [line for unit in tmp_path.iterdir() for line in unit.read_text().splitlines()]
-        assert all(re.match(r"$|#|\[\w+\]$|[A-Za-z0-9]+=", line) for line in lines)
-        return
-    command = [analyze, "verify", "--man=no", *(["--user"] if kind else [])]
+    command = ["systemd-analyze", "verify", "--man=no", *(["--user"] if kind else [])]
     result = subprocess.run(
         [*command, *map(str, tmp_path.glob("hsmbridge.*"))],
         env={**os.environ, "XDG_RUNTIME_DIR": str(short), "HOME": str(short)},

@@ -7,13 +7,13 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-import pytest
 from server.daemon import until
 
 ROOT = Path(__file__).parents[2]
 BASE, IMAGE = "docker.io/library/debian:trixie-slim", "localhost/hsmbridge-test"
 HOST, CONTAINER = "10.9.9.1", "10.9.9.2"
-_PROGRAMS = ("podman", "runc", "debootstrap", "ip", "unshare", "nsenter")
+FOR_THE_IMAGE = ("root", "mount", "debootstrap", "ip", "podman", "runc")
+"""What a test needs that builds and runs the image."""
 _CONFIGURATION = Path(__file__).with_name("containers.conf")
 _PODMAN = ("podman", "--runtime", "runc", "--cgroup-manager", "cgroupfs", "--storage-driver", "vfs")
 
@@ -28,8 +28,6 @@ def podman(*arguments: str | Path, check: bool = True) -> str:
 
 def build_image(folder: Path) -> str:
     """Build the image, on a stand-in for its base unless that is here; return its name."""
-    if os.geteuid() or any(shutil.which(program) is None for program in _PROGRAMS):
-        pytest.skip("only root builds images without a Docker engine, with podman, runc, debootstrap and iproute2")
     if subprocess.run([*_PODMAN, "image", "exists", BASE], check=False).returncode:
         base = folder / "base"
         subprocess.run(["debootstrap", "--variant=minbase", "trixie", base], stdout=subprocess.DEVNULL, check=True)
@@ -50,8 +48,6 @@ def docker(folder: Path) -> Iterator[dict[str, str]]:
 
     Ports are published by slirp4netns.
     """
-    if shutil.which("slirp4netns") is None:
-        pytest.skip("ports are published with slirp4netns, which is not installed")
     configuration = folder / "containers.conf"
     engine = '[engine]\nruntime = "runc"\ncgroup_manager = "cgroupfs"\n'
     configuration.write_text(f'{_CONFIGURATION.read_text()}netns = "slirp4netns"\n{engine}')

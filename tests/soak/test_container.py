@@ -6,11 +6,12 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from needs import needs
 from server.daemon import until
 
-from soak.containers import BASE, CONTAINER, Network, network, podman
+from soak.containers import BASE, CONTAINER, FOR_THE_IMAGE, Network, network, podman
 
-pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800), needs(*FOR_THE_IMAGE, "curl")]
 
 NAME = "hsmbridge-test"
 KEYTOOL = """

@@ -6,13 +6,13 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from examples.projects import MAVEN
+from needs import needs
 
 from bridge import __version__
 from bridge.jvm import find_jdk
-from soak.containers import BASE, ROOT, podman
+from soak.containers import BASE, FOR_THE_IMAGE, ROOT, podman
 
-pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800), needs("mvn", "unzip")]
 
 INSTALL = """
 exec 2>&1
@@ -31,8 +31,6 @@ python3 -c 'import ctypes, sys; print("loaded", ctypes.CDLL(sys.argv[1]).C_Initi
 @pytest.fixture(scope="module")
 def dist() -> Path:
     """The folder with all packages."""
-    if MAVEN is None:
-        pytest.skip("Maven is not installed, and only releases need it")
     environment = {**os.environ, "PROJECT_URL": "https://example.com/hsmbridge", "JAVA_HOME": str(find_jdk())}
     environment["MAVEN_ARGS"] = f"-Dmaven.repo.local={ROOT / 'build/m2'}"
     ran = subprocess.run([ROOT / ".ci/packages"], env=environment, capture_output=True, text=True, check=False)
@@ -46,6 +44,7 @@ def test_there_is_a_wheel_for_each_platform(dist):
     assert wheels == linux | {"macosx_11_0_x86_64", "macosx_11_0_arm64"}
 
 
+@needs(*FOR_THE_IMAGE)
 def test_the_wheel_needs_neither_a_compiler_nor_a_jdk(dist, image):
     volume = f"--volume={dist}:/dist:ro"
     output = podman("run", "--rm", "--pull=never", "--network=host", volume, BASE, "sh", "-euc", INSTALL)

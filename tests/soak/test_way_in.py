@@ -11,12 +11,13 @@ from pathlib import Path
 
 import pytest
 from docs.reader import CONTAINER
-from examples.projects import EXAMPLES, copy_of, needs_maven
+from examples.projects import EXAMPLES, copy_of
+from needs import needs
 
 from bridge.jvm import find_jdk
-from soak.containers import docker, podman
+from soak.containers import FOR_THE_IMAGE, docker, podman
 
-pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800)]
+pytestmark = [pytest.mark.soak, pytest.mark.timeout(1800), needs(*FOR_THE_IMAGE, "slirp4netns")]
 
 NAME = "hsmbridge-test"
 
@@ -50,10 +51,8 @@ def run_script(command: list[str], text: str, machine: dict[str, str], folder: P
     return ran.stdout
 
 
-@pytest.mark.parametrize("shell", ["bash --norc -i", "zsh -f -i"])
-def test_the_first_block_of_the_readme_signs_a_jar(machine, tmp_path, shell):
-    if shutil.which(shell.split()[0]) is None:
-        pytest.skip(f"{shell} is not installed")
+@pytest.mark.parametrize("shell", ["bash --norc -i", pytest.param("zsh -f -i", marks=needs("zsh"))])
+def test_the_container_block_of_the_readme_signs_a_jar(machine, tmp_path, shell):
     block = re.sub(r"\bhsm\b", NAME, CONTAINER)
     block = block.replace(" hsmbridge --test", ' "$IMAGE" --test')
     begun = time.monotonic()
@@ -66,7 +65,7 @@ def test_the_first_block_of_the_readme_signs_a_jar(machine, tmp_path, shell):
     assert {json.loads(line)["level"] for line in podman("logs", NAME).splitlines()} == {"INFO"}
 
 
-@needs_maven
+@needs("mvn")
 @pytest.mark.parametrize(("example", "ci", "tests"), [("testcontainers", "gitlab", 3), ("spring-boot", "github", 1)])
 def test_a_project_builds_on_an_empty_runner(machine, tmp_path, example, ci, tests):
     (step,) = re.findall(r"mvn .*", (EXAMPLES / f"testcontainers/ci/{ci}.yml").read_text())

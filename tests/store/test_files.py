@@ -8,6 +8,7 @@ from pathlib import Path
 from unittest.mock import Mock
 
 import pytest
+from needs import needs
 
 from bridge.store import private_files
 from bridge.store.private_files import draft_folder, replace_file
@@ -34,7 +35,7 @@ def test_a_file_keeps_its_mode_unless_it_is_private(path, private, expected):
     assert [each.name for each in path.parent.iterdir()] == ["file"]
 
 
-@pytest.mark.skipif(os.geteuid() != 0, reason="only root gives files away")
+@needs("root")
 def test_a_file_keeps_its_owner(path):
     os.chown(path, 1234, 2345)
     replace_file(path, NEW)

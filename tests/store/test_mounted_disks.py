@@ -6,8 +6,10 @@ from pathlib import Path
 
 import pytest
 from mounting import mount_namespace
+from needs import needs
 
 
+@needs("mount")
 @pytest.mark.parametrize("file", ["full_disk_cases.py", "read_only_cases.py"])
 def test_cases_pass_in_a_mount_namespace(tmp_path, file):
     options = ("-p", "no:cacheprovider", "--basetemp", tmp_path, Path(__file__).with_name(file))

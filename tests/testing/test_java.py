@@ -11,7 +11,8 @@ from pathlib import Path
 import forking
 import pytest
 from cli.command import ALICE
-from examples.projects import libraries, needs_maven
+from examples.projects import libraries
+from needs import needs
 from server.daemon import is_alive, sockets, until
 from short_lived import QUICK_START, compile_java
 
@@ -165,7 +166,7 @@ def classpath(tmp_path_factory: pytest.TempPathFactory) -> str:
     return ":".join(map(str, [jar_path(), folder, *jars]))
 
 
-@needs_maven
+@needs("mvn")
 def test_junit_4_reports_an_addition_and_strict_testng_fails_for_it(machine, classpath, tmp_path):
     file = tmp_path / "report.json"
     machine.environment.update(HSMBRIDGE_REPORT=str(file), HSMBRIDGE_RATE="4000")

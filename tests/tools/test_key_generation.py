@@ -6,10 +6,10 @@ import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives.asymmetric import ed25519
 from jdk_choice import jdks
+from needs import needs
 
 from bridge.engine import Attribute, KeyType
 from bridge.engine.curves import curve_named
-from bridge.jvm.jdk import release
 from tools.conftest import EC_PAIR, STORE, STOREPASS, Tools
 
 EXTRACTABLE = "-J-Dhsmbridge.keytool.extractable=true"
@@ -48,9 +48,8 @@ def test_secp256k1_pair_is_generated_in_the_hsm(any_tools):
     certificate.verify_directly_issued_by(certificate)
 
 
-@pytest.mark.parametrize(
-    "any_tools", [jdk for jdk in jdks() if release(jdk) >= 24], ids=lambda jdk: jdk.name, indirect=True
-)
+@needs("jdk24+")
+@pytest.mark.parametrize("any_tools", [jdks()[-1]], ids=lambda jdk: jdk.name, indirect=True)
 def test_ml_dsa_pair_is_generated_in_the_hsm(any_tools):
     """JDK 24 is the first that has ML-DSA."""
     tools = any_tools

@@ -7,6 +7,7 @@ import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization.pkcs12 import load_pkcs12
 from mounting import mount_namespace
+from needs import needs
 
 from tools.authority import Authority, write_trust
 from tools.conftest import EC_PAIR, QUICK, STORE, STOREPASS
@@ -35,6 +36,7 @@ exit $code
 """
 
 
+@needs("mount")
 @pytest.mark.parametrize(("how", "room"), [("configured", "16K"), ("mounted", "16K"), ("mounted", "64K")])
 def test_full_disk_leaves_the_keystore_unchanged(tools, authority, how, room):
     """A keystore that is itself a mount point can only be overwritten in place."""
