@@ -19,4 +19,9 @@ jobs:
           java-version: |
             26
             21
-      - run: make demo test
+      - run: make demo
+      - run: make test
+        if: runner.os == 'Linux'
+      # The other folders have tests that read /proc.
+      - run: make test PYTEST_ARGS="tests/engine tests/provider"
+        if: runner.os == 'macOS'

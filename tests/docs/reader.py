@@ -51,7 +51,7 @@ def programs_in(*commands: str) -> list[str]:
     return [program for words, program in _PROGRAMS.items() if any(words in command for command in commands)]
 
 
-CONTAINER, _DEMO = blocks(README)  # .ci/check runs the demo
+_DEMO_AND_TEST, CONTAINER = blocks(README)  # .ci/first-steps runs the first
 FIRST_STEPS = blocks(GETTING_STARTED)[:3]
 """Create an HSM, sign a jar, run a program: all other pages go on from there."""
 

@@ -1,4 +1,4 @@
-"""The first block of the README, with processes in the place of Docker; tests/soak/test_container.py has the image."""
+"""The README's block for Docker, with processes in its place; tests/soak/test_container.py has the image."""
 
 import json
 import re
