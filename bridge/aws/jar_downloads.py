@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import hashlib
+import re
 import sys
 from pathlib import Path
 
@@ -9,17 +11,62 @@ from starlette.requests import Request
 from starlette.responses import FileResponse, PlainTextResponse, Response
 from starlette.routing import Mount, Route
 from starlette.staticfiles import StaticFiles
+from starlette.types import Scope
+
+from bridge import __version__
 
 MAVEN = Path(sys.prefix, "share/hsmbridge/maven")  # the Containerfile puts the repository there
+
+_FILE = re.compile(
+    r"io/hsmbridge/(?P<artifact>[a-z0-9-]+)/(?P<version>[0-9]{1,4}\.[0-9]{1,4}\.[0-9]{1,4})"
+    r"/(?P=artifact)-(?P=version)(?P<ending>[-.][a-z0-9.]+)"
+)
+"""Matches the path of an artifact's file, whose ending is ``.pom`` or ``-sources.jar.sha1``, for example."""
 
 
 def routes() -> list[Route | Mount]:
     """Return the routes of the provider's jar and the Maven repository."""
     missing = PlainTextResponse("Only the container has a Maven repository. `make packages` makes one.\n", 404)
-    return [Route("/hsmbridge.jar", _jar), Mount("/maven", StaticFiles(directory=MAVEN) if MAVEN.is_dir() else missing)]
+    return [Route("/hsmbridge.jar", _jar), Mount("/maven", _Repository(directory=MAVEN) if MAVEN.is_dir() else missing)]
 
 
 def _jar(_: Request) -> Response:
     from bridge.jvm import jar_path  # imports JPype, which the server does not otherwise need
 
     return FileResponse(jar_path(), media_type="application/java-archive")
+
+
+class _Repository(StaticFiles):
+    """A Maven repository that has the current version, and answers for the earlier ones too.
+
+    So a build that names an earlier version goes on working with a newer image. It gets the current files, and a POM
+    with the version that it asked for. A relocation would be plainer, but Gradle then leaves out the jar.
+    """
+
+    async def get_response(self, path: str, scope: Scope) -> Response:
+        file = _FILE.fullmatch(path)
+        if file is None or _numbers(file["version"]) >= _numbers(__version__):
+            return await super().get_response(path, scope)
+
+        artifact = file["artifact"]
+        stem = f"io/hsmbridge/{artifact}/{__version__}/{artifact}-{__version__}"
+        current = await super().get_response(stem + file["ending"], scope)  # refuses unknown files and methods
+
+        match file["ending"].split("."):
+            case ["", "pom"]:
+                return Response(_pom(stem, file["version"]), media_type="application/xml")
+            case ["", "pom", ("md5" | "sha1" | "sha256" | "sha512") as algorithm]:
+                checksum = hashlib.new(algorithm, _pom(stem, file["version"]), usedforsecurity=False)
+                return PlainTextResponse(checksum.hexdigest())
+            case _:
+                return current
+
+
+def _pom(stem: str, version: str) -> bytes:
+    """Return a current POM with another version. Ours have no parent, so the first version in them is their own."""
+    current = (MAVEN / f"{stem}.pom").read_text(encoding="utf-8")
+    return current.replace(f"<version>{__version__}<", f"<version>{version}<", 1).encode()
+
+
+def _numbers(version: str) -> list[int]:
+    return [int(number) for number in version.split(".")]

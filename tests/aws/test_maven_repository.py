@@ -1,0 +1,121 @@
+"""The image's Maven repository serves builds that name an earlier version."""
+
+import hashlib
+import os
+import re
+import shutil
+import socket
+import threading
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+import uvicorn
+from examples.projects import COPY_DEPENDENCIES, REPOSITORY, gradle, maven
+from needs import needs
+from starlette.applications import Starlette
+from starlette.testclient import TestClient
+
+from bridge import __version__
+from bridge.aws import jar_downloads
+from bridge.jvm import jar_path
+
+EARLIER = "0.2.0"
+
+POM = """\
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>io.hsmbridge</groupId>
+  <artifactId>{artifact}</artifactId>
+  <version>{version}</version>
+  {more}
+</project>
+"""
+DEPENDENCY = """\
+  <dependencies>
+    <dependency><groupId>io.hsmbridge</groupId><artifactId>{artifact}</artifactId><version>{version}</version></dependency>
+  </dependencies>
+"""
+
+
+def path_of(artifact: str, version: str, ending: str) -> str:
+    return f"io/hsmbridge/{artifact}/{version}/{artifact}-{version}{ending}"
+
+
+def deploy(folder: Path, artifact: str, dependencies: str = "") -> None:
+    """Write an artifact of the current version, with the provider's jar as its content."""
+    pom = POM.format(artifact=artifact, version=__version__, more=dependencies)
+    for ending, content in {".pom": pom.encode(), ".jar": jar_path().read_bytes()}.items():
+        file = folder / path_of(artifact, __version__, ending)
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_bytes(content)
+        Path(f"{file}.sha1").write_text(hashlib.sha1(content, usedforsecurity=False).hexdigest())
+
+
+@pytest.fixture
+def app(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Starlette:
+    """The server's routes, with an artifact ``outer`` that depends on ``inner``."""
+    folder = tmp_path / "maven"
+    deploy(folder, "inner")
+    deploy(folder, "outer", DEPENDENCY.format(artifact="inner", version=__version__))
+    monkeypatch.setattr(jar_downloads, "MAVEN", folder)
+    return Starlette(routes=jar_downloads.routes())
+
+
+@pytest.fixture
+def url(app: Starlette) -> Iterator[str]:
+    """The repository's address on loopback."""
+    server = uvicorn.Server(uvicorn.Config(app, ws="none", lifespan="off", log_config=None))
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        thread = threading.Thread(target=server.run, args=([listener],))
+        thread.start()
+        yield f"http://127.0.0.1:{listener.getsockname()[1]}/maven"
+        server.should_exit = True
+        thread.join()
+
+
+def test_an_earlier_version_has_the_current_jar_and_a_pom_of_its_own(app):
+    with TestClient(app, base_url="http://localhost/maven") as client:
+        pom = client.get(path_of("outer", EARLIER, ".pom")).text
+        assert re.findall("<version>(.*)</version>", pom) == [EARLIER, __version__]
+        assert client.get(path_of("inner", EARLIER, ".jar")).content == jar_path().read_bytes()
+
+        for ending in (".pom", ".jar"):
+            content = client.get(path_of("inner", EARLIER, ending)).content
+            checksum = client.get(path_of("inner", EARLIER, f"{ending}.sha1")).text
+            assert checksum == hashlib.sha1(content, usedforsecurity=False).hexdigest()
+
+
+def test_later_versions_unknown_artifacts_and_uploads_are_refused(app):
+    with TestClient(app, base_url="http://localhost/maven") as client:
+        assert client.get(path_of("inner", "99.0.0", ".pom")).status_code == 404
+        assert client.get(path_of("unknown", EARLIER, ".pom")).status_code == 404
+        assert client.put(path_of("inner", EARLIER, ".pom")).status_code == 405
+
+
+@needs("mvn")
+def test_maven_gets_the_current_jars_for_an_earlier_version(url, tmp_path):
+    for artifact in ("inner", "outer"):  # of the last run
+        shutil.rmtree(REPOSITORY / "io/hsmbridge" / artifact, ignore_errors=True)
+    repositories = f"<repositories><repository><id>hsmbridge</id><url>{url}</url></repository></repositories>"
+    dependencies = DEPENDENCY.format(artifact="outer", version=EARLIER)
+    (tmp_path / "pom.xml").write_text(POM.format(artifact="build", version="1", more=repositories + dependencies))
+
+    maven(tmp_path, os.environ, "--strict-checksums", COPY_DEPENDENCIES, "-DoutputDirectory=jars")
+
+    assert sorted(os.listdir(tmp_path / "jars")) == [f"inner-{__version__}.jar", f"outer-{EARLIER}.jar"]
+
+
+@needs("gradle")
+def test_gradle_gets_the_current_jars_for_an_earlier_version(url, tmp_path):
+    (tmp_path / "settings.gradle").touch()
+    (tmp_path / "build.gradle").write_text(
+        f"repositories {{ maven {{ url = '{url}' }} }}\n"
+        "configurations { jars }\n"
+        f"dependencies {{ jars 'io.hsmbridge:outer:{EARLIER}' }}\n"
+        "task copyJars(type: Copy) { from configurations.jars; into 'jars' }\n"
+    )
+
+    gradle(tmp_path, os.environ, "--refresh-dependencies", "copyJars")
+
+    assert sorted(os.listdir(tmp_path / "jars")) == [f"inner-{__version__}.jar", f"outer-{EARLIER}.jar"]
