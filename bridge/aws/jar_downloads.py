@@ -17,10 +17,10 @@ from bridge import __version__
 
 MAVEN = Path(sys.prefix, "share/hsmbridge/maven")  # the Containerfile puts the repository there
 
-_FILE = re.compile(
-    r"io/hsmbridge/(?P<artifact>[a-z0-9-]+)/(?P<version>[0-9]{1,4}\.[0-9]{1,4}\.[0-9]{1,4})"
-    r"/(?P=artifact)-(?P=version)(?P<ending>[-.][a-z0-9.]+)"
-)
+EARLIER_VERSIONS = ("0.2.0",)
+"""The versions that builds may have from the repositories of earlier images."""
+
+_FILE = re.compile(r"io/hsmbridge/(?P<artifact>[^/]+)/(?P<version>[^/]+)/(?P=artifact)-(?P=version)(?P<ending>[^/]+)")
 """Matches the path of an artifact's file, whose ending is ``.pom`` or ``-sources.jar.sha1``, for example."""
 
 
@@ -45,7 +45,7 @@ class _Repository(StaticFiles):
 
     async def get_response(self, path: str, scope: Scope) -> Response:
         file = _FILE.fullmatch(path)
-        if file is None or _numbers(file["version"]) >= _numbers(__version__):
+        if file is None or file["version"] not in EARLIER_VERSIONS:
             return await super().get_response(path, scope)
 
         artifact = file["artifact"]
@@ -66,7 +66,3 @@ def _pom(stem: str, version: str) -> bytes:
     """Return a current POM with another version. Ours have no parent, so the first version in them is their own."""
     current = (MAVEN / f"{stem}.pom").read_text(encoding="utf-8")
     return current.replace(f"<version>{__version__}<", f"<version>{version}<", 1).encode()
-
-
-def _numbers(version: str) -> list[int]:
-    return [int(number) for number in version.split(".")]

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 import uvicorn
-from examples.projects import COPY_DEPENDENCIES, REPOSITORY, gradle, maven
+from examples.projects import COPY_DEPENDENCIES, REPOSITORY, ROOT, gradle, maven
 from needs import needs
 from starlette.applications import Starlette
 from starlette.testclient import TestClient
@@ -74,6 +74,11 @@ def url(app: Starlette) -> Iterator[str]:
         thread.join()
 
 
+def test_the_changelog_lists_the_same_versions():
+    listed = re.findall(r"^## \[([\d.]+)\]", (ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)
+    assert sorted(listed) == sorted([__version__, *jar_downloads.EARLIER_VERSIONS])
+
+
 def test_an_earlier_version_has_the_current_jar_and_a_pom_of_its_own(app):
     with TestClient(app, base_url="http://localhost/maven") as client:
         pom = client.get(path_of("outer", EARLIER, ".pom")).text
@@ -86,9 +91,9 @@ def test_an_earlier_version_has_the_current_jar_and_a_pom_of_its_own(app):
             assert checksum == hashlib.sha1(content, usedforsecurity=False).hexdigest()
 
 
-def test_later_versions_unknown_artifacts_and_uploads_are_refused(app):
+def test_other_versions_unknown_artifacts_and_uploads_are_refused(app):
     with TestClient(app, base_url="http://localhost/maven") as client:
-        assert client.get(path_of("inner", "99.0.0", ".pom")).status_code == 404
+        assert client.get(path_of("inner", "0.2.9", ".pom")).status_code == 404
         assert client.get(path_of("unknown", EARLIER, ".pom")).status_code == 404
         assert client.put(path_of("inner", EARLIER, ".pom")).status_code == 405
 

@@ -14,6 +14,7 @@ from docs.reader import CONTAINER
 from examples.projects import EXAMPLES, copy_of
 from needs import needs
 
+from bridge import __version__
 from bridge.jvm import find_jdk
 from soak.containers import FOR_THE_IMAGE, docker, podman
 
@@ -66,15 +67,22 @@ def test_the_container_block_of_the_readme_signs_a_jar(machine, tmp_path, shell)
 
 
 @needs("mvn")
-@pytest.mark.parametrize(("example", "ci", "tests"), [("testcontainers", "gitlab", 3), ("spring-boot", "github", 1)])
-def test_a_project_builds_on_an_empty_runner(machine, tmp_path, example, ci, tests):
+@pytest.mark.parametrize(
+    ("example", "ci", "tests", "version"),
+    [
+        ("testcontainers", "gitlab", 3, __version__),
+        ("spring-boot", "github", 1, __version__),
+        ("testcontainers", "github", 3, "0.2.0"),
+    ],
+)
+def test_a_project_builds_on_an_empty_runner(machine, tmp_path, example, ci, tests, version):
     (step,) = re.findall(r"mvn .*", (EXAMPLES / f"testcontainers/ci/{ci}.yml").read_text())
     # The service of GitLab has a name of its own; localhost has nothing there.
     address = "127.0.0.2" if ci == "gitlab" else "127.0.0.1"
     (tmp_path / "hosts").write_text(f"{Path('/etc/hosts').read_text()}\n127.0.0.2 hsm\n")
     service = f'docker run -d --name {NAME} -p {address}:4566:4566 "$IMAGE"; docker exec {NAME} hsmbridge aws login'
     run_script(["sh", "-eu"], service, machine, tmp_path)
-    job = f"mount --bind {tmp_path}/hosts /etc/hosts; {step} --strict-checksums"
+    job = f"mount --bind {tmp_path}/hosts /etc/hosts; {step} --strict-checksums -Dhsmbridge.version={version}"
     output = run_script(["unshare", "-m", "sh", "-eu"], job, machine, copy_of(example, tmp_path))
     assert f"Tests run: {tests}, Failures: 0, Errors: 0, Skipped: 0" in output, output[-3000:]
-    assert re.search(r"Downloaded from hsmbridge.*/hsmbridge-testcontainers-.*\.jar", output)
+    assert re.search(rf"Downloaded from hsmbridge.*/hsmbridge-testcontainers-{version}\.jar", output)
