@@ -6,6 +6,7 @@ A test says so with ``@needs("certutil", "root")``; needs_plugin.py acts on it.
 import os
 import shutil
 import subprocess
+import sys
 import tempfile
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -17,6 +18,7 @@ from jdk_choice import jdks
 from mounting import can_mount
 
 from bridge.jvm.jdk import release
+from bridge.pkcs11 import build
 
 SEARCH_PATH = f"{os.environ['PATH']}:/usr/sbin:/sbin"
 """Where programs are looked for. Debian installs nginx in /usr/sbin, which only root has on the PATH."""
@@ -52,12 +54,20 @@ def find_chromium() -> str | None:
 
 
 def _has_go() -> bool:
-    """Return whether Go is there and can fetch the release that go.mod names. Debian 12's cannot."""
+    """Return whether Go is there, and is or can fetch the release that the example names."""
     go = shutil.which("go", path=SEARCH_PATH)
     if go is None:
         return False
-    setting = subprocess.run([go, "env", "GOTOOLCHAIN"], capture_output=True, text=True, check=False)
-    return bool(setting.stdout.strip())
+    example = Path(__file__).parents[1] / "examples/pkcs11/go"
+    return subprocess.run([go, "list", "-m"], cwd=example, capture_output=True, check=False).returncode == 0
+
+
+def _has_sanitizers() -> bool:
+    """Return whether the C compiler links their libraries. Debian's gcc brings them along; other compilers do not."""
+    with tempfile.TemporaryDirectory() as folder:
+        command = [*build.compiler(), "-fsanitize=address,undefined", "-x", "c", "-", "-o", f"{folder}/program"]
+        linked = subprocess.run(command, input=b"int main(void) { return 0; }", capture_output=True, check=False)
+    return linked.returncode == 0
 
 
 def _has_libp11() -> bool:
@@ -76,6 +86,21 @@ def _can_be_another_user() -> bool:
         subprocess.run(["true"], user=_NOBODY, group=_NOBODY, extra_groups=[], check=True)
     except OSError:
         return False
+    return True
+
+
+def _can_see_into_hidden_processes() -> bool:
+    """Try it on a process that hides itself as a server does. Root in a container cannot."""
+    code = "import bridge.process_privacy as p; p.forget_secrets(); print(flush=True); input()"
+    streams = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+    with subprocess.Popen([sys.executable, "-c", code], **streams) as hidden:
+        hidden.stdout.readline()
+        try:
+            Path(f"/proc/{hidden.pid}/environ").read_bytes()
+        except PermissionError:
+            return False
+        finally:
+            hidden.kill()
     return True
 
 
@@ -112,6 +137,7 @@ PROGRAMS = {
     "jdk21+": Program("openjdk-25-jdk-headless", lambda: release(jdks()[-1]) >= 21),
     "jdk24+": Program("openjdk-25-jdk-headless", lambda: release(jdks()[-1]) >= 24),
     "jq": Program("jq"),
+    "libasan": Program("gcc", _has_sanitizers),
     "libp11": Program("libengine-pkcs11-openssl", _has_libp11),
     "modutil": Program("libnss3-tools"),
     "mvn": Program("maven"),
@@ -133,6 +159,8 @@ PROGRAMS = {
 RIGHTS = {
     "debian": Right("Debian's package archive", _has_debian_keyring),
     "mount": Right("mount namespaces", can_mount),
+    "ordinary user": Right("an ordinary user", lambda: os.geteuid() != 0 or _can_be_another_user()),
+    "ptrace": Right("CAP_SYS_PTRACE", _can_see_into_hidden_processes),
     "root": Right("root", _can_be_another_user),
     "setgid": Right("a second group for setgid programs", _can_run_setgid_programs),
 }

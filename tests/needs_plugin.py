@@ -44,7 +44,8 @@ def pytest_runtest_setup(item: pytest.Item) -> Generator[None]:
 def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     """With ``--no-skips``, turn each skip into a failure, whatever caused it."""
     report = yield
-    if report.skipped and item.config.getoption("--no-skips"):
+    is_skip = report.skipped and not hasattr(report, "wasxfail")
+    if is_skip and item.config.getoption("--no-skips"):
         report.outcome = "failed"
         report.longrepr = f"With --no-skips, every test must run. {report.longrepr[-1]}"
     return report

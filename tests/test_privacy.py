@@ -17,6 +17,7 @@ import pytest
 from aws.customer import Customer
 from cli.command import ADMIN, ALICE, clean_environment
 from conftest import PASSWORDS
+from needs import needs
 from server.daemon import descendants, is_alive, until
 
 from bridge.process_privacy import forget_secrets
@@ -110,7 +111,17 @@ def drop_capabilities() -> None:
         LIBC.prctl(DROP_CAPABILITY, capability, 0, 0, 0)
 
 
-def test_no_server_shows_a_secret_or_its_memory(home):
+def can_be_opened(pids: set[int]) -> set[int]:
+    """Return the processes whose variables or memory another program of this user can open."""
+    files = [f"/proc/{pid}/{name}" for pid in pids for name in ("environ", "mem")]
+    command = ["sh", "-c", 'for file; do true <"$file" && echo "$file"; done', "sh", *files]
+    opened = subprocess.run(command, preexec_fn=drop_capabilities, capture_output=True, text=True, check=False)
+    return {int(Path(file).parent.name) for file in opened.stdout.split()}
+
+
+@pytest.fixture
+def servers(home: Path) -> Iterator[set[int]]:
+    """The process ids of every kind of server, started with SECRETS, once they have hidden themselves."""
     environment = clean_environment(home, {**SECRETS, "HSM_USER": "alice", "TMPDIR": str(home)})
     reader, writer = os.pipe()
     os.write(writer, b"\n")  # asks for a temporary HSM
@@ -122,18 +133,32 @@ def test_no_server_shows_a_secret_or_its_memory(home):
                 subprocess.Popen(command, env=environment, preexec_fn=drop_capabilities, **streams)
             )
 
-        def can_be_opened() -> list[str]:
-            files = [f"/proc/{pid}/{name}" for pid in living() for name in ("environ", "mem")]
-            opener = start("sh", "-c", 'for file; do true <"$file" && echo "$file"; done', "sh", *files)
-            return opener.communicate()[0].decode().split()
-
         ordinary = start("sleep", "60")
         started = {verb: start(sys.executable, "-m", "bridge.cli", *verb.split()) for verb in (*STARTERS, *SERVERS)}
         assert [started[verb].wait(60) for verb in STARTERS] == [0] * len(STARTERS)
         until(lambda: all(list(home.glob(made)) for made in (STARTERS | SERVERS).values()), "all serve")
-        servers = living() - {ordinary.pid}
-        assert {int(lock.read_text()) for lock in home.rglob("serve.lock")} < servers
-        until(lambda: {Path(file).parent.name for file in can_be_opened()} == {str(ordinary.pid)}, "none can be opened")
-        shown = [f"/proc/{pid}/{name}" for pid in servers for name in ("environ", "cmdline")]
-        content = subprocess.run(["cat", *shown], capture_output=True).stdout
-        assert not [value for value in SECRETS.values() if value.encode() in content]
+        until(lambda: can_be_opened(living()) == {ordinary.pid}, "none can be opened")
+
+        pids = living() - {ordinary.pid}
+        assert {int(lock.read_text()) for lock in home.rglob("serve.lock")} < pids
+        yield pids
+
+
+def secrets_in(name: str, pids: set[int]) -> list[str]:
+    """Return the SECRETS that a file of /proc shows for any of the processes."""
+    content = b""
+    for pid in pids:
+        with suppress(FileNotFoundError, ProcessLookupError):  # a helper that has ended
+            content += Path(f"/proc/{pid}/{name}").read_bytes()
+    assert content
+    return [value for value in SECRETS.values() if value.encode() in content]
+
+
+def test_no_server_shows_a_secret_or_its_memory(servers):
+    assert not can_be_opened(servers)
+    assert not secrets_in("cmdline", servers)
+
+
+@needs("ptrace")
+def test_even_root_finds_no_secret_in_the_variables_of_a_server(servers):
+    assert not secrets_in("environ", servers)

@@ -78,6 +78,15 @@ def test_with_the_program_the_test_runs_and_nothing_is_advised(programs):
     assert not list(programs.parent.glob("hidden-programs-*"))
 
 
+def test_no_skips_leaves_an_expected_failure_alone(programs):
+    expected = """
+    @pytest.mark.xfail
+    def test_known():
+        raise ValueError
+    """
+    assert run_pytest(programs, expected, options=("--no-skips",)).returncode == 0
+
+
 def test_no_skips_fails_every_kind_of_skip(programs):
     skips_itself = """
     def test_late():

@@ -1,6 +1,7 @@
 """Build the examples that are separate projects, with Maven and Gradle."""
 
 import fcntl
+import os
 import re
 import shutil
 import subprocess
@@ -75,10 +76,10 @@ def tomcat(version: str, folder: Path, environment: Mapping[str, str]) -> Path:
 
 
 def output_of(ran: subprocess.CompletedProcess[str]) -> str:
-    """Return a build's output. Skip the test if a download failed, which no mark can tell beforehand."""
+    """Return a build's output. Outside CI, skip the test if a download failed: no mark can tell that beforehand."""
     output = ran.stdout + ran.stderr
-    if ran.returncode != 0 and _UNREACHABLE.search(output):
-        pytest.skip("Maven Central does not answer, and what this needs was not downloaded earlier")  # noqa: TID251
+    if ran.returncode != 0 and _UNREACHABLE.search(output) and "CI" not in os.environ:
+        pytest.skip("needs a download, and the repository does not answer")  # noqa: TID251
     assert ran.returncode == 0, output
     return output
 

@@ -5,12 +5,14 @@ import subprocess
 from pathlib import Path
 
 import pytest
+from needs import needs
 
 from bridge.pkcs11 import build
 
 _SANITIZED = ("-std=c11", "-D_DEFAULT_SOURCE", "-g", "-fsanitize=address,undefined", "-fno-sanitize-recover=all")
 
 
+@needs("libasan")
 @pytest.mark.parametrize(
     "inputs", [20_000, pytest.param(50_000_000, marks=[pytest.mark.soak, pytest.mark.timeout(3600)])]
 )

@@ -12,6 +12,7 @@ import forking
 import pytest
 from conftest import log_in
 from engine.keys import refused
+from needs import needs
 
 from bridge.engine import HsmError, ReturnCode
 from bridge.store import create_home, default_home, open_home
@@ -154,6 +155,7 @@ except HsmError as error:
 """
 
 
+@needs("ordinary user")
 @pytest.mark.parametrize(
     ("modes", "name", "output"),
     [
