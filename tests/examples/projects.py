@@ -37,10 +37,10 @@ def maven(project: Path, environment: Mapping[str, str], *arguments: str) -> str
         return output_of(_run(command, project, quick))
 
 
-def gradle(project: Path, environment: Mapping[str, str], *arguments: str) -> str:
+def gradle(project: Path, environment: Mapping[str, str], *arguments: str, jdk: Path | None = None) -> str:
     """Run Gradle without a daemon, with caches that are kept between runs, and return its output."""
     home = ROOT / "build" / "gradle-home"
-    quick = {**environment, "JAVA_HOME": str(find_jdk()), "JAVA_TOOL_OPTIONS": " ".join(QUICK_START)}
+    quick = {**environment, "JAVA_HOME": str(jdk or find_jdk()), "JAVA_TOOL_OPTIONS": " ".join(QUICK_START)}
     with _lock(home):
         return output_of(_run(["gradle", "--no-daemon", f"--gradle-user-home={home}", *arguments], project, quick))
 

@@ -4,6 +4,7 @@ import re
 from pathlib import Path
 
 import pytest
+from jdk_choice import jdks
 from jvm.conftest import environment_of
 from needs import needs
 
@@ -42,7 +43,8 @@ def test_the_maven_example_passes_its_tests(environment, tmp_path):
 
 @needs("gradle")
 def test_the_gradle_example_passes_its_tests(environment, tmp_path):
-    output = gradle(copy_of("gradle", tmp_path), environment, f"-PcloudhsmJar={jar_path()}", "test")
+    oldest = jdks()[0]  # Debian's Gradle 4 runs tests with a security manager, which JDK 24 has dropped
+    output = gradle(copy_of("gradle", tmp_path), environment, f"-PcloudhsmJar={jar_path()}", "test", jdk=oldest)
     assert output.count(" PASSED\n") == 4, output
     assert "SKIPPED" not in output
     assert output.count(PASSES) == 1, output
