@@ -12,6 +12,7 @@ from pathlib import Path
 from zlib import crc32
 
 import pytest
+from archives import unpack
 from short_lived import QUICK_START
 
 from bridge.jvm import find_jdk, jar_path
@@ -71,7 +72,7 @@ def tomcat(version: str, folder: Path, environment: Mapping[str, str]) -> Path:
     if not archive.exists():
         get = "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:get"
         maven(folder, environment, get, f"-Dartifact=org.apache.tomcat:tomcat:{version}:tar.gz", "-Dtransitive=false")
-    shutil.unpack_archive(archive, folder, filter="data")
+    unpack(archive, folder)
     return folder / f"apache-tomcat-{version}"
 
 

@@ -6,7 +6,6 @@ import shutil
 import subprocess
 import sys
 import sysconfig
-import tarfile
 import tempfile
 import zipfile
 from collections.abc import Iterator
@@ -15,6 +14,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from archives import unpack
 from cli.command import clean_environment
 
 HERE = Path(__file__).parent
@@ -24,8 +24,7 @@ HERE = Path(__file__).parent
 def released() -> Iterator[Path]:
     """A folder with the ``home``, other files, and ``facts.json``."""
     folder = Path(tempfile.mkdtemp(prefix="hb", dir="/tmp"))  # short enough for a Unix socket
-    with tarfile.open(HERE / "c591f45.tar.gz") as archive:
-        archive.extractall(folder, filter="data")
+    unpack(HERE / "c591f45.tar.gz", folder)
     (folder / "home").chmod(0o700)
     yield folder
     shutil.rmtree(folder)
@@ -55,7 +54,7 @@ class Package:
 def package(tmp_path_factory: pytest.TempPathFactory) -> Package:
     folder = tmp_path_factory.mktemp("package")
     with zipfile.ZipFile(HERE / "hsmbridge-0.1.0-py3-none-any.whl") as wheel:
-        wheel.extractall(folder)  # noqa: S202 - this project made it
+        wheel.extractall(folder)
     return Package(folder)
 
 

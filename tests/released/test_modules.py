@@ -1,12 +1,12 @@
 """The PKCS#11 modules of the released commits work with a daemon of this version; the archives hold their sources."""
 
 import subprocess
-import tarfile
 from collections.abc import Iterator
 from ctypes import addressof, create_string_buffer
 from pathlib import Path
 
 import pytest
+from archives import unpack
 from pkcs11.conftest import PROGRAMS, Module
 from pkcs11.cryptoki import Program
 from server.daemon import running
@@ -22,8 +22,7 @@ def module(
     request: pytest.FixtureRequest, pristine_home: Path, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[Module]:
     folder = tmp_path_factory.mktemp(request.param)
-    with tarfile.open(HERE / f"module-{request.param}.tar.gz") as archive:
-        archive.extractall(folder, filter="data")
+    unpack(HERE / f"module-{request.param}.tar.gz", folder)
     options = ("-fPIC", "-fvisibility=hidden", "-D_DEFAULT_SOURCE", "-shared", "-o", folder / "module.so")
     subprocess.run([*CC, *options, *folder.glob("*.c")], check=True)
     with running(pristine_home) as daemon:
