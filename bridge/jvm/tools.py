@@ -37,6 +37,7 @@ _CERTIFICATE_COMMANDS = {"-certreq", "-exportcert", "-export", "-selfcert"}
 _NO_KEYSTORE_OPTIONS = _HELP | {"-printcert", "-printcertreq", "-printcrl", "-showinfo", "-version", "-cacerts"}
 _STORE_TYPES = ("-storetype", "-srcstoretype", "-deststoretype")
 
+_TOOL_ADVICE = "io.hsmbridge.launcher.ToolAdvice"
 _STORE_TYPE_ADVICE = "With -storetype CloudHSM jarsigner finds the keys of the HSM."
 _CERTIFICATE_ADVICE = (
     "`hsmbridge keys` lists the keys of the HSM. One without a certificate gets it with `hsmbridge certificate "
@@ -132,7 +133,7 @@ def _parse_keytool(arguments: Sequence[str]) -> _Job | None:
     def prepare() -> bool:
         uses_hsm = _store_type(own) == "cloudhsm"
         if uses_hsm and _CERTIFICATE_COMMANDS & words:
-            _advise_on_failure(_CERTIFICATE_ADVICE)
+            jpype.JClass(_TOOL_ADVICE).adviseKeytool(_CERTIFICATE_ADVICE)
         if not with_keystore or uses_hsm:
             return generating and uses_hsm
         if generating:
@@ -153,10 +154,10 @@ def _parse_jarsigner(arguments: Sequence[str]) -> _Job | None:
 
     def prepare() -> bool:
         if signs and _store_type(own) == "cloudhsm":
-            _advise_on_failure(_CERTIFICATE_ADVICE)
+            jpype.JClass(_TOOL_ADVICE).adviseJarsigner(_CERTIFICATE_ADVICE)
         elif signs:
             _refuse_stand_in(own)
-            _advise_on_failure(_STORE_TYPE_ADVICE)
+            jpype.JClass(_TOOL_ADVICE).adviseJarsigner(_STORE_TYPE_ADVICE)
         return False
 
     command = _tool_command("jdk.jartool/sun.security.tools.jarsigner.Main", jvm_options, own)
@@ -261,10 +262,6 @@ def _named_types(arguments: Sequence[str], *options: str) -> list[str]:
 def _warn(text: str) -> None:
     with suppress(OSError):  # the tool ignores a closed stream too
         print(f"hsmbridge: {text}", file=sys.stderr, flush=True)
-
-
-def _advise_on_failure(advice: str) -> None:
-    jpype.JClass("io.hsmbridge.launcher.ToolAdvice").advise(f"hsmbridge: {advice}")
 
 
 def _conf_words(file: Path) -> list[str]:

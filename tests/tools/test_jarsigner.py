@@ -13,8 +13,18 @@ def test_jar_is_signed_and_verified_without_changing_the_keystore(tools, authori
     assert ((tools.folder / "keys.p12").read_bytes(), tools.keys()) == before
 
 
-def test_missing_store_type_gets_a_remedy(tools, authority):
+def test_missing_store_type_gets_a_remedy(any_tools, authority):
+    tools = any_tools
     tools.make_signer(authority)
     output = tools.jarsigner("-keystore", "keys.p12", "-storepass", STOREPASS, tools.make_jar(), "signer", code=1)
     assert "Certificate chain not found for: signer" in output
     assert "hsmbridge: With -storetype CloudHSM" in output
+
+
+def test_only_an_unknown_alias_gets_the_remedy_for_a_certificate(any_tools, authority):
+    any_tools.make_signer(authority)
+    output = any_tools.jarsigner(*STORE, any_tools.make_jar(), "s\u00efgner", code=1)
+    assert "Certificate chain not found for: s\u00efgner" in output
+    assert "hsmbridge: `hsmbridge keys` lists the keys" in output
+
+    assert "hsmbridge:" not in any_tools.jarsigner(*STORE, "missing.jar", "signer", code=1)
