@@ -10,19 +10,22 @@ import pytest
 from jvm.conftest import Runner, default_signals
 
 PROGRAM = """
-import atexit, signal, sys, threading, time
+import atexit, os, signal, sys, threading, time
 atexit.register(print, "atexit")
 import jpype
 from bridge.jvm import start
 {before}
 provider = start(jvm_options=["-Xmx64m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"])
 Thread, Executors = jpype.JClass("java.lang.Thread"), jpype.JClass("java.util.concurrent.Executors")
+busy = threading.Semaphore(0)
 def generate():
     generator = jpype.JClass("javax.crypto.KeyGenerator").getInstance("AES", provider)
     generator.init(256)
+    busy.release()
     while True:
         generator.generateKey()
-print("ready", flush=True)
+def ready():
+    os.write(1, b"ready\\n")
 try:
     {body}
 finally:
@@ -31,14 +34,14 @@ finally:
 
 
 def signal_program(runner: Runner, number: int, body: str, before: str = "") -> tuple[int, list[str]]:
-    """Send a signal to a program when it is ready; return its exit code and what it printed after that."""
+    """Send a signal to a program once its body has called ``ready()``; return its exit code and its later output."""
     command = [sys.executable, "-c", PROGRAM.format(body=body, before=before)]
     with Popen(
         command, env=runner.environment, stdout=PIPE, stderr=PIPE, text=True, preexec_fn=default_signals
     ) as child:
         try:
             assert child.stdout.readline() == "ready\n", child.communicate()
-            time.sleep(0.3)
+            time.sleep(0.3)  # lets the signal meet the body's next call; the result is the same if it comes earlier
             child.send_signal(number)
             output, errors = child.communicate(timeout=30)
         finally:
@@ -65,10 +68,10 @@ signal.signal(signal.SIGUSR1, lambda *_: other.start())"""
 @pytest.mark.parametrize(
     ("number", "body", "before", "code"),
     [
-        pytest.param(signal.SIGINT, "Thread.sleep(60_000)", "", -signal.SIGINT, id="waiting in Java"),
-        pytest.param(signal.SIGINT, "generate()", "", -signal.SIGINT, id="busy in Java"),
-        pytest.param(signal.SIGTERM, "Thread.sleep(60_000)", MANY_FILES, 143, id="many open files"),
-        pytest.param(signal.SIGUSR1, "threading.Event().wait()", TO_OTHER_THREAD, 143, id="to another thread"),
+        pytest.param(signal.SIGINT, "ready(); Thread.sleep(60_000)", "", -signal.SIGINT, id="waiting in Java"),
+        pytest.param(signal.SIGINT, "ready(); generate()", "", -signal.SIGINT, id="busy in Java"),
+        pytest.param(signal.SIGTERM, "ready(); Thread.sleep(60_000)", MANY_FILES, 143, id="many open files"),
+        pytest.param(signal.SIGUSR1, "ready(); threading.Event().wait()", TO_OTHER_THREAD, 143, id="to another thread"),
     ],
 )
 def test_signal_ends_a_program_after_its_clean_up(runner, number, body, before, code):
@@ -77,12 +80,14 @@ def test_signal_ends_a_program_after_its_clean_up(runner, number, body, before, 
 
 def test_own_handler_runs_while_java_waits(runner):
     own = 'signal.signal(signal.SIGTERM, lambda *_: (print("own"), sys.exit(7)))'
-    assert signal_program(runner, signal.SIGTERM, "Thread.sleep(60_000)", own) == (7, ["own", "finally", "atexit"])
+    body = "ready(); Thread.sleep(60_000)"
+    assert signal_program(runner, signal.SIGTERM, body, own) == (7, ["own", "finally", "atexit"])
 
 
 def test_java_call_after_ctrl_c_is_not_interrupted(runner):
     body = """
     try:
+        ready()
         time.sleep(60)
     except KeyboardInterrupt:
         Thread.sleep(300)
@@ -95,13 +100,17 @@ def test_busy_threads_neither_crash_nor_delay_the_exit(runner):
     body = f"""
     Executors.newFixedThreadPool(2).submit({task})
     threading.Thread(target=generate, daemon=True).start()
+    for _ in range(2):
+        busy.acquire()
+    ready()
     time.sleep(60)"""
     code, lines = signal_program(runner, signal.SIGINT, body)
     assert (code, lines[0]) == (128 + signal.SIGINT, "finally")
 
 
 def test_signal_ends_a_program_that_only_java_threads_keep_alive(runner):
-    code, lines = signal_program(runner, signal.SIGTERM, "Executors.newFixedThreadPool(1).submit(Thread())")
+    body = "Executors.newFixedThreadPool(1).submit(Thread()); ready()"
+    code, lines = signal_program(runner, signal.SIGTERM, body)
     assert (code, lines) == (128 + signal.SIGTERM, ["finally"])
 
 
@@ -186,11 +195,11 @@ def test_fork_is_refused_and_spawn_works(runner, tmp_path):
 
 def test_forks_do_not_hang_while_java_is_busy(runner):
     program = PROGRAM.format(
-        before="import os",
+        before="",
         body="""
     for _ in range(2):
         threading.Thread(target=generate, daemon=True).start()
-    time.sleep(0.2)
+        busy.acquire()
     for _ in range(20):
         if not os.fork():
             try:
@@ -202,13 +211,13 @@ def test_forks_do_not_hang_while_java_is_busy(runner):
     os._exit(0)""",
     )
     run = run_python(runner, program)
-    assert (run.stdout.split(), run.returncode) == (["ready", "refused"], 0), run.stderr
+    assert (run.stdout.split(), run.returncode) == (["refused"], 0), run.stderr
 
 
 def test_program_exits_quietly_at_the_limit_of_open_files(runner):
     body = "while True: os.dup(0)\nexcept OSError: pass"
     run = run_python(runner, PROGRAM.format(before=MANY_FILES, body=body))
-    assert (run.returncode, run.stdout.split(), run.stderr) == (0, ["ready", "finally", "atexit"], "")
+    assert (run.returncode, run.stdout.split(), run.stderr) == (0, ["finally", "atexit"], "")
 
 
 def test_start_after_a_shutdown_is_refused(runner):
