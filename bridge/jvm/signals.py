@@ -157,7 +157,9 @@ class _Signals:
         """Interrupt the main thread in Java, or end the process without it."""
         if self._is_exiting or (late and (_is_python_exiting() or self._main.getStackTrace())):
             self._exit_java(code)
-        if str(self._main.getState()) in {"WAITING", "TIMED_WAITING"} and not _is_python_exiting():
+        is_waiting = str(self._main.getState()) in {"WAITING", "TIMED_WAITING"}
+        # The signal is looked at last: the main thread may have handled it meanwhile, and now wait in its clean-up.
+        if is_waiting and not _is_python_exiting() and self._pending_signal():
             self._main.interrupt()
         jpype.JClass("java.lang.Thread").detach()  # attached threads delay the JVM's end
 

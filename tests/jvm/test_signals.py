@@ -84,7 +84,17 @@ def test_own_handler_runs_while_java_waits(runner):
     assert signal_program(runner, signal.SIGTERM, body, own) == (7, ["own", "finally", "atexit"])
 
 
-def test_java_call_after_ctrl_c_is_not_interrupted(runner):
+# As on a busy machine: the watcher sees the signal first, and acts only after the main thread has handled it.
+LATE_WATCHER = """
+from bridge.jvm.signals import _Signals
+def delayed(method, seconds):
+    return lambda *arguments, **options: (time.sleep(seconds), method(*arguments, **options))
+_Signals._handle = delayed(_Signals._handle, 0.05)
+_Signals._interrupt_java = delayed(_Signals._interrupt_java, 0.15)"""
+
+
+@pytest.mark.parametrize("before", [pytest.param("", id="usual"), pytest.param(LATE_WATCHER, id="late watcher")])
+def test_java_call_after_ctrl_c_is_not_interrupted(runner, before):
     body = """
     try:
         ready()
@@ -92,7 +102,7 @@ def test_java_call_after_ctrl_c_is_not_interrupted(runner):
     except KeyboardInterrupt:
         Thread.sleep(300)
         print("slept")"""
-    assert signal_program(runner, signal.SIGINT, body) == (0, ["slept", "finally", "atexit"])
+    assert signal_program(runner, signal.SIGINT, body, before) == (0, ["slept", "finally", "atexit"])
 
 
 def test_busy_threads_neither_crash_nor_delay_the_exit(runner):
