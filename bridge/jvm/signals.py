@@ -115,7 +115,8 @@ class _Signals:
         self._selector.register(self._pending, selectors.EVENT_READ)
         if (other := signal.set_wakeup_fd(self._wakeup.fileno(), warn_on_full_buffer=False)) != -1:
             signal.set_wakeup_fd(other)  # the program's event loop needs it
-        threading.Thread(target=self._watch, name="hsmbridge-signals", daemon=True).start()
+        self._watcher = threading.Thread(target=self._watch, name="hsmbridge-signals", daemon=True)
+        self._watcher.start()
         atexit.register(self._end_python)
         if hasattr(os, "register_at_fork"):
             os.register_at_fork(before=self._block_signals, after_in_parent=self._unblock_signals)
@@ -172,7 +173,8 @@ class _Signals:
         for number in self._handlers:
             if number in numbers and signal.getsignal(number) == self._handle:
                 return number
-        self._pending.recv(len(numbers))
+        with contextlib.suppress(BlockingIOError):  # the main thread may have taken them meanwhile
+            self._pending.recv(len(numbers))
         return None
 
     def _end_python(self) -> None:
@@ -189,9 +191,17 @@ class _Signals:
             self._is_exiting = True
             # Unless it has threads to wait for, JPype now destroys the JVM, and a call into that would crash.
             self._is_jvm_exiting = all(thread.isDaemon() or thread == self._main for thread in threads)
-        threads.removeAll(self._initial_threads)
-        if code is not None and any(thread.getThreadGroup() == self._main.getThreadGroup() for thread in threads):
+        if code is not None and any(self._is_program_thread(thread) for thread in threads):
             self._exit_java(code)
+
+    def _is_program_thread(self, thread: Any) -> bool:
+        """Return whether the program started a thread that the JVM knows, in Java or in Python."""
+        if thread in self._initial_threads or thread.getThreadGroup() != self._main.getThreadGroup():
+            return False
+        if not thread.isDaemon() or thread.getStackTrace():
+            return True
+        # One of Python's, and maybe the watcher: JPype attaches any thread in which Python collects garbage.
+        return bool(set(threading.enumerate()) - {threading.main_thread(), self._watcher})
 
     def _exit_java(self, code: int) -> None:
         """End the process as a signal ends ``java``, even if threads are running."""

@@ -63,6 +63,14 @@ files = [os.open(os.devnull, os.O_RDONLY) for _ in range(1100)]"""
 TO_OTHER_THREAD = """
 other = threading.Timer(0.2, lambda: signal.pthread_kill(threading.get_ident(), signal.SIGTERM))
 signal.signal(signal.SIGUSR1, lambda *_: other.start())"""
+# What JPype does when Python happens to collect garbage in the watcher's thread.
+COLLECTING_WATCHER = """
+from bridge.jvm.signals import _Signals
+interrupt = _Signals._interrupt_java
+def interrupt_and_collect(*arguments, **options):
+    interrupt(*arguments, **options)
+    jpype.JClass("java.lang.System").gc()
+_Signals._interrupt_java = interrupt_and_collect"""
 
 
 @pytest.mark.parametrize(
@@ -71,6 +79,7 @@ signal.signal(signal.SIGUSR1, lambda *_: other.start())"""
         pytest.param(signal.SIGINT, "ready(); Thread.sleep(60_000)", "", -signal.SIGINT, id="waiting in Java"),
         pytest.param(signal.SIGINT, "ready(); generate()", "", -signal.SIGINT, id="busy in Java"),
         pytest.param(signal.SIGTERM, "ready(); Thread.sleep(60_000)", MANY_FILES, 143, id="many open files"),
+        pytest.param(signal.SIGTERM, "ready(); Thread.sleep(60_000)", COLLECTING_WATCHER, 143, id="collecting watcher"),
         pytest.param(signal.SIGUSR1, "ready(); threading.Event().wait()", TO_OTHER_THREAD, 143, id="to another thread"),
     ],
 )
