@@ -40,9 +40,10 @@ def pytest_configure(config: pytest.Config) -> None:
     choose(config.getoption("--transport"))
     take_shortcuts()
     sqlite_connections._PRAGMAS += ("PRAGMA synchronous = OFF",)  # tests kill processes, never the machine
-    settings.register_profile("quick", max_examples=30)
-    if not config.getoption("--every-jdk"):
-        settings.load_profile("quick")
+    # Hypothesis takes its profile "ci" (seeded, no time limits) only where CI is set; a user's run must be the same.
+    settings.register_profile("quick", settings.get_profile("ci"), max_examples=30)
+    settings.register_profile("thorough", settings.get_profile("ci"), derandomize=False)
+    settings.load_profile("thorough" if config.getoption("--every-jdk") else "quick")
 
 
 @pytest.hookimpl(wrapper=True)

@@ -348,8 +348,8 @@ def run(machine: type[UsersMachine], home: Path, examples: int) -> None:
     for name in NAMES:
         key_of(name)
     machine.pristine = home
-    checks = {"deadline": None, "suppress_health_check": list(HealthCheck), "database": None}
-    run_state_machine_as_test(machine, settings=settings(max_examples=examples, stateful_step_count=40, **checks))
+    limits = settings(max_examples=examples, stateful_step_count=40, suppress_health_check=list(HealthCheck))
+    run_state_machine_as_test(machine, settings=limits)
 
 
 @examples(12)

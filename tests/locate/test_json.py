@@ -4,7 +4,7 @@ import json
 from typing import Any
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import given
 from hypothesis import strategies as st
 
 from bridge.text import json_value
@@ -32,13 +32,11 @@ def dump(value: Any) -> str:
     return f'"{value.encode("utf-16-be", "surrogatepass").hex()}"' if isinstance(value, str) else json.dumps(value)
 
 
-@settings(deadline=None)
 @given(VALUES, st.sampled_from([None, 1, "\t"]), st.booleans())
 def test_json_from_python_is_read(shared_probe, value, indent, ascii_only):
     assert shared_probe("json", json.dumps(value, indent=indent, ensure_ascii=ascii_only)) == dump(value)
 
 
-@settings(deadline=None)
 @given(VALUES, st.data())
 def test_damaged_json_is_refused_or_read_as_in_python(shared_probe, value, data):
     whole = json.dumps(value, indent=1)

@@ -38,7 +38,7 @@ KEK = bytes(range(100, 132))
 EDGES = (0, 1, 15, 16, 17, 31, 32, 33, 4095, 4096, 8191, 8192, 8193, 15_999, 16_000, 65_535, 65_536, 70_000)
 LENGTHS = st.sampled_from(EDGES) | st.integers(0, 100) | st.integers(0, 70_000)
 CUTS = st.lists(st.integers(0, 70_000) | st.integers(0, 50), max_size=6)
-quick = settings(deadline=None, max_examples=8)
+quick = settings(max_examples=8)
 
 
 def block(transformation: str) -> int:

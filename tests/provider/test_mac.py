@@ -64,7 +64,7 @@ def test_endless_message_is_refused_before_it_fills_the_memory(keys):
     assert bytes(one.doFinal(DATA)) == expected("HmacSHA256", KEY, DATA)
 
 
-@settings(deadline=None, max_examples=15)
+@settings(max_examples=15)
 @given(length=st.sampled_from([65_535, 65_536, 65_537, 131_073]) | st.integers(0, 70_000))
 def test_cmac_accepts_long_messages(keys, length):
     data = DATA * (length // len(DATA)) + bytes(length % len(DATA))

@@ -58,7 +58,7 @@ def test_named_algorithms_need_no_parameters(pairs, algorithm):
     assert (str(set_by_name.getDigestAlgorithm()), set_by_name.getSaltLength()) == (hash_, size)
 
 
-@settings(deadline=None, max_examples=8)
+@settings(max_examples=8)
 @given(
     length=st.integers(0, 70_000),
     salt=st.integers(0, 222),
