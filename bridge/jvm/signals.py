@@ -103,6 +103,8 @@ class _Signals:
         self._is_jvm_exiting = False
         self._mask = threading.local()
         self._watcher_in_java = threading.Lock()
+        self._interrupting = threading.RLock()  # a second signal can run the handler within the handler
+        self._is_interrupted = False
         self._handlers = {number: signal.getsignal(number) for number in (signal.SIGINT, signal.SIGTERM)}
         for number, handler in self._handlers.items():
             if callable(handler) or handler == signal.SIG_DFL:
@@ -126,8 +128,7 @@ class _Signals:
         handler = self._handlers[signal.Signals(number)]
         if not callable(handler) and _is_python_exiting(frame):
             return  # an exception would only break off the clean-up; the watcher limits its time
-        with contextlib.suppress(BlockingIOError):
-            self._pending.recv(4096)
+        self._take_signals()
         try:
             if callable(handler):
                 handler(number, frame)
@@ -137,6 +138,15 @@ class _Signals:
         except SystemExit as end:
             self._code = end.code if isinstance(end.code, int) else int(end.code is not None)
             raise
+
+    def _take_signals(self) -> None:
+        """Mark the pending signals as handled, so that the watcher's interrupt hits no later Java call."""
+        with self._interrupting:
+            with contextlib.suppress(BlockingIOError):
+                self._pending.recv(4096)
+            if self._is_interrupted and jpype.isJVMStarted():
+                jpype.JClass("java.lang.Thread").interrupted()  # clears the flag, which `park` leaves set
+            self._is_interrupted = False
 
     def _watch(self) -> None:
         while True:
@@ -158,10 +168,12 @@ class _Signals:
         """Interrupt the main thread in Java, or end the process without it."""
         if self._is_exiting or (late and (_is_python_exiting() or self._main.getStackTrace())):
             self._exit_java(code)
-        is_waiting = str(self._main.getState()) in {"WAITING", "TIMED_WAITING"}
-        # The signal is looked at last: the main thread may have handled it meanwhile, and now wait in its clean-up.
-        if is_waiting and not _is_python_exiting() and self._pending_signal():
-            self._main.interrupt()
+        with self._interrupting:
+            is_waiting = str(self._main.getState()) in {"WAITING", "TIMED_WAITING"}
+            # The main thread may have handled the signal meanwhile, and now be waiting in its clean-up.
+            if is_waiting and self._pending_signal() and not _is_python_exiting():
+                self._main.interrupt()
+                self._is_interrupted = True
         jpype.JClass("java.lang.Thread").detach()  # attached threads delay the JVM's end
 
     def _pending_signal(self) -> signal.Signals | None:
@@ -200,7 +212,8 @@ class _Signals:
             return False
         if not thread.isDaemon() or thread.getStackTrace():
             return True
-        # One of Python's, and maybe the watcher: JPype attaches any thread in which Python collects garbage.
+        # A daemon without Java frames is a Python thread. JPype attaches any thread that collects garbage, so it may
+        # be the watcher; it is known to be only if the program has no other threads.
         return bool(set(threading.enumerate()) - {threading.main_thread(), self._watcher})
 
     def _exit_java(self, code: int) -> None:

@@ -102,12 +102,20 @@ _Signals._handle = delayed(_Signals._handle, 0.05)
 _Signals._interrupt_java = delayed(_Signals._interrupt_java, 0.15)"""
 
 
-@pytest.mark.parametrize("before", [pytest.param("", id="usual"), pytest.param(LATE_WATCHER, id="late watcher")])
-def test_java_call_after_ctrl_c_is_not_interrupted(runner, before):
-    body = """
+@pytest.mark.parametrize(
+    ("wait", "before"),
+    [
+        pytest.param("time.sleep(60)", "", id="waiting in Python"),
+        pytest.param("time.sleep(60)", LATE_WATCHER, id="late watcher"),
+        pytest.param('jpype.JClass("java.util.concurrent.locks.LockSupport").park()', "", id="parked in Java"),
+    ],
+)
+def test_java_call_after_ctrl_c_is_not_interrupted(runner, wait, before):
+    body = f"""
     try:
         ready()
-        time.sleep(60)
+        while True:
+            {wait}
     except KeyboardInterrupt:
         Thread.sleep(300)
         print("slept")"""
