@@ -41,9 +41,13 @@ def pytest_configure(config: pytest.Config) -> None:
     take_shortcuts()
     sqlite_connections._PRAGMAS += ("PRAGMA synchronous = OFF",)  # tests kill processes, never the machine
     # Hypothesis takes its profile "ci" (seeded, no time limits) only where CI is set; a user's run must be the same.
-    settings.register_profile("quick", settings.get_profile("ci"), max_examples=30)
-    settings.register_profile("thorough", settings.get_profile("ci"), derandomize=False)
-    settings.load_profile("thorough" if config.getoption("--every-jdk") else "quick")
+    settings.register_profile(
+        "hsmbridge",
+        settings.get_profile("ci"),
+        max_examples=100 if config.getoption("--every-jdk") else 30,
+        derandomize=config.getoption("--hypothesis-seed") is None,
+    )
+    settings.load_profile("hsmbridge")
 
 
 @pytest.hookimpl(wrapper=True)
