@@ -213,7 +213,7 @@ class _Signals:
         if not thread.isDaemon() or thread.getStackTrace():
             return True
         # A daemon without Java frames is a Python thread. JPype attaches any thread that collects garbage, so it may
-        # be the watcher; it is known to be only if the program has no other threads.
+        # be the watcher. If the program has no other Python threads, it can be no other.
         return bool(set(threading.enumerate()) - {threading.main_thread(), self._watcher})
 
     def _exit_java(self, code: int) -> None:
