@@ -1,0 +1,13 @@
+"""The runtime: one folder with a Python and hsmbridge, which runs wherever it is copied. ``build`` makes it."""
+
+import sys
+from pathlib import Path
+
+MARKER = "hsmbridge-runtime.json"
+"""The file at the top of a runtime. Two runtimes are the same build if their markers are equal."""
+
+
+def runtime_folder() -> Path | None:
+    """Return the runtime that runs this process; None if it is another Python."""
+    prefix = Path(sys.prefix)
+    return prefix if (prefix / MARKER).is_file() else None
