@@ -126,14 +126,17 @@ def _can_run_setgid_programs() -> bool:
 
 
 PROGRAMS = {
+    "aardvark-dns": Program("aardvark-dns", Path("/usr/lib/podman/aardvark-dns").exists),
     "certutil": Program("libnss3-tools"),
     "chromium": Program("chromium", lambda: find_chromium() is not None),
     "cmake": Program("cmake"),
     "curl": Program("curl"),
     "debootstrap": Program("debootstrap"),
+    "docker-compose": Program("docker-compose"),
     "go": Program("golang-go", _has_go),
     "gradle": Program("gradle"),
     "ip": Program("iproute2"),
+    "iptables": Program("iptables"),
     "jdk21+": Program("openjdk-25-jdk-headless", lambda: release(jdks()[-1]) >= 21),
     "jdk24+": Program("openjdk-25-jdk-headless", lambda: release(jdks()[-1]) >= 24),
     "jq": Program("jq"),
@@ -141,7 +144,9 @@ PROGRAMS = {
     "libp11": Program("libengine-pkcs11-openssl", _has_libp11),
     "modutil": Program("libnss3-tools"),
     "mvn": Program("maven"),
+    "netavark": Program("netavark", Path("/usr/lib/podman/netavark").exists),
     "nginx": Program("nginx-light"),
+    "objdump": Program("binutils"),
     "p11tool": Program("gnutls-bin"),
     "pk12util": Program("libnss3-tools"),
     "pkcs11-tool": Program("opensc"),

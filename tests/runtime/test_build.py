@@ -1,0 +1,156 @@
+"""The checks of the runtime's build, on small folders. tests/soak/test_packages.py runs a whole runtime."""
+
+import json
+import subprocess
+import zipfile
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from needs import needs
+
+from bridge.pkcs11.build import compiler
+from bridge.runtime import MARKER
+from bridge.runtime.build import build, refuse_paths, write_marker
+from bridge.runtime.contents import SITE_PACKAGES, BuildError, Package
+from bridge.runtime.libraries import check_binaries, keep_needed_libraries
+from bridge.runtime.licences import carried, write_licences
+from bridge.runtime.wheels import requirements_of
+
+HSMBRIDGE = Package("hsmbridge", "1.0", "wheel", "Apache-2.0", (), ())
+
+
+def library(file: Path, *options: str | Path, source: str = "int nothing;") -> Path:
+    """Compile a shared library that needs only what the options name."""
+    file.parent.mkdir(parents=True, exist_ok=True)
+    command = [*compiler(), "-shared", "-fPIC", "-nostdlib", "-o", file, "-x", "c", "-", "-x", "none"]
+    subprocess.run([*command, "-Wl,--no-as-needed", *options], input=source, text=True, check=True)
+    return file
+
+
+def user_of_glibc(folder: Path, version: str) -> Path:
+    """Make a runtime with one library, which needs a symbol of that version from a libc of our own."""
+    (folder / "versions").write_text(f"GLIBC_{version} {{ global: call; }};")
+    options = ("-Wl,-soname,libc.so.6", f"-Wl,--version-script,{folder}/versions")
+    libc = library(folder / "libc.so.6", *options, source="void call(void) {}")
+    library(folder / "runtime/user.so", libc, source="void call(void); void use(void) { call(); }")
+    return folder / "runtime"
+
+
+@needs("objdump")
+@pytest.mark.parametrize("version", ["2.2.5", "2.9", "2.28"])
+def test_an_old_glibc_is_accepted(tmp_path, version):
+    check_binaries(user_of_glibc(tmp_path, version))
+
+
+@needs("objdump")
+@pytest.mark.parametrize("version", ["2.29", "2.34", "ABI_DT_RELR", "PRIVATE"])
+def test_a_newer_glibc_is_refused(tmp_path, version):
+    with pytest.raises(BuildError, match=f"user.so needs GLIBC_{version}"):
+        check_binaries(user_of_glibc(tmp_path, version))
+
+
+@needs("objdump")
+def test_a_library_outside_the_runtime_is_refused(tmp_path):
+    other = library(tmp_path / "libother.so.1", "-Wl,-soname,libother.so.1")
+    library(tmp_path / "runtime/user.so", other)
+    with pytest.raises(BuildError, match=r"user\.so needs libother\.so\.1"):
+        check_binaries(tmp_path / "runtime")
+
+
+@needs("objdump")
+def test_the_module_for_other_programs_cannot_use_the_libraries_of_the_runtime(tmp_path):
+    other = library(tmp_path / "lib/libother.so.1", "-Wl,-soname,libother.so.1")
+    library(tmp_path / SITE_PACKAGES / "extension.so", other)
+    check_binaries(tmp_path)
+
+    library(tmp_path / SITE_PACKAGES / "bridge/module.so", other)
+    with pytest.raises(BuildError, match=r"module\.so needs libother\.so\.1"):
+        check_binaries(tmp_path)
+
+
+@needs("objdump")
+def test_a_search_path_outside_the_runtime_is_refused(tmp_path):
+    library(tmp_path / "user.so", "-Wl,-rpath,$ORIGIN/lib:/build/lib")
+    with pytest.raises(BuildError, match=r":\n  user\.so looks in '/build/lib'$"):
+        check_binaries(tmp_path)
+
+
+@needs("objdump")
+def test_only_libraries_in_use_stay_and_they_need_no_links(tmp_path):
+    folder = tmp_path / "lib"
+    indirect = library(folder / "libindirect.so.1", "-Wl,-soname,libindirect.so.1")
+    direct = library(folder / "libdirect.so.1.2", "-Wl,-soname,libdirect.so.1", indirect)
+    (folder / "libdirect.so.1").symlink_to(direct.name)
+    (folder / "libdirect.so").symlink_to(direct.name)
+    library(folder / "libunused.so.1", indirect)
+    library(tmp_path / "bin/program", direct)
+
+    keep_needed_libraries(tmp_path)
+
+    assert sorted(path.name for path in folder.iterdir()) == ["libdirect.so.1", "libindirect.so.1"]
+    assert not (folder / "libdirect.so.1").is_symlink()
+
+
+def test_a_path_of_the_build_is_refused(tmp_path):
+    (tmp_path / "libcrypto.so").write_bytes(b'\0OPENSSLDIR: "/build/1234/ssl"\0')
+    with pytest.raises(BuildError, match=r"libcrypto\.so names /build/1234"):
+        refuse_paths(tmp_path, Path("/build/1234"))
+
+
+def test_the_marker_changes_with_the_name_or_content_of_any_file(tmp_path):
+    def marker() -> str:
+        write_marker(tmp_path, [HSMBRIDGE])
+        return (tmp_path / MARKER).read_text()
+
+    (tmp_path / "one").write_text("a")
+    first = marker()
+    assert marker() == first
+    assert json.loads(first)["version"] == "1.0"
+
+    (tmp_path / "one").write_text("b")
+    second = marker()
+    (tmp_path / "one").rename(tmp_path / "two")
+    assert len({first, second, marker()}) == 3
+
+
+def test_a_package_counts_while_one_of_its_files_is_left(tmp_path):
+    (tmp_path / "left").touch()
+    partly = replace(HSMBRIDGE, files=(tmp_path / "gone", tmp_path / "left"))
+    removed = replace(HSMBRIDGE, name="tk", files=(tmp_path / "gone",))
+    assert carried([removed, partly]) == [partly]
+
+
+def test_a_package_without_a_licence_is_refused(tmp_path):
+    with pytest.raises(BuildError, match=r"hsmbridge 1\.0 comes without the text of its licence"):
+        write_licences(tmp_path, [HSMBRIDGE])
+
+
+def test_licences_of_the_same_name_are_all_kept(tmp_path):
+    files = (tmp_path / "own/LICENSE", tmp_path / "vendored/LICENSE")
+    for file in files:
+        file.parent.mkdir()
+        file.write_text(file.parent.name)
+
+    write_licences(tmp_path / "runtime", [replace(HSMBRIDGE, licence_files=files)])
+
+    assert {file.read_text() for file in (tmp_path / "runtime/licenses/hsmbridge").iterdir()} == {"own", "vendored"}
+
+
+def test_the_runtime_takes_the_extra_aws_and_not_jpype(tmp_path):
+    lines = ["jpype1>=1", "click>=8", "botocore>=1; extra == 'aws'", "matplotlib; extra == 'plot'"]
+    with zipfile.ZipFile(tmp_path / "a.whl", "w") as wheel:
+        wheel.writestr("hsmbridge-1.0.dist-info/METADATA", "".join(f"Requires-Dist: {line}\n" for line in lines))
+    assert requirements_of(tmp_path / "a.whl") == ["click>=8", "botocore>=1"]
+
+
+def test_wrong_arguments_are_refused_before_any_download(tmp_path):
+    wheel = tmp_path / "a.whl"
+    with pytest.raises(BuildError, match="exists: name a new folder"):
+        build(wheel, tmp_path)
+    with pytest.raises(BuildError, match="is no wheel: "):
+        build(wheel, tmp_path / "runtime")
+
+    zipfile.ZipFile(wheel, "w").close()
+    with pytest.raises(BuildError, match="is no wheel of hsmbridge"):
+        build(wheel, tmp_path / "runtime")
