@@ -192,7 +192,8 @@ class UserManagement(Part):
         for user in self._hsm.users():
             if user.role is Role.UNACTIVATED_ADMIN:
                 return user
-        raise HsmError(ReturnCode.ACTION_PROHIBITED, "This HSM has been activated: its admin has a password.")
+        # Scripts compare the whole text with AWS's, so it has no remedy and no full stop.
+        raise HsmError(ReturnCode.ACTION_PROHIBITED, "Cluster has already been activated")
 
     @operation(everywhere=True)
     def register_approver_key(self, public_key: bytes, approval_data: bytes, signature: bytes) -> UserInfo:
@@ -230,7 +231,9 @@ def add_user(context: Context, transaction: Transaction, new: User, approval: Ap
     """Add a user, with a new number if its own is taken; return the user as added."""
     users = context.hsm.users()
     if any((user.role, user.name) == (new.role, new.name) for user in users):
-        raise HsmError(ReturnCode.ARGUMENTS_BAD, f"There is a {new.role.value} {new.name!r} already.")
+        # Scripts look for AWS's first three words.
+        message = f"User already exists. There is a {new.role.value} {new.name!r} already: choose another name."
+        raise HsmError(ReturnCode.ARGUMENTS_BAD, message)
     limit = context.hsm.profile.users
     if len(users) >= limit:
         raise HsmError(ReturnCode.DEVICE_MEMORY, f"The HSM has {limit:,} users, the maximum; delete others first.")

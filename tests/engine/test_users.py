@@ -130,7 +130,7 @@ def test_a_new_hsm_is_activated_once(tmp_path):
         with refused(ReturnCode.PIN_LEN_RANGE):
             session.activate(b"short")
         assert session.activate(NEW).role is ADMIN
-        with refused(ReturnCode.ACTION_PROHIBITED, "has been activated"):
+        with refused(ReturnCode.ACTION_PROHIBITED, "Cluster has already been activated"):
             hsm.open_session().activate(b"another-password")
         session.login(ADMIN, "admin", NEW)
         assert [(user.role, user.number) for user in session.users()] == [(ADMIN, 1), (Role.APPLIANCE_USER, 2)]
