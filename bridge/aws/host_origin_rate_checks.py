@@ -15,19 +15,12 @@ from starlette.types import ASGIApp, Receive, Scope, Send
 from bridge.aws.console.routes import cross_site_page
 from bridge.aws.errors import AwsError
 from bridge.aws.http_app import host_of
+from bridge.aws.published_address import is_loopback
 from bridge.aws.request_handling import absent_service_error, error_response, is_form
 from bridge.aws.request_signatures import HttpRequest
 
 RATE, BURST = 1000, 2000  # requests per second, and at once after a pause
 _PRIVATE_SUFFIXES = (".localhost", ".internal", ".local", ".test")
-
-
-def is_loopback(name: str) -> bool:
-    """Return whether a host can only be this machine."""
-    try:
-        return name == "localhost" or ip_address(name).is_loopback
-    except ValueError:
-        return False
 
 
 def is_private(name: str) -> bool:

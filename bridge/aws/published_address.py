@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from ipaddress import ip_address
 from urllib.parse import urlsplit
 
 from bridge.engine import HsmError, ReturnCode
@@ -13,6 +14,23 @@ HOST = "HSMBRIDGE_HOST"
 
 _ADDRESS = re.compile(r"(?:http://)?(?:(?P<host>[\w.-]+|\[[0-9a-f:.]+\])(?::(?P<port>\d{1,5}))?)/?", re.ASCII | re.I)
 _IPV6 = re.compile(r"[0-9a-f]*:[0-9a-f]*:[0-9a-f:.]*", re.IGNORECASE)
+
+
+def is_loopback(name: str) -> bool:
+    """Return whether a host can only be this machine."""
+    try:
+        return name == "localhost" or ip_address(name).is_loopback
+    except ValueError:
+        return False
+
+
+def published_host(called: str) -> str:
+    """Return the host at which a client reaches this machine; ``called`` is the name that it used for the server.
+
+    A published loopback address is meant for the container's host. It would lead another container to itself.
+    """
+    host = published_address(called).host
+    return called if called and is_loopback(host) and not is_loopback(called) else host
 
 
 def published_address(host: str = "", port: int = 0) -> Address:

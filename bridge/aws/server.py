@@ -26,13 +26,13 @@ from bridge.aws.console.routes import Console
 from bridge.aws.credentials_file import PROFILE, Profiles, usual_region
 from bridge.aws.ec2 import Ec2
 from bridge.aws.faults import Faults
-from bridge.aws.host_origin_rate_checks import RequestFilter, is_loopback, is_private
+from bridge.aws.host_origin_rate_checks import RequestFilter, is_private
 from bridge.aws.http_app import application
 from bridge.aws.http_server import HttpServer, Launcher
 from bridge.aws.iam import Iam
 from bridge.aws.identities import FIRST_ACCOUNT, FIRST_REGION, Identities
 from bridge.aws.kms import Kms
-from bridge.aws.published_address import published_address
+from bridge.aws.published_address import is_loopback, published_address
 from bridge.aws.request_handling import Api, error_response
 from bridge.aws.resource_database import GLOBAL, Place, Records
 from bridge.aws.server_files import CREDENTIALS, DATABASE, TRAIL, ServerInfo, aws_folder, new_server_info

@@ -31,7 +31,7 @@ from bridge.aws.cloudhsm.resource_records import (
 from bridge.aws.cloudhsm.tags import new_tags
 from bridge.aws.errors import AwsError
 from bridge.aws.pagination import cloudhsm_page
-from bridge.aws.published_address import published_address
+from bridge.aws.published_address import published_host
 from bridge.aws.resource_database import Place, Record, public_fields
 from bridge.aws.service_interface import HEADERS, Call
 from bridge.aws.subnets import block_of
@@ -279,7 +279,8 @@ class Clusters(BackupRetention):
 
     def _published_hsms(self, call: Call, cluster: Record) -> Sequence[Record]:
         """Return the HSMs of a cluster, with the address at which the caller reaches them."""
-        hsms, host = self.hsms(call.place, cluster), published_address(call.client.host).host
+        hsms = self.hsms(call.place, cluster)
+        host = published_host(call.client.host)
         if self.outside is None or not host:
             return hsms
         address = {"EniIp": "127.0.0.1" if host == "localhost" else host}
